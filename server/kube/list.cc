@@ -64,9 +64,12 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   void Begin() {
     taken_ = 0;
     range_ = whole_;
-    if (options_.token)
-      range_.key = std::max(range_.key,
-                            StrCat(call_->resource().storage_prefix, "/", options_.token->start));
+    if (options_.token) {
+      // The client writes the token: it may narrow the authorized range, never move it.
+      if (range_.single()) range_.end = range_.key + '\0';
+      range_.key = std::clamp(StrCat(call_->resource().storage_prefix, "/", options_.token->start),
+                              whole_.key, range_.end);
+    }
     body_->Begin(measured_);
     Step();
   }

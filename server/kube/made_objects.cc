@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "server/kube/call.h"
+#include "server/kube/list_options.h"
 #include "server/kube/object_meta.h"
 #include "server/kube/table.h"
 #include "server/kube/text.h"
@@ -10,6 +11,10 @@ namespace pintle::server::kube {
 
 void HandleMade(CallPtr call) {
   const Resource& resource = call->resource();
+  // A list may have been authorized for the name in its field selector only.
+  const Result<ListOptions> options = ParseListOptions(
+      resource, call->info.verb == Verb::kGet ? QueryParameters() : call->info.query);
+  if (!options.ok()) return call->reply.SendError(options.error());
   const bool is_table = call->form.transform == Transform::kTable;
   Json list = is_table ? EmptyTable(resource, call->form, true)
                        : Json{{"kind", resource.ListKind()},
@@ -17,6 +22,7 @@ void HandleMade(CallPtr call) {
                               {"metadata", Json::object()},
                               {"items", Json::array()}};
   for (Json& each : resource.make_all()) {
+    if (!options->selection.Matches(each)) continue;
     if (call->info.verb != Verb::kGet) {
       list[is_table ? "rows" : "items"].push_back(
           is_table ? TableRow(resource, call->form, each, call->now()) : std::move(each));

@@ -108,6 +108,8 @@ Result<Change> AppliedScale(Call& call, const PlanContext& context,
   applied.document["kind"] = call.resource().kind;
   applied.document["apiVersion"] = call.resource().group_version();
   applied.document.erase("status");
+  // Permission to scale does not cover labels, finalizers or owners.
+  applied.document["metadata"] = ScaleOf(call.resource(), applied.document)["metadata"];
   if (const ScalePaths& own = call.resource().scale; own.set != nullptr) {
     const int64_t replicas = IntAt(applied.document, {"spec", "replicas"});
     applied.document.erase("spec");
