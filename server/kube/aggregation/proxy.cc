@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "server/kube/text.h"
 
 namespace pintle::server::kube {
@@ -29,6 +30,20 @@ StatusError Unreachable(std::string_view why) {
   error.reason = "ServiceUnavailable";
   error.message = StrCat("error trying to reach service: ", why);
   return error;
+}
+
+// The request target, spelled so that any server reads it as the authorizer did. A server that
+// cleans paths would resolve "..", "." and "//" to another resource.
+Result<std::string> UnambiguousTarget(const net::HttpRequest& request) {
+  std::string path;
+  if (!net::PercentDecode(request.path, false, path))
+    return BadRequest(StrCat("invalid URL escape in ", Quoted(request.path)));
+  if (!path.ends_with('/')) path += '/';
+  if (Contains(path, "//") || Contains(path, "/./") || Contains(path, "/../"))
+    return BadRequest(R"(the path may not have an empty, "." or ".." segment)");
+  std::string target = absl::StrReplaceAll(request.path, {{"%2F", "/"}, {"%2f", "/"}});
+  if (!request.query.empty()) StrAppend(&target, "?", request.query);
+  return absl::StrReplaceAll(target, {{"#", "%23"}, {";", "%3B"}});
 }
 
 // Lives until the answer is whole, or the client is gone.
@@ -127,13 +142,15 @@ void PassOn(FaceContext& face, const RemoteApi& api, const User& user,
             const net::HttpRequest& request, const Reply& reply) {
   if (request.headers.Has("upgrade"))
     return reply.SendError(Unreachable("connections of another protocol are not passed on"));
+  Result<std::string> target = UnambiguousTarget(request);
+  if (!target.ok()) return reply.SendError(target.error());
   absl::StatusOr<CalleeClient::Reached> reached =
       face.callees.Reach(api.callee, absl::Seconds(10), /*shows_certificate=*/true,
                          *face.member.view(), reply.exchange->executor());
   if (!reached.ok()) return reply.SendError(Unreachable(std::string(reached.status().message())));
   net::HttpClientRequest passed;
   passed.method = request.method;
-  passed.target = request.query.empty() ? request.path : StrCat(request.path, "?", request.query);
+  passed.target = *std::move(target);
   for (const auto& [name, value] : request.headers.fields()) {
     if (IsPassedOn(name)) passed.headers.Add(name, value);
   }

@@ -20,6 +20,19 @@ void NarrowBySelector(const RequestInfo& info, Attributes& attributes) {
   attributes.node = selector->RequiredValue("spec.nodeName");
 }
 
+// The method decides: nothing in the path or query turns a write into a read.
+std::string RemoteVerb(const net::HttpRequest& request, bool has_name, bool watch_prefix) {
+  const std::string& method = request.method;
+  if (method == "POST") return "create";
+  if (method == "PUT") return "update";
+  if (method == "PATCH") return "patch";
+  if (method == "DELETE") return has_name ? "delete" : "deletecollection";
+  if (method != "GET" && method != "HEAD") return "";  // only the verb "*" matches
+  if (watch_prefix) return "watch";
+  if (has_name) return "get";
+  return QueryParameters::Parse(request.query).Flag("watch") ? "watch" : "list";
+}
+
 }  // namespace
 
 Attributes AttributesOf(UserPtr user, const RequestInfo& info) {
@@ -46,29 +59,25 @@ Attributes AttributesOfUnknown(UserPtr user, const net::HttpRequest& request,
   attributes.user = std::move(user);
   attributes.group = group;
   attributes.version = version;
-  std::vector<std::string_view> parts = Split(rest, '/');
-  const bool is_watch = parts.front() == "watch";  // as old clients ask
-  if (is_watch) parts.erase(parts.begin());
-  if (parts.size() > 2 && parts[0] == "namespaces") {
+  // Decoded before it is split, as the other server does. The proxy rejects a malformed path.
+  std::string path;
+  if (!net::PercentDecode(rest, false, path)) path = rest;
+  if (path.ends_with('/')) path.pop_back();
+  std::vector<std::string_view> parts = Split(path, '/');
+  const bool watch_prefix = parts.size() > 1 && parts[0] == "watch";
+  const bool proxy_prefix = parts.size() > 1 && parts[0] == "proxy";
+  if (watch_prefix || proxy_prefix) parts.erase(parts.begin());
+  if (parts.size() > 1 && parts[0] == "namespaces") {
     attributes.name_space = parts[1];
-    parts.erase(parts.begin(), parts.begin() + 2);
+    if (parts.size() > 2 && parts[2] != "status" && parts[2] != "finalize")
+      parts.erase(parts.begin(), parts.begin() + 2);
   }
   const auto part = [&](size_t i) { return i < parts.size() ? parts[i] : std::string_view(); };
   attributes.resource = part(0);
   attributes.name = part(1);
-  attributes.subresource = part(2);
-  const std::string& method = request.method;
-  const bool one = !attributes.name.empty();
-  const std::string_view watch = QueryParameters::Parse(request.query).Get("watch");
-  if (is_watch || watch == "true" || watch == "1") {
-    attributes.verb = "watch";
-  } else if (method == "GET" || method == "HEAD") {
-    attributes.verb = one ? "get" : "list";
-  } else if (method == "DELETE") {
-    attributes.verb = one ? "delete" : "deletecollection";
-  } else {
-    attributes.verb = method == "POST" ? "create" : method == "PUT" ? "update" : Lower(method);
-  }
+  if (!proxy_prefix) attributes.subresource = part(2);
+  attributes.verb =
+      proxy_prefix ? "proxy" : RemoteVerb(request, !attributes.name.empty(), watch_prefix);
   return attributes;
 }
 
