@@ -112,7 +112,7 @@ bool NodeAuthorizer::IsSecretOfVolume(const std::string& node, const std::string
     const Json spec = At(Read("", "persistentvolumes", "", volume), {"spec"});
     const bool is_its_volume = StringAt(spec, {"claimRef", "namespace"}) == name_space &&
                                StringAt(spec, {"claimRef", "name"}) == claim.substr(slash + 1);
-    const std::vector<std::string> secrets = SecretsIn(spec, name_space);
+    const std::vector<std::string> secrets = SecretsOfPersistentVolume(spec, name_space);
     return is_its_volume && std::find(secrets.begin(), secrets.end(), secret) != secrets.end();
   });
 }

@@ -12,22 +12,16 @@ namespace pintle::server::kube {
 namespace {
 
 constexpr std::string_view kClaims = "persistentvolumeclaims/";
+constexpr const char* kSourcesWithSecretRef[] = {"cephfs", "cinder",  "flexVolume", "iscsi",
+                                                 "rbd",    "scaleIO", "storageos"};
 
 const Resource& PodRow() {
   static const Resource& row = *FindResource("", "v1", "pods");
   return row;
 }
 
-// Calls `visit` with each member of `document` and of what is in it.
-template <typename Visit>
-void ForEachMember(const Json& document, const Visit& visit) {
-  if (!document.is_structured()) return;
-  for (const auto& [name, value] : document.items()) {
-    if (document.is_object()) visit(name, value);
-    ForEachMember(value, visit);
-  }
-}
-
+// Only typed references count, and only in the pod's namespace. Free-form maps such as
+// volumeAttributes can hold any key.
 class UsesOfPod {
  public:
   explicit UsesOfPod(const Json& pod)
@@ -40,15 +34,11 @@ class UsesOfPod {
     Add("serviceaccounts", StringAt(spec, {"serviceAccountName"}));
     for (const Json& secret : At(spec, {"imagePullSecrets"}))
       Add("secrets", StringAt(secret, {"name"}));
-    for (const char* part : {"containers", "initContainers", "ephemeralContainers", "volumes"}) {
-      for (const std::string& secret : SecretsIn(At(spec, {part}), name_space_))
-        used_.push_back(StrCat("secrets/", secret));
-      ForEachMember(At(spec, {part}), [&](const std::string& member, const Json& value) {
-        if (member == "configMap" || member == "configMapRef" || member == "configMapKeyRef")
-          Add("configmaps", StringAt(value, {"name"}));
-      });
+    for (const char* list : {"containers", "initContainers", "ephemeralContainers"}) {
+      for (const Json& container : At(spec, {list})) AddEnvironment(container);
     }
     for (const Json& volume : At(spec, {"volumes"})) {
+      AddVolumeSources(volume);
       Add("persistentvolumeclaims", StringAt(volume, {"persistentVolumeClaim", "claimName"}));
       if (!At(volume, {"ephemeral"}).is_null())
         Add("persistentvolumeclaims", StrCat(name, "-", StringAt(volume, {"name"})));
@@ -63,6 +53,30 @@ class UsesOfPod {
   }
 
  private:
+  void AddEnvironment(const Json& container) {
+    for (const Json& source : At(container, {"envFrom"})) {
+      Add("secrets", StringAt(source, {"secretRef", "name"}));
+      Add("configmaps", StringAt(source, {"configMapRef", "name"}));
+    }
+    for (const Json& variable : At(container, {"env"})) {
+      Add("secrets", StringAt(variable, {"valueFrom", "secretKeyRef", "name"}));
+      Add("configmaps", StringAt(variable, {"valueFrom", "configMapKeyRef", "name"}));
+    }
+  }
+
+  void AddVolumeSources(const Json& volume) {
+    Add("configmaps", StringAt(volume, {"configMap", "name"}));
+    Add("secrets", StringAt(volume, {"secret", "secretName"}));
+    Add("secrets", StringAt(volume, {"azureFile", "secretName"}));
+    Add("secrets", StringAt(volume, {"csi", "nodePublishSecretRef", "name"}));
+    for (const char* source : kSourcesWithSecretRef)
+      Add("secrets", StringAt(volume, {source, "secretRef", "name"}));
+    for (const Json& source : At(volume, {"projected", "sources"})) {
+      Add("secrets", StringAt(source, {"secret", "name"}));
+      Add("configmaps", StringAt(source, {"configMap", "name"}));
+    }
+  }
+
   void Add(const char* plural, const std::string& name) {
     if (!name.empty()) used_.push_back(StrCat(plural, "/", name_space_, "/", name));
   }
@@ -74,20 +88,21 @@ class UsesOfPod {
 
 }  // namespace
 
-std::vector<std::string> SecretsIn(const Json& document, const std::string& name_space) {
+std::vector<std::string> SecretsOfPersistentVolume(const Json& spec,
+                                                   const std::string& name_space) {
   std::vector<std::string> secrets;
   const auto add = [&](std::string place, const std::string& name) {
     if (!name.empty()) secrets.push_back(StrCat(place.empty() ? name_space : place, "/", name));
   };
-  ForEachMember(document, [&](const std::string& member, const Json& value) {
-    const bool refers = member == "secret" || member == "secretKeyRef" || member == "secretRef" ||
-                        member.ends_with("SecretRef");
-    // Those of a driver's controllers are nothing to a node.
-    if (refers && !member.starts_with("controller"))
-      add(StringAt(value, {"namespace"}), StringAt(value, {"name"}));
-    const std::string named = StringAt(value, {"secretName"});
-    if (value.is_object() && !named.empty()) add(StringAt(value, {"secretNamespace"}), named);
-  });
+  const auto add_reference = [&](const Json& reference) {
+    add(StringAt(reference, {"namespace"}), StringAt(reference, {"name"}));
+  };
+  add(StringAt(spec, {"azureFile", "secretNamespace"}),
+      StringAt(spec, {"azureFile", "secretName"}));
+  for (const char* source : kSourcesWithSecretRef) add_reference(At(spec, {source, "secretRef"}));
+  // A node does not get the Secrets of a CSI driver's controller.
+  for (const char* field : {"nodeExpandSecretRef", "nodePublishSecretRef", "nodeStageSecretRef"})
+    add_reference(At(spec, {"csi", field}));
   return secrets;
 }
 

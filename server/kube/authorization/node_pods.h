@@ -52,7 +52,7 @@ class NodePods {
 std::string NodeOfPod(std::string_view stored);
 // What a pod uses, itself included; sorted.
 std::vector<std::string> UsedBy(const Json& pod);
-// The secrets that a document refers to by `secretRef` and its like, as "namespace/name".
-std::vector<std::string> SecretsIn(const Json& document, const std::string& name_space);
+// The Secrets that a node needs to mount it, as "namespace/name". `name_space` is its claim's.
+std::vector<std::string> SecretsOfPersistentVolume(const Json& spec, const std::string& name_space);
 
 }  // namespace pintle::server::kube
