@@ -7,6 +7,7 @@
 #include "server/kube/custom/custom_rows.h"
 #include "server/kube/definition_cleanup.h"
 #include "server/kube/definition_status.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/stored_form.h"
 
@@ -54,7 +55,7 @@ RegistryPtr CustomKinds::registry() {
 }
 
 void CustomKinds::Take(const kv::KeyValueView& pair) {
-  const Json object = Json::parse(pair.value, nullptr, false);
+  const Json object = ParseBoundedJson(pair.value);
   const std::string name = StringAt(object, {"metadata", "name"});
   changed_ = true;
   Definition& definition = definitions_[name];

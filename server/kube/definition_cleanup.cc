@@ -8,6 +8,7 @@
 
 #include "server/kube/definition_status.h"
 #include "server/kube/object_meta.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/store_txn.h"
 #include "server/kube/stored_form.h"
@@ -69,7 +70,7 @@ class DefinitionCleanup : public std::enable_shared_from_this<DefinitionCleanup>
   }
 
   void AddObject(const kv::KeyValueView& pair, StoreTxn& txn) {
-    Json object = Json::parse(pair.value, nullptr, false);
+    Json object = ParseBoundedJson(pair.value);
     const bool is_held = !At(object, {"metadata", "finalizers"}).empty();
     if (is_held && IsBeingDeleted(object)) return;  // somebody is at it
     txn.guards.push_back({std::string(pair.key), pair.mod_revision});

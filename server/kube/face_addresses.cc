@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "server/kube/object_meta.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/random.h"
 #include "server/kube/read_range.h"
 #include "server/kube/resources/row_parts.h"
@@ -128,7 +129,7 @@ Result<std::vector<Json>> Announced(const KubeOptions& options, kv::LeaseId leas
   for (const kv::EncodedKeyValue& pair : found->kvs) {
     kv::KeyValueView parsed;
     if (!kv::ParseKeyValue(*pair, parsed)) continue;
-    const Json object = Json::parse(parsed.value, nullptr, false);
+    const Json object = ParseBoundedJson(parsed.value);
     if (parsed.key != own_key) {
       for (const Json& subset : At(object, {"subsets"})) subsets.push_back(subset);
     } else {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/escaping.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/text.h"
@@ -115,7 +116,7 @@ Result<ContinueToken> ContinueToken::Parse(std::string_view text) {
   std::string bytes;
   if (text.size() > kMaxToken || !absl::WebSafeBase64Unescape(std::string(text), &bytes))
     return refuse("continue key is not valid: illegal base64 data");
-  const Json json = Json::parse(bytes, nullptr, false);
+  const Json json = ParseBoundedJson(bytes);
   if (!json.is_object()) return refuse("continue key is not valid: invalid JSON");
   if (StringAt(json, {"v"}) != "meta.k8s.io/v1")
     return refuse(

@@ -60,6 +60,12 @@ Result<Done> DecodeCustom(const ExpectedType& type, Json& body, StrictProblems& 
   std::vector<std::string> unknown;
   PruneCustomObject(*type.shape->schema, body, &unknown);
   for (const std::string& path : unknown) AddUnknownField(problems, path);
+  // managedFields mirror each field this much deeper, and the stored object must stay readable.
+  constexpr int kManagedFieldsDepth = 6;
+  for (const auto& [name, value] : body.items()) {
+    if (name != "metadata" && MeasureJson(value).depth + kManagedFieldsDepth > kMaxJsonDepth)
+      return CannotBeHandled(type, "exceeded max depth");
+  }
   return Done{};
 }
 

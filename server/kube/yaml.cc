@@ -9,6 +9,7 @@
 
 #include "net/http.h"
 #include "server/kube/media.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/text.h"
 #include "server/kube/yaml_text.h"
 
@@ -27,24 +28,6 @@ struct YamlRefusal {
 
 [[noreturn]] void RefuseYaml(std::string_view why) {
   throw YamlRefusal{BadRequest(StrCat("error converting YAML to JSON: yaml: ", why))};
-}
-
-struct Extent {
-  size_t bytes = 2;
-  int depth = 0;
-};
-
-Extent Measure(const Json& value) {
-  Extent extent;
-  if (value.is_string()) extent.bytes += value.get_ref<const std::string&>().size();
-  if (!value.is_structured()) return extent;
-  for (const auto& [key, member] : value.items()) {
-    const Extent inner = Measure(member);
-    extent.bytes += inner.bytes + (value.is_object() ? key.size() + 3 : 1);
-    extent.depth = std::max(extent.depth, inner.depth);
-  }
-  ++extent.depth;
-  return extent;
 }
 
 // How a key is called in JSON.
@@ -117,7 +100,7 @@ class YamlReader : public YAML::EventHandler {
   };
   struct Anchored {
     Json value;
-    Extent extent;
+    JsonSize extent;
   };
 
   void Name(YAML::anchor_t anchor) {
@@ -142,7 +125,7 @@ class YamlReader : public YAML::EventHandler {
 
   void Finish(Json value, int line, YAML::anchor_t anchor) {
     if (anchor != YAML::NullAnchor) {
-      const Extent extent = Measure(value);
+      const JsonSize extent = MeasureJson(value);
       anchored_bytes_ += extent.bytes;
       if (anchored_bytes_ > kMostAnchoredBytes) throw YamlRefusal{TooLargeBody(kMostYamlBytes)};
       anchored_[anchor] = {value, extent};

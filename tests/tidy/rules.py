@@ -32,7 +32,7 @@ MAY_INCLUDE = [
     ("server/etcd/", ["base/", "kv/", "watch/", "proto/", "net/", "server/replica/", "server/backup/", "server/crypto/",
                       "server/etcd/", "server/version.h"]),
     ("server/kube/openapi/", ["base/", "server/kube/openapi/", "server/kube/resources/", "server/version.h"]),
-    ("server/kube/cel/", ["base/", "server/kube/cel/", "server/kube/resources/quantity.h"]),
+    ("server/kube/cel/", ["base/", "server/kube/cel/", "server/kube/openapi/json_write.h", "server/kube/resources/quantity.h"]),
     ("server/kube/resources/", ["base/", "server/kube/cel/", "server/kube/openapi/", "server/kube/resources/"]),
     ("server/kube/custom/", ["base/", "server/kube/custom/", "server/kube/openapi/", "server/kube/resources/",
                              "server/kube/text.h"]),

@@ -4,6 +4,7 @@
 
 #include "server/kube/aggregation/proxy.h"
 #include "server/kube/object_meta.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/plans.h"
 #include "server/kube/text.h"
 #include "server/kube/with_lease.h"
@@ -56,7 +57,7 @@ void Availability::Ask(const std::shared_ptr<const RemoteApi>& api) {
         if (!why.empty())
           return Tell(*api, false, "FailedDiscoveryCheck",
                       StrCat("failing or missing response: ", why));
-        face_.apis.Learn(api->name, KindsOf(*api, Json::parse(response->body, nullptr, false)));
+        face_.apis.Learn(api->name, KindsOf(*api, ParseBoundedJson(response->body)));
         Tell(*api, true, "Passed", "all checks passed");
       });
 }

@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/https_url.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/text.h"
 
@@ -149,7 +150,7 @@ void OidcTokens::Get(const std::string& url, absl::AnyInvocable<void(const Json&
       std::move(request),
       [this, then = std::move(then)](absl::StatusOr<net::HttpClientResponse> answer) mutable {
         if (!answer.ok() || answer->status != 200) return Finish();
-        const Json document = Json::parse(answer->body, nullptr, false);
+        const Json document = ParseBoundedJson(answer->body);
         if (!document.is_object()) return Finish();
         then(document);
       });

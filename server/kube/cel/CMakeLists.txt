@@ -7,4 +7,4 @@ pintle_library(pintle_kube_cel
     quantities.cc
     texts.cc
     tokens.cc
-  DEPS pintle_kube_quantity pintle_base nlohmann_json::nlohmann_json absl::status absl::statusor absl::strings absl::time PkgConfig::RE2)
+  DEPS pintle_kube_json pintle_kube_quantity pintle_base nlohmann_json::nlohmann_json absl::status absl::statusor absl::strings absl::time PkgConfig::RE2)

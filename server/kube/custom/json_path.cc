@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/text.h"
 
 namespace pintle::server::kube {
@@ -71,7 +72,7 @@ std::optional<JsonPath::Step> JsonPath::ParseBrackets(std::string_view inner) {
   if (std::optional<std::string> text = Unquote(wanted)) {
     step.wanted = *std::move(text);
   } else {
-    step.wanted = Json::parse(wanted, nullptr, false);
+    step.wanted = ParseBoundedJson(wanted);
     if (step.wanted.is_discarded()) return std::nullopt;
   }
   return step;

@@ -20,6 +20,14 @@ const std::vector<std::string_view>& DefinitionTexts() {
 }  // namespace pintle::server::kube
 ")
 
+# The parts that do not depend on resources/, which uses them.
+pintle_library(pintle_kube_json
+  SOURCES json_limits.cc json_write.cc
+  DEPS nlohmann_json::nlohmann_json)
+pintle_library(pintle_kube_schema
+  SOURCES message_table.cc schema.cc schema_parser.cc ${CMAKE_CURRENT_BINARY_DIR}/definition_texts.cc
+  DEPS pintle_base nlohmann_json::nlohmann_json absl::status absl::statusor)
+
 pintle_library(pintle_kube_openapi
   SOURCES
     custom_schema_json.cc
@@ -27,17 +35,12 @@ pintle_library(pintle_kube_openapi
     document.cc
     json_scan.cc
     json_text.cc
-    json_write.cc
-    message_table.cc
     operations.cc
     protobuf_decode.cc
     protobuf_document.cc
     protobuf_encode.cc
     scalars.cc
-    schema.cc
     schema_json.cc
-    schema_parser.cc
     transcoder.cc
     wire_text.cc
-    ${CMAKE_CURRENT_BINARY_DIR}/definition_texts.cc
-  DEPS pintle_base pintle_kube_resources nlohmann_json::nlohmann_json simdjson::simdjson absl::status absl::statusor absl::time)
+  DEPS pintle_base pintle_kube_json pintle_kube_resources pintle_kube_schema nlohmann_json::nlohmann_json simdjson::simdjson absl::status absl::statusor absl::time)

@@ -15,12 +15,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/schema.h"
 
 namespace pintle::server::kube {
-
-// Deepest nesting of a body: far above what any kind needs, far below what a stack stands.
-inline constexpr int kMaxJsonDepth = 100;
 
 // Strict decoding stops collecting here, as upstream does.
 inline constexpr size_t kMaxStrictProblems = 100;

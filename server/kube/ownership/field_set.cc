@@ -1,6 +1,7 @@
 #include "server/kube/ownership/field_set.h"
 
 #include "server/kube/openapi/decode.h"
+#include "server/kube/openapi/json_limits.h"
 
 namespace pintle::server::kube::ownership {
 namespace {
@@ -125,7 +126,7 @@ std::string ElementText(std::string_view element) {
   if (element[0] == 'f') return "." + value;
   if (element[0] == 'i') return "[" + value + "]";
   if (element[0] == 'v') return "[=" + value + "]";
-  const Json keys = Json::parse(value, nullptr, false);
+  const Json keys = ParseBoundedJson(value);
   if (!keys.is_object()) return "[" + value + "]";
   std::string text;
   for (const auto& [name, key] : keys.items())

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/other_version.h"
 #include "server/kube/resources/row_parts.h"
@@ -158,8 +159,9 @@ Json TakeAnnotation(Json& autoscaler, const char* name, Json::value_t type) {
   Json& annotations = autoscaler["metadata"]["annotations"];
   annotations.erase(name);
   if (annotations.empty()) autoscaler["metadata"].erase("annotations");
-  Json value = Json::parse(text, nullptr, false);
-  return value.type() == type ? value : Json();
+  Json value = ParseBoundedJson(text);
+  // It becomes part of the stored object, two levels down.
+  return value.type() == type && MeasureJson(value).depth + 2 <= kMaxJsonDepth ? value : Json();
 }
 
 void AutoscalerFromStored(Json& autoscaler) {

@@ -4,6 +4,7 @@
 
 #include "absl/strings/escaping.h"
 #include "server/kube/authentication/claims.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/text.h"
 
@@ -88,7 +89,7 @@ std::variant<Verdict, StatusError, BrokenAnswer> VerdictOf(const Webhook& hook, 
   std::string text;
   if (StringAt(response, {"patchType"}) != "JSONPatch" || !absl::Base64Unescape(patch, &text))
     return BrokenAnswer{"webhook returned a patch that is no JSONPatch"};
-  verdict.patch = Json::parse(text, nullptr, false);
+  verdict.patch = ParseBoundedJson(text);
   if (!verdict.patch.is_array()) return BrokenAnswer{"webhook returned a patch that is no list"};
   return verdict;
 }

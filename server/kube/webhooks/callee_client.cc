@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/stored_form.h"
@@ -55,7 +56,7 @@ absl::StatusOr<Json> AnswerOf(const absl::StatusOr<net::HttpClientResponse>& res
   if (!response.ok()) return response.status();
   if (response->status != 200)
     return absl::UnavailableError(StrCat("it answered with the status ", response->status));
-  Json answer = Json::parse(response->body, nullptr, false);
+  Json answer = ParseBoundedJson(response->body);
   if (!answer.is_object()) return absl::UnavailableError("its answer is no JSON object");
   return answer;
 }

@@ -1,0 +1,29 @@
+#include "server/kube/openapi/json_limits.h"
+
+#include <algorithm>
+#include <string>
+
+namespace pintle::server::kube {
+
+JsonSize MeasureJson(const nlohmann::json& value, int max_depth) {
+  JsonSize size;
+  if (value.is_string()) size.bytes += value.get_ref<const std::string&>().size();
+  if (!value.is_structured()) return size;
+  for (auto member = value.begin(); max_depth > 0 && member != value.end(); ++member) {
+    const JsonSize inner = MeasureJson(*member, max_depth - 1);
+    size.bytes += inner.bytes + (value.is_object() ? member.key().size() + 3 : 1);
+    size.depth = std::max(size.depth, inner.depth);
+  }
+  ++size.depth;
+  return size;
+}
+
+nlohmann::json ParseBoundedJson(std::string_view text) {
+  constexpr int kMaxDepth = kMaxJsonDepth + 10;  // an object inside a review
+  // The library's parser and destructor do not recurse.
+  nlohmann::json value = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
+  if (MeasureJson(value, kMaxDepth).depth > kMaxDepth) return nlohmann::json::value_t::discarded;
+  return value;
+}
+
+}  // namespace pintle::server::kube

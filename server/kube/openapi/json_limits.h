@@ -1,0 +1,26 @@
+// Size and depth of JSON documents. Copying, comparing and writing a document all recurse, so
+// untrusted input must pass the depth limit first. Pure; any thread.
+#pragma once
+
+#include <cstddef>
+#include <nlohmann/json.hpp>
+#include <string_view>
+
+namespace pintle::server::kube {
+
+// Deepest nesting of a body: far above what any kind needs, far below what a stack stands.
+inline constexpr int kMaxJsonDepth = 100;
+
+struct JsonSize {
+  size_t bytes = 2;  // roughly, as compact text
+  int depth = 0;     // 0 for a scalar
+};
+
+// Safe on any document: it stops descending one level beyond `max_depth`.
+JsonSize MeasureJson(const nlohmann::json& value, int max_depth = kMaxJsonDepth);
+
+// For JSON that is not a request body: annotations, and responses of other servers. Returns a
+// discarded value if the text is invalid or much deeper than an object may be.
+nlohmann::json ParseBoundedJson(std::string_view text);
+
+}  // namespace pintle::server::kube
