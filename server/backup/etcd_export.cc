@@ -38,7 +38,7 @@ std::string MemberJson(const replica::ClusterMember& member) {
   if (member.is_learner) json["isLearner"] = true;
   if (!member.name.empty()) json["name"] = member.name;
   if (!member.client_urls.empty()) json["clientURLs"] = member.client_urls;
-  return json.dump();
+  return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
 std::vector<uint64_t> Numbers(const std::vector<raft::MemberId>& ids) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "server/kube/openapi/decode.h"
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/patch.h"
 #include "server/kube/text.h"
 
@@ -113,7 +114,7 @@ Result<Json> CheckMergeKeys(const Json& list, const MergeRule& rule) {
   if (rule.merge_key.empty()) return Json();
   for (const Json& item : list) {
     if (!item.is_object() || !item.contains(rule.merge_key))
-      return Unfit(StrCat(item.dump(), ": does not contain declared merge key: ", rule.merge_key));
+      return Unfit(StrCat(Dump(item), ": does not contain declared merge key: ", rule.merge_key));
   }
   return Json();
 }
@@ -126,7 +127,7 @@ Result<Json> Merger::MergeMap(Json original, Json patch, const Definition* defin
     if (kind == "delete") return Json(Json::object());
     if (kind == "replace") return WithoutDirectives(patch);
     if (kind != "merge")
-      return Unfit(StrCat(kind.dump(), ": Unknown patch type found: ", kind.dump()));
+      return Unfit(StrCat(Dump(kind), ": Unknown patch type found: ", Dump(kind)));
   }
   KUBE_RETURN_IF_ERROR(RetainKeys(original, patch));
   KUBE_RETURN_IF_ERROR(OrderedLists(original, patch, definition, depth));
@@ -141,7 +142,7 @@ Result<Done> Merger::RetainKeys(Json& original, Json& patch) {
   if (found == patch.end()) return Done{};
   const Json retained = *found;
   patch.erase(found);
-  if (!retained.is_array()) return Unfit(StrCat(retained.dump(), ": wrong $retainKeys"));
+  if (!retained.is_array()) return Unfit(StrCat(Dump(retained), ": wrong $retainKeys"));
   const auto listed = [&](const std::string& name) {
     return std::find(retained.begin(), retained.end(), Json(name)) != retained.end();
   };
@@ -169,13 +170,13 @@ Result<Done> Merger::OrderedLists(Json& original, Json& patch, const Definition*
     const Json changes = patch.value(field, Json());
     if (!order.is_array() || !(changes.is_array() || changes.is_null()) ||
         !(server.is_array() || server.is_null()))
-      return Unfit(StrCat(order.dump(), ": wrong $setElementOrder of ", field));
+      return Unfit(StrCat(Dump(order), ": wrong $setElementOrder of ", field));
     if (!rule.merge_list) continue;  // an atomic list: the patch's value stands for itself
     KUBE_RETURN_IF_ERROR(CheckMergeKeys(order, rule));
     for (const Json& item : changes.is_array() ? changes : Json::array()) {
       const bool deletion = item.is_object() && item.value("$patch", Json()) == "delete";
       if (!deletion && IndexOf(order, item, rule) < 0)
-        return Unfit(StrCat(order.dump(), ": the order in patch list doesn't match the ", directive,
+        return Unfit(StrCat(Dump(order), ": the order in patch list doesn't match the ", directive,
                             " list"));
     }
     // A null for the list deletes it; that is a matter of the field itself.
@@ -201,7 +202,7 @@ Result<Done> Merger::DeletionLists(Json& original, Json& patch) {
     const std::string field = it.key().substr(kDeleteFromPrimitiveList.size());
     const Json gone = *it;
     it = patch.erase(it);
-    if (!gone.is_array()) return Unfit(StrCat(gone.dump(), ": wrong deletion list"));
+    if (!gone.is_array()) return Unfit(StrCat(Dump(gone), ": wrong deletion list"));
     const auto list = original.find(field);
     if (list == original.end() || !list->is_array()) continue;
     Json kept = Json::array();
@@ -273,8 +274,7 @@ Result<Json> Merger::SpecialItems(Json original, const Json& patch, const MergeR
       replaced = true;
     } else if (*directive == "delete") {
       if (rule.merge_key.empty() || !item.contains(rule.merge_key))
-        return Unfit(
-            StrCat(item.dump(), ": does not contain declared merge key: ", rule.merge_key));
+        return Unfit(StrCat(Dump(item), ": does not contain declared merge key: ", rule.merge_key));
       Json kept = Json::array();
       for (const Json& each : original) {
         if (!SameItem(each, item, rule)) kept.push_back(each);
@@ -285,7 +285,7 @@ Result<Json> Merger::SpecialItems(Json original, const Json& patch, const MergeR
       plain.erase(kPatch);
       ordinary_patch.push_back(std::move(plain));
     } else {
-      return Unfit(StrCat(directive->dump(), ": Unknown patch type found: ", directive->dump()));
+      return Unfit(StrCat(Dump(*directive), ": Unknown patch type found: ", Dump(*directive)));
     }
   }
   if (replaced) return WithoutDirectives(ordinary_patch);

@@ -10,6 +10,7 @@
 #include "net/http.h"
 #include "server/kube/media.h"
 #include "server/kube/openapi/json_limits.h"
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/text.h"
 #include "server/kube/yaml_text.h"
 
@@ -33,8 +34,8 @@ struct YamlRefusal {
 // How a key is called in JSON.
 std::string KeyText(const Json& key) {
   if (key.is_string()) return key.get<std::string>();
-  if (key.is_boolean() || key.is_number()) return key.dump();
-  RefuseYaml(StrCat("invalid map key: ", key.dump(-1, ' ', false, Json::error_handler_t::replace)));
+  if (key.is_boolean() || key.is_number()) return Dump(key);
+  RefuseYaml(StrCat("invalid map key: ", Dump(key)));
 }
 
 // Builds JSON out of the parser's events, so that sizes and depth are seen before memory is spent.
@@ -163,8 +164,8 @@ class YamlReader : public YAML::EventHandler {
 
   void Repeated(const Level& level) {
     if (problems_ == nullptr || problems_->yaml.size() >= kMaxStrictProblems) return;
-    problems_->yaml.push_back(StrCat("line ", level.key_line + 1, ": key ", Json(level.key).dump(),
-                                     " already set in map"));
+    problems_->yaml.push_back(
+        StrCat("line ", level.key_line + 1, ": key ", Dump(level.key), " already set in map"));
   }
 
   // Later keys win, merged or not; of several maps the first does.

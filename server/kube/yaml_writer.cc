@@ -121,7 +121,7 @@ class YamlWriter {
 
   void Scalar(const Json& value, int indent) {
     if (!value.is_string()) {
-      out_ += value.dump();
+      out_ += Dump(value);
       return;
     }
     const std::string& text = value.get_ref<const std::string&>();

@@ -91,6 +91,8 @@ def check_layers(path, text):
         return []
     roots = tuple(dict.fromkeys(p.split("/")[0] + "/" for p, _ in MAY_INCLUDE))
     out = []
+    if path.startswith("server/kube/") and "/json_write." not in path and re.search(r"(\.|->)dump\(", text):
+        out.append(f"{path}: dump() throws on invalid UTF-8: use Dump (server/kube/openapi/json_write.h)")
     for inc in includes(text):
         if inc.startswith(roots) and not any(inc.startswith(a) for a in allowed):
             out.append(f"{path}: may not include {inc} (ARCHITECTURE.md, who may include whom)")

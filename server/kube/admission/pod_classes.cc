@@ -6,6 +6,7 @@
 
 #include "server/kube/admission/steps.h"
 #include "server/kube/object_meta.h"
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/text.h"
 
@@ -96,7 +97,7 @@ Result<Done> SetPodPriority(AdmissionRequest& request, Json& pod) {
   }
   const int64_t priority = IntAt(found, {"value"});
   if (!SetDefault(spec, "priority", priority) && spec["priority"] != priority)
-    return SetByHand(request, pod, "integer value of priority", spec["priority"].dump(),
+    return SetByHand(request, pod, "integer value of priority", Dump(spec["priority"]),
                      StrCat(priority));
   std::string policy = StringAt(found, {"preemptionPolicy"});
   if (policy.empty()) policy = "PreemptLowerPriority";

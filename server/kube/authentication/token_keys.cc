@@ -5,6 +5,7 @@
 
 #include "base/status_macros.h"
 #include "server/crypto/sealed.h"
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/stored_form.h"
 
@@ -128,7 +129,7 @@ Result<WritePlan> TokenKeys::PlanRenewal(const kv::ReadView& view, absl::Time no
   kept.push_back({{"made", absl::ToUnixSeconds(now)}, {"key", crypto::NewRsaKey()}});
   plan.txn.guards.push_back({kKey, there.mod_revision});
   plan.txn.puts.push_back(
-      {kKey, crypto::Seal(sealing_key_, kKey, Json({{"keys", kept}}).dump()), kv::LeaseId()});
+      {kKey, crypto::Seal(sealing_key_, kKey, Dump(Json({{"keys", kept}}))), kv::LeaseId()});
   return plan;
 }
 

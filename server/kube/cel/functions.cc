@@ -11,6 +11,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/time/time.h"
+#include "server/kube/openapi/json_write.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -358,10 +359,9 @@ CelResult ToText(CelArguments arguments) {
   const CelValue& value = arguments[0];
   if (value.json->is_string()) return value;
   if (value.json->is_structured()) return NoOverload();
-  if (value.type == Type::kJson) return CelValue::Of(value.json->dump());
+  if (value.type == Type::kJson) return CelValue::Of(Dump(*value.json));
   const absl::Duration span = absl::Nanoseconds(value.json->get<int64_t>());
-  if (value.type == Type::kDuration)
-    return CelValue::Of(Json(absl::ToDoubleSeconds(span)).dump() + "s");
+  if (value.type == Type::kDuration) return CelValue::Of(Dump(absl::ToDoubleSeconds(span)) + "s");
   return CelValue::Of(
       absl::FormatTime(absl::RFC3339_full, absl::UnixEpoch() + span, absl::UTCTimeZone()));
 }

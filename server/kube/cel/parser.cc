@@ -7,6 +7,7 @@
 #include "server/kube/cel/expression.h"
 #include "server/kube/cel/functions.h"
 #include "server/kube/cel/tokens.h"
+#include "server/kube/openapi/json_write.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -67,7 +68,7 @@ class CelParser {
   absl::Status Unexpected() const {
     const CelToken& token = Now();
     const std::string seen = token.kind == CelToken::Kind::kEnd     ? "end of input"
-                             : token.kind == CelToken::Kind::kValue ? token.value.dump()
+                             : token.kind == CelToken::Kind::kValue ? Dump(token.value)
                                                                     : "'" + token.text + "'";
     return absl::InvalidArgumentError("syntax error: unexpected " + seen);
   }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_replace.h"
 #include "base/status_macros.h"
 #include "server/kube/cel/functions.h"
+#include "server/kube/openapi/json_write.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -54,7 +55,7 @@ CelResult FindAll(CelArguments arguments) {
 
 std::string ShownValue(const Json& value) {
   if (value.is_string()) return value.get<std::string>();
-  if (!value.is_structured()) return value.dump();
+  if (!value.is_structured()) return Dump(value);
   std::string text;
   for (auto it = value.begin(); it != value.end(); ++it) {
     if (!text.empty()) text += ", ";

@@ -10,6 +10,7 @@
 #include "server/kube/custom/json_path.h"
 #include "server/kube/custom/merge_definition.h"
 #include "server/kube/custom/values.h"
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/structural_schema.h"
 
@@ -37,7 +38,7 @@ std::string ReversedGroup(std::string group) {
 }
 
 std::string CellText(const Json& value) {
-  return value.is_string() ? value.get<std::string>() : value.dump();
+  return value.is_string() ? value.get<std::string>() : Dump(value);
 }
 
 struct CustomColumn {
@@ -122,7 +123,7 @@ void AddShape(const Json& definition, const Json& version, Resource& row) {
   auto shape = std::make_shared<CustomShape>();
   shape->schema = ParseStructuralSchema(schema);
   shape->merge = MakeMergeDefinition(schema);
-  shape->openapi = schema.dump();
+  shape->openapi = Dump(schema);
   row.shape = shape;
   row.set_defaults = [shape](Json& object) { DefaultCustomValue(*shape->schema, object); };
   row.validate = [shape](const Json& object, const Json* old, FieldErrors& errors) {

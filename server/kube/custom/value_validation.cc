@@ -5,6 +5,7 @@
 
 #include "absl/time/time.h"
 #include "server/kube/custom/values.h"
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/validation.h"
 
@@ -71,7 +72,7 @@ bool HasType(Type type, const Json& value) {
 std::string NumberText(double number) {
   if (std::floor(number) == number && std::abs(number) < 1e15)
     return std::to_string(static_cast<int64_t>(number));
-  return Json(number).dump();
+  return Dump(number);
 }
 
 int64_t CountCharacters(const std::string& text) {
@@ -150,7 +151,7 @@ void ValueChecker::CheckText(const ValueRules& rules, const Json& value, const s
   if (rules.expression != nullptr && !re2::RE2::PartialMatch(text, *rules.expression))
     Refuse(at, value, "should match '" + rules.pattern + "'");
   if (!MatchesFormat(rules.format, text))
-    Refuse(at, value, "must be of type " + rules.format + ": " + value.dump());
+    Refuse(at, value, "must be of type " + rules.format + ": " + Dump(value));
 }
 
 void ValueChecker::CheckSizes(const ValueRules& rules, const Json& value, const std::string& at) {
@@ -176,8 +177,8 @@ void ValueChecker::CheckAllowed(const ValueRules& rules, const Json& value, cons
   std::string message = "Unsupported value: " + GoText(value);
   const char* separator = ": supported values: ";
   for (const Json& each : rules.allowed) {
-    const std::string text = each.is_string() ? each.get<std::string>() : each.dump();
-    message += separator + Json(text).dump();
+    const std::string text = each.is_string() ? each.get<std::string>() : Dump(each);
+    message += separator + Dump(text);
     separator = ", ";
   }
   errors_.push_back({FieldError::Type::kNotSupported, at, std::move(message)});
@@ -200,7 +201,7 @@ size_t ValueChecker::CountMatches(const std::vector<StructuralSchemaPtr>& schema
 void ValueChecker::CheckJunctors(const ValueRules& rules, const Json& value,
                                  const std::string& at) {
   const auto refuse = [&](const std::string& what) {
-    AddInvalid(errors_, "<nil>", "", Json(at).dump() + " " + what);
+    AddInvalid(errors_, "<nil>", "", Dump(at) + " " + what);
   };
   FieldErrors why;
   if (!rules.any_of.empty() && CountMatches(rules.any_of, value, at, why) == 0) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/openapi/scalars.h"
 #include "server/kube/resources/quantity.h"
 
@@ -61,7 +62,7 @@ std::string GoValue(const Json& value, bool with_digits) {
     case Json::value_t::object:
       return "object";
     default:
-      return with_digits ? "number " + value.dump() : "number";
+      return with_digits ? "number " + Dump(value) : "number";
   }
 }
 
@@ -225,7 +226,7 @@ absl::Status DecodeQuantity(Json& value) {
         "quantities must match the regular expression "
         "'^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'");
   }
-  const std::string text = value.is_string() ? value.get_ref<const std::string&>() : value.dump();
+  const std::string text = value.is_string() ? value.get_ref<const std::string&>() : Dump(value);
   PINTLE_ASSIGN_OR_RETURN(const Quantity quantity, Quantity::Parse(text));
   value = quantity.Canonical();
   return absl::OkStatus();
@@ -237,7 +238,7 @@ absl::Status DecodeIntOrString(const Json& value) {
   const double number = value.get<double>();
   if (number < std::numeric_limits<int32_t>::min() ||
       number > std::numeric_limits<int32_t>::max()) {
-    return absl::InvalidArgumentError("json: cannot unmarshal number " + value.dump() +
+    return absl::InvalidArgumentError("json: cannot unmarshal number " + Dump(value) +
                                       " into Go value of type int32");
   }
   return absl::OkStatus();

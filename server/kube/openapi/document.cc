@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/openapi/operations.h"
 #include "server/kube/openapi/protobuf_document.h"
 #include "server/kube/openapi/schema_json.h"
@@ -70,7 +71,7 @@ Json OpenApiDocuments::MakeV2() const {
 
 const OpenApiDocuments::Body& OpenApiDocuments::V2Json() {
   const std::lock_guard lock(mutex_);
-  if (v2_json_.bytes.empty()) v2_json_ = MakeBody(MakeV2().dump());
+  if (v2_json_.bytes.empty()) v2_json_ = MakeBody(Dump(MakeV2()));
   return v2_json_;
 }
 
@@ -121,7 +122,7 @@ void OpenApiDocuments::MakeAllV3() {
   for (const Resource* resource : resources_) {
     std::string path = GroupVersionPath(*resource);
     if (v3_.contains(path)) continue;
-    Body body = MakeBody(MakeV3(path).dump());
+    Body body = MakeBody(Dump(MakeV3(path)));
     v3_.emplace(std::move(path), std::move(body));
   }
 }
@@ -134,7 +135,7 @@ const OpenApiDocuments::Body& OpenApiDocuments::V3Index() {
   for (const auto& [path, body] : v3_) {
     index["paths"][path]["serverRelativeURL"] = "/openapi/v3/" + path + "?hash=" + body.hash;
   }
-  v3_index_ = MakeBody(index.dump());
+  v3_index_ = MakeBody(Dump(index));
   return v3_index_;
 }
 

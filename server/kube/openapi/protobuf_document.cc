@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "base/byte_codec.h"
+#include "server/kube/openapi/json_write.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -44,7 +45,7 @@ void AppendExtensions(std::string& out, uint32_t field, const Json& object) {
   for (const auto& [name, value] : object.items()) {
     if (!name.starts_with("x-")) continue;
     std::string any;
-    AppendBytesField(any, 2, value.dump() + "\n");
+    AppendBytesField(any, 2, Dump(value) + "\n");
     AppendNamed(out, field, name, any);
   }
 }

@@ -2,6 +2,7 @@
 
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_limits.h"
+#include "server/kube/openapi/json_write.h"
 
 namespace pintle::server::kube::ownership {
 namespace {
@@ -130,7 +131,7 @@ std::string ElementText(std::string_view element) {
   if (!keys.is_object()) return "[" + value + "]";
   std::string text;
   for (const auto& [name, key] : keys.items())
-    text += (text.empty() ? "" : ",") + name + "=" + key.dump();
+    text += (text.empty() ? "" : ",") + name + "=" + Dump(key);
   return "[" + text + "]";
 }
 

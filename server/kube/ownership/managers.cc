@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "server/kube/openapi/decode.h"
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/ownership/merge.h"
 #include "server/kube/resources/row_parts.h"
 
@@ -142,9 +143,9 @@ void AddUpdate(Json& managed, const Write& write, std::string_view manager, Fiel
 }
 
 std::string ManagerText(const Json& entry) {
-  std::string text = Json(StringAt(entry, {"manager"})).dump();
+  std::string text = Dump(StringAt(entry, {"manager"}));
   const std::string subresource = StringAt(entry, {"subresource"});
-  if (!subresource.empty()) text += " with subresource " + Json(subresource).dump();
+  if (!subresource.empty()) text += " with subresource " + Dump(subresource);
   if (StringAt(entry, {"operation"}) == kUpdate)
     text += " using " + StringAt(entry, {"apiVersion"});
   return text;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "server/kube/openapi/json_limits.h"
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/other_version.h"
 #include "server/kube/resources/row_parts.h"
@@ -148,8 +149,7 @@ Json CpuMetric(const char* part, Json values) {
 
 void Annotate(Json& autoscaler, const char* name, const Json& value) {
   if (value.empty()) return;
-  MakeObject(MakeObject(autoscaler, "metadata"), "annotations")[name] =
-      value.dump(-1, ' ', false, Json::error_handler_t::replace);
+  MakeObject(MakeObject(autoscaler, "metadata"), "annotations")[name] = Dump(value);
 }
 
 // What the annotation says, or null when it is not there or no JSON of that type; it goes.

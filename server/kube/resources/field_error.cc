@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "server/kube/openapi/json_write.h"
+
 namespace pintle::server::kube {
 namespace {
 
@@ -23,7 +25,7 @@ std::string GoText(const Json& value) {
     std::string text = "[]string{";
     for (const Json& item : value) {
       if (text.back() != '{') text += ", ";
-      text += item.dump();
+      text += Dump(item);
     }
     return text + "}";
   }
@@ -31,11 +33,11 @@ std::string GoText(const Json& value) {
     std::string text = "map[string]string{";
     for (const auto& [key, item] : value.items()) {
       if (text.back() != '{') text += ", ";
-      text += Json(key).dump() + ":" + item.dump();
+      text += Dump(key) + ":" + Dump(item);
     }
     return text + "}";
   }
-  return value.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return Dump(value);
 }
 
 void AddRequired(FieldErrors& errors, std::string field, std::string_view detail) {

@@ -1,6 +1,7 @@
 #include <string>
 #include <string_view>
 
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/metrics.h"
@@ -100,7 +101,7 @@ std::vector<Json> AutoscalerCells(const Json& object, absl::Time now) {
       StringAt(object, {"metadata", "name"}),
       StringAt(spec, {"scaleTargetRef", "kind"}) + "/" + StringAt(spec, {"scaleTargetRef", "name"}),
       FormatMetrics(At(spec, {"metrics"}), At(object, {"status", "currentMetrics"})),
-      least.is_null() ? "<unset>" : least.dump(),
+      least.is_null() ? "<unset>" : Dump(least),
       IntAt(spec, {"maxReplicas"}),
       IntAt(object, {"status", "currentReplicas"}),
       ObjectAge(object, now)};

@@ -1,6 +1,7 @@
 #include <optional>
 #include <string>
 
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/age.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/job_spec.h"
@@ -160,7 +161,7 @@ std::string JobState(const Json& object) {
 std::string JobCompletions(const Json& object) {
   const std::string done = std::to_string(IntAt(object, {"status", "succeeded"}));
   const Json& wanted = At(object, {"spec", "completions"});
-  if (wanted.is_number()) return done + "/" + wanted.dump();
+  if (wanted.is_number()) return done + "/" + Dump(wanted);
   const int64_t parallelism = IntAt(object, {"spec", "parallelism"});
   return done + "/1" + (parallelism > 1 ? " of " + std::to_string(parallelism) : "");
 }

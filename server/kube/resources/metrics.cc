@@ -2,6 +2,7 @@
 
 #include <string_view>
 
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
@@ -95,7 +96,7 @@ void ValidateMetricSource(const MetricKind& kind, const Json& source, const std:
 
 std::string TextOr(const Json& values, const char* name, const char* otherwise) {
   const Json& value = At(values, {name});
-  if (value.is_number()) return value.dump() + "%";
+  if (value.is_number()) return Dump(value) + "%";
   return value.is_string() ? value.get<std::string>() : otherwise;
 }
 

@@ -1,5 +1,6 @@
 #include <set>
 
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
@@ -48,9 +49,9 @@ void ValidateTaints(const Json& spec, FieldErrors& errors) {
                       {"NoSchedule", "PreferNoSchedule", "NoExecute"});
     }
     if (!seen.insert(key + ":" + effect).second) {
-      errors.push_back({FieldError::Type::kDuplicate, field,
-                        "Duplicate value: {\"Key\":" + Json(key).dump() +
-                            ",\"Effect\":" + Json(effect).dump() + "}"});
+      errors.push_back(
+          {FieldError::Type::kDuplicate, field,
+           "Duplicate value: {\"Key\":" + Dump(key) + ",\"Effect\":" + Dump(effect) + "}"});
     }
   }
 }

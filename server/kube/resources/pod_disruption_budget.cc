@@ -1,6 +1,7 @@
 #include <string>
 
 #include "absl/strings/numbers.h"
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
@@ -44,7 +45,7 @@ std::vector<Json> DisruptionBudgetCells(const Json& object, absl::Time now) {
     const Json& limit = At(object, {"spec", name});
     cells.emplace_back(limit.is_null()     ? "N/A"
                        : limit.is_string() ? limit.get<std::string>()
-                                           : limit.dump());
+                                           : Dump(limit));
   }
   cells.emplace_back(IntAt(object, {"status", "disruptionsAllowed"}));
   cells.emplace_back(ObjectAge(object, now));

@@ -2,6 +2,7 @@
 
 #include <absl/strings/numbers.h>
 
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod_spec.h"
 #include "server/kube/resources/row_parts.h"
@@ -22,8 +23,8 @@ std::string GoSelector(const Json& selector) {
   for (const Json& expression : expressions) {
     if (text.back() != '{') text += ", ";
     const Json& values = At(expression, {"values"});
-    text += "v1.LabelSelectorRequirement{Key:" + At(expression, {"key"}).dump() +
-            ", Operator:" + At(expression, {"operator"}).dump() +
+    text += "v1.LabelSelectorRequirement{Key:" + Dump(At(expression, {"key"})) +
+            ", Operator:" + Dump(At(expression, {"operator"})) +
             ", Values:" + (values.is_array() ? GoText(values) : std::string("[]string(nil)")) + "}";
   }
   return text + "}}";
