@@ -14,6 +14,7 @@
 #include "server/kube/authorization/node_authorizer.h"
 #include "server/kube/object_meta.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 #include "server/kube/text.h"
 
 namespace pintle::server::kube {
@@ -162,7 +163,7 @@ std::string AgainstPodStatus(const std::string& node, const Json& pod, const Jso
   const std::string who = StrCat("node ", Quoted(node));
   if (StringAt(old, {"spec", "nodeName"}) != node)
     return StrCat(who, " can only update pod status for pods with spec.nodeName set to itself");
-  if (!SemanticEqual(At(pod, {"metadata", "labels"}), At(old, {"metadata", "labels"})))
+  if (!StringMapsEqual(At(pod, {"metadata", "labels"}), At(old, {"metadata", "labels"})))
     return StrCat(who, " cannot update labels through pod status");
   // By its claims a pod gets devices, and its node sees them. The first text is upstream's as it
   // is.

@@ -85,4 +85,5 @@ pintle_library(pintle_kube_resources
     workload.cc
     container_restart.cc
     pod_resources.cc
+    typed_equal.cc
   DEPS pintle_kube_cel pintle_kube_json pintle_kube_schema pintle_kube_quantity nlohmann_json::nlohmann_json absl::flat_hash_map absl::status absl::statusor absl::strings absl::time PkgConfig::RE2)

@@ -1,6 +1,7 @@
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
@@ -34,7 +35,7 @@ void ValidateConfigMap(const Json& object, const Json* old, FieldErrors& errors)
   constexpr const char* kFixed = "field is immutable when `immutable` is set";
   if (At(object, {"immutable"}) != true) AddForbidden(errors, "immutable", kFixed);
   for (const char* name : {"data", "binaryData"}) {
-    if (!SemanticEqual(At(object, {name}), At(*old, {name}))) AddForbidden(errors, name, kFixed);
+    if (!StringMapsEqual(At(object, {name}), At(*old, {name}))) AddForbidden(errors, name, kFixed);
   }
 }
 

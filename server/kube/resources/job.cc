@@ -7,6 +7,7 @@
 #include "server/kube/resources/job_spec.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
 #include "server/kube/resources/workload.h"
 
@@ -102,7 +103,8 @@ void ValidateJobTemplateUpdate(const Json& object, const Json& old, FieldErrors&
     }
     allowed["spec"]["affinity"]["nodeAffinity"] = At(wanted, {"spec", "affinity", "nodeAffinity"});
   }
-  ValidateImmutable(wanted, allowed, "spec.template", errors);
+  if (!TypedEqual("core.v1.PodTemplateSpec", wanted, allowed))
+    AddInvalid(errors, "spec.template", wanted, "field is immutable");
 }
 
 void ValidateJobUpdate(const Json& object, const Json& old, FieldErrors& errors) {

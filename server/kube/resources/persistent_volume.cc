@@ -5,6 +5,7 @@
 #include "server/kube/resources/pod_parts.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/storage_systems.h"
+#include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
 #include "server/kube/resources/volumes.h"
 
@@ -79,7 +80,9 @@ void ValidateVolumePlace(const Json& spec, const std::string& source, FieldError
 
 void ValidateVolumeUpdate(const Json& spec, const Json& old_spec, FieldErrors& errors) {
   for (const VolumeSource& kind : kPersistentSources) {
-    if (SemanticEqual(At(spec, {kind.name}), At(old_spec, {kind.name}))) continue;
+    if (TypedEqual("core.v1.PersistentVolumeSpec", {{kind.name, At(spec, {kind.name})}},
+                   {{kind.name, At(old_spec, {kind.name})}}))
+      continue;
     AddForbidden(errors, "spec.persistentvolumesource",
                  "spec.persistentvolumesource is immutable after creation");
     break;

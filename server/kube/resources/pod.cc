@@ -33,6 +33,25 @@ void PreparePodForCreate(Json& object, absl::Time) {
                     {"message", "Scheduling is blocked due to non-empty scheduling gates"}}});
 }
 
+// These annotations act like fields of the spec, and are as immutable.
+void ValidatePodAnnotationsUpdate(const Json& pod, const Json& old, FieldErrors& errors) {
+  const auto forbid = [&](const std::string& key, const std::string& change) {
+    const bool is_mirror = key == kMirrorAnnotation;
+    if (!is_mirror && !key.starts_with("container.apparmor.security.beta.kubernetes.io/")) return;
+    AddForbidden(
+        errors, Keyed("metadata.annotations", key),
+        "may not " + change + (is_mirror ? " mirror pod annotation" : " AppArmor annotations"));
+  };
+  const Json& before = At(old, {"metadata", "annotations"});
+  const Json& after = At(pod, {"metadata", "annotations"});
+  for (const auto& [key, value] : before.items()) {
+    if (At(after, {key}) != value) forbid(key, "remove or update");
+  }
+  for (const auto& [key, value] : after.items()) {
+    if (!before.contains(key)) forbid(key, "add");
+  }
+}
+
 void ValidatePod(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
   ValidatePodSpec(spec, "spec", /*is_template=*/false, errors);
@@ -41,7 +60,10 @@ void ValidatePod(const Json& object, const Json* old, FieldErrors& errors) {
     AddInvalid(errors, Keyed("metadata.annotations", kMirrorAnnotation), mirror,
                "must set spec.nodeName if mirror pod annotation is set");
   }
-  if (old != nullptr) return ValidatePodSpecUpdate(spec, At(*old, {"spec"}), errors);
+  if (old != nullptr) {
+    ValidatePodAnnotationsUpdate(object, *old, errors);
+    return ValidatePodSpecUpdate(spec, At(*old, {"spec"}), errors);
+  }
   if (!At(spec, {"ephemeralContainers"}).empty()) {
     AddForbidden(errors, "spec.ephemeralContainers", "cannot be set on create");
   }

@@ -4,6 +4,7 @@
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod_spec.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -122,7 +123,7 @@ void ValidatePodSpecUpdate(const Json& spec, const Json& old_spec, FieldErrors& 
       IntAt(spec, {"terminationGracePeriodSeconds"}) == 1) {
     allowed["terminationGracePeriodSeconds"] = 1;
   }
-  if (errors.size() == before && !SemanticEqual(spec, allowed)) {
+  if (errors.size() == before && !TypedEqual("core.v1.PodSpec", spec, allowed)) {
     AddForbidden(errors, "spec",
                  "pod updates may not change fields other than `spec.containers[*].image`,"
                  "`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` "

@@ -2,6 +2,7 @@
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
@@ -63,7 +64,7 @@ void ValidateSecretUpdate(const Json& object, const Json& old, FieldErrors& erro
   if (At(old, {"immutable"}) != true) return;
   constexpr const char* kFixed = "field is immutable when `immutable` is set";
   if (At(object, {"immutable"}) != true) AddForbidden(errors, "immutable", kFixed);
-  if (!SemanticEqual(At(object, {"data"}), At(old, {"data"}))) {
+  if (!StringMapsEqual(At(object, {"data"}), At(old, {"data"}))) {
     AddForbidden(errors, "data", kFixed);
   }
 }

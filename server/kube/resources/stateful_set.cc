@@ -5,6 +5,7 @@
 #include "server/kube/resources/pod_parts.h"
 #include "server/kube/resources/pod_spec.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
 #include "server/kube/resources/workload.h"
 
@@ -96,7 +97,10 @@ void ValidateSpecUpdate(const Json& spec, const Json& old_spec, FieldErrors& err
         "persistentVolumeClaimRetentionPolicy", "minReadySeconds"}) {
     allowed[name] = At(spec, {name});
   }
-  if (!SemanticEqual(spec, allowed)) {
+  // Not a pointer in Go, but its clients always send it.
+  if (SemanticEqual(At(spec, {"serviceName"}), At(old_spec, {"serviceName"})))
+    allowed["serviceName"] = At(spec, {"serviceName"});
+  if (!TypedEqual("apps.v1.StatefulSetSpec", spec, allowed)) {
     AddForbidden(errors, "spec",
                  "updates to statefulset spec for fields other than 'replicas', 'ordinals', "
                  "'template', 'updateStrategy', 'revisionHistoryLimit', "

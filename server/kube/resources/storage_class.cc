@@ -5,6 +5,7 @@
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
 #include "server/kube/resources/volumes.h"
 
@@ -48,7 +49,9 @@ void ValidateStorageClass(const Json& object, const Json* old, FieldErrors& erro
   ValidateAllowedTopologies(At(object, {"allowedTopologies"}), errors);
   if (old == nullptr) return;
   for (const char* name : {"parameters", "provisioner", "reclaimPolicy"}) {
-    if (SemanticEqual(At(object, {name}), At(*old, {name}))) continue;
+    if (TypedEqual("storage.v1.StorageClass", {{name, At(object, {name})}},
+                   {{name, At(*old, {name})}}))
+      continue;
     AddForbidden(errors, name, "updates to " + std::string(name) + " are forbidden.");
   }
   ValidateImmutable(At(object, {"volumeBindingMode"}), At(*old, {"volumeBindingMode"}),

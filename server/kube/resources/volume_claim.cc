@@ -6,6 +6,7 @@
 #include "server/kube/resources/pod_parts.h"
 #include "server/kube/resources/quantity.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
 #include "server/kube/resources/volumes.h"
 
@@ -74,7 +75,7 @@ void ValidateClaimUpdate(const Json& object, const Json& old, FieldErrors& error
     allowed["resources"]["requests"]["storage"] = At(spec, {"resources", "requests", "storage"});
     take("volumeAttributesClassName");
   }
-  if (!SemanticEqual(spec, allowed)) {
+  if (!TypedEqual("core.v1.PersistentVolumeClaimSpec", spec, allowed)) {
     AddForbidden(errors, "spec",
                  "spec is immutable after creation except resources.requests and "
                  "volumeAttributesClassName for bound claims");

@@ -6,6 +6,7 @@
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod_spec.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
@@ -44,7 +45,9 @@ void ValidateOwnerSelector(const Json& object, const Json* old, std::string_view
                      "empty selector is invalid for " + std::string(owner));
     }
   }
-  if (old != nullptr && !SemanticEqual(selector, At(*old, {"spec", "selector"}))) {
+  if (old != nullptr && (!SemanticEqual(selector, At(*old, {"spec", "selector"})) ||
+                         !StringMapsEqual(At(selector, {"matchLabels"}),
+                                          At(*old, {"spec", "selector", "matchLabels"})))) {
     AddInvalidText(errors, "spec.selector", GoSelector(selector), "field is immutable");
   }
 }

@@ -1,0 +1,55 @@
+#include "server/kube/resources/typed_equal.h"
+
+#include <algorithm>
+#include <string>
+
+#include "base/check.h"
+#include "server/kube/openapi/schema.h"
+#include "server/kube/resources/row_parts.h"
+
+namespace pintle::server::kube {
+namespace {
+
+bool StructsEqual(const Definition& definition, const Json& left, const Json& right);
+
+bool ElementsEqual(const Field& field, const Json& left, const Json& right) {
+  if (field.kind != FieldKind::kObject) {
+    const bool is_pointer = field.keeps_zero && !field.required;
+    return is_pointer ? left == right : SemanticEqual(left, right);
+  }
+  if (field.definition->short_name == "LabelSelector" && left.is_null() != right.is_null())
+    return false;
+  return StructsEqual(*field.definition, left, right);
+}
+
+bool FieldValuesEqual(const Field& field, const Json& left, const Json& right) {
+  if (field.shape == FieldShape::kSingle) return ElementsEqual(field, left, right);
+  if (left.size() != right.size()) return false;
+  for (auto l = left.begin(), r = right.begin(); l != left.end(); ++l, ++r) {
+    if (left.is_object() && right.is_object() && l.key() != r.key()) return false;
+    if (!ElementsEqual(field, *l, *r)) return false;
+  }
+  return true;
+}
+
+bool StructsEqual(const Definition& definition, const Json& left, const Json& right) {
+  if (left == right) return true;
+  return std::all_of(definition.fields.begin(), definition.fields.end(), [&](const Field& field) {
+    return FieldValuesEqual(field, At(left, {field.name}), At(right, {field.name}));
+  });
+}
+
+}  // namespace
+
+bool TypedEqual(std::string_view type, const Json& left, const Json& right) {
+  const Definition* definition = BuiltInSchema().Find("io.k8s.api." + std::string(type));
+  PINTLE_CHECK(definition != nullptr);
+  // SemanticEqual also covers stored fields that the schema does not know.
+  return SemanticEqual(left, right) && StructsEqual(*definition, left, right);
+}
+
+bool StringMapsEqual(const Json& left, const Json& right) {
+  return left == right || (left.empty() && right.empty());
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,20 @@
+// Equality of built-in types as their Go structs compare, for checks of immutable fields.
+//
+// Unlike SemanticEqual, it tells an absent value from a zero where the API does: optional scalars
+// (runAsUser: 0), map entries (key: "") and label selectors ({} selects everything). Pure; any
+// thread.
+#pragma once
+
+#include <string_view>
+
+#include "server/kube/resources/resource.h"
+
+namespace pintle::server::kube {
+
+// `type` names a definition of the built-in schema, without "io.k8s.api.": "core.v1.PodSpec".
+bool TypedEqual(std::string_view type, const Json& left, const Json& right);
+
+// For maps of strings. An absent map equals an empty one.
+bool StringMapsEqual(const Json& left, const Json& right);
+
+}  // namespace pintle::server::kube
