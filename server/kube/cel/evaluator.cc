@@ -32,6 +32,17 @@ class CelEvaluator {
       return absl::ResourceExhaustedError(
           "validation failed due to running out of cost budget, no further validation rules will "
           "be run");
+    // The parser limits nesting, but not chains (a + b + …) or variables that use each other.
+    constexpr int kMaxDepth = 1000;
+    if (depth_ == kMaxDepth) return absl::InvalidArgumentError("nested too deeply");
+    ++depth_;
+    CelResult value = EvaluateNode(node);
+    --depth_;
+    return value;
+  }
+
+ private:
+  CelResult EvaluateNode(const CelNode& node) {
     switch (node.kind) {
       case Kind::kLiteral:
         return CelValue::Borrow(node.value);
@@ -62,7 +73,6 @@ class CelEvaluator {
     return NoSuchOverload();
   }
 
- private:
   absl::StatusOr<bool> Truth(const CelNode& node) {
     PINTLE_ASSIGN_OR_RETURN(const CelValue value, Evaluate(node));
     if (!value.json->is_boolean()) return NoSuchOverload();
@@ -137,7 +147,7 @@ class CelEvaluator {
             Put(item, may_be_absent, [&](const Json& it) { made.push_back(it); }));
         continue;
       }
-      if (!item.json->is_string()) return NoSuchOverload();
+      if (!item.is_string()) return NoSuchOverload();
       PINTLE_ASSIGN_OR_RETURN(const CelValue value, Evaluate(node.children[++i]));
       PINTLE_RETURN_IF_ERROR(Put(value, may_be_absent, [&](const Json& it) {
         made[item.json->get_ref<const std::string&>()] = it;
@@ -188,7 +198,7 @@ class CelEvaluator {
   CelResult Fold(const CelNode& node) {
     PINTLE_ASSIGN_OR_RETURN(const CelValue whole, Evaluate(node.children[0]));
     if (node.name == "optMap" || node.name == "optFlatMap") return MapOptional(node, whole);
-    if (!whole.json->is_structured()) return NoSuchOverload();
+    if (!whole.is_collection()) return NoSuchOverload();
     const bool makes_list = node.name == "map" || node.name == "filter";
     Json list = Json::array();
     int64_t held = 0;
@@ -231,6 +241,7 @@ class CelEvaluator {
   }
 
   int64_t& budget_;
+  int depth_ = 0;
   const CelExpression::Named* const named_;  // may be null
   std::map<std::string, CelResult> values_;  // of those
   size_t within_ = 0;                        // how many are being evaluated

@@ -27,14 +27,10 @@ const std::string* TextOf(const CelValue& value) {
              : nullptr;
 }
 
-bool IsWholeNumber(const CelValue& value) {
-  return value.type == Type::kJson && value.json->is_number_integer();
-}
-
 // --- Comparison
 // Nothing: they cannot be compared.
 std::optional<int> Compare(const CelValue& a, const CelValue& b) {
-  if (a.type != b.type) return std::nullopt;
+  if (a.type != b.type || a.type == Type::kQuantity) return std::nullopt;
   const Json& left = *a;
   const Json& right = *b;
   const bool same = (left.is_number() && right.is_number()) ||
@@ -72,18 +68,19 @@ CelResult IsIn(CelArguments arguments) {
     const std::string* key = TextOf(arguments[0]);
     return CelValue::Of(key != nullptr && in.contains(*key));
   }
-  if (!in.is_array()) return NoOverload();
+  if (!arguments[1].is_list()) return NoOverload();
   return CelValue::Of(std::find(in.begin(), in.end(), *arguments[0]) != in.end());
 }
 
 CelResult ItemAt(CelArguments arguments) {
+  if (arguments[0].type == Type::kOptional) return FindCelFunction("[?]", 2)(arguments);
   const Json& whole = *arguments[0];
   if (const std::string* key = TextOf(arguments[1]); key != nullptr && whole.is_object()) {
     const auto found = whole.find(*key);
     if (found == whole.end()) return absl::InvalidArgumentError("no such key: " + *key);
     return CelValue{{arguments[0].json, &*found}, Type::kJson};
   }
-  if (!whole.is_array() || !IsWholeNumber(arguments[1])) return NoOverload();
+  if (!whole.is_array() || !arguments[1].is_integer()) return NoOverload();
   const int64_t index = arguments[1].json->get<int64_t>();
   if (index < 0 || static_cast<size_t>(index) >= whole.size())
     return absl::InvalidArgumentError("index out of bounds: " + std::to_string(index));
@@ -92,8 +89,13 @@ CelResult ItemAt(CelArguments arguments) {
 
 // --- Arithmetic
 CelResult AddTimes(const CelValue& a, const CelValue& b, int64_t sign) {
-  if (!a.json->is_number() || !b.json->is_number()) return NoOverload();
-  const int64_t sum = a.json->get<int64_t>() + sign * b.json->get<int64_t>();
+  // A plain integer passes: a time that was an element of a list has lost its type.
+  if (!a.json->is_number_integer() || !b.json->is_number_integer()) return NoOverload();
+  if (sign < 0 && a.type == Type::kDuration && b.type == Type::kTimestamp) return NoOverload();
+  const auto x = a.json->get<int64_t>(), y = b.json->get<int64_t>();
+  int64_t sum = 0;
+  if (sign < 0 ? __builtin_sub_overflow(x, y, &sum) : __builtin_add_overflow(x, y, &sum))
+    return absl::InvalidArgumentError("return error for overflow");
   const bool both_moments = a.type == Type::kTimestamp && b.type == Type::kTimestamp;
   if (both_moments) return sign < 0 ? CelResult(CelValue::Of(sum, Type::kDuration)) : NoOverload();
   const bool is_moment = a.type == Type::kTimestamp || b.type == Type::kTimestamp;
@@ -102,8 +104,8 @@ CelResult AddTimes(const CelValue& a, const CelValue& b, int64_t sign) {
 
 template <typename Whole, typename Broken>
 CelResult Calculate(CelArguments arguments, Whole whole, Broken broken) {
-  if (!arguments[0].json->is_number() || !arguments[1].json->is_number()) return NoOverload();
-  if (!IsWholeNumber(arguments[0]) || !IsWholeNumber(arguments[1]))
+  if (!arguments[0].is_number() || !arguments[1].is_number()) return NoOverload();
+  if (!arguments[0].is_integer() || !arguments[1].is_integer())
     return CelValue::Of(broken(arguments[0].json->get<double>(), arguments[1].json->get<double>()));
   int64_t result = 0;
   if (whole(arguments[0].json->get<int64_t>(), arguments[1].json->get<int64_t>(), &result))
@@ -145,7 +147,7 @@ CelResult Times(CelArguments arguments) {
       [](double x, double y) { return x * y; });
 }
 
-bool IsZeroNumber(const CelValue& value) { return IsWholeNumber(value) && *value == 0; }
+bool IsZeroNumber(const CelValue& value) { return value.is_integer() && *value == 0; }
 
 CelResult Divide(CelArguments arguments) {
   if (IsZeroNumber(arguments[1])) return absl::InvalidArgumentError("division by zero");
@@ -160,13 +162,14 @@ CelResult Divide(CelArguments arguments) {
 }
 
 CelResult Modulo(CelArguments arguments) {
-  if (!IsWholeNumber(arguments[0]) || !IsWholeNumber(arguments[1])) return NoOverload();
+  if (!arguments[0].is_integer() || !arguments[1].is_integer()) return NoOverload();
   if (IsZeroNumber(arguments[1])) return absl::InvalidArgumentError("modulus by zero");
   const int64_t by = arguments[1].json->get<int64_t>();
   return CelValue::Of(by == -1 ? int64_t{0} : arguments[0].json->get<int64_t>() % by);
 }
 
 CelResult Negate(CelArguments arguments) {
+  if (!arguments[0].is_number() && arguments[0].type != Type::kDuration) return NoOverload();
   const CelValue zero = CelValue::Of(0, arguments[0].type);
   const CelValue both[] = {zero, arguments[0]};
   return Minus(both);
@@ -195,7 +198,7 @@ size_t ByteOf(std::string_view text, int64_t index) {
 
 CelResult Size(CelArguments arguments) {
   if (const std::string* text = TextOf(arguments[0])) return CelValue::Of(CharactersIn(*text));
-  if (!arguments[0].json->is_structured()) return NoOverload();
+  if (!arguments[0].is_collection()) return NoOverload();
   return CelValue::Of(static_cast<int64_t>(arguments[0].json->size()));
 }
 
@@ -264,12 +267,11 @@ CelResult SplitText(CelArguments arguments) {
 
 CelResult Substring(CelArguments arguments) {
   const std::string* text = TextOf(arguments[0]);
-  if (text == nullptr || !IsWholeNumber(arguments[1])) return NoOverload();
+  if (text == nullptr || !arguments[1].is_integer() || !arguments.back().is_integer())
+    return NoOverload();
   const int64_t size = CharactersIn(*text);
   const int64_t from = arguments[1].json->get<int64_t>();
-  const int64_t to = arguments.size() > 2 && IsWholeNumber(arguments[2])
-                         ? arguments[2].json->get<int64_t>()
-                         : size;
+  const int64_t to = arguments.size() > 2 ? arguments[2].json->get<int64_t>() : size;
   if (from < 0 || to < from || to > size)
     return absl::InvalidArgumentError("index out of range: " + std::to_string(from));
   const size_t begin = ByteOf(*text, from);
@@ -277,7 +279,7 @@ CelResult Substring(CelArguments arguments) {
 }
 
 CelResult IndexOf(CelArguments arguments) {
-  if (arguments[0].json->is_array()) {
+  if (arguments[0].is_list()) {
     const Json& list = *arguments[0];
     const auto found = std::find(list.begin(), list.end(), *arguments[1]);
     return CelValue::Of(found == list.end() ? int64_t{-1} : int64_t{found - list.begin()});
@@ -292,8 +294,9 @@ CelResult IndexOf(CelArguments arguments) {
 }
 
 CelResult Join(CelArguments arguments) {
-  if (!arguments[0].json->is_array()) return NoOverload();
+  if (!arguments[0].is_list()) return NoOverload();
   const std::string* between = arguments.size() > 1 ? TextOf(arguments[1]) : nullptr;
+  if (arguments.size() > 1 && between == nullptr) return NoOverload();
   std::string out;
   bool first = true;
   for (const Json& each : *arguments[0]) {
@@ -306,13 +309,13 @@ CelResult Join(CelArguments arguments) {
 
 // --- Lists
 CelResult IsSorted(CelArguments arguments) {
-  if (!arguments[0].json->is_array()) return NoOverload();
+  if (!arguments[0].is_list()) return NoOverload();
   return CelValue::Of(std::is_sorted(arguments[0].json->begin(), arguments[0].json->end()));
 }
 
 CelResult Sum(CelArguments arguments) {
   CelValue sum = CelValue::Of(0);
-  if (!arguments[0].json->is_array()) return NoOverload();
+  if (!arguments[0].is_list()) return NoOverload();
   for (const Json& each : *arguments[0]) {
     const CelValue both[] = {sum, CelValue::Of(each)};
     CelResult next = Plus(both);
@@ -325,7 +328,7 @@ CelResult Sum(CelArguments arguments) {
 template <bool kMost>
 CelResult Extreme(CelArguments arguments) {
   const Json& list = *arguments[0];
-  if (!list.is_array()) return NoOverload();
+  if (!arguments[0].is_list()) return NoOverload();
   if (list.empty())
     return absl::InvalidArgumentError(kMost ? "max called on empty list"
                                             : "min called on empty list");
@@ -336,9 +339,10 @@ CelResult Extreme(CelArguments arguments) {
 // --- Conversions
 CelResult ToInt(CelArguments arguments) {
   const CelValue& value = arguments[0];
-  if (value.type != Type::kJson)
-    return CelValue::Of(value.json->get<int64_t>() / int64_t{1'000'000'000});
-  if (value.json->is_number()) return CelValue::Of(value.json->get<int64_t>());
+  if (value.is_time()) return CelValue::Of(value.json->get<int64_t>() / int64_t{1'000'000'000});
+  if (value.is_integer()) return CelValue::Of(value.json->get<int64_t>());
+  if (value.is_number()) return CelIntegerOf(value.json->get<double>());
+  if (!value.is_string()) return NoOverload();
   int64_t number = 0;
   const std::string* text = TextOf(value);
   if (text == nullptr || !absl::SimpleAtoi(*text, &number))
@@ -347,7 +351,7 @@ CelResult ToInt(CelArguments arguments) {
 }
 
 CelResult ToDouble(CelArguments arguments) {
-  if (arguments[0].json->is_number()) return CelValue::Of(arguments[0].json->get<double>());
+  if (arguments[0].is_number()) return CelValue::Of(arguments[0].json->get<double>());
   double number = 0;
   const std::string* text = TextOf(arguments[0]);
   if (text == nullptr || !absl::SimpleAtod(*text, &number))
@@ -357,8 +361,8 @@ CelResult ToDouble(CelArguments arguments) {
 
 CelResult ToText(CelArguments arguments) {
   const CelValue& value = arguments[0];
-  if (value.json->is_string()) return value;
-  if (value.json->is_structured()) return NoOverload();
+  if (value.is_string()) return value;
+  if (value.json->is_structured() || value.type == Type::kQuantity) return NoOverload();
   if (value.type == Type::kJson) return CelValue::Of(Dump(*value.json));
   const absl::Duration span = absl::Nanoseconds(value.json->get<int64_t>());
   if (value.type == Type::kDuration) return CelValue::Of(Dump(absl::ToDoubleSeconds(span)) + "s");
@@ -440,6 +444,12 @@ constexpr CelKnownFunction kFunctions[] = {
 };
 
 }  // namespace
+
+CelResult CelIntegerOf(double number) {
+  const bool fits = number >= -0x1p63 && number < 0x1p63;  // false for NaN
+  if (!fits) return absl::InvalidArgumentError("integer overflow");
+  return CelValue::Of(static_cast<int64_t>(number));
+}
 
 CelFunction FindCelFunction(std::string_view name, size_t arguments) {
   const std::span<const CelKnownFunction> all[] = {kFunctions, CelQuantityFunctions(),

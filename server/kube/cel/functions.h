@@ -31,6 +31,14 @@ struct CelValue {
     return {std::shared_ptr<const nlohmann::json>(std::shared_ptr<void>(), &value), Type::kJson};
   }
   const nlohmann::json& operator*() const { return *json; }
+
+  // Ask these, not `json`: the other types are stored as JSON numbers, strings and lists too.
+  bool is_number() const { return type == Type::kJson && json->is_number(); }
+  bool is_integer() const { return type == Type::kJson && json->is_number_integer(); }
+  bool is_string() const { return type == Type::kJson && json->is_string(); }
+  bool is_list() const { return type == Type::kJson && json->is_array(); }
+  bool is_collection() const { return type == Type::kJson && json->is_structured(); }
+  bool is_time() const { return type == Type::kDuration || type == Type::kTimestamp; }
 };
 
 using CelResult = absl::StatusOr<CelValue>;
@@ -48,6 +56,9 @@ struct CelKnownFunction {
 std::span<const CelKnownFunction> CelQuantityFunctions();  // quantities.cc
 std::span<const CelKnownFunction> CelOptionalFunctions();  // optionals.cc
 std::span<const CelKnownFunction> CelMoreTextFunctions();  // texts.cc
+
+// Truncates; an error if the result does not fit in 64 bits.
+CelResult CelIntegerOf(double number);
 
 inline absl::Status NoCelOverload() { return absl::InvalidArgumentError("no such overload"); }
 

@@ -20,11 +20,11 @@ CelResult MaybeItem(CelArguments arguments) {
   if (is_optional && arguments[0].json->empty()) return arguments[0];
   const Json& whole = is_optional ? arguments[0].json->front() : *arguments[0];
   const Json& key = *arguments[1];
-  if (whole.is_object() && key.is_string()) {
+  if (whole.is_object() && arguments[1].is_string()) {
     const auto found = whole.find(key.get_ref<const std::string&>());
     return found == whole.end() ? Nothing() : Something(*found);
   }
-  if (!whole.is_array() || !key.is_number_integer()) return NoCelOverload();
+  if (!whole.is_array() || !arguments[1].is_integer()) return NoCelOverload();
   const int64_t index = key.get<int64_t>();
   const bool there = index >= 0 && static_cast<size_t>(index) < whole.size();
   return there ? Something(whole[static_cast<size_t>(index)]) : Nothing();
@@ -71,7 +71,7 @@ bool HasAll(const Json& set, const Json& items) {
 
 template <bool (*Holds)(const Json& a, const Json& b)>
 CelResult SetTest(CelArguments arguments) {
-  if (!arguments[0].json->is_array() || !arguments[1].json->is_array()) return NoCelOverload();
+  if (!arguments[0].is_list() || !arguments[1].is_list()) return NoCelOverload();
   return CelValue::Of(Holds(*arguments[0], *arguments[1]));
 }
 bool AreEquivalent(const Json& a, const Json& b) { return HasAll(a, b) && HasAll(b, a); }

@@ -25,7 +25,10 @@ CelResult MakeQuantity(CelArguments arguments) {
   return CelValue::Of(quantity.Canonical(), Type::kQuantity);
 }
 
-CelResult IsQuantity(CelArguments arguments) { return CelValue::Of(MakeQuantity(arguments).ok()); }
+CelResult IsQuantity(CelArguments arguments) {
+  if (!arguments[0].is_string()) return NoCelOverload();
+  return CelValue::Of(MakeQuantity(arguments).ok());
+}
 
 CelResult CompareQuantities(CelArguments arguments) {
   PINTLE_ASSIGN_OR_RETURN(const Quantity a, QuantityOf(arguments[0]));
@@ -64,7 +67,7 @@ CelResult IsInteger(CelArguments arguments) {
 CelResult AsInteger(CelArguments arguments) {
   PINTLE_ASSIGN_OR_RETURN(const Quantity quantity, QuantityOf(arguments[0]));
   if (!quantity.is_whole()) return absl::InvalidArgumentError("cannot convert value to integer");
-  return CelValue::Of(static_cast<int64_t>(quantity.AsDouble()));
+  return CelIntegerOf(quantity.AsDouble());
 }
 
 CelResult AsApproximateFloat(CelArguments arguments) {

@@ -49,7 +49,7 @@ CelResult FindFirst(CelArguments arguments) {
 
 CelResult FindAll(CelArguments arguments) {
   if (arguments.size() == 2) return FindMatches(arguments, -1);
-  if (!arguments[2].json->is_number_integer()) return NoCelOverload();
+  if (!arguments[2].is_integer()) return NoCelOverload();
   return FindMatches(arguments.first(2), arguments[2].json->get<int64_t>());
 }
 
@@ -89,7 +89,7 @@ absl::StatusOr<std::string> FormatNumber(char verb, int precision, const Json& v
 CelResult Format(CelArguments arguments) {
   constexpr int kMostDigits = 60;
   const std::string* text = PlainText(arguments[0]);
-  if (text == nullptr || !arguments[1].json->is_array()) return NoCelOverload();
+  if (text == nullptr || !arguments[1].is_list()) return NoCelOverload();
   const Json& values = *arguments[1];
   std::string out;
   size_t next = 0;
