@@ -22,6 +22,12 @@ Result<PatchType> FindPatchType(std::string_view content_type);
 Result<Json> ApplyPatch(PatchType type, Json document, const Json& patch,
                         const Definition* definition);
 
+// RFC 6902 (json_patch.cc). Copies may add 3 MiB in all, and the result respects kMaxJsonDepth.
+Result<Json> ApplyJsonPatch(Json document, const Json& patch);
+
+// 413, for a patch that would take too much work.
+StatusError PatchTooLarge(std::string_view why);
+
 // Strategic merge (strategic_merge.cc): apimachinery's strategicpatch, directives included.
 Result<Json> StrategicMerge(Json document, const Json& patch, const Definition* definition);
 
