@@ -2,8 +2,10 @@
 // $setElementOrder/<list>, $deleteFromPrimitiveList/<list>, then field by field.
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/patch.h"
@@ -16,6 +18,8 @@ constexpr std::string_view kPatch = "$patch";
 constexpr std::string_view kRetainKeys = "$retainKeys";
 constexpr std::string_view kSetElementOrder = "$setElementOrder/";
 constexpr std::string_view kDeleteFromPrimitiveList = "$deleteFromPrimitiveList/";
+// A patch may repeat a merge key, and each repetition walks the whole item again.
+constexpr size_t kMaxMergedBytes = size_t{8} << 20;
 
 StatusError Unfit(std::string_view detail) {
   return InvalidKind("", "", "",
@@ -39,6 +43,8 @@ class Merger {
                                   int depth, Json& ordinary_patch);
   Result<Json> SpecialItems(Json original, const Json& patch, const MergeRule& rule,
                             Json& ordinary_patch, bool& replaced);
+
+  size_t merged_bytes_ = 0;
 };
 
 // New values carry no directives; nulls in them mean nothing.
@@ -65,47 +71,68 @@ Json WithoutDirectives(const Json& value) {
   return value;
 }
 
-bool SameItem(const Json& left, const Json& right, const MergeRule& rule) {
-  if (rule.merge_key.empty()) return left == right;
-  if (!left.is_object() || !right.is_object()) return false;
-  const auto l = left.find(rule.merge_key);
-  const auto r = right.find(rule.merge_key);
-  return l != left.end() && r != right.end() && *l == *r;
-}
-
-int IndexOf(const Json& list, const Json& item, const MergeRule& rule) {
-  for (size_t i = 0; i < list.size(); ++i) {
-    if (SameItem(list[i], item, rule)) return static_cast<int>(i);
+// Finds list items by merge key, or by value if there is none, so that merges are not quadratic.
+class ListIndex {
+ public:
+  explicit ListIndex(const Json& list, std::string_view merge_key = {}) : merge_key_(merge_key) {
+    for (const Json& item : list) Append(item);
   }
-  return -1;
-}
 
-std::vector<Json> SortedBy(std::vector<Json> items, const Json& order, const MergeRule& rule) {
-  std::stable_sort(items.begin(), items.end(), [&](const Json& a, const Json& b) {
-    return IndexOf(order, a, rule) < IndexOf(order, b, rule);
-  });
-  return items;
+  void Append(const Json& item) {
+    if (std::string key = KeyOf(item); !key.empty()) positions_.try_emplace(std::move(key), size_);
+    ++size_;
+  }
+
+  // The position of the first such item, or -1.
+  int Find(const Json& item) const {
+    const auto found = positions_.find(KeyOf(item));
+    return found == positions_.end() ? -1 : found->second;
+  }
+
+ private:
+  std::string KeyOf(const Json& item) const {
+    if (merge_key_.empty()) return Dump(item);
+    const auto key = item.find(merge_key_);
+    return key == item.end() ? "" : Dump(*key);
+  }
+
+  const std::string merge_key_;
+  absl::flat_hash_map<std::string, int> positions_;
+  int size_ = 0;
+};
+
+void EraseListed(Json& list, const ListIndex& unwanted) {
+  std::erase_if(list.get_ref<Json::array_t&>(),
+                [&](const Json& item) { return unwanted.Find(item) >= 0; });
 }
 
 // The patch's items in the order of `patch_order`, the server's own in the order they had, woven
 // together by where the server had both.
 Json InOrder(const Json& merged, const Json& patch_order, const Json& server_order,
              const MergeRule& rule) {
-  std::vector<Json> listed, others;
-  for (const Json& item : merged)
-    (IndexOf(patch_order, item, rule) >= 0 ? listed : others).push_back(item);
-  listed = SortedBy(std::move(listed), patch_order, rule);
-  others = SortedBy(std::move(others), server_order, rule);
+  struct Placed {
+    const Json* item;
+    int in_patch, in_server;
+  };
+  const ListIndex patch_index(patch_order, rule.merge_key);
+  const ListIndex server_index(server_order, rule.merge_key);
+  std::vector<Placed> listed, others;
+  for (const Json& item : merged) {
+    const Placed placed{&item, patch_index.Find(item), server_index.Find(item)};
+    (placed.in_patch >= 0 ? listed : others).push_back(placed);
+  }
+  std::ranges::stable_sort(listed, {}, &Placed::in_patch);
+  std::ranges::stable_sort(others, {}, &Placed::in_server);
   Json out = Json::array();
   size_t i = 0, j = 0;
   while (i < others.size() || j < listed.size()) {
     bool take_other = j == listed.size();
     if (i < others.size() && j < listed.size()) {
-      const int other_at = IndexOf(server_order, others[i], rule);
-      const int listed_at = IndexOf(server_order, listed[j], rule);
+      const int other_at = others[i].in_server;
+      const int listed_at = listed[j].in_server;
       take_other = other_at >= 0 && listed_at >= 0 && other_at < listed_at;
     }
-    out.push_back(take_other ? std::move(others[i++]) : std::move(listed[j++]));
+    out.push_back(take_other ? *others[i++].item : *listed[j++].item);
   }
   return out;
 }
@@ -143,9 +170,8 @@ Result<Done> Merger::RetainKeys(Json& original, Json& patch) {
   const Json retained = *found;
   patch.erase(found);
   if (!retained.is_array()) return Unfit(StrCat(Dump(retained), ": wrong $retainKeys"));
-  const auto listed = [&](const std::string& name) {
-    return std::find(retained.begin(), retained.end(), Json(name)) != retained.end();
-  };
+  const ListIndex index(retained);
+  const auto listed = [&](const std::string& name) { return index.Find(name) >= 0; };
   for (const auto& [name, value] : patch.items()) {
     if (!value.is_null() && !name.starts_with('$') && !listed(name))
       return Unfit(StrCat(Quoted(name), ": not in the $retainKeys list"));
@@ -173,9 +199,10 @@ Result<Done> Merger::OrderedLists(Json& original, Json& patch, const Definition*
       return Unfit(StrCat(Dump(order), ": wrong $setElementOrder of ", field));
     if (!rule.merge_list) continue;  // an atomic list: the patch's value stands for itself
     KUBE_RETURN_IF_ERROR(CheckMergeKeys(order, rule));
+    const ListIndex order_index(order, rule.merge_key);
     for (const Json& item : changes.is_array() ? changes : Json::array()) {
       const bool deletion = item.is_object() && item.value("$patch", Json()) == "delete";
-      if (!deletion && IndexOf(order, item, rule) < 0)
+      if (!deletion && order_index.Find(item) < 0)
         return Unfit(StrCat(Dump(order), ": the order in patch list doesn't match the ", directive,
                             " list"));
     }
@@ -205,11 +232,7 @@ Result<Done> Merger::DeletionLists(Json& original, Json& patch) {
     if (!gone.is_array()) return Unfit(StrCat(Dump(gone), ": wrong deletion list"));
     const auto list = original.find(field);
     if (list == original.end() || !list->is_array()) continue;
-    Json kept = Json::array();
-    for (const Json& item : *list) {
-      if (std::find(gone.begin(), gone.end(), item) == gone.end()) kept.push_back(item);
-    }
-    *list = std::move(kept);
+    EraseListed(*list, ListIndex(gone));
   }
   return Done{};
 }
@@ -250,14 +273,18 @@ Result<Json> Merger::MergeListUnordered(const Json& original, const Json& patch,
   KUBE_ASSIGN_OR_RETURN(Json merged, SpecialItems(original, patch, rule, ordinary_patch, replaced));
   if (replaced) return merged;
   KUBE_RETURN_IF_ERROR(CheckMergeKeys(ordinary_patch, rule));
+  ListIndex index(merged, rule.merge_key);
   for (const Json& item : ordinary_patch) {
-    const int at = IndexOf(merged, item, rule);
+    const int at = index.Find(item);
     if (at < 0) {
       merged.push_back(WithoutDirectives(item));
+      index.Append(merged.back());
     } else if (!rule.merge_key.empty()) {
-      KUBE_ASSIGN_OR_RETURN(
-          merged[static_cast<size_t>(at)],
-          MergeMap(merged[static_cast<size_t>(at)], item, rule.element, depth + 1));
+      Json& target = merged[static_cast<size_t>(at)];
+      merged_bytes_ += MeasureJson(target).bytes;
+      if (merged_bytes_ > kMaxMergedBytes)
+        return PatchTooLarge("the patch merges into the same list items too often");
+      KUBE_ASSIGN_OR_RETURN(target, MergeMap(std::move(target), item, rule.element, depth + 1));
     }
   }
   return merged;
@@ -266,6 +293,7 @@ Result<Json> Merger::MergeListUnordered(const Json& original, const Json& patch,
 Result<Json> Merger::SpecialItems(Json original, const Json& patch, const MergeRule& rule,
                                   Json& ordinary_patch, bool& replaced) {
   ordinary_patch = Json::array();
+  ListIndex deleted(Json::array(), rule.merge_key);
   for (const Json& item : patch) {
     const auto directive = item.is_object() ? item.find(kPatch) : item.end();
     if (!item.is_object() || directive == item.end()) {
@@ -275,11 +303,7 @@ Result<Json> Merger::SpecialItems(Json original, const Json& patch, const MergeR
     } else if (*directive == "delete") {
       if (rule.merge_key.empty() || !item.contains(rule.merge_key))
         return Unfit(StrCat(Dump(item), ": does not contain declared merge key: ", rule.merge_key));
-      Json kept = Json::array();
-      for (const Json& each : original) {
-        if (!SameItem(each, item, rule)) kept.push_back(each);
-      }
-      original = std::move(kept);
+      deleted.Append(item);
     } else if (*directive == "merge") {
       Json plain = item;
       plain.erase(kPatch);
@@ -289,6 +313,7 @@ Result<Json> Merger::SpecialItems(Json original, const Json& patch, const MergeR
     }
   }
   if (replaced) return WithoutDirectives(ordinary_patch);
+  EraseListed(original, deleted);
   return original;
 }
 
