@@ -48,7 +48,9 @@ void Controller::WaitForCaches() {
 }
 
 void Controller::Work() {
-  while (started_ && busy_ < workers_) {
+  // Keys that finish at once must not starve the other controllers. Finished() posts the rest.
+  constexpr int kMaxKeysPerCall = 256;
+  for (int keys = 0; keys < kMaxKeysPerCall && started_ && busy_ < workers_; ++keys) {
     std::optional<std::string> key = queue_.Get();
     if (!key) return;
     ++busy_;

@@ -85,7 +85,7 @@ Plan DeploymentController::Sync(const std::string& key) {
   DeploymentView view{deployment, claims.owned, {}, context().loop.now()};
   for (const ObjectPtr& set : claims.owned) {
     for (ObjectPtr& pod : pods_.ByIndex(kByOwner, std::string(Uid(*set)))) {
-      view.pods.push_back(std::move(pod));
+      if (CanOwn(*set, *pod)) view.pods.push_back(std::move(pod));
     }
   }
   Plan plan = ReconcileDeployment(view);

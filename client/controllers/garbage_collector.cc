@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "client/controllers/indexes.h"
+#include "client/controllers/ownership.h"
 
 namespace pintle::client::controllers {
 namespace {
@@ -17,6 +18,10 @@ std::vector<std::string> OwnUid(const Json& object) { return {std::string(Uid(ob
 
 bool WaitsForDependents(const Json& object) {
   return client::Deleting(object) && HasFinalizer(object, kForegroundFinalizer);
+}
+
+OwnerState StateOfOwner(const Json& owner) {
+  return WaitsForDependents(owner) ? OwnerState::kWaiting : OwnerState::kSolid;
 }
 
 // Owners are named in whatever version the owner's controller speaks.
@@ -91,7 +96,10 @@ void GarbageCollector::AddMonitors(bool complete, const std::vector<ApiResource>
     monitor.informer = &informer;
     InformerHandler handler;
     handler.on_add = [this, &informer](const ObjectPtr& object) { OnChanged(informer, object); };
-    handler.on_update = [this, &informer](const ObjectPtr&, const ObjectPtr& object) {
+    handler.on_update = [this, &informer](const ObjectPtr& old, const ObjectPtr& object) {
+      // It may have stopped blocking an owner.
+      if (At(*old, "metadata.ownerReferences") != At(*object, "metadata.ownerReferences"))
+        EnqueueWaitingOwners(*old);
       OnChanged(informer, object);
     };
     handler.on_delete = [this](const ObjectPtr& object) { OnGone(object); };
@@ -143,8 +151,12 @@ void GarbageCollector::OnChanged(const Informer& informer, const ObjectPtr& obje
 
 void GarbageCollector::OnGone(const ObjectPtr& object) {
   EnqueueDependents(*object);
-  for (const Json& reference : Array(*object, "metadata.ownerReferences")) {
-    const Json* owner = FindOwner(reference, *object);
+  EnqueueWaitingOwners(*object);
+}
+
+void GarbageCollector::EnqueueWaitingOwners(const Json& object) {
+  for (const Json& reference : Array(object, "metadata.ownerReferences")) {
+    const Json* owner = FindOwner(reference, object);
     const ResourceType* type = TypeOf(reference);
     if (owner != nullptr && type != nullptr && WaitsForDependents(*owner)) Enqueue(*type, *owner);
   }
@@ -160,10 +172,26 @@ std::vector<Dependent> GarbageCollector::DependentsOf(const Json& object) const 
   std::vector<Dependent> out;
   for (const auto& [id, monitor] : monitors_) {
     for (ObjectPtr& dependent : monitor.informer->ByIndex(kByOwner, std::string(Uid(object)))) {
+      if (!CanOwn(object, *dependent)) continue;
       out.push_back({monitor.informer->type(), std::move(dependent)});
     }
   }
   return out;
+}
+
+std::set<std::string_view> GarbageCollector::OwnersBlockedBy(const Json& object) const {
+  std::set<std::string_view> uids;
+  for (std::vector<const Json*> pending = {&object}; !pending.empty();) {
+    const Json& dependent = *pending.back();
+    pending.pop_back();
+    for (const Json& reference : Array(dependent, "metadata.ownerReferences")) {
+      if (!Bool(reference, "blockOwnerDeletion")) continue;
+      const Json* owner = FindOwner(reference, dependent);
+      if (owner != nullptr && WaitsForDependents(*owner) && uids.insert(Uid(*owner)).second)
+        pending.push_back(owner);
+    }
+  }
+  return uids;
 }
 
 const ResourceType* GarbageCollector::TypeOf(const Json& reference) const {
@@ -208,44 +236,54 @@ void GarbageCollector::Deleted(const Dependent& item, SyncDone done) {
   if (!HasFinalizer(*item.object, kForegroundFinalizer)) {
     return done({}, absl::InfiniteDuration());
   }
+  // A dependent that itself waits for this object is in a cycle with it: one has to go first.
+  const std::set<std::string_view> waiting = OwnersBlockedBy(*item.object);
   bool blocked = false;
   for (const Dependent& dependent : dependents) {
-    blocked |= Blocks(*dependent.object, Uid(*item.object));
-    Enqueue(dependent.type, *dependent.object);
+    const Json& object = *dependent.object;
+    blocked |= Blocks(object, Uid(*item.object)) && !waiting.contains(Uid(object));
+    if (!client::Deleting(object)) Enqueue(dependent.type, object);
   }
   if (blocked) return done({}, absl::InfiniteDuration());
   Finish(ReleaseFinalizer(item, kForegroundFinalizer), std::move(done));
 }
 
 void GarbageCollector::NextOwner(std::shared_ptr<Job> job) {
-  const size_t next = job->owners.size();
-  if (next == job->references.size()) return Decide(std::move(job));
-  const Json& reference = job->references[next];
-  const auto state_of = [](const Json& owner) {
-    return WaitsForDependents(owner) ? OwnerState::kWaiting : OwnerState::kSolid;
-  };
-  if (const Json* owner = FindOwner(reference, *job->item.object)) {
-    job->owners.push_back(state_of(*owner));
-    return NextOwner(std::move(job));
+  while (job->owners.size() < job->references.size()) {
+    const Json& reference = job->references[job->owners.size()];
+    const ResourceType* type = TypeOf(reference);
+    if (type == nullptr) {  // a kind this server does not have, or has not had for long
+      MissKind();
+      job->owners.push_back(OwnerState::kSolid);
+    } else if (type->namespaced && !job->item.type.namespaced) {
+      // The owner cannot be looked up, so it is never known to be absent.
+      context().events.Record(
+          {job->item.type, job->item.object, true, "OwnerRefInvalidNamespace",
+           absl::StrCat("a cluster-scoped object cannot be owned by the namespaced ", type->kind,
+                        " ", std::string(Str(reference, "name")))});
+      job->owners.push_back(OwnerState::kSolid);
+    } else if (const Json* owner = FindOwner(reference, *job->item.object)) {
+      job->owners.push_back(StateOfOwner(*owner));
+    } else {
+      return FetchOwner(job, *type, Str(reference, "name"));
+    }
   }
-  const ResourceType* type = TypeOf(reference);
-  if (type == nullptr) {  // a kind this server does not have, or has not had for long
-    MissKind();
-    job->owners.push_back(OwnerState::kSolid);
-    return NextOwner(std::move(job));
-  }
+  Decide(std::move(job));
+}
+
+void GarbageCollector::FetchOwner(const std::shared_ptr<Job>& job, const ResourceType& type,
+                                  std::string_view name) {
   const std::string_view name_space =
-      type->namespaced ? Namespace(*job->item.object) : std::string_view();
-  context().client.Send(
-      GetObject(*type, name_space, Str(reference, "name")), [this, job, state_of](ApiReply reply) {
-        if (!reply.ok() && !reply.NotFound()) {
-          return job->done({false, false, reply.message}, absl::InfiniteDuration());
-        }
-        const Json& wanted = job->references[job->owners.size()];
-        const bool there = reply.ok() && Uid(reply.body) == Str(wanted, "uid");
-        job->owners.push_back(there ? state_of(reply.body) : OwnerState::kAbsent);
-        NextOwner(job);
-      });
+      type.namespaced ? Namespace(*job->item.object) : std::string_view();
+  context().client.Send(GetObject(type, name_space, name), [this, job](ApiReply reply) {
+    if (!reply.ok() && !reply.NotFound()) {
+      return job->done({false, false, reply.message}, absl::InfiniteDuration());
+    }
+    const Json& wanted = job->references[job->owners.size()];
+    const bool there = reply.ok() && Uid(reply.body) == Str(wanted, "uid");
+    job->owners.push_back(there ? StateOfOwner(reply.body) : OwnerState::kAbsent);
+    NextOwner(job);
+  });
 }
 
 void GarbageCollector::Decide(std::shared_ptr<Job> job) {

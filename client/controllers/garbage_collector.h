@@ -11,7 +11,9 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "client/controllers/controller.h"
@@ -46,6 +48,9 @@ class GarbageCollector final : public Controller {
   void OnGone(const ObjectPtr& object);
   void Enqueue(const ResourceType& type, const Json& object);
   void EnqueueDependents(const Json& object);
+  void EnqueueWaitingOwners(const Json& object);
+  // UIDs of the direct and indirect owners whose foreground deletion waits for `object`.
+  std::set<std::string_view> OwnersBlockedBy(const Json& object) const;
   std::vector<Dependent> DependentsOf(const Json& object) const;
   // The cached object of that uid, which must also be where the reference says.
   const Json* FindOwner(const Json& reference, const Json& dependent) const;
@@ -53,6 +58,7 @@ class GarbageCollector final : public Controller {
 
   void Deleted(const Dependent& item, SyncDone done);
   void NextOwner(std::shared_ptr<Job> job);
+  void FetchOwner(const std::shared_ptr<Job>& job, const ResourceType& type, std::string_view name);
   void Decide(std::shared_ptr<Job> job);
   void Finish(Plan plan, SyncDone done);
 

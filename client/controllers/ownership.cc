@@ -25,6 +25,7 @@ Claims ClaimObjects(const ResourceType& owner_type, const Json& owner, const Res
   const std::string uid(Uid(owner));
   const Json& selector = At(owner, "spec.selector");
   for (const ObjectPtr& object : candidates) {
+    if (!CanOwn(owner, *object)) continue;
     const bool matches = MatchesLabelSelector(selector, At(*object, "metadata.labels"));
     const Json& controller = ControllerRef(*object);
     if (!controller.is_null()) {

@@ -20,4 +20,9 @@ struct Claims {
 Claims ClaimObjects(const ResourceType& owner_type, const Json& owner, const ResourceType& type,
                     const std::vector<ObjectPtr>& candidates);
 
+// A namespaced object owns only objects of its namespace, whatever other objects' references say.
+inline bool CanOwn(const Json& owner, const Json& dependent) {
+  return Namespace(owner).empty() || Namespace(owner) == Namespace(dependent);
+}
+
 }  // namespace pintle::client::controllers
