@@ -37,7 +37,8 @@ pintle_library(pintle_net
     tls_self_signed.cc
     tls_session.cc
     websocket.cc
+    guarded_executor.cc
   DEPS pintle_base absl::status absl::statusor absl::any_invocable absl::time
   PRIVATE_DEPS pintle_asio pintle_llhttp PkgConfig::NGHTTP2 OpenSSL::SSL ZLIB::ZLIB
     absl::flat_hash_map absl::inlined_vector absl::strings absl::core_headers
-    absl::flat_hash_set absl::function_ref)
+    absl::flat_hash_set absl::function_ref spdlog::spdlog)

@@ -20,11 +20,11 @@ class CloseCallbacks {
     }
   }
 
-  void Run() {
+  void Run(Executor& executor) {
     if (std::exchange(closed_, true)) return;
     auto callbacks = std::move(callbacks_);
     callbacks_.clear();
-    for (absl::AnyInvocable<void()>& callback : callbacks) callback();
+    for (absl::AnyInvocable<void()>& callback : callbacks) executor.Invoke([&] { callback(); });
   }
 
  private:

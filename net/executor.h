@@ -10,6 +10,7 @@
 #include <memory>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 
 namespace pintle::net {
@@ -32,6 +33,17 @@ class Executor {
                                                      absl::AnyInvocable<void()> work) = 0;
 
   virtual bool OnThread() const = 0;  // true when called on the executor's thread
+
+  // The rest matters for the executor of a request (guarded_executor.h); the defaults are a loop's.
+
+  // Runs `work` now, on the calling thread. An exception is handled like one in posted work.
+  virtual void Invoke(absl::FunctionRef<void()> work) { work(); }
+  // An exception has failed the request.
+  virtual bool failed() const { return false; }
+  // The event loop underneath.
+  virtual Executor& loop() { return *this; }
+  // A request's executor ends with the request: code that may outlive that holds this pointer.
+  virtual std::shared_ptr<Executor> Share() { return {std::shared_ptr<void>(), this}; }
 };
 
 }  // namespace pintle::net

@@ -88,7 +88,7 @@ absl::Status GrpcServerCall::FindMethod(const std::string& path) {
   const auto stream = methods_.router->stream().find(path);
   if (stream == methods_.router->stream().end()) return methods_.Unknown(path);
   stats_.Begin(*stream->second.stats);
-  handler_ = stream->second(shared_from_this());
+  Invoke([&] { handler_ = stream->second(SharedAs<GrpcServerCall>()); });
   return absl::OkStatus();
 }
 
@@ -98,7 +98,7 @@ void GrpcServerCall::StartDeadline() {
 }
 
 void GrpcServerCall::OnDeadline() {
-  const std::shared_ptr<GrpcServerCall> self = shared_from_this();
+  const auto self = shared_from_this();
   if (stream_ == nullptr) return;
   if (ended_ || stream_->unsent_bytes() > 0) {
     stats_.End(absl::StatusCode::kDeadlineExceeded);
@@ -175,7 +175,7 @@ void GrpcServerCall::OnStreamData(std::string_view bytes) {
 void GrpcServerCall::OnMessage(std::string message) {
   if (unary_ == nullptr) {
     stats_.Received();
-    if (handler_ != nullptr) handler_->OnMessage(std::move(message));
+    if (handler_ != nullptr) Invoke([&] { handler_->OnMessage(std::move(message)); });
     return;
   }
   unary_begun_ = true;
@@ -191,7 +191,7 @@ void GrpcServerCall::OnMessage(std::string message) {
 void GrpcServerCall::CallUnary(std::string message) {
   stats_.Begin(*unary_->stats);
   stats_.Received();
-  (*unary_)(std::move(message), shared_from_this());
+  Invoke([&] { (*unary_)(std::move(message), SharedAs<GrpcServerCall>()); });
   StartDeadline();  // not needed by what was answered at once
 }
 
@@ -199,7 +199,7 @@ void GrpcServerCall::OnStreamEnd() {
   if (ended_) return;
   if (deframer_.mid_message()) return Finish(absl::InternalError("unexpected EOF"));
   if (unary_ == nullptr) {
-    if (handler_ != nullptr) handler_->OnHalfClose();
+    if (handler_ != nullptr) Invoke([this] { handler_->OnHalfClose(); });
   } else if (!unary_begun_) {
     Finish(absl::InternalError(
         "cardinality violation: received no request message from non-client-streaming RPC"));

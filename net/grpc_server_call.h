@@ -19,8 +19,7 @@ struct GrpcMethods {
   const GrpcRouter* router = nullptr;
 };
 
-class GrpcServerCall final : public Http2Answer<GrpcCall>,
-                             public std::enable_shared_from_this<GrpcServerCall> {
+class GrpcServerCall final : public Http2Answer<GrpcCall> {
  public:
   GrpcServerCall(Http2Stream& stream, SessionHost& host, const GrpcMethods& methods,
                  size_t max_message_bytes);
@@ -47,6 +46,8 @@ class GrpcServerCall final : public Http2Answer<GrpcCall>,
   }
 
  private:
+  std::string Describe() const override { return request_->path; }
+  void Fail() override { Finish(absl::InternalError("internal error, see the server's log")); }
   absl::Status FindMethod(const std::string& path);
   absl::Status ReadHead();
   void OnMessage(std::string message);

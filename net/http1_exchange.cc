@@ -19,8 +19,28 @@ std::string ChunkHead(size_t bytes) {
 
 }  // namespace
 
+Http1Exchange::Http1Exchange(Http1Session& session, Executor& executor, const HttpRequest& request,
+                             bool http_1_0)
+    : GuardedExecutor(executor),
+      session_(&session),
+      description_(request.method + " " + request.path),
+      head_only_(request.method == "HEAD"),
+      http_1_0_(http_1_0) {}
+
+void Http1Exchange::Fail() {
+  if (session_ == nullptr) return;
+  if (on_message_) return session_->EndWebSocket(kWebSocketInternalError);
+  if (started_) {  // without its last chunk the client knows that the response is incomplete
+    session_->keep_alive_ = false;
+    return session_->ExchangeDone();
+  }
+  Headers headers;
+  headers.Add("content-type", "text/plain; charset=utf-8");
+  Respond(500, std::move(headers), PlainErrorBody(500));
+}
+
 void Http1Exchange::Respond(int status, Headers headers, std::string body) {
-  assert(executor_.OnThread());
+  assert(OnThread());
   if (session_ == nullptr || started_) return;
   started_ = true;
   const std::string framing =
@@ -31,7 +51,7 @@ void Http1Exchange::Respond(int status, Headers headers, std::string body) {
 }
 
 void Http1Exchange::Start(int status, Headers headers) {
-  assert(executor_.OnThread());
+  assert(OnThread());
   if (session_ == nullptr || started_) return;
   started_ = true;
   if (http_1_0_) session_->keep_alive_ = false;  // the end of the connection ends the answer
@@ -39,7 +59,7 @@ void Http1Exchange::Start(int status, Headers headers) {
 }
 
 bool Http1Exchange::Write(std::string chunk) {
-  assert(executor_.OnThread());
+  assert(OnThread());
   if (session_ == nullptr || !started_) return false;
   if (head_only_ || chunk.empty()) return true;  // an empty chunk would mean the end
   if (on_message_) {
@@ -66,7 +86,7 @@ bool Http1Exchange::WritePieces(ByteQueue chunk) {
 }
 
 void Http1Exchange::Finish() {
-  assert(executor_.OnThread());
+  assert(OnThread());
   if (session_ == nullptr || !started_) return;
   if (on_message_) return session_->EndWebSocket(kWebSocketNormalClosure);
   if (!head_only_ && !http_1_0_) session_->Queue("0\r\n\r\n");
@@ -74,7 +94,7 @@ void Http1Exchange::Finish() {
 }
 
 bool Http1Exchange::Upgrade(Headers headers, absl::AnyInvocable<void(std::string)> on_message) {
-  assert(executor_.OnThread());
+  assert(OnThread());
   if (session_ == nullptr || started_ || !session_->BeginWebSocket(headers)) return false;
   started_ = true;
   on_message_ = std::move(on_message);
@@ -82,11 +102,11 @@ bool Http1Exchange::Upgrade(Headers headers, absl::AnyInvocable<void(std::string
 }
 
 void Http1Exchange::OnClose(absl::AnyInvocable<void()> callback) {
-  on_close_.Add(executor_, std::move(callback));
+  on_close_.Add(*this, std::move(callback));
 }
 
 void Http1Exchange::OnRoom(size_t answer_bytes, absl::AnyInvocable<void()> work) {
-  assert(executor_.OnThread());
+  assert(OnThread());
   if (session_ == nullptr) return;
   on_room_ = std::move(work);
   wanted_bytes_ = answer_bytes;
@@ -105,18 +125,20 @@ void Http1Exchange::LookAgain() {
   if (session_ == nullptr || (!on_room_ && !stopped_)) return;
   if (!session_->HasRoom(on_room_ ? wanted_bytes_ : 0)) return session_->LookAgain();
   if (std::exchange(stopped_, false)) Drained();
-  if (auto work = std::exchange(on_room_, nullptr)) work();
+  if (auto work = std::exchange(on_room_, nullptr)) Invoke([&work] { work(); });
 }
 
 void Http1Exchange::Drained() {
-  if (on_drain_) on_drain_();
+  if (on_drain_) Invoke([this] { on_drain_(); });
 }
 
-void Http1Exchange::Received(std::string message) { on_message_(std::move(message)); }
+void Http1Exchange::Received(std::string message) {
+  Invoke([&] { on_message_(std::move(message)); });
+}
 
 void Http1Exchange::Detach() {
   session_ = nullptr;
-  on_close_.Run();
+  on_close_.Run(*this);
   on_drain_ = nullptr;
   on_room_ = nullptr;
 }

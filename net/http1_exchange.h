@@ -5,15 +5,16 @@
 #include <string>
 
 #include "net/close_callbacks.h"
+#include "net/guarded_executor.h"
 #include "net/http.h"
 #include "net/http1_session.h"
 
 namespace pintle::net {
 
-class Http1Exchange final : public HttpExchange {
+class Http1Exchange final : public HttpExchange, public GuardedExecutor {
  public:
-  Http1Exchange(Http1Session& session, Executor& executor, bool head_only, bool http_1_0)
-      : session_(&session), executor_(executor), head_only_(head_only), http_1_0_(http_1_0) {}
+  Http1Exchange(Http1Session& session, Executor& executor, const HttpRequest& request,
+                bool http_1_0);
 
   void Respond(int status, Headers headers, std::string body) override;
   void Start(int status, Headers headers) override;
@@ -31,7 +32,7 @@ class Http1Exchange final : public HttpExchange {
   }
   void OnRoom(size_t answer_bytes, absl::AnyInvocable<void()> work) override;
   bool WantsMore(size_t most_unsent_bytes) override;
-  Executor& executor() override { return executor_; }
+  Executor& executor() override { return *this; }
 
   bool started() const { return started_; }
   void Drained();
@@ -40,8 +41,11 @@ class Http1Exchange final : public HttpExchange {
   void Detach();                       // answered, or the client is gone: OnClose runs
 
  private:
+  std::string Describe() const override { return description_; }
+  void Fail() override;
+
   Http1Session* session_;  // null once detached
-  Executor& executor_;
+  const std::string description_;
   const bool head_only_;
   const bool http_1_0_;
   bool started_ = false;

@@ -223,12 +223,12 @@ void Http1Session::Dispatch() {
   request_.peer = host_.peer()->address;
   request_.secure = host_.peer()->secure;
   request_.certificate = host_.peer()->certificate;
-  const auto exchange = std::make_shared<Http1Exchange>(*this, host_.executor(),
-                                                        request_.method == "HEAD", http_1_0_);
+  const auto exchange =
+      std::make_shared<Http1Exchange>(*this, host_.executor(), request_, http_1_0_);
   exchange_ = exchange;
   accept_.reset();
   if (!http_1_0_ && OffersWebSocket(request_)) accept_ = WebSocketAccept(request_.headers);
-  handler_.Handle(std::move(request_), exchange);
+  exchange->Invoke([&] { handler_.Handle(std::move(request_), exchange); });
 }
 
 // A request that is not whole yet has a deadline, so that slow senders cannot hold connections for

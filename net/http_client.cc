@@ -33,9 +33,10 @@ struct HttpClient::Impl : std::enable_shared_from_this<HttpClient::Impl>,
     std::shared_ptr<HttpClientCall> call;
   };
 
-  Impl(EventLoop& event_loop, std::string host_name, uint16_t host_port,
+  Impl(Executor& caller, std::string host_name, uint16_t host_port,
        HttpClientOptions client_options)
-      : loop(event_loop),
+      : executor(caller.Share()),
+        loop(LoopOf(caller)),
         host(std::move(host_name)),
         port(host_port),
         authority(HostPort(host, port)),
@@ -54,6 +55,7 @@ struct HttpClient::Impl : std::enable_shared_from_this<HttpClient::Impl>,
   void OnTimeout(const std::shared_ptr<HttpClientCall>& call);
   void Close();
 
+  const std::shared_ptr<Executor> executor;
   EventLoop& loop;
   const std::string host;
   const uint16_t port;
@@ -218,11 +220,22 @@ void HttpClient::Impl::Close() {
 
 HttpClient::HttpClient(Executor& executor, std::string host, uint16_t port,
                        HttpClientOptions options)
-    : impl_(std::make_shared<Impl>(LoopOf(executor), std::move(host), port, std::move(options))) {}
+    : impl_(std::make_shared<Impl>(executor, std::move(host), port, std::move(options))) {}
 
 HttpClient::~HttpClient() { impl_->Close(); }
 
 namespace {
+
+// A callback continues the request that made the call, and an exception in it fails that request.
+template <typename... Arguments>
+absl::AnyInvocable<void(Arguments...)> InvokedBy(std::shared_ptr<Executor> executor,
+                                                 absl::AnyInvocable<void(Arguments...)> callback) {
+  if (callback == nullptr) return nullptr;
+  return [executor = std::move(executor),
+          callback = std::move(callback)](Arguments... arguments) mutable {
+    executor->Invoke([&] { callback(std::forward<Arguments>(arguments)...); });
+  };
+}
 
 std::shared_ptr<HttpClientCall> MakeCall(HttpClientRequest request) {
   auto call = std::make_shared<HttpClientCall>();
@@ -245,7 +258,7 @@ void HttpClient::Impl::Launch(const std::shared_ptr<HttpClientCall>& call) {
 
 std::unique_ptr<HttpClient::Handle> HttpClient::Send(HttpClientRequest request, Done done) {
   const std::shared_ptr<HttpClientCall> call = MakeCall(std::move(request));
-  call->done = std::move(done);
+  call->done = InvokedBy(impl_->executor, std::move(done));
   impl_->Launch(call);
   return std::make_unique<CallHandle>([impl = impl_, call] { impl->LetGo(call); });
 }
@@ -253,7 +266,9 @@ std::unique_ptr<HttpClient::Handle> HttpClient::Send(HttpClientRequest request, 
 std::unique_ptr<HttpClient::Handle> HttpClient::Stream(HttpClientRequest request,
                                                        StreamCallbacks callbacks) {
   const std::shared_ptr<HttpClientCall> call = MakeCall(std::move(request));
-  call->callbacks = std::move(callbacks);
+  call->callbacks = {.on_head = InvokedBy(impl_->executor, std::move(callbacks.on_head)),
+                     .on_piece = InvokedBy(impl_->executor, std::move(callbacks.on_piece)),
+                     .on_end = InvokedBy(impl_->executor, std::move(callbacks.on_end))};
   call->streaming = true;
   impl_->Launch(call);
   return std::make_unique<CallHandle>([impl = impl_, call] { impl->LetGo(call); });

@@ -46,7 +46,7 @@ struct HttpClientResponse {
 
 class HttpClient {
  public:
-  // `executor` must be one of IoThreads'. host: name or address.
+  // `executor` must be one of IoThreads', or a request's. host: name or address.
   HttpClient(Executor& executor, std::string host, uint16_t port, HttpClientOptions options = {});
   ~HttpClient();
 

@@ -32,7 +32,7 @@ void IoThreads::Stop() {
 }
 
 EventLoop& LoopOf(Executor& executor) {
-  auto* loop = dynamic_cast<EventLoop*>(&executor);
+  auto* loop = dynamic_cast<EventLoop*>(&executor.loop());
   PINTLE_CHECK(loop != nullptr, "clients and servers run on an executor of IoThreads");
   return *loop;
 }

@@ -34,6 +34,7 @@ enum class WebSocketOpcode : uint8_t {
 inline constexpr uint16_t kWebSocketNormalClosure = 1000;
 inline constexpr uint16_t kWebSocketProtocolError = 1002;
 inline constexpr uint16_t kWebSocketMessageTooBig = 1009;
+inline constexpr uint16_t kWebSocketInternalError = 1011;
 
 // One whole frame, as a server sends it.
 std::string WebSocketFrame(WebSocketOpcode opcode, std::string_view payload);

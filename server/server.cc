@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
+#include "net/guarded_executor.h"
 #include "net/server.h"
 #include "server/admin/metrics.h"
 #include "server/api_options.h"
@@ -250,6 +251,7 @@ struct FirstRead {
 
 // Destroyed from the bottom: listeners first, then what they call.
 struct Server::Impl {
+  std::shared_ptr<net::Executor> api_tasks;
   std::unique_ptr<replica::ReplicaNode> node;
   std::unique_ptr<etcd::EtcdFace> etcd_face;
   std::unique_ptr<kube::KubeFace> kube_face;
@@ -394,7 +396,8 @@ absl::Status Server::Impl::StartListeners(const Config& config, const FileLimits
   api_io->ShareLimitsOf(*io);
   api = std::make_unique<net::Server>(*api_io, options, nullptr, *api_pages);
   PINTLE_RETURN_IF_ERROR(ListenOn(*api, config.api_listen_urls, tls.api));
-  kube_face->KeepUp(api_io->executor(0));
+  api_tasks = std::make_shared<net::BackgroundExecutor>(api_io->executor(0), "an API server task");
+  kube_face->KeepUp(*api_tasks);
   if (encryption_file != nullptr && config.api.encryption_provider_config_automatic_reload)
     api_io->executor(0).Post([this] { WatchEncryptionFile(); });
   return absl::OkStatus();

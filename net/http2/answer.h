@@ -7,20 +7,21 @@
 
 #include "absl/functional/any_invocable.h"
 #include "net/close_callbacks.h"
+#include "net/guarded_executor.h"
 #include "net/http2/session.h"
 
 namespace pintle::net {
 
 template <typename Face>  // GrpcCall or HttpExchange
-class Http2Answer : public Face, public Http2StreamUser {
+class Http2Answer : public Face, public Http2StreamUser, public GuardedExecutor {
  public:
   Http2Answer(Http2Stream& stream, SessionHost& host)
-      : stream_(&stream), executor_(host.executor()) {}
+      : GuardedExecutor(host.executor()), stream_(&stream), executor_(host.executor()) {}
 
   size_t unsent_bytes() const override { return stream_ == nullptr ? 0 : stream_->unsent_bytes(); }
   void OnDrain(absl::AnyInvocable<void()> callback) override { on_drain_ = std::move(callback); }
   void OnClose(absl::AnyInvocable<void()> callback) override {
-    on_close_.Add(executor_, std::move(callback));
+    on_close_.Add(*this, std::move(callback));
   }
   bool HasRoom(size_t answer_bytes) const override {
     return stream_ == nullptr || stream_->HasRoom(answer_bytes);
@@ -34,19 +35,19 @@ class Http2Answer : public Face, public Http2StreamUser {
   bool WantsMore(size_t most_unsent_bytes) override {
     return stream_ != nullptr && stream_->WantsMore(most_unsent_bytes);
   }
-  Executor& executor() override { return executor_; }
+  Executor& executor() override { return *this; }
 
   void OnStreamDrain() override {
-    if (!ended_ && on_drain_) on_drain_();
+    if (!ended_ && on_drain_) Invoke([this] { on_drain_(); });
   }
   void OnStreamRoom() override {
-    if (auto work = std::exchange(on_room_, nullptr); work && !ended_) work();
+    if (auto work = std::exchange(on_room_, nullptr); work && !ended_) Invoke([&work] { work(); });
   }
 
  protected:
   // They hold the service's side, which holds this, and would keep both for ever.
   void RunAndDropCallbacks() {
-    on_close_.Run();
+    on_close_.Run(*this);
     on_drain_ = nullptr;
     on_room_ = nullptr;
   }

@@ -13,7 +13,8 @@ Http2Exchange::Http2Exchange(Http2Stream& stream, SessionHost& host, HttpHandler
     : Http2Answer(stream, host),
       handler_(handler),
       max_body_bytes_(max_body_bytes),
-      answer_large_body_(answer_large_body) {
+      answer_large_body_(answer_large_body),
+      head_(stream.shared_request()) {
   const Http2Request& head = stream.request();
   SplitTarget(head.path, request_.path, request_.query);
   request_.method = head.method;
@@ -28,6 +29,17 @@ Http2Exchange::Http2Exchange(Http2Stream& stream, SessionHost& host, HttpHandler
 void Http2Exchange::Begin(bool over_limit) {
   if (over_limit) return Refuse(503);
   if (request_.method == "CONNECT") return Refuse(405);
+}
+
+std::string Http2Exchange::Describe() const {
+  return head_->method + " " + head_->path.substr(0, head_->path.find('?'));
+}
+
+void Http2Exchange::Fail() {
+  if (ended_ || stream_ == nullptr) return;
+  if (!stream_->head_sent()) return Refuse(500);
+  ended_ = true;
+  stream_->Reset(Http2Error::kInternalError);
 }
 
 void Http2Exchange::Refuse(int status) {
@@ -118,8 +130,8 @@ void Http2Exchange::OnStreamData(std::string_view bytes) {
 void Http2Exchange::OnStreamEnd() {
   if (ended_) return;
   if (body_bytes_ > max_body_bytes_) return RefuseBody();
-  const auto handle = [this] { handler_.Handle(std::move(request_), shared_from_this()); };
-  if (HasRoom(0)) return handle();
+  const auto handle = [this] { handler_.Handle(std::move(request_), SharedAs<Http2Exchange>()); };
+  if (HasRoom(0)) return Invoke(handle);
   OnRoom(0, handle);
 }
 

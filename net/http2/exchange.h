@@ -10,8 +10,7 @@
 
 namespace pintle::net {
 
-class Http2Exchange final : public Http2Answer<HttpExchange>,
-                            public std::enable_shared_from_this<Http2Exchange> {
+class Http2Exchange final : public Http2Answer<HttpExchange> {
  public:
   Http2Exchange(Http2Stream& stream, SessionHost& host, HttpHandler& handler, size_t max_body_bytes,
                 const AnswerLargeBody& answer_large_body);
@@ -34,6 +33,8 @@ class Http2Exchange final : public Http2Answer<HttpExchange>,
   static constexpr size_t kReadOn = 16;
 
  private:
+  std::string Describe() const override;
+  void Fail() override;
   void Refuse(int status);
   void RefuseBody();
   void SendHead(int status, const Headers& headers, const std::string& length, bool last);
@@ -41,6 +42,7 @@ class Http2Exchange final : public Http2Answer<HttpExchange>,
   HttpHandler& handler_;
   const size_t max_body_bytes_;
   const AnswerLargeBody& answer_large_body_;  // the server's
+  const std::shared_ptr<const Http2Request> head_;
   HttpRequest request_;
   uint64_t body_bytes_ = 0;  // received, kept or not
   bool head_only_ = false;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "net/guarded_executor.h"
 #include "server/admin/metrics.h"
 
 namespace pintle::server::admin {
@@ -141,6 +142,9 @@ void AddCalls(Page& page, const MetricsSources& sources) {
     AddMethod(page, path, numbers, sources.extensive);
     AddStreamFailures(page, path, numbers);
   }
+  page.Counter("pintle_request_exceptions_total",
+               "Unexpected exceptions that failed a request or a step of an API server task.",
+               static_cast<double>(net::ContainedExceptions()));
   const char* help = "Calls by the version that the client says it has.";
   for (const auto& calls : sources.face.client_versions.Read()) {
     page.Counter("etcd_server_client_requests_total", help, static_cast<double>(calls.unary),

@@ -90,7 +90,7 @@ void AddNotBuiltStream(net::GrpcRouter& router, std::string path) {
 void OnCallThread(const std::shared_ptr<net::GrpcCall>& call, absl::AnyInvocable<void()> work) {
   net::Executor& executor = call->executor();
   if (executor.OnThread()) {
-    work();
+    executor.Invoke([&work] { work(); });
   } else {
     executor.Post(std::move(work));
   }

@@ -4,7 +4,7 @@
 
 namespace pintle::server::etcd {
 
-bool WorkerThreads::Do(absl::AnyInvocable<void()> work) {
+bool WorkerThreads::Do(net::Executor& request, absl::AnyInvocable<void()> work) {
   if (threads_wanted_ == 0) {
     work();
     return true;
@@ -13,7 +13,9 @@ bool WorkerThreads::Do(absl::AnyInvocable<void()> work) {
   if (stopped_ || waiting_.size() >= kMostWaiting) return false;
   while (static_cast<int>(threads_.size()) < threads_wanted_)
     threads_.emplace_back([this] { Run(); });
-  waiting_.push_back(std::move(work));
+  waiting_.emplace_back([request = request.Share(), work = std::move(work)]() mutable {
+    request->Invoke([&work] { work(); });
+  });
   wake_.notify_one();
   return true;
 }

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "net/executor.h"
 
 namespace pintle::server::etcd {
 
@@ -25,7 +26,8 @@ class WorkerThreads {
   ~WorkerThreads() { Stop(); }
 
   // False: too many wait, or it has stopped; `work` is dropped.
-  bool Do(absl::AnyInvocable<void()> work);
+  // An exception in it is handled by `request`, the executor of the call that it serves.
+  bool Do(net::Executor& request, absl::AnyInvocable<void()> work);
   // What is under way is finished, what waits is dropped.
   void Stop();
 

@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "net/guarded_executor.h"
 #include "server/kube/definition_status.h"
 #include "server/kube/object_meta.h"
 #include "server/kube/openapi/json_limits.h"
@@ -27,7 +28,9 @@ class DefinitionCleanup : public std::enable_shared_from_this<DefinitionCleanup>
         name_(std::move(name)) {}
 
   void Continue() {
-    member_.RunInBackground([self = shared_from_this()] { self->Step(); });
+    member_.RunInBackground([self = shared_from_this()] {
+      net::InvokeGuarded("CRD cleanup", [&self] { self->Step(); });
+    });
   }
 
  private:

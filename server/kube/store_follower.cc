@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/time/clock.h"
 #include "server/kube/stored_form.h"
 
@@ -21,7 +22,13 @@ void StoreFollower::CatchUp() {
   // Before the store can be believed nothing is known.
   if (!has_news() || !member_.store_usable()) return;
   has_news_.store(false, std::memory_order_release);
-  if (subscription_ == nullptr || WantsSealed() || !TakeEvents()) Load();
+  // A listener that throws has missed changes: the next request reloads instead of trusting it.
+  absl::Cleanup reload_later = [this] {
+    subscription_.reset();
+    has_news_.store(true, std::memory_order_release);
+  };
+  const bool current = (subscription_ != nullptr && !WantsSealed() && TakeEvents()) || Load();
+  if (current) std::move(reload_later).Cancel();
 }
 
 bool StoreFollower::WantsSealed() const {
@@ -55,19 +62,16 @@ bool StoreFollower::TellAll(const kv::ReadView& view) {
   return true;
 }
 
-void StoreFollower::Load() {
+bool StoreFollower::Load() {
   const std::shared_ptr<const kv::ReadView> view = member_.view();
-  if (!TellAll(*view)) {  // whoever asks next tries again
-    subscription_.reset();
-    has_news_.store(true, std::memory_order_release);
-    return;
-  }
+  if (!TellAll(*view)) return false;
   watch::SubscribeOptions options;
   options.range = range_;
   options.start_revision = view->revision() + 1;
   int64_t revision = 0;
   subscription_ = member_.hub().Subscribe(
       std::move(options), [this] { has_news_.store(true, std::memory_order_release); }, revision);
+  return true;
 }
 
 bool StoreFollower::TakeEvents() {

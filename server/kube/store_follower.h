@@ -34,7 +34,7 @@ class StoreFollower {
   void CatchUp();
 
  private:
-  void Load();
+  bool Load();
   bool TellAll(const kv::ReadView& view);
   bool TakeEvents();  // false: the subscription has ended
   void Put(const kv::KeyValueView& pair);

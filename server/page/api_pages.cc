@@ -22,7 +22,8 @@ constexpr std::string_view kSignOutPath = "/page/sign-out";
 class Answer final : public net::HttpExchange {
  public:
   using Done = absl::AnyInvocable<void(int status, net::Headers headers, std::string body)>;
-  Answer(net::Executor& executor, Done done) : executor_(executor), done_(std::move(done)) {}
+  Answer(net::Executor& executor, Done done)
+      : executor_(executor.Share()), done_(std::move(done)) {}
 
   void Respond(int status, net::Headers headers, std::string body) override {
     if (done_ != nullptr)
@@ -40,10 +41,10 @@ class Answer final : public net::HttpExchange {
   size_t unsent_bytes() const override { return 0; }
   void OnDrain(absl::AnyInvocable<void()>) override {}
   void OnClose(absl::AnyInvocable<void()>) override {}
-  net::Executor& executor() override { return executor_; }
+  net::Executor& executor() override { return *executor_; }
 
  private:
-  net::Executor& executor_;
+  const std::shared_ptr<net::Executor> executor_;
   Done done_;
   int status_ = 0;
   net::Headers headers_;

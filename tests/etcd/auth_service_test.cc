@@ -442,19 +442,20 @@ TEST(Passwords, NobodysTakesAsLongAsAnybodys) {
 }
 
 TEST(WorkerThreads, WorksBesideAndIsBounded) {
+  FakeExecutor request;
   WorkerThreads worker(1);
   std::mutex gate;
   std::atomic<size_t> done{0};
   gate.lock();
-  ASSERT_TRUE(worker.Do([&] { const std::lock_guard lock(gate); }));
+  ASSERT_TRUE(worker.Do(request, [&] { const std::lock_guard lock(gate); }));
   size_t taken = 0;
-  while (worker.Do([&] { ++done; })) ++taken;
+  while (worker.Do(request, [&] { ++done; })) ++taken;
   EXPECT_LE(taken, WorkerThreads::kMostWaiting);
   EXPECT_GE(taken, WorkerThreads::kMostWaiting - 1);
   gate.unlock();
   worker.Stop();
   EXPECT_LE(done, taken) << "what waits is dropped";
-  EXPECT_FALSE(worker.Do([] {}));
+  EXPECT_FALSE(worker.Do(request, [] {}));
 }
 
 }  // namespace

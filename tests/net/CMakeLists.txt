@@ -20,6 +20,7 @@ pintle_test(net_tests THREADED
     tls_support.cc
     tls_test.cc
     websocket_test.cc
+    guarded_executor_test.cc
   DEPS pintle_net pintle_base pintle_asio pintle_llhttp PkgConfig::NGHTTP2 OpenSSL::SSL ZLIB::ZLIB
     absl::flat_hash_map absl::inlined_vector absl::function_ref
   TIMEOUT 180)

@@ -61,11 +61,12 @@ class Login : public std::enable_shared_from_this<Login> {
     checked_revision_ = auth.revision();
     // Nobody's password is checked like everybody's.
     std::string hash = user == nullptr ? std::string() : user->password_hash;
-    const bool taken = service_->passwords->Do([self = shared_from_this(), hash = std::move(hash)] {
-      const int cost = self->service_->options.auth.bcrypt_cost;
-      const bool fits = PasswordFits(hash, self->password_, cost);
-      OnCallThread(self->call_, [self, fits] { self->Checked(fits); });
-    });
+    const bool taken = service_->passwords->Do(
+        call_->executor(), [self = shared_from_this(), hash = std::move(hash)] {
+          const int cost = self->service_->options.auth.bcrypt_cost;
+          const bool fits = PasswordFits(hash, self->password_, cost);
+          OnCallThread(self->call_, [self, fits] { self->Checked(fits); });
+        });
     if (!taken) call_->Finish(replica::ErrTooManyRequests());
   }
 
@@ -99,8 +100,8 @@ class Login : public std::enable_shared_from_this<Login> {
     if (jwt == nullptr) {
       return Answer(applied.revision, absl::StrCat(prefix_, ".", applied.raft_index));
     }
-    const bool taken =
-        service_->passwords->Do([self = shared_from_this(), jwt, revision = applied.revision] {
+    const bool taken = service_->passwords->Do(
+        call_->executor(), [self = shared_from_this(), jwt, revision = applied.revision] {
           auto token = jwt->Issue(self->name_, self->checked_revision_, absl::Now());
           OnCallThread(self->call_, [self, revision, token = std::move(token)] {
             if (!token.ok()) return self->call_->Finish(token.status());

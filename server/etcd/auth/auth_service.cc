@@ -46,19 +46,20 @@ template <typename Proto>
 void HashAndChange(const ServicePtr& service, RequestKind kind, Proto request, CallPtr call) {
   const std::string password = request.password();
   request.clear_password();
-  const bool taken = service->passwords->Do([service, kind, password, call,
-                                             request = std::move(request)]() mutable {
-    const auto hash = HashPassword(password, service->options.auth.bcrypt_cost);
-    if (hash.ok()) {
-      std::string base64;
-      absl::Base64Escape(*hash, &base64);
-      request.set_hashedpassword(std::move(base64));
-    }
-    OnCallThread(call, [service, kind, call, status = hash.status(), request = std::move(request)] {
-      if (!status.ok()) return call->Finish(status);
-      Change(service, kind, request.SerializeAsString(), call);
-    });
-  });
+  const bool taken = service->passwords->Do(
+      call->executor(), [service, kind, password, call, request = std::move(request)]() mutable {
+        const auto hash = HashPassword(password, service->options.auth.bcrypt_cost);
+        if (hash.ok()) {
+          std::string base64;
+          absl::Base64Escape(*hash, &base64);
+          request.set_hashedpassword(std::move(base64));
+        }
+        OnCallThread(call,
+                     [service, kind, call, status = hash.status(), request = std::move(request)] {
+                       if (!status.ok()) return call->Finish(status);
+                       Change(service, kind, request.SerializeAsString(), call);
+                     });
+      });
   if (!taken) call->Finish(replica::ErrTooManyRequests());
 }
 

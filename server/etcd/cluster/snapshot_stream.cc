@@ -146,7 +146,10 @@ void SnapshotStream::Turn(replica::LocalMember& member, const std::shared_ptr<Wo
                           const std::weak_ptr<SnapshotStream>& stream) {
   if (work->cancelled) return;
   auto slice = std::make_shared<Slice>();
-  if (!work->Next(*slice)) {
+  bool ready = false;
+  call->executor().Invoke([&] { ready = work->Next(*slice); });
+  if (call->executor().failed()) return;
+  if (!ready) {
     return member.RunInBackground(
         [&member, work, call, stream] { Turn(member, work, call, stream); });
   }

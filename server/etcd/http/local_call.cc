@@ -23,7 +23,7 @@ std::shared_ptr<LocalCall> LocalCall::Begin(const net::GrpcRouter& router, std::
 }
 
 LocalCall::LocalCall(net::Executor& executor, LocalCallOptions options)
-    : executor_(executor), options_(std::move(options)) {}
+    : executor_(executor.Share()), options_(std::move(options)) {}
 
 void LocalCall::Message(std::string message) {
   if (ended_) return;
@@ -47,7 +47,7 @@ void LocalCall::Cancel() {
   stats_.End(absl::StatusCode::kCancelled);
   Release();
   // Later: this may be inside one of the two.
-  executor_.Post([self = shared_from_this()] { self->ForgetUser(); });
+  executor_->Post([self = shared_from_this()] { self->ForgetUser(); });
 }
 
 void LocalCall::Drained() {
@@ -58,7 +58,7 @@ bool LocalCall::Send(std::string message) {
   if (ended_) return false;
   undelivered_bytes_ += message.size();
   stats_.Sent();
-  executor_.Post([self = shared_from_this(), message = std::move(message)]() mutable {
+  executor_->Post([self = shared_from_this(), message = std::move(message)]() mutable {
     self->Deliver(std::move(message));
   });
   return true;
@@ -74,7 +74,7 @@ void LocalCall::Deliver(std::string message) {
 void LocalCall::Finish(const absl::Status& status) {
   if (std::exchange(ended_, true)) return;
   stats_.End(status.code());
-  executor_.Post([self = shared_from_this(), status] {
+  executor_->Post([self = shared_from_this(), status] {
     self->Release();
     if (self->cancelled_) return;
     self->options_.on_end(status);
@@ -104,7 +104,7 @@ bool LocalCall::WantsMore(size_t most_unsent_bytes) {
 
 // Lets go of the service's side: callbacks and handler hold this call, and would keep it for ever.
 void LocalCall::Release() {
-  on_close_.Run();
+  on_close_.Run(*executor_);
   on_drain_ = nullptr;
   handler_.reset();
 }

@@ -57,16 +57,16 @@ class LocalCall final : public net::GrpcCall, public std::enable_shared_from_thi
   bool WantsMore(size_t most_unsent_bytes) override;
   void OnDrain(absl::AnyInvocable<void()> callback) override { on_drain_ = std::move(callback); }
   void OnClose(absl::AnyInvocable<void()> callback) override {
-    on_close_.Add(executor_, std::move(callback));
+    on_close_.Add(*executor_, std::move(callback));
   }
-  net::Executor& executor() override { return executor_; }
+  net::Executor& executor() override { return *executor_; }
 
  private:
   void Deliver(std::string message);
   void Release();
   void ForgetUser();
 
-  net::Executor& executor_;
+  const std::shared_ptr<net::Executor> executor_;
   LocalCallOptions options_;
   const net::GrpcEntry<net::UnaryMethod>* unary_ = nullptr;
   net::GrpcCallStats stats_;

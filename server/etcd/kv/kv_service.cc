@@ -45,7 +45,7 @@ void Answer(const Service& service, net::GrpcCall& call, const Caller& caller,
 template <typename Encoded, typename Again>
 bool ReadElsewhere(const ServicePtr& service, const kv::ReadView& confirmed, const CallPtr& call,
                    const Caller& caller, const Encoded& encoded, const Again& again) {
-  return service->long_reads->Do([=, least = confirmed.sequence()] {
+  return service->long_reads->Do(call->executor(), [=, least = confirmed.sequence()] {
     // The newest: an old one would be kept for it. Unless the store has been made anew meanwhile.
     const auto view = service->member.view();
     absl::StatusOr<std::string> message = replica::ErrStoreUnderRepair();

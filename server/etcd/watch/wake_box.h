@@ -21,9 +21,8 @@ class WakeBox : public std::enable_shared_from_this<WakeBox> {
   // `deliver` runs on the executor's thread with the ids that woke since the last time.
   using Deliver = std::function<void(const std::vector<int64_t>&)>;
 
-  // The executor must outlive every Wake(): the stream ends its subscriptions first.
   WakeBox(net::Executor& executor, Deliver deliver)
-      : executor_(executor), deliver_(std::move(deliver)) {}
+      : executor_(executor.Share()), deliver_(std::move(deliver)) {}
 
   void Wake(int64_t watch_id) {
     {
@@ -31,7 +30,7 @@ class WakeBox : public std::enable_shared_from_this<WakeBox> {
       woken_.push_back(watch_id);
       if (std::exchange(posted_, true)) return;
     }
-    executor_.Post([box = shared_from_this()] { box->Open(); });
+    executor_->Post([box = shared_from_this()] { box->Open(); });
   }
 
  private:
@@ -45,7 +44,7 @@ class WakeBox : public std::enable_shared_from_this<WakeBox> {
     deliver_(woken);
   }
 
-  net::Executor& executor_;
+  const std::shared_ptr<net::Executor> executor_;
   const Deliver deliver_;
   absl::Mutex mutex_;
   // Bounded: a subscription wakes once until it has been pulled from.

@@ -74,6 +74,7 @@ void WatchStream::Close() {
   shared_.clear();
   ready_.clear();
   behind_.clear();
+  wake_box_.reset();
   progress_timer_.reset();
   leader_watch_.reset();
   call_.reset();
@@ -340,7 +341,7 @@ void WatchStream::ReadForNext() {
         if (const auto self = weak.lock()) self->HasRead(id, std::move(pulled));
       });
     };
-    if (!service_->long_reads->Do(read)) read();  // too many wait there
+    if (!service_->long_reads->Do(call_->executor(), read)) read();  // too many wait there
   }
 }
 

@@ -27,7 +27,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
  public:
   QuotaCount(FaceContext& face, net::Executor& executor, ObjectKey quota,
              absl::AnyInvocable<void()> done)
-      : face_(face), executor_(executor), key_(std::move(quota)), done_(std::move(done)) {}
+      : face_(face), executor_(executor.Share()), key_(std::move(quota)), done_(std::move(done)) {}
 
   void Start() {
     view_ = face_.member.view();
@@ -103,7 +103,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
       }
     }
     if (!page->more) kinds_.pop_back();
-    executor_.Post([self = shared_from_this(), more = page->more] {
+    executor_->Post([self = shared_from_this(), more = page->more] {
       more ? self->Step() : self->CountKinds();
     });
   }
@@ -124,12 +124,12 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
           const auto* result =
               applied.ok() ? std::get_if<kv::TxnResult>(&applied->result) : nullptr;
           const bool again = result != nullptr && !result->succeeded;
-          self->executor_.Post([self, again] { again ? self->Start() : self->done_(); });
+          self->executor_->Post([self, again] { again ? self->Start() : self->done_(); });
         });
   }
 
   FaceContext& face_;
-  net::Executor& executor_;
+  const std::shared_ptr<net::Executor> executor_;
   const ObjectKey key_;
   absl::AnyInvocable<void()> done_;
   int counts_ = 0;
@@ -179,7 +179,8 @@ void QuotaKeeper::CountAll() {
 
 // One after the other.
 void QuotaKeeper::CountNext(std::vector<ObjectKey> quotas) {
-  if (quotas.empty()) return Wait(kBetween);
+  Wait(kBetween);  // at every step, so that a count that throws does not end all later rounds
+  if (quotas.empty()) return;
   ObjectKey next = std::move(quotas.back());
   quotas.pop_back();
   CountQuota(face_, *executor_, std::move(next), [this, quotas = std::move(quotas)]() mutable {

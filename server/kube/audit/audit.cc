@@ -41,6 +41,13 @@ class AuditedExchange final : public net::HttpExchange {
         sink_(std::move(sink)),
         now_(std::move(now)) {}
 
+  // The 500 after an exception is sent underneath this wrapper. "Panic" is upstream's stage for it.
+  ~AuditedExchange() override {
+    net::Executor& request = inner_->executor();
+    if (!request.failed()) return;
+    request.Invoke([this] { sink_->Write(AuditLine(*record_, "Panic", 500, now_())); });
+  }
+
   void Respond(int status, net::Headers headers, std::string body) override {
     Note("ResponseComplete", status, headers);
     inner_->Respond(status, std::move(headers), std::move(body));
