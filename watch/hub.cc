@@ -15,13 +15,12 @@ class HubImpl final : public Hub {
       : core_(std::make_shared<HubCore>(options, std::move(views))) {}
 
   void Publish(std::span<const kv::Event> events, int64_t revision) override {
-    const bool watched = core_->watches.load(std::memory_order_relaxed) > 0;
-    const EventWindow::Position position = core_->window.With([&](EventWindow& window) {
-      return window.Append(events, revision, watched ? core_->window_bytes : 0);
-    });
-    core_->index.With([&](const RangeIndex<HubSubscription>& index) {
+    core_->audience.With([&](Audience& audience) {
+      const size_t window_bytes = audience.index.size() > 0 ? core_->window_bytes : 0;
+      const EventWindow::Position position = core_->window.With(
+          [&](EventWindow& window) { return window.Append(events, revision, window_bytes); });
       for (size_t i = 0; i < events.size(); ++i) {
-        index.ForEach(events[i].key, [&](HubSubscription& subscription) {
+        audience.index.ForEach(events[i].key, [&](HubSubscription& subscription) {
           if (subscription.Gather(position + i, events[i])) touched_.push_back(&subscription);
         });
         const bool revision_ends =
@@ -30,25 +29,25 @@ class HubImpl final : public Hub {
         for (HubSubscription* subscription : touched_) subscription->OfferGathered();
         touched_.clear();
       }
+      audience.offered_revision = revision;
     });
-    core_->offered_revision.store(revision, std::memory_order_release);
   }
 
   void Reset(int64_t revision) override {
-    // The window first: who catches up in between must not go live by the old one.
-    core_->window.With([&](EventWindow& window) { window.Reset(revision); });
-    base::FaultPoint("watch.window_reset");
-    const int64_t offered = core_->offered_revision.load(std::memory_order_relaxed);
-    core_->index.With([&](const RangeIndex<HubSubscription>& index) {
-      index.ForEachItem([&](HubSubscription& subscription) { subscription.Rewind(offered); });
+    core_->audience.With([&](Audience& audience) {
+      core_->window.With([&](EventWindow& window) { window.Reset(revision); });
+      base::FaultPoint("watch.window_reset");
+      const int64_t offered = std::exchange(audience.offered_revision, revision);
+      audience.index.ForEachItem(
+          [&](HubSubscription& subscription) { subscription.Rewind(offered); });
     });
-    core_->offered_revision.store(revision, std::memory_order_release);
   }
 
   std::unique_ptr<Subscription> Subscribe(SubscribeOptions options, std::function<void()> wake,
                                           int64_t& revision) override {
     auto subscription = std::make_unique<HubSubscription>(core_, std::move(options), wake);
-    revision = subscription->Begin();
+    revision =
+        core_->audience.With([&](Audience& audience) { return subscription->Begin(audience); });
     if (subscription->synced_revision() < 0) wake();  // it has a past to fetch, or has ended
     return subscription;
   }

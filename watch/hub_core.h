@@ -1,8 +1,12 @@
 // What a hub and its subscriptions share; outlives whoever goes first.
 //
-// Locks (kv::Guarded, each held for a bounded few moves and never across a disk read or another
-// subscription's work): the index (publish, subscribe, unsubscribe), then an inbox, then the
+// Locks (kv::Guarded, never held across a disk read), in this order: the audience, an inbox, the
 // window. They exist because events come on the apply thread and are pulled on I/O threads.
+//
+// Publish and Reset hold the audience's lock from beginning to end. So does every decision about
+// where a subscription stands (it begins, goes live, reports progress), which therefore never sees
+// a revision that has reached some subscriptions and not others. Pulling live events needs only
+// the other two locks.
 #pragma once
 
 #include <atomic>
@@ -17,6 +21,12 @@ namespace pintle::watch {
 
 class HubSubscription;
 
+struct Audience {
+  RangeIndex<HubSubscription> index;
+  // Everything up to here has been offered to every subscription that wants it.
+  int64_t offered_revision = -1;
+};
+
 struct HubCore {
   HubCore(HubOptions options, Hub::ViewSource view_source)
       : views(std::move(view_source)), window_bytes(options.window_bytes) {}
@@ -24,9 +34,7 @@ struct HubCore {
   const Hub::ViewSource views;
   const size_t window_bytes;
   kv::Guarded<EventWindow> window;
-  kv::Guarded<RangeIndex<HubSubscription>> index;
-  // Everything up to here has been offered to every subscription that wants it.
-  std::atomic<int64_t> offered_revision{-1};
+  kv::Guarded<Audience> audience;
 
   // Figures for metrics; exact when nothing moves.
   std::atomic<int64_t> watches{0};  // that the subscriptions stand for

@@ -62,6 +62,15 @@ std::optional<Inbox::Behind> Inbox::Take(Queue& out) {
   });
 }
 
+void Inbox::GoLive(int64_t from) {
+  state_.With([&](State& state) {
+    state.live = true;
+    state.awake = false;
+    state.from = from;
+    Count(state);
+  });
+}
+
 void Inbox::FallBehind(int64_t resume) {
   Queue dropped;
   state_.With([&](State& state) {

@@ -55,19 +55,9 @@ class Inbox {
   // wakes. Or that it is behind.
   std::optional<Behind> Take(Queue& out);
 
-  // Subscriber: from now on revisions >= `from` are queued, provided that `caught_up` says so under
-  // the lock, where no Offer can come in between. The next Offer wakes.
-  template <typename CaughtUp>
-  bool GoLive(int64_t from, CaughtUp caught_up) {
-    return state_.With([&](State& state) {
-      if (!caught_up()) return false;
-      state.live = true;
-      Count(state);
-      state.awake = false;
-      state.from = from;
-      return true;
-    });
-  }
+  // Subscriber, under the audience's lock: from now on revisions >= `from` are queued. The next
+  // Offer wakes.
+  void GoLive(int64_t from);
 
   // Subscriber: goes on by itself, from `resume`; what is queued is thrown away.
   void FallBehind(int64_t resume);

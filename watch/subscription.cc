@@ -24,35 +24,32 @@ HubSubscription::HubSubscription(std::shared_ptr<HubCore> core, SubscribeOptions
 
 HubSubscription::~HubSubscription() {
   StandFor(0);
-  core_->index.With([&](auto& index) { index.Remove(options_.range, this); });
+  core_->audience.With([&](Audience& audience) { audience.index.Remove(options_.range, this); });
 }
 
-int64_t HubSubscription::Begin() {
+int64_t HubSubscription::Begin(Audience& audience) {
   // Before the first event the window does not know where the store stands; the view does. Once
   // there were events the window is never older than the view.
   const auto view = core_->views();
   const int64_t compacted = view->compact_revision();
-  core_->window.With([&](EventWindow& window) { window.StartAt(view->revision()); });
-
-  // Into the index first: whatever is published after the revision read below is offered.
-  core_->index.With([&](auto& index) { index.Add(options_.range, this); });
-  int64_t revision = 0;
+  const int64_t revision = core_->window.With([&](EventWindow& window) {
+    window.StartAt(view->revision());
+    return window.revision();
+  });
+  audience.index.Add(options_.range, this);
   start_ = options_.start_revision;
   if (start_ < 0 || (start_ > 0 && start_ < compacted)) {
-    revision = core_->window.With([](const EventWindow& window) { return window.revision(); });
     ended_ = true;
     end_status_ = kv::ErrCompacted();
     compacted_ = compacted;
     inbox_.Close();
     return revision;
   }
-  const bool live = inbox_.GoLive(start_, [&] {
-    revision = core_->window.With([](const EventWindow& window) { return window.revision(); });
-    return start_ == 0 || start_ > revision;
-  });
   if (start_ == 0) start_ = revision + 1;
-  through_ = live ? revision : start_ - 1;
-  if (!live) {
+  through_ = std::min(revision, start_ - 1);
+  if (start_ > revision) {
+    inbox_.GoLive(start_);
+  } else {
     next_ = start_;
     inbox_.FallBehind(next_);
   }
@@ -110,14 +107,12 @@ Batch HubSubscription::NextLive(size_t max_bytes) {
   for (const EventRef& event : events) {
     if (bytes > max_bytes && event->revision() != batch.revision) break;
     taken_.pop_front();
-    // Possible right after catching up: the window had it before the inbox did.
-    if (event->revision() <= through_) continue;
     if (absl::Status given = Deliver(event, kNothingCompacted, batch); !given.ok())
       return End(std::move(given));
     batch.revision = event->revision();
     bytes += batch.events.back().encoded->size();
   }
-  if (!batch.events.empty()) through_ = batch.revision;
+  through_ = batch.revision;
   batch.more = !taken_.empty() || !inbox_.Settle();
   return batch;
 }
@@ -141,11 +136,12 @@ Batch HubSubscription::NextMissed(size_t max_bytes) {
 }
 
 bool HubSubscription::TryGoLive() {
-  const bool live = inbox_.GoLive(next_, [&] {
-    return next_ > core_->window.With([](const EventWindow& window) { return window.revision(); });
+  return core_->audience.With([&](const Audience&) {
+    const bool caught_up =
+        next_ > core_->window.With([](const EventWindow& window) { return window.revision(); });
+    if (caught_up) inbox_.GoLive(next_);
+    return caught_up;
   });
-  if (!live) inbox_.FallBehind(next_);
-  return live;
 }
 
 Batch HubSubscription::End(absl::Status status) {
@@ -174,11 +170,11 @@ void HubSubscription::StandFor(int64_t watches) {
 
 int64_t HubSubscription::synced_revision() const {
   if (ended_ || !taken_.empty()) return -1;
-  // Read first: what has been offered by then is in the inbox if it is wanted.
-  const int64_t offered = core_->offered_revision.load(std::memory_order_acquire);
-  if (!inbox_.LiveAndEmpty()) return -1;
-  const int64_t revision = std::max(offered, through_);
-  return revision >= start_ - 1 ? revision : -1;
+  return core_->audience.With([&](const Audience& audience) -> int64_t {
+    if (!inbox_.LiveAndEmpty()) return -1;
+    const int64_t revision = std::max(audience.offered_revision, through_);
+    return revision >= start_ - 1 ? revision : -1;
+  });
 }
 
 bool HubSubscription::Wants(const kv::Event& event) const {

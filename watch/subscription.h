@@ -20,18 +20,18 @@ class HubSubscription final : public Subscription {
   ~HubSubscription() override;
 
   // Puts it into the index and decides where it begins. Returns the store's revision.
-  int64_t Begin();
+  int64_t Begin(Audience& audience);
 
   Batch Next(size_t max_bytes) override;
   bool behind() const override { return !ended_ && taken_.empty() && inbox_.behind(); }
   int64_t synced_revision() const override;
   void StandFor(int64_t watches) override;
 
-  // Apply thread, under the index's lock: gathers the wanted events of one revision (true for the
-  // first of them), then hands them over together.
+  // Apply thread, under the audience's lock: gathers the wanted events of one revision (true for
+  // the first of them), then hands them over together.
   bool Gather(EventWindow::Position position, const kv::Event& event);
   void OfferGathered();
-  // Apply thread, under the index's lock: Hub::Reset. It had been offered everything up to
+  // Apply thread, under the audience's lock: Hub::Reset. It had been offered everything up to
   // `offered`.
   void Rewind(int64_t offered) { inbox_.Rewind(offered); }
 

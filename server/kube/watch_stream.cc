@@ -313,7 +313,8 @@ void WatchStream::SendEvent(const watch::Delivered& delivered) {
 }
 
 void WatchStream::SendProgress() {
-  if (subscription_ == nullptr || full()) return;
+  // Events that wait for a conversion webhook have left the subscription but are not sent yet.
+  if (subscription_ == nullptr || converting_ || full()) return;
   const int64_t revision = subscription_->synced_revision();
   if (revision <= last_revision_) return;
   last_revision_ = revision;

@@ -189,14 +189,15 @@ void WatchStream::Create(const etcdserverpb::WatchCreateRequest& request) {
   ShareIfSynced(feed_id);
 }
 
-// Both have been given everything up to now that they want, which is the same: what comes next has
-// not been taken out of the other's subscription yet.
+// A synced revision is an exact position: everything wanted up to it has been sent, and nothing
+// after it. Equal feeds at the same position have the same future, whatever is published meanwhile.
 void WatchStream::ShareIfSynced(int64_t feed_id) {
   Feed& feed = feeds_.at(feed_id);
   const auto [known, is_first] = shared_.try_emplace(feed.wanted, feed_id);
   if (is_first || known->second == feed_id) return;
   Feed& other = feeds_.at(known->second);
-  if (SyncedRevision(other) < 0 || SyncedRevision(feed) < 0) return;
+  const int64_t position = SyncedRevision(feed);
+  if (position < 0 || position != SyncedRevision(other)) return;
   for (const int64_t id : feed.watches) watches_.at(id).feed = known->second;
   other.watches.merge(feed.watches);
   feeds_.erase(feed_id);
@@ -304,6 +305,9 @@ bool WatchStream::Send(int64_t feed_id, Feed& feed) {
     End(feed_id, batch);
     return false;
   }
+  if (!batch.events.empty()) {
+    progress_floor_ = std::max(progress_floor_, batch.events.back().event->revision.main);
+  }
   auto next = feed.watches.lower_bound(next_id);
   while (messages.count() > 0 && next != feed.watches.end()) {
     if (!MaySend()) {
@@ -384,13 +388,18 @@ void WatchStream::AnswerProgress() {
   int64_t revision = INT64_MAX;
   for (const auto& [id, feed] : feeds_) {
     const int64_t synced = SyncedRevision(feed);
-    if (synced < 0) return;  // its wake-up brings us back here
+    if (synced < progress_floor_) return;  // retried at the next wake-up or request
     revision = std::min(revision, synced);
   }
   progress_asked_ = false;
   if (watches_.empty()) return;
-  SendControl(revision, {.watch_id = kNoWatch});
+  SendProgress(kNoWatch, revision);
   service_->counters->watch_turns.progress.Observe(absl::Now() - begun);
+}
+
+void WatchStream::SendProgress(int64_t watch_id, int64_t revision) {
+  progress_floor_ = revision;
+  SendControl(revision, {.watch_id = watch_id});
 }
 
 void WatchStream::ArmProgressTimer() {
@@ -403,12 +412,13 @@ void WatchStream::ArmProgressTimer() {
 }
 
 void WatchStream::NotifyProgress() {
+  ArmProgressTimer();
+  if (!MaySend()) return;  // notifications must not pile up for a client that does not read
   for (auto& [id, watch] : watches_) {
     if (!watch.progress_notify) continue;
     const int64_t synced = SyncedRevision(feeds_.at(watch.feed));
-    if (std::exchange(watch.quiet, true) && synced >= 0) SendControl(synced, {.watch_id = id});
+    if (std::exchange(watch.quiet, true) && synced >= progress_floor_) SendProgress(id, synced);
   }
-  ArmProgressTimer();
 }
 
 }  // namespace pintle::server::etcd

@@ -104,6 +104,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void MarkReady(int64_t feed_id, Feed& feed);
 
   void AnswerProgress();
+  void SendProgress(int64_t watch_id, int64_t revision);
   void ArmProgressTimer();
   void NotifyProgress();
 
@@ -124,6 +125,9 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   int64_t next_id_ = 0;
   bool counted_ = false;  // among the open streams
   bool progress_asked_ = false;
+  // The newest revision sent as an event or as progress. Feeds can be below it while the store is
+  // being replaced, and report no progress until they are back.
+  int64_t progress_floor_ = 0;
   bool token_waited_for_ = false;
   std::vector<etcdserverpb::WatchRequest> held_;  // until the token has been waited for
   bool holding_ = false;
