@@ -4,6 +4,8 @@
 import json
 import subprocess
 import tempfile
+import threading
+import urllib.request
 from typing import Any
 
 from harness import ClusterTest, deploy, main
@@ -84,6 +86,16 @@ class Conversion(ClusterTest):
         self.assertEqual(watch.stdout.readline(), "w1=c\n")
         self.cluster.kubectl("apply", "-f", "-", stdin=door("v1", "w1", address="d:1"))
         self.assertEqual(watch.stdout.readline(), "w1=d\n")
+
+    def test_no_bookmark_passes_an_event_that_is_being_converted(self) -> None:
+        created = self.cluster.kubectl("create", "-f", "-", "-o", "json", stdin=door("v1", "slow", address="c:1"))
+        before = int(json.loads(created.stdout)["metadata"]["resourceVersion"]) - 1
+        watch_ended = threading.Event()
+        self.addCleanup(watch_ended.set)
+        self.hooks.pages["/convert"] = lambda handler, review: watch_ended.wait(60) and convert(handler, review)
+        query = f"watch=1&allowWatchBookmarks=true&timeoutSeconds=1&resourceVersion={before}"
+        with urllib.request.urlopen(f"{self.cluster.api_url(0)}/apis/example.com/v1alpha1/doors?{query}", timeout=20) as watch:
+            self.assertEqual(watch.read(), b"")
 
     def test_stored_in_another_version_later(self) -> None:
         self.cluster.kubectl("apply", "-f", "-", stdin=door("v1", "kept", address="e:5"))

@@ -68,6 +68,24 @@ TEST(WatchServiceTest, IdsAreTheClientsOrTheNextFree) {
                           "header { revision: 1 } watch_id: 2 canceled: true", Created(2, 1)));
 }
 
+TEST(WatchServiceTest, EqualWatchesKeepTheirOwnPositionsWhileTheStoreIsRebuilt) {
+  Harness harness;
+  const auto empty = harness.member.loop.Save();
+  StreamClient stream(harness, kWatch);
+  stream.Send(R"(create_request { key: "a" })");
+  harness.member.loop.Put("a", "0");
+  EXPECT_THAT(stream.Take(), SizeIs(2));
+  harness.member.loop.GoBackTo(empty);
+  EXPECT_THAT(stream.Take(), IsEmpty());
+  stream.Send(R"(create_request { key: "a" })");
+  stream.Send("progress_request {}");
+  EXPECT_THAT(stream.Take(), ElementsAre(Created(1, 1)));
+  harness.member.loop.Replay(1);
+  EXPECT_THAT(stream.Take(),
+              ElementsAre("header { revision: 2 } watch_id: 1 " + PutEvent("a", "0", 2, 2, 1),
+                          "header { revision: 2 } watch_id: -1"));
+}
+
 // The past is read beside the stream's thread: its watch may be gone by then, and its id another's.
 TEST(WatchServiceTest, WhatWasReadForACanceledWatchIsDropped) {
   Harness harness;

@@ -1,9 +1,9 @@
 pintle_library(pintle_history
-  SOURCES history.cc trace.cc
+  SOURCES history.cc trace.cc watch_history.cc
   DEPS pintle_base absl::status absl::statusor absl::strings absl::str_format)
 
 pintle_test(history_test
-  SOURCES history_test.cc trace_test.cc
+  SOURCES history_test.cc trace_test.cc watch_history_test.cc
   DEPS pintle_history)
 
 pintle_program(check_history SOURCES check_history.cc DEPS pintle_history)

@@ -123,5 +123,50 @@ TEST(WatchThreadsTest, SyncedRevisionIsNeverAhead) {
   reader.join();
 }
 
+// What lets a stream merge equal watches and report progress for all of them.
+TEST(WatchThreadsTest, NoSubscriptionIsSyncedBelowAnEventThatAnotherHasReturned) {
+  ApplyLoop loop;
+  const auto subscribe = [&loop](const char* key, int64_t start) {
+    int64_t created = 0;
+    return loop.hub().Subscribe(
+        {.range = {key, ""}, .start_revision = start}, [] {}, created);
+  };
+  const auto first = subscribe("k", 0);
+  const auto quiet = subscribe("quiet", 0);
+  std::vector<std::unique_ptr<Subscription>> ballast(500);  // prolongs each publish
+  for (auto& subscription : ballast) subscription = subscribe("k", INT32_MAX);
+  const std::jthread reader([&](const std::stop_token& stop) {
+    while (!stop.stop_requested()) {
+      const Batch batch = first->Next(1 << 16);
+      if (batch.events.empty()) continue;
+      ASSERT_GE(quiet->synced_revision(), batch.events.back().event->revision.main);
+    }
+  });
+  for (int i = 0; i < kRevisions; ++i) loop.Put("k", "");
+}
+
+TEST(WatchThreadsTest, SubscriptionsBeginWhileTheStoreIsRebuilt) {
+  ApplyLoop loop;
+  const ApplyLoop::Saved empty = loop.Save();
+  for (int i = 0; i < 5; ++i) loop.Put("k", "");
+  const std::jthread reader([&loop](const std::stop_token& stop) {
+    while (!stop.stop_requested()) {
+      int64_t created = 0;
+      const auto subscription = loop.hub().Subscribe(
+          {.range = {"k", ""}, .start_revision = 2}, [] {}, created);
+      for (int64_t pulls = 0, last = 1; pulls < 3; ++pulls) {
+        for (const Delivered& delivered : subscription->Next(1 << 16).events) {
+          ASSERT_EQ(delivered.event->revision.main, ++last);
+        }
+        ASSERT_LE(subscription->synced_revision(), last);
+      }
+    }
+  });
+  for (int i = 0; i < kRevisions; ++i) {
+    loop.GoBackTo(empty);
+    loop.Replay(5);
+  }
+}
+
 }  // namespace
 }  // namespace pintle::watch::testing
