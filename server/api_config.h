@@ -2,6 +2,7 @@
 // with --api- in front. A plain value; files are read by api_options.h.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -36,7 +37,8 @@ struct ApiConfig {
   std::vector<std::string> disabled_admission_plugins;
   std::string encryption_provider_config;  // a file; empty: everything is stored as it is
   bool encryption_provider_config_automatic_reload = false;
-  std::string audit_log_path;  // empty: none
+  std::optional<absl::Duration> etcd_compaction_interval;  // unset: the default
+  std::string audit_log_path;                              // empty: none
   LogRotation audit_log_rotation;
   kube::OidcOptions oidc;  // without an issuer: none
 };

@@ -16,6 +16,7 @@
 #include "server/keyring/keyring.h"
 #include "server/keyring/member_certificates.h"
 #include "server/kube/service_addresses.h"
+#include "server/logging.h"
 
 namespace pintle::server {
 namespace {
@@ -73,6 +74,18 @@ std::string AdvertisedHost(const Config& config, const Url& url) {
   return host.empty() ? "127.0.0.1" : host;
 }
 
+kube::CompactionOptions ApiCompactionOf(const Config& config) {
+  const std::optional<absl::Duration>& interval = config.api.etcd_compaction_interval;
+  if (config.auto_compaction_is_explicit) {
+    Log(interval > absl::ZeroDuration() ? spdlog::level::warn : spdlog::level::info,
+        "--auto-compaction-* overrides --api-etcd-compaction-interval",
+        {{"auto-compaction-retention", config.auto_compaction_retention}});
+    return {.interval = absl::ZeroDuration()};
+  }
+  if (!interval) return {};
+  return {.interval = *interval, .is_explicit = true};
+}
+
 }  // namespace
 
 absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
@@ -81,6 +94,7 @@ absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
   const Url& url = config.api_listen_urls.front();
   options.advertised_address = absl::StrCat(AdvertisedHost(config, url), ":", url.port);
   options.secure = url.tls();
+  options.compaction = ApiCompactionOf(config);
   options.authentication.enabled = KnowsUsers(config);
   options.authentication.anonymous = config.api.anonymous_auth;
   const std::string& mode = config.api.authorization_mode;

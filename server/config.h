@@ -108,6 +108,7 @@ struct Config {
   // --auto-compaction-*; the retention as given: a number means hours, or revisions.
   std::string auto_compaction_mode = "periodic";
   std::string auto_compaction_retention = "0";
+  bool auto_compaction_is_explicit = false;  // either one was set
   int64_t compaction_batch_limit = 1000;
 
   std::string service_cluster_ip_range = "10.96.0.0/16";

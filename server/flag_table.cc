@@ -343,6 +343,7 @@ absl::Status SetRetention(Config& config, std::string_view value) {
     }
   }
   config.auto_compaction_retention = text.empty() ? "0" : text;
+  config.auto_compaction_is_explicit = true;
   return absl::OkStatus();
 }
 
@@ -352,6 +353,7 @@ absl::Status SetCompactionMode(Config& config, std::string_view value) {
         absl::StrCat("unknown auto-compaction-mode \"", std::string(value), "\""));
   }
   config.auto_compaction_mode = std::string(value);
+  config.auto_compaction_is_explicit = true;
   return absl::OkStatus();
 }
 

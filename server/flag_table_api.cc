@@ -109,6 +109,22 @@ std::vector<Flag> TokenFlags() {
   };
 }
 
+std::vector<Flag> RetentionFlags() {
+  const FlagField<absl::Duration> interval = [](Config& config) -> absl::Duration& {
+    return config.api.etcd_compaction_interval.emplace();
+  };
+  return {
+      {"api-etcd-compaction-interval",
+       "5m0s",
+       "Interval between compactions once the API is in use; 0: none. Any --auto-compaction-* "
+       "setting overrides it.",
+       false,
+       GoDuration(interval),
+       {},
+       true},
+  };
+}
+
 std::vector<Flag> EncryptionFlags() {
   return {
       {"api-encryption-provider-config", "",
@@ -167,8 +183,8 @@ std::vector<Flag> OidcFlags() {
 
 std::vector<Flag> ApiFlags() {
   std::vector<Flag> all;
-  for (std::vector<Flag> rows :
-       {AccessFlags(), TokenFlags(), OidcFlags(), EncryptionFlags(), AuditFlags()}) {
+  for (std::vector<Flag> rows : {AccessFlags(), TokenFlags(), OidcFlags(), RetentionFlags(),
+                                 EncryptionFlags(), AuditFlags()}) {
     for (Flag& row : rows) all.push_back(std::move(row));
   }
   return all;

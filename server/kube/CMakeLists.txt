@@ -131,7 +131,8 @@ pintle_library(pintle_server_kube
     encryption/open_member.cc
     encryption/value_keys.cc
     json_patch.cc
+    compactor.cc
   DEPS pintle_kube_custom pintle_kube_openapi pintle_kube_ownership pintle_kube_resources pintle_kube_text pintle_kv pintle_server_crypto
        pintle_watch pintle_net pintle_base
        nlohmann_json::nlohmann_json absl::any_invocable absl::flat_hash_map absl::random_random absl::statusor absl::strings absl::time
-  PRIVATE_DEPS yaml-cpp)
+  PRIVATE_DEPS spdlog::spdlog yaml-cpp)

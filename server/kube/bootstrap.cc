@@ -113,6 +113,7 @@ void Bootstrap::Ensure(std::shared_ptr<net::HttpExchange> exchange, Finished nex
 void Bootstrap::KeepUp(net::Executor& executor) {
   keeper_.store(&executor, std::memory_order_release);
   executor.Post([this] { Look(); });
+  compactor_.Start(executor);
 }
 
 void Bootstrap::Look() {
@@ -130,6 +131,7 @@ void Bootstrap::Look() {
 
 StoreTxn Bootstrap::Plan(const kv::ReadView& view) {
   StoreTxn txn = PlanMissing(face_, view);
+  txn.Add(compactor_.PlanMarker(view));
   if (face_.authorizer != nullptr) txn.Add(policy_.Plan(view));
   return txn;
 }

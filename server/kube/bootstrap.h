@@ -16,6 +16,7 @@
 #include "net/http.h"
 #include "server/kube/authorization/policy_keeper.h"
 #include "server/kube/call.h"
+#include "server/kube/compactor.h"
 #include "server/kube/face_addresses.h"
 
 namespace pintle::server::kube {
@@ -24,14 +25,18 @@ class Bootstrap {
  public:
   static constexpr absl::Duration kLookAgain = absl::Seconds(5);
 
-  explicit Bootstrap(FaceContext& face) : face_(face), addresses_(face), policy_(face) {}
+  explicit Bootstrap(FaceContext& face)
+      : face_(face),
+        addresses_(face),
+        policy_(face),
+        compactor_(face.member, face.options.compaction) {}
 
   bool done() const { return done_.load(std::memory_order_acquire); }
   // Calls `next` on the exchange's thread with how it ended; at once when it is done.
   using Finished = absl::AnyInvocable<void(Result<Done>)>;
   void Ensure(std::shared_ptr<net::HttpExchange> exchange, Finished next);
 
-  // Once. The executor stops before this is destroyed.
+  // Once; also starts periodic compaction. The executor stops before this is destroyed.
   void KeepUp(net::Executor& executor);
 
  private:
@@ -44,6 +49,7 @@ class Bootstrap {
   FaceContext& face_;
   FaceAddresses addresses_;
   PolicyKeeper policy_;
+  Compactor compactor_;
   std::atomic<bool> done_ = false;
   std::atomic<net::Executor*> keeper_ = nullptr;
   std::unique_ptr<net::Executor::Timer> timer_;  // the keeper's

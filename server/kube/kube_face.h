@@ -33,6 +33,12 @@ class Encryption;
 // Who may do what: everybody everything, or what the cluster's roles and bindings say.
 enum class Authorization { kAlwaysAllow, kRbac };
 
+// See compactor.h.
+struct CompactionOptions {
+  absl::Duration interval = absl::Minutes(5);  // 0: off
+  bool is_explicit = false;  // set by the operator: other clients' keys are no obstacle
+};
+
 struct KubeOptions {
   // IPv4, from /12 to /30; the first address belongs to the Service default/kubernetes.
   std::string service_cluster_ip_range = "10.96.0.0/16";
@@ -50,6 +56,7 @@ struct KubeOptions {
   absl::Duration watch_rest = absl::Milliseconds(10);
   // Watches without timeoutSeconds end between one and two of these.
   absl::Duration default_watch_timeout = absl::Minutes(30);
+  CompactionOptions compaction{};
   // Admission plug-ins beyond, and without, those that are on by default (admission/README.md).
   std::vector<std::string> enabled_admission_plugins{};
   std::vector<std::string> disabled_admission_plugins{};

@@ -17,6 +17,7 @@ constexpr uint32_t kOpPut = 2, kOpDeleteRange = 3;
 constexpr uint32_t kPutKey = 1, kPutValue = 2, kPutLease = 3;
 constexpr uint32_t kDeleteKey = 1;
 constexpr uint32_t kGrantTtl = 1, kGrantId = 2;
+constexpr uint32_t kCompactionRevision = 1;
 
 std::string EncodeGuard(const StoreTxn::Guard& guard) {
   std::string out;
@@ -101,6 +102,12 @@ std::string EncodeLeaseGrant(kv::LeaseId id, int64_t ttl_seconds) {
   std::string out;
   base::AppendVarintField(out, kGrantTtl, static_cast<uint64_t>(ttl_seconds));
   base::AppendVarintField(out, kGrantId, static_cast<uint64_t>(id.value()));
+  return out;
+}
+
+std::string EncodeCompaction(int64_t revision) {
+  std::string out;
+  base::AppendVarintField(out, kCompactionRevision, static_cast<uint64_t>(revision));
   return out;
 }
 

@@ -40,5 +40,7 @@ using ChangeValue = std::function<std::optional<std::string>(const StoreTxn::Put
 std::string ChangeValues(std::string txn, const ChangeValue& change);
 // etcdserverpb.LeaseGrantRequest.
 std::string EncodeLeaseGrant(kv::LeaseId id, int64_t ttl_seconds);
+// etcdserverpb.CompactionRequest.
+std::string EncodeCompaction(int64_t revision);
 
 }  // namespace pintle::server::kube
