@@ -93,7 +93,9 @@ Plan DeploymentController::Sync(const std::string& key) {
     if (action.request.method != "PUT" || Str(action.request.body, "kind") != "ReplicaSet")
       continue;
     action.after = [this](const ApiReply& reply) {
-      if (reply.ok()) written_[std::string(Uid(reply.body))] = ResourceVersion(reply.body);
+      // If the cache has already seen its deletion, nothing would erase the entry.
+      if (reply.ok() && sets_.Get(KeyOf(reply.body)) != nullptr)
+        written_[std::string(Uid(reply.body))] = ResourceVersion(reply.body);
     };
   }
   return plan;

@@ -55,6 +55,10 @@ RemoteApis::List RemoteApis::All() {
 void RemoteApis::Learn(const std::string& name, Kinds kinds) {
   const std::lock_guard lock(mutex_);
   kinds_[name] = std::move(kinds);
+  std::erase_if(kinds_, [&](const auto& known) {
+    return std::none_of(apis_.all().begin(), apis_.all().end(),
+                        [&](const auto& api) { return api.second->name == known.first; });
+  });
 }
 
 RemoteApis::Kinds RemoteApis::kinds() {
