@@ -43,7 +43,7 @@ bool StructsEqual(const Definition& definition, const Json& left, const Json& ri
 
 bool TypedEqual(std::string_view type, const Json& left, const Json& right) {
   const Definition* definition = BuiltInSchema().Find("io.k8s.api." + std::string(type));
-  PINTLE_CHECK(definition != nullptr);
+  PINTLE_CHECK(definition != nullptr, "unknown built-in type");
   // SemanticEqual also covers stored fields that the schema does not know.
   return SemanticEqual(left, right) && StructsEqual(*definition, left, right);
 }
