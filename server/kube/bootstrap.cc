@@ -110,6 +110,12 @@ void Bootstrap::Ensure(std::shared_ptr<net::HttpExchange> exchange, Finished nex
        });
 }
 
+void Bootstrap::NoteApiUse() {
+  if (!compactor_.NoteApiUse() || !done()) return;
+  if (net::Executor* keeper = keeper_.load(std::memory_order_acquire))
+    keeper->Post([this] { Look(); });
+}
+
 void Bootstrap::KeepUp(net::Executor& executor) {
   keeper_.store(&executor, std::memory_order_release);
   executor.Post([this] { Look(); });

@@ -36,6 +36,9 @@ class Bootstrap {
   using Finished = absl::AnyInvocable<void(Result<Done>)>;
   void Ensure(std::shared_ptr<net::HttpExchange> exchange, Finished next);
 
+  // For each authorized resource request, before Ensure.
+  void NoteApiUse();
+
   // Once; also starts periodic compaction. The executor stops before this is destroyed.
   void KeepUp(net::Executor& executor);
 

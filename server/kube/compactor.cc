@@ -61,8 +61,9 @@ void Compactor::Start(net::Executor& executor) {
   Read(&Compactor::InspectAtStart);
 }
 
-StoreTxn Compactor::PlanMarker(const kv::ReadView& view) const {
-  return saw_empty_store_ || view.revision() <= 1 ? CompactionMarkerIfMissing(view) : StoreTxn();
+StoreTxn Compactor::PlanMarker(const kv::ReadView& view) {
+  if (view.revision() <= 1) saw_empty_store_ = true;
+  return saw_empty_store_ && api_used_ ? CompactionMarkerIfMissing(view) : StoreTxn();
 }
 
 void Compactor::Read(Step step) {
@@ -83,7 +84,7 @@ void Compactor::Propose(replica::RequestKind kind, std::string body,
 }
 
 void Compactor::InspectAtStart(const kv::ReadView& view) {
-  saw_empty_store_ = view.revision() <= 1;
+  if (view.revision() <= 1) saw_empty_store_ = true;
   if (options_.interval <= absl::ZeroDuration()) return;
   MayCompact(view);  // warn now, while the operator watches the upgrade
   ScheduleRound();

@@ -8,8 +8,8 @@
 // explicit interval, so is a store that may predate this default and holds other clients' keys
 // (docs/upgrades.md); a marker key records that a store is not of that kind.
 //
-// Threads: PlanMarker on any; the rest runs on Start's executor, which stops before this is
-// destroyed.
+// Threads: NoteApiUse and PlanMarker on any; the rest runs on Start's executor, which stops before
+// this is destroyed.
 #pragma once
 
 #include <atomic>
@@ -32,9 +32,14 @@ class Compactor {
 
   void Start(net::Executor& executor);
 
-  // Writes the marker if it is missing and this member has seen the store empty. It goes with the
-  // API's first objects, so that a store that is only an etcd gets no key.
-  StoreTxn PlanMarker(const kv::ReadView& view) const;
+  // Records an authorized resource request; health checks and denied requests also bootstrap the
+  // API, but must not cost etcd clients their history. True the first time.
+  bool NoteApiUse() {
+    return !api_used_.load(std::memory_order_relaxed) && !api_used_.exchange(true);
+  }
+
+  // Writes the marker if this member has seen the store empty and the API has been used since.
+  StoreTxn PlanMarker(const kv::ReadView& view);
 
  private:
   using Step = void (Compactor::*)(const kv::ReadView& view);
@@ -54,6 +59,7 @@ class Compactor {
   replica::LocalMember& member_;
   const CompactionOptions options_;
   std::atomic<bool> saw_empty_store_ = false;
+  std::atomic<bool> api_used_ = false;
   net::Executor* executor_ = nullptr;
   std::unique_ptr<net::Executor::Timer> timer_;
   // As of the previous round: the store's revision, and the mod_revision of compact_rev_key.

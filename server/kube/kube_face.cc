@@ -272,6 +272,7 @@ class KubeFace::Impl {
   }
 
   void Serve(const CallPtr& call) {
+    bootstrap_.NoteApiUse();
     if (bootstrap_.done()) return Dispatch(call);
     // Until the namespaces are there each request makes them; when that fails, so will the request.
     bootstrap_.Ensure(call->reply.exchange, [call](const Result<Done>&) { Dispatch(call); });
