@@ -38,7 +38,8 @@ struct ApiConfig {
   std::string encryption_provider_config;  // a file; empty: everything is stored as it is
   bool encryption_provider_config_automatic_reload = false;
   std::optional<absl::Duration> etcd_compaction_interval;  // unset: the default
-  std::string audit_log_path;                              // empty: none
+  absl::Duration event_ttl = absl::Hours(1);
+  std::string audit_log_path;  // empty: none
   LogRotation audit_log_rotation;
   kube::OidcOptions oidc;  // without an issuer: none
 };

@@ -95,6 +95,7 @@ absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
   options.advertised_address = absl::StrCat(AdvertisedHost(config, url), ":", url.port);
   options.secure = url.tls();
   options.compaction = ApiCompactionOf(config);
+  options.event_ttl = config.api.event_ttl;
   options.authentication.enabled = KnowsUsers(config);
   options.authentication.anonymous = config.api.anonymous_auth;
   const std::string& mode = config.api.authorization_mode;

@@ -109,6 +109,13 @@ std::vector<Flag> TokenFlags() {
   };
 }
 
+FlagSetter NonNegativeDuration(FlagField<absl::Duration> field) {
+  return [set = GoDuration(std::move(field))](Config& config, std::string_view value) {
+    return value.starts_with('-') ? absl::InvalidArgumentError("must not be negative")
+                                  : set(config, value);
+  };
+}
+
 std::vector<Flag> RetentionFlags() {
   const FlagField<absl::Duration> interval = [](Config& config) -> absl::Duration& {
     return config.api.etcd_compaction_interval.emplace();
@@ -116,10 +123,17 @@ std::vector<Flag> RetentionFlags() {
   return {
       {"api-etcd-compaction-interval",
        "5m0s",
-       "Interval between compactions once the API is in use; 0: none. Any --auto-compaction-* "
-       "setting overrides it.",
+       "Interval between compactions once the API is in use; 0: none. Any auto-compaction setting "
+       "overrides it.",
        false,
-       GoDuration(interval),
+       NonNegativeDuration(interval),
+       {},
+       true},
+      {"api-event-ttl",
+       "1h0m0s",
+       "Retention time of Events; 0: unlimited.",
+       false,
+       NonNegativeDuration(Api(&ApiConfig::event_ttl)),
        {},
        true},
   };

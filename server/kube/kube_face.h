@@ -57,6 +57,7 @@ struct KubeOptions {
   // Watches without timeoutSeconds end between one and two of these.
   absl::Duration default_watch_timeout = absl::Minutes(30);
   CompactionOptions compaction{};
+  absl::Duration event_ttl = absl::Hours(1);  // 0: Events never expire
   // Admission plug-ins beyond, and without, those that are on by default (admission/README.md).
   std::vector<std::string> enabled_admission_plugins{};
   std::vector<std::string> disabled_admission_plugins{};

@@ -26,7 +26,9 @@ void SharedLeases::Acquire(absl::Duration ttl, absl::Time now, Acquired done) {
   if (!grant) return;
   const kv::LeaseId id(RandomPositive());
   member_.Propose(replica::RequestKind::kLeaseGrant,
-                  EncodeLeaseGrant(id, absl::ToInt64Seconds(ttl + window)),
+                  EncodeLeaseGrant(
+                      id, std::max(absl::ToInt64Seconds(absl::Ceil(ttl + window, absl::Seconds(1))),
+                                   member_.min_lease_ttl_seconds())),
                   [this, ttl, id, until = now + window](absl::StatusOr<replica::Applied> applied) {
                     Granted(ttl, until, id, applied.status());
                   });

@@ -23,8 +23,9 @@ constexpr int kMostLeases = 3;  // of one write: two may be revoked under its ha
 // others (at once).
 void WithLease(const CallPtr& call, bool dry_run,
                absl::AnyInvocable<void(absl::StatusOr<kv::LeaseId>)> next) {
-  const absl::Duration ttl = call->resource().ttl;
-  if (ttl <= absl::ZeroDuration() || dry_run) return next(kv::LeaseId());
+  const absl::Duration ttl = call->face.options.event_ttl;
+  if (!call->resource().expires || ttl <= absl::ZeroDuration() || dry_run)
+    return next(kv::LeaseId());
   call->face.leases.Acquire(
       ttl, call->now(), [call, next = std::move(next)](absl::StatusOr<kv::LeaseId> lease) mutable {
         net::Executor& executor = call->reply.exchange->executor();

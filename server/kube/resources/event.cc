@@ -162,7 +162,7 @@ Resource EventRow() {
   row.definition = "io.k8s.api.core.v1.Event";
   row.name_rule = NameRule::kPathSegment;
   row.create_on_update = true;
-  row.ttl = absl::Hours(1);
+  row.expires = true;
   row.set_defaults = SetEventDefaults;
   row.validate = ValidateEvent;
   row.columns = EventColumns();

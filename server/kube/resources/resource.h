@@ -121,8 +121,7 @@ struct Resource {
   bool create_on_update = false;     // PUT of an absent object creates it
   // What is stored, but not acted on here, in a sentence; a create answers with it as a warning.
   std::string unobeyed;
-  absl::Duration ttl =
-      absl::ZeroDuration();  // stored under a lease of that length (Event: 1 h); zero: for ever
+  bool expires = false;  // stored with a lease of KubeOptions::event_ttl
 
   // Fills in what the user left out. Called on create, update and patch, after decoding.
   std::function<void(Json& object)> set_defaults = [](Json&) {};
