@@ -651,5 +651,77 @@ TEST_F(ControllersTest, SuccessorTakesOverWhenTheLeaderDies) {
   EXPECT_TRUE(v_.executor.AdvanceUntil([&] { return stopped; }, absl::Seconds(5)));
 }
 
+class OwnershipTest : public ControllersTest {
+ protected:
+  void SetUp() override { Start(); }
+  void Settle() { v_.executor.Advance(absl::Seconds(20)); }
+  void Make(const std::string& name, const std::string& name_space = "default") {
+    const Json object{{"metadata", {{"name", name}, {"namespace", name_space}}}};
+    ASSERT_TRUE(server_.Do(CreateObject(ConfigMaps(), object)).ok());
+  }
+  Json Find(const std::string& name) { return server_.Find(ConfigMaps(), "default/" + name); }
+  void AddOwner(Json object, const std::string& owner, const ResourceType& type = ConfigMaps()) {
+    Json reference = MakeControllerRef("v1", "ConfigMap", Find(owner));
+    reference.erase("controller");
+    object["metadata"]["ownerReferences"].push_back(std::move(reference));
+    ASSERT_TRUE(server_.Do(UpdateObject(type, std::move(object))).ok());
+  }
+  void DeleteInForeground(const std::string& name) {
+    ASSERT_TRUE(
+        server_
+            .Do(DeleteObject(ConfigMaps(), "default", name, {.propagation_policy = "Foreground"}))
+            .ok());
+  }
+};
+
+TEST_F(OwnershipTest, CyclesOfAnyLengthAreDeleted) {
+  for (const int length : {1, 2, 5}) {
+    for (const int deleted : {1, length}) {
+      for (int i = 0; i < length; ++i) Make(std::to_string(i));
+      for (int i = 0; i < length; ++i)
+        AddOwner(Find(std::to_string(i)), std::to_string((i + 1) % length));
+      Settle();
+      for (int i = 0; i < deleted; ++i) DeleteInForeground(std::to_string(i));
+      Settle();
+      for (int i = 0; i < length; ++i) ASSERT_TRUE(Find(std::to_string(i)).is_null()) << length;
+    }
+  }
+}
+
+TEST_F(OwnershipTest, ADependentWithAnotherOwnerStaysAndStopsBlocking) {
+  for (const char* name : {"leaving", "staying", "dependent"}) Make(name);
+  for (const char* name : {"leaving", "staying"}) AddOwner(Find("dependent"), name);
+  Settle();
+  DeleteInForeground("leaving");
+  Settle();
+  EXPECT_TRUE(Find("leaving").is_null());
+  EXPECT_FALSE(Find("dependent").is_null());
+}
+
+TEST_F(OwnershipTest, AClusterScopedObjectIgnoresANamespacedOwner) {
+  Make("owner");
+  ASSERT_TRUE(server_.Do(CreateObject(Nodes(), {{"metadata", {{"name", "owned"}}}})).ok());
+  AddOwner(server_.Find(Nodes(), "owned"), "owner", Nodes());
+  Settle();
+  EXPECT_TRUE(HasEvent("OwnerRefInvalidNamespace"));
+  DeleteInForeground("owner");
+  Settle();
+  EXPECT_TRUE(Find("owner").is_null());
+  EXPECT_FALSE(server_.Find(Nodes(), "owned").is_null());
+}
+
+TEST_F(OwnershipTest, AnObjectOfAnotherNamespaceCannotBlockADeletion) {
+  Make("owner");
+  ASSERT_TRUE(server_.Do(CreateObject(Namespaces(), {{"metadata", {{"name", "other"}}}})).ok());
+  Make("held", "other");
+  Json held = server_.Find(ConfigMaps(), "other/held");
+  held["metadata"]["finalizers"] = Json::array({"example.com/hold"});
+  AddOwner(held, "owner");
+  Settle();
+  DeleteInForeground("owner");
+  Settle();
+  EXPECT_TRUE(Find("owner").is_null());
+}
+
 }  // namespace
 }  // namespace pintle::client::controllers

@@ -37,4 +37,5 @@ pintle_test(kube_test
     turns_test.cc
     yaml_test.cc
     encryption_test.cc
+    compactor_test.cc
   DEPS pintle_server_kube pintle_kube_ownership pintle_server_command_codec pintle_watch pintle_kv pintle_net)

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "server/kube/cel/expression.h"
+#include "server/kube/cel/functions.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -154,6 +155,52 @@ TEST(CelExpression, HasLimits) {
             "nested too deeply");
   EXPECT_EQ(Value((std::string(200, '!') + "true").c_str()), "nested too deeply");
   EXPECT_EQ(Value(std::string(kMaxCelText + 1, ' ').c_str()), "the expression is too long");
+}
+
+TEST(CelExpression, RejectsArgumentsOfTheWrongType) {
+  for (const char* text :
+       {"int(quantity('1Gi'))", "uint(optional.of(1))", "int(optional.none())",
+        "string(quantity('1'))", "quantity('10') < quantity('9')", "size(optional.of(1))",
+        "1 in optional.of(1)", "optional.of(1).all(x, true)", "optional.of(1).max()",
+        "duration('1s') * 2", "duration('1s') + 1e300", "'abc'.substring(1, 'x')", "['a'].join(1)",
+        "isQuantity(1)", "{quantity('1'): 1}", "sets.contains(optional.of(1), [1])",
+        "[1][?duration('0s')]"})
+    EXPECT_EQ(Value(text), "no such overload") << text;
+  for (const char* text :
+       {"int(1e300)", "int(0.0 / 0.0)", "duration('2000000h') + duration('2000000h')"})
+    EXPECT_THAT(Value(text), ::testing::HasSubstr("overflow")) << text;
+  EXPECT_EQ(Value("self.?list[1].value()"), "2");
+}
+
+TEST(CelExpression, NoFunctionThrowsOnAnyCombinationOfTypes) {
+  using enum CelValue::Type;
+  std::vector<CelValue> values = {CelValue::Of("\xff"),
+                                  CelValue::Of(INT64_MIN, kDuration),
+                                  CelValue::Of(INT64_MAX, kTimestamp),
+                                  CelValue::Of("1Gi", kQuantity),
+                                  CelValue::Of(Json::array(), kOptional),
+                                  CelValue::Of(Json::array({1}), kOptional)};
+  for (const Json& each : Json::parse(R"([null,true,0,-1,1e300,"","%s%d",[],[1,"a",{}],{"a":1}])"))
+    values.push_back(CelValue::Of(each));
+  for (const std::span<const CelKnownFunction> library :
+       {CelCoreFunctions(), CelQuantityFunctions(), CelOptionalFunctions(),
+        CelMoreTextFunctions()}) {
+    for (const CelKnownFunction& known : library) {
+      std::vector<CelValue> arguments;
+      const std::function<void()> extend = [&] {
+        if (arguments.size() >= known.least) {
+          EXPECT_NO_THROW(known.function(arguments).IgnoreError()) << known.name;
+        }
+        if (arguments.size() == known.most) return;
+        for (const CelValue& value : values) {
+          arguments.push_back(value);
+          extend();
+          arguments.pop_back();
+        }
+      };
+      extend();
+    }
+  }
 }
 
 }  // namespace

@@ -146,5 +146,54 @@ TEST(StrategicMerge, RefusesWhatDoesNotFit) {
                   .is_string());
 }
 
+TEST(JsonPatch, AgreesWithTheLibraryOnEveryOperation) {
+  const Json document = Json::parse(R"({"a":{"b":1},"l":[1,2,3],"x/~":4,"":5})");
+  const char* const paths[] = {"/a",   "/a/b", "/a/c",   "/l/0", "/l/2",   "/l/3",
+                               "/l/4", "/l/-", "/x~1~0", "/",    "/no/no", "a"};
+  for (const char* op : {"add", "remove", "replace", "move", "copy", "test"}) {
+    for (const char* path : paths) {
+      for (const char* from : paths) {
+        const Json patch =
+            Json::array({{{"op", op}, {"path", path}, {"from", from}, {"value", 1}}});
+        Json expected;
+        try {
+          expected = document.patch(patch);
+        } catch (const Json::exception&) {
+          expected = "rejected";
+        }
+        const Result<Json> patched = ApplyJsonPatch(document, patch);
+        EXPECT_EQ(patched.ok() ? *patched : Json("rejected"), expected) << patch;
+      }
+    }
+  }
+}
+
+TEST(JsonPatch, LimitsCopiesAndDepth) {
+  const auto accepts = [](const Json& value, int times, const char* operations) {
+    const Json once = Json::parse(operations);
+    Json patch = Json::array();
+    for (int i = 0; i < times; ++i) patch.insert(patch.end(), once.begin(), once.end());
+    return ApplyJsonPatch({{"a", value}}, patch).ok();
+  };
+  const char* const copy = R"([{"op":"copy","from":"/a","path":"/b"},{"op":"remove","path":"/b"}])";
+  EXPECT_TRUE(accepts(std::string(1'000'000, 'x'), 3, copy));
+  EXPECT_FALSE(accepts(std::string(1'000'000, 'x'), 4, copy));
+  EXPECT_FALSE(accepts(std::string(1000, 'x'), 1, R"([{"op":"add","path":"/a/b","value":1}])"));
+  const char* const wrap = R"([{"op":"add","path":"/b","value":{}},
+      {"op":"move","from":"/a","path":"/b/a"},{"op":"move","from":"/b","path":"/a"}])";
+  EXPECT_TRUE(accepts(1, 99, wrap));
+  EXPECT_FALSE(accepts(1, 100, wrap));
+  EXPECT_FALSE(accepts(1, 3000, wrap));
+}
+
+TEST(StrategicMerge, LimitsRepeatedMergesIntoOneItem) {
+  const Json large = {{"name", "c"}, {"image", std::string(1'000'000, 'x')}};
+  const Json pod = {{"spec", {{"containers", Json::array({large})}}}};
+  const Json patch = {{"spec", {{"containers", Json::array_t(20, Json{{"name", "c"}})}}}};
+  const Result<Json> merged = StrategicMerge(pod, patch, PodType());
+  ASSERT_FALSE(merged.ok());
+  EXPECT_EQ(merged.error().code, 413);
+}
+
 }  // namespace
 }  // namespace pintle::server::kube

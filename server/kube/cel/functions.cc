@@ -445,6 +445,8 @@ constexpr CelKnownFunction kFunctions[] = {
 
 }  // namespace
 
+std::span<const CelKnownFunction> CelCoreFunctions() { return kFunctions; }
+
 CelResult CelIntegerOf(double number) {
   const bool fits = number >= -0x1p63 && number < 0x1p63;  // false for NaN
   if (!fits) return absl::InvalidArgumentError("integer overflow");
@@ -452,7 +454,7 @@ CelResult CelIntegerOf(double number) {
 }
 
 CelFunction FindCelFunction(std::string_view name, size_t arguments) {
-  const std::span<const CelKnownFunction> all[] = {kFunctions, CelQuantityFunctions(),
+  const std::span<const CelKnownFunction> all[] = {CelCoreFunctions(), CelQuantityFunctions(),
                                                    CelOptionalFunctions(), CelMoreTextFunctions()};
   for (const std::span<const CelKnownFunction>& functions : all) {
     for (const CelKnownFunction& known : functions) {

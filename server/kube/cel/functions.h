@@ -53,6 +53,7 @@ struct CelKnownFunction {
   size_t least, most;  // arguments
   CelFunction function;
 };
+std::span<const CelKnownFunction> CelCoreFunctions();      // functions.cc
 std::span<const CelKnownFunction> CelQuantityFunctions();  // quantities.cc
 std::span<const CelKnownFunction> CelOptionalFunctions();  // optionals.cc
 std::span<const CelKnownFunction> CelMoreTextFunctions();  // texts.cc
