@@ -62,7 +62,7 @@ std::string AddressObjection(X509* certificate, const std::string& address,
   return {};
 }
 
-// Of the subject, in its order.
+// Of the subject, in its order. Empty if one is not text: skipping it would promote another name.
 std::vector<std::string> SubjectParts(const X509* certificate, int kind) {
   std::vector<std::string> parts;
   const X509_NAME* subject = X509_get_subject_name(certificate);
@@ -70,7 +70,7 @@ std::vector<std::string> SubjectParts(const X509* certificate, int kind) {
     const ASN1_STRING* text = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
     unsigned char* utf8 = nullptr;
     const int size = ASN1_STRING_to_UTF8(&utf8, text);
-    if (size < 0) continue;
+    if (size < 0) return {};
     parts.emplace_back(reinterpret_cast<char*>(utf8), static_cast<size_t>(size));
     OPENSSL_free(utf8);
   }
@@ -99,7 +99,7 @@ absl::Time TimeOf(const ASN1_TIME* time) {
 
 std::string CommonNameOf(const X509* certificate) {
   std::vector<std::string> names = SubjectParts(certificate, NID_commonName);
-  return names.empty() ? std::string() : std::move(names.front());
+  return names.empty() ? std::string() : std::move(names.back());
 }
 
 ClientCertificate FactsOf(const X509* certificate) {

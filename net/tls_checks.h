@@ -24,6 +24,7 @@ struct TlsOtherSide {
 std::string ObjectionTo(X509* certificate, STACK_OF(X509) * chain, const TlsMaterial& material,
                         const TlsOtherSide& from, std::vector<std::string>& hosts_to_look_up);
 
+// The subject's last common name, as in Go's crypto/x509.
 std::string CommonNameOf(const X509* certificate);
 ClientCertificate FactsOf(const X509* certificate);  // without a refusal
 bool IsAddress(const std::string& host);

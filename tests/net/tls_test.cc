@@ -243,6 +243,17 @@ TEST_F(TlsTest, RevokedOnesAreRefusedFromTheListsChangeOn) {
   EXPECT_EQ(Talk(server, *alice), "");
 }
 
+TEST_F(TlsTest, LastCommonNameIdentifiesTheClient) {
+  options_.trusted_ca_file = authority_.certificate();
+  authority_.Sign("carol", "Users/CN=carol", "");
+  UseClient("carol");
+  EXPECT_EQ(Talk(), "carol:hi");
+  options_.allowed_common_names = {"carol"};
+  EXPECT_EQ(Talk(), "carol:hi");
+  options_.allowed_common_names = {"Users"};
+  EXPECT_EQ(Talk(), "");
+}
+
 TEST_F(TlsTest, AllowedNames) {
   options_.trusted_ca_file = authority_.certificate();
   authority_.Sign("node", "node", "DNS:node.example");
