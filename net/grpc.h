@@ -52,6 +52,12 @@ class GrpcCall : public Room {
   virtual void OnClose(absl::AnyInvocable<void()> callback) = 0;  // cancelled, deadline, connection
                                                                   // gone, or finished; once
 
+  // Backpressure on a streaming call; both are idempotent. While paused, the handler gets neither
+  // messages nor the half-close, and flow control slows the client down. Delivery continues in a
+  // later task of the executor, never inside ResumeRequests.
+  virtual void PauseRequests() = 0;
+  virtual void ResumeRequests() = 0;
+
   virtual Executor& executor() = 0;
 };
 

@@ -157,9 +157,29 @@ void GrpcServerCall::Reply(std::string message) {
   stream_->End({{"grpc-status", "0"}});
 }
 
+void GrpcServerCall::ResumeRequests() {
+  assert(executor_.OnThread());
+  if (!std::exchange(paused_, false)) return;
+  executor_.Post([self = shared_from_this()] { self->DeliverBuffered(); });
+}
+
+void GrpcServerCall::DeliverBuffered() {
+  if (ended_ || paused_) return;
+  const std::string buffered = std::exchange(undelivered_, {});
+  OnStreamData(buffered);
+  if (std::exchange(end_undelivered_, false)) OnStreamEnd();
+  if (stream_ != nullptr) stream_->DataConsumed();
+}
+
 void GrpcServerCall::OnStreamData(std::string_view bytes) {
+  if (undelivered_.empty()) Deliver(bytes);
+  if (!ended_ && !unary_begun_) undelivered_.append(bytes);
+}
+
+// Takes messages from the front of `bytes` for as long as the service wants them.
+void GrpcServerCall::Deliver(std::string_view& bytes) {
   std::string message;
-  while (!ended_ && !unary_begun_) {
+  while (!ended_ && !unary_begun_ && !paused_) {
     switch (deframer_.Next(bytes, message)) {
       case GrpcDeframer::Result::kNeedMore:
         return;
@@ -197,6 +217,10 @@ void GrpcServerCall::CallUnary(std::string message) {
 
 void GrpcServerCall::OnStreamEnd() {
   if (ended_) return;
+  if (!WantsData()) {
+    end_undelivered_ = true;
+    return;
+  }
   if (deframer_.mid_message()) return Finish(absl::InternalError("unexpected EOF"));
   if (unary_ == nullptr) {
     if (handler_ != nullptr) Invoke([this] { handler_->OnHalfClose(); });
@@ -218,6 +242,7 @@ void GrpcServerCall::Release() {
   if (stream_ == nullptr) deadline_.reset();
   RunAndDropCallbacks();
   handler_.reset();
+  std::string().swap(undelivered_);
 }
 
 }  // namespace pintle::net

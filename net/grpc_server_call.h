@@ -34,6 +34,8 @@ class GrpcServerCall final : public Http2Answer<GrpcCall> {
   bool SendFramed(std::string messages, size_t count) override;
   void Finish(const absl::Status& status) override;
   void Reply(std::string message) override;
+  void PauseRequests() override { paused_ = true; }
+  void ResumeRequests() override;
   bool HasRoom(size_t answer_bytes) const override {
     return unary_ == nullptr || Http2Answer::HasRoom(answer_bytes);
   }
@@ -42,14 +44,17 @@ class GrpcServerCall final : public Http2Answer<GrpcCall> {
   void OnStreamEnd() override;
   void OnStreamClose() override;
   size_t held_bytes() const override {
-    return ended_ ? 0 : deframer_.buffered_bytes() + waiting_bytes_;
+    return ended_ ? 0 : deframer_.buffered_bytes() + waiting_bytes_ + undelivered_.size();
   }
+  bool WantsData() const override { return ended_ || (!paused_ && undelivered_.empty()); }
 
  private:
   std::string Describe() const override { return request_->path; }
   void Fail() override { Finish(absl::InternalError("internal error, see the server's log")); }
   absl::Status FindMethod(const std::string& path);
   absl::Status ReadHead();
+  void Deliver(std::string_view& bytes);
+  void DeliverBuffered();
   void OnMessage(std::string message);
   void CallUnary(std::string message);
   void OnDeadline();
@@ -69,6 +74,9 @@ class GrpcServerCall final : public Http2Answer<GrpcCall> {
   std::unique_ptr<Executor::Timer> deadline_;
   size_t waiting_bytes_ = 0;  // the request, before it is handed over
   bool unary_begun_ = false;  // the one request message is here
+  bool paused_ = false;
+  std::string undelivered_;  // received while paused; bounded by the stream's window
+  bool end_undelivered_ = false;
 };
 
 }  // namespace pintle::net

@@ -51,6 +51,8 @@ class Headers {
     return false;
   }
   const std::vector<std::pair<std::string, std::string>>& fields() const { return fields_; }
+  // Memory without the fields' text. It dominates when there are many short fields.
+  size_t table_bytes() const { return fields_.capacity() * sizeof(fields_[0]); }
 
  private:
   std::vector<std::pair<std::string, std::string>> fields_;
@@ -95,6 +97,8 @@ class HttpExchange : public Room {
   // each Write is one text message, Finish closes, and `on_message` gets what the client sends,
   // until OnClose. False: that cannot be done here, and the request is still to be answered.
   virtual bool Upgrade(Headers headers, absl::AnyInvocable<void(std::string)> on_message);
+  // Stops or resumes reading from a WebSocket. Messages that were already read are still delivered.
+  virtual void SetReadingPaused(bool /*paused*/) {}
 };
 
 // Whether the client asks for a WebSocket there (RFC 6455; HTTP/1.1 only).

@@ -101,6 +101,12 @@ bool Http1Exchange::Upgrade(Headers headers, absl::AnyInvocable<void(std::string
   return true;
 }
 
+void Http1Exchange::SetReadingPaused(bool paused) {
+  if (session_ == nullptr || !on_message_) return;
+  session_->websocket_paused_ = paused;
+  if (!paused) session_->host_.RequestFlush();  // the host checks WantsRead after a flush
+}
+
 void Http1Exchange::OnClose(absl::AnyInvocable<void()> callback) {
   on_close_.Add(*this, std::move(callback));
 }

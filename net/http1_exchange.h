@@ -22,6 +22,7 @@ class Http1Exchange final : public HttpExchange, public GuardedExecutor {
   bool WritePieces(ByteQueue chunk) override;
   void Finish() override;
   bool Upgrade(Headers headers, absl::AnyInvocable<void(std::string)> on_message) override;
+  void SetReadingPaused(bool paused) override;
   size_t unsent_bytes() const override {
     return session_ == nullptr ? 0 : session_->unsent_.size();
   }

@@ -322,6 +322,7 @@ void Http1Session::AfterSending() {
 }
 
 bool Http1Session::WantsRead() const {
+  if (websocket_paused_) return false;
   if (websocket_ != nullptr) return !closing_ && unsent_.size() < kMaxUnsentToParse;
   return !closing_ && stash_.size() < kMaxStashBytes && (exchange_ != nullptr || CanParse());
 }

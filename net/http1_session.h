@@ -124,6 +124,7 @@ class Http1Session final : public Session {
   std::string stash_;                        // pipelined behind it
   std::optional<std::string> accept_;        // its answer to a WebSocket's offer
   std::unique_ptr<WebSocketReader> websocket_;
+  bool websocket_paused_ = false;
   ByteQueue unsent_;
   size_t sent_bytes_ = 0;      // since the last Report
   size_t received_bytes_ = 0;  // of whole bodies, likewise

@@ -61,6 +61,7 @@ class ForOrigin final : public net::HttpExchange {
   bool Upgrade(net::Headers headers, absl::AnyInvocable<void(std::string)> on_message) override {
     return inner_->Upgrade(std::move(headers), std::move(on_message));
   }
+  void SetReadingPaused(bool paused) override { inner_->SetReadingPaused(paused); }
   bool HasRoom(size_t answer_bytes) const override { return inner_->HasRoom(answer_bytes); }
   void OnRoom(size_t answer_bytes, absl::AnyInvocable<void()> work) override {
     inner_->OnRoom(answer_bytes, std::move(work));

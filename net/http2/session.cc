@@ -120,6 +120,17 @@ void Http2Stream::Reset(Http2Error error) {
   session_.host_.RequestFlush();
 }
 
+bool Http2Stream::AcceptsData() const {
+  return user_ != nullptr && user_->WantsData() && unsent_bytes() < kHoldReceivedAboveUnsentBytes;
+}
+
+void Http2Stream::DataConsumed() {
+  if (closed()) return;
+  session_.CountHeld(*this, user_->held_bytes());
+  session_.ConsumeReceived(*this);
+  session_.host_.RequestFlush();
+}
+
 void Http2Stream::BeginAnswer() {
   if (closed() || whole_answer_) return;
   whole_answer_ = true;
@@ -241,7 +252,7 @@ void Http2Session::OnData(Http2Connection::Stream& of, std::string_view bytes) {
   CountHeld(stream, stream.user_->held_bytes());
   const bool too_much = held_bytes_ > kMaxHeldBytes || !requests_.MayGrow(held_bytes_, 0);
   if (too_much && stream.held_bytes_ > 0) stream.Reset(Http2Error::kEnhanceYourCalm);
-  if (stream.unsent_bytes() < kHoldReceivedAboveUnsentBytes) ConsumeReceived(stream);
+  ConsumeReceived(stream);
 }
 
 void Http2Session::OnDataSent(Http2Connection::Stream& of, size_t bytes) {
@@ -334,7 +345,7 @@ void Http2Session::CountGone(Http2Stream& stream, size_t bytes) {
 }
 
 void Http2Session::ConsumeReceived(Http2Stream& stream) {
-  if (stream.unconsumed_bytes_ == 0) return;
+  if (stream.unconsumed_bytes_ == 0 || !stream.AcceptsData()) return;
   connection_.Consume(stream, std::exchange(stream.unconsumed_bytes_, 0));
   host_.RequestFlush();
 }

@@ -64,6 +64,8 @@ class Http2StreamUser {
   // Received bytes that wait for the rest of their request, or for room; the session bounds their
   // sum.
   virtual size_t held_bytes() const = 0;
+  // False: the stream's window is not replenished until Http2Stream::DataConsumed.
+  virtual bool WantsData() const { return true; }
 };
 
 // A request's head. Shared by all that came in the same bytes.
@@ -107,6 +109,8 @@ class Http2Stream final : public Http2Connection::Stream {
   // After what was written; without trailers: END_STREAM on the last DATA frame.
   void End(Http2Trailers trailers);
   void Reset(Http2Error error);
+  // The user has processed buffered data outside the session's callbacks.
+  void DataConsumed();
 
   bool HasRoom(size_t answer_bytes) const;
   void WaitForRoom(size_t answer_bytes);
@@ -115,6 +119,7 @@ class Http2Stream final : public Http2Connection::Stream {
  private:
   friend class Http2Session;
   void Written(size_t bytes);
+  bool AcceptsData() const;
 
   Http2Session& session_;
   std::shared_ptr<const Http2Request> request_;

@@ -117,6 +117,8 @@ class FakeCall final : public net::GrpcCall {
     Finish(absl::OkStatus());
   }
   size_t unsent_bytes() const override { return unsent_; }
+  void PauseRequests() override { paused_ = true; }
+  void ResumeRequests() override { paused_ = false; }
   bool WantsMore(size_t most_unsent_bytes) override {
     return unsent_ < most_unsent_bytes && room.Has(0);
   }
@@ -142,6 +144,7 @@ class FakeCall final : public net::GrpcCall {
     room.waiting = std::move(work);
   }
   bool ended() const { return ended_; }
+  bool paused() const { return paused_; }
 
   FakeRoom room;
 
@@ -158,6 +161,7 @@ class FakeCall final : public net::GrpcCall {
   std::vector<std::string> sent_;
   size_t unsent_ = 0;
   bool ended_ = false;
+  bool paused_ = false;
   absl::Status status_ = absl::UnknownError("the call has not ended");
   absl::AnyInvocable<void()> on_drain_;
   std::vector<absl::AnyInvocable<void()>> on_close_;

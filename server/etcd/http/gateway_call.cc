@@ -183,6 +183,7 @@ void GatewayCall::Open(const net::GrpcRouter& router, net::Headers metadata,
   };
   options.on_end = [self = shared_from_this()](const absl::Status& status) { self->OnEnd(status); };
   options.outer = exchange_;
+  options.on_backpressure = [exchange = exchange_](bool on) { exchange->SetReadingPaused(on); };
   const std::string path = absl::StrCat("/", method_.service()->full_name(), "/", method_.name());
   call_ = LocalCall::Begin(router, path, exchange_->executor(), std::move(options));
 }

@@ -29,7 +29,10 @@ void LocalCall::Message(std::string message) {
   if (ended_) return;
   if (unary_ == nullptr) {
     stats_.Received();
-    if (handler_ != nullptr) handler_->OnMessage(std::move(message));
+    if (handler_ == nullptr) return;
+    if (!paused_ && requests_.empty()) return handler_->OnMessage(std::move(message));
+    requests_.push_back(std::move(message));
+    if (requests_.size() == 1 && options_.on_backpressure) options_.on_backpressure(true);
   } else if (const auto* method = std::exchange(unary_, nullptr); method != nullptr) {
     if (options_.counted) stats_.Begin(*method->stats);
     stats_.Received();
@@ -38,7 +41,23 @@ void LocalCall::Message(std::string message) {
 }
 
 void LocalCall::HalfClose() {
-  if (!ended_ && handler_ != nullptr) handler_->OnHalfClose();
+  half_close_queued_ = paused_ || !requests_.empty();
+  if (!half_close_queued_ && !ended_ && handler_ != nullptr) handler_->OnHalfClose();
+}
+
+void LocalCall::ResumeRequests() {
+  if (!std::exchange(paused_, false)) return;
+  executor_->Post([self = shared_from_this()] { self->DeliverRequests(); });
+}
+
+void LocalCall::DeliverRequests() {
+  while (!ended_ && !paused_ && !requests_.empty()) {
+    std::string message = std::move(requests_.front());
+    requests_.pop_front();
+    handler_->OnMessage(std::move(message));
+  }
+  if (requests_.empty() && options_.on_backpressure) options_.on_backpressure(false);
+  if (half_close_queued_) HalfClose();
 }
 
 void LocalCall::Cancel() {
@@ -107,12 +126,14 @@ void LocalCall::Release() {
   on_close_.Run(*executor_);
   on_drain_ = nullptr;
   handler_.reset();
+  requests_.clear();
 }
 
 // The same for the user's side.
 void LocalCall::ForgetUser() {
   options_.on_message = nullptr;
   options_.on_end = nullptr;
+  options_.on_backpressure = nullptr;
   options_.outer = nullptr;
 }
 

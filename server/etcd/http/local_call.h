@@ -10,6 +10,7 @@
 // for whom it is done (`outer`).
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -30,6 +31,9 @@ struct LocalCallOptions {
   absl::AnyInvocable<void(absl::Status)> on_end;  // once; not after Cancel()
   std::shared_ptr<net::Room> outer;  // who is told what on_message hears; null: there is room
   bool counted = false;              // among the calls of its method (net/grpc_stats.h)
+  // Optional. True: messages are queued for a paused service, so stop reading more. False: the
+  // queue is empty again. Called synchronously; must not end the call.
+  absl::AnyInvocable<void(bool)> on_backpressure{};
 };
 
 class LocalCall final : public net::GrpcCall, public std::enable_shared_from_this<LocalCall> {
@@ -51,6 +55,8 @@ class LocalCall final : public net::GrpcCall, public std::enable_shared_from_thi
   bool Send(std::string message) override;
   void Finish(const absl::Status& status) override;
   void Reply(std::string message) override;
+  void PauseRequests() override { paused_ = true; }
+  void ResumeRequests() override;
   size_t unsent_bytes() const override { return undelivered_bytes_; }
   bool HasRoom(size_t answer_bytes) const override;
   void OnRoom(size_t answer_bytes, absl::AnyInvocable<void()> work) override;
@@ -63,6 +69,7 @@ class LocalCall final : public net::GrpcCall, public std::enable_shared_from_thi
 
  private:
   void Deliver(std::string message);
+  void DeliverRequests();
   void Release();
   void ForgetUser();
 
@@ -73,6 +80,9 @@ class LocalCall final : public net::GrpcCall, public std::enable_shared_from_thi
   std::unique_ptr<net::GrpcStreamHandler> handler_;
   absl::AnyInvocable<void()> on_drain_;
   net::CloseCallbacks on_close_;
+  std::deque<std::string> requests_;  // queued while paused; bounded through on_backpressure
+  bool half_close_queued_ = false;
+  bool paused_ = false;
   size_t undelivered_bytes_ = 0;
   bool stopped_ = false;    // by them
   bool ended_ = false;      // the service has no more say
