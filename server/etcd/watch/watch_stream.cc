@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "kv/auth/errors.h"
 #include "kv/errors.h"
 #include "server/etcd/auth/auth_caller.h"
 #include "server/replica/errors.h"
@@ -87,26 +86,23 @@ void WatchStream::Receive(std::string_view bytes) {
     call_->Finish(ErrNotAMessage());
     return;
   }
-  if (!holding_ && !std::exchange(token_waited_for_, true) && service_->member.auth_enabled() &&
+  if (!std::exchange(token_waited_for_, true) && service_->member.auth_enabled() &&
       TokenIsAhead(*service_, *call_)) {
-    WaitForToken();
+    return WaitForToken(std::move(request));
   }
-  if (!holding_) return Take(request);
-  if (held_.size() == kMaxHeld) return call_->Finish(kv::auth::ErrInvalidAuthToken());
-  held_.push_back(std::move(request));
+  Take(request);
 }
 
 // The requests of a stream are answered in order: those behind wait, too.
-void WatchStream::WaitForToken() {
-  holding_ = true;
-  service_->member.LinearizableRead([self = shared_from_this(), call = call_](const auto&) {
-    OnCallThread(call, [self] {
-      self->holding_ = false;
-      for (const auto& request : std::exchange(self->held_, {})) {
-        if (self->call_ != nullptr) self->Take(request);
-      }
-    });
-  });
+void WatchStream::WaitForToken(etcdserverpb::WatchRequest request) {
+  call_->PauseRequests();
+  service_->member.LinearizableRead(
+      [self = shared_from_this(), call = call_, request = std::move(request)](const auto&) {
+        OnCallThread(call, [self, call, request] {
+          if (self->call_ != nullptr) self->Take(request);
+          call->ResumeRequests();
+        });
+      });
 }
 
 void WatchStream::Take(const etcdserverpb::WatchRequest& request) {

@@ -34,7 +34,6 @@ namespace pintle::server::etcd {
 class WatchStream : public std::enable_shared_from_this<WatchStream> {
  public:
   static constexpr size_t kMaxWatches = 100'000;
-  static constexpr size_t kMaxHeld = 1000;  // requests, while the caller's token is not known here
 
   WatchStream(ServicePtr service, std::shared_ptr<net::GrpcCall> call);
 
@@ -77,7 +76,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void Create(const etcdserverpb::WatchCreateRequest& request);
   // OK: the caller may read that. Looked at once, when the watch begins, as etcd does.
   absl::Status CheckCaller(const kv::KeyRange& range) const;
-  void WaitForToken();
+  void WaitForToken(etcdserverpb::WatchRequest request);
   // Empty: fine. Else the reason of refusal: to this caller, and to any.
   std::string Denial(const etcdserverpb::WatchCreateRequest& request,
                      const kv::KeyRange& range) const;
@@ -129,8 +128,6 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   // being replaced, and report no progress until they are back.
   int64_t progress_floor_ = 0;
   bool token_waited_for_ = false;
-  std::vector<etcdserverpb::WatchRequest> held_;  // until the token has been waited for
-  bool holding_ = false;
   bool pump_posted_ = false;
   std::unique_ptr<LeaderWatch> leader_watch_;
   std::unique_ptr<net::Executor::Timer> progress_timer_;
