@@ -28,10 +28,6 @@ absl::Status ErrNotAMessage() {
   return absl::InternalError("grpc: error unmarshalling request: not a message of this type");
 }
 
-absl::Status ErrTooManyKeepAlives() {
-  return absl::ResourceExhaustedError("pintle: too many keep-alives waiting on one stream");
-}
-
 absl::Status ErrNotForLearners(std::string_view client_api_version) {
   constexpr const char* kText = "etcdserver: rpc not supported for learner";
   return IsFrom36On(client_api_version) ? absl::FailedPreconditionError(kText)

@@ -15,7 +15,6 @@ namespace pintle::server::etcd {
 absl::Status ErrInvalidClientApiVersion();  // INVALID_ARGUMENT  etcdserver: invalid client api
                                             // version
 absl::Status ErrNotAMessage();              // INTERNAL          grpc: error unmarshalling request
-absl::Status ErrTooManyKeepAlives();        // RESOURCE_EXHAUSTED
 // RESOURCE_EXHAUSTED  grpc: received message larger than max (… vs. …)
 absl::Status ErrMessageTooLarge(uint64_t bytes, size_t most_bytes);
 // etcdserver: rpc not supported for learner. FAILED_PRECONDITION to clients of 3.6 and later,

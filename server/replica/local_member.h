@@ -181,8 +181,17 @@ class LocalMember {
 
   // Leases: only the leader knows the remaining time; a follower asks it over the peers' link.
   // TTL 0: unknown or expired lease (not an error, as in etcd). Keep-alive renews.
+  // A batch of 1 to kMaxRenewalBatch leases shares one quorum check; the TTLs are in its order.
+  static constexpr size_t kMaxRenewalBatch = 4096;
+  using RenewDone = absl::AnyInvocable<void(absl::StatusOr<std::vector<int64_t>> ttl_seconds)>;
+  virtual void RenewLeases(std::vector<kv::LeaseId> ids, RenewDone done) = 0;
   using KeepAliveDone = absl::AnyInvocable<void(absl::StatusOr<int64_t> ttl_seconds)>;
-  virtual void LeaseKeepAlive(kv::LeaseId id, KeepAliveDone done) = 0;
+  void LeaseKeepAlive(kv::LeaseId id, KeepAliveDone done) {
+    RenewLeases({id}, [done = std::move(done)](const auto& ttls) mutable {
+      if (!ttls.ok()) return done(ttls.status());
+      done(ttls->front());
+    });
+  }
   struct LeaseTime {
     // Whole seconds remaining, 0 or less when it has expired and is not revoked yet.
     int64_t ttl_seconds = -1;

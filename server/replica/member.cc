@@ -129,10 +129,9 @@ MemberStatus Member::status() const {
 void Member::AnswerPeer(const PeerQuestion& question, PeerTransport::Callbacks::Answer answer) {
   LeaseQuestion lease;
   if (question.topic == PeerTopic::kLease && DecodeLeaseQuestion(question.body, lease)) {
-    return AnswerLease(lease,
-                       [answer = std::move(answer)](const absl::StatusOr<LeaseAnswer>& of) mutable {
-                         answer(EncodeLeaseAnswer(*of));
-                       });
+    return AnswerLease(lease, [answer = std::move(answer)](const LeaseAnswers& of) mutable {
+      answer(EncodeLeaseAnswers(of));
+    });
   }
   if (question.topic == PeerTopic::kReport) {
     integrity_->Heard(question.body);

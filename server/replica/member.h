@@ -162,7 +162,7 @@ class Member final : public LocalMember {
   std::string downgrade_target() const override { return cluster_->downgrade_target(); }
   bool is_learner() const override { return is_learner_; }
   void ChangeMembers(MemberChange change, MembersDone done) override;
-  void LeaseKeepAlive(kv::LeaseId id, KeepAliveDone done) override;
+  void RenewLeases(std::vector<kv::LeaseId> ids, RenewDone done) override;
   void LeaseTimeToLive(kv::LeaseId id, TimeToLiveDone done) override;
   std::vector<kv::LeaseId> leases() const override;
   void HashKv(int64_t revision, HashKvDone done) override;
@@ -256,8 +256,11 @@ class Member final : public LocalMember {
   void AnswerLease(LeaseQuestion question, LeaseAsker::OwnDone done);
   void AnswerLeaseOf(LeaseQuestion question, bool applied, LeaseAsker::OwnDone done);
   void AnswerLeaseNow(const LeaseQuestion& question, bool applied, LeaseAsker::OwnDone done);
-  void PromiseOnceApplied(kv::LeaseId id, uint32_t checkpoint, raft::Term term,
-                          const LeaseAnswer& answer, LeaseAsker::OwnDone done);
+  void RenewAsLeader(const LeaseQuestion& question, bool applied, raft::Term term,
+                     LeaseAsker::OwnDone done);
+  struct LoggedRenewal;
+  void PromiseOnceApplied(std::vector<LoggedRenewal> renewals, raft::Term term,
+                          LeaseAnswers answers, LeaseAsker::OwnDone done);
   void ConfirmedRead(bool applied, ReadDone done);
   void AskLeader(LeaseQuestion question, LeaseAsker::Done done);
 

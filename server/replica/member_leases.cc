@@ -11,6 +11,11 @@
 namespace pintle::server::replica {
 namespace {
 
+// Keeps the entry quick to apply. The asker repeats the rest of its batch.
+constexpr size_t kMaxLoggedRenewals = 1000;
+
+LeaseAnswers AskAgain(const LeaseQuestion& question) { return LeaseAnswers(question.ids.size()); }
+
 std::string EncodeCheckpoints(const std::vector<kv::LeaseCheckpointRequest::Item>& items) {
   etcdserverpb::LeaseCheckpointRequest request;
   for (const auto& item : items) {
@@ -22,6 +27,13 @@ std::string EncodeCheckpoints(const std::vector<kv::LeaseCheckpointRequest::Item
 }
 
 }  // namespace
+
+// A renewal that is acknowledged only once the log has cancelled the lease's checkpoint.
+struct Member::LoggedRenewal {
+  size_t position = 0;  // in the batch
+  kv::LeaseId id;
+  uint32_t checkpoint = 0;
+};
 
 raft::Payload Member::LeaseRevocation(kv::LeaseId id) {
   etcdserverpb::LeaseRevokeRequest request;
@@ -39,79 +51,108 @@ raft::Payload Member::LeaseCheckpoints(const std::vector<kv::LeaseCheckpointRequ
 // which may be held up by its disk: the lessor knows of every revocation as soon as it is in the
 // log (Driver::Dispatch).
 void Member::AnswerLease(LeaseQuestion question, LeaseAsker::OwnDone done) {
-  AnswerLeaseOf(question, /*applied=*/question.kind != LeaseQuestion::Kind::kKeepAlive,
-                std::move(done));
+  const bool applied = question.kind != LeaseQuestion::Kind::kKeepAlive;
+  AnswerLeaseOf(std::move(question), applied, std::move(done));
 }
 
 void Member::AnswerLeaseOf(LeaseQuestion question, bool applied, LeaseAsker::OwnDone done) {
-  if (driver_->facts().soft_state.role != raft::Role::kLeader) return done(LeaseAnswer{});
-  ConfirmedRead(applied,
-                [this, question, applied, done = std::move(done)](const auto& confirmed) mutable {
-                  if (!confirmed.ok()) return done(LeaseAnswer{});
-                  AnswerLeaseNow(question, applied, std::move(done));
-                });
+  if (driver_->facts().soft_state.role != raft::Role::kLeader) return done(AskAgain(question));
+  ConfirmedRead(applied, [this, question = std::move(question), applied,
+                          done = std::move(done)](const auto& confirmed) mutable {
+    if (!confirmed.ok()) return done(AskAgain(question));
+    AnswerLeaseNow(question, applied, std::move(done));
+  });
 }
 
 void Member::AnswerLeaseNow(const LeaseQuestion& question, bool applied, LeaseAsker::OwnDone done) {
   const Driver::Facts facts = driver_->facts();
   // Until our own no-op is applied a revocation of an older leader's may still come: no promises.
   if (facts.soft_state.role != raft::Role::kLeader || applier_->no_op_term() < facts.term) {
-    return done(LeaseAnswer{});
+    return done(AskAgain(question));
   }
-  const kv::LeaseId id(question.lease_id);
-  LeaseAnswer answer{.is_leader = true};
-  Lessor::Renewal renewal;
   if (question.kind == LeaseQuestion::Kind::kKeepAlive) {
-    renewal = lessor_->KeepAlive(id, doors_.clock.Now());
-    answer.ttl_seconds = renewal.ttl_seconds;
-  } else {
-    const LeaseTime time = lessor_->TimeToLive(id, doors_.clock.Now());
-    answer.ttl_seconds = time.ttl_seconds;
-    answer.granted_ttl_seconds = time.granted_ttl_seconds;
+    return RenewAsLeader(question, applied, facts.term, std::move(done));
   }
-  if (renewal.unsure) return done(LeaseAnswer{});
-  // Unknown here may mean that its grant is not applied yet.
-  if (!applied && answer.ttl_seconds == 0) return AnswerLeaseOf(question, true, std::move(done));
-  if (renewal.ttl_seconds > 0) counters_->leases_renewed.Add();
-  if (!renewal.replicate) return done(answer);
-  PromiseOnceApplied(id, renewal.checkpoint, facts.term, answer, std::move(done));
+  LeaseAnswers answers;
+  for (const kv::LeaseId id : question.ids) {
+    const LeaseTime time = lessor_->TimeToLive(id, doors_.clock.Now());
+    answers.push_back({.is_leader = true,
+                       .ttl_seconds = time.ttl_seconds,
+                       .granted_ttl_seconds = time.granted_ttl_seconds});
+  }
+  done(answers);
 }
 
-// What is left of the lease is in the log: a leader after us would count from there.
-void Member::PromiseOnceApplied(kv::LeaseId id, uint32_t checkpoint, raft::Term term,
-                                const LeaseAnswer& answer, LeaseAsker::OwnDone done) {
-  ProposeUnchecked(RequestKind::kLeaseCheckpoint,
-                   EncodeCheckpoints({{.id = id, .remaining_ttl_seconds = 0}}),
-                   [this, id, checkpoint, term, answer,
+void Member::RenewAsLeader(const LeaseQuestion& question, bool applied, raft::Term term,
+                           LeaseAsker::OwnDone done) {
+  const absl::Time now = doors_.clock.Now();
+  LeaseAnswers answers = AskAgain(question);
+  std::vector<LoggedRenewal> logged;
+  uint64_t renewed = 0;
+  bool unknown = false;
+  for (size_t i = 0; i < answers.size(); ++i) {
+    const Lessor::Renewal renewal = lessor_->KeepAlive(question.ids[i], now);
+    if (renewal.unsure || (renewal.replicate && logged.size() == kMaxLoggedRenewals)) continue;
+    if (renewal.replicate) logged.push_back({i, question.ids[i], renewal.checkpoint});
+    answers[i] = {.is_leader = true,
+                  .ttl_seconds = renewal.ttl_seconds,
+                  .granted_ttl_seconds = renewal.ttl_seconds};
+    if (renewal.ttl_seconds > 0) {
+      ++renewed;
+    } else {
+      unknown = true;
+    }
+  }
+  // Unknown here may mean that its grant is not applied yet.
+  if (unknown && !applied) return AnswerLeaseOf(question, /*applied=*/true, std::move(done));
+  counters_->leases_renewed.Add(renewed);
+  if (logged.empty()) return done(answers);
+  PromiseOnceApplied(std::move(logged), term, std::move(answers), std::move(done));
+}
+
+// What is left of these leases is in the log: a leader after us would count from there.
+void Member::PromiseOnceApplied(std::vector<LoggedRenewal> renewals, raft::Term term,
+                                LeaseAnswers answers, LeaseAsker::OwnDone done) {
+  std::vector<kv::LeaseCheckpointRequest::Item> items;
+  items.reserve(renewals.size());
+  for (const LoggedRenewal& renewal : renewals) {
+    items.push_back({.id = renewal.id, .remaining_ttl_seconds = 0});
+  }
+  ProposeUnchecked(RequestKind::kLeaseCheckpoint, EncodeCheckpoints(items),
+                   [this, renewals = std::move(renewals), term, answers = std::move(answers),
                     done = std::move(done)](const absl::StatusOr<Applied>& applied) mutable {
                      // Through another leader: its clock was wound, or will be, by what it had
                      // then; it is asked itself.
-                     if (!applied.ok() || applied->raft_term != term.value()) {
-                       return done(LeaseAnswer{});
+                     const bool in_term = applied.ok() && applied->raft_term == term.value();
+                     for (const auto& [position, id, checkpoint] : renewals) {
+                       // Revoked while that took its way through the log: asked again, it says so.
+                       if (!in_term || !lessor_->Undone(id, checkpoint)) answers[position] = {};
                      }
-                     // Revoked while that took its way through the log: asked again, it says so.
-                     done(lessor_->Undone(id, checkpoint) ? answer : LeaseAnswer{});
+                     done(answers);
                    });
 }
 
 void Member::AskLeader(LeaseQuestion question, LeaseAsker::Done done) {
   if (closed_) return done(ErrStopped());
-  lease_asker_->Ask(question, std::move(done));
+  lease_asker_->Ask(std::move(question), std::move(done));
 }
 
-void Member::LeaseKeepAlive(kv::LeaseId id, KeepAliveDone done) {
-  AskLeader({LeaseQuestion::Kind::kKeepAlive, id.value()},
-            [done = std::move(done)](absl::StatusOr<LeaseAnswer> answer) mutable {
-              if (!answer.ok()) return done(answer.status());
-              done(answer->ttl_seconds);
+void Member::RenewLeases(std::vector<kv::LeaseId> ids, RenewDone done) {
+  AskLeader({LeaseQuestion::Kind::kKeepAlive, std::move(ids)},
+            [done = std::move(done)](const absl::StatusOr<LeaseAnswers>& answers) mutable {
+              if (!answers.ok()) return done(answers.status());
+              std::vector<int64_t> ttls;
+              ttls.reserve(answers->size());
+              for (const LeaseAnswer& answer : *answers) ttls.push_back(answer.ttl_seconds);
+              done(std::move(ttls));
             });
 }
 
 void Member::LeaseTimeToLive(kv::LeaseId id, TimeToLiveDone done) {
-  AskLeader({LeaseQuestion::Kind::kTimeToLive, id.value()},
-            [done = std::move(done)](absl::StatusOr<LeaseAnswer> answer) mutable {
-              if (!answer.ok()) return done(answer.status());
-              done(LeaseTime{answer->ttl_seconds, answer->granted_ttl_seconds});
+  AskLeader({LeaseQuestion::Kind::kTimeToLive, {id}},
+            [done = std::move(done)](const absl::StatusOr<LeaseAnswers>& answers) mutable {
+              if (!answers.ok()) return done(answers.status());
+              done(LeaseTime{answers->front().ttl_seconds, answers->front().granted_ttl_seconds});
             });
 }
 

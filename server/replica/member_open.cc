@@ -252,6 +252,7 @@ void Member::Assemble(const storage::WalContents& contents) {
       .own_answer = [this](const LeaseQuestion& question,
                            LeaseAsker::OwnDone done) { AnswerLease(question, std::move(done)); },
       .leader = [this] { return driver_->facts().soft_state.leader; },
+      .term = [this] { return driver_->facts().term; },
       .transport = doors_.transport,
       .clock = doors_.clock,
       .patience = timeout(),

@@ -304,19 +304,20 @@ class FakeMember final : public replica::LocalMember {
     }
   }
 
-  void LeaseKeepAlive(kv::LeaseId id, KeepAliveDone done) override {
-    held_keep_alives.emplace_back(id, std::move(done));
+  void RenewLeases(std::vector<kv::LeaseId> ids, RenewDone done) override {
+    held_keep_alives.emplace_back(std::move(ids), std::move(done));
     if (!hold_keep_alives) AnswerKeepAlive();
   }
   void AnswerKeepAlive() {
-    auto [id, done] = std::move(held_keep_alives.front());
+    auto [ids, done] = std::move(held_keep_alives.front());
     held_keep_alives.pop_front();
-    const auto lease = view()->Lease(id);
-    if (refuse.ok()) {
-      done(lease.has_value() ? lease->granted_ttl_seconds : 0);
-    } else {
-      done(refuse);
+    if (!refuse.ok()) return done(refuse);
+    std::vector<int64_t> ttls;
+    for (const kv::LeaseId id : ids) {
+      const auto lease = view()->Lease(id);
+      ttls.push_back(lease.has_value() ? lease->granted_ttl_seconds : 0);
     }
+    done(std::move(ttls));
   }
   void LeaseTimeToLive(kv::LeaseId id, TimeToLiveDone done) override {
     const auto lease = view()->Lease(id);
@@ -361,7 +362,7 @@ class FakeMember final : public replica::LocalMember {
   int proposals = 0;
   int reads = 0;
   bool hold_keep_alives = false;
-  std::deque<std::pair<kv::LeaseId, KeepAliveDone>> held_keep_alives;
+  std::deque<std::pair<std::vector<kv::LeaseId>, RenewDone>> held_keep_alives;
   replica::MemberStatus facts{.cluster_id = 0xc1,
                               .member_id = 0x31,
                               .leader_id = 0x31,

@@ -109,14 +109,38 @@ TEST_F(LeaseServiceTest, KeepAliveHeaderIsFromBeforeTheRenewal) {
   EXPECT_TRUE(stream.call().status().ok());
 }
 
-TEST_F(LeaseServiceTest, KeepAlivesWaitingAreBounded) {
+TEST_F(LeaseServiceTest, FullBatchOfKeepAlivesPausesTheStream) {
+  constexpr size_t kBatch = FakeMember::kMaxRenewalBatch;
   harness_.member.hold_keep_alives = true;
   StreamClient stream(harness_, kKeepAlive);
-  for (int i = 0; i < 1025; ++i) stream.Send("ID: 5");
-  EXPECT_FALSE(stream.call().ended());
+  for (size_t i = 0; i < kBatch; ++i) stream.Send("ID: 5");
+  EXPECT_FALSE(stream.call().paused());
   stream.Send("ID: 5");
-  EXPECT_EQ(stream.call().status().code(), absl::StatusCode::kResourceExhausted);
-  harness_.member.AnswerKeepAlive();  // comes too late and is dropped
+  EXPECT_TRUE(stream.call().paused());
+  harness_.member.AnswerKeepAlive();
+  EXPECT_FALSE(stream.call().paused());
+  harness_.member.AnswerKeepAlive();
+  EXPECT_EQ(stream.call().TakeSent().size(), 1 + kBatch);
+  EXPECT_FALSE(stream.call().ended());
+}
+
+TEST_F(LeaseServiceTest, KeepAliveWaitsForASlowReader) {
+  StreamClient stream(harness_, kKeepAlive);
+  stream.call().room.bytes = 0;
+  stream.Send("ID: 5");
+  EXPECT_THAT(stream.Take(), IsEmpty());
+  stream.call().room.Give();
+  stream.call().Drain();
+  EXPECT_THAT(stream.Take(), ElementsAre("header { revision: 1 } ID: 5"));
+}
+
+TEST_F(LeaseServiceTest, KeepAliveIsRetriedWhenTheMemberIsOverloaded) {
+  StreamClient stream(harness_, kKeepAlive);
+  harness_.member.refuse = replica::ErrTooManyRequests();
+  stream.Send("ID: 5");
+  harness_.member.refuse = absl::OkStatus();
+  harness_.executor.Advance(absl::Seconds(1));
+  EXPECT_THAT(stream.Take(), ElementsAre("header { revision: 1 } ID: 5"));
 }
 
 }  // namespace

@@ -169,17 +169,18 @@ TEST(PeerFrame, BodiesComeBackAndNothingShorterIsTaken) {
 
 TEST(PeerQuestions, LeaseBodiesComeBackAndNothingShorterIsTaken) {
   LeaseQuestion question;
-  const PeerQuestion asked = EncodeLeaseQuestion({LeaseQuestion::Kind::kTimeToLive, -8});
+  const PeerQuestion asked =
+      EncodeLeaseQuestion({LeaseQuestion::Kind::kTimeToLive, {kv::LeaseId(-8)}});
   EXPECT_EQ(asked.topic, PeerTopic::kLease);
   ASSERT_TRUE(DecodeLeaseQuestion(asked.body, question));
   EXPECT_EQ(EncodeLeaseQuestion(question).body, asked.body);
-  LeaseAnswer answer;
-  const std::string answered = EncodeLeaseAnswer({true, -1, 60});
-  ASSERT_TRUE(DecodeLeaseAnswer(answered, answer));
-  EXPECT_EQ(EncodeLeaseAnswer(answer), answered);
+  LeaseAnswers answer;
+  const std::string answered = EncodeLeaseAnswers({{true, -1, 60}});
+  ASSERT_TRUE(DecodeLeaseAnswers(answered, answer));
+  EXPECT_EQ(EncodeLeaseAnswers(answer), answered);
   for (size_t length = 0; length < asked.body.size(); ++length) {
     EXPECT_FALSE(DecodeLeaseQuestion(asked.body.substr(0, length), question));
-    EXPECT_FALSE(DecodeLeaseAnswer(answered.substr(0, length), answer));
+    EXPECT_FALSE(DecodeLeaseAnswers(answered.substr(0, length), answer));
   }
   std::string odd = asked.body;
   odd[0] = 3;

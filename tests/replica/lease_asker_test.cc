@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,8 +25,10 @@ class HeldQuestions final : public PeerTransport {
   void SetPeers(PeerSet) override {}
   void Stop() override {}
   void Send(std::vector<raft::Message>) override {}
-  void Ask(raft::MemberId peer, PeerQuestion, absl::Duration timeout, AskDone done) override {
+  void Ask(raft::MemberId peer, PeerQuestion question, absl::Duration timeout,
+           AskDone done) override {
     asked.push_back({peer, timeout, std::move(done)});
+    EXPECT_TRUE(DecodeLeaseQuestion(question.body, asked.back().question));
   }
   Stats stats() const override { return {}; }
 
@@ -33,32 +36,55 @@ class HeldQuestions final : public PeerTransport {
     raft::MemberId peer;
     absl::Duration timeout;
     AskDone done;
+    LeaseQuestion question{};
   };
-  std::vector<Asked> asked;
+  std::deque<Asked> asked;
 };
 
 class LeaseAskerTest : public ::testing::Test {
  protected:
-  void Ask() {
-    asker_.Ask({LeaseQuestion::Kind::kKeepAlive, 7},
-               [this](absl::StatusOr<LeaseAnswer> answer) { answers_.push_back(answer); });
+  // Renews the leases 1 to `count`.
+  void Ask(size_t count = 1) {
+    LeaseQuestion question;
+    for (size_t id = 1; id <= count; ++id) question.ids.emplace_back(static_cast<int64_t>(id));
+    asker_.Ask(question, [this](const absl::StatusOr<LeaseAnswers>& batch) {
+      if (batch.ok()) {
+        answers_.insert(answers_.end(), batch->begin(), batch->end());
+      } else {
+        answers_.emplace_back(batch.status());
+      }
+    });
+  }
+  // Plays the leader, with each lease's id as its TTL. Returns the number of messages.
+  size_t Serve(bool takes_batches) {
+    size_t messages = 0;
+    for (; !transport_.asked.empty(); transport_.asked.pop_front(), ++messages) {
+      LeaseAnswers answers;
+      for (const kv::LeaseId id : transport_.asked.front().question.ids) {
+        answers.push_back({true, id.value(), takes_batches ? id.value() : 0});
+      }
+      transport_.asked.front().done(EncodeLeaseAnswers(answers));
+    }
+    return messages;
   }
   // What the transport was asked last is answered.
   void Answer(bool is_leader) {
-    transport_.asked.back().done(EncodeLeaseAnswer({.is_leader = is_leader, .ttl_seconds = 60}));
+    transport_.asked.back().done(EncodeLeaseAnswers({{.is_leader = is_leader, .ttl_seconds = 60}}));
   }
 
   HandClock clock_;
   HeldQuestions transport_;
   raft::MemberId leader_{2};
+  raft::Term term_{1};
   bool lead_ = false;
   std::vector<absl::StatusOr<LeaseAnswer>> answers_;
   LeaseAsker asker_{{.self = raft::MemberId(1),
                      .own_answer =
                          [this](const LeaseQuestion&, LeaseAsker::OwnDone done) {
-                           done(LeaseAnswer{.is_leader = lead_, .ttl_seconds = 30});
+                           done(LeaseAnswers{{.is_leader = lead_, .ttl_seconds = 30}});
                          },
                      .leader = [this] { return leader_; },
+                     .term = [this] { return term_; },
                      .transport = transport_,
                      .clock = clock_,
                      .patience = absl::Seconds(7),
@@ -139,6 +165,37 @@ TEST_F(LeaseAskerTest, EverybodyHearsThatItHasStopped) {
   ASSERT_EQ(answers_.size(), 2u);
   EXPECT_EQ(answers_[1].status(), ErrStopped());
   EXPECT_TRUE(transport_.asked.empty());
+}
+
+TEST_F(LeaseAskerTest, BatchesOnlyInATermWhoseLeaderTakesBatches) {
+  Ask(2000);
+  EXPECT_EQ(Serve(/*takes_batches=*/true), LeaseAsker::kMaxUnbatched + 1);
+  Ask(2000);
+  EXPECT_EQ(Serve(/*takes_batches=*/true), 1u);
+  term_ = raft::Term(2);  // the same member leads again after a downgrade
+  Ask(2000);
+  EXPECT_EQ(transport_.asked.size(), LeaseAsker::kMaxUnbatched);
+  EXPECT_EQ(Serve(/*takes_batches=*/false), 2000u);
+  ASSERT_EQ(answers_.size(), 6000u);
+  for (size_t i = 0; i < answers_.size(); ++i) {
+    ASSERT_EQ(answers_[i]->ttl_seconds, static_cast<int64_t>(i % 2000 + 1));
+  }
+}
+
+TEST_F(LeaseAskerTest, RepeatsOnlyTheUnansweredLeasesOfABatch) {
+  Ask();
+  Serve(/*takes_batches=*/true);
+  answers_.clear();
+  Ask(3);
+  Answer(/*is_leader=*/true);  // too short for the batch, so it is ignored
+  asker_.Retry();
+  transport_.asked.at(1).done(EncodeLeaseAnswers({{true, 1, 1}, {}, {true, 3, 3}}));
+  EXPECT_TRUE(answers_.empty());
+  EXPECT_EQ(transport_.asked.at(2).question.ids, std::vector{kv::LeaseId(2)});
+  Answer(/*is_leader=*/true);
+  ASSERT_EQ(answers_.size(), 3u);
+  EXPECT_EQ(answers_[1]->ttl_seconds, 60);
+  EXPECT_EQ(answers_[2]->ttl_seconds, 3);
 }
 
 }  // namespace

@@ -1,4 +1,8 @@
-// One LeaseKeepAlive stream: each request is answered in its turn, one at a time.
+// One LeaseKeepAlive stream: responses are in the order of the requests.
+//
+// One batch is renewed at a time while the next one forms. When that one is full, the stream's
+// requests are paused, so a client that is faster than the leader, or than its own reading, is
+// slowed down and never disconnected. Thread: the call's.
 #pragma once
 
 #include <memory>

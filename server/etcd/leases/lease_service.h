@@ -8,9 +8,6 @@
 
 namespace pintle::server::etcd {
 
-// Keep-alives of one stream that may wait for the leader.
-inline constexpr size_t kMaxKeepAlivesWaiting = 1024;
-
 void RegisterLease(net::GrpcRouter& router, ServicePtr service);
 
 }  // namespace pintle::server::etcd

@@ -182,8 +182,8 @@ class OpenMember final : public replica::LocalMember {
   void ChangeMembers(replica::MemberChange change, MembersDone done) override {
     member_.ChangeMembers(std::move(change), std::move(done));
   }
-  void LeaseKeepAlive(kv::LeaseId id, KeepAliveDone done) override {
-    member_.LeaseKeepAlive(id, std::move(done));
+  void RenewLeases(std::vector<kv::LeaseId> ids, RenewDone done) override {
+    member_.RenewLeases(std::move(ids), std::move(done));
   }
   void LeaseTimeToLive(kv::LeaseId id, TimeToLiveDone done) override {
     member_.LeaseTimeToLive(id, std::move(done));

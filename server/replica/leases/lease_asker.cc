@@ -8,31 +8,78 @@
 
 namespace pintle::server::replica {
 
+// The messages of one try. Each fills its own positions of the answers, on any thread, and the last
+// one to return takes the waiter.
+struct LeaseAsker::Attempt {
+  Waiter waiter;
+  raft::MemberId leader;
+  raft::Term term;
+  std::atomic<size_t> in_flight = 1;
+  std::atomic<bool> progressed = false;
+};
+
 void LeaseAsker::Ask(LeaseQuestion question, Done done) {
-  Try({question, parts_.clock.Now() + parts_.patience, std::move(done)});
+  LeaseAnswers answers(question.ids.size());
+  Try({std::move(question), std::move(answers), parts_.clock.Now() + parts_.patience,
+       std::move(done)});
 }
 
 void LeaseAsker::Try(Waiter waiter) {
+  std::vector<size_t> unanswered;
+  for (size_t i = 0; i < waiter.answers.size(); ++i) {
+    if (!waiter.answers[i].is_leader) unanswered.push_back(i);
+  }
+  if (unanswered.empty()) return waiter.done(std::move(waiter.answers));
+  // The term first: an old leader's response must not be credited to a newer term.
+  const raft::Term term = parts_.term();
   const raft::MemberId leader = parts_.leader();
   if (leader == raft::kNoMember || closed()) return Wait(std::move(waiter));
-  if (leader == parts_.self) {
-    const LeaseQuestion question = waiter.question;
-    return parts_.own_answer(question,
-                             [this, waiter = std::move(waiter)](const LeaseAnswer& own) mutable {
-                               if (own.is_leader) return waiter.done(own);
-                               Wait(std::move(waiter));
-                             });
+  const auto attempt = std::make_shared<Attempt>();
+  attempt->waiter = std::move(waiter);
+  attempt->leader = leader;
+  attempt->term = term;
+  if (leader == parts_.self || batching_term_ == term.value()) {
+    return Send(attempt, std::move(unanswered));
   }
+  unanswered.resize(std::min(unanswered.size(), kMaxUnbatched));
+  attempt->in_flight = unanswered.size();
+  for (const size_t position : unanswered) Send(attempt, {position});
+}
+
+void LeaseAsker::Send(const std::shared_ptr<Attempt>& attempt, std::vector<size_t> positions) {
+  const Waiter& waiter = attempt->waiter;
+  LeaseQuestion question{waiter.question.kind, {}};
+  question.ids.reserve(positions.size());
+  for (const size_t position : positions) question.ids.push_back(waiter.question.ids[position]);
+  auto collect = [this, attempt, positions = std::move(positions)](const LeaseAnswers& answers) {
+    Collect(*attempt, positions, answers);
+  };
+  if (attempt->leader == parts_.self) return parts_.own_answer(question, std::move(collect));
   const absl::Duration left = waiter.deadline - parts_.clock.Now();
-  const PeerQuestion question = EncodeLeaseQuestion(waiter.question);
-  parts_.transport.Ask(
-      leader, question, std::min(left, parts_.peer_patience),
-      [this, waiter = std::move(waiter)](const absl::StatusOr<std::string>& body) mutable {
-        LeaseAnswer answer;
-        const bool answered = body.ok() && DecodeLeaseAnswer(*body, answer) && answer.is_leader;
-        if (answered) return waiter.done(answer);
-        Wait(std::move(waiter));
-      });
+  parts_.transport.Ask(attempt->leader, EncodeLeaseQuestion(question),
+                       std::min(left, parts_.peer_patience),
+                       [collect = std::move(collect)](const absl::StatusOr<std::string>& body) {
+                         LeaseAnswers answers;
+                         if (!body.ok() || !DecodeLeaseAnswers(*body, answers)) answers.clear();
+                         collect(answers);
+                       });
+}
+
+void LeaseAsker::Collect(Attempt& attempt, const std::vector<size_t>& positions,
+                         const LeaseAnswers& answers) {
+  Waiter& waiter = attempt.waiter;
+  if (answers.size() == positions.size()) {
+    for (size_t i = 0; i < answers.size(); ++i) waiter.answers[positions[i]] = answers[i];
+    if (std::ranges::any_of(answers, &LeaseAnswer::is_leader)) attempt.progressed = true;
+    if (waiter.question.kind == LeaseQuestion::Kind::kKeepAlive &&
+        answers.front().granted_ttl_seconds > 0) {
+      batching_term_ = attempt.term.value();
+    }
+  }
+  if (--attempt.in_flight > 0) return;
+  if (!attempt.progressed) return Wait(std::move(waiter));
+  waiter.deadline = parts_.clock.Now() + parts_.patience;
+  Try(std::move(waiter));
 }
 
 bool LeaseAsker::closed() {
@@ -42,7 +89,8 @@ bool LeaseAsker::closed() {
 
 void LeaseAsker::Wait(Waiter waiter) {
   std::unique_lock lock(mutex_);
-  if (!closed_ && waiting_.size() < kMostWaiting) {
+  if (!closed_ && waiting_leases_ < kMaxWaitingLeases) {
+    waiting_leases_ += waiter.answers.size();
     waiting_.push_back(std::move(waiter));
     return;
   }
@@ -56,6 +104,7 @@ void LeaseAsker::Retry() {
   {
     const std::lock_guard lock(mutex_);
     waiting.swap(waiting_);
+    waiting_leases_ = 0;
   }
   if (waiting.empty()) return;
   const absl::Time now = parts_.clock.Now();

@@ -7,10 +7,15 @@
 //   Retry   each tick: all that wait; those whose time is up are answered
 //           "request timed out", or "no leader" when none is known
 //
+// A question names a batch of leases, and only the unanswered ones are asked again. A leader of an
+// earlier release takes one lease per message, so each term starts that way, kMaxUnbatched at a
+// time, until a response shows that the leader takes batches (docs/formats/peers.md).
+//
 // Asking twice is harmless: both questions may be repeated. Threads: any; one mutex, not held while
-// asking. `done` is called exactly once, also by Close. Bound: kMostWaiting.
+// asking. `done` is called exactly once, also by Close. Bound: kMaxWaitingLeases.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -28,15 +33,17 @@ namespace pintle::server::replica {
 
 class LeaseAsker {
  public:
-  static constexpr size_t kMostWaiting = 10000;
+  static constexpr size_t kMaxWaitingLeases = 250'000;
+  static constexpr size_t kMaxUnbatched = 512;
 
-  using Done = absl::AnyInvocable<void(absl::StatusOr<LeaseAnswer>)>;
-  using OwnDone = absl::AnyInvocable<void(const LeaseAnswer&)>;
+  using Done = absl::AnyInvocable<void(absl::StatusOr<LeaseAnswers>)>;
+  using OwnDone = absl::AnyInvocable<void(const LeaseAnswers&)>;
   struct Parts {
     raft::MemberId self;
     // Asked while this member leads, as far as it knows; answers when that is confirmed, or not.
     std::function<void(const LeaseQuestion&, OwnDone)> own_answer;
     std::function<raft::MemberId()> leader;
+    std::function<raft::Term()> term;
     PeerTransport& transport;
     const Clock& clock;
     absl::Duration patience;       // with one question
@@ -53,17 +60,24 @@ class LeaseAsker {
  private:
   struct Waiter {
     LeaseQuestion question;
+    LeaseAnswers answers;
     absl::Time deadline;
     Done done;
   };
+  struct Attempt;
   void Try(Waiter waiter);
+  void Send(const std::shared_ptr<Attempt>& attempt, std::vector<size_t> positions);
+  void Collect(Attempt& attempt, const std::vector<size_t>& positions, const LeaseAnswers& answers);
   void Wait(Waiter waiter);
   bool closed();
 
   const Parts parts_;
+  // The term whose leader takes batches. A leader cannot change its release within a term.
+  std::atomic<uint64_t> batching_term_ = 0;
   std::mutex mutex_;
   bool closed_ = false;
   std::vector<Waiter> waiting_;
+  size_t waiting_leases_ = 0;
 };
 
 }  // namespace pintle::server::replica

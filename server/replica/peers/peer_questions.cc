@@ -1,6 +1,7 @@
 #include "server/replica/peers/peer_questions.h"
 
 #include "base/byte_codec.h"
+#include "server/replica/local_member.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -18,37 +19,54 @@ bool TakeSigned(ByteReader& reader, int64_t& value) {
 
 PeerQuestion EncodeLeaseQuestion(const LeaseQuestion& question) {
   std::string out(1, static_cast<char>(question.kind));
-  base::AppendFixed64(out, static_cast<uint64_t>(question.lease_id));
+  for (const kv::LeaseId id : question.ids) {
+    base::AppendFixed64(out, static_cast<uint64_t>(id.value()));
+  }
   return {PeerTopic::kLease, std::move(out)};
 }
 
 bool DecodeLeaseQuestion(std::string_view body, LeaseQuestion& question) {
   ByteReader reader(body);
   std::string_view kind;
-  if (!reader.TakeBytes(1, kind) || !TakeSigned(reader, question.lease_id) || !reader.empty()) {
-    return false;
-  }
+  if (!reader.TakeBytes(1, kind)) return false;
+  question.ids.clear();
+  do {
+    int64_t id = 0;
+    if (question.ids.size() == LocalMember::kMaxRenewalBatch || !TakeSigned(reader, id)) {
+      return false;
+    }
+    question.ids.emplace_back(id);
+  } while (!reader.empty());
   question.kind = static_cast<LeaseQuestion::Kind>(kind[0]);
   return question.kind == LeaseQuestion::Kind::kKeepAlive ||
          question.kind == LeaseQuestion::Kind::kTimeToLive;
 }
 
-std::string EncodeLeaseAnswer(const LeaseAnswer& answer) {
-  std::string out(1, answer.is_leader ? '\1' : '\0');
-  base::AppendFixed64(out, static_cast<uint64_t>(answer.ttl_seconds));
-  base::AppendFixed64(out, static_cast<uint64_t>(answer.granted_ttl_seconds));
+std::string EncodeLeaseAnswers(const LeaseAnswers& answers) {
+  std::string out;
+  for (const LeaseAnswer& answer : answers) {
+    out.push_back(answer.is_leader ? '\1' : '\0');
+    base::AppendFixed64(out, static_cast<uint64_t>(answer.ttl_seconds));
+    base::AppendFixed64(out, static_cast<uint64_t>(answer.granted_ttl_seconds));
+  }
   return out;
 }
 
-bool DecodeLeaseAnswer(std::string_view body, LeaseAnswer& answer) {
+bool DecodeLeaseAnswers(std::string_view body, LeaseAnswers& answers) {
   ByteReader reader(body);
-  std::string_view flag;
-  if (!reader.TakeBytes(1, flag) || flag[0] < 0 || flag[0] > 1 ||
-      !TakeSigned(reader, answer.ttl_seconds) || !TakeSigned(reader, answer.granted_ttl_seconds)) {
-    return false;
-  }
-  answer.is_leader = flag[0] == 1;
-  return reader.empty();
+  answers.clear();
+  do {
+    if (answers.size() == LocalMember::kMaxRenewalBatch) return false;
+    LeaseAnswer& answer = answers.emplace_back();
+    std::string_view flag;
+    if (!reader.TakeBytes(1, flag) || flag[0] < 0 || flag[0] > 1 ||
+        !TakeSigned(reader, answer.ttl_seconds) ||
+        !TakeSigned(reader, answer.granted_ttl_seconds)) {
+      return false;
+    }
+    answer.is_leader = flag[0] == 1;
+  } while (!reader.empty());
+  return true;
 }
 
 std::string EncodeStatus(const absl::Status& status) {

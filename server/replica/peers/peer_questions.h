@@ -7,27 +7,32 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "kv/types.h"
 #include "server/replica/peers/peer_transport.h"
 
 namespace pintle::server::replica {
 
-// What a follower asks its leader about a lease; answered by the leader's lessor.
+// What a follower asks its leader about leases; answered by the leader's lessor.
 struct LeaseQuestion {
   enum class Kind : uint8_t { kKeepAlive = 1, kTimeToLive = 2 };
   Kind kind = Kind::kKeepAlive;
-  int64_t lease_id = 0;
+  // 1 to LocalMember::kMaxRenewalBatch. Earlier releases ignore a question with more than one.
+  std::vector<kv::LeaseId> ids;
 };
 struct LeaseAnswer {
-  bool is_leader = false;  // false: ask somebody else
+  bool is_leader = false;  // false: ask again, perhaps another member
   int64_t ttl_seconds = 0;
+  // Earlier releases leave it 0 in a renewal, so a value there shows that the leader takes batches.
   int64_t granted_ttl_seconds = 0;
 };
+using LeaseAnswers = std::vector<LeaseAnswer>;  // one for each id of the question, in its order
 
 PeerQuestion EncodeLeaseQuestion(const LeaseQuestion& question);
 bool DecodeLeaseQuestion(std::string_view body, LeaseQuestion& question);
-std::string EncodeLeaseAnswer(const LeaseAnswer& answer);
-bool DecodeLeaseAnswer(std::string_view body, LeaseAnswer& answer);
+std::string EncodeLeaseAnswers(const LeaseAnswers& answers);
+bool DecodeLeaseAnswers(std::string_view body, LeaseAnswers& answers);
 
 // What became of a change of members.
 std::string EncodeStatus(const absl::Status& status);
