@@ -38,7 +38,8 @@ struct LoopConnections {
 
   EventLoop& loop;
   absl::flat_hash_set<std::shared_ptr<Connection>> open;
-  bool stopping = false;
+  bool stopping = false;  // new connections are shut down gracefully
+  bool closed = false;    // new connections are dropped
 };
 
 constexpr int kMostConnections = 10000;
@@ -80,6 +81,9 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   void Accept(const std::shared_ptr<Listener>& listener);
   void OnAccept(const std::shared_ptr<Listener>& listener, LoopConnections& target,
                 const asio::error_code& error, Connection::Socket socket);
+  void Admit(const std::shared_ptr<Listener>& listener, LoopConnections& target,
+             Connection::Socket socket);
+  void AcceptQueued(const std::shared_ptr<Listener>& listener, LoopConnections& target);
   void Adopt(LoopConnections& target, Connection::Socket socket, const Listener& listener);
   std::unique_ptr<Session> MakeSession(SessionHost& host, const Security& security) const;
   // `path`: of a Unix socket, else empty.
@@ -111,13 +115,14 @@ void Server::Impl::Accept(const std::shared_ptr<Listener>& listener) {
   listener->acceptor.async_accept(target.loop.io(),
                                   [self = shared_from_this(), listener, &target](
                                       const asio::error_code& error, Connection::Socket socket) {
-                                    if (!listener->closed)
-                                      self->OnAccept(listener, target, error, std::move(socket));
+                                    self->OnAccept(listener, target, error, std::move(socket));
                                   });
 }
 
 void Server::Impl::OnAccept(const std::shared_ptr<Listener>& listener, LoopConnections& target,
                             const asio::error_code& error, Connection::Socket socket) {
+  if (!error) Admit(listener, target, std::move(socket));
+  if (listener->closed) return;
   if (error) {
     // Out of descriptors, most often: the backlog stays ready, so trying again at once would spin.
     listener->retry =
@@ -126,6 +131,23 @@ void Server::Impl::OnAccept(const std::shared_ptr<Listener>& listener, LoopConne
         });
     return;
   }
+  Accept(listener);
+}
+
+// Closing a listener resets the connections in its queue, whose clients have sent requests already.
+void Server::Impl::AcceptQueued(const std::shared_ptr<Listener>& listener,
+                                LoopConnections& target) {
+  asio::error_code error;
+  listener->acceptor.non_blocking(true, error);
+  for (int i = 0; i < asio::socket_base::max_listen_connections && !error; ++i) {
+    Connection::Socket socket(target.loop.io());
+    listener->acceptor.accept(socket, error);
+    if (!error) Admit(listener, target, std::move(socket));
+  }
+}
+
+void Server::Impl::Admit(const std::shared_ptr<Listener>& listener, LoopConnections& target,
+                         Connection::Socket socket) {
   if (bound->Take()) {
     ++open_count;
     auto moved = std::make_shared<Connection::Socket>(std::move(socket));
@@ -138,7 +160,6 @@ void Server::Impl::OnAccept(const std::shared_ptr<Listener>& listener, LoopConne
       target.loop.Post(std::move(adopt));
     }
   }
-  Accept(listener);
 }
 
 std::unique_ptr<Session> Server::Impl::MakeSession(SessionHost& host,
@@ -152,7 +173,7 @@ std::unique_ptr<Session> Server::Impl::MakeSession(SessionHost& host,
 
 void Server::Impl::Adopt(LoopConnections& target, Connection::Socket socket,
                          const Listener& listener) {
-  if (target.stopping) {
+  if (target.closed) {
     Closed();
     return;
   }
@@ -166,6 +187,7 @@ void Server::Impl::Adopt(LoopConnections& target, Connection::Socket socket,
                       target.open.erase(raw->shared_from_this());
                       self->Closed();
                     });
+  if (target.stopping) connection->Shutdown();
 }
 
 void Server::Impl::OnEveryLoop(const std::function<void(LoopConnections&)>& work) {
@@ -197,12 +219,13 @@ void Server::Impl::CloseListeners() {
     stopped = true;
     closing.swap(listeners);
   }
-  OnEveryLoop([&closing](LoopConnections& target) {
+  OnEveryLoop([this, &closing](LoopConnections& target) {
     for (const std::shared_ptr<Listener>& listener : closing) {
       if (&listener->loop != &target.loop) continue;
       asio::error_code ignored;
       listener->closed = true;
       listener->retry.reset();
+      AcceptQueued(listener, target);
       listener->acceptor.close(ignored);
       if (!listener->path.empty()) unlink(listener->path.c_str());
     }
@@ -292,10 +315,15 @@ void Server::Stop(absl::Duration grace) {
     std::lock_guard lock(impl_->mutex);
     if (std::exchange(impl_->finished, true)) return;
   }
-  if (impl_->WaitUntilClosed(grace)) return;
+  impl_->WaitUntilClosed(grace);
   impl_->OnEveryLoop([](LoopConnections& target) {
+    target.closed = true;
     const auto open = target.open;  // closing takes them out of the set
-    for (const std::shared_ptr<Connection>& connection : open) connection->CloseNow();
+    for (const std::shared_ptr<Connection>& connection : open) {
+      connection->Shutdown();  // the final GOAWAY tells the client which requests it may retry
+      connection->Flush();
+      connection->CloseNow();
+    }
   });
   impl_->WaitUntilClosed(absl::Seconds(5));
 }

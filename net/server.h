@@ -89,7 +89,8 @@ class Server {
   }
   // A socket at `path`; one that is there is replaced, and removed with the listener.
   absl::Status ListenUnix(const std::string& path, Security security);
-  // Refuses new connections and tells HTTP/2 clients GOAWAY; calls under way go on. Before a Stop.
+  // Refuses new connections and tells HTTP/2 clients GOAWAY, in two steps; calls under way go on,
+  // and requests in flight are served. Before a Stop.
   void Drain();
   void Stop(absl::Duration grace);
 

@@ -20,17 +20,21 @@ void ServerSession::Receive(std::string_view bytes) {
   const bool matches =
       std::string_view(first_bytes_).substr(0, compared) == kHttp2Preface.substr(0, compared);
   if (matches && compared < kHttp2Preface.size()) {
-    if (timer_ != nullptr) return;
-    timer_ = host_.executor().After(kPrefaceTimeout, [this] {
-      over_ = true;
-      host_.RequestFlush();
-    });
+    if (timer_ == nullptr) CloseAfter(kPrefaceTimeout);
     return;
   }
   timer_.reset();
   inner_ = MakeSession(matches);
   inner_->Receive(first_bytes_);
   std::string().swap(first_bytes_);
+  if (shutdown_) inner_->Shutdown();
+}
+
+void ServerSession::CloseAfter(absl::Duration delay) {
+  timer_ = host_.executor().After(delay, [this] {
+    over_ = true;
+    host_.RequestFlush();
+  });
 }
 
 std::unique_ptr<Session> ServerSession::MakeSession(bool http2) {
@@ -80,7 +84,9 @@ void ServerSession::Produce(std::string& out, size_t limit_bytes) {
 
 void ServerSession::Shutdown() {
   if (inner_ != nullptr) return inner_->Shutdown();
-  over_ = true;
+  // A client that has just connected has its first request in flight.
+  shutdown_ = true;
+  CloseAfter(kShutdownWait);
 }
 
 void ServerSession::Closed() {

@@ -62,13 +62,15 @@ class ServerSession final : public Session, public Http2Application {
   std::shared_ptr<Http2StreamUser> OnRequest(Http2Stream& stream, SessionHost& host,
                                              bool over_limit) override;
   std::unique_ptr<Session> MakeSession(bool http2);
+  void CloseAfter(absl::Duration delay);
 
   SessionHost& host_;
   const ServerContext& context_;
   std::string first_bytes_;  // while they may still become the preface
   std::unique_ptr<Executor::Timer> timer_;
   std::unique_ptr<Session> inner_;
-  bool over_ = false;  // before there was an inner session
+  bool shutdown_ = false;  // to be passed on to the inner session
+  bool over_ = false;      // before there was an inner session
 };
 
 }  // namespace pintle::net

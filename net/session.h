@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/time/time.h"
 #include "net/executor.h"
 #include "net/peer_identity.h"
 
@@ -33,6 +34,9 @@ class SessionHost {
 
 class Session {
  public:
+  // How long a server's session waits after Shutdown for requests that may be in flight.
+  static constexpr absl::Duration kShutdownWait = absl::Seconds(1);
+
   virtual ~Session() = default;
 
   virtual void Receive(std::string_view bytes) = 0;
@@ -45,7 +49,8 @@ class Session {
   virtual void Sent(size_t /*bytes*/) {}
   virtual bool WantsRead() const = 0;  // false: leave the bytes in the kernel (back-pressure)
   virtual bool done() const = 0;       // once all that was produced is written, close
-  virtual void Shutdown() = 0;         // finish what is under way, then be done
+  // Finish what is under way, then be done. A second call announces that the host closes now.
+  virtual void Shutdown() = 0;
   // What carries this session has failed, and can say why: Closed follows.
   virtual void Broken(std::string_view /*why*/) {}
   virtual void Closed() = 0;  // the connection is gone: end everything under way; the last call

@@ -96,8 +96,7 @@ void TlsSession::Begin(std::string_view bytes) {
   if (!tls && plain_too_) {
     timer_.reset();
     plain_only_ = true;
-    inner_ = make_inner_(*this);
-    return;
+    return StartInner();
   }
   if (!tls) {
     unsent_ = kPlainAnswer;
@@ -144,7 +143,12 @@ void TlsSession::OnHandshaken() {
                                                             .common_name = tls_->common_name(),
                                                             .secure = true,
                                                             .certificate = tls_->certificate()});
+  StartInner();
+}
+
+void TlsSession::StartInner() {
   inner_ = make_inner_(*this);
+  if (shutdown_) inner_->Shutdown();
 }
 
 void TlsSession::ReadPlain() {
@@ -219,7 +223,16 @@ bool TlsSession::done() const {
 
 void TlsSession::Shutdown() {
   if (speaks()) return inner_->Shutdown();
-  over_ = true;
+  if (policy_ == nullptr) {
+    over_ = true;
+    return;
+  }
+  // A client that has finished its side of the handshake has its first request in flight.
+  shutdown_ = true;
+  timer_ = host_.executor().After(kShutdownWait, [this] {
+    over_ = true;
+    host_.RequestFlush();
+  });
 }
 
 void TlsSession::Closed() {

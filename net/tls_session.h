@@ -55,6 +55,7 @@ class TlsSession final : public Session, public SessionHost {
   bool speaks() const { return handshaken_ || plain_only_; }
   void Begin(std::string_view bytes);
   void UseWire();
+  void StartInner();
   void Handshake();
   void OnHandshaken();
   void ReadPlain();
@@ -73,7 +74,8 @@ class TlsSession final : public Session, public SessionHost {
   std::string unsent_;  // made outside of Produce
   bool plain_only_ = false;
   bool handshaken_ = false;
-  bool over_ = false;  // failed, or ended before there was an inner session
+  bool over_ = false;      // failed, or ended before there was an inner session
+  bool shutdown_ = false;  // to be passed on to the inner session
   bool close_sent_ = false;
 };
 

@@ -12,6 +12,8 @@ constexpr size_t kMostSettings = 32;  // of one frame
 constexpr size_t kPriorityBytes = 5;
 constexpr size_t kSettingBytes = 6;
 constexpr size_t kPingBytes = 8;
+constexpr std::string_view kShutdownPing = "shutdown";
+static_assert(kShutdownPing.size() == kPingBytes);
 
 using Head = Http2FrameHead;
 
@@ -167,6 +169,7 @@ void Http2Connection::OnHeaders(const Http2FrameHead& head, std::string_view pay
     if (!is_server_ || head.stream % 2 == 0) return Fail(Http2Error::kProtocolError);
     last_peer_stream_ = head.stream;
     if (!goaway_sent_) {
+      last_accepted_stream_ = head.stream;
       std::unique_ptr<Stream> stream = user_.MakeStream();
       stream->id_ = head.stream;
       stream->send_window_ = peer_stream_window_;
@@ -278,7 +281,10 @@ Http2Error Http2Connection::TakeSetting(Http2Setting setting, uint32_t value) {
 void Http2Connection::OnPing(const Http2FrameHead& head, std::string_view payload) {
   if (head.stream != 0) return Fail(Http2Error::kProtocolError);
   if (payload.size() != kPingBytes) return Fail(Http2Error::kFrameSizeError);
-  if (head.Has(Head::kAck)) return;
+  if (head.Has(Head::kAck)) {
+    if (goaway_announced_ && payload == kShutdownPing) Goaway();
+    return;
+  }
   QueueFrame(Http2FrameType::kPing, Head::kAck, 0, payload);
   NoteAck();
   user_.OnPing();
@@ -434,18 +440,27 @@ void Http2Connection::Ping() {
   QueueFrame(Http2FrameType::kPing, 0, 0, std::string(kPingBytes, '\0'));
 }
 
-void Http2Connection::Goaway() { QueueGoaway(Http2Error::kNoError, {}); }
+void Http2Connection::AnnounceGoaway() {
+  if (goaway_sent_ || std::exchange(goaway_announced_, true)) return;
+  QueueGoaway(kMostStreamId, Http2Error::kNoError, {});
+  QueueFrame(Http2FrameType::kPing, 0, 0, kShutdownPing);
+}
+
+void Http2Connection::Goaway() {
+  if (std::exchange(goaway_sent_, true)) return;
+  QueueGoaway(last_accepted_stream_, Http2Error::kNoError, {});
+}
 
 void Http2Connection::Fail(Http2Error error, std::string_view reason) {
   if (std::exchange(over_, true)) return;
   user_.OnFailure(error);
-  QueueGoaway(error, reason);
+  goaway_sent_ = true;
+  QueueGoaway(last_accepted_stream_, error, reason);
 }
 
-void Http2Connection::QueueGoaway(Http2Error error, std::string_view reason) {
-  goaway_sent_ = true;
+void Http2Connection::QueueGoaway(uint32_t last_stream, Http2Error error, std::string_view reason) {
   std::string payload;
-  AppendHttp2Number(payload, last_peer_stream_);
+  AppendHttp2Number(payload, last_stream);
   AppendHttp2Number(payload, static_cast<uint32_t>(error));
   payload.append(reason);
   QueueFrame(Http2FrameType::kGoaway, 0, 0, payload);

@@ -126,7 +126,10 @@ class Http2Connection {
   // Opens the stream's window again by what was received.
   void Consume(Stream& stream, size_t bytes);
   void Ping();
-  // Streams that were opened go on; new ones are overlooked.
+  // Starts a graceful shutdown (RFC 9113 §6.8): a GOAWAY that rejects no stream, and a PING. Its
+  // acknowledgement shows that no request is in flight any more, and triggers Goaway.
+  void AnnounceGoaway();
+  // Streams that were opened go on; new ones are overlooked. Idempotent.
   void Goaway();
   // Nothing goes on but what is queued, which ends with GOAWAY.
   void Fail(Http2Error error, std::string_view reason = {});
@@ -161,7 +164,7 @@ class Http2Connection {
   bool TakePreface(std::string_view& bytes);
   bool CompleteFrame(std::string_view& bytes);
   bool IsIdle(uint32_t id) const;
-  void QueueGoaway(Http2Error error, std::string_view reason);
+  void QueueGoaway(uint32_t last_stream, Http2Error error, std::string_view reason);
   void QueueFrame(Http2FrameType type, uint8_t flags, uint32_t stream, std::string_view payload);
   void QueueNumber(Http2FrameType type, uint32_t stream, uint32_t number);
   void QueueSettings(const Options& options);
@@ -188,6 +191,7 @@ class Http2Connection {
   std::string partial_;            // a frame that has not come whole
   bool greeted_ = false;           // SETTINGS have come
   uint32_t last_peer_stream_ = 0;  // that the other end has opened
+  uint32_t last_accepted_stream_ = 0;
   Http2HeaderReader reader_;
   std::shared_ptr<Http2Head> block_head_;  // of a block that comes in several frames
   uint32_t block_stream_ = 0;
@@ -208,6 +212,7 @@ class Http2Connection {
   size_t peer_max_streams_ = 10000;  // until it says so
   uint32_t next_stream_ = 1;         // of ours, at the client's end
 
+  bool goaway_announced_ = false;
   bool goaway_sent_ = false;
   bool goaway_received_ = false;
   bool over_ = false;  // what is queued still leaves

@@ -194,7 +194,14 @@ bool Http2Session::WantsRead() const {
 
 bool Http2Session::done() const { return failed_ || connection_.done(); }
 
-void Http2Session::Shutdown() { connection_.Goaway(); }
+void Http2Session::Shutdown() {
+  if (final_goaway_ != nullptr) return connection_.Goaway();
+  connection_.AnnounceGoaway();
+  final_goaway_ = host_.executor().After(kShutdownWait, [this] {
+    connection_.Goaway();
+    host_.RequestFlush();
+  });
+}
 
 void Http2Session::Closed() {
   failed_ = true;
@@ -204,6 +211,7 @@ void Http2Session::Closed() {
   resets_timer_.reset();
   silence_timer_.reset();
   look_again_.reset();
+  final_goaway_.reset();
   connection_.CloseAll();
   TellUsers();
   answers_.End();

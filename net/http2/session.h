@@ -228,6 +228,7 @@ class Http2Session final : public Session, private Http2Connection::User {
   std::set<uint32_t> waiting_large_;       // likewise, with an answer that is not small
   std::set<uint32_t> stopped_;  // told that they want no more, and not by their own bytes
   std::unique_ptr<Executor::Timer> look_again_;
+  std::unique_ptr<Executor::Timer> final_goaway_;  // set by Shutdown
   bool failed_ = false;
   // Pings: exist for as long as one more would come too soon, with and without calls.
   std::unique_ptr<Executor::Timer> busy_gate_;

@@ -400,11 +400,15 @@ TEST_F(Http2SessionTest, ShutdownSaysGoawayAndFinishesWhatRuns) {
   Exchange(Hello() + UnaryCall(1, "/t.T/Hold", ""));
   session_->Shutdown();
   host_.RequestFlush();
-  const auto goaway = Select(Flush(), kGoawayFrame, 0);
-  ASSERT_EQ(goaway.size(), 1u);
-  EXPECT_EQ(goaway[0].payload.substr(0, 4), Fixed32(1));  // the last stream that is served
+  const auto first = Flush();
+  EXPECT_EQ(Select(first, kGoawayFrame, 0).at(0).payload, Fixed32(0x7fffffff) + Fixed32(0));
+  EXPECT_TRUE(Exchange(Frame(kPingFrame, kAck, 0, "12345678")).empty()) << "another PING's";
+  EXPECT_EQ(Select(Exchange(UnaryCall(3, "/t.T/Echo", "in flight")), kDataFrame, 3).size(), 1u);
+  const auto second =
+      Exchange(Frame(kPingFrame, kAck, 0, Select(first, kPingFrame, 0).at(0).payload));
+  EXPECT_EQ(Select(second, kGoawayFrame, 0).at(0).payload, Fixed32(3) + Fixed32(0));
   EXPECT_FALSE(session_->done());
-  EXPECT_TRUE(Select(Exchange(UnaryCall(3, "/t.T/Echo", "late")), kHeadersFrame, 3).empty());
+  EXPECT_TRUE(Exchange(UnaryCall(5, "/t.T/Echo", "late")).empty());
   calls_.at(0)->Reply("last");
   EXPECT_EQ(Select(Flush(), kDataFrame, 1).at(0).payload, GrpcMessage("last"));
   EXPECT_TRUE(session_->done());
@@ -423,6 +427,18 @@ TEST_F(Http2SessionTest, LostConnectionEndsEveryCallOnce) {
   session_.reset();
   calls_[0]->Finish(absl::OkStatus());
   EXPECT_EQ(calls_[0]->unsent_bytes(), 0u);
+}
+
+TEST_F(Http2SessionTest, ShutdownServesANewConnectionAndEndsWithoutAPingAck) {
+  Open();
+  session_->Shutdown();
+  const auto frames = Exchange(Hello() + UnaryCall(1, "/t.T/Echo", "in flight"));
+  EXPECT_EQ(Select(frames, kDataFrame, 1).size(), 1u);
+  EXPECT_EQ(Select(frames, kGoawayFrame, 0).size(), 1u);
+  EXPECT_FALSE(session_->done());
+  host_.manual.Advance(Session::kShutdownWait);
+  EXPECT_EQ(Select(Flush(), kGoawayFrame, 0).at(0).payload, Fixed32(1) + Fixed32(0));
+  EXPECT_TRUE(session_->done());
 }
 
 }  // namespace

@@ -250,7 +250,7 @@ TEST(Server, StopDrainsWithGoawayAndClosesIdleConnections) {
   EXPECT_TRUE(idle2.AtEnd());
   const auto goaway =
       busy.ReadFrames([](const ReceivedFrame& frame) { return frame.type == kGoawayFrame; });
-  EXPECT_EQ(ErrorCode(goaway.back()), 0u);
+  EXPECT_EQ(ErrorCode(Select(goaway, kGoawayFrame, 0).at(0)), 0u);
   {
     std::lock_guard lock(mutex);
     held->executor().Post([held] { held->Reply("finished"); });
