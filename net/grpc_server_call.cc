@@ -160,7 +160,7 @@ void GrpcServerCall::Reply(std::string message) {
 void GrpcServerCall::ResumeRequests() {
   assert(executor_.OnThread());
   if (!std::exchange(paused_, false)) return;
-  executor_.Post([self = shared_from_this()] { self->DeliverBuffered(); });
+  Post([this] { DeliverBuffered(); });
 }
 
 void GrpcServerCall::DeliverBuffered() {
@@ -199,19 +199,22 @@ void GrpcServerCall::OnMessage(std::string message) {
     return;
   }
   unary_begun_ = true;
-  if (HasRoom(0)) return CallUnary(std::move(message));
-  waiting_bytes_ = message.size();
-  OnRoom(0, [this, message = std::move(message)]() mutable {
-    waiting_bytes_ = 0;
-    CallUnary(std::move(message));
-  });
+  unary_request_ = std::move(message);
+  // A wrong content-length shows only at the end of the stream, and must prevent the call.
+  if (request_->content_length.has_value()) return StartDeadline();
+  CallUnaryWithRoom();
+}
+
+void GrpcServerCall::CallUnaryWithRoom() {
+  if (HasRoom(0)) return CallUnary();
+  OnRoom(0, [this] { CallUnary(); });
   StartDeadline();
 }
 
-void GrpcServerCall::CallUnary(std::string message) {
+void GrpcServerCall::CallUnary() {
   stats_.Begin(*unary_->stats);
   stats_.Received();
-  Invoke([&] { (*unary_)(std::move(message), SharedAs<GrpcServerCall>()); });
+  Invoke([this] { (*unary_)(std::exchange(unary_request_, {}), SharedAs<GrpcServerCall>()); });
   StartDeadline();  // not needed by what was answered at once
 }
 
@@ -227,6 +230,8 @@ void GrpcServerCall::OnStreamEnd() {
   } else if (!unary_begun_) {
     Finish(absl::InternalError(
         "cardinality violation: received no request message from non-client-streaming RPC"));
+  } else if (request_->content_length.has_value()) {
+    CallUnaryWithRoom();
   }
 }
 
@@ -243,6 +248,7 @@ void GrpcServerCall::Release() {
   RunAndDropCallbacks();
   handler_.reset();
   std::string().swap(undelivered_);
+  std::string().swap(unary_request_);
 }
 
 }  // namespace pintle::net

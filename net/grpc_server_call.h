@@ -44,7 +44,7 @@ class GrpcServerCall final : public Http2Answer<GrpcCall> {
   void OnStreamEnd() override;
   void OnStreamClose() override;
   size_t held_bytes() const override {
-    return ended_ ? 0 : deframer_.buffered_bytes() + waiting_bytes_ + undelivered_.size();
+    return ended_ ? 0 : deframer_.buffered_bytes() + unary_request_.size() + undelivered_.size();
   }
   bool WantsData() const override { return ended_ || (!paused_ && undelivered_.empty()); }
 
@@ -56,7 +56,8 @@ class GrpcServerCall final : public Http2Answer<GrpcCall> {
   void Deliver(std::string_view& bytes);
   void DeliverBuffered();
   void OnMessage(std::string message);
-  void CallUnary(std::string message);
+  void CallUnaryWithRoom();
+  void CallUnary();
   void OnDeadline();
   void StartDeadline();
   void Queue(std::string message);
@@ -72,8 +73,8 @@ class GrpcServerCall final : public Http2Answer<GrpcCall> {
   std::unique_ptr<GrpcStreamHandler> handler_;
   absl::Duration timeout_ = absl::InfiniteDuration();
   std::unique_ptr<Executor::Timer> deadline_;
-  size_t waiting_bytes_ = 0;  // the request, before it is handed over
-  bool unary_begun_ = false;  // the one request message is here
+  std::string unary_request_;  // before it is handed over
+  bool unary_begun_ = false;   // the one request message is here
   bool paused_ = false;
   std::string undelivered_;  // received while paused; bounded by the stream's window
   bool end_undelivered_ = false;

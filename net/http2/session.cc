@@ -3,8 +3,11 @@
 #include <nghttp2/nghttp2.h>
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "net/grpc_framing.h"
 #include "net/http_text.h"
 #include "net/room.h"
@@ -31,6 +34,30 @@ const uint8_t* FieldBytes(std::string_view text) {
   return reinterpret_cast<const uint8_t*>(text.data());
 }
 
+// RFC 3986 §3.1.
+bool IsUriScheme(std::string_view text) {
+  return !text.empty() && absl::ascii_isalpha(static_cast<unsigned char>(text.front())) &&
+         std::ranges::all_of(text, [](unsigned char c) {
+           return absl::ascii_isalnum(c) || c == '+' || c == '-' || c == '.';
+         });
+}
+
+// RFC 9110 §8.6: digits only.
+std::optional<uint64_t> ParseContentLength(std::string_view text) {
+  uint64_t length = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), length);
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  return length;
+}
+
+// RFC 9113 §8.2.2.
+bool IsConnectionSpecific(std::string_view name, std::string_view value) {
+  if (name == "te")
+    return !value.empty() && !absl::EqualsIgnoreCase({value.data(), value.size()}, "trailers");
+  return name == "connection" || name == "proxy-connection" || name == "keep-alive" ||
+         name == "transfer-encoding" || name == "upgrade";
+}
+
 }  // namespace
 
 // ---- Http2Request ----
@@ -40,6 +67,11 @@ const uint8_t* FieldBytes(std::string_view text) {
 // ("http://127.0.0.1:2379"), as etcdctl's "endpoint status" does.
 bool Http2Request::IsValid(std::string_view name, std::string_view value) const {
   if (nghttp2_check_header_value(FieldBytes(value), value.size()) == 0) return false;
+  if (name == "content-length") {
+    const std::optional<uint64_t> length = ParseContentLength(value);
+    return length.has_value() && content_length.value_or(*length) == *length;
+  }
+  if (IsConnectionSpecific(name, value)) return false;
   if (!name.starts_with(':')) return nghttp2_check_header_name(FieldBytes(name), name.size()) != 0;
   // Pseudo fields come first, and each once.
   if (has_regular_field_) return false;
@@ -47,9 +79,10 @@ bool Http2Request::IsValid(std::string_view name, std::string_view value) const 
     return method.empty() && nghttp2_check_method(FieldBytes(value), value.size()) != 0;
   }
   if (name == ":path")
-    return path.empty() && nghttp2_check_path(FieldBytes(value), value.size()) != 0;
+    return path.empty() && !value.empty() &&
+           nghttp2_check_path(FieldBytes(value), value.size()) != 0;
   if (name == ":authority") return !headers.Has("host");
-  return name == ":scheme";
+  return name == ":scheme" && !has_scheme_ && IsUriScheme(value);
 }
 
 void Http2Request::Add(std::string_view name, std::string_view value) {
@@ -62,7 +95,7 @@ void Http2Request::Add(std::string_view name, std::string_view value) {
     return;
   }
   if (headers.fields().empty()) headers.Reserve(kUsualFields);
-  if (!name.starts_with(':')) has_regular_field_ = true;
+  (name.starts_with(':') ? has_pseudo_field_ : has_regular_field_) = true;
   if (name == ":method") {
     method = value;
   } else if (name == ":path") {
@@ -72,7 +105,10 @@ void Http2Request::Add(std::string_view name, std::string_view value) {
   } else if (name == "content-type") {
     grpc = IsGrpcContentType(value);
     if (!grpc) content_type = value;
-  } else if (name != ":scheme" && name != "te") {
+  } else if (name == ":scheme") {
+    has_scheme_ = true;
+  } else if (name != "te") {
+    if (name == "content-length") content_length = ParseContentLength(value);
     headers.Add(std::string(name), std::string(value));
   }
 }
@@ -234,7 +270,10 @@ void Http2Session::OnHead(Http2Connection::Stream& of, std::shared_ptr<const Htt
     NoteRefused(HeadTooLarge(options_.max_header_bytes));
     return stream.Reset(Http2Error::kInternalError);
   }
-  if (stream.request_ != nullptr) return;  // a request's trailers mean nothing to us
+  if (stream.request_ != nullptr) {  // a request's trailers mean nothing to us
+    if (!request->valid_as_trailers()) stream.Reset(Http2Error::kProtocolError);
+    return;
+  }
   stream.request_ = std::move(request);
   if (!stream.request_->complete()) return stream.Reset(Http2Error::kProtocolError);
   CountHead(stream, kStreamBytes + stream.request_->bytes());
@@ -248,6 +287,9 @@ void Http2Session::OnHead(Http2Connection::Stream& of, std::shared_ptr<const Htt
 void Http2Session::OnPeerEnd(Http2Connection::Stream& of) {
   auto& stream = static_cast<Http2Stream&>(of);
   if (stream.user_ == nullptr) return;
+  if (stream.received_bytes_ < stream.request_->content_length.value_or(0)) {
+    return stream.Reset(Http2Error::kProtocolError);  // RFC 9113 §8.1.1
+  }
   stream.user_->OnStreamEnd();
   CountHeld(stream, stream.user_->held_bytes());
 }
@@ -255,6 +297,10 @@ void Http2Session::OnPeerEnd(Http2Connection::Stream& of) {
 void Http2Session::OnData(Http2Connection::Stream& of, std::string_view bytes) {
   auto& stream = static_cast<Http2Stream&>(of);
   if (stream.user_ == nullptr) return;
+  stream.received_bytes_ += bytes.size();
+  if (stream.received_bytes_ > stream.request_->content_length.value_or(UINT64_MAX)) {
+    return stream.Reset(Http2Error::kProtocolError);  // RFC 9113 §8.1.1
+  }
   stream.unconsumed_bytes_ += bytes.size();
   stream.user_->OnStreamData(bytes);
   CountHeld(stream, stream.user_->held_bytes());

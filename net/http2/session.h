@@ -34,6 +34,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -74,7 +75,8 @@ class Http2Request final : public Http2Head {
   explicit Http2Request(size_t max_bytes) : max_bytes_(max_bytes) {}
 
   void Add(std::string_view name, std::string_view value) override;
-  bool complete() const { return !malformed_ && !method.empty() && !path.empty(); }
+  bool complete() const { return !malformed_ && !method.empty() && !path.empty() && has_scheme_; }
+  bool valid_as_trailers() const { return !malformed_ && !has_pseudo_field_; }
   bool too_large() const { return bytes_ > max_bytes_; }
   size_t bytes() const { return bytes_; }
 
@@ -82,6 +84,7 @@ class Http2Request final : public Http2Head {
   std::string path;  // with query
   std::string content_type;
   Headers headers;  // without pseudo headers, te and content-type; ":authority" is "host"
+  std::optional<uint64_t> content_length;
   bool grpc = false;
 
  private:
@@ -90,6 +93,8 @@ class Http2Request final : public Http2Head {
   const size_t max_bytes_;
   size_t bytes_ = 0;
   bool has_regular_field_ = false;
+  bool has_pseudo_field_ = false;
+  bool has_scheme_ = false;
   bool malformed_ = false;
 };
 
@@ -124,6 +129,7 @@ class Http2Stream final : public Http2Connection::Stream {
   Http2Session& session_;
   std::shared_ptr<const Http2Request> request_;
   std::shared_ptr<Http2StreamUser> user_;
+  uint64_t received_bytes_ = 0;
   size_t unconsumed_bytes_ = 0;  // received, its window not yet given back
   size_t held_bytes_ = 0;        // its part of the session's
   size_t head_bytes_ = 0;        // likewise

@@ -441,5 +441,42 @@ TEST_F(Http2SessionTest, ShutdownServesANewConnectionAndEndsWithoutAPingAck) {
   EXPECT_TRUE(session_->done());
 }
 
+TEST_F(Http2SessionTest, MalformedRequestsAreResetAndNeverExecuted) {
+  const std::string target = Field(":method", "POST") + Field(":path", "/t.T/Hold");
+  const std::string valid = target + Field(":scheme", "https");
+  const std::string length = Field("content-length", "7");
+  std::vector<std::string> heads = {target,
+                                    target + Field(":scheme", ""),
+                                    target + Field(":scheme", "http://"),
+                                    valid + Field(":scheme", "https"),
+                                    valid + Field("content-length", "8") + length,
+                                    valid + Field("transfer-encoding", "chunked"),
+                                    valid + Field("connection", "close"),
+                                    valid + Field("te", "gzip")};
+  for (const char* wrong : {"0", "6", "8", "", "+7", "-7", "7x", "18446744073709551623"}) {
+    heads.push_back(valid + Field("content-length", wrong));
+  }
+  Exchange(Hello());
+  uint32_t stream = 1;
+  const auto reset_code = [&](const std::string& head, const std::string& trailers) {
+    stream += 2;
+    const auto frames = Exchange(Frame(kHeadersFrame, kEndHeaders, stream, head) +
+                                 Frame(kDataFrame, 0, stream, GrpcMessage("hi")) +
+                                 Frame(kHeadersFrame, kEndHeaders | kEndStream, stream, trailers));
+    const auto resets = Select(frames, kRstStreamFrame, stream);
+    return resets.empty() ? 0 : ErrorCode(resets[0]);
+  };
+  const std::string with_length = valid + length;
+  for (const char* type : {"text/plain", "application/grpc"}) {
+    const std::string content_type = Field("content-type", type);
+    for (const std::string& head : heads)
+      EXPECT_EQ(reset_code(head + content_type, ""), 1u) << head;
+    EXPECT_EQ(reset_code(with_length + content_type, Field(":path", "/")), 1u);
+    EXPECT_EQ(reset_code(with_length + content_type, Field("x", "y")), 0u);
+  }
+  EXPECT_EQ(requests_.size(), 1u);
+  EXPECT_EQ(calls_.size(), 1u);
+}
+
 }  // namespace
 }  // namespace pintle::net
