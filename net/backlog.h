@@ -45,11 +45,15 @@ class Backlog {
 // Kept apart, so that a flood of requests holds up no answer.
 struct Backlogs {
   explicit Backlogs(size_t limit_bytes = Backlog::kLimitBytes)
-      : answers(limit_bytes), requests(limit_bytes), heads(limit_bytes) {}
+      : answers(limit_bytes),
+        requests(limit_bytes),
+        heads(limit_bytes),
+        partial_heads(limit_bytes / 8) {}
 
-  Backlog answers;   // unsent
-  Backlog requests;  // not yet whole, or waiting for room
-  Backlog heads;     // of open streams: nobody is closed for them
+  Backlog answers;        // unsent
+  Backlog requests;       // not yet whole, or waiting for room
+  Backlog heads;          // of open streams, and cached ones: nobody is closed for them
+  Backlog partial_heads;  // still arriving: large ones are rejected while it is full
 };
 
 // One connection's part of one backlog.

@@ -73,6 +73,7 @@ class GrpcAnswer final : public Http2Head {
       grpc_message = value;
     }
   }
+  size_t memory_bytes() const override { return grpc_message ? grpc_message->size() : 0; }
 
   std::optional<int> http_status;
   std::optional<int> grpc_status;

@@ -66,7 +66,9 @@ Http1Session::Http1Session(SessionHost& host, HttpHandler& handler, Backlogs& ba
       handler_(handler),
       options_(std::move(options)),
       answers_(backlogs.answers, &host),
-      requests_(backlogs.requests, &host) {
+      requests_(backlogs.requests, &host),
+      heads_(backlogs.heads, nullptr),
+      partial_head_(backlogs.partial_heads, nullptr) {
   llhttp_init(&parser_, HTTP_REQUEST, Http1Callbacks::Settings());
   parser_.data = this;
 }
@@ -82,17 +84,24 @@ int Http1Session::RefuseWith(int status) {
 
 void Http1Session::OnMessageBegin() {
   phase_ = Phase::kHead;
-  request_ = HttpRequest();
-  target_.clear();
-  field_.clear();
-  value_.clear();
   header_bytes_ = 0;
+}
+
+// Also frees the parser's buffers, which an idle connection would keep at their largest size.
+HttpRequest Http1Session::TakeRequest() {
+  for (std::string* buffer : {&target_, &field_, &value_}) std::string().swap(*buffer);
+  return std::exchange(request_, {});
 }
 
 // 0, or what the parser is told.
 int Http1Session::CountHeader(size_t bytes) {
   header_bytes_ += bytes;
-  if (header_bytes_ <= options_.max_header_bytes) return 0;
+  if (header_bytes_ <= options_.max_header_bytes) {
+    head_memory_bytes_ = std::max(header_bytes_, request_.headers.table_bytes());
+    const bool fits =
+        partial_head_.MayGrow(head_memory_bytes_, 0) && heads_.MayGrow(head_memory_bytes_, 0);
+    return fits ? 0 : RefuseWith(503);
+  }
   if (options_.on_refused) options_.on_refused(HeadTooLarge(options_.max_header_bytes));
   return RefuseWith(431);
 }
@@ -228,7 +237,7 @@ void Http1Session::Dispatch() {
   exchange_ = exchange;
   accept_.reset();
   if (!http_1_0_ && OffersWebSocket(request_)) accept_ = WebSocketAccept(request_.headers);
-  exchange->Invoke([&] { handler_.Handle(std::move(request_), exchange); });
+  exchange->Invoke([&] { handler_.Handle(TakeRequest(), exchange); });
 }
 
 // A request that is not whole yet has a deadline, so that slow senders cannot hold connections for
@@ -260,6 +269,9 @@ void Http1Session::Refuse(int status) {
   Queue(std::move(answer.text));
   closing_ = true;
   timer_.reset();
+  TakeRequest();
+  phase_ = Phase::kIdle;
+  Report();
 }
 
 // ---- the session ----
@@ -341,12 +353,17 @@ void Http1Session::Closed() {
   DropExchange();
   answers_.End();
   requests_.End();
+  heads_.End();
+  partial_head_.End();
 }
 
 void Http1Session::Report() {
   answers_.Report(unsent_.size(), std::exchange(sent_bytes_, 0));
   const size_t body_bytes = phase_ == Phase::kBody ? request_.body.size() : 0;
-  requests_.Report(body_bytes + stash_.size(), std::exchange(received_bytes_, 0));
+  const size_t message_bytes = websocket_ != nullptr ? websocket_->buffered_bytes() : 0;
+  requests_.Report(body_bytes + message_bytes + stash_.size(), std::exchange(received_bytes_, 0));
+  partial_head_.Report(phase_ != Phase::kIdle ? head_memory_bytes_ : 0, 0);
+  heads_.Report(exchange_ != nullptr ? head_memory_bytes_ : 0, 0);
 }
 
 void Http1Session::LookAgain() {
@@ -422,6 +439,7 @@ void Http1Session::ReadWebSocket(std::string_view bytes) {
       case WebSocketReader::Event::kNothing:
         return;
       case WebSocketReader::Event::kMessage:
+        received_bytes_ += websocket_->payload().size();
         std::shared_ptr(exchange_)->Received(std::move(websocket_->payload()));
         break;
       case WebSocketReader::Event::kPing:

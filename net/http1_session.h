@@ -3,11 +3,11 @@
 //
 // Requests are answered one by one in order; what a client pipelines meanwhile waits, up to a
 // bound, then in the kernel. While all connections together keep too much (net/backlog.h), large
-// answers wait and large bodies are refused (503). Once the handler accepts a WebSocket, its frames
-// (websocket.h) take the connection. Refused by itself: 400 malformed (Content-Length together with
-// Transfer-Encoding, missing Host, …), 405 CONNECT, 408 too slow, 413, 417, 431, 505. Reading goes
-// on while an answer is under way, so that a client that leaves an idle stream is noticed. Source:
-// RFC 9112, RFC 9110; llhttp 8.1, strict.
+// answers wait and large headers and bodies are refused (503). Once the handler accepts a
+// WebSocket, its frames (websocket.h) take the connection. Refused by itself: 400 malformed
+// (Content-Length together with Transfer-Encoding, missing Host, …), 405 CONNECT, 408 too slow,
+// 413, 417, 431, 505. Reading goes on while an answer is under way, so that a client that leaves an
+// idle stream is noticed. Source: RFC 9112, RFC 9110; llhttp 8.1, strict.
 #pragma once
 
 #include <llhttp.h>
@@ -78,6 +78,7 @@ class Http1Session final : public Session {
   void OnMessageBegin();
 
   int CountHeader(size_t bytes);
+  HttpRequest TakeRequest();
   int CheckHead();
   bool SetTarget();
   int RefuseWith(int status);
@@ -117,6 +118,7 @@ class Http1Session final : public Session {
   std::string field_;
   std::string value_;
   size_t header_bytes_ = 0;
+  size_t head_memory_bytes_ = 0;  // of the request being read or served
   int refuse_status_ = 0;
   bool keep_alive_ = true;  // after the answer under way
   bool http_1_0_ = false;
@@ -130,6 +132,8 @@ class Http1Session final : public Session {
   size_t received_bytes_ = 0;  // of whole bodies, likewise
   BacklogPart answers_;
   BacklogPart requests_;
+  BacklogPart heads_;
+  BacklogPart partial_head_;
   std::unique_ptr<Executor::Timer> look_again_;
   bool above_drain_mark_ = false;
   bool closing_ = false;  // what is in unsent_ is the last

@@ -54,6 +54,7 @@ class WebSocketReader {
   // Takes bytes off the front, up to the next event.
   Event Next(std::string_view& bytes);
   std::string& payload() { return delivered_; }
+  size_t buffered_bytes() const { return message_.size(); }
   uint16_t close_code() const { return close_code_; }
 
  private:

@@ -11,6 +11,7 @@ constexpr uint32_t kMostStreamId = 0x7fffffff;
 constexpr size_t kMostSettings = 32;  // of one frame
 constexpr size_t kPriorityBytes = 5;
 constexpr size_t kSettingBytes = 6;
+constexpr size_t kMaxIdleQueueBytes = size_t{32} << 10;
 constexpr size_t kPingBytes = 8;
 constexpr std::string_view kShutdownPing = "shutdown";
 static_assert(kShutdownPing.size() == kPingBytes);
@@ -54,6 +55,7 @@ Http2Connection::Http2Connection(User& user, const Options& options)
 // ---- receiving ----
 
 void Http2Connection::Receive(std::string_view bytes) {
+  if (over_) return;
   if (preface_left_ > 0 && !TakePreface(bytes)) return;
   if (!partial_.empty() && !CompleteFrame(bytes)) return;
   while (!bytes.empty() && !over_) {
@@ -203,6 +205,12 @@ void Http2Connection::OnContinuation(const Http2FrameHead& head, std::string_vie
   if (!whole) return;
   block_stream_ = 0;
   OnBlock(head.stream, block_last_, std::exchange(block_head_, nullptr));
+}
+
+size_t Http2Connection::partial_head_bytes() const {
+  if (block_head_ == nullptr) return 0;
+  // The decoder buffers an incomplete field, which the head has not seen yet.
+  return std::max(block_head_->memory_bytes(), block_frames_ * kHttp2FrameBytes);
 }
 
 void Http2Connection::OnBlock(uint32_t id, bool last, std::shared_ptr<const Http2Head> head) {
@@ -453,6 +461,7 @@ void Http2Connection::Goaway() {
 
 void Http2Connection::Fail(Http2Error error, std::string_view reason) {
   if (std::exchange(over_, true)) return;
+  block_head_.reset();
   user_.OnFailure(error);
   goaway_sent_ = true;
   QueueGoaway(last_accepted_stream_, error, reason);
@@ -480,6 +489,9 @@ void Http2Connection::Produce(std::string& out, size_t limit_bytes) {
 void Http2Connection::TakeQueued(std::string& out) {
   out.append(queued_);
   queued_.clear();
+  // An error can quote a request's headers; an idle connection must not keep that much.
+  if (queued_.capacity() > kMaxIdleQueueBytes) std::string().swap(queued_);
+  writer_.ReleaseLargeBuffers();
   unsent_acks_ = 0;
   if (last_heads_.empty()) return;
   for (const uint32_t id : std::exchange(last_heads_, {})) {

@@ -110,6 +110,9 @@ class Http2Connection {
   // Appends what is to be sent, some `limit_bytes`.
   void Produce(std::string& out, size_t limit_bytes);
   size_t unsent_frame_bytes() const { return queued_.size(); }  // but for data
+  size_t cached_head_bytes() const { return reader_.cached_bytes(); }
+  // Memory for the header block that is still arriving; 0 if there is none.
+  size_t partial_head_bytes() const;
   // The end: all that may still leave has left.
   bool done() const;
 

@@ -121,7 +121,7 @@ void Http2Exchange::OnStreamData(std::string_view bytes) {
   body_bytes_ += bytes.size();
   if (body_bytes_ > kReadOn * max_body_bytes_) return RefuseBody();
   if (body_bytes_ > max_body_bytes_) {
-    request_.body = std::string();
+    std::string().swap(request_.body);
   } else {
     request_.body.append(bytes);
   }

@@ -13,7 +13,8 @@ namespace {
 
 constexpr size_t kTableBytes = 4096;  // RFC 7541 §4.2, RFC 9113 §6.5.2
 constexpr size_t kMostKnown = 4;      // blocks; a client has a head for each method that it uses
-constexpr size_t kMostKnownBytes = 1024;  // of one
+constexpr size_t kMostKnownBytes = 1024;      // of one
+constexpr size_t kMaxCachedHeadBytes = 4096;  // of one, decoded
 
 // A number at the front (RFC 7541 §5.1), `mask` of whose first byte is its own.
 size_t TakeNumber(std::string_view& block, uint8_t mask) {
@@ -90,10 +91,16 @@ std::shared_ptr<const Http2Head> Http2HeaderReader::Read(std::string_view block,
   if (ChangesTable(block)) {
     known_.clear();
     next_ = 0;
-  } else if (block.size() <= kMostKnownBytes) {
+  } else if (block.size() <= kMostKnownBytes && head->memory_bytes() <= kMaxCachedHeadBytes) {
     Remember(known_, next_, {std::string(block), head});
   }
   return head;
+}
+
+size_t Http2HeaderReader::cached_bytes() const {
+  size_t bytes = 0;
+  for (const Known& known : known_) bytes += known.block.size() + known.head->memory_bytes();
+  return bytes;
 }
 
 bool Http2HeaderReader::ReadPart(std::string_view part, bool last, Http2Head& head) {
@@ -125,6 +132,11 @@ Http2HeaderWriter::~Http2HeaderWriter() { nghttp2_hd_deflate_del(deflater_); }
 void Http2HeaderWriter::LimitTable(uint32_t bytes) {
   nghttp2_hd_deflate_change_table_size(deflater_, bytes);
   known_.clear();
+}
+
+void Http2HeaderWriter::ReleaseLargeBuffers() {
+  if (fields_.capacity() > kMaxCachedHeadBytes) std::string().swap(fields_);
+  if (block_.capacity() > kMaxCachedHeadBytes) std::string().swap(block_);
 }
 
 std::string_view Http2HeaderWriter::Write(std::span<const Http2Field> fields) {

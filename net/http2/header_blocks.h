@@ -31,6 +31,8 @@ class Http2Head {
  public:
   virtual ~Http2Head() = default;
   virtual void Add(std::string_view name, std::string_view value) = 0;
+  // Approximate memory in use, which can be thousands of times the size of the block.
+  virtual size_t memory_bytes() const = 0;
 };
 
 class Http2HeaderReader {
@@ -46,6 +48,7 @@ class Http2HeaderReader {
   std::shared_ptr<const Http2Head> Read(std::string_view block, MakeHead make);
   // A block in several, in order. False: as above.
   bool ReadPart(std::string_view part, bool last, Http2Head& head);
+  size_t cached_bytes() const;
 
  private:
   struct Known {
@@ -69,6 +72,7 @@ class Http2HeaderWriter {
   std::string_view Write(std::span<const Http2Field> fields);
   // The other end's SETTINGS_HEADER_TABLE_SIZE.
   void LimitTable(uint32_t bytes);
+  void ReleaseLargeBuffers();
 
  private:
   struct Known {

@@ -27,6 +27,9 @@ constexpr size_t kMaxUnsentFrameBytes = size_t{256} << 10;
 // goes over it is reset.
 constexpr size_t kMaxHeldBytes = 64 << 20;
 constexpr size_t kLargeAnswerBytes = Room::kSmallAnswerBytes + 1;  // or more
+// A stream that is rejected with a status keeps its head until the client reads that status.
+constexpr size_t kMaxRejectedHeadBytes = size_t{1} << 20;
+constexpr absl::Duration kLargeHeadTimeout = absl::Seconds(10);
 
 constexpr size_t kUsualFields = 8;  // of a request; a gRPC client sends half as many
 
@@ -111,6 +114,10 @@ void Http2Request::Add(std::string_view name, std::string_view value) {
     if (name == "content-length") content_length = ParseContentLength(value);
     headers.Add(std::string(name), std::string(value));
   }
+}
+
+size_t Http2Request::memory_bytes() const {
+  return std::max(std::min(bytes_, max_bytes_), headers.table_bytes());
 }
 
 // ---- Http2Stream ----
@@ -204,7 +211,8 @@ Http2Session::Http2Session(SessionHost& host, Http2Application& application, Bac
                           .overlook_idle_resets = options_.overlook_idle_resets}),
       answers_(backlogs.answers, &host),
       requests_(backlogs.requests, &host),
-      heads_(backlogs.heads, nullptr) {
+      heads_(backlogs.heads, nullptr),
+      partial_head_(backlogs.partial_heads, nullptr) {
   if (options_.keepalive.silence > absl::ZeroDuration()) WatchSilence();
 }
 
@@ -212,6 +220,7 @@ void Http2Session::Receive(std::string_view bytes) {
   if (failed_) return;
   heard_ = true;
   connection_.Receive(bytes);
+  LimitPartialHead();
   TellUsers();
 }
 
@@ -248,11 +257,13 @@ void Http2Session::Closed() {
   silence_timer_.reset();
   look_again_.reset();
   final_goaway_.reset();
+  partial_head_timeout_.reset();
   connection_.CloseAll();
   TellUsers();
   answers_.End();
   requests_.End();
   heads_.End();
+  partial_head_.End();
 }
 
 std::shared_ptr<Http2Head> Http2Session::MakeHead() {
@@ -266,6 +277,7 @@ std::unique_ptr<Http2Connection::Stream> Http2Session::MakeStream() {
 void Http2Session::OnHead(Http2Connection::Stream& of, std::shared_ptr<const Http2Head> head) {
   auto& stream = static_cast<Http2Stream&>(of);
   auto request = std::static_pointer_cast<const Http2Request>(std::move(head));
+  partial_head_timeout_.reset();
   if (request->too_large()) {
     NoteRefused(HeadTooLarge(options_.max_header_bytes));
     return stream.Reset(Http2Error::kInternalError);
@@ -274,14 +286,32 @@ void Http2Session::OnHead(Http2Connection::Stream& of, std::shared_ptr<const Htt
     if (!request->valid_as_trailers()) stream.Reset(Http2Error::kProtocolError);
     return;
   }
-  stream.request_ = std::move(request);
-  if (!stream.request_->complete()) return stream.Reset(Http2Error::kProtocolError);
-  CountHead(stream, kStreamBytes + stream.request_->bytes());
-  if (connection_.stream_count() > options_.max_concurrent_streams) {
+  if (!request->complete()) return stream.Reset(Http2Error::kProtocolError);
+  const size_t bytes = kStreamBytes + request->memory_bytes();
+  const size_t limit = heads_.full() ? kMaxHeadBytesWhenFull : kMaxHeadBytes;
+  if (connection_.stream_count() > options_.max_concurrent_streams || !heads_.MayGrow(0, bytes) ||
+      head_bytes_ + bytes > limit + kMaxRejectedHeadBytes) {
     return stream.Reset(Http2Error::kRefusedStream);
   }
-  const bool over_limit = head_bytes_ > (heads_.full() ? kMaxHeadBytesWhenFull : kMaxHeadBytes);
-  stream.user_ = application_.OnRequest(stream, host_, over_limit);
+  stream.request_ = std::move(request);
+  CountHead(stream, bytes);
+  stream.user_ = application_.OnRequest(stream, host_, /*over_limit=*/head_bytes_ > limit);
+}
+
+// No other frame may interrupt a header block, so a stalled one has stopped the whole connection.
+void Http2Session::LimitPartialHead() {
+  const size_t bytes = connection_.partial_head_bytes();
+  if (bytes <= BacklogPart::kShareBytes) return partial_head_timeout_.reset();
+  const auto reject = [this] {
+    NoteRefused("large headers arrive too slowly, or on too many connections at once");
+    connection_.Fail(Http2Error::kEnhanceYourCalm);
+    partial_head_.End();
+    host_.RequestFlush();
+  };
+  if (partial_head_.full()) return reject();
+  if (partial_head_timeout_ == nullptr) {
+    partial_head_timeout_ = host_.executor().After(kLargeHeadTimeout, reject);
+  }
 }
 
 void Http2Session::OnPeerEnd(Http2Connection::Stream& of) {
@@ -514,7 +544,8 @@ void Http2Session::GoOnWithStopped() {
 void Http2Session::Report() {
   answers_.Report(unsent_bytes_, std::exchange(sent_bytes_, 0));
   requests_.Report(held_bytes_, std::exchange(released_bytes_, 0));
-  heads_.Report(head_bytes_, 0);
+  heads_.Report(head_bytes_ + connection_.cached_head_bytes(), 0);
+  partial_head_.Report(connection_.partial_head_bytes(), 0);
 }
 
 // And not only for what this connection's own client takes, which is seen as it goes.

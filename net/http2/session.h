@@ -25,7 +25,8 @@
 //
 // A stream above the advertised number is refused, as RFC 9113 §5.1.2 wants it and as gRPC's
 // clients try it again. OnRequest is told `over_limit`, to refuse softly, when the heads of open
-// streams fill kMaxHeadBytes, however many were allowed.
+// streams fill kMaxHeadBytes, however many were allowed. Far beyond that, streams are refused
+// outright. A large unfinished header block ends the connection if it stalls or exceeds the budget.
 //
 // Source: RFC 9113.
 #pragma once
@@ -78,7 +79,7 @@ class Http2Request final : public Http2Head {
   bool complete() const { return !malformed_ && !method.empty() && !path.empty() && has_scheme_; }
   bool valid_as_trailers() const { return !malformed_ && !has_pseudo_field_; }
   bool too_large() const { return bytes_ > max_bytes_; }
-  size_t bytes() const { return bytes_; }
+  size_t memory_bytes() const override;
 
   std::string method;
   std::string path;  // with query
@@ -196,6 +197,7 @@ class Http2Session final : public Session, private Http2Connection::User {
   void ConsumeReceived(Http2Stream& stream);
   void CountHeld(Http2Stream& stream, size_t held_bytes);
   void CountHead(Http2Stream& stream, size_t head_bytes);
+  void LimitPartialHead();
   void NoteLargest(Http2Stream& stream);
   void CountGone(Http2Stream& stream, size_t bytes);
   bool HasOwnRoom(size_t answer_bytes) const;
@@ -229,6 +231,8 @@ class Http2Session final : public Session, private Http2Connection::User {
   BacklogPart answers_;
   BacklogPart requests_;
   BacklogPart heads_;
+  BacklogPart partial_head_;
+  std::unique_ptr<Executor::Timer> partial_head_timeout_;
   Http2Stream* largest_answer_ = nullptr;  // of those written since the last largest one went
   std::set<uint32_t> waiting_;             // for room
   std::set<uint32_t> waiting_large_;       // likewise, with an answer that is not small

@@ -307,5 +307,53 @@ TEST_F(BacklogTest, LargeAnswersOfHttp1WaitToo) {
   EXPECT_GT(http.host.Flush(http.session).size(), kLarge);
 }
 
+// A small header block that decodes to `copies` times 3000 bytes, through HPACK's dynamic table.
+std::string AmplifiedHead(size_t copies) {
+  std::string indexed = Field("x", std::string(3000, 'v'));
+  indexed[0] = 0x40;
+  return GrpcHead("/t.T/Chat") + indexed + std::string(copies - 1, '\xbe');
+}
+
+TEST_F(BacklogTest, OnlySmallDecodedHeadersAreCached) {
+  Http2HeaderReader reader;
+  const auto make = [] { return std::make_shared<Http2Request>(kMostHeadBytes); };
+  ASSERT_NE(reader.Read(AmplifiedHead(1), make), nullptr);
+  EXPECT_EQ(reader.Read(std::string(300, '\xbe'), make).use_count(), 1);
+  EXPECT_EQ(reader.Read("\xbe", make).use_count(), 2);
+  EXPECT_GT(reader.cached_bytes(), 3000u);
+}
+
+TEST_F(BacklogTest, UnfinishedHeadersOfBothProtocolsShareABudget) {
+  const std::string http1 = "GET /1 HTTP/1.1\r\nHost: x\r\nX: " + std::string(200'000, 'v');
+  const std::string http2 = Hello() + Frame(kHeadersFrame, 0, 1, AmplifiedHead(70));
+  const auto accepted = [this](const std::string& bytes) {
+    Client client(context_);
+    client.host.Exchange(client.session, bytes);
+    return !client.session.done();
+  };
+  for (const std::string& unfinished : {http1, http2}) {
+    Client stalled(context_);
+    stalled.Exchange(unfinished);
+    EXPECT_FALSE(accepted(http1));
+    EXPECT_FALSE(accepted(http2));
+    EXPECT_TRUE(accepted(http1.substr(0, 20'000)));
+    EXPECT_TRUE(accepted(Hello() + Frame(kHeadersFrame, 0, 1, AmplifiedHead(7))));
+    stalled.Wait(absl::Seconds(11));
+    EXPECT_TRUE(stalled.session.done());
+    EXPECT_TRUE(accepted(http1));
+    EXPECT_TRUE(accepted(http2));
+  }
+}
+
+TEST_F(BacklogTest, LargeHeadersAreRejectedWhileOpenStreamsFillTheBudget) {
+  for (size_t i = 0; i < 3; ++i) {
+    silent_.push_back(Connect());
+    const auto frames =
+        silent_.back()->Exchange(Frame(kHeadersFrame, kEndHeaders, 1, AmplifiedHead(200)));
+    EXPECT_EQ(Select(frames, kRstStreamFrame, 1).empty(), i < 2);
+  }
+  EXPECT_TRUE(Answered(Connect()->Call(1, "/t.T/Answer", "1"), 1));
+}
+
 }  // namespace
 }  // namespace pintle::net

@@ -21,6 +21,7 @@ struct Noted final : Http2Head {
   void Add(std::string_view name, std::string_view value) override {
     fields.emplace_back(name, value);
   }
+  size_t memory_bytes() const override { return 0; }
   Fields fields;
 };
 
