@@ -36,6 +36,13 @@ bool TakePadding(const Http2FrameHead& head, std::string_view& payload) {
   return true;
 }
 
+void AppendSetting(std::string& out, Http2Setting setting, uint32_t value) {
+  const auto id = static_cast<uint16_t>(setting);
+  out.push_back(static_cast<char>(id >> 8));
+  out.push_back(static_cast<char>(id));
+  AppendHttp2Number(out, value);
+}
+
 }  // namespace
 
 Http2Connection::Http2Connection(User& user, const Options& options)
@@ -228,10 +235,10 @@ void Http2Connection::OnRstStream(const Http2FrameHead& head, std::string_view p
     if (head.stream % 2 == 0 || !overlook_idle_resets_) Fail(Http2Error::kProtocolError);
     return;
   }
-  user_.OnResetReceived();
-  if (Stream* stream = Find(head.stream); stream != nullptr) {
-    Close(*stream, static_cast<Http2Error>(ParseHttp2Number(payload)));
-  }
+  Stream* stream = Find(head.stream);
+  user_.OnResetReceived(head.stream <= last_flushed_stream_ &&
+                        (stream == nullptr || stream->head_sent_));
+  if (stream != nullptr) Close(*stream, static_cast<Http2Error>(ParseHttp2Number(payload)));
 }
 
 void Http2Connection::OnSettings(const Http2FrameHead& head, std::string_view payload) {
@@ -356,10 +363,7 @@ void Http2Connection::QueueNumber(Http2FrameType type, uint32_t stream, uint32_t
 void Http2Connection::QueueSettings(const Options& options) {
   std::string settings;
   const auto add = [&settings](Http2Setting setting, uint32_t value) {
-    const auto id = static_cast<uint16_t>(setting);
-    settings.push_back(static_cast<char>(id >> 8));
-    settings.push_back(static_cast<char>(id));
-    AppendHttp2Number(settings, value);
+    AppendSetting(settings, setting, value);
   };
   if (!is_server_) add(Http2Setting::kEnablePush, 0);
   add(Http2Setting::kInitialWindowSize, static_cast<uint32_t>(options.stream_window_bytes));
@@ -444,6 +448,22 @@ void Http2Connection::Consume(Stream& stream, size_t bytes) {
               static_cast<uint32_t>(std::exchange(stream.given_back_, 0)));
 }
 
+void Http2Connection::SetStreamWindow(int32_t bytes) {
+  if (over_) return;
+  stream_window_cut_ = stream_window_bytes_ - bytes;
+  std::string settings;
+  AppendSetting(settings, Http2Setting::kInitialWindowSize, static_cast<uint32_t>(bytes));
+  QueueFrame(Http2FrameType::kSettings, 0, 0, settings);
+}
+
+void Http2Connection::TopUpWindow(Stream& stream, int32_t bytes) {
+  const int64_t more = bytes - (stream.receive_window_ - stream_window_cut_);
+  if (more < bytes / 2 || stream.peer_done_ || stream.closed_ || over_) return;
+  stream.receive_window_ += more;
+  stream.given_back_ -= more;
+  QueueNumber(Http2FrameType::kWindowUpdate, stream.id_, static_cast<uint32_t>(more));
+}
+
 void Http2Connection::Ping() {
   QueueFrame(Http2FrameType::kPing, 0, 0, std::string(kPingBytes, '\0'));
 }
@@ -476,6 +496,7 @@ void Http2Connection::QueueGoaway(uint32_t last_stream, Http2Error error, std::s
 }
 
 void Http2Connection::Produce(std::string& out, size_t limit_bytes) {
+  last_flushed_stream_ = last_peer_stream_;
   while (true) {
     TakeQueued(out);  // first: it may hold heads, and the next block refers to what they have said
     if (!queued_.empty()) continue;

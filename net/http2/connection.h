@@ -66,6 +66,7 @@ class Http2Connection {
     uint32_t id() const { return id_; }
     bool closed() const { return closed_; }
     bool head_sent() const { return head_sent_; }
+    bool peer_done() const { return peer_done_; }
     size_t unsent_bytes() const { return unsent_.size(); }
 
    private:
@@ -81,7 +82,7 @@ class Http2Connection {
     bool listed_ = false;  // in ready_ or stalled_
     int64_t send_window_ = 0;
     int64_t receive_window_ = 0;
-    int64_t given_back_ = 0;  // of received bytes, not yet told
+    int64_t given_back_ = 0;  // of received bytes, not yet told; negative after TopUpWindow
     ByteQueue unsent_;
     Http2Trailers trailers_;
   };
@@ -98,7 +99,8 @@ class Http2Connection {
     virtual void OnPeerEnd(Stream& stream) = 0;
     virtual void OnDataSent(Stream& /*stream*/, size_t /*bytes*/) {}
     virtual void OnPing() {}
-    virtual void OnResetReceived() {}
+    // `answered`: the other end may have seen a response on that stream.
+    virtual void OnResetReceived(bool /*answered*/) {}
     virtual void OnResetSent(Http2Error /*error*/) {}
     virtual void OnGoaway() {}
     virtual void OnFailure(Http2Error /*error*/) {}  // GOAWAY follows
@@ -128,6 +130,12 @@ class Http2Connection {
   void Reset(Stream& stream, Http2Error error);
   // Opens the stream's window again by what was received.
   void Consume(Stream& stream, size_t bytes);
+  // Changes the window of all streams, to at most Options::stream_window_bytes. Data within the
+  // original window stays acceptable, since it may be in flight. While the window is reduced,
+  // Consume is not enough to keep a stream going: call TopUpWindow.
+  void SetStreamWindow(int32_t bytes);
+  // Lets the other end send `bytes` on the stream, unless it still may send half as many.
+  void TopUpWindow(Stream& stream, int32_t bytes);
   void Ping();
   // Starts a graceful shutdown (RFC 9113 §6.8): a GOAWAY that rejects no stream, and a PING. Its
   // acknowledgement shows that no request is in flight any more, and triggers Goaway.
@@ -195,12 +203,14 @@ class Http2Connection {
   bool greeted_ = false;           // SETTINGS have come
   uint32_t last_peer_stream_ = 0;  // that the other end has opened
   uint32_t last_accepted_stream_ = 0;
+  uint32_t last_flushed_stream_ = 0;  // last_peer_stream_ at the last Produce
   Http2HeaderReader reader_;
   std::shared_ptr<Http2Head> block_head_;  // of a block that comes in several frames
   uint32_t block_stream_ = 0;
   bool block_last_ = false;
   size_t block_frames_ = 0;
   int64_t receive_window_;
+  int64_t stream_window_cut_ = 0;  // by SetStreamWindow
   int64_t given_back_ = 0;
 
   // Sending.

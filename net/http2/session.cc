@@ -26,6 +26,12 @@ constexpr size_t kMaxUnsentFrameBytes = size_t{256} << 10;
 // Requests of one connection that are unfinished or wait for room, together. The stream whose own
 // goes over it is reset.
 constexpr size_t kMaxHeldBytes = 64 << 20;
+// Throttling starts early enough to keep a client that obeys flow control below that.
+constexpr size_t kThrottleAboveHeldBytes = 16 << 20;
+constexpr size_t kUnthrottleBelowHeldBytes = 1 << 20;
+constexpr int32_t kThrottledWindowBytes = 4096;
+constexpr int32_t kThrottledMessageWindowBytes = 64 << 10;
+constexpr int kMaxThrottledUploads = 4;
 constexpr size_t kLargeAnswerBytes = Room::kSmallAnswerBytes + 1;  // or more
 // A stream that is rejected with a status keeps its head until the client reads that status.
 constexpr size_t kMaxRejectedHeadBytes = size_t{1} << 20;
@@ -321,6 +327,7 @@ void Http2Session::OnPeerEnd(Http2Connection::Stream& of) {
     return stream.Reset(Http2Error::kProtocolError);  // RFC 9113 §8.1.1
   }
   stream.user_->OnStreamEnd();
+  uploads_.erase(stream.id());
   CountHeld(stream, stream.user_->held_bytes());
 }
 
@@ -429,14 +436,50 @@ void Http2Session::CountGone(Http2Stream& stream, size_t bytes) {
 }
 
 void Http2Session::ConsumeReceived(Http2Stream& stream) {
-  if (stream.unconsumed_bytes_ == 0 || !stream.AcceptsData()) return;
+  if (throttled_) Throttle(stream);
+  if (!stream.AcceptsData()) return;
   connection_.Consume(stream, std::exchange(stream.unconsumed_bytes_, 0));
   host_.RequestFlush();
 }
 
-void Http2Session::OnResetReceived() {
+// Clients interleave their uploads, so none completes until nearly all have arrived. Withholding
+// the connection's window would deadlock them; the streams' windows put them in order.
+void Http2Session::ThrottleUploads() {
+  const bool wanted =
+      held_bytes_ > (throttled_ ? kUnthrottleBelowHeldBytes : kThrottleAboveHeldBytes);
+  const size_t queued = connection_.unsent_frame_bytes();
+  if (wanted != std::exchange(throttled_, wanted)) {
+    connection_.SetStreamWindow(wanted ? kThrottledWindowBytes : kStreamWindowBytes);
+    uploads_.clear();
+    if (wanted)
+      connection_.ForEach([this](auto& each) { Throttle(static_cast<Http2Stream&>(each)); });
+  }
+  auto id = uploads_.begin();
+  for (int i = 0; i < kMaxThrottledUploads && id != uploads_.end(); ++i, ++id) {
+    if (Http2Stream* stream = Find(*id)) connection_.TopUpWindow(*stream, kStreamWindowBytes);
+  }
+  if (connection_.unsent_frame_bytes() > queued) host_.RequestFlush();
+}
+
+// Streams of small messages, such as keep-alives, do not wait behind the uploads.
+void Http2Session::Throttle(Http2Stream& stream) {
+  uploads_.erase(stream.id());
+  if (stream.closed() || stream.peer_done() || !stream.AcceptsData()) return;
+  if (stream.held_bytes_ > kThrottledWindowBytes / 4) {
+    uploads_.insert(stream.id());
+  } else if (stream.received_bytes_ > kThrottledWindowBytes / 2) {  // else it has window left
+    connection_.TopUpWindow(stream, kThrottledMessageWindowBytes);
+  }
+}
+
+void Http2Session::OnResetReceived(bool answered) {
   constexpr int kMostResets = 10'000;
-  if (++resets_received_ > kMostResets) return connection_.Fail(Http2Error::kEnhanceYourCalm);
+  // clientv3 ends every watch stream and every KeepAliveOnce this way.
+  if (answered) return;
+  peak_streams_ = std::max(peak_streams_, static_cast<int>(connection_.stream_count()));
+  if (++resets_received_ > kMostResets + peak_streams_) {
+    return connection_.Fail(Http2Error::kEnhanceYourCalm);
+  }
   if (forgiving_ == nullptr) ForgiveResets();
 }
 
@@ -472,7 +515,7 @@ void Http2Session::Forget(Http2Stream& stream) {
   CountHead(stream, 0);
   CountGone(stream, stream.unsent_bytes());
   if (largest_answer_ == &stream) largest_answer_ = nullptr;
-  for (std::set<uint32_t>* ids : {&waiting_, &waiting_large_, &stopped_}) {
+  for (std::set<uint32_t>* ids : {&waiting_, &waiting_large_, &stopped_, &uploads_}) {
     if (!ids->empty()) ids->erase(stream.id());
   }
 }
@@ -484,6 +527,7 @@ void Http2Session::TellUsers() {
   AdmitWaiting(waiting_, 0);
   AdmitWaiting(waiting_large_, kLargeAnswerBytes);
   GoOnWithStopped();
+  ThrottleUploads();
   LookAgain();
 }
 

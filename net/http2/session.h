@@ -20,7 +20,11 @@
 // While all connections together keep too much (net/backlog.h), this one keeps no more than a
 // share: answers and streams wait, requests that would need more are reset.
 //
-// More than 10 000 resets at once or 1000 per second end the connection, and so do 1000 in ten
+// When unfinished requests pile up, the windows of all streams shrink and only the oldest uploads
+// get large ones, so that a client with many large requests is slowed down instead of reset.
+//
+// A client may cancel answered streams at any rate, and all its open streams at once. More than
+// 10 000 further resets at once or 1000 per second end the connection, and so do 1000 in ten
 // seconds that we are made to send (CVE-2023-44487, CVE-2025-8671).
 //
 // A stream above the advertised number is refused, as RFC 9113 §5.1.2 wants it and as gRPC's
@@ -189,12 +193,14 @@ class Http2Session final : public Session, private Http2Connection::User {
   void OnPeerEnd(Http2Connection::Stream& stream) override;
   void OnDataSent(Http2Connection::Stream& stream, size_t bytes) override;
   void OnPing() override;
-  void OnResetReceived() override;
+  void OnResetReceived(bool answered) override;
   void OnResetSent(Http2Error error) override;
   void OnFailure(Http2Error error) override;
 
   Http2Stream* Find(uint32_t id) { return static_cast<Http2Stream*>(connection_.Find(id)); }
   void ConsumeReceived(Http2Stream& stream);
+  void ThrottleUploads();
+  void Throttle(Http2Stream& stream);
   void CountHeld(Http2Stream& stream, size_t held_bytes);
   void CountHead(Http2Stream& stream, size_t head_bytes);
   void LimitPartialHead();
@@ -237,6 +243,8 @@ class Http2Session final : public Session, private Http2Connection::User {
   std::set<uint32_t> waiting_;             // for room
   std::set<uint32_t> waiting_large_;       // likewise, with an answer that is not small
   std::set<uint32_t> stopped_;  // told that they want no more, and not by their own bytes
+  bool throttled_ = false;
+  std::set<uint32_t> uploads_;  // while throttled: streams in the middle of a large request
   std::unique_ptr<Executor::Timer> look_again_;
   std::unique_ptr<Executor::Timer> final_goaway_;  // set by Shutdown
   bool failed_ = false;
@@ -245,6 +253,7 @@ class Http2Session final : public Session, private Http2Connection::User {
   std::unique_ptr<Executor::Timer> idle_gate_;
   int ping_strikes_ = 0;
   bool sent_since_ping_ = false;
+  int peak_streams_ = 0;
   int resets_received_ = 0;  // less those that time has forgiven
   std::unique_ptr<Executor::Timer> forgiving_;
   int resets_sent_ = 0;  // for cause, since resets_timer_ began

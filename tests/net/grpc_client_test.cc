@@ -372,5 +372,21 @@ TEST(GrpcClientSession, ForeignAnswersBecomeStatuses) {
             absl::StatusCode::kUnavailable);
 }
 
+TEST_F(GrpcClientTest, ManyLargeRequestsOnOneConnectionAreAllServed) {
+  constexpr int kCalls = 100;  // together more than a connection may buffer
+  BlockingCounter done(kCalls);
+  RunOn(client_.executor(0), [&] {
+    for (int i = 0; i < kCalls; ++i) {
+      channel_->Unary("/t.T/Token", std::string(1'200'000, 'x'), absl::Seconds(120),
+                      [&](const absl::StatusOr<std::string>& response) {
+                        EXPECT_TRUE(response.ok()) << response.status();
+                        done.DecrementCount();
+                      });
+    }
+  });
+  done.Wait();
+  EXPECT_TRUE(Call("/t.T/Token", std::string(3'000'000, 'x')).ok());
+}
+
 }  // namespace
 }  // namespace pintle::net

@@ -478,5 +478,59 @@ TEST_F(Http2SessionTest, MalformedRequestsAreResetAndNeverExecuted) {
   EXPECT_EQ(calls_.size(), 1u);
 }
 
+TEST_F(Http2SessionTest, AnsweredStreamsMayBeCancelledAtAnyRate) {
+  Exchange(Hello());
+  for (uint32_t stream = 1; stream < 22'000; stream += 2) {
+    Exchange(UnaryCall(stream, "/t.T/Hold", ""));
+    calls_.back()->Send("");
+    Flush();
+    Exchange(Frame(kRstStreamFrame, 0, stream, Fixed32(8)));
+  }
+  EXPECT_FALSE(session_->done());
+}
+
+TEST_F(Http2SessionTest, AllOpenStreamsMayBeCancelledAtOnce) {
+  options_.max_concurrent_streams = UINT32_MAX;
+  Exchange(Hello());
+  std::string resets;
+  for (uint32_t stream = 1; stream < 22'000; stream += 2) {
+    Exchange(UnaryCall(stream, "/t.T/Hold", ""));
+    resets += Frame(kRstStreamFrame, 0, stream, Fixed32(8));
+  }
+  Exchange(resets);
+  EXPECT_FALSE(session_->done());
+}
+
+TEST_F(Http2SessionTest, PausedStreamGetsNoWindowAndLosesNoMessage) {
+  std::string seen;
+  router_.Stream("/t.T/Slow", [&](std::shared_ptr<GrpcCall> call) {
+    calls_.push_back(std::move(call));
+    auto handler = std::make_unique<LambdaStream>();
+    handler->on_message = [&](const std::string& message) {
+      seen += message.front();
+      if (message == "P") calls_[0]->PauseRequests();
+    };
+    handler->on_half_close = [&] { seen += '.'; };
+    return handler;
+  });
+  std::string bytes = Hello() + Frame(kHeadersFrame, kEndHeaders, 1, GrpcHead("/t.T/Slow")) +
+                      Frame(kDataFrame, 0, 1, GrpcMessage("P") + GrpcMessage("a"));
+  for (int i = 0; i < 60; ++i)
+    bytes += Frame(kDataFrame, 0, 1, GrpcMessage(std::string(16000, 'b')));
+  EXPECT_TRUE(Select(Exchange(bytes), kWindowUpdateFrame, 1).empty());
+  EXPECT_EQ(Select(Exchange(UnaryCall(3, "/t.T/Echo", "")), kDataFrame, 3).size(), 1u);
+  calls_[0]->ResumeRequests();
+  session_->Receive(Frame(kDataFrame, 0, 1, GrpcMessage("c")));
+  EXPECT_EQ(std::exchange(seen, ""), "P");
+  host_.manual.RunPosted();
+  EXPECT_EQ(std::exchange(seen, ""), "a" + std::string(60, 'b') + "c");
+  EXPECT_EQ(Select(Flush(), kWindowUpdateFrame, 1).size(), 1u);
+  Exchange(Frame(kDataFrame, kEndStream, 1, GrpcMessage("P") + GrpcMessage("d")));
+  EXPECT_EQ(seen, "P");
+  calls_[0]->ResumeRequests();
+  host_.manual.RunPosted();
+  EXPECT_EQ(seen, "Pd.");
+}
+
 }  // namespace
 }  // namespace pintle::net

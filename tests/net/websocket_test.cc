@@ -175,5 +175,13 @@ TEST_F(WebSocketSessionTest, OnlyAGoodOfferIsTaken) {
   EXPECT_EQ(socket_, nullptr);
 }
 
+TEST_F(WebSocketSessionTest, StopsReadingWhilePaused) {
+  Exchange(Offer("/"));
+  socket_->SetReadingPaused(true);
+  EXPECT_FALSE(session_.WantsRead());
+  socket_->SetReadingPaused(false);
+  EXPECT_TRUE(session_.WantsRead());
+}
+
 }  // namespace
 }  // namespace pintle::net
