@@ -282,5 +282,14 @@ TEST_F(LessorTest, ALeaseTakesAtMost300Bytes) {
   EXPECT_LE(each, 300u);
 }
 
+TEST_F(LessorTest, TimeBeforeANewLeaderCanRenewDoesNotCount) {
+  lessor_.Granted(Lease(1), 5, At(0));
+  lessor_.BecameLeader(At(1));
+  lessor_.Granted(Lease(2), 5, At(29));  // in the backlog of the previous term
+  lessor_.TermApplied(At(30));
+  EXPECT_TRUE(lessor_.TakeDue(At(35), 10, 10).expired.empty());
+  EXPECT_EQ(lessor_.TakeDue(At(36), 10, 10).expired.size(), 2u);
+}
+
 }  // namespace
 }  // namespace pintle::server::replica

@@ -96,6 +96,7 @@ void Applier::EndEntry(raft::EntryId id) {
 // False: it is not quick, and nothing has been done.
 bool Applier::ApplyOne(const raft::Entry& entry, Pace pace) {
   if (entry.kind == raft::EntryKind::kNoOp) {
+    if (entry.id.term > no_op_term()) parts_.lessor.TermApplied(parts_.clock.Now());
     no_op_term_ = entry.id.term;
     return true;
   }

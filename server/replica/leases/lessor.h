@@ -52,6 +52,9 @@ class Lessor {
   void Checkpointed(kv::LeaseId id, int64_t remaining_ttl_seconds, absl::Time now);
 
   void BecameLeader(absl::Time now);
+  // A term's first entry is applied. A new leader serves no renewal before its own, so the time
+  // since BecameLeader is given back to every lease.
+  void TermApplied(absl::Time now);
   void LostLeadership();
 
   // Whole TTL again. Leader only.
@@ -111,6 +114,7 @@ class Lessor {
   const int64_t checkpoint_interval_;
   mutable std::mutex mutex_;
   bool leader_ = false;
+  int64_t counting_since_ = 0;
   uint32_t last_checkpoint_ = 0;
   absl::flat_hash_map<kv::LeaseId, Clock> clocks_;
   std::vector<Look> queue_;  // a heap, the earliest on top; empty but for a leader
