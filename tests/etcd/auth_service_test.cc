@@ -315,7 +315,10 @@ TEST_F(AuthServiceTest, LeasesOfOthersAreLeftAlone) {
   StreamClient keep_alive(harness_, "etcdserverpb.Lease/LeaseKeepAlive", Metadata("token", "u.1"));
   keep_alive.Send("ID: 8");
   EXPECT_THAT(keep_alive.Take(), ElementsAre("header { revision: 3 } ID: 8 TTL: 60"));
-  keep_alive.Send("ID: 7");
+  harness_.member.hold_keep_alives = true;
+  for (const char* request : {"ID: 8", "ID: 8", "ID: 7", "ID: 8"}) keep_alive.Send(request);
+  while (!harness_.member.held_keep_alives.empty()) harness_.member.AnswerKeepAlive();
+  EXPECT_EQ(keep_alive.Take().size(), 2u) << "a batch is served up to the denied lease";
   EXPECT_EQ(Text(keep_alive.call().status()), kDenied);
   EXPECT_EQ(As("u", "Lease/LeaseRevoke", "ID: 8"), "header { revision: 4 }");
 }

@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "proto/etcd/rpc.pb.h"
 #include "tests/replica/virtual_cluster.h"
@@ -143,6 +144,31 @@ TEST_F(LeasesTest, AnExpiredLeaseIsToldUntilItIsRevoked) {
   time = TimeToLive();
   EXPECT_EQ(time.granted_ttl_seconds, 0);
   EXPECT_EQ(time.ttl_seconds, -1);
+}
+
+TEST_F(LeasesTest, BatchAfterCheckpointsIsKeptByTheNextLeader) {
+  std::vector<kv::LeaseId> ids = {kv::LeaseId(-1)};  // unknown
+  for (int64_t id = 100; id < 1200; ++id) {          // more than one log entry renews
+    etcdserverpb::LeaseGrantRequest grant;
+    grant.set_id(id);
+    grant.set_ttl(absl::ToInt64Seconds(kTtl));
+    cluster_.member(leader_).Propose(RequestKind::kLeaseGrant, grant.SerializeAsString(),
+                                     [](const auto&) {});
+    ids.emplace_back(id);
+  }
+  ids.push_back(kLease);
+  RunFor(kCheckpointInterval + absl::Seconds(1));
+  std::vector<int64_t> ttls;
+  cluster_.member(leader_).RenewLeases(ids, [&](const auto& result) {
+    ASSERT_TRUE(result.ok()) << result.status();
+    ttls = *result;
+  });
+  cluster_.Run(3);
+  std::vector<int64_t> expected(ids.size(), 1200);
+  expected[0] = 0;
+  EXPECT_EQ(ttls, expected);
+  ChangeLeaders();
+  EXPECT_GE(TimeToLive().ttl_seconds, 1200);
 }
 
 }  // namespace

@@ -152,6 +152,13 @@ void VirtualMember::KeepAlive(kv::LeaseId id, LocalMember::KeepAliveDone done) {
   Turn();
 }
 
+void VirtualMember::RenewLeases(std::vector<kv::LeaseId> ids, LocalMember::RenewDone done) {
+  member_->RenewLeases(std::move(ids), [this, done = std::move(done)](auto ttls) mutable {
+    if (!crashing_) done(std::move(ttls));
+  });
+  Turn();
+}
+
 void VirtualMember::TimeToLive(kv::LeaseId id, LocalMember::TimeToLiveDone done) {
   member_->LeaseTimeToLive(
       id, [this, done = std::move(done)](absl::StatusOr<LocalMember::LeaseTime> time) mutable {

@@ -137,6 +137,7 @@ class VirtualMember {
   void SeeEndOf(raft::MemberId peer);  // its process ended
   // Only a leader is reached so.
   void KeepAlive(kv::LeaseId id, LocalMember::KeepAliveDone done);
+  void RenewLeases(std::vector<kv::LeaseId> ids, LocalMember::RenewDone done);
   void TimeToLive(kv::LeaseId id, LocalMember::TimeToLiveDone done);
   void Change(MemberChange change, LocalMember::MembersDone done);
 
