@@ -1,6 +1,6 @@
 pintle_library(pintle_server_storage
   SOURCES log/checked_text.cc data_dir.cc fatal.cc log/log_place.cc peer_notes.cc posix_file_system.cc log/segment_preparer.cc log/wal.cc log/wal_format.cc
-    log/wal_members.cc log/wal_recovery.cc log/wal_verdict.cc log/wal_witness.cc background_thread.cc
+    log/wal_members.cc log/wal_recovery.cc log/wal_verdict.cc log/wal_witness.cc background_thread.cc disk_reserve.cc
   DEPS pintle_base pintle_raft Threads::Threads absl::str_format
   PRIVATE_DEPS spdlog::spdlog)
 

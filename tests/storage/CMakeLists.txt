@@ -1,5 +1,6 @@
 pintle_test(storage_test
   SOURCES data_dir_test.cc file_system_test.cc log_place_test.cc peer_notes_test.cc wal_damage_test.cc wal_format_test.cc wal_test.cc write_behind_test.cc
+    disk_reserve_test.cc
   DEPS pintle_server_storage pintle_server_write_behind absl::strings
   THREADED)
 

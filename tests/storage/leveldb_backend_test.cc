@@ -530,5 +530,47 @@ TEST(LeveldbFilesTest, NothingOfAManifestIsWrittenBeforeTheNamesOfItsTablesAreDu
   EXPECT_TRUE(files.Exists("/store/7.ldb"));
 }
 
+class LeveldbRewriteTest : public LeveldbBackendTest {
+ protected:
+  void SetUp() override {
+    ASSERT_TRUE(Open().ok());
+    MustPut(1, 2000);
+    ASSERT_TRUE(backend_->Flush().ok());
+  }
+  void DeleteAbove(uint64_t kept) {
+    kv::BackendBatch batch;
+    for (uint64_t i = kept + 1; i <= 2000; ++i) batch.Delete(Key(i));
+    ASSERT_TRUE(backend_->Apply(batch).ok());
+  }
+  absl::Status Rewrite() {
+    absl::Status status;
+    for (RewriteCursor cursor; status.ok() && !cursor.done;) status = backend_->RewriteNext(cursor);
+    return status;
+  }
+};
+
+TEST_F(LeveldbRewriteTest, FreesValuesThatWereMergedUnderASnapshot) {
+  const uint64_t before = backend_->table_bytes();
+  auto snapshot = backend_->NewSnapshot();
+  DeleteAbove(100);
+  ASSERT_TRUE(Rewrite().ok());
+  EXPECT_TRUE(snapshot->Get(Key(2000)).ok());
+  snapshot.reset();
+  ASSERT_TRUE(Rewrite().ok());
+  EXPECT_LT(backend_->table_bytes(), before / 15);
+  ASSERT_TRUE(Open().ok());
+  EXPECT_EQ(Count(), 100u);
+}
+
+TEST_F(LeveldbRewriteTest, AMergeWithoutSpaceLeavesNoOutputBehind) {
+  files_.SetRoom(100000);
+  EXPECT_TRUE(absl::IsResourceExhausted(Rewrite()));
+  uint64_t on_disk = 0;
+  for (const std::string& table : Names(".ldb")) on_disk += files_.FileSize(table).value();
+  EXPECT_EQ(on_disk, backend_->table_bytes());
+  ASSERT_TRUE(Open().ok());
+  EXPECT_EQ(Count(), 2000u);
+}
+
 }  // namespace
 }  // namespace pintle::server::storage

@@ -226,6 +226,8 @@ class MemoryFileSystem final : public FileSystem {
     absl::Status Truncate(uint64_t size) override {
       const std::lock_guard lock(disk_.mutex_);
       if (!writable_) return absl::FailedPreconditionError(path_ + " was opened for reading");
+      const uint64_t before = content_->now.size();
+      if (disk_.room_ != kNever && size < before) disk_.room_ += before - size;
       content_->now.resize(size, '\0');
       return absl::OkStatus();
     }

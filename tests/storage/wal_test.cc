@@ -501,6 +501,20 @@ TEST_F(WalTest, SegmentsStopGrowingWhenTheDiskFillsUp) {
   }
 }
 
+TEST_F(WalTest, DropsOldSegmentsOnAFullDisk) {
+  options_.segment_slack_bytes = options_.sector_bytes;
+  files_.SetRoom(20000);
+  ASSERT_TRUE(Open().ok());
+  for (uint64_t index = 1;; ++index) {
+    const raft::Entry entry = MakeEntry(1, index, "entry");
+    if (!wal_->Append(std::nullopt, std::span(&entry, 1), true).ok()) break;
+  }
+  files_.SetRoom(0);
+  const uint64_t before = wal_->size_bytes();
+  EXPECT_TRUE(wal_->TruncateBefore(wal_->last().index).ok());
+  EXPECT_LT(wal_->size_bytes(), before);
+}
+
 TEST_F(WalTest, WithoutRoomForTheFirstSegmentItOpensAndWaits) {
   files_.SetRoom(100);
   ASSERT_TRUE(Open().ok());

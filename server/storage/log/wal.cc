@@ -287,7 +287,8 @@ absl::Status Wal::MakeRoom(size_t bytes) {
 absl::Status Wal::Write(const BatchHead& made, std::span<const raft::Entry> entries, bool sync) {
   BatchHead head = made;
   head.bytes = BatchBytes(entries, options_.sector_bytes);
-  PINTLE_RETURN_IF_ERROR(MakeRoom(head.bytes));
+  const bool appends = !entries.empty() && !head.members;
+  PINTLE_RETURN_IF_ERROR(MakeRoom(head.bytes + (appends ? options_.segment_slack_bytes : 0)));
   head.durable_end = durable_end_;
   PINTLE_RETURN_IF_ERROR(Mark(end_.segment, head.hard_state.term));
   head.sequence = ++last_sequence_;
@@ -389,12 +390,14 @@ absl::Status Wal::ResetTo(raft::EntryId base, std::string members,
   return DropSegments(segments_.size() - 1);
 }
 
-// A later write has said, durably, that they are not needed. One of them is kept for reuse.
+// A later write has said, durably, that they are not needed. One of them is kept for reuse,
+// unless the disk is nearly full.
 absl::Status Wal::DropSegments(size_t count) {
+  const bool reuse = files_.FreeBytes(folder_).value_or(0) >= options_.keep_free_bytes;
   for (size_t i = 0; i < count; ++i) {
     const std::string path = SegmentPath(segments_.front().number);
     base::FaultPoint("wal.before_drop");
-    const absl::Status gone = segments_.front().bytes == options_.largest_segment_bytes
+    const absl::Status gone = reuse && segments_.front().bytes == options_.largest_segment_bytes
                                   ? files_.Rename(path, folder_ + "/" + kSpareName)
                                   : files_.Remove(path);
     if (!absl::IsNotFound(gone)) PINTLE_RETURN_IF_ERROR(Final(gone));

@@ -54,6 +54,9 @@ struct WalOptions {
   // A segment that is made ahead of need leaves this much free: smaller ones are made when the disk
   // fills up, then none.
   uint64_t keep_free_bytes = 0;
+  // Entries leave this much of a segment unused: on a full disk, the record that allows older
+  // segments to be removed must still fit.
+  size_t segment_slack_bytes = 0;
   // Of the entries that the store holds, Open returns the last ones only: as many as other members
   // may want.
   uint64_t most_stored_entries = std::numeric_limits<uint64_t>::max();

@@ -9,10 +9,12 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/fault_point.h"
 #include "base/status_macros.h"
 #include "server/storage/store/leveldb_env.h"
+#include "server/storage/store/leveldb_manifest.h"
 #include "server/storage/store/overlay.h"
 
 namespace pintle::server::storage {
@@ -22,6 +24,17 @@ namespace {
 constexpr size_t kMostStateBytes = size_t{1} << 20;
 
 constexpr std::string_view kBehindAllKeys = "\xff\xff\xff\xff";
+
+// One step of a rewrite covers as many bytes of tables as this many memtables hold.
+constexpr uint64_t kMemtablesPerRewrite = 2;
+constexpr absl::uint128 kFirstStatePosition =
+    absl::MakeUint128(uint64_t{LeveldbState::kFirst[0]} << 56, 0);
+
+std::string KeyAt(absl::uint128 position) {
+  std::string key;
+  for (int shift = 120; shift >= 0; shift -= 8) key.push_back(static_cast<char>(position >> shift));
+  return key;
+}
 
 leveldb::Slice ToSlice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 std::string_view ToView(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
@@ -190,9 +203,8 @@ absl::Status LeveldbBackend::OpenTables() {
   options.env = env_.get();
   options.block_cache = cache_.get();
   options.write_buffer_size = options_.write_buffer_bytes;
-  // Keys arrive in order: tables do not overlap and move down the levels unread, so they may be
-  // large.
-  options.max_file_size = size_t{16} << 20;
+  // One merge rewrites up to ten times this before it frees anything, also on a full disk.
+  options.max_file_size = size_t{2} << 20;
   options.block_size = size_t{16} << 10;
   options.max_open_files = options_.max_open_files;
   leveldb::DB* db = nullptr;
@@ -257,7 +269,31 @@ absl::Status LeveldbBackend::Failed(const absl::Status& status) {
   const bool no_room = absl::IsInternal(status) && env_->out_of_room();
   failure_ = no_room ? absl::ResourceExhaustedError(status.message()) : status;
   env_->Freeze();
+  if (no_room) RemoveUnfinishedTables();
   return failure_;
+}
+
+// The output of a merge that ran out of space holds the very space that reopening needs, and
+// LevelDB removes it only after it has been reopened.
+void LeveldbBackend::RemoveUnfinishedTables() {
+  const std::string folder = options_.directory + "/";
+  const std::string current = files_.ReadWhole(folder + "CURRENT").value_or("");
+  if (!current.ends_with('\n')) return;
+  const std::string manifest =
+      files_.ReadWhole(folder + current.substr(0, current.size() - 1)).value_or("");
+  const size_t intact = IntactManifestBytes(manifest).value_or(0);
+  const auto listed = TablesOfManifest(std::string_view(manifest).substr(0, intact));
+  if (intact == 0 || !listed) return;
+  for (const auto& name : files_.List(options_.directory).value_or(std::vector<std::string>())) {
+    uint64_t number = 0;
+    const bool is_table =
+        name.ends_with(".ldb") && absl::SimpleAtoi(name.substr(0, name.size() - 4), &number);
+    if (!is_table || listed->contains(number)) continue;
+    // Truncated first: LevelDB's table cache may hold it open.
+    if (auto file = files_.OpenForWrite(folder + name); file.ok())
+      (*file)->Truncate(0).IgnoreError();
+    files_.Remove(folder + name).IgnoreError();
+  }
 }
 
 absl::Status LeveldbBackend::Apply(const kv::BackendBatch& batch) {
@@ -310,16 +346,70 @@ std::unique_ptr<const kv::BackendReader> LeveldbBackend::NewSnapshot() const {
 
 absl::Status LeveldbBackend::Flush() {
   PINTLE_RETURN_IF_ERROR(failure_);
-  // No turn of our own: this waits for the background itself, and does nothing beside.
   // Compacts a range that no key is in: LevelDB writes the memtable out first, and that is all
   // there is to do.
-  const leveldb::Slice beyond = ToSlice(kBehindAllKeys);
-  db_->CompactRange(&beyond, &beyond);
+  return CompactRange(kBehindAllKeys, kBehindAllKeys);
+}
+
+absl::Status LeveldbBackend::CompactRange(std::string_view first, std::string_view last) {
+  // No turn of our own: this waits for the background itself, and does nothing beside.
+  const leveldb::Slice begin = ToSlice(first);
+  const leveldb::Slice end = ToSlice(last);
+  db_->CompactRange(&begin, &end);
   // In virtual time what the background goes on with is over before it is asked how it went.
   { const Turn rest(*env_); }
   // Does nothing, and reports what the background thread ran into.
   leveldb::WriteBatch none;
   return Write(&none);
+}
+
+uint64_t LeveldbBackend::BytesBetween(absl::uint128 first, absl::uint128 last) const {
+  const std::string first_key = KeyAt(first);
+  const std::string last_key = KeyAt(last);
+  const leveldb::Range range(first_key, last_key);
+  uint64_t bytes = 0;
+  db_->GetApproximateSizes(&range, 1, &bytes);
+  return bytes;
+}
+
+uint64_t LeveldbBackend::table_bytes() const { return BytesBetween(0, absl::Uint128Max()); }
+
+absl::Status LeveldbBackend::RewriteNext(RewriteCursor& cursor) {
+  // New records stay out of the merge, and tables that a reader held during the last one go.
+  PINTLE_RETURN_IF_ERROR(Flush());
+  const absl::uint128 last = cursor.next;
+  cursor.done = last == 0;
+  if (cursor.done) return absl::OkStatus();
+  // Records and state never share a table (leveldb_state.h).
+  absl::uint128 first = last >= kFirstStatePosition ? kFirstStatePosition : absl::uint128(0);
+  const uint64_t step_bytes = kMemtablesPerRewrite * options_.write_buffer_bytes;
+  const uint64_t remaining = BytesBetween(first, last);
+  for (absl::uint128 above = last; remaining > step_bytes && above - first > 1;) {
+    const absl::uint128 middle = first + ((above - first) >> 1);
+    (BytesBetween(middle, last) > step_bytes ? first : above) = middle;
+  }
+  cursor.next = first == 0 ? first : first - 1;
+  return remaining == 0 ? absl::OkStatus() : RewriteRange(KeyAt(first), KeyAt(last));
+}
+
+// CompactRange rewrites a table of the deepest level only if one above overlaps it, but a value and
+// its deletion may share that table. Writing both ends of the range as they are makes the overlap.
+absl::Status LeveldbBackend::RewriteRange(const std::string& first, const std::string& last) {
+  const leveldb::Slice ends[] = {first, last};
+  leveldb::WriteBatch unchanged;
+  for (const leveldb::Slice& key : ends) {
+    const auto value = TableReader(*env_, *db_, CheckedReads()).Get(ToView(key));
+    if (value.ok()) {
+      unchanged.Put(key, *value);
+    } else if (absl::IsNotFound(value.status())) {
+      unchanged.Delete(key);
+    } else {
+      return Failed(value.status());
+    }
+  }
+  PINTLE_RETURN_IF_ERROR(Write(&unchanged));
+  PINTLE_RETURN_IF_ERROR(Write(nullptr));  // in virtual time, automatic merges end before ours
+  return CompactRange(first, last);
 }
 
 }  // namespace pintle::server::storage

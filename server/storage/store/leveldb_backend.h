@@ -30,6 +30,7 @@
 #include "kv/types.h"
 #include "server/storage/file_system.h"
 #include "server/storage/store/leveldb_state.h"
+#include "server/storage/store/rewritable.h"
 
 namespace leveldb {
 class Cache;
@@ -57,7 +58,7 @@ struct LeveldbOptions {
   bool wait_for_background = false;
 };
 
-class LeveldbBackend : public kv::Backend {
+class LeveldbBackend : public kv::Backend, public Rewritable {
  public:
   static absl::StatusOr<std::unique_ptr<LeveldbBackend>> Open(const LeveldbOptions& options);
   ~LeveldbBackend() override;
@@ -73,6 +74,9 @@ class LeveldbBackend : public kv::Backend {
   // Makes everything applied so far durable; waits for the disk. Apply thread.
   absl::Status Flush() override;
 
+  absl::Status RewriteNext(RewriteCursor& cursor) override;
+  uint64_t table_bytes() const override;
+
  private:
   explicit LeveldbBackend(const LeveldbOptions& options);
   absl::Status Start();
@@ -82,6 +86,10 @@ class LeveldbBackend : public kv::Backend {
   absl::Status Write(leveldb::WriteBatch* writes);
   absl::Status TakeStateOutOfTables();
   absl::Status GiveStateATable();
+  uint64_t BytesBetween(absl::uint128 first, absl::uint128 last) const;
+  absl::Status RewriteRange(const std::string& first, const std::string& last);
+  absl::Status CompactRange(std::string_view first, std::string_view last);
+  void RemoveUnfinishedTables();
 
   const LeveldbOptions options_;
   const std::unique_ptr<FileSystem> own_files_;

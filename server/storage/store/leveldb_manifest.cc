@@ -36,6 +36,9 @@ constexpr uint64_t kLogNumber = 2;
 constexpr uint64_t kPreviousLogNumber = 9;
 constexpr uint64_t kNextFile = 3;
 constexpr uint64_t kLastSequence = 4;
+constexpr uint64_t kCompactPointer = 5;
+constexpr uint64_t kDeletedFile = 6;
+constexpr uint64_t kNewFile = 7;
 
 struct Edit {
   std::string_view bytes;
@@ -65,6 +68,31 @@ Edit ParseEdit(std::string_view bytes) {
     if (tag == kLastSequence) edit.last_sequence = value;
   }
   return edit;
+}
+
+// Consumes one field of an edit. False: it is malformed.
+bool TakeEditField(uint64_t tag, base::ByteReader& reader, std::set<uint64_t>& added_tables) {
+  uint64_t number = 0;
+  std::string_view text;
+  switch (tag) {
+    case kComparator:
+      return reader.TakeDelimited(text);
+    case kLogNumber:
+    case kPreviousLogNumber:
+    case kNextFile:
+    case kLastSequence:
+      return reader.TakeVarint(number);
+    case kCompactPointer:  // level, key
+      return reader.TakeVarint(number) && reader.TakeDelimited(text);
+    case kDeletedFile:  // level, table
+      return reader.TakeVarint(number) && reader.TakeVarint(number);
+    case kNewFile:  // level, table, size, smallest key, largest key
+      if (!reader.TakeVarint(number) || !reader.TakeVarint(number)) return false;
+      added_tables.insert(number);
+      return reader.TakeVarint(number) && reader.TakeDelimited(text) && reader.TakeDelimited(text);
+    default:
+      return false;
+  }
 }
 
 // Whether edits may follow on each other like that: a MANIFEST's first one names the comparator, no
@@ -144,6 +172,18 @@ uint64_t LogOfManifest(std::string_view intact_bytes) {
     if (const uint64_t named = LogOfEdit(*edit); named != 0) log = named;
   }
   return log;
+}
+
+std::optional<std::set<uint64_t>> TablesOfManifest(std::string_view intact_bytes) {
+  std::set<uint64_t> tables;
+  size_t at = 0;
+  while (const std::optional<std::string> edit = TakeRecord(intact_bytes, at)) {
+    base::ByteReader reader(*edit);
+    for (uint64_t tag = 0; reader.TakeVarint(tag);) {
+      if (!TakeEditField(tag, reader, tables)) return std::nullopt;
+    }
+  }
+  return tables;
 }
 
 std::string LeveldbLog(std::string_view record) {

@@ -1,4 +1,4 @@
-// What LevelDB's MANIFEST is believed to say, for leveldb_env.cc only. LevelDB itself passes over
+// What LevelDB's MANIFEST is believed to say. LevelDB itself passes over
 // zeros, and its checksums do not know where a record belongs: an edit that was lost, or written to
 // the wrong place, would silently leave out tables, which it then removes.
 #pragma once
@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -36,6 +37,9 @@ std::optional<size_t> IntactManifestBytes(std::string_view bytes);
 uint64_t LogOfManifest(std::string_view intact_bytes);
 // The same of one edit.
 uint64_t LogOfEdit(std::string_view edit);
+
+// The numbers of all tables that an edit has added; nullopt: an edit cannot be parsed.
+std::optional<std::set<uint64_t>> TablesOfManifest(std::string_view intact_bytes);
 
 // One record as LevelDB's logs and MANIFESTs have them, at the front of a file.
 std::string LeveldbLog(std::string_view record);

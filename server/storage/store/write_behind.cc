@@ -77,6 +77,7 @@ class WriteBehind::Frozen final : public kv::BackendReader {
  public:
   Frozen(const WriteBehind& store, Moment moment, std::unique_ptr<const kv::BackendReader> content)
       : store_(store),
+        token_(std::move(moment.snapshot_token)),
         backend_(std::move(moment.backend)),
         content_(std::move(content)),
         overlay_(std::move(moment.waiting), "", kBehindAllKeys) {}
@@ -101,6 +102,7 @@ class WriteBehind::Frozen final : public kv::BackendReader {
   }
 
   const WriteBehind& store_;
+  const std::shared_ptr<const void> token_;
   const std::shared_ptr<kv::Backend> backend_;  // outlives content_
   const std::unique_ptr<const kv::BackendReader> content_;
   const Overlay overlay_;
@@ -141,7 +143,7 @@ void WriteBehind::Count(const BackendBatch& batch) {
 
 // Under the lock.
 WriteBehind::Moment WriteBehind::NowLocked() const {
-  Moment moment{.backend = backend_};
+  Moment moment{.backend = backend_, .snapshot_token = snapshot_token_};
   moment.waiting.reserve(items_.size() - written_);
   for (size_t i = written_; i < items_.size(); ++i) moment.waiting.push_back(items_[i].batch);
   return moment;
@@ -321,9 +323,32 @@ absl::Status WriteBehind::Flush() {
     if (!more) break;
   }
   const std::lock_guard writing(writing_);
-  PINTLE_RETURN_IF_ERROR(backend_->Flush());
-  DropDurable(backend_->durable_sequence());
+  return AfterFlush(backend_->Flush());
+}
+
+absl::Status WriteBehind::AfterFlush(const absl::Status& status) {
+  if (status.ok()) DropDurable(backend_->durable_sequence());
+  if (absl::IsResourceExhausted(status)) out_of_room_ = true;
+  return status;
+}
+
+absl::Status WriteBehind::RewriteNext(RewriteCursor& cursor) {
+  const std::lock_guard writing(writing_);
+  auto* const tables = dynamic_cast<Rewritable*>(backend_.get());
+  if (tables != nullptr) return AfterFlush(tables->RewriteNext(cursor));
+  cursor.done = true;
   return absl::OkStatus();
+}
+
+uint64_t WriteBehind::table_bytes() const {
+  const Moment now = Now();
+  const auto* const tables = dynamic_cast<const Rewritable*>(now.backend.get());
+  return tables == nullptr ? 0 : tables->table_bytes();
+}
+
+std::weak_ptr<const void> WriteBehind::TrackOpenSnapshots() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(snapshot_token_, std::make_shared<char>());
 }
 
 }  // namespace pintle::server::storage

@@ -31,10 +31,11 @@
 #include "absl/status/statusor.h"
 #include "kv/backend.h"
 #include "kv/types.h"
+#include "server/storage/store/rewritable.h"
 
 namespace pintle::server::storage {
 
-class WriteBehind final : public kv::Backend {
+class WriteBehind final : public kv::Backend, public Rewritable {
  public:
   static constexpr size_t kMostWaitingBytes = size_t{64} << 20;
   static constexpr size_t kManyWaitingBytes = size_t{4} << 20;
@@ -69,6 +70,12 @@ class WriteBehind final : public kv::Backend {
   absl::Status Flush() override;
   std::unique_ptr<const kv::BackendReader> NewSnapshot() const override;
 
+  // Those of the backend inside, if it is Rewritable. Threads and errors: as WriteNext.
+  absl::Status RewriteNext(RewriteCursor& cursor) override;
+  uint64_t table_bytes() const override;
+  // Expires when all snapshots taken since the previous call are closed.
+  std::weak_ptr<const void> TrackOpenSnapshots();
+
  private:
   using BatchPtr = std::shared_ptr<const kv::BackendBatch>;
   struct Item {
@@ -79,6 +86,7 @@ class WriteBehind final : public kv::Backend {
   struct Moment {
     std::shared_ptr<kv::Backend> backend;
     std::vector<BatchPtr> waiting;
+    std::shared_ptr<const void> snapshot_token;
   };
   class Frozen;
 
@@ -88,6 +96,7 @@ class WriteBehind final : public kv::Backend {
   bool IsCurrent(const kv::Backend& backend) const;
   absl::Status WriteOne(const kv::BackendBatch& batch);
   absl::Status Reopen();
+  absl::Status AfterFlush(const absl::Status& status);
   void MarkWritten();
   void DropDurable(kv::Sequence durable);
   absl::Status KeepFew();
@@ -110,6 +119,7 @@ class WriteBehind final : public kv::Backend {
   size_t kept_bytes_ = 0;
   kv::Sequence durable_;
   absl::Status failure_;
+  std::shared_ptr<const void> snapshot_token_ = std::make_shared<char>();
 };
 
 }  // namespace pintle::server::storage
