@@ -47,7 +47,7 @@ constexpr absl::Duration kAnsweredBy = absl::Milliseconds(800);
 constexpr absl::Duration kClosedBy = absl::Milliseconds(1100);
 constexpr absl::Duration kStopGrace = absl::Milliseconds(400);  // for streams that do not end
 
-// With less than that free, writes are refused: what is under way, the tables that LevelDB has yet
+// With less than that free, the disk is full: what is under way, the tables that LevelDB has yet
 // to write and the last of the log have to find room.
 constexpr uint64_t kLeastRoomBytes = uint64_t{16} << 20;
 
@@ -61,11 +61,25 @@ int IoThreadCount(const Config& config) {
 }
 
 absl::StatusOr<std::unique_ptr<kv::Backend>> OpenLeveldb(const std::string& folder,
+                                                         storage::FileSystem& files,
                                                          int max_open_files) {
   PINTLE_ASSIGN_OR_RETURN(
       std::unique_ptr<storage::LeveldbBackend> backend,
-      storage::LeveldbBackend::Open({.directory = folder, .max_open_files = max_open_files}));
+      storage::LeveldbBackend::Open(
+          {.directory = folder, .files = &files, .max_open_files = max_open_files}));
   return std::unique_ptr<kv::Backend>(std::move(backend));
+}
+
+void SetStorageOptions(const FileLimits& files, replica::MemberOptions& member) {
+  member.reserve = std::make_shared<storage::DiskReserve>(storage::MakePosixFileSystem(),
+                                                          member.data_dir + "/member/reserve");
+  member.open_backend = [reserve = member.reserve, limit = files.store](const std::string& folder) {
+    return OpenLeveldb(folder, reserve->files(), limit);
+  };
+  member.least_room_bytes = kLeastRoomBytes;
+  // While the current and the next segment fill, the store and the reserve grow as well.
+  member.wal.keep_free_bytes = 2 * kLeastRoomBytes + 3 * member.wal.largest_segment_bytes;
+  member.wal.segment_slack_bytes = 16 * member.wal.sector_bytes;
 }
 
 // As etcd tells it in its Status: 0 when there is none.
@@ -153,11 +167,7 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(const Config& config,
   }
   member.retention.entries =
       static_cast<uint64_t>(std::max<int64_t>(config.snapshot_catchup_entries, 1));
-  member.open_backend = [max_open_files = files.store](const std::string& folder) {
-    return OpenLeveldb(folder, max_open_files);
-  };
-  member.least_room_bytes = kLeastRoomBytes;
-  member.wal.keep_free_bytes = 2 * kLeastRoomBytes;
+  SetStorageOptions(files, member);
   options.make_transport = [peers = std::move(peers)](net::EventLoop& loop) {
     return std::make_unique<replica::AsioPeerTransport>(loop, peers);
   };
@@ -330,6 +340,9 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   options.move_leader = [this](uint64_t target, absl::AnyInvocable<void(absl::Status)> done) {
     node->MoveLeader(target, std::move(done));
   };
+  options.defragment = [this](auto done) { node->member().Defragment(std::move(done)); };
+  options.store_disk_bytes = [this] { return node->member().recent_store_disk_bytes(); };
+  options.disk_full = [this] { return node->member().short_of_room(); };
   options.metrics_text = [this, config] { return admin::MetricsText(Sources(config)); };
   etcd_face = std::make_unique<etcd::EtcdFace>(node->member(), std::move(options));
   etcd_face->Register(router);

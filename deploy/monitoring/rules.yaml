@@ -126,7 +126,7 @@ groups:
         annotations:
           summary: The store will reach its quota within four hours.
           description: '{{ $labels.instance }}: at the pace of the last four hours it ends at {{ $value }} bytes.'
-      # Never here, where both are one number; for etcd members under the same rules.
+      # Pintle defragments by itself, unless a stalled backup still reads the old data.
       - alert: etcdDatabaseHighFragmentationRatio
         expr: |
           last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*(etcd|pintle).*"}[5m])
@@ -137,6 +137,13 @@ groups:
         annotations:
           summary: Half of the store is holes.
           description: '{{ $labels.instance }}: defragment it.'
+      - alert: pintleDiskFull
+        expr: pintle_disk_full{job=~".*(etcd|pintle).*"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A member's disk is full.
+          description: '{{ $labels.instance }}: free disk space. Writes stop unless a majority of the members has some.'
       - alert: pintleAlarm
         expr: etcd_debugging_server_alarms{job=~".*(etcd|pintle).*"} > 0
         for: 1m

@@ -5,8 +5,8 @@
 // thread; costs a few file reads in /proc.
 //
 // What etcd counts and cannot happen here is a constant 0 (metrics_never.cc). What has another
-// meaning here is told so in its help text: the size of the store is what the quota counts, its
-// bytes on the disk are pintle_store_disk_bytes. Left out: the series of Go's run time.
+// meaning here is told so in its help text: the quota counts the size in use, and the files
+// alone are pintle_store_disk_bytes. Left out: the series of Go's run time.
 #pragma once
 
 #include <array>

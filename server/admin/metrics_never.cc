@@ -33,9 +33,6 @@ void AddWhatNeverHappens(Page& page) {
   page.Counter("etcd_debugging_store_watch_requests_total", "Of the second version of etcd's API.",
                0);
   page.Gauge("etcd_debugging_store_watchers", "Of the second version of etcd's API.", 0);
-  page.Gauge("etcd_disk_defrag_inflight", "There is nothing to defragment.", 0);
-  Never(page, "etcd_disk_backend_defrag_duration_seconds", "There is nothing to defragment.", 13,
-        0.1);
   page.Gauge("etcd_debugging_mvcc_pending_events_total",
              "No event waits between the store and a stream: a client takes them from the store.",
              0);

@@ -1,4 +1,6 @@
 // Store, disk, watches and leases on the /metrics page.
+#include <algorithm>
+
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "kv/types.h"
@@ -61,11 +63,12 @@ void AddStore(Page& page, const MetricsSources& sources) {
   const replica::MemberCounters& counters = sources.counters;
   const replica::MemberStatus status = sources.member.status();
   const auto view = sources.member.view();
-  const auto size = static_cast<double>(status.db_size_bytes);
-  page.Gauge("etcd_mvcc_db_total_size_in_bytes", "Bytes of the store that the quota counts.", size);
+  const auto in_use = static_cast<double>(status.db_size_bytes);
+  const double size = std::max(in_use, static_cast<double>(sources.store_disk_bytes()));
+  page.Gauge("etcd_mvcc_db_total_size_in_bytes",
+             "Size of the store's files, or the size in use if that is larger.", size);
   page.Gauge("etcd_mvcc_db_total_size_in_use_in_bytes",
-             "Bytes of every revision that can be read: the same, there is nothing to defragment.",
-             size);
+             "Uncompressed size of all readable revisions, which the quota counts.", in_use);
   page.Gauge("etcd_debugging_mvcc_db_total_size_in_bytes", "Older name of the store's size.", size);
   page.Gauge("etcd_debugging_mvcc_keys_total", "Keys in the store.", KeyCount(*view));
   page.Gauge("etcd_debugging_mvcc_current_revision", "The store's revision.",
@@ -104,6 +107,13 @@ void AddStore(Page& page, const MetricsSources& sources) {
 void AddDisk(Page& page, const MetricsSources& sources) {
   page.Gauge("pintle_store_disk_bytes", "Bytes of the store's files on the disk.",
              static_cast<double>(sources.store_disk_bytes()));
+  page.Gauge("pintle_disk_full", "1 while this member's disk is full.",
+             sources.counters.disk_full ? 1 : 0);
+  page.Gauge("etcd_disk_defrag_inflight", "1 while the store is being defragmented.",
+             sources.counters.defragmenting ? 1 : 0);
+  page.Histogram("etcd_disk_backend_defrag_duration_seconds",
+                 "Duration of defragmentations, automatic ones included.",
+                 sources.counters.defragmentations);
   const LogFacts log = sources.log();
   const auto edges = base::Edges<kDiskBuckets>(0.001, 2);
   page.Histogram("etcd_disk_wal_fsync_duration_seconds", "Time that syncing the log took.", edges,

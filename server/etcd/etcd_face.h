@@ -54,6 +54,11 @@ struct EtcdFaceOptions {
   // Asks another member to take leadership over; `done`, on any thread, says whether that has
   // begun. Absent: MoveLeader is not supported.
   std::function<void(uint64_t target, absl::AnyInvocable<void(absl::Status)> done)> move_leader;
+  // The member's disk; the defaults are those of a store in memory. `done` on any thread.
+  using DefragmentDone = absl::AnyInvocable<void(absl::Status)>;
+  std::function<void(DefragmentDone)> defragment = [](DefragmentDone done) { done({}); };
+  std::function<uint64_t()> store_disk_bytes = [] { return uint64_t{0}; };
+  std::function<bool()> disk_full = [] { return false; };
   int read_threads = 0;  // for reads of many keys; 0: they are read where they are asked for
   AuthOptions auth;
   std::function<std::string()> metrics_text;  // body of /metrics; absent: 404

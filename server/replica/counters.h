@@ -101,6 +101,7 @@ struct MemberCounters {
   base::Histogram<14> compactions_ms{100, 2};
   std::atomic<int64_t> compaction_ended_ns{0};  // by the member's clock; 0: none has
   base::Counter compacted_records;
+  base::Counter compacted_bytes;
   std::atomic<bool> installing{false};  // a snapshot that has come
   // The replica thread.
   base::Counter leases_expired;
@@ -114,6 +115,9 @@ struct MemberCounters {
   base::Histogram<14> snapshot_syncs{0.001, 2};
   // Any.
   base::Counter leases_renewed;
+  std::atomic<bool> disk_full{false};
+  std::atomic<bool> defragmenting{false};
+  base::Histogram<13> defragmentations{0.1, 2};
   std::atomic<int64_t> frozen_stores{0};  // being read: backups, snapshots, checks
   base::Histogram<17> frozen_for{0.01, 2};
   base::Histogram<15> content_hashes{0.01, 2};  // Hash

@@ -13,6 +13,10 @@ namespace {
 
 constexpr absl::Duration kBaseTimeout = absl::Seconds(5);
 
+absl::Status ErrLeftBehind() {
+  return absl::UnavailableError("pintle: no space left on this member's disk, use another member");
+}
+
 }  // namespace
 
 // Ids count up from a random start: what an earlier run, or another member, has put into the log
@@ -28,6 +32,7 @@ Member::~Member() {
 void Member::Close() {
   if (closed_.exchange(true)) return;
   if (lease_asker_ != nullptr) lease_asker_->Close();
+  if (defragmenter_ != nullptr) defragmenter_->Close();
   doors_.transport.Stop();
 }
 
@@ -52,6 +57,8 @@ void Member::ProposeFor(kv::auth::Caller caller, RequestKind kind, std::string b
   }
   if (const absl::Status full = CheckRoom(kind, body); !full.ok()) return done(full);
   if (body.size() > options_.max_request_bytes) return done(ErrRequestTooLarge());
+  if (left_behind_) return done(ErrLeftBehind());
+  if (backlogged_) return done(ErrTooManyRequests());
   ProposeUnchecked(kind, body, std::move(done), caller);
 }
 
@@ -63,7 +70,8 @@ absl::Status Member::CheckRoom(RequestKind kind, std::string_view body) {
     return kv::ErrNoSpace();
   }
   // Known here before the alarm is there; without room it may never get here.
-  return short_of_room() && Quota::TakesRoom(kind, body) ? kv::ErrNoSpace() : absl::OkStatus();
+  const bool full = short_of_room() && !integrity_->OthersHaveSpace();
+  return full && Quota::TakesRoom(kind, body) ? kv::ErrNoSpace() : absl::OkStatus();
 }
 
 void Member::ProposeUnchecked(RequestKind kind, const std::string& body, ProposeDone done,
@@ -89,6 +97,7 @@ void Member::LinearizableRead(ReadDone done) { ConfirmedRead(/*applied=*/true, s
 void Member::ConfirmedRead(bool applied, ReadDone done) {
   if (closed_) return done(ErrStopped());
   if (!repair_->usable()) return done(ErrStoreUnderRepair());
+  if (left_behind_) return done(ErrLeftBehind());
   const ReadGate::AddResult added = reads_->Add(doors_.clock.Now() + timeout(), done, applied);
   if (closed_ && added != ReadGate::AddResult::kFull) {
     for (auto& late : reads_->TakeAll()) late(ErrStopped());
@@ -113,7 +122,8 @@ MemberStatus Member::status() const {
   MemberStatus status;
   status.cluster_id = options_.cluster_id;
   status.member_id = options_.member_id;
-  status.leader_id = facts.soft_state.leader.value();
+  // As in a partition, so that watches that require a leader move to a member that gets events.
+  status.leader_id = left_behind_ ? 0 : facts.soft_state.leader.value();
   status.raft_term = facts.term.value();
   status.committed_index = facts.commit_index.value();
   status.applied_index = apply_worker_->applied_index().value();

@@ -20,6 +20,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -52,9 +53,11 @@
 #include "server/replica/snapshots/snapshot_worker.h"
 #include "server/replica/space/alarm_proposer.h"
 #include "server/replica/space/auto_compactor.h"
+#include "server/replica/space/defragmenter.h"
 #include "server/replica/space/quota.h"
 #include "server/replica/space/room_watch.h"
 #include "server/storage/data_dir.h"
+#include "server/storage/disk_reserve.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/peer_notes.h"
 #include "server/storage/store/write_behind.h"
@@ -108,8 +111,12 @@ struct MemberOptions {
   absl::Duration content_check_interval = absl::InfiniteDuration();
   // A store that found no room is opened again when there is this much.
   uint64_t room_to_go_on_bytes = uint64_t{8} << 20;
-  // With less free writes are refused, before anything fails (room_watch.h); 0: never.
+  // With less free the disk counts as full, before anything fails (room_watch.h). 0: free space is
+  // not watched, and the log is not trimmed to gain any.
   uint64_t least_room_bytes = 0;
+  // Sized by the member, and shared with the backends of `open_backend`; may be null.
+  std::shared_ptr<storage::DiskReserve> reserve;
+  uint64_t min_garbage_bytes = uint64_t{1} << 20;  // defragmenter.h
   storage::WalOptions wal;
   LogRetention retention;
   kv::StoreOptions store;
@@ -182,6 +189,11 @@ class Member final : public LocalMember {
   PeerTransport::Stats peer_stats() const { return doors_.transport.stats(); }
   // What the files of its stores take; reads folders.
   uint64_t store_disk_bytes() const { return data_dir_->StoreBytes(); }
+  // The same as of about a second ago, without I/O.
+  uint64_t recent_store_disk_bytes() const { return store_file_bytes_; }
+  bool short_of_room() const;
+  // Frees the disk space of everything compacted so far. Any thread, and `done` on any.
+  void Defragment(Defragmenter::Done done);
   // For checkers and tests.
   const kv::Store& store() const { return *store_; }
   const Replica& replica() const { return driver_->replica(); }
@@ -231,8 +243,16 @@ class Member final : public LocalMember {
   StoreWriter::Doors WriterDoors();
   void BeginEmpty();
   void OnTick();
-  bool short_of_room() const;
   AlarmProposer::Doors AlarmDoors();
+
+  void AssembleSpace();
+  void TickSpace(bool leads);
+  void BoundLog(bool full);
+  bool MaySendSnapshot(raft::MemberId peer);
+  void MeasureDisk(bool measure_store);
+  void BeginDefragmentIfDue();
+  absl::StatusOr<bool> DefragmentStep(storage::WriteBehind& store);
+  void FinishDefragment();
 
   absl::Duration timeout() const;
   void ProposeUnchecked(RequestKind kind, const std::string& body, ProposeDone done,
@@ -268,6 +288,9 @@ class Member final : public LocalMember {
   const Doors doors_;
   const std::shared_ptr<MemberCounters> counters_ = std::make_shared<MemberCounters>();
   SimpleTokens tokens_{options_.auth_token_ttl};
+  // doors_.files, backed by the reserve; null without one.
+  std::unique_ptr<storage::FileSystem> dir_files_;
+  std::unique_ptr<storage::FileSystem> wal_files_;
   std::unique_ptr<storage::DataDir> data_dir_;
   std::unique_ptr<storage::PeerNotes> peer_notes_;  // Open, then the apply thread
   std::atomic<bool> note_peers_{true};              // the next tick has it done
@@ -298,6 +321,7 @@ class Member final : public LocalMember {
   std::unique_ptr<Integrity> integrity_;
   std::unique_ptr<ContentCheck> content_check_;
   std::unique_ptr<RoomWatch> room_;
+  std::unique_ptr<Defragmenter> defragmenter_;
   std::unique_ptr<KvHashes> kv_hashes_;
   std::unique_ptr<AutoCompactor> auto_compactor_;
   IndexKeeper index_keeper_{doors_.files, options_.index};
@@ -317,6 +341,17 @@ class Member final : public LocalMember {
   std::atomic<bool> is_learner_{false};
   std::atomic<bool> closed_{false};
   raft::Index ready_index_;  // applied that far: what was committed at the start is there
+
+  std::atomic<bool> backlogged_{false};   // LogRetention::max_backlog_bytes
+  std::atomic<bool> left_behind_{false};  // the others continue while this disk takes no entries
+  std::atomic<bool> defragment_queued_{false};
+  std::atomic<int> finish_defragment_in_ticks_{0};
+  std::atomic<uint64_t> store_file_bytes_{0};
+  // The driver's.
+  raft::Index last_durable_;
+  uint64_t wal_bytes_at_flush_ = 0;
+  absl::Time next_transfer_ = absl::InfinitePast();
+  std::map<raft::MemberId, absl::Time> snapshots_to_full_disks_;
 };
 
 // What raft is given for these options; InvalidArgument with a sentence for the operator.

@@ -75,10 +75,14 @@ absl::StatusOr<std::unique_ptr<Member>> Member::Open(MemberOptions options, Door
 
 // The store before the log: what it holds the log need not have.
 absl::Status Member::Recover() {
+  if (options_.reserve != nullptr) {
+    dir_files_ = options_.reserve->Wrap(doors_.files, storage::DiskReserve::Share::kAll);
+    wal_files_ = options_.reserve->Wrap(doors_.files, storage::DiskReserve::Share::kHalf);
+  }
   const storage::DataDirId fresh{.high = doors_.random.Next(), .low = doors_.random.Next()};
   PINTLE_ASSIGN_OR_RETURN(
       data_dir_,
-      storage::DataDir::Claim(doors_.files, options_.data_dir,
+      storage::DataDir::Claim(dir_files_ ? *dir_files_ : doors_.files, options_.data_dir,
                               {options_.cluster_id, options_.member_id}, fresh, options_.wal_dir));
   peer_notes_ = std::make_unique<storage::PeerNotes>(doors_.files, data_dir_->peers_path());
   store_writer_ = std::make_unique<StoreWriter>(WriterDoors());
@@ -89,8 +93,8 @@ absl::Status Member::Recover() {
   wal.witness_path = data_dir_->witness_path();
   wal.most_stored_entries = options_.retention.entries;
   PINTLE_ASSIGN_OR_RETURN(
-      wal_, storage::Wal::Open(doors_.files, data_dir_->log_folder(), data_dir_->identity(),
-                               std::move(wal), applied(), contents));
+      wal_, storage::Wal::Open(wal_files_ ? *wal_files_ : doors_.files, data_dir_->log_folder(),
+                               data_dir_->identity(), std::move(wal), applied(), contents));
   for (const std::string& finding : contents.findings) spdlog::warn("log: {}", finding);
   PINTLE_ASSIGN_OR_RETURN(const bool forced, IsToBeAlone());
   if (forced) {
@@ -238,12 +242,7 @@ void Member::Assemble(const storage::WalContents& contents) {
   content_check_ = std::make_unique<ContentCheck>(ContentCheck::Doors{
       .done = [this](const Checkpoint& checkpoint) { integrity_->Reached(checkpoint); },
       .damaged = [this](const absl::Status& why) { repair_->Unsound(why); }});
-  room_ = std::make_unique<RoomWatch>(
-      doors_.files,
-      [this] {
-        return std::vector<std::string>{data_dir_->log_folder(), data_dir_->store_folder()};
-      },
-      options_.least_room_bytes);
+  AssembleSpace();
   kv_hashes_ = std::make_unique<KvHashes>(HashDoors());
   auto_compactor_ = std::make_unique<AutoCompactor>(options_.auto_compaction, CompactorDoors());
   reads_ = std::make_unique<ReadGate>(kMostReaders);
@@ -307,7 +306,11 @@ Driver::Parts Member::DriverParts(std::unique_ptr<Replica> replica) {
       .apply = [this](ApplyJob job) { apply_worker_->Take(std::move(job)); },
       .on_snapshot_message =
           [this](raft::Message message) { snapshot_worker_->queue().Push(std::move(message)); },
-      .on_snapshot_need = [this](raft::MemberId peer) { FreezeFor(peer); },
+      .on_snapshot_need =
+          [this](raft::MemberId peer) {
+            if (MaySendSnapshot(peer)) return FreezeFor(peer);
+            driver_->Post([peer](Replica& own) { own.node().SnapshotFailed(peer); });
+          },
       .durable_index =
           [this] {
             // Without a record of who belongs to the cluster there is no snapshot.
@@ -326,6 +329,7 @@ Driver::Parts Member::DriverParts(std::unique_ptr<Replica> replica) {
             if (state.role != raft::Role::kLeader)
               snapshot_worker_->queue().Push(SnapshotWorker::LostLeadership{});
           },
+      .is_full = [this](raft::MemberId peer) { return integrity_->IsFull(peer); },
   };
 }
 

@@ -76,10 +76,6 @@ Integrity::Doors Member::IntegrityDoors() {
   };
 }
 
-bool Member::short_of_room() const {
-  return room_->low() || store_writer_->waits_for_room() || log_writer_->waits_for_room();
-}
-
 KvHashes::Doors Member::HashDoors() {
   return {.view = [this] { return store_->view(); },
           .wake = [this] { HashOnSnapshotThread(); },
@@ -94,7 +90,8 @@ void Member::HashOnSnapshotThread() {
     bool more = true;
     for (int slice = 0; more && slice < kHashSlicesPerTick; ++slice) more = kv_hashes_->Step();
     if (!more) return;
-    if (kv_hashes_->urgent()) return HashOnSnapshotThread();
+    // Its snapshot keeps compacted values on the disk.
+    if (kv_hashes_->urgent() || defragmenter_->urgent()) return HashOnSnapshotThread();
     hash_goes_on_ = true;
   });
 }
@@ -144,12 +141,7 @@ void Member::OnTick() {
       content_check_->Step();
     });
   }
-  if (options_.least_room_bytes > 0 && !look_queued_.exchange(true)) {
-    snapshot_worker_->queue().Push([this] {
-      look_queued_ = false;
-      room_->Look();
-    });
-  }
+  TickSpace(leads);
   KeepIndex();
   const bool now_and_then = ++ticks_ % kRepairTicks == 0;
   if (!repair_->usable() && now_and_then && !repair_queued_.exchange(true)) {
@@ -161,8 +153,8 @@ void Member::OnTick() {
   if (now_and_then && note_peers_.exchange(false)) {
     apply_worker_->queue().Push([this] { NotePeers(); });
   }
-  // Without its store a leader answers nobody, and with a full disk soon nobody.
-  if ((!repair_->usable() || store_writer_->waits_for_room()) && leads && now_and_then) {
+  // Without its store a leader answers nobody.
+  if (!repair_->usable() && leads && now_and_then) {
     driver_->TransferLeadership(raft::kNoMember, [](raft::TransferOutcome) {});
   }
   quota_->Look(doors_.clock.Now());

@@ -32,13 +32,16 @@ StoreWriter::Doors Member::WriterDoors() {
                   if (of.lock() == queue_of_store_) repair_->WriteFailed(why);
                 });
               },
-          .written = [this] { apply_worker_->GoOn(); }};
+          .written = [this] { apply_worker_->GoOn(); },
+          .idle = [this](storage::WriteBehind& store) { return DefragmentStep(store); }};
 }
 
 // Store thread. What was flushed is there, and the queue has the rest.
 absl::StatusOr<storage::WriteBehind::Opened> Member::OpenAgain(const std::string& folder) {
   const absl::StatusOr<uint64_t> room = doors_.files.FreeBytes(folder);
-  if (room.ok() && *room < options_.room_to_go_on_bytes) {
+  const uint64_t reserved = options_.reserve == nullptr ? 0 : options_.reserve->size_bytes();
+  const uint64_t needed = options_.room_to_go_on_bytes;
+  if (room.ok() && *room < needed - std::min(needed, reserved)) {
     return absl::ResourceExhaustedError("still no room");
   }
   PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<kv::Backend> backend, options_.open_backend(folder));

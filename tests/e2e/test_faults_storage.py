@@ -11,7 +11,7 @@ import subprocess
 import time
 
 from fault_cluster import FaultTest
-from harness import main
+from harness import deploy, main
 
 
 MISSING_END = r"DAMAGED: segments \d+ to \d+ are missing at the end of the log"
@@ -210,22 +210,28 @@ class FullDisk(FaultTest):
         return self.cluster.etcdctl("put", "full/x", "y", check=False, endpoints=self.cluster.client_url(i)).stderr
 
     def full_and_back(self, victim, log_elsewhere):
-        """The disk is filled under load: writes are refused, reads go on; and all comes back with the room."""
+        """The disk is filled under load: reads continue, and writes if there are other members; all recovers with space."""
         load = self.start_load()
         folder = self.on_small_disk(victim, 96, log_elsewhere)
         load.more(50)
         self.cluster.etcdctl("put", "full/before", "there")
         pid = self.cluster.members[victim].pid()
         ballast = self.fill(folder)
-        alarm = f"memberID:{self.member_id(victim)} alarm:NOSPACE"
-        self.eventually("the alarm", lambda: alarm in self.cluster.etcdctl("alarm", "list", check=False).stdout, 10)
-        for i in range(self.members):
-            self.assertIn(NO_SPACE, self.refused(i))
+        own = self.cluster.client_url(victim)
+        self.eventually("its report", lambda: "NOSPACE" in self.cluster.etcdctl("endpoint", "status", endpoints=own).stdout, 10)
+        self.assertEqual(deploy.http_get(own + "/health")[0], 503)
+        serving = [i for i in range(self.members) if i != victim] or [victim]
+        if self.members == 1:
+            alarm = f"memberID:{self.member_id(victim)} alarm:NOSPACE"
+            self.eventually("the alarm", lambda: alarm in self.cluster.etcdctl("alarm", "list").stdout, 10)
+        for i in serving:
+            self.assertRegex(self.refused(i), NO_SPACE if self.members == 1 else "^$")
             for consistency in ("s", "l"):
                 done = self.cluster.etcdctl("get", "full/before", "--consistency=" + consistency,
                                             endpoints=self.cluster.client_url(i))
                 self.assertIn("there", done.stdout)
-        self.assertIn("1", self.cluster.etcdctl("del", "full/before").stdout, "what takes no room goes on")
+        deleted = self.cluster.etcdctl("del", "full/before", endpoints=self.cluster.client_url(serving[0]))
+        self.assertIn("1", deleted.stdout, "what takes no room goes on")
         load.more(100)  # reads
         os.remove(ballast)
         self.eventually("writes", lambda: self.refused(victim) == "", 10)
@@ -243,12 +249,13 @@ class FullDiskTest(FullDisk):
     def test_a_full_disk_under_store_and_log_of_the_leader(self):
         self.full_and_back(self.leader(), log_elsewhere=False)
 
-    def test_a_start_on_a_full_disk(self):
+    def test_a_start_on_a_full_disk_without_a_reserve(self):
         load = self.start_load()
         victim = (self.leader() + 1) % 3
         folder = self.on_small_disk(victim, 96)
         load.more(50)
         self.cluster.members[victim].stop()
+        os.remove(os.path.join(folder, "member", "reserve"))
         ballast = self.fill(folder)
         self.cluster.start_member(victim)
         self.eventually("it to say what it lacks", lambda: CANNOT_START in self.log(victim), 10)
@@ -276,6 +283,7 @@ class FullDiskAloneTest(FullDisk):
     def test_a_start_that_waits_for_room_ends_when_it_is_told_to(self):
         folder = self.on_small_disk(0, 96)
         self.cluster.members[0].stop()
+        os.remove(os.path.join(folder, "member", "reserve"))
         self.fill(folder)
         self.cluster.start_member(0)
         self.eventually("it to wait", lambda: CANNOT_START in self.log(0), 10)

@@ -56,10 +56,8 @@ class MaintenanceTest(Operator):
         done = self.etcdctl("endpoint", "hashkv", "--rev=999999", check=False)
         self.assertIn("required revision is a future revision", done.stderr + done.stdout)
 
-    def test_2_defrag_answers_at_once(self):
-        began = time.monotonic()
+    def test_2_defrag(self):
         self.assertEqual(self.etcdctl("defrag").stdout.count("Finished defragmenting"), 3)
-        self.assertLess(time.monotonic() - began, 10)
 
     def test_3_the_drill_after_nospace(self):
         """https://etcd.io/docs: fill, get the revision, compact, defrag, disarm."""

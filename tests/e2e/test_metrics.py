@@ -121,6 +121,7 @@ etcd_snap_db_save_total_duration_seconds histogram
 os_fd_limit gauge
 os_fd_used gauge
 pintle_store_disk_bytes gauge
+pintle_disk_full gauge
 """
 TYPES = dict(line.split() for line in SERIES.split("\n") if line)
 # What only the leader has.
@@ -214,7 +215,7 @@ class Metrics(ClusterTest):
         self.assertGreaterEqual(grew("etcd_disk_backend_commit_duration_seconds_count"), 1)
         self.assertGreater(grew("etcd_disk_wal_write_bytes_total"), 2000)
         self.assertGreater(grew("etcd_network_client_grpc_received_bytes_total"), 2000)
-        self.assertEqual(after["etcd_mvcc_db_total_size_in_bytes"], after["etcd_mvcc_db_total_size_in_use_in_bytes"])
+        self.assertGreaterEqual(after["etcd_mvcc_db_total_size_in_bytes"], after["etcd_mvcc_db_total_size_in_use_in_bytes"])
         self.assertEqual(after["etcd_server_quota_backend_bytes"], 2 << 30)
         versions = [name for name in after if name.startswith("etcd_server_client_requests_total")]
         self.assertTrue(any('client_api_version="3.4"' in name for name in versions), versions)

@@ -235,31 +235,32 @@ TEST_F(IntegritySplitTest, WhatIsSeenBesideTheAlarmIsPartOfIt) {
   EXPECT_EQ(raised_, 1);
 }
 
-TEST_F(IntegrityTest, AFullDiskRaisesTheAlarmAndRoomClearsIt) {
+TEST_F(IntegrityTest, FullDisksRaiseTheAlarmOnlyWithoutAQuorumThatHasSpace) {
   others_ = {{.from = kTwo}, {.from = kThree, .short_of_room = true}};
   Pass(7);
-  const kv::Alarm full{.member_id = 3, .type = kv::AlarmType::kNoSpace, .automatic = true};
-  EXPECT_EQ(alarms_, std::vector<kv::Alarm>{full});
-  others_[1].short_of_room = false;
-  Pass(2);
   EXPECT_TRUE(alarms_.empty());
-  short_of_room_ = true;
+  EXPECT_TRUE(integrity_.IsFull(kThree));
+  others_[0].short_of_room = true;
   Pass(2);
-  EXPECT_EQ(alarms_.size(), 1u);
+  EXPECT_EQ(alarms_.size(), 2u);
+  others_[0].short_of_room = false;
+  Pass(5);
+  EXPECT_TRUE(alarms_.empty());
 }
 
 TEST_F(IntegrityTest, AFullDiskIsToldAndActedUponAtOnce) {
+  others_ = {{.from = kTwo}, {.from = kThree}};
   Pass(7);
   sent_.clear();
   short_of_room_ = true;
   now_ += absl::Milliseconds(100);
   integrity_.Tick(now_, true);
   EXPECT_EQ(sent_.size(), 1u);
-  EXPECT_EQ(alarms_.size(), 1u);
-  others_ = {{.from = kThree, .short_of_room = true}};
+  EXPECT_TRUE(integrity_.OthersHaveSpace());
   now_ += absl::Milliseconds(100);
-  integrity_.Heard(EncodeReport(others_[0]));
+  integrity_.Heard(EncodeReport({.from = kThree, .short_of_room = true}));
   integrity_.Tick(now_, true);
+  EXPECT_FALSE(integrity_.OthersHaveSpace());
   EXPECT_EQ(alarms_.size(), 2u);
 }
 

@@ -93,8 +93,7 @@ TEST_F(StoreRepairTest, AStoreWithoutRoomGoesOnWhenThereIsSome) {
   EXPECT_EQ(ContentOf(cluster.member(full)), ContentOf(cluster.member(leader)));
   EXPECT_TRUE(cluster.member(full).usable()) << "what it has is right";
   cluster.RunFor(absl::Seconds(8));
-  const kv::Alarm alarm{cluster.member(full).id().value(), kv::AlarmType::kNoSpace, true};
-  EXPECT_EQ(AlarmsAt(cluster, leader), std::vector<kv::Alarm>{alarm});
+  EXPECT_EQ(AlarmsAt(cluster, leader), std::vector<kv::Alarm>{});
 
   cluster.member(full).SetRoom(true);
   cluster.RunFor(absl::Seconds(3));
@@ -116,6 +115,7 @@ TEST_F(StoreRepairTest, ALeaderWithoutRoomToo) {
   cluster.RunFor(absl::Seconds(1));
   EXPECT_EQ(Waiting(cluster), 0u) << "the log has room, and memory";
   EXPECT_TRUE(cluster.reads()[0].answered);
+  EXPECT_NE(cluster.RunUntilLeader(), leader);
   cluster.member(leader).SetRoom(true);
   cluster.RunFor(absl::Seconds(3));
   EXPECT_EQ(Waiting(cluster), 0u);
@@ -123,16 +123,17 @@ TEST_F(StoreRepairTest, ALeaderWithoutRoomToo) {
   cluster.CheckAgreement();
 }
 
-TEST_F(StoreRepairTest, ASilentMembersFullDiskStopsNobody) {
+TEST_F(StoreRepairTest, AFullDiskRaisesTheAlarmWhileTheQuorumNeedsIt) {
   VirtualCluster cluster(33);
   const size_t leader = cluster.RunUntilLeader();
   const size_t full = (leader + 1) % VirtualCluster::kMembers;
   Put(cluster, leader, 3);
   cluster.member(full).SetRoom(false);
   Put(cluster, leader, 1);
+  cluster.CutOff((leader + 2) % VirtualCluster::kMembers);
   cluster.RunFor(absl::Seconds(8));
   EXPECT_EQ(AlarmsAt(cluster, leader).size(), 1u);
-  cluster.CutOff(full);
+  cluster.Heal();
   cluster.RunFor(absl::Seconds(8));
   EXPECT_EQ(AlarmsAt(cluster, leader).size(), 0u);
 }

@@ -65,7 +65,7 @@ TEST_F(MetricsTest, Facts) {
            "\netcd_server_id{server_id=\"31\"} 1\n",
            "\netcd_server_proposals_committed_total 12\n",
            "\netcd_server_quota_backend_bytes 99\n",
-           "\netcd_mvcc_db_total_size_in_bytes 100\n",
+           "\netcd_mvcc_db_total_size_in_bytes 4096\n",
            "\netcd_mvcc_db_total_size_in_use_in_bytes 100\n",
            "\npintle_store_disk_bytes 4096\n",
            "\netcd_debugging_mvcc_keys_total 1\n",

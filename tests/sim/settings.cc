@@ -89,6 +89,8 @@ Settings Draw(uint64_t seed, size_t members) {
   if (settings.keeps_whole_log && settings.members > 1) {
     ChangeValues(settings, change_value_every);
   }
+  settings.manages_space = settings.full_disk_every != absl::InfiniteDuration() &&
+                           !settings.keeps_whole_log && random.Below(2) == 0;
   return settings;
 }
 
@@ -135,7 +137,7 @@ std::string Settings::Describe() const {
       every("rot", rot_every), every("change-value", change_value_every),
       damages() ? " damage" : "", every("full-disk", full_disk_every),
       every("transfer", transfer_every), every("members change", change_every),
-      compacts ? " compacts" : "");
+      compacts ? " compacts" : "", manages_space ? " manages-space" : "");
 }
 
 }  // namespace pintle::sim

@@ -65,6 +65,8 @@ struct Settings {
   server::replica::LogRetention retention;
   // Nothing of it is ever dropped: an empty store can be filled by the log alone.
   bool keeps_whole_log = false;
+  // Members watch free space, trim and bound their logs and defragment, all at tiny thresholds.
+  bool manages_space = false;
 
   static std::map<DiskDamage, double> NoDamage();
   bool damages() const;

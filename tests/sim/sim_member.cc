@@ -27,6 +27,15 @@ double RateOf(SimRandom& random, double drift) {
   return 1 + drift * (static_cast<double>(random.Below(2001)) / 1000 - 1);
 }
 
+void SetSpaceOptions(const Settings& settings, MemberOptions& options) {
+  options.min_garbage_bytes = settings.manages_space ? 4096 : UINT64_MAX;
+  if (!settings.manages_space) return;
+  options.least_room_bytes = 50000;
+  options.wal.segment_slack_bytes = 2 * options.wal.sector_bytes;
+  options.retention.max_unflushed_bytes = 2 * settings.write_buffer_bytes;
+  options.retention.max_backlog_bytes = 4 * settings.write_buffer_bytes;
+}
+
 }  // namespace
 
 std::string UrlOf(SimMember::Place place) { return absl::StrCat("http://m", place, ":2380"); }
@@ -113,6 +122,7 @@ MemberOptions SimMember::Options() {
   options.wal.largest_segment_bytes = settings_.largest_segment_bytes;
   options.wal.prepare_inline = true;
   options.retention = settings_.retention;
+  SetSpaceOptions(settings_, options);
   options.content_check_interval = settings_.content_check_interval;
   options.store = {.value_cache_bytes = settings_.value_cache_bytes,
                    .compaction_slice = settings_.compaction_slice};

@@ -39,7 +39,9 @@ void Status(const ServicePtr& service, const etcdserverpb::StatusRequest&, std::
   response.mutable_header()->set_revision(view->revision());
   response.set_version(service->options.version);
   response.set_storageversion(ClusterVersion(*service));
-  response.set_dbsize(status.db_size_bytes);
+  // Never below the size in use, though files are compressed: clients compare it with the quota.
+  response.set_dbsize(
+      std::max(status.db_size_bytes, static_cast<int64_t>(service->options.store_disk_bytes())));
   response.set_dbsizeinuse(status.db_size_bytes);
   response.set_dbsizequota(service->options.quota_backend_bytes);
   response.set_leader(status.leader_id);
@@ -51,6 +53,7 @@ void Status(const ServicePtr& service, const etcdserverpb::StatusRequest&, std::
   response.mutable_downgradeinfo()->set_enabled(!target.empty());
   response.mutable_downgradeinfo()->set_targetversion(target);
   if (status.leader_id == 0) response.add_errors(std::string(replica::ErrNoLeader().message()));
+  if (service->options.disk_full()) response.add_errors("NOSPACE: this member's disk is full");
   for (const kv::Alarm& alarm : view->Alarms()) {
     response.add_errors(
         absl::StrCat("memberID:", alarm.member_id, " alarm:", NameOf(alarm.type), " "));
@@ -108,10 +111,14 @@ void Alarm(const ServicePtr& service, const etcdserverpb::AlarmRequest& request,
               });
 }
 
-// Nothing is fragmented: room that was freed is used again, and given back by LevelDB.
-void Defragment(const ServicePtr&, const etcdserverpb::DefragmentRequest&, std::string,
+void Defragment(const ServicePtr& service, const etcdserverpb::DefragmentRequest&, std::string,
                 CallPtr call) {
-  call->Reply("");
+  service->options.defragment([call](absl::Status status) {
+    OnCallThread(call, [call, status = std::move(status)] {
+      if (!status.ok()) return call->Finish(status);
+      call->Reply("");
+    });
+  });
 }
 
 using HashAnswer = replica::LocalMember::KvHashAnswer;

@@ -64,6 +64,9 @@ void HttpEndpoints::Health(const net::HttpRequest& request, ExchangePtr exchange
     if (std::find(excluded.begin(), excluded.end(), name) != excluded.end()) continue;
     return RespondHealth(*exchange, *service_->counters, "ALARM " + name);
   }
+  if (service_->options.disk_full() && std::ranges::count(excluded, "NOSPACE") == 0) {
+    return RespondHealth(*exchange, *service_->counters, "NOSPACE: this member's disk is full");
+  }
   const auto values = QueryValues(request.query, "serializable");
   const bool serializable = !values.empty() && values.front() == "true";
   if (!serializable && service_->member.status().leader_id == 0) {

@@ -251,7 +251,10 @@ void Applier::ProposeLostAgain(raft::Term no_op_term) {
 absl::StatusOr<bool> Applier::CompactSlice() {
   const absl::Time start = compacting_since_ ? parts_.clock.Now() : absl::Time();
   const uint64_t before = parts_.store.compacted_records();
+  const int64_t size_before = parts_.store.size_bytes();
   PINTLE_ASSIGN_OR_RETURN(const bool more, parts_.store.CompactSlice());
+  parts_.counters->compacted_bytes.Add(
+      static_cast<uint64_t>(size_before - parts_.store.size_bytes()));
   parts_.counters->compacted_records.Add(parts_.store.compacted_records() - before);
   if (compacting_since_) {
     const absl::Time now = parts_.clock.Now();

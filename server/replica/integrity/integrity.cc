@@ -80,6 +80,7 @@ void Integrity::Tick(absl::Time now, bool is_leader) {
     const std::lock_guard lock(mutex_);
     if (now_ == absl::InfinitePast()) next_check_ = now + check_interval_;
     now_ = now;
+    first_tick_ = std::min(first_tick_, now);
     if (!is_leader) leader_since_ = absl::InfiniteFuture();
     if (is_leader && leader_since_ == absl::InfiniteFuture()) leader_since_ = now;
     NoteRoom(self_, report);
@@ -134,6 +135,26 @@ bool Integrity::IsCorrupt() const {
                      [](const kv::Alarm& alarm) { return alarm.type == kv::AlarmType::kCorrupt; });
 }
 
+bool Integrity::IsFull(raft::MemberId member) {
+  const std::lock_guard lock(mutex_);
+  const auto said = said_.find(member);
+  return said != said_.end() && said->second.short_of_room;
+}
+
+bool Integrity::QuorumHasSpace(raft::MemberId without) {
+  const std::vector<raft::MemberId> voters = doors_.voters();
+  const std::lock_guard lock(mutex_);
+  const auto has_space = [&](raft::MemberId voter) {
+    if (voter == without) return false;
+    const auto said = said_.find(voter);
+    if (said != said_.end() && said->second.short_of_room) return false;
+    // Right after our start, a voter has had no time to report.
+    const absl::Time heard = said == said_.end() ? absl::InfinitePast() : said->second.at;
+    return now_ <= std::max(heard, first_tick_) + kSilentAfter;
+  };
+  return static_cast<size_t>(std::ranges::count_if(voters, has_space)) > voters.size() / 2;
+}
+
 void Integrity::LookAtRoom(absl::Time now) {
   std::map<raft::MemberId, Said> said;
   bool heard_all = false;
@@ -143,7 +164,9 @@ void Integrity::LookAtRoom(absl::Time now) {
     std::erase_if(said_, [&](const auto& one) { return now - one.second.at > kSilentAfter; });
     said = said_;
   }
-  for (const auto& [member, one] : said) {
+  const bool quorum_has_space = QuorumHasSpace(/*without=*/raft::kNoMember);
+  for (auto& [member, one] : said) {
+    if (quorum_has_space) one.short_of_room = false;  // no reason to raise an alarm, or to keep it
     if (one.short_of_room) {
       doors_.raise({member.value(), kv::AlarmType::kNoSpace, /*automatic=*/true});
     }

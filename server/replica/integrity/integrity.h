@@ -5,8 +5,8 @@
 // kCheckpointEvery, the content hashes of the last checks, and whether its disk is full. Each
 // judges itself by what it has heard (hash_votes.h): the odd one of a majority does not trust its
 // store any more; without a majority the leader raises CORRUPT, and nobody is wiped. The leader
-// raises NOSPACE for a member whose disk is full and takes it back when that member has room, or is
-// silent. (For its quota each member raises it itself; that, too, is taken back by the leader.)
+// raises NOSPACE for members whose disk is full only while the voters with space are no quorum.
+// (For its quota each member raises it itself; that, too, is taken back by the leader.)
 // Every check interval the leader proposes a check of the content (content_check.h). Each member
 // counts it from the last check that it saw, or from its start: a new leader goes on counting.
 //
@@ -37,7 +37,7 @@ namespace pintle::server::replica {
 class Integrity {
  public:
   static constexpr absl::Duration kReportEvery = absl::Seconds(1);
-  // A member that says nothing for so long is taken for gone: its full disk stops nobody.
+  // A member that says nothing for so long is taken for gone.
   static constexpr absl::Duration kSilentAfter = absl::Seconds(5);
 
   struct Doors {
@@ -73,6 +73,11 @@ class Integrity {
   // From one thread.
   void Tick(absl::Time now, bool is_leader);
 
+  // By the latest reports.
+  bool IsFull(raft::MemberId member);
+  // Whether the other voters that are up and have disk space form a quorum.
+  bool OthersHaveSpace() { return QuorumHasSpace(/*without=*/self_); }
+
  private:
   struct Said {
     absl::Time at;
@@ -83,6 +88,7 @@ class Integrity {
   void NoteRoom(raft::MemberId member, const MemberReport& report);
   void LookAtHashes(bool is_leader);
   bool IsCorrupt() const;
+  bool QuorumHasSpace(raft::MemberId without);
   void LookAtRoom(absl::Time now);
   void TakeBackAlarms(absl::Time now, const std::map<raft::MemberId, Said>& said, bool heard_all);
   void LookAtTime(absl::Time now);
@@ -100,6 +106,7 @@ class Integrity {
   bool room_changed_ = false;            // somebody has said something else than before
   bool split_ = false;                   // seen, and there was no CORRUPT since
   absl::Time now_ = absl::InfinitePast();
+  absl::Time first_tick_ = absl::InfiniteFuture();
   absl::Time next_report_ = absl::InfinitePast();
   absl::Time leader_since_ = absl::InfiniteFuture();
   absl::Time next_check_ = absl::InfiniteFuture();

@@ -2,11 +2,13 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_format.h"
 #include "base/fault_point.h"
 #include "proto/etcd/rpc.pb.h"
+#include "raft/membership.h"
 #include "raft/quorum.h"
 #include "server/replica/apply/proposal_codec.h"
 #include "server/replica/errors.h"
@@ -21,6 +23,11 @@ constexpr uint64_t kPublishTicks = 2;
 constexpr uint64_t kMemberTicks = 2;
 constexpr uint64_t kLongestGoneDelayMs = 50;
 constexpr int kEarlyCampaigns = 3;
+
+bool IsPreVote(const raft::Message& message) {
+  const auto* request = std::get_if<raft::RequestVote>(&message.body);
+  return request != nullptr && request->pre_vote;
+}
 
 absl::Status ErrOf(raft::ConfChangeOutcome outcome) {
   switch (outcome) {
@@ -97,7 +104,17 @@ void Driver::Take(const raft::Message& message) {
       heartbeats_sent_.erase(sent);
     }
   }
-  parts_.replica->node().Step(message);
+  if (!Throttles(message)) parts_.replica->node().Step(message);
+}
+
+bool Driver::Throttles(const raft::Message& message) {
+  if (std::holds_alternative<raft::AppendEntries>(message.body)) return throttle_.entries;
+  if (std::holds_alternative<raft::ForwardedProposal>(message.body)) return throttle_.proposals;
+  if (!throttle_.heartbeats || !std::holds_alternative<raft::Heartbeat>(message.body)) return false;
+  const absl::Time now = parts_.clock.Now();
+  if (now < next_heartbeat_) return true;
+  next_heartbeat_ = now + options_.election_timeout / 3;
+  return false;
 }
 
 void Driver::TakeUnreachable(raft::MemberId peer) {
@@ -184,10 +201,37 @@ void Driver::RetryChanges() {
 }
 
 void Driver::TransferLeadership(raft::MemberId target, TransferDone done) {
-  Post([target, done = std::move(done)](Replica& replica) mutable {
+  Post([this, target, done = std::move(done)](Replica&) mutable {
     base::FaultPoint("member.before_transfer");
-    done(replica.node().TransferLeadership(target));
+    done(Transfer(target));
   });
+}
+
+raft::TransferOutcome Driver::Transfer(raft::MemberId target) {
+  raft::RawNode& node = parts_.replica->node();
+  if (node.soft_state().role != raft::Role::kLeader) return raft::TransferOutcome::kNotLeader;
+  if (parts_.is_full(target)) return raft::TransferOutcome::kNoTarget;
+  if (target == raft::kNoMember && std::ranges::any_of(node.conf_state().voters, parts_.is_full)) {
+    target = SuccessorWithSpace();
+  }
+  return node.TransferLeadership(target);
+}
+
+raft::MemberId Driver::SuccessorWithSpace() const {
+  const raft::Status status = parts_.replica->node().GetStatus();
+  raft::PeerStatus best;
+  for (const raft::PeerStatus& peer : status.peers) {
+    const bool in_sync = peer.state == raft::ProgressState::kReplicate && peer.recently_active &&
+                         !peer.store_needs_snapshot;
+    if (!in_sync || !raft::IsVoter(status.conf_state, peer.id) || parts_.is_full(peer.id)) continue;
+    if (peer.match_index > best.match_index) best = peer;
+  }
+  return best.id;
+}
+
+bool Driver::TransferToMemberWithSpace() {
+  const raft::MemberId successor = SuccessorWithSpace();
+  return successor != raft::kNoMember && Transfer(successor) == raft::TransferOutcome::kStarted;
 }
 
 void Driver::Restored(raft::SnapshotMeta meta, uint64_t epoch) {
@@ -271,8 +315,7 @@ void Driver::LeaveIfStoreIsBehind() {
   const raft::SoftState state = parts_.replica->node().soft_state();
   if (state.role != raft::Role::kLeader || state.handing_over) return;
   if (!parts_.replica->node().store_behind_log()) return;
-  [[maybe_unused]] const raft::TransferOutcome outcome =
-      parts_.replica->node().TransferLeadership(raft::kNoMember);
+  [[maybe_unused]] const raft::TransferOutcome outcome = Transfer(raft::kNoMember);
 }
 
 void Driver::DropOldEntries() {
@@ -282,6 +325,21 @@ void Driver::DropOldEntries() {
   if (first == before) return;
   base::FaultPoint("member.log_dropped");
   parts_.drop_log_before(first);
+}
+
+bool Driver::TrimLog() {
+  const raft::Status status = parts_.replica->node().GetStatus();
+  // The newest persisted entry stays: the WAL is only truncated before an entry that it holds.
+  if (status.persisted_index < parts_.replica->log().FirstIndex()) return false;
+  raft::Index last = std::min(parts_.durable_index(), status.persisted_index - 1);
+  for (const raft::PeerStatus& peer : status.peers) {
+    if (reachable(peer.id) && !peer.behind_log) last = std::min(last, peer.match_index);
+  }
+  parts_.replica->DropOldEntries(last, {.entries = 0, .bytes = 0});
+  const raft::Index first = parts_.replica->log().FirstIndex();
+  if (first == raft::Index{1}) return false;
+  parts_.drop_log_before(first);
+  return true;
 }
 
 // Not before our own no-op is applied: what an earlier leader promised is applied by then.
@@ -330,6 +388,7 @@ void Driver::Dispatch(Work work) {
   if (work.soft_state) OnSoftState(*work.soft_state);
   UpdateFacts();  // first: nobody may hear of a commit that our own facts do not show
   NoteHeartbeats(work.send);
+  if (throttle_.campaigns) std::erase_if(work.send, IsPreVote);
   if (!work.send.empty()) parts_.transport.Send(std::move(work.send));
   for (PersistJob& job : work.persist) {
     if (soft_state_.role == raft::Role::kLeader) NoteRevocations(job.entries);

@@ -55,6 +55,8 @@ class Driver {
     std::function<void()> on_tick = [] {};
     std::shared_ptr<MemberCounters> counters = std::make_shared<MemberCounters>();
     std::function<void(const raft::SoftState&)> on_soft_state = [](const raft::SoftState&) {};
+    // Whether that peer reports a full disk; leadership is not transferred to it.
+    std::function<bool(raft::MemberId)> is_full = [](raft::MemberId) { return false; };
   };
   struct Options {
     raft::MemberId self;
@@ -162,6 +164,20 @@ class Driver {
   // Hands out everything that follows from what was taken.
   void DispatchAll();
 
+  // Messages to drop while this member cannot store more. To raft that is a lossy network.
+  struct Throttle {
+    bool entries = false;    // incoming, which would pile up in memory
+    bool proposals = false;  // forwarded by followers, likewise
+    // Incoming, all but a few per election timeout: each response makes the leader resend entries.
+    bool heartbeats = false;
+    bool campaigns = false;  // outgoing pre-votes
+  };
+  void SetThrottle(Throttle throttle) { throttle_ = throttle; }
+  // False: no follower with disk space is in sync.
+  bool TransferToMemberWithSpace();
+  // Drops all entries that neither the store nor a reachable follower needs. False: there are none.
+  bool TrimLog();
+
   const Replica& replica() const { return *parts_.replica; }
   // Nothing is known against it: its link stands, or something has come since it was lost.
   bool reachable(raft::MemberId peer) const { return !unreachable_.contains(peer); }
@@ -169,6 +185,9 @@ class Driver {
  private:
   void Handle(Event& event);
   void Take(const raft::Message& message);
+  bool Throttles(const raft::Message& message);
+  raft::MemberId SuccessorWithSpace() const;
+  raft::TransferOutcome Transfer(raft::MemberId target);
   void TakeUnreachable(raft::MemberId peer);
   void TakeGone(raft::MemberId peer);
   void TakeLink(raft::MemberId peer);
@@ -211,6 +230,8 @@ class Driver {
   absl::Time led_since_ = absl::InfinitePast();  // when we heard of the leader that there is
   raft::SoftState soft_state_;
   Facts working_facts_;
+  Throttle throttle_;
+  absl::Time next_heartbeat_ = absl::InfinitePast();  // to pass the throttle
 
   absl::Time last_tick_ = absl::InfiniteFuture();
   std::map<raft::MemberId, absl::Time> heartbeats_sent_;  // not answered yet, the first of them

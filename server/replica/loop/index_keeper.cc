@@ -63,6 +63,12 @@ void IndexKeeper::Step(const Moment& moment) {
   busy_ = writing_ != nullptr;
 }
 
+void IndexKeeper::RemoveIfStale(const std::string& folder, int64_t compact_revision) {
+  const kv::ByteSource bytes = FileIn(files_, folder);
+  if (!bytes || kv::IndexFileReader(bytes).ReadRevision().value_or(0) >= compact_revision) return;
+  files_.Remove(PathIn(folder)).IgnoreError();
+}
+
 // Records that a start would have to read now.
 int64_t IndexKeeper::UnreadOf(const Moment& moment) {
   if (known_folder_ != moment.folder) {

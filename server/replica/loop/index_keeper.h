@@ -50,6 +50,8 @@ class IndexKeeper {
   bool Due(absl::Time now);
   // Looks, or writes the next piece.
   void Step(const Moment& moment);
+  // Removes a file that a compaction has made useless.
+  void RemoveIfStale(const std::string& folder, int64_t compact_revision);
 
  private:
   struct Writing {

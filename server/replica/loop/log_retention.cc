@@ -16,6 +16,12 @@ raft::Index FirstNeeded(const raft::Status& status) {
   return first;
 }
 
+size_t BytesAwaitingStore(const raft::MemoryLog& log, raft::Index durable,
+                          const LogRetention& retention) {
+  if (log.FirstIndex() <= durable) return 0;
+  return log.size_bytes() - std::min(log.size_bytes(), retention.bytes);
+}
+
 void DropOldEntries(raft::MemoryLog& log, raft::Index durable, raft::Index first_needed,
                     const LogRetention& retention) {
   const raft::Index last = std::min(durable, log.LastIndex());

@@ -19,10 +19,18 @@ struct LogRetention {
   uint64_t entries = 5000;
   size_t bytes = size_t{32} << 20;
   size_t most_bytes = size_t{256} << 20;
+  // When this much of the log waits for the store, the store is flushed.
+  size_t max_unflushed_bytes = size_t{32} << 20;
+  // When this much does, or the former and the store has no space, no further entries are taken.
+  size_t max_backlog_bytes = size_t{192} << 20;
 };
 
 // The first entry that some follower still needs from this leader's log; kMaxIndex: none.
 raft::Index FirstNeeded(const raft::Status& status);
+
+// The bytes beyond `retention` that `log` holds only because the store has not flushed them.
+size_t BytesAwaitingStore(const raft::MemoryLog& log, raft::Index durable,
+                          const LogRetention& retention);
 
 // Drops what may be dropped of `log`. `durable`: what the store cannot lose any more.
 void DropOldEntries(raft::MemoryLog& log, raft::Index durable, raft::Index first_needed,

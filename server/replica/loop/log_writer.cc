@@ -72,7 +72,13 @@ absl::Status LogWriter::DropOld() {
 }
 
 bool LogWriter::Step() {
-  for (PersistJob& job : queue_.TakeAll()) jobs_.push_back(std::move(job));
+  for (PersistJob& job : queue_.TakeAll()) {
+    if (job.number != raft::ReadyNumber{}) {
+      jobs_.push_back(std::move(job));
+    } else if (!storage::DieUnlessOk(DropOld(), "dropping old segments of the log")) {
+      return true;
+    }
+  }
   if (!write_ && jobs_.empty()) return false;
   while (write_ || !jobs_.empty()) {
     if (!write_) TakeNextWrite();

@@ -33,6 +33,9 @@ class LogWriter {
     first_kept_.store(first_kept.value(), std::memory_order_relaxed);
   }
 
+  // Does not leave that to the next write. Any thread.
+  void DropNow() { queue_.Push({}); }
+
   // For checkers: is shown each write once it is durable, before anybody else hears of it.
   using Observer = std::function<void(const PersistJob&)>;
   void SetObserver(Observer observer) { observer_ = std::move(observer); }

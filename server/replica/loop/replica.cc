@@ -7,6 +7,9 @@
 namespace pintle::server::replica {
 namespace {
 
+// Per write. Raft tolerates the loss of the rest, and a full disk may hold a write up for days.
+constexpr size_t kMaxHeldMessages = 10000;
+
 template <typename T>
 void MoveTo(std::vector<T>& target, std::vector<T>&& source) {
   if (target.empty()) {
@@ -56,7 +59,7 @@ void Replica::TakeReady(Work& work) {
     held_.push_back({ready.number, std::move(ready.messages_after_persist)});
   } else if (held_.empty()) {
     MoveTo(work.send, std::move(ready.messages_after_persist));
-  } else {
+  } else if (held_.back().messages.size() < kMaxHeldMessages) {
     MoveTo(held_.back().messages, std::move(ready.messages_after_persist));
   }
   MoveTo(work.apply, std::move(ready.committed_entries));

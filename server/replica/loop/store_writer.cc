@@ -6,6 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "base/fault_point.h"
+#include "base/status_macros.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -27,6 +28,21 @@ void StoreWriter::Waits(size_t bytes) {
 
 void StoreWriter::Tick() {
   if (something_waits_.exchange(false)) queue_.Push({});
+}
+
+void StoreWriter::RequestFlush() {
+  if (!flush_requested_.exchange(true)) queue_.Push({});
+}
+
+absl::StatusOr<bool> StoreWriter::WorkWhenIdle() {
+  if (flush_requested_) {
+    const absl::Status flushed = store_->Flush();
+    flush_requested_ = false;
+    PINTLE_RETURN_IF_ERROR(flushed);
+  }
+  PINTLE_ASSIGN_OR_RETURN(const bool more, doors_.idle(*store_));
+  if (more) queue_.Push({});
+  return false;
 }
 
 void StoreWriter::NoteRoom(bool room) {
@@ -51,6 +67,7 @@ bool StoreWriter::WriteNext() {
     const absl::Time begun = doors_.clock.Now();
     written = store_->WriteNext();
     if (written.ok() && *written) doors_.times.Observe(doors_.clock.Now() - begun);
+    if (written.ok() && !*written) written = WorkWhenIdle();
     if (written.ok() || absl::IsResourceExhausted(written.status())) NoteRoom(written.ok());
   }
   if (!written.ok() && !absl::IsResourceExhausted(written.status()))
@@ -61,6 +78,7 @@ bool StoreWriter::WriteNext() {
 void StoreWriter::Step() {
   queue_.TakeAll();
   while (WriteNext()) doors_.written();
+  if (!waits_for_room()) doors_.written();  // a flush also writes what waits
 }
 
 }  // namespace pintle::server::replica

@@ -33,6 +33,8 @@ class StoreWriter {
     std::function<void(std::weak_ptr<storage::WriteBehind> of, const absl::Status& why)> failed;
     // Less waits than before.
     std::function<void()> written;
+    // Background work, run when nothing waits to be written. True: there is more of it.
+    std::function<absl::StatusOr<bool>(storage::WriteBehind&)> idle;
   };
   explicit StoreWriter(Doors doors) : doors_(std::move(doors)) {}
 
@@ -44,6 +46,8 @@ class StoreWriter {
   // So much waits in the store's queue.
   void Waits(size_t bytes);
   void Tick();
+  // The store is flushed once all that waits is written.
+  void RequestFlush();
 
   // Writes all that waits.
   void Step();
@@ -52,6 +56,7 @@ class StoreWriter {
 
  private:
   bool WriteNext();
+  absl::StatusOr<bool> WorkWhenIdle();
   void NoteRoom(bool room);
 
   const Doors doors_;
@@ -60,6 +65,7 @@ class StoreWriter {
   std::shared_ptr<storage::WriteBehind> store_;
   std::atomic<bool> something_waits_{false};  // and nobody has been woken for it
   std::atomic<bool> waits_for_room_{false};
+  std::atomic<bool> flush_requested_{false};
 };
 
 }  // namespace pintle::server::replica

@@ -13,12 +13,13 @@ void RoomWatch::Look() {
     const absl::StatusOr<uint64_t> free = files_.FreeBytes(folder);
     if (!free.ok() || *free >= enough) continue;
     if (!low_.exchange(true)) {
-      spdlog::error("no space left: {} bytes are free in {}, writes are refused until there are {}",
-                    *free, folder, least_bytes_ + least_bytes_ / 2);
+      spdlog::error(
+          "no space left: {} bytes are free in {}, the disk counts as full until there are {}",
+          *free, folder, least_bytes_ + least_bytes_ / 2);
     }
     return;
   }
-  if (low_.exchange(false)) spdlog::info("there is space again: writes go on");
+  if (low_.exchange(false)) spdlog::info("there is disk space again");
 }
 
 }  // namespace pintle::server::replica
