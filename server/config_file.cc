@@ -66,19 +66,15 @@ std::string FileValue(const Flag& flag, const YAML::Node& node) {
 }
 
 // As etcd, which takes keys in any case, and passes over those that it does not know or that have
-// no value; but for misspelt ones, without which a member would listen elsewhere than it was told.
+// no value.
 absl::Status ApplyKey(Config& config, std::string_view name, const YAML::Node& node,
                       const std::string& spelled) {
   const Flag* flag = FindFlag(name);
-  const Flag* const meant = flag == nullptr ? NearestFlag(spelled) : nullptr;
-  if (meant != nullptr) {
-    return base::WithAdvice(
-        absl::FailedPreconditionError(absl::StrCat("unknown key '", spelled, "' in the file")),
-        absl::StrCat("did you mean ", std::string(meant->name), "?"));
-  }
   if (flag == nullptr) {
-    config.warnings.push_back(
-        absl::StrCat("--config-file: unknown key '", spelled, "' is ignored"));
+    std::string warning = absl::StrCat("--config-file: unknown key '", spelled, "' is ignored");
+    if (const Flag* meant = NearestFlag(spelled))
+      absl::StrAppend(&warning, "; did you mean ", std::string(meant->name), "?");
+    config.warnings.push_back(std::move(warning));
     return absl::OkStatus();
   }
   if (node.IsNull()) return absl::OkStatus();
@@ -122,6 +118,24 @@ absl::Status ApplyDiscovery(Config& config, const std::string& name, const YAML:
   return absl::OkStatus();
 }
 
+// Release d854916 ignored these keys whatever their value, and its files must keep working.
+bool IsLenient(std::string_view key) {
+  return key == "socket-options" || key == "discovery-config";
+}
+
+absl::Status ApplyTopLevelKey(Config& config, const std::string& key, const YAML::Node& node) {
+  try {
+    if (key == "client-transport-security" || key == "peer-transport-security")
+      return ApplyTls(config, key, node);
+    if (key == "socket-options")
+      return ApplyMap(config, key, node, [](const auto& option) { return "socket-" + option; });
+    if (key == "discovery-config") return ApplyDiscovery(config, key, node);
+    return ApplyKey(config, key, node, key);
+  } catch (const YAML::Exception& error) {
+    return absl::InvalidArgumentError(error.what());
+  }
+}
+
 absl::Status ApplyRoot(Config& config, const YAML::Node& root) {
   if (root.IsNull()) return absl::OkStatus();
   if (!root.IsMap()) {
@@ -129,15 +143,15 @@ absl::Status ApplyRoot(Config& config, const YAML::Node& root) {
   }
   for (const auto& item : root) {
     const std::string key = absl::AsciiStrToLower(item.first.as<std::string>());
-    if (key == "client-transport-security" || key == "peer-transport-security") {
-      PINTLE_RETURN_IF_ERROR(ApplyTls(config, key, item.second));
-    } else if (key == "socket-options") {
-      PINTLE_RETURN_IF_ERROR(ApplyMap(config, key, item.second,
-                                      [](const auto& option) { return "socket-" + option; }));
-    } else if (key == "discovery-config") {
-      PINTLE_RETURN_IF_ERROR(ApplyDiscovery(config, key, item.second));
-    } else {
-      PINTLE_RETURN_IF_ERROR(ApplyKey(config, key, item.second, key));
+    if (!IsLenient(key)) {
+      PINTLE_RETURN_IF_ERROR(ApplyTopLevelKey(config, key, item.second));
+      continue;
+    }
+    Config before = config;
+    if (const absl::Status status = ApplyTopLevelKey(config, key, item.second); !status.ok()) {
+      config = std::move(before);
+      config.warnings.push_back(
+          absl::StrCat("--config-file: key '", key, "' is ignored: ", status.message()));
     }
   }
   return absl::OkStatus();

@@ -102,6 +102,8 @@ std::vector<Flag> RowsWithoutEffect() {
   Flag interval = WithoutEffect("backend-batch-interval", "", kBbolt);
   interval.set = ShapeOf("0s", false);
   interval.duration = true;
+  Flag sampling = WithoutEffect("disable-log-sampling", "false", "every line is written", true);
+  sampling.set = nullptr;  // release d854916 started with any value in the file or the environment
   return {
       WithoutEffect("snapshot-count", "100000", kLog),
       WithoutEffect("compaction-sleep-interval", "10ms",
@@ -131,7 +133,7 @@ std::vector<Flag> RowsWithoutEffect() {
       WithoutEffect("experimental-enable-lease-checkpoint-persist", "true", kAlways, true),
       WithoutEffect("downgrade-check-time", "5s", "versions are compared all the time", false,
                     {"experimental-downgrade-check-time"}),
-      WithoutEffect("disable-log-sampling", "false", "every line is written", true),
+      sampling,
       WithoutEffect("raft-read-timeout", "5s", "members notice a lost peer by themselves"),
       WithoutEffect("raft-write-timeout", "5s", "members notice a lost peer by themselves"),
       WithoutEffect("warning-apply-duration", "100ms", "slow applies have a metric", false,

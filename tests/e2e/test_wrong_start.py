@@ -68,13 +68,10 @@ class WrongStart(unittest.TestCase):
         self.refused(self.flags(initial_cluster="m1=http://127.0.0.1:9"), "missing from --initial-advertise-peer-urls",
                      "both have to say the same")
 
-    def test_misspelt_flags_and_keys(self) -> None:
+    def test_misspelt_flag_and_missing_file(self) -> None:
         code, text = self.start("--dta-dir=x")
         self.assertEqual(code, 2)
         self.assertEqual(text.splitlines()[:2], ["flag provided but not defined: -dta-dir", "did you mean --data-dir?"])
-        with open(f"{self.folder}/file.yaml", "w", encoding="ascii") as file:
-            file.write("name: m1\nlisten-client-url: http://127.0.0.1:1\n")
-        self.refused(["--config-file=file.yaml"], "unknown key 'listen-client-url'", "did you mean listen-client-urls?")
         self.refused(["--config-file=none.yaml"], "open none.yaml: no such file", "")
 
     def test_certificates(self) -> None:

@@ -546,9 +546,22 @@ TEST_F(ConfigFile, SomeFlagsSitInOtherMaps) {
   EXPECT_TRUE(parsed->config.socket_reuse_port);
   EXPECT_TRUE(parsed->config.socket_reuse_address);
   EXPECT_TRUE(ParseFile("socket-options:\ndiscovery-config:\n  client:\n").ok());
-  for (const char* asked : {"token: x", "client:\n    endpoints: [http://a:1]"}) {
-    const auto refused = ParseFile(std::string("discovery-config:\n  ") + asked + "\n");
-    EXPECT_TRUE(absl::IsUnimplemented(refused.status())) << asked << refused.status();
+}
+
+TEST_F(ConfigFile, FilesThatStartedTheFirstReleaseOnlyWarn) {
+  for (const auto& [text, warning] : std::initializer_list<std::pair<const char*, const char*>>{
+           {"snapshot_count: 100", "'snapshot_count' is ignored; did you mean snapshot-count?"},
+           {"listen-client-url: [x]", "did you mean listen-client-urls?"},
+           {"socket-options: x", "key 'socket-options' is ignored"},
+           {"socket-options: {reuse-port: true, reuse-address: {a: b}}", "is ignored"},
+           {"discovery-config: {token: x}", "is unimplemented"},
+           {"discovery-config: {client: {endpoints: ['http://a:1']}}", "is unimplemented"},
+           {"disable-log-sampling: maybe", "has no effect"},
+           {"listen-peer-urls: http://127.1:2380", "is read as 127.0.0.1"}}) {
+    const auto parsed = ParseFile(text);
+    ASSERT_TRUE(parsed.ok()) << text << parsed.status();
+    EXPECT_THAT(parsed->config.warnings, testing::Contains(HasSubstr(warning))) << text;
+    EXPECT_FALSE(parsed->config.socket_reuse_port) << text;
   }
 }
 
