@@ -85,9 +85,11 @@ bool IsUnmappedRefusal(const Request&, const Told& pintle, const Told& etcd) {
 }
 
 bool IsForAnyUser(const Request& request, const Told& pintle, const Told& etcd) {
+  if (request.path == "/etcdserverpb.Auth/AuthStatus") {
+    return pintle.answer.ok() && IsRefusalOfAuth(MessageOf(etcd));
+  }
   return (request.path == "/etcdserverpb.Maintenance/Status" ||
-          request.path == "/etcdserverpb.Maintenance/Alarm" ||
-          request.path == "/etcdserverpb.Auth/AuthStatus") &&
+          request.path == "/etcdserverpb.Maintenance/Alarm") &&
          pintle.answer.ok() && MessageOf(etcd) == "etcdserver: permission denied";
 }
 
@@ -175,7 +177,7 @@ const std::vector<Difference>& KnownDifferences() {
        .releases = "3.5",
        .why =
            "3.5 keeps Status, AuthStatus and the list of alarms to root; etcd's main and we answer "
-           "every user",
+           "every user, and AuthStatus needs no login",
        .is = IsForAnyUser},
       {.name = "asked-of-nobody",
        .releases = "3.4",

@@ -192,6 +192,12 @@ TEST_F(AuthServiceTest, UsersMayWhatEveryUserMay) {
   EXPECT_EQ(As("w", "Lease/LeaseGrant", "ID: 5 TTL: 60"), "header { revision: 1 } ID: 5 TTL: 60");
 }
 
+TEST_F(AuthServiceTest, AuthStatusNeedsNoLoginButRejectsABadToken) {
+  Enable();
+  EXPECT_EQ(Ask("Auth/AuthStatus", ""), "header { revision: 1 } enabled: true authRevision: 11");
+  EXPECT_EQ(harness_.Ask("etcdserverpb.Auth/AuthStatus", "", Metadata("token", "bad")), kBadToken);
+}
+
 TEST_F(AuthServiceTest, UsersAndRolesAreShown) {
   EXPECT_EQ(Ask("Auth/AuthStatus", ""), "header { revision: 1 } authRevision: 1");
   Enable();

@@ -139,6 +139,7 @@ GATEWAY = [
     Difference(r"gateway kv/range '\{\"key\":\"YR==\"\}'", "3.4 3.5", "base64 whose last bits say nothing is refused by us"),
     Difference(r"gateway .* Authorization '[Bb]earer .*'", "3.4 3.5", "we take a token with the usual word before it, too",
                lambda ours, theirs: ours["status"] == 200 and theirs["status"] == 401),
+    Difference(r"gateway auth/status .* Authorization ''.*", "3.5", "AuthStatus needs no login from 3.7 on", statuses(200, 400)),
     # 3.4's gateway is the first version of its library.
     Difference(r"gateway (GET|HEAD|PUT|DELETE|PATCH) .*", "3.4", "3.4 says 405 in plain text", statuses(501, 405)),
     Difference(r"gateway .*", "3.4", "3.4 has 412 for FailedPrecondition, 3.5 and we have 400", is_old_code),

@@ -36,7 +36,7 @@ constexpr auto kTable = std::to_array<AuthRow>({
     {"/etcdserverpb.Maintenance/Downgrade", kRoot},
     {"/etcdserverpb.Auth/AuthEnable", kInside},
     {"/etcdserverpb.Auth/AuthDisable", kInside},
-    {"/etcdserverpb.Auth/AuthStatus", kUser},
+    {"/etcdserverpb.Auth/AuthStatus", kAnybody},  // as in etcd 3.7
     {"/etcdserverpb.Auth/Authenticate", kAnybody},
     // Hashing a password costs more than asking who wants it.
     {"/etcdserverpb.Auth/UserAdd", kRoot},
