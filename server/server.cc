@@ -151,6 +151,7 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(const Config& config,
         {{"compact-revision", revision}, {"took", absl::FormatDuration(took)}});
   };
   member.strict_reconfig_check = config.strict_reconfig_check;
+  member.max_learners = config.max_learners;
   member.force_new_cluster = config.force_new_cluster;
   member.peer_urls = config.initial_advertise_peer_urls;
   member.heartbeat_interval_ms = config.heartbeat_interval_ms;

@@ -153,7 +153,8 @@ MemberFacts Member::FactsFor(const MemberList& list, const raft::Status& status)
           .status = status,
           .strict = options_.strict_reconfig_check,
           .connected = [this](uint64_t id) { return driver_->reachable(raft::MemberId(id)); },
-          .own_store_usable = repair_->usable()};
+          .own_store_usable = repair_->usable(),
+          .max_learners = options_.max_learners};
 }
 
 // Replica thread, leader.

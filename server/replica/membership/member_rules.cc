@@ -8,7 +8,6 @@
 namespace pintle::server::replica {
 namespace {
 
-constexpr size_t kMostLearners = 1;
 // Joint configurations count members twice (raft::kMaxMembers).
 constexpr size_t kMostMembers = raft::kMaxMembers / 2 - 1;
 constexpr uint64_t kMostBehind = 500;
@@ -88,7 +87,7 @@ absl::Status CheckAdd(const MemberChange& change, const MemberFacts& facts) {
   if (list.Find(change.id) != nullptr || list.WasRemoved(change.id)) return ErrMemberIdExists();
   if (UrlsAreTaken(list, change)) return ErrPeerUrlsExist();
   const auto learners = std::ranges::count(list.members, true, &ClusterMember::is_learner);
-  if (change.learner && static_cast<size_t>(learners) >= kMostLearners) return ErrTooManyLearners();
+  if (change.learner && learners >= facts.max_learners) return ErrTooManyLearners();
   if (list.members.size() >= kMostMembers) return ErrInvalidConfChange();
   if (change.replaces == 0) return absl::OkStatus();
   const ClusterMember* replaced = list.Find(change.replaces);

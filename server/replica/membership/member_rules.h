@@ -20,6 +20,7 @@ struct MemberFacts {
   std::function<bool(uint64_t id)> connected;
   // The leader's own store can be used (store_repair.h).
   bool own_store_usable = true;
+  int64_t max_learners = 1;  // --max-learners
 };
 
 absl::Status CheckMemberChange(const MemberChange& change, const MemberFacts& facts);
