@@ -49,16 +49,18 @@ class Reporter {
 };
 
 absl::Status TakeOverFrom(storage::FileSystem& files, const takeover::Place& etcd,
-                          const Wait& wait) {
+                          int64_t max_learners, const Wait& wait) {
   std::random_device random;
   const storage::DataDirId fresh{.high = uint64_t{random()} << 32 | random(),
                                  .low = uint64_t{random()} << 32 | random()};
   Reporter reporter(wait);
-  PINTLE_ASSIGN_OR_RETURN(
-      const takeover::TakenOver taken,
-      takeover::TakeOver(files, etcd, fresh, [&](const char* what, uint64_t done, uint64_t all) {
-        return reporter.Report(what, done, all);
-      }));
+  PINTLE_ASSIGN_OR_RETURN(const takeover::TakenOver taken,
+                          takeover::TakeOver(
+                              files, etcd, fresh,
+                              [&](const char* what, uint64_t done, uint64_t all) {
+                                return reporter.Report(what, done, all);
+                              },
+                              max_learners));
   if (!taken.torn.empty()) {
     Log(spdlog::level::warn, "etcd's last write was cut short, and is left out as etcd would",
         {{"where", taken.torn}});
@@ -81,7 +83,7 @@ absl::StatusOr<Config> WithOwnFiles(const Config& config, const Wait& wait) {
   const takeover::Found found = takeover::Look(*files, etcd);
   if (found == takeover::Found::kNothingOfEtcd) return config;
   if (found == takeover::Found::kEtcd) {
-    PINTLE_RETURN_IF_ERROR(TakeOverFrom(*files, etcd, wait));
+    PINTLE_RETURN_IF_ERROR(TakeOverFrom(*files, etcd, config.max_learners, wait));
   } else {
     PINTLE_RETURN_IF_ERROR(takeover::CheckNewest(*files, etcd));
   }

@@ -42,11 +42,12 @@ absl::StatusOr<Noted> NotedIn(const backup::EtcdSnapshot& database) {
 class Opener {
  public:
   Opener(storage::FileSystem& files, const std::string& data_dir, const std::string& wal_dir,
-         const backup::StoppableProgress& progress)
+         const backup::StoppableProgress& progress, int64_t max_learners)
       : files_(files),
         data_dir_(data_dir),
         wal_folder_(wal_dir.empty() ? data_dir + "/member/wal" : wal_dir),
-        progress_(progress) {}
+        progress_(progress),
+        max_learners_(max_learners) {}
 
   absl::StatusOr<EtcdMember> Open() {
     PINTLE_RETURN_IF_ERROR(Lock());
@@ -56,6 +57,7 @@ class Opener {
     if (wal().first() > members_.as_of().index + 1 && wal().last() >= wal().first())
       return Contradiction("its log begins behind its newest snapshot");
     PINTLE_RETURN_IF_ERROR(OpenDatabase());
+    PINTLE_RETURN_IF_ERROR(NoteAcceptedMembers());
     PINTLE_RETURN_IF_ERROR(FindPosition());
     if (wal().hard_state().commit_index > std::max(wal().last(), member_.position.index))
       return Contradiction("its log ends before what it says is committed");
@@ -117,6 +119,16 @@ class Opener {
     return Contradiction("the database is older than the snapshot");
   }
 
+  absl::Status NoteAcceptedMembers() {
+    const auto note = [this](std::string_view id, std::string_view) {
+      members_.NoteAccepted(id);
+      return absl::OkStatus();
+    };
+    const backup::BoltReader& database = member_.database->database();
+    PINTLE_RETURN_IF_ERROR(database.ForEach(backup::kMembersBucket, note));
+    return database.ForEach(backup::kMembersRemovedBucket, note);
+  }
+
   std::optional<raft::EntryId> IdAt(raft::Index index) const {
     if (index == members_.as_of().index) return members_.as_of();
     if (index < wal().first() || index > wal().last()) return std::nullopt;
@@ -155,7 +167,8 @@ class Opener {
           "etcd's log changes several members at once at entry ", index.value(),
           ", which no release of etcd does. Restore a snapshot instead: pintle snapshot restore"));
     PINTLE_ASSIGN_OR_RETURN(const std::string data, wal().DataOf(index));
-    return members_.Apply(data);
+    // The flag may have changed since, so it decides only entries that the database lacks.
+    return members_.Apply(data, index.value() > noted_.index ? max_learners_ : 1);
   }
 
   // Back over what can be said in our log, and is applied already.
@@ -194,6 +207,7 @@ class Opener {
   const std::string& data_dir_;
   const std::string wal_folder_;
   const backup::StoppableProgress& progress_;
+  const int64_t max_learners_;
   EtcdMember member_;
   EtcdMembers members_;
   Noted noted_;
@@ -203,8 +217,9 @@ class Opener {
 
 absl::StatusOr<EtcdMember> OpenEtcdMember(storage::FileSystem& files, const std::string& data_dir,
                                           const std::string& wal_dir,
-                                          const backup::StoppableProgress& progress) {
-  return Opener(files, data_dir, wal_dir, progress).Open();
+                                          const backup::StoppableProgress& progress,
+                                          int64_t max_learners) {
+  return Opener(files, data_dir, wal_dir, progress, max_learners).Open();
 }
 
 uint64_t DatabaseVersion(storage::FileSystem& files, const std::string& data_dir) {

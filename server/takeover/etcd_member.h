@@ -44,7 +44,8 @@ struct EtcdMember {
 // `wal_dir`: etcd's; empty: in the data-dir.
 absl::StatusOr<EtcdMember> OpenEtcdMember(storage::FileSystem& files, const std::string& data_dir,
                                           const std::string& wal_dir,
-                                          const backup::StoppableProgress& progress);
+                                          const backup::StoppableProgress& progress,
+                                          int64_t max_learners = 1);
 
 // The newest transaction of the database: another one when etcd has run since. 0: there is none.
 uint64_t DatabaseVersion(storage::FileSystem& files, const std::string& data_dir);

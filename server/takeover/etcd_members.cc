@@ -16,9 +16,6 @@ namespace {
 
 using Json = nlohmann::json;
 
-// etcd's --max-learners by default.
-constexpr int64_t kMostLearners = 1;
-
 // raftpb.ConfChangeType.
 enum Change : uint64_t { kAddNode = 0, kRemoveNode = 1, kUpdateNode = 2, kAddLearnerNode = 3 };
 
@@ -143,19 +140,26 @@ bool EtcdMembers::Uses(const std::vector<std::string>& peer_urls, uint64_t but_f
   });
 }
 
-void EtcdMembers::Add(uint64_t id, const Member& member, bool promotes) {
-  const auto found = members_.find(id);
-  if (promotes) {
-    if (found != members_.end()) found->second.is_learner = false;
-    return;
-  }
-  if (found != members_.end() || Uses(member.peer_urls, id)) return;
-  const auto learners =
-      std::ranges::count_if(members_, [](const auto& other) { return other.second.is_learner; });
-  if (!member.is_learner || learners < kMostLearners) members_.emplace(id, member);
+void EtcdMembers::NoteAccepted(std::string_view id) {
+  if (const std::optional<uint64_t> number = MemberIdIn(std::string(id))) accepted_.insert(*number);
 }
 
-absl::Status EtcdMembers::Apply(std::string_view conf_change) {
+void EtcdMembers::Add(uint64_t id, const Member& member, int64_t max_learners) {
+  if (members_.contains(id) || Uses(member.peer_urls, id)) return;
+  const auto learners =
+      std::ranges::count_if(members_, [](const auto& other) { return other.second.is_learner; });
+  const bool accepted = !member.is_learner || learners < max_learners || accepted_.contains(id);
+  (accepted ? members_ : over_limit_).emplace(id, member);
+}
+
+// etcd proposes a promotion only for a learner that it has accepted.
+void EtcdMembers::Promote(uint64_t id) {
+  members_.insert(over_limit_.extract(id));
+  if (const auto found = members_.find(id); found != members_.end())
+    found->second.is_learner = false;
+}
+
+absl::Status EtcdMembers::Apply(std::string_view conf_change, int64_t max_learners) {
   base::ByteReader reader(conf_change);
   base::WireField field;
   uint64_t type = 0;
@@ -169,6 +173,7 @@ absl::Status EtcdMembers::Apply(std::string_view conf_change) {
   if (!reader.ok() || type > kAddLearnerNode) return Unreadable("change of members");
   if (id == 0 || removed_.contains(id)) return absl::OkStatus();
   if (type == kRemoveNode) {
+    over_limit_.erase(id);
     if (members_.erase(id) > 0) removed_.insert(id);
     return absl::OkStatus();
   }
@@ -176,8 +181,10 @@ absl::Status EtcdMembers::Apply(std::string_view conf_change) {
   if (!json.is_object()) return Unreadable("change of members");
   const Member member{.peer_urls = Texts(Child(json, "peerURLs")),
                       .is_learner = type == kAddLearnerNode};
-  if (type != kUpdateNode) {
-    Add(id, member, IsTrue(Child(json, "isPromote")));
+  if (type != kUpdateNode && IsTrue(Child(json, "isPromote"))) {
+    Promote(id);
+  } else if (type != kUpdateNode) {
+    Add(id, member, max_learners);
   } else if (const auto found = members_.find(id);
              found != members_.end() && !Uses(member.peer_urls, id)) {
     found->second.peer_urls = member.peer_urls;

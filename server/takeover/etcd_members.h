@@ -34,7 +34,11 @@ class EtcdMembers {
   // The snapshot's.
   const raft::EntryId& as_of() const { return as_of_; }
   // An entry with a change: a raftpb.ConfChange. One that etcd refuses at apply changes nothing.
-  absl::Status Apply(std::string_view conf_change);
+  // The log does not say which learners etcd rejected for exceeding --max-learners, so a learner
+  // beyond `max_learners` counts if NoteAccepted has named it or once it is promoted.
+  absl::Status Apply(std::string_view conf_change, int64_t max_learners = 1);
+  // `id`, in hexadecimal, is or was a member according to etcd's database.
+  void NoteAccepted(std::string_view id);
 
   raft::ConfState conf_state() const;
   // With ids, peer URLs, and whether they learn; sorted by id. Each says its name when it starts.
@@ -50,11 +54,14 @@ class EtcdMembers {
   absl::Status ParseMetadata(std::string_view metadata);
   absl::Status ParseStore(std::string_view json);
   bool Uses(const std::vector<std::string>& peer_urls, uint64_t but_for) const;
-  void Add(uint64_t id, const Member& member, bool promotes);
+  void Add(uint64_t id, const Member& member, int64_t max_learners);
+  void Promote(uint64_t id);
 
   raft::EntryId as_of_;
   std::map<uint64_t, Member> members_;
   std::set<uint64_t> removed_;
+  std::set<uint64_t> accepted_;
+  std::map<uint64_t, Member> over_limit_;
 };
 
 }  // namespace pintle::server::takeover

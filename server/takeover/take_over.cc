@@ -135,9 +135,11 @@ absl::Status CheckNewest(storage::FileSystem& files, const Place& etcd) {
 
 absl::StatusOr<TakenOver> TakeOver(storage::FileSystem& files, const Place& etcd,
                                    storage::DataDirId fresh,
-                                   const backup::StoppableProgress& progress) {
-  PINTLE_ASSIGN_OR_RETURN(const EtcdMember member,
-                          OpenEtcdMember(files, etcd.data_dir, etcd.wal_dir, progress));
+                                   const backup::StoppableProgress& progress,
+                                   int64_t max_learners) {
+  PINTLE_ASSIGN_OR_RETURN(
+      const EtcdMember member,
+      OpenEtcdMember(files, etcd.data_dir, etcd.wal_dir, progress, max_learners));
   Place unfinished = Beside(etcd);
   unfinished.data_dir = etcd.data_dir + kUnfinished;
   PINTLE_RETURN_IF_ERROR(RemoveUnfinished(files, unfinished));

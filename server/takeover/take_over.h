@@ -54,6 +54,7 @@ struct TakenOver {
 // Of kEtcd. `fresh`: the id of the new data-dir.
 absl::StatusOr<TakenOver> TakeOver(storage::FileSystem& files, const Place& etcd,
                                    storage::DataDirId fresh,
-                                   const backup::StoppableProgress& progress);
+                                   const backup::StoppableProgress& progress,
+                                   int64_t max_learners = 1);
 
 }  // namespace pintle::server::takeover

@@ -117,5 +117,17 @@ TEST(EtcdMembers, FollowTheChangesThatEtcdApplies) {
   EXPECT_FALSE(members.Apply(Change(kAdd, 7, "no JSON")).ok());
 }
 
+TEST(EtcdMembers, KeepLearnersThatEtcdAcceptedBeyondTheDefaultLimit) {
+  EtcdMembers members;
+  members.NoteAccepted("b");
+  for (const uint64_t id : {0xa, 0xb, 0xc, 0xd}) {
+    ASSERT_TRUE(members.Apply(Change(kAddLearner, id, At(std::to_string(id)))).ok());
+  }
+  ASSERT_TRUE(members.Apply(Change(kAdd, 0xc, R"({"isPromote":true})")).ok());
+  ASSERT_TRUE(members.Apply(Change(kAddLearner, 0xe, At("14")), /*max_learners=*/3).ok());
+  ASSERT_TRUE(members.Apply(Change(kAddLearner, 0xf, At("15")), /*max_learners=*/3).ok());
+  EXPECT_THAT(List(members), ElementsAre("10L 10", "11L 11", "12 12", "14L 14"));
+}
+
 }  // namespace
 }  // namespace pintle::server::takeover
