@@ -22,7 +22,7 @@ pintle_library(pintle_server_http_access
   PRIVATE_DEPS pintle_server_etcd absl::strings)
 
 pintle_library(pintle_server
-  SOURCES api_options.cc audit_file.cc etcd_files.cc listeners.cc membership.cc server.cc tls_policies.cc encryption_file.cc
+  SOURCES api_options.cc audit_file.cc etcd_files.cc listeners.cc membership.cc server.cc tls_policies.cc encryption_file.cc keyring_check.cc
   DEPS pintle_server_config pintle_server_http_access pintle_server_admin pintle_server_etcd pintle_server_kube pintle_server_page pintle_server_node
     pintle_server_peers pintle_server_leveldb pintle_server_takeover pintle_net
-  PRIVATE_DEPS pintle_asio)
+  PRIVATE_DEPS pintle_asio pintle_server_inspect)

@@ -390,6 +390,7 @@ void PrintUsage(std::ostream& out) {
          "flags)\n"
          "  pintle inspect         show what is in a member's files\n"
          "  pintle snapshot        save, look at and restore backups\n"
+         "  pintle rollback        convert a stopped member's data directory to etcd's format\n"
          "  pintle --version       say what this is, as etcd does\n"
          "\n"
          "A member alone:      pintle --data-dir /var/lib/pintle\n"

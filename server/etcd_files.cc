@@ -10,6 +10,8 @@
 #include "server/logging.h"
 #include "server/notify.h"
 #include "server/storage/file_system.h"
+#include "server/takeover/origin.h"
+#include "server/takeover/rollback.h"
 #include "server/takeover/take_over.h"
 
 namespace pintle::server {
@@ -77,22 +79,27 @@ absl::Status TakeOverFrom(storage::FileSystem& files, const takeover::Place& etc
 
 }  // namespace
 
-absl::StatusOr<Config> WithOwnFiles(const Config& config, const Wait& wait) {
+absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const Wait& wait) {
   const auto files = storage::MakePosixFileSystem();
   const takeover::Place etcd{config.data_dir, config.wal_dir};
+  PINTLE_RETURN_IF_ERROR(takeover::CheckNoPendingRollback(*files, etcd.data_dir));
   const takeover::Found found = takeover::Look(*files, etcd);
-  if (found == takeover::Found::kNothingOfEtcd) return config;
-  if (found == takeover::Found::kEtcd) {
-    PINTLE_RETURN_IF_ERROR(TakeOverFrom(*files, etcd, config.max_learners, wait));
-  } else {
-    PINTLE_RETURN_IF_ERROR(takeover::CheckNewest(*files, etcd));
+  // Look cannot see into a directory that belongs to another user, so test the directory itself.
+  if (!files->Exists(takeover::Beside(etcd).data_dir))
+    PINTLE_RETURN_IF_ERROR(takeover::RemoveMigratedGuard(*files, etcd.data_dir));
+  if (found == takeover::Found::kNothingOfEtcd) {
+    PINTLE_RETURN_IF_ERROR(takeover::SetAsideEmptyEtcdData(*files, etcd.data_dir));
+    return OwnFiles{config, takeover::Guard(etcd, std::nullopt)};
   }
+  if (found == takeover::Found::kEtcd)
+    PINTLE_RETURN_IF_ERROR(TakeOverFrom(*files, etcd, config.max_learners, wait));
+  PINTLE_ASSIGN_OR_RETURN(const raft::Index migrated_at, takeover::CheckOrigin(*files, etcd));
   Config own = config;
   const takeover::Place place = takeover::Beside(etcd);
   own.data_dir = place.data_dir;
   own.wal_dir = place.wal_dir;
   own.initial_cluster_state = "existing";
-  return own;
+  return OwnFiles{own, takeover::Guard(etcd, migrated_at)};
 }
 
 }  // namespace pintle::server

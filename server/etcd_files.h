@@ -9,10 +9,14 @@
 #include "absl/status/statusor.h"
 #include "server/config.h"
 #include "server/membership.h"
+#include "server/takeover/guard.h"
 
 namespace pintle::server {
 
-// For whoever opens the member's files: `config`, with the folders that they lie in.
-absl::StatusOr<Config> WithOwnFiles(const Config& config, const Wait& wait);
+struct OwnFiles {
+  Config config;  // with the directories that hold the member's own files
+  takeover::Guard guard;
+};
+absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const Wait& wait);
 
 }  // namespace pintle::server

@@ -23,6 +23,7 @@
 #include "server/logging.h"
 #include "server/notify.h"
 #include "server/server.h"
+#include "server/takeover/rollback_main.h"
 #include "server/version.h"
 
 extern char** environ;
@@ -168,7 +169,7 @@ int Serve(const Config& config) {
 int Main(int argc, char** argv) {
   const std::string_view verb = argc > 1 ? argv[1] : "";
   const bool tool = verb == "controllers" || verb == "inspect" || verb == "snapshot" ||
-                    verb == "certs" || verb == "kubeconfig" || verb == "page";
+                    verb == "certs" || verb == "kubeconfig" || verb == "page" || verb == "rollback";
   OpenEarlyLog(tool ? LogReader::kPerson : LogReader::kMachine);
   if (verb == "controllers") {
     return client::controllers::ControllersMain(argc - 1, argv + 1);
@@ -176,6 +177,7 @@ int Main(int argc, char** argv) {
   if (verb == "certs") return keyring::CertsMain(argc - 1, argv + 1);
   if (verb == "kubeconfig") return keyring::KubeconfigMain(argc - 1, argv + 1);
   if (verb == "page") return keyring::PageMain(argc - 1, argv + 1);
+  if (verb == "rollback") return takeover::RollbackMain(argc - 1, argv + 1);
   if (verb == "inspect") {
     return inspect::InspectMain(argc - 1, argv + 1);
   }

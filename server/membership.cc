@@ -15,23 +15,12 @@
 #include "server/replica/peers/peer_join.h"
 #include "server/storage/data_dir.h"
 #include "server/storage/file_system.h"
+#include "server/takeover/layout.h"
 
 namespace pintle::server {
 namespace {
 
 constexpr absl::Duration kJoinPatience = absl::Seconds(30);
-
-// What a data-dir that has been used says. Whether it may be used is DataDir::Claim's.
-std::optional<storage::DataDirIdentity> IdentityIn(const std::string& data_dir) {
-  const std::unique_ptr<storage::FileSystem> files = storage::MakePosixFileSystem();
-  for (const char* name : {"/member/identity", "/member/identity.copy"}) {
-    const absl::StatusOr<std::string> text = files->ReadWhole(data_dir + name);
-    if (!text.ok()) continue;
-    const absl::StatusOr<storage::DataDirIdentity> identity = storage::ParseIdentity(*text);
-    if (identity.ok()) return *identity;
-  }
-  return std::nullopt;
-}
 
 replica::Join QuestionTo(const Config& config, const std::shared_ptr<net::TlsPolicy>& tls,
                          const Wait& wait) {
@@ -72,7 +61,8 @@ absl::StatusOr<Membership> MembershipOf(const Config& config,
                                         const std::shared_ptr<net::TlsPolicy>& tls,
                                         const Wait& wait) {
   const bool existing = config.initial_cluster_state == "existing";
-  const std::optional<storage::DataDirIdentity> identity = IdentityIn(config.data_dir);
+  const std::optional<storage::DataDirIdentity> identity =
+      takeover::IdentityIn(*storage::MakePosixFileSystem(), config.data_dir);
   if (!identity) {
     PINTLE_RETURN_IF_ERROR(CheckInitialCluster(config));
     PINTLE_RETURN_IF_ERROR(TryListening(config));

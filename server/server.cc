@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <functional>
 #include <thread>
 #include <utility>
 
@@ -24,6 +25,7 @@
 #include "server/file_limits.h"
 #include "server/flags.h"
 #include "server/http_access.h"
+#include "server/keyring_check.h"
 #include "server/kube/kube_face.h"
 #include "server/listeners.h"
 #include "server/logging.h"
@@ -447,13 +449,16 @@ Server::~Server() { Stop(); }
 absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, MustStop must_stop,
                                                       Wait wait) {
   const FileLimits files = RaiseFileLimit();
+  PINTLE_RETURN_IF_ERROR(CheckKeyringFitsData(config));
   PINTLE_RETURN_IF_ERROR(KeepCertificates(config));
   PINTLE_ASSIGN_OR_RETURN(TlsPolicies tls, MakeTlsPolicies(config));
   PINTLE_ASSIGN_OR_RETURN(std::shared_ptr<EncryptionFile> encryption,
                           EncryptionFile::Open(config.api.encryption_provider_config));
-  PINTLE_ASSIGN_OR_RETURN(const Config own, WithOwnFiles(config, wait));
-  PINTLE_ASSIGN_OR_RETURN(replica::ReplicaOptions options,
-                          ReplicaOptionsOf(own, files, tls.peers, std::move(must_stop), wait));
+  PINTLE_ASSIGN_OR_RETURN(const OwnFiles own, WithOwnFiles(config, wait));
+  PINTLE_ASSIGN_OR_RETURN(
+      replica::ReplicaOptions options,
+      ReplicaOptionsOf(own.config, files, tls.peers, std::move(must_stop), wait));
+  options.member.wal.before_append = std::bind_front(&takeover::Guard::BeforeAppend, own.guard);
   options.wait_for_room = std::move(wait);
   Log(spdlog::level::info, "starting an etcd server",
       {{"name", config.name}, {"data-dir", config.data_dir}, {"etcd-version", ReportedVersion()}});

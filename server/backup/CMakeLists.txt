@@ -5,7 +5,7 @@ pintle_library(pintle_server_backup_file
   PRIVATE_DEPS nlohmann_json::nlohmann_json OpenSSL::Crypto)
 
 pintle_library(pintle_server_restore
-  SOURCES restore.cc store_filler.cc
+  SOURCES restore.cc store_filler.cc guard_file.cc
   DEPS pintle_server_backup_file pintle_server_leveldb)
 
 # The verb.

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "raft/membership.h"
+#include "server/backup/guard_file.h"
 #include "server/backup/store_filler.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/store/leveldb_backend.h"
@@ -62,6 +63,7 @@ absl::StatusOr<Restored> MakeDataDir(storage::FileSystem& files, const std::stri
   };
   PINTLE_ASSIGN_OR_RETURN(const Restored restored, FillStore(*backend, snapshot, beginning, go_on));
   PINTLE_RETURN_IF_ERROR(MakeLog(files, *dir, raft::EncodeConfChange(beginning.conf_state, {})));
+  PINTLE_RETURN_IF_ERROR(WriteGuardFile(files, path + kNativeGuard));
   return restored;
 }
 

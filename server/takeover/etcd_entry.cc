@@ -16,7 +16,6 @@ using replica::RequestKind;
 // etcdserverpb.Request itself, which has its method there.
 constexpr uint32_t kIdField = 1;
 constexpr uint32_t kV2Field = 2;
-constexpr uint32_t kHeaderField = 100;
 
 struct Request {
   uint32_t field = 0;  // 0: none, or an entry of the v2 API

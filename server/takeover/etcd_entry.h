@@ -18,6 +18,8 @@
 
 namespace pintle::server::takeover {
 
+inline constexpr uint32_t kHeaderField = 100;  // of an InternalRaftRequest
+
 // Errors: FAILED_PRECONDITION, with the entry and what to do: a change of members, a password that
 // only etcd 3.4 would hash, a request that is not known.
 absl::StatusOr<raft::Entry> Translated(const raft::EntryId& id, EtcdEntryType type,

@@ -41,6 +41,9 @@ struct EtcdMember {
   std::vector<replica::ClusterMember> members;
 };
 
+// A progress callback that does nothing.
+inline absl::Status Unreported(const char*, uint64_t, uint64_t) { return absl::OkStatus(); }
+
 // `wal_dir`: etcd's; empty: in the data-dir.
 absl::StatusOr<EtcdMember> OpenEtcdMember(storage::FileSystem& files, const std::string& data_dir,
                                           const std::string& wal_dir,

@@ -13,12 +13,6 @@
 namespace pintle::server::takeover {
 namespace {
 
-constexpr uint64_t kMetadataRecord = 1;
-constexpr uint64_t kEntryRecord = 2;
-constexpr uint64_t kStateRecord = 3;
-constexpr uint64_t kChecksumRecord = 4;
-constexpr uint64_t kSnapshotRecord = 5;
-
 constexpr uint64_t kMostIndex = INT64_MAX;  // one can count on from there
 constexpr size_t kLengthBytes = 8;
 constexpr uint64_t kLengthMask = (uint64_t{1} << 56) - 1;

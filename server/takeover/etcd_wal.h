@@ -29,6 +29,13 @@
 
 namespace pintle::server::takeover {
 
+// Types of walpb.Record.
+inline constexpr uint64_t kMetadataRecord = 1;
+inline constexpr uint64_t kEntryRecord = 2;
+inline constexpr uint64_t kStateRecord = 3;
+inline constexpr uint64_t kChecksumRecord = 4;
+inline constexpr uint64_t kSnapshotRecord = 5;
+
 // raftpb.EntryType.
 enum class EtcdEntryType : uint8_t { kNormal = 0, kConfChange = 1, kConfChangeV2 = 2 };
 

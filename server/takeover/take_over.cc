@@ -6,31 +6,21 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "base/fault_point.h"
 #include "base/status_macros.h"
 #include "raft/membership.h"
 #include "server/backup/store_filler.h"
-#include "server/storage/log/checked_text.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/store/leveldb_backend.h"
 #include "server/takeover/etcd_entry.h"
 #include "server/takeover/etcd_member.h"
+#include "server/takeover/origin.h"
 
 namespace pintle::server::takeover {
 namespace {
 
-constexpr char kOurs[] = "/pintle";
 constexpr char kUnfinished[] = "/pintle.unfinished";
 constexpr size_t kWriteBytes = size_t{4} << 20;
-
-std::string NotePath(const Place& etcd) { return etcd.data_dir + kOurs + "/etcd"; }
-
-// The line that another run of etcd changes.
-std::string NoteText(uint64_t database_version) {
-  return storage::WithChecksum(
-      absl::StrFormat("made of etcd's database, transaction %d\n", database_version));
-}
 
 // Entries go to the disk some megabytes at a time.
 class LogFiller {
@@ -99,39 +89,17 @@ absl::StatusOr<backup::Restored> MakeDataDir(storage::FileSystem& files, const P
 
 // Of an attempt that was cut short, or failed.
 absl::Status RemoveUnfinished(storage::FileSystem& files, const Place& unfinished) {
-  PINTLE_RETURN_IF_ERROR(files.RemoveFolder(unfinished.data_dir));
-  return unfinished.wal_dir.empty() ? absl::OkStatus() : files.RemoveFolder(unfinished.wal_dir);
+  const std::string& log = unfinished.wal_dir;
+  if (!log.empty()) {
+    // Without an unfinished attempt, the log belongs to data that the operator has moved away.
+    PINTLE_RETURN_IF_ERROR(files.Exists(unfinished.data_dir)
+                               ? files.RemoveFolder(log)
+                               : MoveIfPresent(files, log, UnusedPath(files, log + ".previous")));
+  }
+  return files.RemoveFolder(unfinished.data_dir);
 }
 
 }  // namespace
-
-Place Beside(const Place& etcd) {
-  return {.data_dir = etcd.data_dir + kOurs,
-          .wal_dir = etcd.wal_dir.empty() ? "" : etcd.wal_dir + kOurs};
-}
-
-Found Look(storage::FileSystem& files, const Place& etcd) {
-  const std::string member = etcd.data_dir + "/member";
-  if (files.Exists(Beside(etcd).data_dir + "/member")) return Found::kTakenOver;
-  if (files.Exists(member + "/identity") || files.Exists(member + "/identity.copy"))
-    return Found::kNothingOfEtcd;
-  return files.Exists(member + "/snap") || files.Exists(member + "/wal") ? Found::kEtcd
-                                                                         : Found::kNothingOfEtcd;
-}
-
-absl::Status CheckNewest(storage::FileSystem& files, const Place& etcd) {
-  const uint64_t now = DatabaseVersion(files, etcd.data_dir);
-  const absl::StatusOr<std::string> noted = files.ReadWhole(NotePath(etcd));
-  // Nobody needs etcd's files any more; a note that is lost says nothing.
-  if (now == 0 || !noted.ok() || !storage::IsIntact(*noted) || *noted == NoteText(now))
-    return absl::OkStatus();
-  const std::string ours = Beside(etcd).data_dir;
-  return absl::FailedPreconditionError(absl::StrCat(
-      "etcd has run on ", etcd.data_dir,
-      " since Pintle took it over, so that there are two newest "
-      "states. To go on with etcd's, remove ",
-      ours, " on every member; to go on with Pintle's, move ", etcd.data_dir, "/member away"));
-}
 
 absl::StatusOr<TakenOver> TakeOver(storage::FileSystem& files, const Place& etcd,
                                    storage::DataDirId fresh,
@@ -146,8 +114,7 @@ absl::StatusOr<TakenOver> TakeOver(storage::FileSystem& files, const Place& etcd
   absl::StatusOr<backup::Restored> made = MakeDataDir(files, unfinished, member, fresh, progress);
   if (made.ok()) {
     base::FaultPoint("takeover.made");
-    absl::Status done = storage::WriteDurably(files, unfinished.data_dir + "/etcd",
-                                              NoteText(DatabaseVersion(files, etcd.data_dir)));
+    absl::Status done = RecordOrigin(files, etcd, unfinished.data_dir, member.position.index);
     if (done.ok()) done = files.Rename(unfinished.data_dir, Beside(etcd).data_dir);
     if (done.ok()) done = files.SyncFolder(etcd.data_dir);
     if (!done.ok()) made = done;

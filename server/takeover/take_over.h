@@ -1,8 +1,8 @@
 // TakeOver: a member of ours goes on where an etcd member has stopped, with the same data-dir.
 //
-//   <data-dir>/member/            etcd's: never written to, and the way back
+//   <data-dir>/member/            etcd's files, which are never changed
 //   <data-dir>/pintle/            ours, as docs/formats/data-dir.md has it
-//   <data-dir>/pintle/etcd        text: which database of etcd's it was made of
+//   <data-dir>/pintle/etcd*       which of etcd's databases it was made of (origin.h)
 //   <data-dir>/pintle.unfinished/ what is being made; begun anew after a crash
 //   <wal-dir>/pintle/             our log, with --wal-dir
 //
@@ -21,27 +21,9 @@
 #include "server/backup/restore.h"
 #include "server/storage/data_dir.h"
 #include "server/storage/file_system.h"
+#include "server/takeover/layout.h"
 
 namespace pintle::server::takeover {
-
-// Where the files of a member lie.
-struct Place {
-  std::string data_dir;
-  std::string wal_dir;  // empty: in the data-dir
-};
-
-// Ours, beside etcd's.
-Place Beside(const Place& etcd);
-
-enum class Found {
-  kNothingOfEtcd,  // ours alone, or nothing
-  kEtcd,           // etcd's alone
-  kTakenOver,      // both
-};
-Found Look(storage::FileSystem& files, const Place& etcd);
-
-// Of kTakenOver. FAILED_PRECONDITION: etcd has run since, and ours is older.
-absl::Status CheckNewest(storage::FileSystem& files, const Place& etcd);
 
 struct TakenOver {
   uint64_t cluster_id = 0;

@@ -22,6 +22,10 @@
 #include "server/replica/membership/member_list.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/store/leveldb_backend.h"
+#include "server/takeover/etcd_member.h"
+#include "server/takeover/guard.h"
+#include "server/takeover/origin.h"
+#include "server/takeover/rollback.h"
 #include "tests/takeover/etcd_log.h"
 
 namespace pintle::server::takeover {
@@ -126,7 +130,7 @@ TEST_F(TakeOverTest, TheMemberIsWhoItWasAndHasWhatItHad) {
   EXPECT_EQ(taken->content.revision, 3);
   EXPECT_THAT(Names(), ElementsAre("member", "pintle"));
   EXPECT_EQ(Look(*files_, etcd_), Found::kTakenOver);
-  EXPECT_TRUE(CheckNewest(*files_, etcd_).ok());
+  EXPECT_TRUE(CheckOrigin(*files_, etcd_).ok());
 
   const auto dir = storage::DataDir::Claim(*files_, Beside(etcd_).data_dir,
                                            {EtcdLog::kCluster, EtcdLog::kMember}, {});
@@ -168,14 +172,60 @@ TEST_F(TakeOverTest, RefusesItsOlderCopyWhenEtcdHasRunSince) {
   std::string checksum;
   base::AppendFixed64(checksum, backup::BoltChecksum(meta.substr(0, 56)));
   bytes.replace(16, 64, meta.replace(56, 8, checksum));
-  std::ofstream(database_, std::ios::binary) << bytes;
-  const absl::Status refused = CheckNewest(*files_, etcd_);
+  std::ofstream(database_ + ".new", std::ios::binary) << bytes;
+  std::filesystem::rename(database_ + ".new", database_);
+  const absl::Status refused = CheckOrigin(*files_, etcd_).status();
   EXPECT_TRUE(absl::IsFailedPrecondition(refused));
   EXPECT_THAT(std::string(refused.message()), HasSubstr("etcd has run on " + folder_ + " since"));
   // The way back may be thrown away.
   std::filesystem::remove_all(folder_ + "/member");
-  EXPECT_TRUE(CheckNewest(*files_, etcd_).ok());
+  EXPECT_TRUE(CheckOrigin(*files_, etcd_).ok());
   EXPECT_EQ(Look(*files_, etcd_), Found::kTakenOver);
+}
+
+TEST_F(TakeOverTest, RecognisesTheDatabaseByContent) {
+  ASSERT_TRUE(Take().ok());
+  std::filesystem::rename(database_, database_ + ".first");
+  WriteDatabase(2);
+  EXPECT_TRUE(CheckOrigin(*files_, etcd_).ok());
+  std::filesystem::rename(database_, database_ + ".second");
+  WriteDatabase(3);  // with the same transaction number
+  EXPECT_TRUE(absl::IsFailedPrecondition(CheckOrigin(*files_, etcd_).status()));
+}
+
+TEST_F(TakeOverTest, GuardsOnlyWhenEtcdsFilesMayBeOutdated) {
+  using enum replica::RequestKind;
+  ASSERT_TRUE(Take().ok());
+  const auto guards = [this](uint64_t base, const std::vector<raft::Entry>& entries) {
+    Guard guard(etcd_, *CheckOrigin(*files_, etcd_));
+    EXPECT_TRUE(guard.BeforeAppend(*files_, raft::Index(base), entries).ok());
+    return std::filesystem::remove(folder_ + "/proxy");
+  };
+  const auto entry = [](uint64_t request_id, replica::RequestKind kind) {
+    return raft::Entry{.payload = replica::EncodeProposal(request_id, kind, "")};
+  };
+  EXPECT_FALSE(guards(kApplied, {entry(0, kPut), entry(1, kAuthenticate), entry(1, kCompaction),
+                                 entry(1, kLeaseCheckpoint), entry(1, kMemberAttributes)}));
+  for (const auto kind : {kPut, kTxn, kLeaseGrant, kLeaseRevoke, kAuthUserAdd, kAlarm}) {
+    EXPECT_TRUE(guards(0, {entry(1, kind)}));
+  }
+  EXPECT_TRUE(guards(0, {raft::Entry{.kind = raft::EntryKind::kConfChange}}));
+  EXPECT_TRUE(guards(kApplied + 1, {}));
+  std::filesystem::remove_all(folder_ + "/member");
+  EXPECT_TRUE(guards(0, {}));
+}
+
+TEST_F(TakeOverTest, RollbackKeepsTheVoteAndTheUncommittedTail) {
+  ASSERT_TRUE(Take().ok());
+  const auto previous = RollBack(*files_, etcd_);
+  ASSERT_TRUE(previous.ok()) << previous.status();
+  EXPECT_THAT(Names(), ElementsAre("before-rollback", "member"));
+  const auto member = OpenEtcdMember(*files_, folder_, "", kGoOn);
+  ASSERT_TRUE(member.ok()) << member.status();
+  EXPECT_EQ(member->wal->hard_state(),
+            (raft::HardState{raft::Term(2), raft::MemberId(EtcdLog::kMember), raft::Index(4)}));
+  ASSERT_EQ(member->wal->last(), raft::Index(5));
+  EXPECT_THAT(*member->wal->DataOf(raft::Index(5)), testing::StartsWith(Put("three")));
 }
 
 TEST_F(TakeOverTest, WhatGoesWrongLeavesNothing) {

@@ -22,7 +22,7 @@ MAY_INCLUDE = [
                         "server/backup/", "server/config.h", "server/flag_setters.h", "server/membership.h",
                         "server/parse_tool.h"]),
     ("server/takeover/", ["base/", "raft/", "kv/", "server/storage/", "server/replica/", "server/backup/",
-                          "server/takeover/"]),
+                          "server/takeover/", "server/inspect/overlay_file_system.h", "server/parse_tool.h"]),
     ("server/storage/", ["base/", "proto/", "raft/types.h", "raft/entry.h", "raft/log_storage.h", "raft/memory_log.h",
                          "kv/backend.h", "kv/types.h", "server/storage/"]),
     ("server/replica/", ["base/", "raft/", "kv/", "watch/", "proto/", "net/event_loop.h", "net/executor.h", "net/listen.h",

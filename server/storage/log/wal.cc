@@ -108,6 +108,12 @@ absl::StatusOr<std::unique_ptr<Wal>> Wal::Open(FileSystem& files, std::string fo
   }
   std::unique_ptr<Wal> wal(new Wal(files, std::move(folder), identity, std::move(options)));
   PINTLE_RETURN_IF_ERROR(wal->Recover(applied, contents));
+  if (const auto& hook = wal->options_.before_append) {
+    // A store that is ahead of the log holds entries that the log never had.
+    const raft::Index skipped =
+        applied.index > wal->last_.index ? applied.index : contents.base.index;
+    PINTLE_RETURN_IF_ERROR(hook(files, skipped, contents.entries));
+  }
   return wal;
 }
 
@@ -230,6 +236,8 @@ absl::Status Wal::StartSegment(size_t least_bytes) {
 
 absl::Status Wal::Append(const std::optional<raft::HardState>& hard_state,
                          std::span<const raft::Entry> entries, bool sync) {
+  if (options_.before_append)
+    PINTLE_RETURN_IF_ERROR(Final(options_.before_append(files_, {}, entries)));
   if (FollowOn(entries)) return WriteBatch(hard_state, entries, sync);
   const std::vector<raft::Entry> last_ones = WithoutReplaced(entries);
   return WriteBatch(hard_state, last_ones, sync);
@@ -374,6 +382,8 @@ absl::Status Wal::TruncateBefore(raft::Index first_kept) {
 absl::Status Wal::ResetTo(raft::EntryId base, std::string members,
                           const std::optional<raft::HardState>& hard_state) {
   PINTLE_RETURN_IF_ERROR(failed_);
+  if (options_.before_append)
+    PINTLE_RETURN_IF_ERROR(Final(options_.before_append(files_, base.index, {})));
   const raft::EntryId old_base = std::exchange(base_, base);
   const raft::EntryId old_last = std::exchange(last_, base);
   const std::deque<raft::EntryId> old_terms = std::exchange(terms_, {});

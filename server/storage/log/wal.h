@@ -26,6 +26,7 @@
 #include <atomic>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -64,6 +65,11 @@ struct WalOptions {
   std::string witness_path;
   // No thread: segments are made when they are needed, by whoever appends (the simulator).
   bool prepare_inline = false;
+  // Called with the entries that Open returns, and with new ones before they are written. `base`
+  // is the last entry that is skipped (Open, ResetTo), else 0. An error fails that call. May be
+  // null.
+  std::function<absl::Status(FileSystem&, raft::Index base, std::span<const raft::Entry>)>
+      before_append = nullptr;
 };
 
 class SegmentPreparer;

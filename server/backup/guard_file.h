@@ -1,0 +1,24 @@
+// Guard files: regular files under names where etcd expects a directory, so that an etcd that is
+// started on Pintle's data exits instead of serving old or no data (docs/formats/data-dir.md).
+//
+// Only their presence matters; the text is for operators. Any thread. Errors: the disk's.
+#pragma once
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "server/storage/file_system.h"
+
+namespace pintle::server::backup {
+
+// In a data directory that Pintle created. It is moved and deleted together with the data.
+inline constexpr char kNativeGuard[] = "/member/snap";
+// In a migrated one. etcd rejects this name with or without member/, which may be deleted.
+inline constexpr char kMigratedGuard[] = "/proxy";
+
+// Durable when it returns OK. Needs no data block, so it works on a full disk. Idempotent.
+absl::Status WriteGuardFile(storage::FileSystem& files, const std::string& path);
+// False for an unrelated file of that name.
+bool IsGuardFile(storage::FileSystem& files, const std::string& path);
+
+}  // namespace pintle::server::backup

@@ -1,0 +1,100 @@
+#include "server/takeover/layout.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "base/status_macros.h"
+#include "server/backup/etcd_schema.h"
+#include "server/backup/etcd_snapshot.h"
+
+namespace pintle::server::takeover {
+namespace {
+
+constexpr char kOurs[] = "/pintle";
+
+// As a regular file, member/snap is the guard.
+bool HasSnapDirectory(storage::FileSystem& files, const std::string& data_dir) {
+  return files.Exists(data_dir + "/member/snap/");
+}
+
+// member/wal may also be Pintle's --wal-dir; only etcd's segment names have a dash.
+bool HasEtcdLog(storage::FileSystem& files, const std::string& data_dir) {
+  const auto names = files.List(data_dir + "/member/wal");
+  return names.ok() && std::ranges::any_of(*names, [](const std::string& name) {
+           return name.ends_with(".wal") && name.find('-') != std::string::npos;
+         });
+}
+
+bool IsUnusedDatabase(storage::FileSystem& files, const std::string& path) {
+  if (!files.LockUnchanged(path).ok()) return false;
+  const auto snapshot = backup::EtcdSnapshot::Open(files, path, backup::HashCheck::kSkipped,
+                                                   [](const char*, uint64_t, uint64_t) {});
+  const auto stop = [](std::string_view, std::string_view) { return absl::CancelledError(); };
+  return snapshot.ok() && (*snapshot)->database().ForEach(backup::kKeyBucket, stop).ok();
+}
+
+}  // namespace
+
+Place Beside(const Place& etcd) {
+  return {.data_dir = etcd.data_dir + kOurs,
+          .wal_dir = etcd.wal_dir.empty() ? "" : etcd.wal_dir + kOurs};
+}
+
+Found Look(storage::FileSystem& files, const Place& etcd) {
+  const std::string member = etcd.data_dir + "/member";
+  if (files.Exists(Beside(etcd).data_dir + "/member")) return Found::kTakenOver;
+  if (files.Exists(member + "/identity") || files.Exists(member + "/identity.copy"))
+    return Found::kNothingOfEtcd;
+  return HasSnapDirectory(files, etcd.data_dir) || files.Exists(member + "/wal")
+             ? Found::kEtcd
+             : Found::kNothingOfEtcd;
+}
+
+std::optional<storage::DataDirIdentity> IdentityIn(storage::FileSystem& files,
+                                                   const std::string& data_dir) {
+  for (const char* name : {"/member/identity", "/member/identity.copy"}) {
+    const absl::StatusOr<std::string> text = files.ReadWhole(data_dir + name);
+    if (!text.ok()) continue;
+    const absl::StatusOr<storage::DataDirIdentity> identity = storage::ParseIdentity(*text);
+    if (identity.ok()) return *identity;
+  }
+  return std::nullopt;
+}
+
+absl::Status CheckNoEtcdData(storage::FileSystem& files, const std::string& data_dir) {
+  if (!HasSnapDirectory(files, data_dir) && !HasEtcdLog(files, data_dir)) return absl::OkStatus();
+  if (IsUnusedDatabase(files, data_dir + "/member/snap/db")) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrFormat(
+      "%1$s/member holds etcd's files beside Pintle's: there are two sets of data, and neither was "
+      "changed. To keep Pintle's data, move snap and wal out of %1$s/member; to use etcd's, move "
+      "everything else out of it on every member",
+      data_dir));
+}
+
+absl::Status SetAsideEmptyEtcdData(storage::FileSystem& files, const std::string& data_dir) {
+  PINTLE_RETURN_IF_ERROR(CheckNoEtcdData(files, data_dir));
+  if (!HasSnapDirectory(files, data_dir)) return absl::OkStatus();
+  const auto set_aside = [&files](const std::string& path) {
+    return MoveIfPresent(files, path, UnusedPath(files, path + ".unused"));
+  };
+  if (HasEtcdLog(files, data_dir)) PINTLE_RETURN_IF_ERROR(set_aside(data_dir + "/member/wal"));
+  return set_aside(data_dir + "/member/snap");
+}
+
+std::string UnusedPath(storage::FileSystem& files, const std::string& stem) {
+  std::string path = stem;
+  for (int number = 2; files.Exists(path); ++number) path = absl::StrCat(stem, "-", number);
+  return path;
+}
+
+absl::Status MoveIfPresent(storage::FileSystem& files, const std::string& from,
+                           const std::string& to) {
+  if (!files.Exists(from)) return absl::OkStatus();
+  PINTLE_RETURN_IF_ERROR(files.Rename(from, to));
+  PINTLE_RETURN_IF_ERROR(files.SyncFolder(storage::ParentOf(to)));
+  return files.SyncFolder(storage::ParentOf(from));
+}
+
+}  // namespace pintle::server::takeover

@@ -1,0 +1,149 @@
+#include "server/takeover/origin.h"
+
+#include <sys/stat.h>
+
+#include <memory>
+#include <optional>
+#include <sstream>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "base/hash64.h"
+#include "base/status_macros.h"
+#include "server/backup/guard_file.h"
+#include "server/storage/log/checked_text.h"
+#include "server/takeover/etcd_member.h"
+
+namespace pintle::server::takeover {
+namespace {
+
+// Relative to Pintle's directory.
+constexpr char kOriginFile[] = "/etcd.origin";
+constexpr char kTransactionFile[] = "/etcd";  // the only record that release e2d60fe knows
+constexpr char kTaggedFile[] = "/etcd.outdated";
+// Relative to etcd's.
+constexpr char kTagFile[] = "/member/outdated";
+constexpr char kDatabaseFile[] = "/member/snap/db";
+
+struct Origin {
+  uint64_t position = 0;
+  uint64_t hash = 0;
+  std::string stamp;
+};
+
+std::string TransactionText(uint64_t transaction) {
+  return storage::WithChecksum(
+      absl::StrFormat("made of etcd's database, transaction %d\n", transaction));
+}
+
+// Changes whenever the content may have.
+std::string StampOf(const std::string& path) {
+  struct stat info {};
+  if (stat(path.c_str(), &info) != 0) return "none";
+  return absl::StrFormat("%d-%d-%d.%09d", info.st_ino, info.st_size, info.st_ctim.tv_sec,
+                         info.st_ctim.tv_nsec);
+}
+
+absl::StatusOr<uint64_t> HashOf(storage::FileSystem& files, const std::string& path) {
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<storage::File> file, files.OpenForRead(path));
+  std::string chunk(size_t{1} << 20, '\0');
+  uint64_t hash = 0;
+  for (uint64_t offset = 0;; offset += chunk.size()) {
+    PINTLE_ASSIGN_OR_RETURN(const size_t size, file->ReadAt(offset, chunk.size(), chunk.data()));
+    if (size == 0) return hash;
+    hash = base::Hash64({chunk.data(), size}, hash);
+  }
+}
+
+absl::Status WriteOrigin(storage::FileSystem& files, const std::string& own_dir,
+                         const Origin& origin) {
+  return storage::WriteDurably(
+      files, own_dir + kOriginFile,
+      storage::WithChecksum(absl::StrFormat("position %d\nhash %016x\nstamp %s\n", origin.position,
+                                            origin.hash, origin.stamp)));
+}
+
+std::optional<Origin> ReadOrigin(storage::FileSystem& files, const std::string& own_dir) {
+  const absl::StatusOr<std::string> text = files.ReadWhole(own_dir + kOriginFile);
+  if (!text.ok() || !storage::IsIntact(*text)) return std::nullopt;
+  Origin origin;
+  std::string label;
+  std::istringstream in(*text);
+  in >> label >> origin.position >> label >> std::hex >> origin.hash >> label >> origin.stamp;
+  return in ? std::optional(origin) : std::nullopt;
+}
+
+absl::Status TwoStates(const Place& etcd) {
+  const Place own = Beside(etcd);
+  return absl::FailedPreconditionError(absl::StrFormat(
+      "etcd has run on %1$s since Pintle migrated it, or %1$s/member was restored or replaced: "
+      "there are two sets of data, and neither was changed. To use the data in member, move "
+      "%2$s%3$s out of the data directory on every member; to keep Pintle's data, move "
+      "%1$s/member out of it",
+      etcd.data_dir, own.data_dir, own.wal_dir.empty() ? "" : " and " + own.wal_dir));
+}
+
+// Release e2d60fe recorded no hash, which leaves the transaction number and the IDs to compare.
+absl::StatusOr<raft::Index> AdoptOrigin(storage::FileSystem& files, const Place& etcd) {
+  const std::string own_dir = Beside(etcd).data_dir;
+  const uint64_t transaction = DatabaseVersion(files, etcd.data_dir);
+  if (transaction == 0) return raft::Index();
+  if (files.ReadWhole(own_dir + kTransactionFile).value_or("") != TransactionText(transaction))
+    return TwoStates(etcd);
+  const absl::StatusOr<EtcdMember> member =
+      OpenEtcdMember(files, etcd.data_dir, etcd.wal_dir, Unreported);
+  const std::optional<storage::DataDirIdentity> own = IdentityIn(files, own_dir);
+  if (member.ok() && own &&
+      (member->wal->cluster_id() != own->cluster_id ||
+       member->wal->member_id() != own->member_id)) {
+    return TwoStates(etcd);
+  }
+  const raft::Index position = member.ok() ? member->position.index : raft::Index();
+  const absl::Status recorded = RecordOrigin(files, etcd, own_dir, position);
+  if (!absl::IsResourceExhausted(recorded)) PINTLE_RETURN_IF_ERROR(recorded);
+  return position;
+}
+
+}  // namespace
+
+absl::Status RecordOrigin(storage::FileSystem& files, const Place& etcd, const std::string& own_dir,
+                          raft::Index position) {
+  const std::string database = etcd.data_dir + kDatabaseFile;
+  Origin origin{.position = position.value(), .stamp = StampOf(database)};
+  PINTLE_ASSIGN_OR_RETURN(origin.hash, HashOf(files, database));
+  PINTLE_RETURN_IF_ERROR(WriteOrigin(files, own_dir, origin));
+  return storage::WriteDurably(files, own_dir + kTransactionFile,
+                               TransactionText(DatabaseVersion(files, etcd.data_dir)));
+}
+
+absl::StatusOr<raft::Index> CheckOrigin(storage::FileSystem& files, const Place& etcd) {
+  const std::string own_dir = Beside(etcd).data_dir;
+  const std::string database = etcd.data_dir + kDatabaseFile;
+  if (IdentityIn(files, etcd.data_dir)) return TwoStates(etcd);  // from pintle snapshot restore
+  // A restore by root may be unreadable, and must not look like a deleted directory.
+  const absl::Status readable = files.FileSize(database).status();
+  if (absl::IsNotFound(readable)) return raft::Index();
+  PINTLE_RETURN_IF_ERROR(readable);
+  if (files.Exists(own_dir + kTaggedFile) && !files.Exists(etcd.data_dir + kTagFile))
+    return TwoStates(etcd);
+  std::optional<Origin> origin = ReadOrigin(files, own_dir);
+  if (!origin) return AdoptOrigin(files, etcd);
+  if (const std::string stamp = StampOf(database); stamp != origin->stamp) {
+    PINTLE_ASSIGN_OR_RETURN(const uint64_t hash, HashOf(files, database));
+    if (hash != origin->hash) return TwoStates(etcd);
+    origin->stamp = stamp;
+    WriteOrigin(files, own_dir, *origin).IgnoreError();  // only saves time at the next start
+  }
+  return raft::Index(origin->position);
+}
+
+absl::Status MarkOriginOutdated(storage::FileSystem& files, const Place& etcd) {
+  if (files.Exists(etcd.data_dir + kDatabaseFile)) {
+    absl::Status tagged = backup::WriteGuardFile(files, etcd.data_dir + kTagFile);
+    if (absl::IsPermissionDenied(tagged)) return absl::OkStatus();  // etcd's files may be read-only
+    if (!tagged.ok()) return tagged;
+  }
+  return backup::WriteGuardFile(files, Beside(etcd).data_dir + kTaggedFile);
+}
+
+}  // namespace pintle::server::takeover

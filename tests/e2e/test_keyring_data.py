@@ -1,0 +1,84 @@
+"""A keyring of several members is rejected on an unrelated single member's data, and accepted on a cluster of one that is
+intended. Runs in a network namespace, because a keyring implies the default ports."""
+
+import glob
+import os
+import signal
+import unittest
+
+import harness
+from harness import deploy, wait_for
+from machines import can_make_them, enter
+from test_backup import ServerTest, run
+from test_take_over import files_in, tools_of
+
+PEER = "https://127.0.0.1:2380"
+
+
+@unittest.skipUnless(can_make_them(), "needs root and network namespaces")
+class KeyringDataTest(ServerTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.tools = tools_of("3.5")
+        enter()
+
+    def setUp(self):
+        super().setUp()
+        run(deploy.BINARY, "certs", "--out", self.folder, "m1=127.0.0.1", "m2=127.0.0.2", "m3=127.0.0.3")
+        self.keyring = "--keyring=" + self.path("m1.keyring")
+
+    def start(self, data, *flags, binary=deploy.BINARY):
+        """Returns once it has a quorum by itself."""
+        process = deploy.Process(data, self.folder, [binary, "--data-dir=" + self.path(data), "--election-timeout=500",
+                                                     "--listen-metrics-urls=http://127.0.0.1:2381", *flags])
+        process.start()
+        self.addCleanup(process.stop)
+        wait_for("a leader", lambda: process.pid() is None or deploy.http_get("http://127.0.0.1:2381/health")[0] == 200, 60)
+        self.assertIsNotNone(process.pid(), process.log_tail())
+        if binary == deploy.BINARY:
+            wait_for("the member list", lambda: glob.glob(self.path(data) + "/**/peers", recursive=True), 60)
+        return process
+
+    def rejected(self, data):
+        before = files_in(self.path(data))
+        done = run(deploy.BINARY, "--data-dir=" + self.path(data), self.keyring, check=False, timeout=30)
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stderr, "unrelated single member.*pintle snapshot save")
+        self.assertEqual(files_in(self.path(data)), before)
+
+    def test_unrelated_data_is_rejected_and_can_be_kept_as_advised(self):
+        self.start("data").stop(signal.SIGKILL)
+        self.rejected("data")
+        single = self.start("data")
+        run(deploy.BINARY, "snapshot", "save", self.path("backup"), "--endpoints=127.0.0.1:2379")
+        single.stop()
+        self.rejected("data")
+        self.start("data", self.keyring, "--initial-cluster=m1=" + PEER).stop()
+        self.rejected("data")
+        for program in (deploy.BINARY, self.tools.offline):
+            restored = os.path.basename(program)
+            run(program, "snapshot", "restore", self.path("backup"), "--data-dir=" + self.path(restored), "--name=m1",
+                "--initial-cluster=m1=" + PEER, "--initial-advertise-peer-urls=" + PEER)
+            for _ in range(2):
+                self.start(restored, self.keyring).stop()
+
+    def test_single_etcd_is_rejected_before_and_after_its_migration(self):
+        for binary in (self.tools.etcd, deploy.BINARY):
+            self.start("data", binary=binary).stop()
+            self.rejected("data")
+
+    def test_single_member_may_grow_its_own_keyring_but_not_take_another(self):
+        own = "--keyring=" + self.path("own/m1.keyring")
+        run(deploy.BINARY, "certs", "--out", self.path("own"), "m1=127.0.0.1")
+        self.start("data", own).stop()
+        self.rejected("data")
+        run(deploy.BINARY, "certs", own, "--out", self.path("grown"), "m1=127.0.0.1", "m2=127.0.0.2")
+        self.start("data", "--keyring=" + self.path("grown/m1.keyring"))
+
+    def test_shrunken_cluster_starts(self):
+        self.start("data", self.keyring, "--force-new-cluster").stop()
+        self.start("data", self.keyring)
+
+
+if __name__ == "__main__":
+    harness.main()
