@@ -2,6 +2,7 @@
 answers down, test_data.py wants the same ones from later versions."""
 
 import base64
+import hashlib
 import json
 import os
 import sys
@@ -22,6 +23,9 @@ BACKUP = "backup.db"  # of the cluster of three, beside its data-dirs
 CHECKPOINTED_LEASE = "7001"
 CHECKPOINTED_TTL = 100_000
 CHECKPOINT_SECONDS = 300
+ENCRYPTION = "encryption.yaml"  # of the cluster `encrypted`, beside its data directory
+WIDGETS = "/apis/example.com/v1/namespaces/default/widgets"
+SECRETS = "/api/v1/namespaces/default/secrets"
 MEMBER_LEASE_TTL = "15"
 
 
@@ -53,6 +57,18 @@ class KeptCluster(Cluster):
         said = {f"--advertise-client-urls={self.client_url(i)}": f"--advertise-client-urls=http://m{i + 1}.invalid:2379"}
         program, *arguments = super().member_arguments(i)
         return ["env", "-C", self.folder, os.path.abspath(program), *(said.get(a, a) for a in arguments)]
+
+
+def token_flag(folder: str) -> str:
+    """Makes the API accept API_TOKEN."""
+    tokens = os.path.join(folder, "tokens")
+    with open(tokens, "w", encoding="ascii") as file:
+        file.write(f"{API_TOKEN},root,1,system:masters\n")
+    return f"--api-token-auth-file={tokens}"
+
+
+def widget(name: str, size: int) -> dict[str, Any]:
+    return {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": name}, "spec": {"size": size}}
 
 
 class Member:
@@ -94,6 +110,22 @@ class Member:
         request = urllib.request.Request(self.api_url + path, headers={"Authorization": "Bearer " + API_TOKEN})
         with urllib.request.urlopen(request, timeout=60) as answer:
             return answer.read().decode()
+
+    def create(self, path: str, body: dict[str, Any]) -> int:
+        """The HTTP status."""
+        request = urllib.request.Request(self.api_url + path, json.dumps(body).encode(), {"Content-Type": "application/json"})
+        try:
+            with urllib.request.urlopen(request, timeout=60) as answer:
+                return int(answer.status)
+        except urllib.error.HTTPError as error:
+            return error.code
+
+    def sample(self, revision: int) -> dict[str, Any]:
+        """For the cluster `indexed`, which is too large to record whole: the key count, and a digest of both ends."""
+        def get(start: str, **more: Any) -> dict[str, Any]:
+            return self.without_header("kv/range", key=encoded(start), range_end=encoded("l"), revision=str(revision), **more)
+        ends = [get("k", limit="1000"), get("k099000")]
+        return {"count": ends[0]["count"], "sha256": hashlib.sha256(json.dumps(ends, sort_keys=True).encode()).hexdigest()}
 
     def pairs_at(self, revision: int) -> dict[str, dict[str, Any]]:
         answer = self.ask("kv/range", **EVERYTHING, revision=str(revision))

@@ -6,8 +6,8 @@ import subprocess
 import sys
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-# The first release: what it wrote opens in every later version, and what it runs can be upgraded in place.
-COMMIT = "d854916"
+# Oldest first. Their data opens in every later version, and their clusters can be upgraded in place.
+RELEASES = ("d854916", "e2d60fe")
 
 
 def build(folder: str, *targets: str, options: tuple[str, ...] = ()) -> None:

@@ -2,18 +2,21 @@
 """Data-dirs that released versions have left (data/<commit>, by make_data) open with this one: every answer is the one that was
 written down then, again after a restart, by when this version has written the files; and they can be written to."""
 
+import glob
 import json
 import lzma
 import os
+import re
 import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import kept
+import released
 from kept import ROOT_USER, KeptCluster, encoded, first_difference, member
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
@@ -29,13 +32,15 @@ class DataTest(unittest.TestCase):
         path = os.path.join(kept.DATA, commit, name)
         shutil.unpack_archive(path + ".tar.xz", folder)
         with lzma.open(path + ".json.xz", "rt", encoding="utf-8") as file:
-            return folder, json.load(file)
+            told = json.load(file)
+        # These follow the running members' ports, and a GET is always current. The lists cover them at the old revision.
+        objects = told.get("content", {}).get("objects", {})
+        for path in [path for path in objects if re.search("/default/endpoint(slice)?s/kubernetes", path)]:
+            del objects[path]
+        return folder, told
 
-    def cluster(self, folder: str, size: int, knows_users: bool = False) -> KeptCluster:
-        tokens = os.path.join(folder, "tokens")
-        with open(tokens, "w", encoding="ascii") as file:
-            file.write(f"{kept.API_TOKEN},root,1,system:masters\n")
-        cluster = KeptCluster(folder, size, extra=[f"--api-token-auth-file={tokens}"] if knows_users else [])
+    def cluster(self, folder: str, size: int, *flags: str) -> KeptCluster:
+        cluster = KeptCluster(folder, size, extra=flags)
         self.addCleanup(cluster.stop)
         return cluster
 
@@ -69,7 +74,7 @@ class DataTest(unittest.TestCase):
     def check_data_dirs(self, commit: str, name: str) -> None:
         folder, told = self.unpack(commit, name)
         user = ROOT_USER if told["content"]["auth"].get("enabled") else None
-        cluster = self.cluster(folder, len(told["ids"]), knows_users=user is not None)
+        cluster = self.cluster(folder, len(told["ids"]), *([kept.token_flag(folder)] if user else []))
         for _ in range(2):
             cluster.start()
             self.compare_members(cluster, told, user)
@@ -95,10 +100,45 @@ class DataTest(unittest.TestCase):
         its_own = {key: now[key] for key in ("cluster", "members")}
         self.compare({**told["content"], **its_own}, now)
 
-    def for_every_release(self, check: Callable[..., None], *arguments: str) -> None:
-        commits = os.listdir(kept.DATA)
-        self.assertTrue(commits)
-        for commit in commits:
+    def twice(self, cluster: KeptCluster) -> Iterator[kept.Member]:
+        """On the release's files, then on those that this version has written."""
+        for _ in range(2):
+            cluster.stop()
+            cluster.start()
+            yield member(cluster, 0)
+
+    def check_indexed(self, commit: str) -> None:
+        folder, told = self.unpack(commit, "indexed")
+        self.assertTrue(glob.glob(folder + "/m1.etcd/member/store-*/index"))
+        for one in self.twice(self.cluster(folder, 1)):
+            self.assertEqual({revision: one.sample(int(revision)) for revision in told}, told)
+        self.assertTrue(os.path.isfile(folder + "/m1.etcd/member/snap"), "the guard against etcd")
+
+    def check_migrated(self, commit: str) -> None:
+        folder, told = self.unpack(commit, "migrated")
+        cluster = self.cluster(folder, 1)
+        # Without the API nothing new is written, so the guard must come from the release's own writes.
+        process = cluster.members[0]
+        process.arguments = [a for a in process.arguments if not a.startswith("--api-")]
+        for one in self.twice(cluster):
+            self.assertTrue(os.path.isfile(folder + "/m1.etcd/proxy"), "the guard against etcd")
+            self.compare(told["content"], one.content(told["content"]["revision"], []))
+        member(cluster, 0).ask("auth/enable")
+        self.check_permissions(cluster)
+
+    def check_encrypted(self, commit: str) -> None:
+        folder, told = self.unpack(commit, "encrypted")
+        content = told["content"]
+        for one in self.twice(self.cluster(folder, 1, "--api-encryption-provider-config=" + kept.ENCRYPTION)):
+            self.compare(content, one.content(content["revision"], content["objects"]))
+        stored = one.pairs_at(content["revision"])
+        for provider in ("aescbc", "secretbox", "aesgcm"):
+            self.assertTrue(stored["/registry/secrets/default/" + provider]["value"].startswith("k8s:enc:" + provider))
+            self.assertIn(encoded("under " + provider), one.object_text(f"{kept.SECRETS}/{provider}"))
+        self.assertEqual([one.create(kept.WIDGETS, kept.widget("new", size)) for size in (11, 10)], [422, 201])
+
+    def for_every_release(self, check: Callable[..., None], *arguments: str, since: str = released.RELEASES[0]) -> None:
+        for commit in released.RELEASES[released.RELEASES.index(since):]:
             with self.subTest(commit):
                 check(commit, *arguments)
 
@@ -110,6 +150,15 @@ class DataTest(unittest.TestCase):
 
     def test_backup(self) -> None:
         self.for_every_release(self.check_backup)
+
+    def test_index_file(self) -> None:
+        self.for_every_release(self.check_indexed, since="e2d60fe")
+
+    def test_migrated_from_etcd(self) -> None:
+        self.for_every_release(self.check_migrated, since="e2d60fe")
+
+    def test_crds_and_encrypted_secrets(self) -> None:
+        self.for_every_release(self.check_encrypted, since="e2d60fe")
 
 
 if __name__ == "__main__":
