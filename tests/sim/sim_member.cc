@@ -131,13 +131,14 @@ MemberOptions SimMember::Options() {
   options.hub = {.window_bytes = settings_.watch_window_bytes};
   options.open_backend =
       [this](const std::string& folder) -> absl::StatusOr<std::unique_ptr<kv::Backend>> {
-    auto backend =
-        server::storage::LeveldbBackend::Open({.directory = folder,
-                                               .files = &disk_,
-                                               .write_buffer_bytes = settings_.write_buffer_bytes,
-                                               .block_cache_bytes = 65536,
-                                               .flush_on_close = false,
-                                               .wait_for_background = true});
+    auto backend = server::storage::LeveldbBackend::Open(
+        {.directory = folder,
+         .files = &disk_,
+         .write_buffer_bytes = settings_.write_buffer_bytes,
+         .block_cache_bytes = 65536,
+         .max_manifest_growth_bytes = settings_.manages_space ? 2048 : UINT64_MAX,
+         .flush_on_close = false,
+         .wait_for_background = true});
     // What a crash alone leaves behind can be opened.
     if (!frozen_ && absl::IsDataLoss(backend.status()) && !Excuses(backend.status())) {
       hooks_.broken(absl::StrCat("member ", place_, " finds damage that nobody has done: ",

@@ -5,6 +5,9 @@ pintle_test(storage_test
   THREADED)
 
 pintle_test(leveldb_backend_test
-  SOURCES leveldb_backend_test.cc
-  DEPS pintle_server_leveldb
+  SOURCES leveldb_backend_test.cc store_reopen_test.cc
+  DEPS pintle_server_leveldb pintle_server_write_behind
   THREADED)
+# ThreadSanitizer sees the key comparisons in Debian's LevelDB, but not the atomics of its lock-free memtable.
+set_tests_properties(leveldb_backend_test PROPERTIES
+  ENVIRONMENT_MODIFICATION TSAN_OPTIONS=string_append::intercept_memcmp=0)

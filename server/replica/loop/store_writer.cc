@@ -41,6 +41,7 @@ absl::StatusOr<bool> StoreWriter::WorkWhenIdle() {
     PINTLE_RETURN_IF_ERROR(flushed);
   }
   PINTLE_ASSIGN_OR_RETURN(const bool more, doors_.idle(*store_));
+  PINTLE_RETURN_IF_ERROR(store_->ReopenIfNeeded());
   if (more) queue_.Push({});
   return false;
 }

@@ -74,17 +74,6 @@ absl::StatusOr<std::string> ReadOne(leveldb::DB& db, const leveldb::ReadOptions&
   return value;
 }
 
-absl::Status ReadRange(leveldb::DB& db, leveldb::ReadOptions options, std::string_view first,
-                       std::string_view last,
-                       const std::function<bool(std::string_view, std::string_view)>& visit) {
-  options.fill_cache = false;
-  const std::unique_ptr<leveldb::Iterator> at(db.NewIterator(options));
-  for (at->Seek(ToSlice(first)); at->Valid() && ToView(at->key()) < last; at->Next()) {
-    if (!visit(ToView(at->key()), ToView(at->value()))) break;
-  }
-  return ToStatus(at->status(), first);  // damaged blocks are passed over, and only named here
-}
-
 absl::StatusOr<std::string> ValueOf(const LeveldbState::Value& value, std::string_view key) {
   if (value != nullptr) return *value;
   return absl::NotFoundError(absl::StrCat("no key ", absl::CHexEscape({key.data(), key.size()})));
@@ -104,7 +93,15 @@ class TableReader : public kv::BackendReader {
       std::string_view first, std::string_view last,
       const std::function<bool(std::string_view, std::string_view)>& visit) const override {
     const Turn turn(env_);
-    return ReadRange(db_, options_, first, last, visit);
+    leveldb::ReadOptions options = options_;
+    options.fill_cache = false;
+    const std::unique_ptr<leveldb::Iterator> at(db_.NewIterator(options));
+    for (at->Seek(ToSlice(first)); at->Valid() && ToView(at->key()) < last; at->Next()) {
+      // A successor may have removed a table, and the caller resumes there after the last key.
+      if (env_.frozen() && !at->status().ok()) break;
+      if (!visit(ToView(at->key()), ToView(at->value()))) break;
+    }
+    return ToStatus(at->status(), first);  // damaged blocks are passed over, and only named here
   }
 
  private:
@@ -185,6 +182,7 @@ absl::Status LeveldbBackend::CheckNothingIsLost() const {
 absl::Status LeveldbBackend::Start() {
   PINTLE_RETURN_IF_ERROR(CheckNothingIsLost());
   PINTLE_RETURN_IF_ERROR(OpenTables());
+  initial_manifest_bytes_ = env_->manifest_bytes();
   // Changes nothing, and tells the Env how far LevelDB has counted.
   leveldb::WriteBatch none;
   PINTLE_RETURN_IF_ERROR(Write(&none));
@@ -373,6 +371,14 @@ uint64_t LeveldbBackend::BytesBetween(absl::uint128 first, absl::uint128 last) c
 }
 
 uint64_t LeveldbBackend::table_bytes() const { return BytesBetween(0, absl::Uint128Max()); }
+
+bool LeveldbBackend::needs_reopening() const {
+  return env_->manifest_bytes() - initial_manifest_bytes_ > options_.max_manifest_growth_bytes;
+}
+
+void LeveldbBackend::Retire() {
+  Failed(absl::UnavailableError("the store has been opened again")).IgnoreError();
+}
 
 absl::Status LeveldbBackend::RewriteNext(RewriteCursor& cursor) {
   // New records stay out of the merge, and tables that a reader held during the last one go.

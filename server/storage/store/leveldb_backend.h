@@ -51,6 +51,8 @@ struct LeveldbOptions {
   size_t block_cache_bytes = size_t{4} << 20;
   // Tables that are kept open; LevelDB takes 64 at least.
   int max_open_files = 1000;
+  // Beyond this, the backend asks to be reopened.
+  uint64_t max_manifest_growth_bytes = uint64_t{2} << 20;
   // Off: what a crash leaves behind (tests).
   bool flush_on_close = true;
   // Simulation: every call returns only when LevelDB's thread has nothing left to do, and nothing
@@ -76,6 +78,8 @@ class LeveldbBackend : public kv::Backend, public Rewritable {
 
   absl::Status RewriteNext(RewriteCursor& cursor) override;
   uint64_t table_bytes() const override;
+  bool needs_reopening() const override;
+  void Retire() override;
 
  private:
   explicit LeveldbBackend(const LeveldbOptions& options);
@@ -96,6 +100,7 @@ class LeveldbBackend : public kv::Backend, public Rewritable {
   FileSystem& files_;
   const std::unique_ptr<LeveldbEnv> env_;
   const std::unique_ptr<leveldb::Cache> cache_;
+  uint64_t initial_manifest_bytes_ = 0;
   LeveldbState state_;
   size_t state_bytes_written_ = 0;   // since the last memtable began
   std::unique_ptr<leveldb::DB> db_;  // last: uses the others until it is closed

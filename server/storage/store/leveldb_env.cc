@@ -146,6 +146,7 @@ leveldb::Status LeveldbEnv::NewWritableFile(const std::string& name, leveldb::Wr
 // With the edit that names a log, the memtable before it counts as flushed: from then on its front
 // is needed, and not earlier, as versions before it would read two of them.
 absl::Status LeveldbEnv::BeforeEdit(std::string_view edit) {
+  manifest_bytes_ += edit.size();
   const uint64_t named = LogOfEdit(edit);
   std::string name;
   std::string front;

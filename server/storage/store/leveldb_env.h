@@ -63,6 +63,8 @@ class LeveldbEnv final : public leveldb::Env, private FileWatch {
   bool out_of_room() const { return out_of_room_.load(std::memory_order_acquire); }
   // Whether somebody else held the directory's lock. Any thread.
   bool locked_by_another() const { return locked_by_another_.load(std::memory_order_acquire); }
+  // Bytes of all MANIFEST edits written so far. Any thread.
+  uint64_t manifest_bytes() const { return manifest_bytes_; }
   // Virtual time only: what is scheduled between Hold and the Release that ends the last of them is
   // done by that Release.
   void Hold();
@@ -72,6 +74,7 @@ class LeveldbEnv final : public leveldb::Env, private FileWatch {
   // in the background has ended, and the directory's lock is free. Reading goes on. Any thread but
   // LevelDB's.
   void Freeze();
+  bool frozen() const override { return frozen_.load(std::memory_order_acquire); }
 
   leveldb::Status NewSequentialFile(const std::string& name,
                                     leveldb::SequentialFile** file) override;
@@ -107,7 +110,6 @@ class LeveldbEnv final : public leveldb::Env, private FileWatch {
   class HeldLock;
 
   void Note(const absl::Status& status) override;
-  bool frozen() const override { return frozen_.load(std::memory_order_acquire); }
   absl::Status BeforeEdit(std::string_view edit) override;
   void NoteSequence(uint64_t next) override { next_sequence_ = next; }
   leveldb::Status Noted(const absl::Status& status, const std::string& name);
@@ -119,6 +121,7 @@ class LeveldbEnv final : public leveldb::Env, private FileWatch {
   std::atomic<bool> out_of_room_{false};
   std::atomic<bool> locked_by_another_{false};
   std::atomic<bool> frozen_{false};
+  std::atomic<uint64_t> manifest_bytes_{0};
 
   FirstBatch first_batch_;
   // The writing thread, and who opens.

@@ -28,6 +28,11 @@ class Rewritable {
   // also moves past a range whose rewrite fails: the following ones may free the space it needs.
   virtual absl::Status RewriteNext(RewriteCursor& cursor) = 0;
   virtual uint64_t table_bytes() const = 0;
+
+  // LevelDB appends to its MANIFEST for as long as it is open, and only an opening rewrites it.
+  virtual bool needs_reopening() const = 0;
+  // Stops writing and unlocks the directory, as a failure does. Reads continue.
+  virtual void Retire() = 0;
 };
 
 }  // namespace pintle::server::storage

@@ -200,6 +200,7 @@ std::unique_ptr<const kv::BackendReader> WriteBehind::NewSnapshot() const {
   Moment moment;
   std::unique_ptr<const kv::BackendReader> content;
   {
+    const std::lock_guard not_retired(reopening_);
     const std::lock_guard lock(mutex_);
     moment = NowLocked();
     content = moment.backend->NewSnapshot();
@@ -258,7 +259,6 @@ absl::Status WriteBehind::KeepFew() {
 }
 
 absl::Status WriteBehind::Reopen() {
-  const std::lock_guard handing_over(reopening_);
   PINTLE_ASSIGN_OR_RETURN(Opened again, doors_.reopen());
   base::FaultPoint("store.reopened");
   std::shared_ptr<kv::Backend> old;  // closed outside the lock
@@ -303,6 +303,7 @@ absl::StatusOr<bool> WriteBehind::WriteNext() {
   }
   absl::Status status;
   if (out_of_room_) {
+    const std::lock_guard handing_over(reopening_);
     status = Reopen();
     if (status.ok()) return true;  // what is next may be another one now
   } else {
@@ -338,6 +339,19 @@ absl::Status WriteBehind::RewriteNext(RewriteCursor& cursor) {
   if (tables != nullptr) return AfterFlush(tables->RewriteNext(cursor));
   cursor.done = true;
   return absl::OkStatus();
+}
+
+absl::Status WriteBehind::ReopenIfNeeded() {
+  const std::lock_guard writing(writing_);
+  auto* const tables = dynamic_cast<Rewritable*>(backend_.get());
+  if (tables == nullptr || !tables->needs_reopening()) return absl::OkStatus();
+  if (backend_.use_count() > 1) return absl::OkStatus();
+  PINTLE_RETURN_IF_ERROR(AfterFlush(backend_->Flush()));
+  const std::lock_guard handing_over(reopening_);  // keeps new snapshots out
+  if (backend_.use_count() > 1) return absl::OkStatus();
+  tables->Retire();
+  out_of_room_ = true;  // if the opening fails, WriteNext repeats it
+  return Reopen();
 }
 
 uint64_t WriteBehind::table_bytes() const {

@@ -35,7 +35,7 @@
 
 namespace pintle::server::storage {
 
-class WriteBehind final : public kv::Backend, public Rewritable {
+class WriteBehind final : public kv::Backend {
  public:
   static constexpr size_t kMostWaitingBytes = size_t{64} << 20;
   static constexpr size_t kManyWaitingBytes = size_t{4} << 20;
@@ -71,8 +71,10 @@ class WriteBehind final : public kv::Backend, public Rewritable {
   std::unique_ptr<const kv::BackendReader> NewSnapshot() const override;
 
   // Those of the backend inside, if it is Rewritable. Threads and errors: as WriteNext.
-  absl::Status RewriteNext(RewriteCursor& cursor) override;
-  uint64_t table_bytes() const override;
+  absl::Status RewriteNext(RewriteCursor& cursor);
+  uint64_t table_bytes() const;
+  // Reopens a backend that asks for it, unless a snapshot or a reader is using its files.
+  absl::Status ReopenIfNeeded();
   // Expires when all snapshots taken since the previous call are closed.
   std::weak_ptr<const void> TrackOpenSnapshots();
 
@@ -95,7 +97,7 @@ class WriteBehind final : public kv::Backend, public Rewritable {
   void Count(const kv::BackendBatch& batch);
   bool IsCurrent(const kv::Backend& backend) const;
   absl::Status WriteOne(const kv::BackendBatch& batch);
-  absl::Status Reopen();
+  absl::Status Reopen();  // under reopening_
   absl::Status AfterFlush(const absl::Status& status);
   void MarkWritten();
   void DropDurable(kv::Sequence durable);
