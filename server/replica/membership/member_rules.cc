@@ -49,9 +49,11 @@ Voters CountVoters(const MemberFacts& facts, uint64_t without = 0) {
   for (const ClusterMember& member : facts.list.members) {
     if (member.is_learner || member.id == without) continue;
     ++voters.all;
-    voters.started += IsStarted(member) ? 1 : 0;
-    voters.connected += IsStarted(member) && IsConnected(facts, member.id) ? 1 : 0;
-    voters.able += IsStarted(member) && IsAble(facts, member.id) ? 1 : 0;
+    // A new leader is healthy a moment before it has published its name.
+    if (!IsStarted(member) && member.id != facts.status.id.value()) continue;
+    ++voters.started;
+    voters.connected += IsConnected(facts, member.id) ? 1 : 0;
+    voters.able += IsAble(facts, member.id) ? 1 : 0;
   }
   return voters;
 }
