@@ -163,7 +163,6 @@ METRICS = [
     Difference(r"metrics etcd_debugging_mvcc_((put|delete|txn)_total|db_total_size_in_bytes) there", "3.5",
                "the names of 3.4, which dashboards still ask for", lambda ours, theirs: ours),
     Difference(r"metrics etcd_debugging_mvcc_total_put_size_in_bytes\{\} value", "3.4 3.5", "we count pairs as they are stored"),
-    Difference(r"metrics etcd_disk_backend_defrag_duration_seconds_count\{\} value", "3.4 3.5", "automatic passes count, too"),
     Difference(r"metrics grpc_server_msg_sent_total\{grpc_method=Snapshot,.*\} value", "3.4 3.5", "we send a snapshot in more pieces"),
 ]
 
