@@ -157,6 +157,16 @@ TEST(CelExpression, HasLimits) {
   EXPECT_EQ(Value(std::string(kMaxCelText + 1, ' ').c_str()), "the expression is too long");
 }
 
+TEST(CelExpression, CannotBuildValuesWithoutBound) {
+  for (const char* step :
+       {"x + x", "[x, x]", "{'a': x, 'b': x}", "x.replace('a', x)", "x.findAll('a').join(x)",
+        "'%s%s'.format([x, x])", "[[[[[[[[x]]]]]]]]"}) {
+    std::string text = "['aaaaaaaa']";
+    for (int i = 0; i < 30; ++i) text += std::string(".map(x, ") + step + ")";
+    EXPECT_THAT(Value(text.c_str()), ::testing::HasSubstr("cost budget")) << step;
+  }
+}
+
 TEST(CelExpression, RejectsArgumentsOfTheWrongType) {
   for (const char* text :
        {"int(quantity('1Gi'))", "uint(optional.of(1))", "int(optional.none())",

@@ -18,6 +18,20 @@ bool IsAbsent(const CelValue& value) {
   return value.type == CelValue::Type::kOptional && value.json->empty();
 }
 
+// Roughly the memory that a copy takes; more than any budget if it is too deep to copy safely.
+int64_t CopyBytes(const Json& value, int depth = 0) {
+  constexpr int kMaxValueDepth = 200;
+  constexpr int64_t kNodeBytes = 48;
+  if (depth > kMaxValueDepth) return INT32_MAX;
+  int64_t bytes = kNodeBytes;
+  if (value.is_string()) bytes += std::ssize(value.get_ref<const std::string&>());
+  if (!value.is_structured()) return bytes;
+  for (auto it = value.begin(); it != value.end(); ++it)
+    bytes +=
+        CopyBytes(*it, depth + 1) + (value.is_object() ? kNodeBytes + std::ssize(it.key()) : 0);
+  return bytes;
+}
+
 class CelEvaluator {
  public:
   CelEvaluator(int64_t& budget, const CelExpression::Named* named)
@@ -28,10 +42,7 @@ class CelEvaluator {
   }
 
   CelResult Evaluate(const CelNode& node) {
-    if (--budget_ < 0)
-      return absl::ResourceExhaustedError(
-          "validation failed due to running out of cost budget, no further validation rules will "
-          "be run");
+    if (--budget_ < 0) return CelCostExceeded();
     // The parser limits nesting, but not chains (a + b + …) or variables that use each other.
     constexpr int kMaxDepth = 1000;
     if (depth_ == kMaxDepth) return absl::InvalidArgumentError("nested too deeply");
@@ -42,6 +53,20 @@ class CelEvaluator {
   }
 
  private:
+  // Every value that is built costs by its size, so the budget also bounds memory.
+  absl::Status Charge(const Json& value) {
+    constexpr int64_t kBytesPerStep = 256;
+    budget_ -= CopyBytes(value) / kBytesPerStep;
+    return budget_ < 0 ? CelCostExceeded() : absl::OkStatus();
+  }
+
+  CelResult Invoke(std::string_view function, CelArguments arguments) {
+    CelResult result = FindCelFunction(function, arguments.size())(arguments);
+    const bool is_new = result.ok() && result->json.use_count() == 1;  // no part of an argument
+    if (is_new) PINTLE_RETURN_IF_ERROR(Charge(**result));
+    return result;
+  }
+
   CelResult EvaluateNode(const CelNode& node) {
     switch (node.kind) {
       case Kind::kLiteral:
@@ -110,7 +135,7 @@ class CelEvaluator {
     // What is read of what may be absent may be absent, too.
     if (object.type == CelValue::Type::kOptional) {
       const std::array<CelValue, 2> both = {object, CelValue::Of(node.name)};
-      return FindCelFunction("[?]", 2)(CelArguments(both));
+      return Invoke("[?]", both);
     }
     if (!object.json->is_object()) return NoSuchOverload();
     const auto found = object.json->find(node.name);
@@ -133,7 +158,7 @@ class CelEvaluator {
       budget_ -= static_cast<int64_t>(argument.json->size() / 8);
       arguments.push_back(std::move(argument));
     }
-    return FindCelFunction(node.name, arguments.size())(arguments);
+    return Invoke(node.name, arguments);
   }
 
   CelResult Structure(const CelNode& node) {
@@ -148,6 +173,7 @@ class CelEvaluator {
         continue;
       }
       if (!item.is_string()) return NoSuchOverload();
+      PINTLE_RETURN_IF_ERROR(Charge(*item));
       PINTLE_ASSIGN_OR_RETURN(const CelValue value, Evaluate(node.children[++i]));
       PINTLE_RETURN_IF_ERROR(Put(value, may_be_absent, [&](const Json& it) {
         made[item.json->get_ref<const std::string&>()] = it;
@@ -157,7 +183,8 @@ class CelEvaluator {
   }
 
   template <typename Take>
-  static absl::Status Put(const CelValue& value, bool may_be_absent, Take take) {
+  absl::Status Put(const CelValue& value, bool may_be_absent, Take take) {
+    PINTLE_RETURN_IF_ERROR(Charge(*value));
     if (!may_be_absent) {
       take(*value);
       return absl::OkStatus();
@@ -192,6 +219,7 @@ class CelEvaluator {
     CelResult mapped = Evaluate(node.children[1]);
     variables_.pop_back();
     if (!mapped.ok() || node.name == "optFlatMap") return mapped;
+    PINTLE_RETURN_IF_ERROR(Charge(**mapped));
     return CelValue::Of(Json::array({**mapped}), CelValue::Type::kOptional);
   }
 
@@ -233,11 +261,11 @@ class CelEvaluator {
     }
     if (node.name == "filter") {
       list.push_back(*item);
-      return absl::OkStatus();
+      return Charge(*item);
     }
     PINTLE_ASSIGN_OR_RETURN(const CelValue mapped, Evaluate(node.children.back()));
     list.push_back(*mapped);
-    return absl::OkStatus();
+    return Charge(*mapped);
   }
 
   int64_t& budget_;

@@ -248,6 +248,7 @@ CelResult Replace(CelArguments arguments) {
     out.append(*text, at, found - at);
     if (found == std::string::npos) return CelValue::Of(std::move(out));
     out += *to;
+    if (out.size() > kMaxCelStringBytes) return CelCostExceeded();
     at = found + from->size();
   }
 }
@@ -261,6 +262,7 @@ CelResult SplitText(CelArguments arguments) {
     const size_t found = text->find(*by, at);
     parts.push_back(text->substr(at, found - at));
     if (found == std::string::npos) return CelValue::Of(std::move(parts));
+    if (parts.size() == kMaxCelListItems) return CelCostExceeded();
     at = found + by->size();
   }
 }
@@ -303,6 +305,7 @@ CelResult Join(CelArguments arguments) {
     if (!each.is_string()) return NoOverload();
     if (!std::exchange(first, false) && between != nullptr) out += *between;
     out += each.get_ref<const std::string&>();
+    if (out.size() > kMaxCelStringBytes) return CelCostExceeded();
   }
   return CelValue::Of(std::move(out));
 }

@@ -61,6 +61,16 @@ std::span<const CelKnownFunction> CelMoreTextFunctions();  // texts.cc
 // Truncates; an error if the result does not fit in 64 bits.
 CelResult CelIntegerOf(double number);
 
+// For functions whose result can be many times their arguments. The evaluator charges the others
+// afterwards.
+inline constexpr size_t kMaxCelStringBytes = size_t{16} << 20;
+inline constexpr size_t kMaxCelListItems = 1'000'000;
+inline absl::Status CelCostExceeded() {
+  return absl::ResourceExhaustedError(
+      "validation failed due to running out of cost budget, no further validation rules will be "
+      "run");
+}
+
 inline absl::Status NoCelOverload() { return absl::InvalidArgumentError("no such overload"); }
 
 }  // namespace pintle::server::kube

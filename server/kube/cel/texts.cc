@@ -33,6 +33,7 @@ CelResult FindMatches(CelArguments arguments, int64_t most) {
   re2::StringPiece rest(*text);
   std::string match;
   while (most-- != 0 && re2::RE2::FindAndConsume(&rest, expression, &match)) {
+    if (found.size() == kMaxCelListItems) return CelCostExceeded();
     found.push_back(match);
     if (match.empty()) {  // stands before every character
       if (rest.empty()) break;
