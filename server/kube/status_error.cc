@@ -196,7 +196,8 @@ StatusError FromMember(const absl::Status& status, bool was_write) {
   if (says("request is too large"))
     return Make(413, "RequestEntityTooLarge", "Request entity too large: limit is 1.5 MiB");
   if (says("database space exceeded")) return Make(507, "InsufficientStorage", message);
-  if (says("no leader") || says("not ready")) {
+  if (says("no leader") || says("not ready") || says("use another member") ||
+      says("no connection available")) {
     StatusError error = Make(503, "ServiceUnavailable", message);
     error.retry_after_seconds = 1;
     return error;

@@ -96,6 +96,7 @@ void WatchStream::Start(ViewPtr view) {
     self->subscription_.reset();
     self->end_timer_.reset();
     self->bookmark_timer_.reset();
+    self->leader_timer_.reset();
     self->rest_timer_.reset();
   });
   exchange.OnDrain([weak = weak_from_this()] {
@@ -140,6 +141,20 @@ void WatchStream::StartTimers() {
     self->Finish();
   });
   if (options_.bookmarks) RestartBookmarks();
+  WatchLeader(/*had_leader=*/true);
+}
+
+// A member that is cut off gets no events, and its clients' caches must not go stale silently.
+void WatchStream::WatchLeader(bool had_leader) {
+  constexpr absl::Duration kInterval = absl::Seconds(5);  // longer than an election
+  net::Executor& executor = call_->reply.exchange->executor();
+  leader_timer_ = executor.After(kInterval, [weak = weak_from_this(), had_leader] {
+    const auto self = weak.lock();
+    if (self == nullptr || self->finished_) return;
+    const bool has_leader = self->call_->face.member.status().leader_id != 0;
+    if (has_leader || had_leader) return self->WatchLeader(has_leader);
+    self->SendError(FromMember(absl::UnavailableError("etcdserver: no leader"), false));
+  });
 }
 
 void WatchStream::RestartBookmarks() {

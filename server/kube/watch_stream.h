@@ -38,6 +38,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void Begin(ViewPtr view);
   void StartTimers();
   void RestartBookmarks();
+  void WatchLeader(bool had_leader);
   void Subscribe(int64_t from_revision);
   void PostPump();
   void Pump();                                 // as much as the exchange takes
@@ -76,7 +77,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   std::unique_ptr<ObjectMessages> initial_messages_;  // null: it is told in JSON
   int64_t initial_slice_ = kFirstSlice;
   std::unique_ptr<watch::Subscription> subscription_;
-  std::unique_ptr<net::Executor::Timer> end_timer_, bookmark_timer_;
+  std::unique_ptr<net::Executor::Timer> end_timer_, bookmark_timer_, leader_timer_;
   std::unique_ptr<net::Executor::Timer> rest_timer_;  // while it rests
   bool woken_ = false;                                // meanwhile
   int64_t last_revision_ = 0;                         // told to the client, by event or bookmark

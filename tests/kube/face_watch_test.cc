@@ -307,6 +307,17 @@ TEST_F(FaceWatchTest, ListsLargerThanMemoryLikesComeInPieces) {
   }
 }
 
+TEST_F(FaceWatchTest, OutlastsAnElectionButNotALostLeader) {
+  const auto watch = Do("GET", std::string(kMaps) + "?watch=true");
+  for (const uint64_t leader : {0, 1, 0, 0}) {
+    EXPECT_FALSE(watch->finished());
+    member_.facts.leader_id = leader;
+    executor_.Advance(absl::Seconds(5));
+  }
+  EXPECT_TRUE(watch->finished());
+  EXPECT_EQ(watch->TakeFrames().at(0)["object"]["code"], 503);
+}
+
 TEST_F(FaceWatchTest, ListsInEveryForm) {
   Must(201, "POST", kMaps, ConfigMap("a", {{"k", "v"}}));
   const Json plain = Must(200, "GET", kMaps);
