@@ -12,6 +12,7 @@
 #include "kv/record.h"
 #include "server/inspect/overlay_file_system.h"
 #include "server/keyring/keyring.h"
+#include "server/keyring/keyring_config.h"
 #include "server/keyring/member_certificates.h"
 #include "server/logging.h"
 #include "server/replica/membership/member_ids.h"
@@ -28,7 +29,8 @@ namespace {
 struct LoneMember {
   uint64_t id = 0;
   std::vector<std::string> peer_urls;
-  bool restored_or_shrunken = false;
+  bool restored = false;
+  bool shrunken = false;
 };
 
 // Unreadable data yields nullopt here and below: the start reports it.
@@ -62,8 +64,8 @@ std::optional<LoneMember> LonePintleMember(storage::FileSystem& files,
   if (backend.ok()) {
     const std::string bytes = (*backend)->Get(kv::ServerKey(replica::kMembersMeta)).value_or("");
     if (!replica::DecodeMemberList(bytes, list)) list = {};
-    member.restored_or_shrunken =
-        !list.removed.empty() || (*backend)->Get(kv::ServerKey(replica::kRestoredMeta)).ok();
+    member.shrunken = !list.removed.empty();
+    member.restored = (*backend)->Get(kv::ServerKey(replica::kRestoredMeta)).ok();
   }
   if (list.members.size() > 1) return std::nullopt;
   if (!list.members.empty()) member.peer_urls = list.members.front().peer_urls;
@@ -73,11 +75,10 @@ std::optional<LoneMember> LonePintleMember(storage::FileSystem& files,
 
 absl::Status UnrelatedData(const Config& config, size_t members, const LoneMember& lone) {
   return base::WithAdvice(
-      absl::FailedPreconditionError(
-          absl::StrFormat("the keyring names %d members, but %s holds the data of an unrelated "
-                          "single member (%x at "
-                          "%s), which would run as a cluster of one; the data was not changed",
-                          members, config.data_dir, lone.id, absl::StrJoin(lone.peer_urls, ","))),
+      absl::FailedPreconditionError(absl::StrFormat(
+          "the keyring names %d members, but %s holds the data of an unrelated single member (%x "
+          "at %s), which would run as a cluster of one; the data was not changed",
+          members, config.data_dir, lone.id, absl::StrJoin(lone.peer_urls, ","))),
       absl::StrFormat(
           "to start the new cluster empty, move %s away or give another --data-dir. To keep the "
           "data, start with the previous settings, run `pintle snapshot save`, and run `pintle "
@@ -109,12 +110,13 @@ absl::Status CheckKeyringFitsData(const Config& config) {
 
   const bool same_token = lone->id == replica::MemberIdOf(lone->peer_urls, keys.cluster_token);
   const bool same_urls =
-      std::ranges::is_permutation(lone->peer_urls, config.initial_advertise_peer_urls);
+      std::ranges::is_permutation(lone->peer_urls, config.initial_advertise_peer_urls) ||
+      std::ranges::count(lone->peer_urls, keyring::PeerUrlOf(keys.hosts().front())) > 0;
   const bool same_ca =
       files->ReadWhole(keyring::CertificateFolder(config.data_dir) + "/etcd-ca.crt").value_or("") ==
       keys.etcd_authority.certificate;
   // etcdutl leaves no record of a restore, so for etcd's data the address has to suffice.
-  const bool related = lone->restored_or_shrunken || same_token ||
+  const bool related = lone->restored || same_token || (lone->shrunken && (same_urls || same_ca)) ||
                        (same_urls && (same_ca || found != Found::kNothingOfEtcd));
   if (!related) return UnrelatedData(config, keys.members.size(), *lone);
   Log(spdlog::level::warn, "the keyring names several members, but this cluster has one",

@@ -35,6 +35,8 @@ void UsePair(net::TlsOptions& tls, const std::string& stem) {
 
 }  // namespace
 
+std::string PeerUrlOf(const std::string& host) { return UrlOf(host, kPeerPort); }
+
 absl::Status ApplyKeyring(Config& config) {
   if (config.keyring.empty()) return absl::OkStatus();
   PINTLE_ASSIGN_OR_RETURN(const Keyring keyring, ReadKeyring(config.keyring));
@@ -47,9 +49,9 @@ absl::Status ApplyKeyring(Config& config) {
   const bool own_peers = !config.listen_peer_urls.empty() || !config.initial_cluster.empty() ||
                          !config.initial_advertise_peer_urls.empty();
   if (!own_peers) {
-    config.initial_advertise_peer_urls = {UrlOf(host, kPeerPort)};
+    config.initial_advertise_peer_urls = {PeerUrlOf(host)};
     for (const auto& [name, hosts] : keyring.members) {
-      config.initial_cluster.push_back({name, {UrlOf(hosts.front(), kPeerPort)}});
+      config.initial_cluster.push_back({name, {PeerUrlOf(hosts.front())}});
     }
   }
   ListenEverywhere(config.listen_client_urls, kClientPort);

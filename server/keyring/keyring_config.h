@@ -9,6 +9,8 @@ namespace pintle::server::keyring {
 
 // Reads --keyring. Before defaults are filled in.
 absl::Status ApplyKeyring(Config& config);
+// The peer URL that a keyring implies for a member's host.
+std::string PeerUrlOf(const std::string& host);
 // Names the files that the member will make of it. Once the data-dir is known.
 void UseKeyringCertificates(Config& config);
 

@@ -51,16 +51,17 @@ class KeyringDataTest(ServerTest):
         self.rejected("data")
         single = self.start("data")
         run(deploy.BINARY, "snapshot", "save", self.path("backup"), "--endpoints=127.0.0.1:2379")
+        added = run(self.tools.etcdctl, "member", "add", "l", "--learner", "--peer-urls=http://127.0.0.1:2390")
+        run(self.tools.etcdctl, "member", "remove", added.stdout.split()[1])
         single.stop()
         self.rejected("data")
         self.start("data", self.keyring, "--initial-cluster=m1=" + PEER).stop()
-        self.rejected("data")
         for program in (deploy.BINARY, self.tools.offline):
             restored = os.path.basename(program)
             run(program, "snapshot", "restore", self.path("backup"), "--data-dir=" + self.path(restored), "--name=m1",
                 "--initial-cluster=m1=" + PEER, "--initial-advertise-peer-urls=" + PEER)
-            for _ in range(2):
-                self.start(restored, self.keyring).stop()
+            self.start(restored, self.keyring, "--listen-peer-urls=" + PEER).stop()
+            self.start(restored, self.keyring).stop()
 
     def test_single_etcd_is_rejected_before_and_after_its_migration(self):
         for binary in (self.tools.etcd, deploy.BINARY):
