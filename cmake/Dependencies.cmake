@@ -23,6 +23,8 @@ find_path(LEVELDB_INCLUDE leveldb/db.h REQUIRED)
 add_library(pintle_leveldb INTERFACE)
 target_link_libraries(pintle_leveldb INTERFACE ${LEVELDB_LIBRARY})
 
+find_library(SNAPPY_LIBRARY snappy REQUIRED)
+
 find_library(XXHASH_LIBRARY xxhash REQUIRED)
 find_path(XXHASH_INCLUDE xxhash.h REQUIRED)
 add_library(pintle_xxhash INTERFACE)

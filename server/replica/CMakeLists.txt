@@ -16,11 +16,11 @@ pintle_library(pintle_server_replica
     member_alone.cc member_changes.cc member_leases.cc member_open.cc member_repair.cc
     membership/member_rules.cc member_snapshot.cc member_store.cc apply/proposal_codec.cc loop/proposals.cc space/quota.cc loop/read_gate.cc loop/replica.cc
     space/room_watch.cc apply/simple_tokens.cc snapshots/snapshot_receiver.cc snapshots/snapshot_sender.cc snapshots/snapshot_worker.cc integrity/store_repair.cc loop/store_writer.cc
-    loop/index_keeper.cc space/defragmenter.cc member_space.cc
+    loop/index_keeper.cc space/defragmenter.cc member_space.cc space/deletion_size.cc
   DEPS pintle_server_storage pintle_server_write_behind pintle_server_command_codec pintle_server_peer_questions pintle_raft
     pintle_kv pintle_watch absl::flat_hash_map
     absl::time absl::str_format
-  PRIVATE_DEPS spdlog::spdlog)
+  PRIVATE_DEPS spdlog::spdlog ${SNAPPY_LIBRARY})
 
 # Members' messages on the network.
 pintle_library(pintle_server_peers

@@ -17,6 +17,12 @@ absl::Status ErrLeftBehind() {
   return absl::UnavailableError("pintle: no space left on this member's disk, use another member");
 }
 
+// gRPC's words for a request that was never sent, and the only ones on which etcd's Go client
+// repeats a write on its next endpoint.
+absl::Status ErrRetryElsewhere() {
+  return absl::UnavailableError("there is no connection available");
+}
+
 }  // namespace
 
 // Ids count up from a random start: what an earlier run, or another member, has put into the log
@@ -57,21 +63,9 @@ void Member::ProposeFor(kv::auth::Caller caller, RequestKind kind, std::string b
   }
   if (const absl::Status full = CheckRoom(kind, body); !full.ok()) return done(full);
   if (body.size() > options_.max_request_bytes) return done(ErrRequestTooLarge());
-  if (left_behind_) return done(ErrLeftBehind());
+  if (left_behind_) return done(ErrRetryElsewhere());
   if (backlogged_) return done(ErrTooManyRequests());
   ProposeUnchecked(kind, body, std::move(done), caller);
-}
-
-absl::Status Member::CheckRoom(RequestKind kind, std::string_view body) {
-  if (quota_->ExceededBy(kind, body)) {
-    quota_->Refused();
-    alarms_->Raise(
-        {.member_id = options_.member_id, .type = kv::AlarmType::kNoSpace, .automatic = true});
-    return kv::ErrNoSpace();
-  }
-  // Known here before the alarm is there; without room it may never get here.
-  const bool full = short_of_room() && !integrity_->OthersHaveSpace();
-  return full && Quota::TakesRoom(kind, body) ? kv::ErrNoSpace() : absl::OkStatus();
 }
 
 void Member::ProposeUnchecked(RequestKind kind, const std::string& body, ProposeDone done,

@@ -248,7 +248,8 @@ class Member final : public LocalMember {
 
   void AssembleSpace();
   void TickSpace(bool leads);
-  void BoundLog(bool full);
+  bool IsLeftBehind(bool dispensable, bool log_stalled);
+  void BoundLog();
   bool MaySendSnapshot(raft::MemberId peer);
   void MeasureDisk(bool measure_store);
   void BeginDefragmentIfDue();
@@ -350,6 +351,8 @@ class Member final : public LocalMember {
   std::atomic<uint64_t> store_file_bytes_{0};
   // The driver's.
   raft::Index last_durable_;
+  raft::Index committed_at_last_tick_;
+  std::optional<raft::Index> snapshot_offered_at_;  // our commit index then
   uint64_t wal_bytes_at_flush_ = 0;
   absl::Time next_transfer_ = absl::InfinitePast();
   std::map<raft::MemberId, absl::Time> snapshots_to_full_disks_;

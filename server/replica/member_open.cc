@@ -305,7 +305,11 @@ Driver::Parts Member::DriverParts(std::unique_ptr<Replica> replica) {
       .persist = [this](PersistJob job) { log_writer_->queue().Push(std::move(job)); },
       .apply = [this](ApplyJob job) { apply_worker_->Take(std::move(job)); },
       .on_snapshot_message =
-          [this](raft::Message message) { snapshot_worker_->queue().Push(std::move(message)); },
+          [this](raft::Message message) {
+            if (std::holds_alternative<raft::InstallSnapshot>(message.body))
+              snapshot_offered_at_ = driver_->replica().node().commit_index();
+            snapshot_worker_->queue().Push(std::move(message));
+          },
       .on_snapshot_need =
           [this](raft::MemberId peer) {
             if (MaySendSnapshot(peer)) return FreezeFor(peer);

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "kv/errors.h"
 #include "server/replica/member.h"
+#include "server/replica/space/deletion_size.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -13,7 +15,7 @@ namespace {
 constexpr uint64_t kMinReserveBytes = uint64_t{4} << 20;
 constexpr uint64_t kMaxReserveBytes = uint64_t{64} << 20;
 constexpr uint64_t kMeasureStoreTicks = 10;
-// Time for the log thread to remove segments before a pass on a full disk reports its end.
+// Time for the log thread to remove segments before an urgent pass reports its end.
 constexpr int kTrimTicks = 2;
 // A transfer that fails blocks proposals for one election timeout.
 constexpr int kElectionTimeoutsPerTransfer = 5;
@@ -39,6 +41,32 @@ bool Member::short_of_room() const {
   return room_->low() || store_writer_->waits_for_room() || log_writer_->waits_for_room();
 }
 
+absl::Status Member::CheckRoom(RequestKind kind, std::string_view body) {
+  if (quota_->ExceededBy(kind, body)) {
+    quota_->Refused();
+    alarms_->Raise(
+        {.member_id = options_.member_id, .type = kv::AlarmType::kNoSpace, .automatic = true});
+    return kv::ErrNoSpace();
+  }
+  // Known here before the alarm is there; without room it may never get here.
+  if (!short_of_room() || integrity_->OthersHaveSpace()) return absl::OkStatus();
+  if (Quota::TakesRoom(kind, body)) return kv::ErrNoSpace();
+  if (kind != RequestKind::kDeleteRange || options_.reserve == nullptr) return absl::OkStatus();
+  const uint64_t free = doors_.files.FreeBytes(options_.data_dir).value_or(0);
+  return CheckDeletionFits(*store_->view(), body, free + options_.reserve->size_bytes());
+}
+
+// Whether the others continue while lack of space keeps this follower's store from following them.
+bool Member::IsLeftBehind(bool dispensable, bool log_stalled) {
+  const raft::Index committed = driver_->replica().node().commit_index();
+  const raft::Index due = std::exchange(committed_at_last_tick_, committed);
+  // A snapshot that does not fit is discarded, after which the disk may no longer count as full.
+  if (snapshot_offered_at_ == committed) return dispensable || left_behind_;
+  const bool apply_stalled =
+      store_writer_->waits_for_room() && apply_worker_->applied_index() < due;
+  return dispensable && (log_stalled || apply_stalled);
+}
+
 // Driver's thread.
 void Member::TickSpace(bool leads) {
   const bool full = short_of_room();
@@ -49,13 +77,13 @@ void Member::TickSpace(bool leads) {
       MeasureDisk(measure_store);
     });
   }
-  BoundLog(full);
+  BoundLog();
   const bool stalled = log_writer_->waits_for_room() || backlogged_;
   const bool dispensable = full && integrity_->OthersHaveSpace();
-  left_behind_ = stalled && dispensable && !leads;
+  left_behind_ = !leads && IsLeftBehind(dispensable, stalled);
   driver_->SetThrottle({.entries = stalled,
                         .proposals = backlogged_,
-                        .heartbeats = left_behind_,
+                        .heartbeats = left_behind_ && stalled,
                         .campaigns = dispensable});
   const absl::Time now = doors_.clock.Now();
   if (leads && full && now >= next_transfer_ && driver_->TransferToMemberWithSpace()) {
@@ -68,7 +96,7 @@ void Member::TickSpace(bool leads) {
 }
 
 // The log is kept until the store has flushed, and requests that change nothing fill no memtable.
-void Member::BoundLog(bool full) {
+void Member::BoundLog() {
   const LogRetention& retention = options_.retention;
   const raft::MemoryLog& log = driver_->replica().log();
   const raft::Index durable(store_->durable_sequence().value());
@@ -81,7 +109,7 @@ void Member::BoundLog(bool full) {
   // Uncommitted entries alone must not stop replication: it takes a further entry to commit them.
   backlogged_ = excess > max_excess && driver_->replica().node().commit_index() > durable;
   const bool blocked = log_writer_->waits_for_room() || store_writer_->waits_for_room();
-  const bool trim = options_.least_room_bytes > 0 && full && (blocked || defragmenter_->running());
+  const bool trim = options_.least_room_bytes > 0 && (blocked || defragmenter_->urgent());
   const bool grown =
       std::max(excess, written - wal_bytes_at_flush_) > retention.max_unflushed_bytes;
   if (applied > durable && (grown || trim)) store_writer_->RequestFlush();
@@ -127,7 +155,7 @@ void Member::BeginDefragmentIfDue() {
 absl::StatusOr<bool> Member::DefragmentStep(storage::WriteBehind& store) {
   PINTLE_ASSIGN_OR_RETURN(const Defragmenter::Progress progress, defragmenter_->Step(store));
   if (progress != Defragmenter::Progress::kDone) return progress == Defragmenter::Progress::kMore;
-  if (short_of_room()) {
+  if (defragmenter_->urgent()) {
     finish_defragment_in_ticks_ = kTrimTicks;
   } else {
     FinishDefragment();

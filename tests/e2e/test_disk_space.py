@@ -13,6 +13,7 @@ from harness import deploy, main
 from test_faults_storage import NO_SPACE, FullDisk
 
 MIB = 1 << 20
+RETRY_ELSEWHERE = "there is no connection available"
 
 
 def encoded(data):
@@ -125,6 +126,20 @@ class OneMemberTest(SpaceTest):
         self.restart_on_full_disks([folder])
         self.recover()
 
+    def test_a_deletion_that_does_not_fit_is_rejected_and_works_in_parts(self):
+        folder = self.on_small_disk(0, 128)
+        for n in range(500):
+            puts = [{"request_put": {"key": encoded(b"drop/%d" % (n % 8) + os.urandom(4000))}} for _ in range(100)]
+            if self.call(0, "kv/txn", success=puts).get("message") == NO_SPACE:
+                break
+        self.fill(folder)
+        self.assertIn("too full to record", self.cluster.etcdctl("del", "--prefix", "drop/", check=False).stderr)
+        for part in range(8):
+            deleted = json.loads(self.cluster.etcdctl("del", "--prefix", f"drop/{part}", "-w", "json").stdout)
+            self.cluster.etcdctl("compact", str(deleted["header"]["revision"]))
+            self.cluster.etcdctl("defrag", "--command-timeout=60s")
+        self.eventually("writes", lambda: self.refused(0) == "")
+
 
 class ThreeMembersTest(SpaceTest):
     def test_recovery_when_all_are_full(self):
@@ -140,12 +155,29 @@ class ThreeMembersTest(SpaceTest):
         ballast = self.fill(folder)
         self.eventually("another leader", lambda: self.leader() != 0)
         self.write(1, 48)
-        self.eventually("it to send clients away", lambda: "use another member" in (self.put_mib(0, 0) or ""))
+        self.eventually("it to send clients away", lambda: self.put_mib(0, 0) == RETRY_ELSEWHERE)
+        for _ in range(10):
+            self.cluster.etcdctl("put", "through", "any endpoint")
         self.assertIn("bad leader transferee", self.cluster.etcdctl(*move, check=False).stderr)
         self.assertIn("\npintle_disk_full 1\n", deploy.http_get(self.cluster.client_url(0) + "/metrics")[1])
         self.assertNotIn("alarm raised", self.log(1))
         os.remove(ballast)
         self.eventually("it to catch up", lambda: self.kept(0) == "48", 60)
+
+    def test_a_member_whose_snapshot_does_not_fit_sends_clients_away(self):
+        folder = self.on_small_disk(0, 200)
+        self.cluster.members[0].stop()
+        self.eventually("writes", lambda: self.refused(1) == "")
+        self.write(1, 48)
+        for i in (1, 2):
+            self.assertEqual(self.call(i, "maintenance/defragment"), {})  # trims the log
+        ballast = self.fill(folder)
+        self.cluster.start_member(0)
+        self.eventually("it to listen", lambda: deploy.http_get(self.cluster.client_url(0) + "/metrics")[0] == 200)
+        self.eventually("it to send clients away", lambda: self.call(0, "kv/put", key="aw==").get("message") == RETRY_ELSEWHERE, 60)
+        os.remove(ballast)
+        self.eventually("it to catch up", lambda: self.kept(0) == "48", 60)
+        self.assertIn("installed a snapshot", self.log(0))
 
 
 if __name__ == "__main__":
