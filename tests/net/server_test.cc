@@ -316,7 +316,7 @@ TEST(Server, DealsConnectionsToAllThreads) {
       [&](HttpRequest request, std::shared_ptr<HttpExchange> exchange) {
         {
           std::lock_guard lock(mutex);
-          executors.insert(&exchange->executor());
+          executors.insert(&exchange->executor().loop());
         }
         EchoHandler(std::move(request), std::move(exchange));
       },
