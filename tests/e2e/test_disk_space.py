@@ -174,7 +174,8 @@ class ThreeMembersTest(SpaceTest):
         ballast = self.fill(folder)
         self.cluster.start_member(0)
         self.eventually("it to listen", lambda: deploy.http_get(self.cluster.client_url(0) + "/metrics")[0] == 200)
-        self.eventually("it to send clients away", lambda: self.call(0, "kv/put", key="aw==").get("message") == RETRY_ELSEWHERE, 60)
+        self.eventually("it to send clients away",
+                        lambda: self.call(0, "kv/put", key="aw==").get("message") == RETRY_ELSEWHERE, 60)
         os.remove(ballast)
         self.eventually("it to catch up", lambda: self.kept(0) == "48", 60)
         self.assertIn("installed a snapshot", self.log(0))

@@ -6,11 +6,13 @@ import shutil
 import signal
 
 import harness
-from harness import deploy
+from harness import deploy, wait_for
 from test_backup import ServerTest, fill, run
 from test_take_over import SERIES, files_in, start_all, tools_of
 
 QUICK = ("--heartbeat-interval=50", "--election-timeout=250", "--bcrypt-cost=4")
+# etcd prints its settings, which also contain the word "proxy".
+PROXY_GUARD = r"[Bb]oth member and proxy directories exist|proxy/\.touch: not a directory|v2 http proxy has already been"
 
 
 def value(server, *flags):
@@ -19,6 +21,8 @@ def value(server, *flags):
 
 def put_and_stop(server, text, end=signal.SIGTERM):
     server.start().ctl("put", "key", text)
+    # A new cluster takes writes a moment before it records its members, which a rollback needs.
+    wait_for("the member list", lambda: "clientURLs" in server.json("member", "list")["members"][0], 60)
     server.process.stop(end, seconds=60)
 
 
@@ -54,9 +58,9 @@ class GuardTest(ServerTest):
         original = files_in(etcd.data_dir)
         put_and_stop(pintle, "new", signal.SIGKILL)
         self.assertLessEqual(original.items(), files_in(etcd.data_dir).items())
-        self.fails(etcd, "proxy")
+        self.fails(etcd, PROXY_GUARD)
         shutil.rmtree(etcd.data_dir + "/member")
-        self.fails(etcd, "proxy")
+        self.fails(etcd, PROXY_GUARD)
         self.assertIn("give the --wal-dir", run(deploy.BINARY, "rollback", "--data-dir", etcd.data_dir, check=False).stderr)
         roll_back(pintle)
         self.assertEqual(value(etcd.start()), "new")
@@ -112,7 +116,7 @@ class GuardTest(ServerTest):
         pintles[2].process.stop(signal.SIGKILL)
         pintles[1].stop()
         for etcd in etcds[1:]:
-            self.fails(etcd, "proxy")
+            self.fails(etcd, PROXY_GUARD)
         for pintle in pintles:
             roll_back(pintle)
         start_all(etcds)
@@ -128,8 +132,8 @@ class GuardTest(ServerTest):
         put_and_stop(pintle, "new")
         obstacle = etcd.data_dir + "-wal/before-rollback"
         os.symlink("nowhere", obstacle)
-        self.assertEqual(roll_back(pintle, check=False).returncode, 1)
-        self.fails(etcd, "proxy")
+        self.assertIn("before-rollback", roll_back(pintle, check=False).stderr)
+        self.fails(etcd, PROXY_GUARD)
         self.fails(pintle, "a rollback to etcd was interrupted")
         os.remove(obstacle)
         roll_back(pintle)
