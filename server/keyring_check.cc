@@ -73,6 +73,19 @@ std::optional<LoneMember> LonePintleMember(storage::FileSystem& files,
   return member;
 }
 
+// Without these flags, a restore creates another cluster of one.
+std::string RestoreCommandFor(const Config& config) {
+  std::vector<std::string> members;
+  for (const auto& [name, urls] : config.initial_cluster) {
+    for (const std::string& url : urls) members.push_back(absl::StrFormat("%s=%s", name, url));
+  }
+  return absl::StrFormat(
+      "pintle snapshot restore FILE --data-dir=NEW --name=%s --initial-cluster=%s "
+      "--initial-advertise-peer-urls=%s",
+      config.name, absl::StrJoin(members, ","),
+      absl::StrJoin(config.initial_advertise_peer_urls, ","));
+}
+
 absl::Status UnrelatedData(const Config& config, size_t members, const LoneMember& lone) {
   return base::WithAdvice(
       absl::FailedPreconditionError(absl::StrFormat(
@@ -81,10 +94,11 @@ absl::Status UnrelatedData(const Config& config, size_t members, const LoneMembe
           members, config.data_dir, lone.id, absl::StrJoin(lone.peer_urls, ","))),
       absl::StrFormat(
           "to start the new cluster empty, move %s away or give another --data-dir. To keep the "
-          "data, start with the previous settings, run `pintle snapshot save`, and run `pintle "
-          "snapshot restore` with that file for every member. To run this member alone, give "
+          "data, start with the previous settings, run `pintle snapshot save FILE`, and restore "
+          "that file on every member; on this one: `%s`. To run this member alone, give "
           "--initial-cluster=%s=%s",
-          config.data_dir, config.name, config.initial_advertise_peer_urls.front()));
+          config.data_dir, RestoreCommandFor(config), config.name,
+          config.initial_advertise_peer_urls.front()));
 }
 
 }  // namespace
@@ -116,7 +130,8 @@ absl::Status CheckKeyringFitsData(const Config& config) {
       files->ReadWhole(keyring::CertificateFolder(config.data_dir) + "/etcd-ca.crt").value_or("") ==
       keys.etcd_authority.certificate;
   // etcdutl leaves no record of a restore, so for etcd's data the address has to suffice.
-  const bool related = lone->restored || same_token || (lone->shrunken && (same_urls || same_ca)) ||
+  const bool related = same_token ||
+                       ((lone->restored || lone->shrunken) && (same_urls || same_ca)) ||
                        (same_urls && (same_ca || found != Found::kNothingOfEtcd));
   if (!related) return UnrelatedData(config, keys.members.size(), *lone);
   Log(spdlog::level::warn, "the keyring names several members, but this cluster has one",

@@ -3,6 +3,7 @@ intended. Runs in a network namespace, because a keyring implies the default por
 
 import glob
 import os
+import re
 import signal
 import unittest
 
@@ -45,6 +46,7 @@ class KeyringDataTest(ServerTest):
         self.assertEqual(done.returncode, 1)
         self.assertRegex(done.stderr, "unrelated single member.*pintle snapshot save")
         self.assertEqual(files_in(self.path(data)), before)
+        return done.stderr
 
     def test_unrelated_data_is_rejected_and_can_be_kept_as_advised(self):
         self.start("data").stop(signal.SIGKILL)
@@ -62,6 +64,15 @@ class KeyringDataTest(ServerTest):
                 "--initial-cluster=m1=" + PEER, "--initial-advertise-peer-urls=" + PEER)
             self.start(restored, self.keyring, "--listen-peer-urls=" + PEER).stop()
             self.start(restored, self.keyring).stop()
+
+    def test_restore_without_cluster_flags_is_rejected_and_the_advice_names_them(self):
+        single = self.start("data")
+        run(deploy.BINARY, "snapshot", "save", self.path("backup"), "--endpoints=127.0.0.1:2379")
+        single.stop()
+        run(deploy.BINARY, "snapshot", "restore", self.path("backup"), "--data-dir=" + self.path("bare"))
+        flags = re.search("`pintle snapshot restore FILE --data-dir=NEW ([^`]*)`", self.rejected("bare"))[1].split()
+        self.assertEqual(flags, ["--name=m1", f"--initial-cluster=m1={PEER},m2=https://127.0.0.2:2380,m3=https://127.0.0.3:2380",
+                                 "--initial-advertise-peer-urls=" + PEER])
 
     def test_single_etcd_is_rejected_before_and_after_its_migration(self):
         for binary in (self.tools.etcd, deploy.BINARY):
