@@ -12,6 +12,7 @@
 #include "base/status_macros.h"
 #include "server/backup/guard_file.h"
 #include "server/storage/log/checked_text.h"
+#include "server/storage/log/log_place.h"
 #include "server/takeover/etcd_member.h"
 
 namespace pintle::server::takeover {
@@ -75,12 +76,16 @@ std::optional<Origin> ReadOrigin(storage::FileSystem& files, const std::string& 
 
 absl::Status TwoStates(const Place& etcd) {
   const Place own = Beside(etcd);
+  const bool wal_in_member =
+      !own.wal_dir.empty() && storage::AbsolutePath(own.wal_dir)
+                                  .starts_with(storage::AbsolutePath(etcd.data_dir) + "/member/");
   return absl::FailedPreconditionError(absl::StrFormat(
       "etcd has run on %1$s since Pintle migrated it, or %1$s/member was restored or replaced: "
       "there are two sets of data, and neither was changed. To use the data in member, move "
-      "%2$s%3$s out of the data directory on every member; to keep Pintle's data, move "
-      "%1$s/member out of it",
-      etcd.data_dir, own.data_dir, own.wal_dir.empty() ? "" : " and " + own.wal_dir));
+      "%2$s%3$s out of the data directory on every member (and %1$s/proxy, to run etcd on it); to "
+      "keep Pintle's data, move %1$s/member out of it%4$s",
+      etcd.data_dir, own.data_dir, own.wal_dir.empty() ? "" : " and " + own.wal_dir,
+      wal_in_member ? ", but leave " + own.wal_dir + " in place" : ""));
 }
 
 // Release e2d60fe recorded no hash, which leaves the transaction number and the IDs to compare.

@@ -60,6 +60,15 @@ absl::Status FillLog(storage::Wal& wal, const EtcdMember& member) {
   return filler.Write(/*sync=*/true);
 }
 
+// The store, the copied log, and the unused parts of the log's last segments.
+uint64_t BytesNeededFor(const EtcdMember& member) {
+  uint64_t bytes =
+      member.database->database_bytes() + 2 * storage::WalOptions().largest_segment_bytes;
+  for (raft::Index index = member.base.index + 1; index <= member.wal->last(); ++index)
+    bytes += member.wal->At(index).bytes;
+  return bytes;
+}
+
 // The log first: what cannot be taken over is found out before the long part.
 absl::StatusOr<backup::Restored> MakeDataDir(storage::FileSystem& files, const Place& place,
                                              const EtcdMember& member, storage::DataDirId fresh,
@@ -124,7 +133,7 @@ absl::StatusOr<TakenOver> TakeOver(storage::FileSystem& files, const Place& etcd
     if (!absl::IsResourceExhausted(made.status())) return made.status();
     return absl::ResourceExhaustedError(absl::StrCat(
         std::string(made.status().message()), ". Pintle's files lie beside etcd's, and need up to ",
-        member.database->database_bytes() >> 20, " MB"));
+        BytesNeededFor(member) >> 20, " MB"));
   }
   return TakenOver{.cluster_id = member.wal->cluster_id(),
                    .member_id = member.wal->member_id(),

@@ -170,6 +170,16 @@ class GuardTest(ServerTest):
                 os.rename(self.path(name), f"{pintle.data_dir}/{name}")
         self.assertEqual(value(etcd.start()), "second")
 
+    def test_advice_keeps_a_wal_inside_member_and_lets_etcd_start(self):
+        etcd, pintle = self.pair(tools_of("3.5"), wal_dir="/member/wal")
+        put_and_stop(etcd, "old")
+        put_and_stop(pintle, "new")
+        os.remove(etcd.data_dir + "/member/outdated")  # as in a copy from before the migration
+        self.fails(pintle, r"\(and \S+/proxy, to run etcd on it\).*leave \S+/member/wal/pintle in place")
+        for name in ("pintle", "member/wal/pintle", "proxy"):
+            os.rename(f"{etcd.data_dir}/{name}", self.path(name.replace("/", "-")))
+        self.assertEqual(value(etcd.start()), "old")
+
     def test_etcd_has_run_in_an_unguarded_directory_of_an_earlier_release(self):
         etcd, pintle = self.pair(tools_of("3.5"))
         put_and_stop(pintle, "pintle's")
