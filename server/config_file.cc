@@ -65,6 +65,21 @@ std::string FileValue(const Flag& flag, const YAML::Node& node) {
   return flag.duration && digits ? value + "ns" : value;
 }
 
+// The correction of an unknown "key" or "map: key"; empty if there is none.
+std::string_view SuggestedKey(std::string_view spelled) {
+  constexpr std::string_view kInTlsMap = "-transport-security: ";
+  if (const size_t at = spelled.find(kInTlsMap); at != std::string_view::npos) {
+    const std::string_view key = spelled.substr(at + kInTlsMap.size());
+    std::vector<std::string_view> keys;
+    for (const TlsKey& known : kTlsKeys) keys.push_back(known.key);
+    const std::string_view nearest = NearestName(key, keys);
+    return nearest == key ? std::string_view() : nearest;  // a key of the other TLS map
+  }
+  if (const Flag* flag = NearestFlag(spelled)) return flag->name;
+  return NearestName(spelled,
+                     {"client-transport-security", "peer-transport-security", "socket-options"});
+}
+
 // As etcd, which takes keys in any case, and passes over those that it does not know or that have
 // no value.
 absl::Status ApplyKey(Config& config, std::string_view name, const YAML::Node& node,
@@ -72,8 +87,8 @@ absl::Status ApplyKey(Config& config, std::string_view name, const YAML::Node& n
   const Flag* flag = FindFlag(name);
   if (flag == nullptr) {
     std::string warning = absl::StrCat("--config-file: unknown key '", spelled, "' is ignored");
-    if (const Flag* meant = NearestFlag(spelled))
-      absl::StrAppend(&warning, "; did you mean ", std::string(meant->name), "?");
+    if (const std::string_view meant = SuggestedKey(spelled); !meant.empty())
+      absl::StrAppend(&warning, "; did you mean ", std::string(meant), "?");
     config.warnings.push_back(std::move(warning));
     return absl::OkStatus();
   }

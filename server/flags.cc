@@ -78,18 +78,24 @@ const Flag* FindFlag(std::string_view name) {
   return found == index.end() ? nullptr : found->second;
 }
 
-const Flag* NearestFlag(std::string_view name) {
+std::string_view NearestName(std::string_view name, const std::vector<std::string_view>& names) {
   // A letter that is missing, too many or wrong, or two.
   const size_t most = name.size() < 8 ? 1 : 2;
-  const Flag* nearest = nullptr;
+  std::string_view nearest;
   size_t least = most + 1;
-  for (const Flag& flag : Flags()) {
-    const size_t steps = Distance(name, flag.name, least);
+  for (const std::string_view candidate : names) {
+    const size_t steps = Distance(name, candidate, least);
     if (steps >= least) continue;
     least = steps;
-    nearest = &flag;
+    nearest = candidate;
   }
   return nearest;
+}
+
+const Flag* NearestFlag(std::string_view name) {
+  std::vector<std::string_view> names;
+  for (const Flag& flag : Flags()) names.push_back(flag.name);
+  return FindFlag(NearestName(name, names));
 }
 
 absl::Status SetFlag(Config& config, const Flag& flag, std::string_view value,

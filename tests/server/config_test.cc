@@ -552,6 +552,8 @@ TEST_F(ConfigFile, FilesThatStartedTheFirstReleaseOnlyWarn) {
   for (const auto& [text, warning] : std::initializer_list<std::pair<const char*, const char*>>{
            {"snapshot_count: 100", "'snapshot_count' is ignored; did you mean snapshot-count?"},
            {"listen-client-url: [x]", "did you mean listen-client-urls?"},
+           {"peer-transport-securty: {cert-file: x}", "did you mean peer-transport-security?"},
+           {"client-transport-security: {client-cert-auht: 1}", "did you mean client-cert-auth?"},
            {"socket-options: x", "key 'socket-options' is ignored"},
            {"socket-options: {reuse-port: true, reuse-address: {a: b}}", "is ignored"},
            {"discovery-config: {token: x}", "is unimplemented"},
