@@ -474,9 +474,9 @@ void Http2Connection::AnnounceGoaway() {
   QueueFrame(Http2FrameType::kPing, 0, 0, kShutdownPing);
 }
 
-void Http2Connection::Goaway() {
+void Http2Connection::Goaway(Http2Error reason) {
   if (std::exchange(goaway_sent_, true)) return;
-  QueueGoaway(last_accepted_stream_, Http2Error::kNoError, {});
+  QueueGoaway(last_accepted_stream_, reason, {});
 }
 
 void Http2Connection::Fail(Http2Error error, std::string_view reason) {

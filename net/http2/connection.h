@@ -141,7 +141,7 @@ class Http2Connection {
   // acknowledgement shows that no request is in flight any more, and triggers Goaway.
   void AnnounceGoaway();
   // Streams that were opened go on; new ones are overlooked. Idempotent.
-  void Goaway();
+  void Goaway(Http2Error reason = Http2Error::kNoError);
   // Nothing goes on but what is queued, which ends with GOAWAY.
   void Fail(Http2Error error, std::string_view reason = {});
 

@@ -478,7 +478,8 @@ void Http2Session::OnResetReceived(bool answered) {
   if (answered) return;
   peak_streams_ = std::max(peak_streams_, static_cast<int>(connection_.stream_count()));
   if (++resets_received_ > kMostResets + peak_streams_) {
-    return connection_.Fail(Http2Error::kEnhanceYourCalm);
+    // Calls that time out look the same. Their client keeps its watches and keep-alives here.
+    return connection_.Goaway(Http2Error::kEnhanceYourCalm);
   }
   if (forgiving_ == nullptr) ForgiveResets();
 }

@@ -24,8 +24,9 @@
 // get large ones, so that a client with many large requests is slowed down instead of reset.
 //
 // A client may cancel answered streams at any rate, and all its open streams at once. More than
-// 10 000 further resets at once or 1000 per second end the connection, and so do 1000 in ten
-// seconds that we are made to send (CVE-2023-44487, CVE-2025-8671).
+// 10 000 further resets at once or 1000 per second get a GOAWAY: open streams continue, new ones
+// need another connection. 1000 resets in ten seconds that we are made to send end the connection
+// (CVE-2023-44487, CVE-2025-8671).
 //
 // A stream above the advertised number is refused, as RFC 9113 §5.1.2 wants it and as gRPC's
 // clients try it again. OnRequest is told `over_limit`, to refuse softly, when the heads of open

@@ -489,6 +489,19 @@ TEST_F(Http2SessionTest, AnsweredStreamsMayBeCancelledAtAnyRate) {
   EXPECT_FALSE(session_->done());
 }
 
+TEST_F(Http2SessionTest, TooManyResetsStopNewStreamsButNotOpenOnes) {
+  Exchange(Hello() + UnaryCall(1, "/t.T/Hold", ""));
+  std::string flood;
+  for (uint32_t stream = 3; stream < 30'000; stream += 2)
+    flood += UnaryCall(stream, "/t.T/Hold", "") + Frame(kRstStreamFrame, 0, stream, Fixed32(8));
+  EXPECT_EQ(Select(Exchange(flood), kGoawayFrame, 0).size(), 1u);
+  EXPECT_LT(calls_.size(), 10'100u);
+  EXPECT_FALSE(session_->done());
+  calls_[0]->Reply("served");
+  EXPECT_EQ(Select(Flush(), kDataFrame, 1).at(0).payload, GrpcMessage("served"));
+  EXPECT_TRUE(session_->done());
+}
+
 TEST_F(Http2SessionTest, AllOpenStreamsMayBeCancelledAtOnce) {
   options_.max_concurrent_streams = UINT32_MAX;
   Exchange(Hello());
