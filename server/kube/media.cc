@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/text.h"
 
@@ -167,6 +168,10 @@ Result<Json> ParseBody(const net::HttpRequest& request, const Definition* expect
   absl::StatusOr<Json> parsed = protobuf ? DecodeProtobuf(BuiltInSchema(), expected, request.body)
                                          : ParseJsonBody(request.body, problems);
   if (!parsed.ok()) return BadRequest(std::string(parsed.status().message()));
+  // Lists and embedded JSON add levels that the decoder does not count, and objects are stored as
+  // JSON.
+  if (protobuf && MeasureJson(*parsed).depth > kMaxJsonDepth)
+    return BadRequest("exceeded max depth");
   return *std::move(parsed);
 }
 
