@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <utility>
 
 #include "server/kube/admission/admission.h"
 #include "server/kube/admission/quotas.h"
@@ -86,15 +87,30 @@ void KeepOutsideScope(const UpdateInput& input, Json& object, const Json& old) {
 // What was stored before a rule was there, or by another server, can still be changed (or be freed
 // of its finalizers): only complaints that the change brings with it count.
 void DropOldComplaints(const Resource& resource, const Json& old, FieldErrors& errors) {
-  if (errors.empty()) return;
+  if (errors.empty() || errors.full()) return;  // an omitted error may be a new one
   FieldErrors before;
   ValidateObjectMeta(old, resource, before);
   resource.validate(old, nullptr, before);
-  std::erase_if(errors, [&](const FieldError& error) {
-    return std::any_of(before.begin(), before.end(), [&](const FieldError& each) {
+  for (const FieldError& error : std::exchange(errors, {})) {
+    const bool is_old = std::any_of(before.begin(), before.end(), [&](const FieldError& each) {
       return each.field == error.field && each.message == error.message;
     });
-  });
+    if (!is_old) errors.Add(error);
+  }
+}
+
+// A stricter schema can give a custom object more errors than DropOldComplaints can compare. Its
+// finalizers must remain removable.
+void ValidateContent(const Resource& resource, const Json& object, const Json& old,
+                     FieldErrors& errors) {
+  FieldErrors found;
+  resource.validate(object, &old, found);
+  if (found.full() && resource.shape != nullptr) {
+    Json with_old_metadata = object;
+    with_old_metadata["metadata"] = At(old, {"metadata"});
+    if (with_old_metadata == old) return;
+  }
+  errors.Append(found);
 }
 
 // An object and its metadata.managedFields, apart.
@@ -164,7 +180,7 @@ Result<WritePlan> PlanUpdate(const UpdateInput& input, const kv::ReadView& view)
   PrepareMetaForUpdate(resource, object, old, input.scope == UpdateScope::kMain, errors);
   if (sent_owners != old_owners) ValidateSentOwners(sent_owners, errors);
   ValidateObjectMeta(object, resource, errors);
-  resource.validate(object, &old, errors);
+  ValidateContent(resource, object, old, errors);
   if (input.subresource != nullptr && input.subresource->validate != nullptr)
     input.subresource->validate(object, old, errors);
   DropOldComplaints(resource, old, errors);

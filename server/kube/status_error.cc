@@ -153,6 +153,7 @@ StatusError InvalidKind(std::string_view group, std::string_view kind, std::stri
     causes.push_back(
         {{"reason", CauseReason(each.type)}, {"message", each.message}, {"field", each.field}});
   }
+  if (errors.full()) list += ", further errors are omitted";
   if (errors.size() > 1) list = StrCat("[", list, "]");
   const std::string qualified = group.empty() ? std::string(kind) : StrCat(kind, ".", group);
   StatusError error =

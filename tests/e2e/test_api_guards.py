@@ -163,13 +163,58 @@ class Guards(AccessTest):
                 "spec": {"maxReplicas": 1, "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "d"}}})
             self.expect(200, "GET", f"{path}/deep{depth}")
 
-    def test_the_deepest_custom_object_can_be_read_back(self):
-        self.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", "wells.example.org", spec={
-            "group": "example.org", "scope": "Cluster", "names": {"plural": "wells", "kind": "Well"},
+    def define(self, kind, **schema):
+        """Creates a CRD and returns the path of its objects."""
+        plural = kind.lower() + "s"
+        self.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", plural + ".example.org", spec={
+            "group": "example.org", "scope": "Cluster", "names": {"plural": plural, "kind": kind},
             "versions": [{"name": "v1", "served": True, "storage": True,
-                          "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}]})
-        path = "/apis/example.org/v1/wells"
+                          "schema": {"openAPIV3Schema": {"type": "object", **schema}}}]})
+        path = "/apis/example.org/v1/" + plural
         self.eventually("the CRD", lambda: self.send("GET", path)[0] == 200)
+        return path
+
+    def test_errors_and_defaults_do_not_multiply_a_request(self):
+        status = self.expect(422, "POST", CORE + "/configmaps", {"metadata": {"name": "x", "ownerReferences": [{}] * 100_000}})
+        self.assertEqual(len(status["details"]["causes"]), 1000)
+        self.assertTrue(status["message"].endswith(", further errors are omitted]"))
+        for kind, items, item, message in (
+                ("Enum", {"type": "string", "enum": [f"{i:040}" for i in range(5000)]}, "a", "further errors are omitted"),
+                ("Filled", {"type": "object", "properties": {"a": {"type": "string", "default": "x" * 100_000}}},
+                 {}, "Too long")):
+            path = self.define(kind, properties={"spec": {"type": "array", "items": items}})
+            status = self.expect(422, "POST", path + "?dryRun=All", {
+                "apiVersion": "example.org/v1", "kind": kind, "metadata": {"name": "x"}, "spec": [item] * 100_000})
+            self.assertIn(message, status["message"])
+            self.assertLess(len(status["message"]), 2 << 20)
+
+    def test_many_old_errors_hide_no_new_one_and_block_no_deletion(self):
+        path = self.define("Pile", properties={"spec": {"type": "array", "items": {"type": "integer"}}})
+        pile = {"apiVersion": "example.org/v1", "kind": "Pile", "spec": [9] * 2000}
+        self.expect(201, "POST", path, {**pile, "metadata": {"name": "p", "finalizers": ["example.org/keep"]}})
+        self.expect(200, "PATCH", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/piles.example.org", [
+            {"op": "add", "path": "/spec/versions/0/schema/openAPIV3Schema/properties/spec/items/maximum", "value": 5}],
+            "application/json-patch+json")
+        merge = "application/merge-patch+json"
+        self.expect(422, "PATCH", path + "/p", {"spec": [9] * 2001}, merge)
+        self.expect(422, "PATCH", path + "/p", {"metadata": {"labels": {"a": "not valid"}}}, merge)
+        self.expect(200, "DELETE", path + "/p")
+        self.expect(200, "PATCH", path + "/p", {"metadata": {"finalizers": None}}, merge)
+        self.expect(404, "GET", path + "/p")
+
+    def test_protobuf_cannot_store_what_is_too_deep_to_read(self):
+        for status, depth in ((200, 95), (400, 96)):
+            name = f"deep{depth}"
+            self.create(CORE + "/configmaps", name)
+            fields = bytes_field(7, bytes_field(1, '{"f:a":' * depth + "{}" + "}" * depth))
+            entry = bytes_field(1, "m") + bytes_field(2, "Update") + bytes_field(3, "v1") + bytes_field(6, "FieldsV1") + fields
+            body = b"k8s\0" + bytes_field(2, bytes_field(1, bytes_field(1, name) + bytes_field(17, entry)))
+            self.expect(status, "PUT", f"{CORE}/configmaps/{name}", body, "application/vnd.kubernetes.protobuf",
+                        headers={"Accept": "application/json"})
+            self.expect(200, "DELETE", f"{CORE}/configmaps/{name}")
+
+    def test_the_deepest_custom_object_can_be_read_back(self):
+        path = self.define("Well", **{"x-kubernetes-preserve-unknown-fields": True})
         deep = json.loads('{"a":' * 94 + "1" + "}" * 94)
         self.create(path, "w", apiVersion="example.org/v1", kind="Well", spec=deep)
         self.expect(400, "PATCH", path + "/w", {"spec": {"b": deep}}, "application/merge-patch+json")

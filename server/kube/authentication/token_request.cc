@@ -35,8 +35,8 @@ FieldErrors WrongLifetime(const Json& spec) {
   FieldErrors errors;
   const int64_t seconds = IntAt(spec, {"expirationSeconds"}, kDefault);
   const auto add = [&](const char* why) {
-    errors.push_back({FieldError::Type::kInvalid, "spec.expirationSeconds",
-                      StrCat("Invalid value: ", seconds, ": ", why)});
+    errors.Add({FieldError::Type::kInvalid, "spec.expirationSeconds",
+                StrCat("Invalid value: ", seconds, ": ", why)});
   };
   if (seconds < kShortest) add("may not specify a duration less than 10 minutes");
   if (seconds > kLongest) add("may not specify a duration larger than 2^32 seconds");

@@ -27,7 +27,7 @@ FieldErrors WrongWith(const Call& call, const Json& review) {
   const bool has_resource = !At(spec, {"resourceAttributes"}).is_null();
   const bool has_path = !At(spec, {"nonResourceAttributes"}).is_null();
   const auto add = [&](const char* field, const std::string& message) {
-    errors.push_back({FieldError::Type::kInvalid, field, StrCat("Invalid value: ", message)});
+    errors.Add({FieldError::Type::kInvalid, field, StrCat("Invalid value: ", message)});
   };
   if (has_resource && has_path)
     add("spec.nonResourceAttributes", "cannot be specified in combination with resourceAttributes");

@@ -5,6 +5,7 @@
 
 #include "absl/time/time.h"
 #include "server/kube/custom/values.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/validation.h"
@@ -181,7 +182,7 @@ void ValueChecker::CheckAllowed(const ValueRules& rules, const Json& value, cons
     message += separator + Dump(text);
     separator = ", ";
   }
-  errors_.push_back({FieldError::Type::kNotSupported, at, std::move(message)});
+  errors_.Add({FieldError::Type::kNotSupported, at, std::move(message)});
 }
 
 size_t ValueChecker::CountMatches(const std::vector<StructuralSchemaPtr>& schemas,
@@ -206,23 +207,23 @@ void ValueChecker::CheckJunctors(const ValueRules& rules, const Json& value,
   FieldErrors why;
   if (!rules.any_of.empty() && CountMatches(rules.any_of, value, at, why) == 0) {
     refuse("must validate at least one schema (anyOf)");
-    errors_.insert(errors_.end(), why.begin(), why.end());
+    errors_.Append(why);
   }
   if (!rules.one_of.empty()) {
-    why.clear();
+    why = {};
     const size_t matches = CountMatches(rules.one_of, value, at, why);
     if (matches == 0) {
       refuse("must validate one and only one schema (oneOf). Found none valid");
-      errors_.insert(errors_.end(), why.begin(), why.end());
+      errors_.Append(why);
     } else if (matches > 1) {
       refuse("must validate one and only one schema (oneOf). Found " + std::to_string(matches) +
              " valid alternatives");
     }
   }
-  why.clear();
+  why = {};
   if (!rules.all_of.empty() && CountMatches(rules.all_of, value, at, why) < rules.all_of.size()) {
     refuse("must validate all the schemas (allOf)");
-    errors_.insert(errors_.end(), why.begin(), why.end());
+    errors_.Append(why);
   }
   if (rules.negated == nullptr) return;
   FieldErrors errors;
@@ -239,14 +240,15 @@ void ValueChecker::CheckRules(const ValueRules& rules, const Json& value, const 
 }
 
 void ValueChecker::Check(const StructuralSchema& schema, const Json& value, const std::string& at) {
-  if (value.is_null() && schema.nullable) return;
+  // Each further error could quote a long path or a large enum.
+  if (errors_.full() || (value.is_null() && schema.nullable)) return;
   const bool int_or_string = schema.int_or_string;
   if (int_or_string ? !IsWhole(value) && !value.is_string() : !HasType(schema.type, value)) {
     const std::string is = TypeNameOf(value);
     const char* wanted = int_or_string ? "integer,string" : TypeName(schema.type);
-    errors_.push_back({FieldError::Type::kTypeInvalid, at.empty() ? "<nil>" : at,
-                       "Invalid value: \"" + is + "\": " + at + " in body must be of type " +
-                           wanted + ": \"" + is + "\""});
+    errors_.Add({FieldError::Type::kTypeInvalid, at.empty() ? "<nil>" : at,
+                 "Invalid value: \"" + is + "\": " + at + " in body must be of type " + wanted +
+                     ": \"" + is + "\""});
     return;
   }
   if (schema.rules != nullptr) CheckRules(*schema.rules, value, at);
@@ -264,6 +266,8 @@ void ValueChecker::Check(const StructuralSchema& schema, const Json& value, cons
 }  // namespace
 
 void ValidateCustomObject(const StructuralSchema& schema, const Json& object, FieldErrors& errors) {
+  if (MeasureJson(object).bytes > kMaxCustomObjectBytes)
+    return AddTooLong(errors, "<nil>", kMaxCustomObjectBytes);
   ValueChecker(errors).Check(schema, object, "");
 }
 

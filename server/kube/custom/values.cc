@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "server/kube/openapi/json_limits.h"
+
 namespace pintle::server::kube {
 namespace {
 
@@ -48,17 +50,11 @@ class Pruner {
   std::vector<std::string>* unknown_;
 };
 
-}  // namespace
-
-void PruneCustomObject(const StructuralSchema& schema, Json& object,
-                       std::vector<std::string>* unknown) {
-  Pruner(unknown).Prune(schema, object, "", true);
-}
-
-void DefaultCustomValue(const StructuralSchema& schema, Json& value) {
+void FillDefaults(const StructuralSchema& schema, Json& value, size_t& added_bytes) {
+  if (added_bytes > kMaxCustomObjectBytes) return;
   if (value.is_array()) {
     if (schema.items == nullptr) return;
-    for (Json& item : value) DefaultCustomValue(*schema.items, item);
+    for (Json& item : value) FillDefaults(*schema.items, item, added_bytes);
     return;
   }
   if (!value.is_object()) return;
@@ -68,19 +64,34 @@ void DefaultCustomValue(const StructuralSchema& schema, Json& value) {
     const bool is_missing = found == value.end() || (found->is_null() && !field.nullable);
     if (!is_missing) continue;
     if (field.default_value != nullptr) {
+      added_bytes += property.first.size() + MeasureJson(*field.default_value).bytes;
       value[property.first] = *field.default_value;
     } else if (found != value.end()) {
       value.erase(found);
     }
   }
-  for (auto it = value.begin(); it != value.end(); ++it) {
+  for (auto it = value.begin(); it != value.end() && added_bytes <= kMaxCustomObjectBytes; ++it) {
     const StructuralSchema* field = schema.FindProperty(it.key());
     if (field == nullptr) field = schema.additional.get();
     if (field == nullptr) continue;
-    if (it->is_null() && !field->nullable && field->default_value != nullptr)
+    if (it->is_null() && !field->nullable && field->default_value != nullptr) {
+      added_bytes += MeasureJson(*field->default_value).bytes;
       *it = *field->default_value;
-    DefaultCustomValue(*field, *it);
+    }
+    FillDefaults(*field, *it, added_bytes);
   }
+}
+
+}  // namespace
+
+void PruneCustomObject(const StructuralSchema& schema, Json& object,
+                       std::vector<std::string>* unknown) {
+  Pruner(unknown).Prune(schema, object, "", true);
+}
+
+void DefaultCustomValue(const StructuralSchema& schema, Json& value) {
+  size_t added_bytes = 0;
+  FillDefaults(schema, value, added_bytes);
 }
 
 }  // namespace pintle::server::kube

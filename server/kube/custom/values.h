@@ -15,6 +15,10 @@ namespace pintle::server::kube {
 void PruneCustomObject(const StructuralSchema& schema, Json& object,
                        std::vector<std::string>* unknown);
 
+// Defaults repeat for every list item. Defaulting stops once it has added this much, and validation
+// rejects an object of this size.
+inline constexpr size_t kMaxCustomObjectBytes = size_t{16} << 20;
+
 // Fills in defaults, and drops nulls where none may stand.
 void DefaultCustomValue(const StructuralSchema& schema, Json& value);
 

@@ -8,7 +8,7 @@ namespace pintle::server::kube {
 namespace {
 
 void Add(FieldErrors& errors, FieldError::Type type, std::string field, std::string message) {
-  errors.push_back({type, std::move(field), std::move(message)});
+  errors.Add({type, std::move(field), std::move(message)});
 }
 
 bool AllStrings(const Json& values) {

@@ -49,9 +49,8 @@ void ValidateTaints(const Json& spec, FieldErrors& errors) {
                       {"NoSchedule", "PreferNoSchedule", "NoExecute"});
     }
     if (!seen.insert(key + ":" + effect).second) {
-      errors.push_back(
-          {FieldError::Type::kDuplicate, field,
-           "Duplicate value: {\"Key\":" + Dump(key) + ",\"Effect\":" + Dump(effect) + "}"});
+      errors.Add({FieldError::Type::kDuplicate, field,
+                  "Duplicate value: {\"Key\":" + Dump(key) + ",\"Effect\":" + Dump(effect) + "}"});
     }
   }
 }

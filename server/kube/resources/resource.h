@@ -17,30 +17,11 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "server/kube/resources/error_list.h"
 
 namespace pintle::server::kube {
 
 using Json = nlohmann::json;
-
-// One problem with one field, worded as Kubernetes words it.
-struct FieldError {
-  enum class Type {
-    kRequired,
-    kInvalid,
-    kNotSupported,
-    kDuplicate,
-    kForbidden,
-    kNotFound,
-    kTooLong,
-    kTooMany,
-    kTypeInvalid
-  };
-  Type type = Type::kInvalid;
-  std::string field;    // "spec.replicas"
-  std::string message;  // whole text behind "field: ", for example `Invalid value: -1: must be
-                        // greater than or equal to 0`
-};
-using FieldErrors = std::vector<FieldError>;
 
 struct Column {
   std::string name;    // "Ready"

@@ -59,12 +59,13 @@ TEST(SigningRequests, AreDecidedThroughThePartForIt) {
   status.keep(signed_too_early, old, now);
   status.validate(signed_too_early, old, errors);
   ASSERT_EQ(errors.size(), 1U);
-  EXPECT_EQ(errors[0].message, "Forbidden: updates may not add a condition of type \"Approved\"");
+  EXPECT_EQ(errors.front().message,
+            "Forbidden: updates may not add a condition of type \"Approved\"");
 
   Json issued = approved;
   issued["status"]["certificate"] = "AAAA";
   status.keep(issued, approved, now);
-  errors.clear();
+  errors = {};
   status.validate(issued, approved, errors);
   EXPECT_TRUE(errors.empty());
   EXPECT_EQ(issued["status"]["certificate"], "AAAA");
