@@ -102,6 +102,8 @@ absl::Status Member::Recover() {
   } else if (IsAlone(contents)) {
     PINTLE_RETURN_IF_ERROR(CheckAlone(contents, opened));
   }
+  if (auto members = store_ == nullptr ? std::nullopt : store_->GetMeta(kConfStateMeta))
+    PINTLE_RETURN_IF_ERROR(wal_->RestoreMembers(applied(), *std::move(members)));
   base::FaultPoint("member.log_opened");
   if (!opened.ok()) PINTLE_RETURN_IF_ERROR(StartStoreAnew(opened));
   base::FaultPoint("member.store_opened");

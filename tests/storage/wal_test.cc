@@ -369,6 +369,31 @@ TEST_F(ManySegments, ACutLogKnowsItsMembers) {
   EXPECT_EQ(contents_.base_members, "three of them");
 }
 
+TEST_F(WalTest, MembersThatAHoleHidesAreRestoredFromTheStore) {
+  ASSERT_TRUE(Open().ok());
+  MustAppend({MakeConfChange(1, 1, "three of them")});
+  MustAppend({MakeEntry(1, 2, "to be damaged")});
+  MustAppend({MakeEntry(1, 3, "c"), MakeEntry(1, 4, "d")});
+  wal_.reset();
+  for (const std::string& name : Segments()) {
+    std::string bytes = *files_.ReadWhole(kFolder + "/" + name);
+    if (const size_t at = bytes.find("to be damaged"); at != std::string::npos) bytes[at] ^= 1;
+    files_.Plant(kFolder + "/" + name, bytes);
+  }
+  ASSERT_TRUE(Open(Id(1, 3)).ok());
+  ASSERT_EQ(contents_.base, Id(1, 2));
+  ASSERT_EQ(contents_.base_members, std::nullopt);
+  ASSERT_TRUE(wal_->RestoreMembers(Id(2, 3), "of another history").ok());
+  ASSERT_TRUE(wal_->RestoreMembers(Id(1, 5), "ahead of the log").ok());
+  ASSERT_TRUE(wal_->RestoreMembers(Id(1, 3), "three of them").ok());
+  ASSERT_TRUE(wal_->RestoreMembers(Id(1, 4), "known by now").ok());
+
+  ASSERT_TRUE(Open().ok());  // without a store
+  EXPECT_FALSE(contents_.damaged);
+  EXPECT_EQ(contents_.base_members, "three of them");
+  EXPECT_EQ(contents_.entries, (std::vector{MakeEntry(1, 3, "c"), MakeEntry(1, 4, "d")}));
+}
+
 // Unreadable, it is missed, and nothing else is.
 TEST_F(ManySegments, ADamagedRecordOfTheMembersIsNotBelieved) {
   const uint64_t next = wal_->last().index.value() + 1;

@@ -400,6 +400,17 @@ absl::Status Wal::ResetTo(raft::EntryId base, std::string members,
   return DropSegments(segments_.size() - 1);
 }
 
+absl::Status Wal::RestoreMembers(raft::EntryId applied, std::string members) {
+  const bool holds_applied = applied.index >= base_.index && applied.index <= last_.index &&
+                             TermAt(applied.index) == applied.term;
+  if (base_.index == raft::Index() || !holds_applied || members_.AsOf(applied.index))
+    return absl::OkStatus();
+  // No conf change lies between the base and `applied`, so the members are the same at both.
+  members_.NoteBase(base_.index, std::move(members));
+  const absl::Status written = WriteBase(std::nullopt, /*reset=*/false);
+  return absl::IsResourceExhausted(written) ? absl::OkStatus() : written;
+}
+
 // A later write has said, durably, that they are not needed. One of them is kept for reuse,
 // unless the disk is nearly full.
 absl::Status Wal::DropSegments(size_t count) {

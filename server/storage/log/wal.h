@@ -106,6 +106,11 @@ class Wal {
   [[nodiscard]] absl::Status ResetTo(raft::EntryId base, std::string members,
                                      const std::optional<raft::HardState>& hard_state);
 
+  // Damage can take the record of the members with it, and without one a member that later loses
+  // its store cannot campaign. `members`: the store's, as of `applied`. Does nothing if the log
+  // knows them. A full disk is no error.
+  [[nodiscard]] absl::Status RestoreMembers(raft::EntryId applied, std::string members);
+
   raft::EntryId base() const { return base_; }
   raft::EntryId last() const { return last_; }
   // Of all segments.

@@ -20,6 +20,10 @@ class WalMembers {
  public:
   // The log begins behind `base`. nullopt: not known as of there.
   void Restart(raft::Index base, std::optional<std::string> record);
+  // Supplies the record that Restart lacked.
+  void NoteBase(raft::Index base, std::string record) {
+    records_.emplace_front(base, std::move(record));
+  }
   // Entries of the log, in order; they replace those at their index and behind.
   void Note(std::span<const raft::Entry> entries);
   std::optional<std::string> AsOf(raft::Index index) const;
