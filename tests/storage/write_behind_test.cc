@@ -62,7 +62,10 @@ class DiskBackend final : public kv::Backend {
   absl::Status Scan(
       std::string_view first, std::string_view last,
       const std::function<bool(std::string_view, std::string_view)>& visit) const override {
-    return now_->Scan(first, last, visit);
+    const std::string original(first);
+    absl::Status status = now_->Scan(first, last, visit);
+    EXPECT_EQ(first, original) << "LevelDB's errors quote the first key after the scan";
+    return status;
   }
   kv::Sequence durable_sequence() const override { return durable_; }
   absl::Status Flush() override {

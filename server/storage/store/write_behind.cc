@@ -179,14 +179,15 @@ absl::StatusOr<std::string> WriteBehind::Get(std::string_view key) const {
 
 absl::Status WriteBehind::Scan(std::string_view first, std::string_view last,
                                const Visit& visit) const {
-  std::string from(first);
+  std::string next(first);
   bool wants_more = true;
   for (;;) {
     Moment now = Now();
+    const std::string from = next;  // the backend's error quotes it, after `next` has moved on
     const Overlay overlay(std::move(now.waiting), from, last);
     absl::Status status =
         overlay.Scan(*now.backend, from, last, [&](std::string_view key, std::string_view value) {
-          from.assign(key).push_back('\0');
+          next.assign(key).push_back('\0');
           wants_more = visit(key, value);
           return wants_more;
         });
