@@ -291,5 +291,17 @@ TEST_F(LessorTest, TimeBeforeANewLeaderCanRenewDoesNotCount) {
   EXPECT_EQ(lessor_.TakeDue(At(36), 10, 10).expired.size(), 2u);
 }
 
+TEST_F(LessorTest, ACheckpointInANewLeadersBacklogCounts) {
+  lessor_.Granted(Lease(1), 1000, At(0));
+  lessor_.BecameLeader(At(1));
+  lessor_.Granted(Lease(2), 1000, At(2));
+  for (const int64_t id : {1, 2}) lessor_.Checkpointed(Lease(id), 100, At(2));
+  lessor_.TermApplied(At(3));
+  for (const int64_t id : {1, 2}) EXPECT_EQ(lessor_.TimeToLive(Lease(id), At(3)).ttl_seconds, 101);
+  EXPECT_TRUE(lessor_.KeepAlive(Lease(2), At(4)).replicate);
+  EXPECT_THAT(Expired(At(103)), IsEmpty());
+  EXPECT_THAT(Expired(At(104)), ElementsAre(Lease(1)));
+}
+
 }  // namespace
 }  // namespace pintle::server::replica

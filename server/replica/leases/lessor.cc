@@ -43,7 +43,6 @@ void Lessor::Reset(const std::vector<kv::LeaseInfo>& known, absl::Time now) {
 }
 
 void Lessor::WindAll(absl::Time now) {
-  counting_since_ = Micros(now);
   queue_.clear();
   queue_.reserve(clocks_.size());
   for (auto& [id, clock] : clocks_) {
@@ -135,13 +134,7 @@ void Lessor::BecameLeader(absl::Time now) {
 
 void Lessor::TermApplied(absl::Time now) {
   const std::lock_guard lock(mutex_);
-  if (!leader_) return;
-  const int64_t waited = Micros(now) - std::exchange(counting_since_, Micros(now));
-  if (waited <= 0) return;
-  for (auto& [id, clock] : clocks_) {
-    const int64_t latest = Micros(now) + clock.ttl_seconds * kSecond + election_timeout_;
-    clock.expires = std::min(clock.expires + waited, latest);
-  }
+  if (leader_) WindAll(now);
 }
 
 void Lessor::LostLeadership() {

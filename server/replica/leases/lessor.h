@@ -52,8 +52,8 @@ class Lessor {
   void Checkpointed(kv::LeaseId id, int64_t remaining_ttl_seconds, absl::Time now);
 
   void BecameLeader(absl::Time now);
-  // A term's first entry is applied. A new leader serves no renewal before its own, so the time
-  // since BecameLeader is given back to every lease.
+  // A term's first entry is applied. Every lease is counted from here: until its own, a new leader
+  // serves no renewal and may not have applied the last checkpoints.
   void TermApplied(absl::Time now);
   void LostLeadership();
 
@@ -114,7 +114,6 @@ class Lessor {
   const int64_t checkpoint_interval_;
   mutable std::mutex mutex_;
   bool leader_ = false;
-  int64_t counting_since_ = 0;
   uint32_t last_checkpoint_ = 0;
   absl::flat_hash_map<kv::LeaseId, Clock> clocks_;
   std::vector<Look> queue_;  // a heap, the earliest on top; empty but for a leader
