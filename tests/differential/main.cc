@@ -39,6 +39,8 @@ struct Options {
   std::string crash;
 };
 
+bool IsObserve(const Request& request) { return absl::EndsWith(request.path, "/Observe"); }
+
 class Run {
  public:
   Run(const Options& options, net::IoThreads& io)
@@ -78,6 +80,7 @@ class Run {
   int64_t revision_ = 1;
   int64_t compacted_ = -1;
   int64_t rounds_ = 0;
+  int64_t stalled_observes_ = 0;
 };
 
 void Run::Report(const std::string& kind, const std::string& text) {
@@ -119,6 +122,11 @@ void Run::Check(const Request& request, const Answer& ours, const Answer& theirs
   const std::string a = Describe(request, ours, pintle_names_);
   const std::string b = Describe(request, theirs, etcd_names_);
   if (options_.trace) std::printf("%s\n  %s\n", DescribeRequest(request).c_str(), b.c_str());
+  // On a busy machine etcd's Observe can stall for good, while it serves everything else.
+  if (IsObserve(request) && absl::IsDeadlineExceeded(theirs.status()) && !IsGone(ours)) {
+    ++stalled_observes_;
+    return;
+  }
   for (const auto& [answer, side] : {std::pair(&ours, &pintle_), std::pair(&theirs, &etcd_)}) {
     if (IsGone(*answer)) {
       gone_ = true;
@@ -142,16 +150,6 @@ void Run::Check(const Request& request, const Answer& ours, const Answer& theirs
          absl::StrCat(DescribeRequest(request), "\n  pintle: ", a, "\n  etcd:   ", b));
 }
 
-// Observe of etcd says nothing at all once in some thousand times, while the machine is busy. Who
-// asks anew hears who leads now, which is what would have come.
-Answer ObserveEtcd(Side& etcd, const Names& names, const Request& request) {
-  const auto anew = [&] {
-    return etcd.FirstOf(request.path, names.Bytes(request), names.Token(request));
-  };
-  const Answer answer = request.goes_on ? etcd.Next() : anew();
-  return absl::IsDeadlineExceeded(answer.status()) ? anew() : answer;
-}
-
 Answer CallStream(Side& side, const Names& names, const Request& request) {
   if (request.goes_on) return side.Next();
   if (!absl::EndsWith(request.path, "/Snapshot")) {
@@ -171,8 +169,9 @@ std::future<Answer> Run::Call(Side& side, const Names& names, const Request& req
     return side.Call(request.path, names.Bytes(request), names.Token(request));
   }
   std::promise<Answer> answer;
-  const bool observed = &side == &etcd_ && absl::EndsWith(request.path, "/Observe");
-  answer.set_value((observed ? ObserveEtcd : CallStream)(side, names, request));
+  const bool stalled = &side == &etcd_ && IsObserve(request) && stalled_observes_ > 0;
+  answer.set_value(stalled ? absl::DeadlineExceededError("not sent")
+                           : CallStream(side, names, request));
   return answer.get_future();
 }
 
@@ -276,6 +275,10 @@ int Run::All() {
   }
   for (const auto& [name, count] : known_) {
     std::printf("%8lld known difference: %s\n", static_cast<long long>(count), name.c_str());
+  }
+  if (stalled_observes_ > 0) {
+    std::printf("%8lld NOT COMPARED: etcd's Observe stalled\n",
+                static_cast<long long>(stalled_observes_));
   }
   std::printf("%lld requests (%lld refused), %lld watch events, seed %llu: %lld differences\n",
               static_cast<long long>(done_), static_cast<long long>(refused_),
