@@ -54,9 +54,9 @@ absl::Status InvariantChecker::ObserveDisk(MemberId member, const HardState& har
     return Broken(member, "the vote on the disk changed within a term");
   }
   const Index base = log.FirstIndex() - 1;
-  if (base > disk.log.last_index() || log.LastIndex() < disk.log.base().index) {
-    disk.log.Reset({log.TermAt(base).value_or(Term{0}), base});
-  }
+  const EntryId base_id{log.TermAt(base).value_or(Term{0}), base};
+  // Not held: beyond the end, or a reset has put another term at an index that was there.
+  if (!disk.log.Holds(base_id) || log.LastIndex() < disk.log.base().index) disk.log.Reset(base_id);
   PopReplaced(disk.log, log.LastIndex(), [&](Index index) { return log.TermAt(index); });
   disk.log.DropTo(std::min(base, disk.log.last_index()));
   while (disk.log.last_index() < log.LastIndex()) {
