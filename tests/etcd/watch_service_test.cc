@@ -210,6 +210,21 @@ TEST(WatchServiceTest, ProgressWaitsForTheFuture) {
   EXPECT_THAT(stream.Take(), ElementsAre("header { revision: 2 } watch_id: -1"));
 }
 
+// A client would resume that watch before its start.
+TEST(WatchServiceTest, ProgressIsNeverBelowTheStartOfAnyWatch) {
+  for (const std::string start : {"0", "3"}) {
+    Harness harness;
+    StreamClient stream(harness, kWatch);
+    stream.Send(R"(create_request { key: "a" })");
+    harness.member.loop.PutBehindTheHub("x");
+    stream.Send(R"(create_request { key: "b" start_revision: )" + start + " }");
+    stream.Send("progress_request { }");
+    EXPECT_THAT(stream.Take(), ElementsAre(Created(0, 1), Created(1, 2)));
+    harness.member.loop.hub().Reset(2);
+    EXPECT_THAT(stream.Take(), ElementsAre("header { revision: 2 } watch_id: -1"));
+  }
+}
+
 TEST(WatchServiceTest, PeriodicProgress) {
   Harness harness({.watch_progress_interval = absl::Seconds(10)});
   StreamClient stream(harness, kWatch);

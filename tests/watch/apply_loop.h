@@ -92,6 +92,13 @@ class ApplyLoop {
   }
   bool complete() const { return applied_ == log_.size(); }
 
+  // The first half of an install: the store has moved on, and the hub has not been reset yet.
+  void PutBehindTheHub(const std::string& key) {
+    store_->Apply(kv::PutRequest{.key = key});
+    ASSERT_TRUE(store_->Write(kv::Sequence(++sequence_), 1).ok());
+    store_->Publish();
+  }
+
   // Everything that ever happened.
   const std::vector<kv::Event>& history() const { return history_; }
 

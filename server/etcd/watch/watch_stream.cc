@@ -180,6 +180,7 @@ void WatchStream::Create(const etcdserverpb::WatchCreateRequest& request) {
   int64_t revision = 0;
   feed.subscription = service_->member.hub().Subscribe(
       std::move(options), [box = wake_box_, feed_id] { box->Wake(feed_id); }, revision);
+  feed.started_after = request.start_revision() > 0 ? request.start_revision() - 1 : revision;
   SendControl(revision, {.watch_id = id, .created = true});
   if (request.progress_notify() && progress_timer_ == nullptr) ArmProgressTimer();
   ShareIfSynced(feed_id);
@@ -196,6 +197,7 @@ void WatchStream::ShareIfSynced(int64_t feed_id) {
   if (position < 0 || position != SyncedRevision(other)) return;
   for (const int64_t id : feed.watches) watches_.at(id).feed = known->second;
   other.watches.merge(feed.watches);
+  other.started_after = std::max(other.started_after, feed.started_after);
   feeds_.erase(feed_id);
   other.subscription->StandFor(static_cast<int64_t>(other.watches.size()));
 }
@@ -379,13 +381,16 @@ void WatchStream::End(int64_t feed_id, const watch::Batch& last) {
   Forget(feed);
 }
 
+// One revision goes to all watches, and the feeds are read at different moments: the oldest of them
+// may be below the start of another.
 void WatchStream::AnswerProgress() {
   const absl::Time begun = absl::Now();
   int64_t revision = INT64_MAX;
+  int64_t floor = progress_floor_;
   for (const auto& [id, feed] : feeds_) {
-    const int64_t synced = SyncedRevision(feed);
-    if (synced < progress_floor_) return;  // retried at the next wake-up or request
-    revision = std::min(revision, synced);
+    revision = std::min(revision, SyncedRevision(feed));
+    floor = std::max(floor, feed.started_after);
+    if (revision < floor) return;  // retried at the next wake-up or request
   }
   progress_asked_ = false;
   if (watches_.empty()) return;

@@ -65,6 +65,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
     Wanted wanted;
     std::shared_ptr<watch::Subscription> subscription;
     std::set<int64_t> watches;
+    int64_t started_after = 0;       // the client has, or does not want, everything up to here
     std::optional<Sending> sending;  // has not been sent to all of them
     bool ready = false;              // in ready_
     bool behind = false;  // in behind_, or being read for: its subscription is not ours to touch
