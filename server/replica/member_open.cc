@@ -25,12 +25,17 @@ std::optional<raft::ConfState> BaseConf(const storage::WalContents& contents) {
   return std::move(recorded.conf_state);
 }
 
+// Until it can, followers catch up from the log alone, so no entry may be dropped.
+bool CanSendSnapshot(const kv::Store* store) {
+  return store != nullptr && store->GetMeta(kConfStateMeta).has_value();
+}
+
 // Without what the first tick would drop: it is not to be held until then.
-std::unique_ptr<raft::MemoryLog> LogOf(const storage::WalContents& contents, raft::Index applied,
+std::unique_ptr<raft::MemoryLog> LogOf(const storage::WalContents& contents, raft::Index droppable,
                                        const LogRetention& retention) {
   auto log = std::make_unique<raft::MemoryLog>(contents.base);
   log->Append(contents.entries);
-  DropOldEntries(*log, applied, raft::kMaxIndex, retention);
+  DropOldEntries(*log, droppable, raft::kMaxIndex, retention);
   return log;
 }
 
@@ -91,7 +96,7 @@ absl::Status Member::Recover() {
   storage::WalContents contents;
   storage::WalOptions wal = options_.wal;
   wal.witness_path = data_dir_->witness_path();
-  wal.most_stored_entries = options_.retention.entries;
+  if (CanSendSnapshot(store_.get())) wal.most_stored_entries = options_.retention.entries;
   PINTLE_ASSIGN_OR_RETURN(
       wal_, storage::Wal::Open(wal_files_ ? *wal_files_ : doors_.files, data_dir_->log_folder(),
                                data_dir_->identity(), std::move(wal), applied(), contents));
@@ -262,7 +267,8 @@ void Member::Assemble(const storage::WalContents& contents) {
   applier_ = std::make_unique<Applier>(ApplierParts(contents));
 
   ready_index_ = restored.hard_state.commit_index;
-  auto log = LogOf(contents, restored.applied_index, options_.retention);
+  const bool may_drop = CanSendSnapshot(store_.get());
+  auto log = LogOf(contents, may_drop ? restored.applied_index : raft::Index{}, options_.retention);
   reads_->Applied(restored.applied_index);
   spdlog::info("recovered {} log entries, store at index {}, revision {}", contents.entries.size(),
                restored.applied_index.value(), store_->view()->revision());

@@ -123,6 +123,23 @@ TEST(ClusterOfReplicas, AFollowerThatWasAwayForLongGetsASnapshot) {
   cluster.CheckAgreement();
 }
 
+// No snapshot can be sent before that, so a follower could never catch up without the entries.
+TEST(ClusterOfReplicas, ARestartDropsNoEntryBeforeTheMembersAreRecorded) {
+  VirtualCluster cluster(22, TinyLog());
+  const size_t leader = cluster.RunUntilLeader();
+  for (int i = 0; i < 10; ++i) cluster.Put(leader);
+  cluster.Run(0);
+  VirtualMember& member = cluster.member(leader);
+  ASSERT_GT(member.applied_index(), raft::Index(10));
+  ASSERT_FALSE(member.store().GetMeta(kConfStateMeta).has_value());
+  member.FlushStore();
+  cluster.Crash(leader);
+  member.Start();
+  EXPECT_EQ(member.replica().log().FirstIndex(), raft::Index(1));
+  cluster.Run(100);
+  cluster.CheckAgreement();
+}
+
 TEST(ClusterOfReplicas, WhoGetsASnapshotKnowsWhoBelongsToTheCluster) {
   VirtualCluster cluster(21, TinyLog());
   const size_t leader = cluster.RunUntilLeader();
