@@ -212,6 +212,14 @@ TEST_F(InvariantCheckerTest, FloorsAreKept) {
   EXPECT_BROKEN(Disk(kOne, {Term{2}, kTwo, {}, {}}, {MakeEntry(1, 1)}), "without asking member 3");
 }
 
+TEST_F(InvariantCheckerTest, ASnapshotAtAnIndexThatTheLogHeldReachesTheFloor) {
+  const EntryId floor{Term{2}, Index{2}};
+  const std::vector<Entry> entries{MakeEntry(1, 1), MakeEntry(1, 2), MakeEntry(1, 3)};
+  ASSERT_FINE(Show(kOne, 1, entries, 0));
+  ASSERT_FINE(Disk(kOne, {Term{2}, {}, {}, floor}, entries));
+  ASSERT_FINE(checker_.ObserveDisk(kOne, {Term{2}, {}, {}, {}}, MemoryLog(floor)));
+}
+
 TEST_F(InvariantCheckerTest, FloorsDoNotSinkBelowWhatOthersHold) {
   const EntryId floor{Term{1}, Index{3}};
   ASSERT_FINE(Show(kOne, 1, {MakeEntry(1, 1)}, 0));
