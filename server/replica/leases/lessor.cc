@@ -119,8 +119,8 @@ void Lessor::Checkpointed(kv::LeaseId id, int64_t remaining_ttl_seconds, absl::T
   if (!whole) {
     clock.written_down = true;
   } else {
-    // It may be an earlier leader's renewal, promised by now and applied only after we had wound
-    // this clock by what was written down before.
+    // A leader that replays its log into a rebuilt store applies an earlier leader's renewal after
+    // it has set this clock from an older checkpoint.
     clock.expires = std::max(clock.expires, Micros(now) + clock.ttl_seconds * kSecond);
   }
 }
