@@ -51,6 +51,9 @@ MAY_INCLUDE = [
     ("tests/", [""]),
 ]
 
+# Their subdirectories share one namespace.
+SHARED_NAMESPACES = ("kv", "net", "client::controllers", "server::kube", "server::replica", "server::etcd", "server::storage")
+
 # Third-party headers that only these folders may see.
 THIRD_PARTY = [
     (re.compile(r"^(asio|nghttp2/|openssl/(?!sha)|llhttp)"),
@@ -178,12 +181,12 @@ def check_namespace(path, text):
     if not path.endswith(CODE) or path.startswith(("tests/", "bench/", "cmake/")):
         return []
     folder = "::".join(["pintle"] + path.split("/")[:-1])
-    parent = folder.rsplit("::", 1)[0]
+    shared = [f"pintle::{part}" for part in SHARED_NAMESPACES if folder.startswith(f"pintle::{part}::")]
+    if folder in [f"pintle::server::{part}" for part in ("config", "logging", "startup")]:
+        shared.append("pintle::server")
     top = re.findall(r"^namespace (pintle[\w:]*)", text, re.M)
-    rooms = ("net", "server::kube", "server::replica", "server::etcd", "server::storage")  # one namespace, many folders
-    short = parent if parent in [f"pintle::{part}" for part in rooms] else None
-    wrong = [n for n in top if n != folder and n != short and not n.startswith(folder + "::")
-             and not (path.startswith("server/") and folder == "pintle::server" and n == parent)]
+    wrong = [n for n in top if n != folder and n not in shared and not n.startswith(folder + "::")
+             and not (folder == "pintle::server" and n == "pintle")]
     return [f"{path}: namespace {n}, but the folder says {folder}" for n in wrong]
 
 
