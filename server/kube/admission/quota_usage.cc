@@ -5,7 +5,7 @@
 #include <set>
 #include <vector>
 
-#include "server/kube/resources/pod_spec.h"
+#include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/resource_names.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/text.h"

@@ -11,8 +11,8 @@
 #include "server/kube/custom/merge_definition.h"
 #include "server/kube/custom/values.h"
 #include "server/kube/openapi/json_write.h"
+#include "server/kube/resources/apiserver/structural_schema.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/structural_schema.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "server/kube/resources/structural_schema.h"
+#include "server/kube/resources/apiserver/structural_schema.h"
 
 namespace pintle::server::kube {
 

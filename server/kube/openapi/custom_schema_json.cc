@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "server/kube/openapi/schema_json.h"
-#include "server/kube/resources/structural_schema.h"
+#include "server/kube/resources/apiserver/structural_schema.h"
 
 namespace pintle::server::kube {
 namespace {

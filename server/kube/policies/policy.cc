@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/kube/resources/admission_rules.h"
+#include "server/kube/resources/apiserver/admission_rules.h"
 #include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {

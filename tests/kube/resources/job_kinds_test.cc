@@ -1,7 +1,7 @@
 // Jobs, cron jobs and replication controllers.
 #include <gtest/gtest.h>
 
-#include "server/kube/resources/cron_schedule.h"
+#include "server/kube/resources/batch/cron_schedule.h"
 #include "tests/kube/resources/kinds.h"
 
 namespace pintle::server::kube {

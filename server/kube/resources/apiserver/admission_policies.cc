@@ -1,0 +1,308 @@
+// ValidatingAdmissionPolicy, MutatingAdmissionPolicy and their bindings (policies/ evaluates them).
+#include <algorithm>
+#include <set>
+#include <string>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_join.h"
+#include "server/kube/resources/apiserver/admission_rules.h"
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/kinds.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+void SetPolicyDefaults(Json& object) {
+  Json& spec = MakeObject(object, "spec");
+  SetDefault(spec, "failurePolicy", "Fail");
+  if (spec.contains("matchConstraints")) SetMatchDefaults(spec["matchConstraints"]);
+}
+
+void ValidateParamKind(const Json& kind, const std::string& field, FieldErrors& errors) {
+  if (kind.is_null()) return;
+  const std::string version = StringAt(kind, {"apiVersion"});
+  if (version.empty()) {
+    AddRequired(errors, field + ".apiVersion");
+  } else if (std::count(version.begin(), version.end(), '/') > 1) {
+    AddInvalid(errors, field + ".apiVersion", version,
+               "unexpected GroupVersion string: " + version);
+  } else {
+    const Complaints complaints = CheckDns1035Label(version.substr(version.find('/') + 1));
+    if (!complaints.empty()) {
+      AddInvalid(errors, field + ".apiVersion", version, absl::StrJoin(complaints, ","));
+    }
+  }
+  const std::string name = StringAt(kind, {"kind"});
+  if (name.empty()) return AddRequired(errors, field + ".kind");
+  const Complaints complaints = CheckDns1035Label(absl::AsciiStrToLower(name));
+  if (complaints.empty()) return;
+  AddInvalid(errors, field + ".kind", name,
+             "may have mixed case, but should otherwise match: " + absl::StrJoin(complaints, ","));
+}
+
+// What policies of both kinds have.
+void ValidatePolicy(const Json& spec, FieldErrors& errors) {
+  ValidateFailurePolicy(spec, "spec", errors);
+  ValidateParamKind(At(spec, {"paramKind"}), "spec.paramKind", errors);
+  const Json& constraints = At(spec, {"matchConstraints"});
+  if (constraints.is_null()) {
+    AddRequired(errors, "spec.matchConstraints");
+  } else {
+    ValidateMatchResources(constraints, "spec.matchConstraints", errors);
+    if (At(constraints, {"resourceRules"}).empty()) {
+      AddRequired(errors, "spec.matchConstraints.resourceRules");
+    }
+  }
+  const std::vector<std::string> known = VariablesOfPolicy(spec);
+  ValidateMatchConditions(At(spec, {"matchConditions"}), known, "spec.matchConditions", errors);
+  const Json& variables = At(spec, {"variables"});
+  std::set<std::string> names;
+  for (size_t i = 0; i < variables.size(); ++i) {
+    const std::string at = Indexed("spec.variables", i);
+    const std::string name = StringAt(variables[i], {"name"});
+    if (name.empty()) AddRequired(errors, at + ".name", "name is not specified");
+    if (!names.insert(name).second) AddDuplicate(errors, at + ".name", name);
+    const std::string expression = StringAt(variables[i], {"expression"});
+    if (IsBlank(expression)) {
+      AddRequired(errors, at + ".expression", "expression is not specified");
+    }
+    ValidateExpression(expression, known, at + ".expression", errors);
+  }
+}
+
+void ValidateCheck(const Json& check, const std::vector<std::string>& known,
+                   const std::string& field, FieldErrors& errors) {
+  if (IsBlank(StringAt(check, {"expression"}))) {
+    AddRequired(errors, field + ".expression", "expression is not specified");
+  }
+  ValidateExpression(StringAt(check, {"expression"}), known, field + ".expression", errors);
+  const std::string expression = StringAt(check, {"messageExpression"});
+  ValidateExpression(expression, known, field + ".messageExpression", errors);
+  if (!expression.empty() && IsBlank(expression)) {
+    AddInvalid(errors, field + ".messageExpression", expression, "must be non-empty if specified");
+  }
+  const std::string message = StringAt(check, {"message"});
+  if (!message.empty() && IsBlank(message)) {
+    AddInvalid(errors, field + ".message", message, "message must be non-empty if specified");
+  } else if (message.find_first_of("\r\n") != std::string::npos) {
+    AddInvalid(errors, field + ".message", message, "message must not contain line breaks");
+  }
+  ValidateOneOf(check, "reason", field, {"Forbidden", "Invalid", "RequestEntityTooLarge"}, errors);
+}
+
+void ValidateAuditAnnotations(const Json& notes, const std::vector<std::string>& known,
+                              const std::string& policy, FieldErrors& errors) {
+  constexpr size_t kMostNotes = 20;
+  constexpr size_t kMostBytes = 5 * 1024;
+  if (notes.size() > kMostNotes) {
+    AddInvalid(errors, "spec.auditAnnotations", notes,
+               "must not have more than 20 auditAnnotations");
+  }
+  std::set<std::string> keys;
+  for (size_t i = 0; i < notes.size(); ++i) {
+    const std::string at = Indexed("spec.auditAnnotations", i);
+    const std::string key = StringAt(notes[i], {"key"});
+    const std::string full_key = policy + "/" + key;
+    AddComplaints(errors, at + ".key", full_key, CheckQualifiedName(full_key));
+    const std::string value = StringAt(notes[i], {"valueExpression"});
+    if (IsBlank(value)) {
+      AddRequired(errors, at + ".valueExpression", "valueExpression is not specified");
+    } else if (value.size() > kMostBytes) {
+      AddRequired(errors, at + ".valueExpression", "must not exceed 5120 bytes in length");
+    }
+    ValidateExpression(value, known, at + ".valueExpression", errors);
+    if (!keys.insert(key).second) AddDuplicate(errors, at + ".key", key);
+  }
+}
+
+void ValidateValidatingPolicy(const Json& object, const Json*, FieldErrors& errors) {
+  const Json& spec = At(object, {"spec"});
+  ValidatePolicy(spec, errors);
+  const std::vector<std::string> known = VariablesOfPolicy(spec);
+  const Json& checks = At(spec, {"validations"});
+  const Json& notes = At(spec, {"auditAnnotations"});
+  if (checks.empty() && notes.empty()) {
+    for (const char* field : {"spec.validations", "spec.auditAnnotations"}) {
+      AddRequired(errors, field, "validations or auditAnnotations must contain at least one item");
+    }
+  }
+  for (size_t i = 0; i < checks.size(); ++i) {
+    ValidateCheck(checks[i], known, Indexed("spec.validations", i), errors);
+  }
+  ValidateAuditAnnotations(notes, known, StringAt(object, {"metadata", "name"}), errors);
+}
+
+void ValidateMutation(const Json& mutation, const std::vector<std::string>& known,
+                      const std::string& field, FieldErrors& errors) {
+  const std::string type = StringAt(mutation, {"patchType"});
+  if (type.empty()) return AddRequired(errors, field + ".patchType");
+  if (type != "ApplyConfiguration" && type != "JSONPatch") {
+    return AddNotSupported(errors, field + ".patchType", type, {"ApplyConfiguration", "JSONPatch"});
+  }
+  const bool is_patch = type == "JSONPatch";
+  const char* const part = is_patch ? "jsonPatch" : "applyConfiguration";
+  const char* const other = is_patch ? "applyConfiguration" : "jsonPatch";
+  if (At(mutation, {part}).is_null()) {
+    AddRequired(errors, field + "." + part, "must be specified when patchType is " + type);
+  } else if (IsBlank(StringAt(mutation, {part, "expression"}))) {
+    AddRequired(errors, field + "." + part + ".expression");
+  }
+  ValidateExpression(StringAt(mutation, {part, "expression"}), known,
+                     field + "." + part + ".expression", errors);
+  if (!At(mutation, {other}).is_null()) {
+    AddInvalid(errors, field + "." + other, "{" + std::string(other) + "}",
+               "must not be specified when patchType is " + type);
+  }
+}
+
+void ValidateMutatingPolicy(const Json& object, const Json*, FieldErrors& errors) {
+  const Json& spec = At(object, {"spec"});
+  ValidatePolicy(spec, errors);
+  const Json& mutations = At(spec, {"mutations"});
+  if (mutations.empty()) {
+    AddRequired(errors, "spec.mutations", "mutations must contain at least one item");
+  }
+  for (size_t i = 0; i < mutations.size(); ++i) {
+    ValidateMutation(mutations[i], VariablesOfPolicy(spec), Indexed("spec.mutations", i), errors);
+  }
+  if (StringAt(spec, {"reinvocationPolicy"}).empty()) {
+    AddRequired(errors, "spec.reinvocationPolicy");
+  }
+  ValidateOneOf(spec, "reinvocationPolicy", "spec", {"IfNeeded", "Never"}, errors);
+}
+
+void ValidateActions(const Json& actions, FieldErrors& errors) {
+  const std::string field = "spec.validationActions";
+  std::set<std::string> seen;
+  for (size_t i = 0; i < actions.size(); ++i) {
+    const std::string action = actions[i].get<std::string>();
+    if (action != "Audit" && action != "Deny" && action != "Warn") {
+      AddNotSupported(errors, Indexed(field, i), action, {"Audit", "Deny", "Warn"});
+    }
+    if (!seen.insert(action).second) AddDuplicate(errors, Indexed(field, i), action);
+  }
+  if (seen.contains("Deny") && seen.contains("Warn")) {
+    AddInvalid(errors, field, actions,
+               "must not contain both Deny and Warn (repeating the same validation failure "
+               "information in the API response and headers serves no purpose)");
+  }
+  if (seen.empty()) AddRequired(errors, field, "at least one validation action is required");
+}
+
+void ValidateParamRef(const Json& reference, FieldErrors& errors) {
+  constexpr const char* kExclusive = "name and selector are mutually exclusive";
+  if (reference.is_null()) return;
+  const std::string name = StringAt(reference, {"name"});
+  const Json& selector = At(reference, {"selector"});
+  if (!name.empty()) {
+    AddComplaints(errors, "spec.paramRef.name", name, CheckName(NameRule::kPathSegment, name));
+  }
+  ValidateLabelSelector(selector, "spec.paramRef.selector", errors);
+  if (!name.empty() && !selector.is_null()) {
+    AddForbidden(errors, "spec.paramRef.name", kExclusive);
+    AddForbidden(errors, "spec.paramRef.selector", kExclusive);
+  } else if (name.empty() && selector.is_null()) {
+    AddRequired(errors, "spec.paramRef", "one of name or selector must be specified");
+  }
+  if (StringAt(reference, {"parameterNotFoundAction"}).empty()) {
+    AddRequired(errors, "spec.paramRef.parameterNotFoundAction");
+  }
+  ValidateOneOf(reference, "parameterNotFoundAction", "spec.paramRef", {"Deny", "Allow"}, errors);
+}
+
+void ValidateBinding(const Json& object, bool has_actions, FieldErrors& errors) {
+  const Json& spec = At(object, {"spec"});
+  const std::string policy = StringAt(spec, {"policyName"});
+  if (policy.empty()) {
+    AddRequired(errors, "spec.policyName");
+  } else {
+    AddComplaints(errors, "spec.policyName", policy, CheckDns1123Subdomain(policy));
+  }
+  ValidateParamRef(At(spec, {"paramRef"}), errors);
+  ValidateMatchResources(At(spec, {"matchResources"}), "spec.matchResources", errors);
+  if (has_actions) ValidateActions(At(spec, {"validationActions"}), errors);
+}
+
+std::string ParamText(const Json& reference) {
+  if (reference.is_null()) return "<unset>";
+  const std::string name = StringAt(reference, {"name"});
+  if (name.empty()) return FormatLabelSelector(At(reference, {"selector"}));
+  const std::string name_space = StringAt(reference, {"namespace"});
+  return (name_space.empty() ? "*" : name_space) + "/" + name;
+}
+
+Resource AdmissionRow(const char* kind, const char* plural) {
+  Resource row =
+      PlainRow("admissionregistration.k8s.io", "io.k8s.api.admissionregistration.v1", kind, plural);
+  row.namespaced = false;
+  row.has_generation = true;
+  return row;
+}
+
+Resource PolicyRow(const char* kind, const char* plural, const char* rules,
+                   const char* rules_column) {
+  Resource row = AdmissionRow(kind, plural);
+  row.set_defaults = SetPolicyDefaults;
+  row.columns = {NameColumn(),
+                 {rules_column, "integer", "", "How many rules it has.", 0},
+                 TextColumn("ParamKind", "The kind of the objects that configure it."),
+                 AgeColumn()};
+  row.row = [rules](const Json& object, absl::Time now) -> std::vector<Json> {
+    const Json& kind_of_params = At(object, {"spec", "paramKind"});
+    return {StringAt(object, {"metadata", "name"}), At(object, {"spec", rules}).size(),
+            kind_of_params.is_null() ? "<unset>"
+                                     : StringAt(kind_of_params, {"apiVersion"}) + "/" +
+                                           StringAt(kind_of_params, {"kind"}),
+            ObjectAge(object, now)};
+  };
+  return row;
+}
+
+Resource PolicyBindingRow(const char* kind, const char* plural, bool has_actions) {
+  Resource row = AdmissionRow(kind, plural);
+  row.set_defaults = [](Json& object) {
+    Json& spec = MakeObject(object, "spec");
+    if (spec.contains("matchResources")) SetMatchDefaults(spec["matchResources"]);
+  };
+  row.validate = [has_actions](const Json& object, const Json*, FieldErrors& errors) {
+    ValidateBinding(object, has_actions, errors);
+  };
+  row.columns = {NameColumn(), TextColumn("PolicyName", "The policy."),
+                 TextColumn("ParamRef", "The objects that configure it."), AgeColumn()};
+  row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
+    return {StringAt(object, {"metadata", "name"}), StringAt(object, {"spec", "policyName"}),
+            ParamText(At(object, {"spec", "paramRef"})), ObjectAge(object, now)};
+  };
+  return row;
+}
+
+}  // namespace
+
+Resource ValidatingAdmissionPolicyRow() {
+  Resource row = PolicyRow("ValidatingAdmissionPolicy", "validatingadmissionpolicies",
+                           "validations", "Validations");
+  GiveStatus(row);
+  row.validate = ValidateValidatingPolicy;
+  return row;
+}
+
+Resource MutatingAdmissionPolicyRow() {
+  Resource row =
+      PolicyRow("MutatingAdmissionPolicy", "mutatingadmissionpolicies", "mutations", "Mutations");
+  row.validate = ValidateMutatingPolicy;
+  return row;
+}
+
+Resource ValidatingAdmissionPolicyBindingRow() {
+  return PolicyBindingRow("ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings",
+                          /*has_actions=*/true);
+}
+
+Resource MutatingAdmissionPolicyBindingRow() {
+  return PolicyBindingRow("MutatingAdmissionPolicyBinding", "mutatingadmissionpolicybindings",
+                          /*has_actions=*/false);
+}
+
+}  // namespace pintle::server::kube

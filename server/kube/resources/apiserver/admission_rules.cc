@@ -1,0 +1,167 @@
+#include "server/kube/resources/apiserver/admission_rules.h"
+
+#include <algorithm>
+#include <set>
+
+#include "server/kube/cel/expression.h"
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+bool HasStar(const Json& list) { return std::find(list.begin(), list.end(), "*") != list.end(); }
+
+// A list that must say something, and nothing else beside "*".
+void ValidateStarList(const Json& rule, const char* name, std::string_view what,
+                      const std::string& field, FieldErrors& errors) {
+  const Json& list = At(rule, {name});
+  const std::string at = field + "." + name;
+  if (list.empty()) AddRequired(errors, at);
+  if (list.size() > 1 && HasStar(list)) {
+    AddInvalid(errors, at, list, "if '*' is present, must not specify other " + std::string(what));
+  }
+}
+
+// "pods", "pods/status", "pods/*", "*/scale", "*/*", "*": none of them covered by another.
+void ValidateRuleResources(const Json& resources, const std::string& field, FieldErrors& errors) {
+  if (resources.empty()) AddRequired(errors, field);
+  std::set<std::string> whole_resources;
+  std::set<std::string> whole_subresources;
+  bool has_plain = false;
+  for (size_t i = 0; i < resources.size(); ++i) {
+    const std::string each = resources[i].get<std::string>();
+    const std::string at = Indexed(field, i);
+    if (each.empty()) {
+      AddRequired(errors, at);
+      continue;
+    }
+    const size_t slash = each.find('/');
+    if (slash == std::string::npos) {
+      has_plain = each != "*";
+      continue;
+    }
+    const std::string resource = each.substr(0, slash);
+    const std::string subresource = each.substr(slash + 1);
+    if (whole_resources.contains(resource)) {
+      AddInvalid(errors, at, each, "if '" + resource + "/*' is present, must not specify " + each);
+    }
+    if (whole_subresources.contains(subresource)) {
+      AddInvalid(errors, at, each,
+                 "if '*/" + subresource + "' is present, must not specify " + each);
+    }
+    if (subresource == "*") whole_resources.insert(resource);
+    if (resource == "*") whole_subresources.insert(subresource);
+  }
+  if (resources.size() > 1 &&
+      std::find(resources.begin(), resources.end(), "*/*") != resources.end()) {
+    AddInvalid(errors, field, resources, "if '*/*' is present, must not specify other resources");
+  }
+  if (HasStar(resources) && has_plain) {
+    AddInvalid(errors, field, resources,
+               "if '*' is present, must not specify other resources without subresources");
+  }
+}
+
+void ValidateResourceNames(const Json& names, const std::string& field, FieldErrors& errors) {
+  std::set<Json> seen;
+  for (size_t i = 0; i < names.size(); ++i) {
+    const std::string at = Indexed(field, i);
+    AddComplaints(errors, at, names[i],
+                  CheckName(NameRule::kPathSegment, names[i].get<std::string>()));
+    if (!seen.insert(names[i]).second) AddDuplicate(errors, at, names[i]);
+  }
+}
+
+}  // namespace
+
+bool IsBlank(const std::string& text) {
+  return text.find_first_not_of(" \t\r\n") == std::string::npos;
+}
+
+void SetRuleDefaults(Json& owner, const char* name) {
+  ForEach(owner, name, [](Json& rule) { SetDefault(rule, "scope", "*"); });
+}
+
+void ValidateAdmissionRule(const Json& rule, const std::string& field, FieldErrors& errors) {
+  ValidateStarList(rule, "operations", "operations", field, errors);
+  const Json& operations = At(rule, {"operations"});
+  for (size_t i = 0; i < operations.size(); ++i) {
+    const std::string operation = operations[i].get<std::string>();
+    if (operation != "*" && operation != "CONNECT" && operation != "CREATE" &&
+        operation != "DELETE" && operation != "UPDATE") {
+      AddNotSupported(errors, Indexed(field + ".operations", i), operation,
+                      {"*", "CONNECT", "CREATE", "DELETE", "UPDATE"});
+    }
+  }
+  ValidateStarList(rule, "apiGroups", "API groups", field, errors);
+  ValidateStarList(rule, "apiVersions", "API versions", field, errors);
+  const Json& versions = At(rule, {"apiVersions"});
+  for (size_t i = 0; i < versions.size(); ++i) {
+    if (versions[i] == "") AddRequired(errors, Indexed(field + ".apiVersions", i));
+  }
+  ValidateRuleResources(At(rule, {"resources"}), field + ".resources", errors);
+  ValidateOneOf(rule, "scope", field, {"*", "Cluster", "Namespaced"}, errors);
+}
+
+void ValidateExpression(const std::string& text, const std::vector<std::string>& variables,
+                        const std::string& field, FieldErrors& errors) {
+  const absl::Status parsed = CelExpression::Parse(text, variables).status();
+  if (IsBlank(text) || parsed.ok()) return;
+  AddInvalid(errors, field, text, "compilation failed: " + std::string(parsed.message()));
+}
+
+std::vector<std::string> VariablesOfPolicy(const Json& spec) {
+  std::vector<std::string> variables = {"object", "oldObject", "request", "namespaceObject",
+                                        "variables"};
+  if (!At(spec, {"paramKind"}).is_null()) variables.emplace_back("params");
+  return variables;
+}
+
+void ValidateMatchConditions(const Json& conditions, const std::vector<std::string>& variables,
+                             const std::string& field, FieldErrors& errors) {
+  constexpr size_t kMost = 64;
+  if (conditions.size() > kMost) AddTooMany(errors, field, conditions.size(), kMost);
+  std::set<std::string> names;
+  for (size_t i = 0; i < conditions.size(); ++i) {
+    const std::string at = Indexed(field, i);
+    const std::string expression = StringAt(conditions[i], {"expression"});
+    if (IsBlank(expression)) AddRequired(errors, at + ".expression");
+    ValidateExpression(expression, variables, at + ".expression", errors);
+    const std::string name = StringAt(conditions[i], {"name"});
+    if (name.empty()) {
+      AddRequired(errors, at + ".name");
+      continue;
+    }
+    AddComplaints(errors, at + ".name", name, CheckQualifiedName(name));
+    if (!names.insert(name).second) AddDuplicate(errors, at + ".name", name);
+  }
+}
+
+void SetMatchDefaults(Json& match) {
+  SetDefault(match, "matchPolicy", "Equivalent");
+  for (const char* name : {"namespaceSelector", "objectSelector"}) MakeObject(match, name);
+  for (const char* name : {"resourceRules", "excludeResourceRules"}) SetRuleDefaults(match, name);
+}
+
+void ValidateMatchResources(const Json& match, const std::string& field, FieldErrors& errors) {
+  if (match.is_null()) return;
+  ValidateOneOf(match, "matchPolicy", field, {"Equivalent", "Exact"}, errors);
+  ValidateLabelSelector(At(match, {"namespaceSelector"}), field + ".namespaceSelector", errors);
+  ValidateLabelSelector(At(match, {"objectSelector"}), field + ".labelSelector", errors);
+  for (const char* name : {"resourceRules", "excludeResourceRules"}) {
+    const Json& rules = At(match, {name});
+    for (size_t i = 0; i < rules.size(); ++i) {
+      const std::string at = Indexed(field + "." + name, i);
+      ValidateResourceNames(At(rules[i], {"resourceNames"}), at + ".resourceNames", errors);
+      ValidateAdmissionRule(rules[i], at, errors);
+    }
+  }
+}
+
+void ValidateFailurePolicy(const Json& object, const std::string& field, FieldErrors& errors) {
+  ValidateOneOf(object, "failurePolicy", field, {"Fail", "Ignore"}, errors);
+}
+
+}  // namespace pintle::server::kube

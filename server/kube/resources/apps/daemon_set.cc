@@ -1,0 +1,139 @@
+#include <absl/strings/numbers.h>
+
+#include <string>
+
+#include "server/kube/resources/apps/workload.h"
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/kinds.h"
+#include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr const char* kCounts[] = {"currentNumberScheduled", "numberMisscheduled",
+                                   "desiredNumberScheduled", "numberReady"};
+
+void SetDaemonSetDefaults(Json& object) {
+  Json& spec = MakeObject(object, "spec");
+  Json& strategy = MakeObject(spec, "updateStrategy");
+  SetDefault(strategy, "type", "RollingUpdate");
+  if (strategy["type"] == "RollingUpdate") {
+    Json& rolling = MakeObject(strategy, "rollingUpdate");
+    SetDefault(rolling, "maxUnavailable", 1);
+    SetDefault(rolling, "maxSurge", 0);
+  }
+  SetDefault(spec, "revisionHistoryLimit", 10);
+  SetPodTemplateDefaults(spec);
+  Json& status = MakeObject(object, "status");
+  for (const char* count : kCounts) SetDefault(status, count, 0);
+}
+
+// How many templates there have been. Kubelets' tools and old controllers read it.
+constexpr const char* kTemplateGeneration = "deprecated.daemonset.template.generation";
+
+void CountTemplates(Json& object, const Json& old) {
+  const std::string before = StringAt(old, {"metadata", "annotations", kTemplateGeneration});
+  int64_t count = 0;
+  if (!absl::SimpleAtoi(before, &count)) count = 0;
+  const bool changed =
+      !SemanticEqual(At(object, {"spec", "template"}), At(old, {"spec", "template"}));
+  if (before.empty() && !changed) return;
+  MakeObject(object["metadata"], "annotations")[kTemplateGeneration] =
+      changed ? std::to_string(count + 1) : before;
+}
+
+// Pods are replaced after the old ones ended, or before: one of both.
+void ValidateDaemonStrategy(const Json& strategy, FieldErrors& errors) {
+  const std::string type = StringAt(strategy, {"type"});
+  if (type == "OnDelete") return;
+  if (type != "RollingUpdate") {
+    return AddNotSupported(errors, "spec.updateStrategy.type", type, {"RollingUpdate", "OnDelete"});
+  }
+  const std::string at = "spec.updateStrategy.rollingUpdate";
+  const Json& unavailable = At(strategy, {"rollingUpdate", "maxUnavailable"});
+  const Json& surge = At(strategy, {"rollingUpdate", "maxSurge"});
+  for (const char* name : {"maxUnavailable", "maxSurge"}) {
+    const Json& value = At(strategy, {"rollingUpdate", name});
+    ValidateCountOrPercent(value, at + "." + name, errors);
+    ValidateAtMostAll(value, at + "." + name, errors);
+  }
+  if (IsZeroCount(unavailable) && IsZeroCount(surge)) {
+    AddRequired(errors, at + ".maxUnavailable", "cannot be 0 when maxSurge is 0");
+  } else if (!IsZeroCount(unavailable) && !IsZeroCount(surge)) {
+    AddInvalid(errors, at + ".maxSurge", surge, "may not be set when maxUnavailable is non-zero");
+  }
+}
+
+void ValidateDaemonSet(const Json& object, const Json* old, FieldErrors& errors) {
+  const Json& spec = At(object, {"spec"});
+  ValidateNonNegative(spec, "minReadySeconds", "spec", errors);
+  ValidateNonNegative(spec, "revisionHistoryLimit", "spec", errors);
+  ValidateOwnerSelector(object, old, "daemonset", errors);
+  ValidateOwnedTemplate(spec, "DaemonSet", errors);
+  ValidateDaemonStrategy(At(spec, {"updateStrategy"}), errors);
+  for (const char* count : kCounts) {
+    ValidateNonNegative(At(object, {"status"}), count, "status", errors);
+  }
+}
+
+std::vector<Column> DaemonSetColumns() {
+  return {NameColumn(),
+          {"Desired", "integer", "", "How many nodes should run a pod of it.", 0},
+          {"Current", "integer", "", "How many nodes run one.", 0},
+          {"Ready", "integer", "", "How many of those are ready.", 0},
+          {"Up-to-date", "integer", "", "How many have the newest template.", 0},
+          {"Available", "integer", "", "How many have been ready for long enough.", 0},
+          {"Node Selector", "string", "", "Labels of the nodes it runs on.", 0},
+          AgeColumn(),
+          ContainersColumn(),
+          ImagesColumn(),
+          SelectorColumn()};
+}
+
+std::vector<Json> DaemonSetCells(const Json& object, absl::Time now) {
+  const Json& status = At(object, {"status"});
+  std::vector<Json> cells = {StringAt(object, {"metadata", "name"}),
+                             IntAt(status, {"desiredNumberScheduled"}),
+                             IntAt(status, {"currentNumberScheduled"}),
+                             IntAt(status, {"numberReady"}),
+                             IntAt(status, {"updatedNumberScheduled"}),
+                             IntAt(status, {"numberAvailable"}),
+                             FormatLabels(At(object, {"spec", "template", "spec", "nodeSelector"})),
+                             ObjectAge(object, now)};
+  AppendTemplateCells(object, true, cells);
+  return cells;
+}
+
+}  // namespace
+
+Resource DaemonSetRow() {
+  Resource row;
+  row.group = "apps";
+  row.version = "v1";
+  row.plural = "daemonsets";
+  row.singular = "daemonset";
+  row.kind = "DaemonSet";
+  row.short_names = {"ds"};
+  row.categories = {"all"};
+  row.verbs = AllVerbs();
+  row.subresources = {StatusSubresource()};
+  row.storage_prefix = "/registry/daemonsets";
+  row.definition = "io.k8s.api.apps.v1.DaemonSet";
+  row.has_status = true;
+  row.has_generation = true;
+  row.set_defaults = SetDaemonSetDefaults;
+  row.prepare_for_create = [](Json& object, absl::Time) {
+    object.erase("status");
+    SetDaemonSetDefaults(object);
+    MakeObject(object["metadata"], "annotations")[kTemplateGeneration] = "1";
+  };
+  row.prepare_for_update = CountTemplates;
+  row.validate = ValidateDaemonSet;
+  row.columns = DaemonSetColumns();
+  row.row = DaemonSetCells;
+  return row;
+}
+
+}  // namespace pintle::server::kube

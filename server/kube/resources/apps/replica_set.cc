@@ -1,0 +1,53 @@
+#include "server/kube/resources/apps/workload.h"
+#include "server/kube/resources/kinds.h"
+#include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+void SetReplicaSetDefaults(Json& object) {
+  Json& spec = MakeObject(object, "spec");
+  SetDefault(spec, "replicas", 1);
+  SetPodTemplateDefaults(spec);
+  SetDefault(MakeObject(object, "status"), "replicas", 0);
+}
+
+void ValidateReplicaSet(const Json& object, const Json* old, FieldErrors& errors) {
+  const Json& spec = At(object, {"spec"});
+  ValidateNonNegative(spec, "replicas", "spec", errors);
+  ValidateNonNegative(spec, "minReadySeconds", "spec", errors);
+  ValidateOwnerSelector(object, old, "deployment", errors);
+  ValidateOwnedTemplate(spec, "ReplicaSet", errors);
+  ValidateReplicaCounts(object, errors);
+}
+
+}  // namespace
+
+Resource ReplicaSetRow() {
+  Resource row;
+  row.group = "apps";
+  row.version = "v1";
+  row.plural = "replicasets";
+  row.singular = "replicaset";
+  row.kind = "ReplicaSet";
+  row.short_names = {"rs"};
+  row.categories = {"all"};
+  row.verbs = AllVerbs();
+  row.subresources = {ScaleSubresource(), StatusSubresource()};
+  row.storage_prefix = "/registry/replicasets";
+  row.definition = "io.k8s.api.apps.v1.ReplicaSet";
+  row.has_status = true;
+  row.has_generation = true;
+  row.set_defaults = SetReplicaSetDefaults;
+  row.prepare_for_create = [](Json& object, absl::Time) { object["status"] = {{"replicas", 0}}; };
+  row.validate = ValidateReplicaSet;
+  PrintReplicas(row, FormatLabelSelector);
+  row.field_labels = {{"status.replicas", [](const Json& object) {
+                         return std::to_string(IntAt(object, {"status", "replicas"}));
+                       }}};
+  return row;
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,62 @@
+#include <string>
+
+#include "server/kube/resources/apps/workload.h"
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/kinds.h"
+#include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+void SetReplicationControllerDefaults(Json& object) {
+  Json& spec = MakeObject(object, "spec");
+  SetDefault(spec, "replicas", 1);
+  if (!At(spec, {"template"}).is_null()) SetPodTemplateDefaults(spec);
+  const Json labels = At(spec, {"template", "metadata", "labels"});
+  if (!labels.empty()) {
+    if (At(spec, {"selector"}).empty()) spec["selector"] = labels;
+    Json& metadata = MakeObject(object, "metadata");
+    if (At(metadata, {"labels"}).empty()) metadata["labels"] = labels;
+  }
+  SetDefault(MakeObject(object, "status"), "replicas", 0);
+}
+
+void ValidateReplicationController(const Json& object, const Json*, FieldErrors& errors) {
+  const Json& spec = At(object, {"spec"});
+  const Json& selector = At(spec, {"selector"});
+  ValidateNonNegative(spec, "minReadySeconds", "spec", errors);
+  if (selector.empty()) AddRequired(errors, "spec.selector");
+  ValidateNonNegative(spec, "replicas", "spec", errors);
+  const Json& pods = At(spec, {"template"});
+  if (pods.is_null()) {
+    AddRequired(errors, "spec.template");
+  } else {
+    // In the form that newer kinds have.
+    const Json owner = {{"selector", {{"matchLabels", selector}}}, {"template", pods}};
+    ValidateOwnedTemplate(owner, "ReplicationController", errors);
+  }
+  ValidateReplicaCounts(object, errors);
+}
+
+}  // namespace
+
+Resource ReplicationControllerRow() {
+  Resource row =
+      PlainRow("", "io.k8s.api.core.v1", "ReplicationController", "replicationcontrollers");
+  row.short_names = {"rc"};
+  row.categories = {"all"};
+  row.subresources = {ScaleSubresource()};
+  row.storage_prefix = "/registry/controllers";
+  row.has_generation = true;
+  row.orphans_dependents = true;
+  row.unobeyed = "Pintle stores replication controllers, but makes pods for Deployments only";
+  GiveStatus(row, {{"replicas", 0}});
+  row.set_defaults = SetReplicationControllerDefaults;
+  row.validate = ValidateReplicationController;
+  PrintReplicas(row, FormatLabels);
+  return row;
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,186 @@
+#include <algorithm>
+
+#include "server/kube/resources/apps/workload.h"
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/kinds.h"
+#include "server/kube/resources/pod/pod_parts.h"
+#include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+void SetStatefulSetDefaults(Json& object) {
+  Json& spec = MakeObject(object, "spec");
+  SetDefault(spec, "replicas", 1);
+  SetDefault(spec, "podManagementPolicy", "OrderedReady");
+  Json& strategy = MakeObject(spec, "updateStrategy");
+  if (SetDefault(strategy, "type", "RollingUpdate")) MakeObject(strategy, "rollingUpdate");
+  if (strategy["type"] == "RollingUpdate" && At(strategy, {"rollingUpdate"}).is_object()) {
+    SetDefault(strategy["rollingUpdate"], "partition", 0);
+  }
+  Json& retention = MakeObject(spec, "persistentVolumeClaimRetentionPolicy");
+  SetDefault(retention, "whenDeleted", "Retain");
+  SetDefault(retention, "whenScaled", "Retain");
+  SetDefault(spec, "revisionHistoryLimit", 10);
+  SetPodTemplateDefaults(spec);
+  const auto claims = spec.find("volumeClaimTemplates");
+  if (claims != spec.end() && claims->is_array()) {
+    for (Json& claim : *claims) SetClaimDefaults(claim);
+  }
+  Json& status = MakeObject(object, "status");
+  SetDefault(status, "replicas", 0);
+  SetDefault(status, "availableReplicas", 0);
+}
+
+// The specification with its claims among the volumes of the template, as its pods will have them:
+// a claim takes the place of a volume of its name.
+Json WithClaimsAsVolumes(Json spec) {
+  const Json claims = At(spec, {"volumeClaimTemplates"});
+  if (claims.empty()) return spec;
+  Json& volumes = MakeObject(MakeObject(spec, "template"), "spec")["volumes"];
+  if (!volumes.is_array()) volumes = Json::array();
+  for (const Json& claim : claims) {
+    const std::string name = StringAt(claim, {"metadata", "name"});
+    const Json volume = {{"name", name}, {"persistentVolumeClaim", {{"claimName", name}}}};
+    const auto same = std::find_if(volumes.begin(), volumes.end(), [&](const Json& each) {
+      return StringAt(each, {"name"}) == name;
+    });
+    if (same == volumes.end()) {
+      volumes.push_back(volume);
+    } else {
+      *same = volume;
+    }
+  }
+  return spec;
+}
+
+void ValidateClaims(const Json& spec, FieldErrors& errors) {
+  const Json& claims = At(spec, {"volumeClaimTemplates"});
+  for (size_t i = 0; i < claims.size(); ++i) {
+    const std::string at = Indexed("spec.volumeClaimTemplates", i);
+    ValidateClaimSpec(At(claims[i], {"spec"}), at + ".spec", errors);
+  }
+}
+
+void ValidateRetention(const Json& spec, FieldErrors& errors) {
+  for (const char* when : {"whenDeleted", "whenScaled"}) {
+    ValidateOneOf(At(spec, {"persistentVolumeClaimRetentionPolicy"}), when,
+                  "spec.persistentVolumeClaimRetentionPolicy", {"Delete", "Retain"}, errors);
+  }
+}
+
+void ValidateSetStrategy(const Json& spec, FieldErrors& errors) {
+  const std::string type = StringAt(spec, {"updateStrategy", "type"});
+  const Json& rolling = At(spec, {"updateStrategy", "rollingUpdate"});
+  if (type != "RollingUpdate" && type != "OnDelete") {
+    AddInvalid(errors, "spec.updateStrategy", type, "must be 'RollingUpdate' or 'OnDelete'");
+  } else if (type == "OnDelete" && !rolling.is_null()) {
+    AddInvalid(errors, "spec.updateStrategy.rollingUpdate", rolling,
+               "only allowed for updateStrategy 'RollingUpdate'");
+  }
+  ValidateNonNegative(rolling, "partition", "spec.updateStrategy.rollingUpdate", errors);
+}
+
+// All but a few fields of the specification are fixed at creation.
+void ValidateSpecUpdate(const Json& spec, const Json& old_spec, FieldErrors& errors) {
+  Json allowed = old_spec;
+  // What was stored before claims had defaults gets them here.
+  const auto claims = allowed.find("volumeClaimTemplates");
+  if (claims != allowed.end()) {
+    for (Json& claim : *claims) SetClaimDefaults(claim);
+  }
+  for (const char* name :
+       {"replicas", "ordinals", "template", "updateStrategy", "revisionHistoryLimit",
+        "persistentVolumeClaimRetentionPolicy", "minReadySeconds"}) {
+    allowed[name] = At(spec, {name});
+  }
+  // Not a pointer in Go, but its clients always send it.
+  if (SemanticEqual(At(spec, {"serviceName"}), At(old_spec, {"serviceName"})))
+    allowed["serviceName"] = At(spec, {"serviceName"});
+  if (!TypedEqual("apps.v1.StatefulSetSpec", spec, allowed)) {
+    AddForbidden(errors, "spec",
+                 "updates to statefulset spec for fields other than 'replicas', 'ordinals', "
+                 "'template', 'updateStrategy', 'revisionHistoryLimit', "
+                 "'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden");
+  }
+}
+
+// It becomes a part of its pods' host names, and a label's value.
+void ValidateSetName(const Json& object, FieldErrors& errors) {
+  static constexpr size_t kMostCharacters = 63;
+  const std::string name = StringAt(object, {"metadata", "name"});
+  if (name.find('.') != std::string::npos) {
+    AddInvalid(errors, "metadata.name", name, "must not contain dots");
+  } else if (name.size() > kMostCharacters) {
+    AddInvalid(errors, "metadata.name", name, "must be no more than 63 characters");
+  }
+}
+
+void ValidateStatefulSet(const Json& object, const Json* old, FieldErrors& errors) {
+  if (old == nullptr) ValidateSetName(object, errors);
+  const Json& spec = At(object, {"spec"});
+  ValidateNonNegative(spec, "replicas", "spec", errors);
+  ValidateNonNegative(spec, "minReadySeconds", "spec", errors);
+  const std::string policy = StringAt(spec, {"podManagementPolicy"});
+  if (policy != "OrderedReady" && policy != "Parallel") {
+    AddInvalid(errors, "spec.podManagementPolicy", policy, "must be 'OrderedReady' or 'Parallel'");
+  }
+  ValidateNonNegative(At(spec, {"ordinals"}), "start", "spec.ordinals", errors);
+  ValidateSetStrategy(spec, errors);
+  ValidateRetention(spec, errors);
+  ValidateOwnerSelector(object, nullptr, "statefulset", errors);
+  ValidateOwnedTemplate(WithClaimsAsVolumes(spec), "StatefulSet", errors);
+  ValidateClaims(spec, errors);
+  if (old != nullptr) ValidateSpecUpdate(spec, At(*old, {"spec"}), errors);
+  ValidateStatusCounts(object, {"replicas"},
+                       {"readyReplicas", "currentReplicas", "updatedReplicas"}, errors);
+}
+
+std::vector<Column> StatefulSetColumns() {
+  return {NameColumn(),
+          {"Ready", "string", "", "How many replicas are ready, of how many wanted.", 0},
+          AgeColumn(),
+          ContainersColumn(),
+          ImagesColumn()};
+}
+
+std::vector<Json> StatefulSetCells(const Json& object, absl::Time now) {
+  std::vector<Json> cells = {StringAt(object, {"metadata", "name"}),
+                             std::to_string(IntAt(object, {"status", "readyReplicas"})) + "/" +
+                                 std::to_string(IntAt(object, {"spec", "replicas"})),
+                             ObjectAge(object, now)};
+  AppendTemplateCells(object, false, cells);
+  return cells;
+}
+
+}  // namespace
+
+Resource StatefulSetRow() {
+  Resource row;
+  row.group = "apps";
+  row.version = "v1";
+  row.plural = "statefulsets";
+  row.singular = "statefulset";
+  row.kind = "StatefulSet";
+  row.short_names = {"sts"};
+  row.categories = {"all"};
+  row.verbs = AllVerbs();
+  row.subresources = {ScaleSubresource(), StatusSubresource()};
+  row.storage_prefix = "/registry/statefulsets";
+  row.definition = "io.k8s.api.apps.v1.StatefulSet";
+  row.has_status = true;
+  row.has_generation = true;
+  row.set_defaults = SetStatefulSetDefaults;
+  row.prepare_for_create = [](Json& object, absl::Time) {
+    object["status"] = {{"replicas", 0}, {"availableReplicas", 0}};
+  };
+  row.validate = ValidateStatefulSet;
+  row.columns = StatefulSetColumns();
+  row.row = StatefulSetCells;
+  return row;
+}
+
+}  // namespace pintle::server::kube

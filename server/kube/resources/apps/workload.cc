@@ -1,0 +1,137 @@
+#include "server/kube/resources/apps/workload.h"
+
+#include <absl/strings/numbers.h>
+
+#include "server/kube/openapi/json_write.h"
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// A selector as Go prints the struct.
+std::string GoSelector(const Json& selector) {
+  const Json& labels = At(selector, {"matchLabels"});
+  std::string text = "v1.LabelSelector{MatchLabels:";
+  text += labels.is_object() ? GoText(labels) : "map[string]string(nil)";
+  text += ", MatchExpressions:[]v1.LabelSelectorRequirement";
+  const Json& expressions = At(selector, {"matchExpressions"});
+  if (!expressions.is_array()) return text + "(nil)}";
+  text += "{";
+  for (const Json& expression : expressions) {
+    if (text.back() != '{') text += ", ";
+    const Json& values = At(expression, {"values"});
+    text += "v1.LabelSelectorRequirement{Key:" + Dump(At(expression, {"key"})) +
+            ", Operator:" + Dump(At(expression, {"operator"})) +
+            ", Values:" + (values.is_array() ? GoText(values) : std::string("[]string(nil)")) + "}";
+  }
+  return text + "}}";
+}
+
+}  // namespace
+
+void ValidateOwnerSelector(const Json& object, const Json* old, std::string_view owner,
+                           FieldErrors& errors) {
+  const Json& selector = At(object, {"spec", "selector"});
+  if (selector.is_null()) {
+    AddRequired(errors, "spec.selector");
+  } else {
+    ValidateLabelSelector(selector, "spec.selector", errors);
+    if (IsEmptySelector(selector)) {
+      AddInvalidText(errors, "spec.selector", GoSelector(selector),
+                     "empty selector is invalid for " + std::string(owner));
+    }
+  }
+  if (old != nullptr && (!SemanticEqual(selector, At(*old, {"spec", "selector"})) ||
+                         !StringMapsEqual(At(selector, {"matchLabels"}),
+                                          At(*old, {"spec", "selector", "matchLabels"})))) {
+    AddInvalidText(errors, "spec.selector", GoSelector(selector), "field is immutable");
+  }
+}
+
+void ValidateAtMostAll(const Json& count_or_percent, const std::string& field,
+                       FieldErrors& errors) {
+  if (!count_or_percent.is_string()) return;
+  std::string text = count_or_percent.get<std::string>();
+  if (!text.ends_with('%')) return;
+  text.pop_back();
+  int64_t percent = 0;
+  if (absl::SimpleAtoi(text, &percent) && percent > 100) {
+    AddInvalid(errors, field, count_or_percent, "must not be greater than 100%");
+  }
+}
+
+bool IsZeroCount(const Json& count_or_percent) {
+  if (count_or_percent.is_number()) return count_or_percent == 0;
+  if (!count_or_percent.is_string()) return true;
+  std::string text = count_or_percent.get<std::string>();
+  if (text.ends_with('%')) text.pop_back();
+  int64_t count = 0;
+  return !absl::SimpleAtoi(text, &count) || count == 0;
+}
+
+void ValidateStatusCounts(const Json& object, std::initializer_list<const char*> counts,
+                          std::initializer_list<const char*> parts, FieldErrors& errors) {
+  const Json& status = At(object, {"status"});
+  for (const char* count : counts) ValidateNonNegative(status, count, "status", errors);
+  const int64_t replicas = IntAt(status, {"replicas"});
+  for (const char* part : parts) {
+    ValidateNonNegative(status, part, "status", errors);
+    if (IntAt(status, {part}) > replicas) {
+      AddInvalid(errors, std::string("status.") + part, At(status, {part}),
+                 "cannot be greater than status.replicas");
+    }
+  }
+}
+
+Column ContainersColumn() {
+  return WideColumn("Containers", "string", "Names of the containers in the template.");
+}
+
+Column ImagesColumn() {
+  return WideColumn("Images", "string", "Images of the containers in the template.");
+}
+
+Column SelectorColumn() { return WideColumn("Selector", "string", "Which pods belong to it."); }
+
+void AppendTemplateCells(const Json& object, bool with_selector, std::vector<Json>& cells) {
+  const Json& spec = At(object, {"spec", "template", "spec"});
+  cells.emplace_back(ContainerNames(spec));
+  cells.emplace_back(ContainerImages(spec));
+  if (with_selector) cells.emplace_back(FormatLabelSelector(At(object, {"spec", "selector"})));
+}
+
+void ValidateReplicaCounts(const Json& object, FieldErrors& errors) {
+  ValidateStatusCounts(object, {"replicas", "observedGeneration"},
+                       {"fullyLabeledReplicas", "readyReplicas", "availableReplicas"}, errors);
+  const Json& status = At(object, {"status"});
+  if (IntAt(status, {"availableReplicas"}) > IntAt(status, {"readyReplicas"})) {
+    AddInvalid(errors, "status.availableReplicas", At(status, {"availableReplicas"}),
+               "cannot be greater than readyReplicas");
+  }
+}
+
+void PrintReplicas(Resource& row, std::string (*selector)(const Json&)) {
+  row.columns = {NameColumn(),
+                 {"Desired", "integer", "", "How many replicas are wanted.", 0},
+                 {"Current", "integer", "", "How many replicas there are.", 0},
+                 {"Ready", "integer", "", "How many replicas are ready.", 0},
+                 AgeColumn(),
+                 ContainersColumn(),
+                 ImagesColumn(),
+                 SelectorColumn()};
+  row.row = [selector](const Json& object, absl::Time now) {
+    std::vector<Json> cells = {StringAt(object, {"metadata", "name"}),
+                               IntAt(object, {"spec", "replicas"}),
+                               IntAt(object, {"status", "replicas"}),
+                               IntAt(object, {"status", "readyReplicas"}), ObjectAge(object, now)};
+    AppendTemplateCells(object, /*with_selector=*/false, cells);
+    cells.emplace_back(selector(At(object, {"spec", "selector"})));
+    return cells;
+  };
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,136 @@
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_split.h"
+#include "absl/time/time.h"
+#include "server/kube/resources/apps/workload.h"
+#include "server/kube/resources/batch/cron_schedule.h"
+#include "server/kube/resources/batch/job_spec.h"
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/kinds.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+void SetCronJobDefaults(Json& object) {
+  Json& spec = MakeObject(object, "spec");
+  SetDefault(spec, "concurrencyPolicy", "Allow");
+  SetDefault(spec, "suspend", false);
+  SetDefault(spec, "successfulJobsHistoryLimit", 3);
+  SetDefault(spec, "failedJobsHistoryLimit", 1);
+  Json& jobs = MakeObject(spec, "jobTemplate");
+  SetDefault(MakeObject(jobs, "metadata"), "creationTimestamp", nullptr);
+  SetJobSpecDefaults(MakeObject(jobs, "spec"));
+  MakeObject(object, "status");
+}
+
+// As the names of files in the time zone database are.
+bool LooksLikeTimeZone(const std::string& zone) {
+  const std::vector<std::string> parts = absl::StrSplit(zone, '/');
+  return std::all_of(parts.begin(), parts.end(), [](const std::string& part) {
+    return !part.empty() && part.size() <= 14 && part != "." && part != ".." && part[0] != '-' &&
+           std::all_of(part.begin(), part.end(), [](char c) {
+             return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == '_' || c == '+';
+           });
+  });
+}
+
+// A machine without a time zone database knows UTC alone: there, the name's shape must do.
+bool IsUnknownTimeZone(const std::string& zone) {
+  absl::TimeZone found;
+  return !absl::LoadTimeZone(zone, &found) && absl::LoadTimeZone("Europe/London", &found);
+}
+
+void ValidateTimeZone(const Json& zone, FieldErrors& errors) {
+  if (!zone.is_string()) return;
+  const std::string& name = zone.get_ref<const std::string&>();
+  if (absl::EqualsIgnoreCase(name, "Local")) {
+    AddInvalid(errors, "spec.timeZone", zone,
+               "timeZone must be an explicit time zone as defined in "
+               "https://www.iana.org/time-zones");
+  } else if (!LooksLikeTimeZone(name) || IsUnknownTimeZone(name)) {
+    AddInvalid(errors, "spec.timeZone", zone, "unknown time zone " + name);
+  }
+}
+
+void ValidateSchedule(const std::string& schedule, FieldErrors& errors) {
+  if (schedule.empty()) return AddRequired(errors, "spec.schedule");
+  const std::string wrong = CheckCronSchedule(schedule);
+  if (!wrong.empty()) AddInvalid(errors, "spec.schedule", schedule, wrong);
+  if (schedule.find("TZ") != std::string::npos) {
+    AddInvalid(errors, "spec.schedule", schedule,
+               "cannot use TZ or CRON_TZ in schedule, use timeZone field instead");
+  }
+}
+
+void ValidateCronJob(const Json& object, const Json* old, FieldErrors& errors) {
+  const Json& spec = At(object, {"spec"});
+  ValidateSchedule(StringAt(spec, {"schedule"}), errors);
+  for (const char* name :
+       {"startingDeadlineSeconds", "successfulJobsHistoryLimit", "failedJobsHistoryLimit"}) {
+    ValidateNonNegative(spec, name, "spec", errors);
+  }
+  ValidateTimeZone(At(spec, {"timeZone"}), errors);
+  ValidateOneOf(spec, "concurrencyPolicy", "spec", {"Allow", "Forbid", "Replace"}, errors);
+  const Json& job = At(spec, {"jobTemplate", "spec"});
+  ValidateJobSpec(job, "spec.jobTemplate.spec", errors);
+  const Json& selector = At(job, {"selector"});
+  if (!selector.is_null()) {
+    AddInvalid(errors, "spec.jobTemplate.spec.selector", selector,
+               "`selector` will be auto-generated");
+  }
+  if (At(job, {"manualSelector"}) == true) {
+    AddNotSupported(errors, "spec.jobTemplate.spec.manualSelector", true, {"nil", "false"});
+  }
+  // The jobs have the time behind the name, and names of 63 characters at most.
+  const std::string name = StringAt(object, {"metadata", "name"});
+  if (old == nullptr && name.size() > 52) {
+    AddInvalid(errors, "metadata.name", name, "must be no more than 52 characters");
+  }
+}
+
+std::vector<Json> CronJobCells(const Json& object, absl::Time now) {
+  const Json& spec = At(object, {"spec"});
+  const Json& last = At(object, {"status", "lastScheduleTime"});
+  std::vector<Json> cells = {StringAt(object, {"metadata", "name"}),
+                             StringAt(spec, {"schedule"}),
+                             OrNone(StringAt(spec, {"timeZone"})),
+                             At(spec, {"suspend"}) == true ? "True" : "False",
+                             At(object, {"status", "active"}).size(),
+                             last.is_null() ? "<none>" : TimeSince(last, now),
+                             ObjectAge(object, now)};
+  AppendTemplateCells(At(spec, {"jobTemplate"}), /*with_selector=*/true, cells);
+  return cells;
+}
+
+}  // namespace
+
+Resource CronJobRow() {
+  Resource row = PlainRow("batch", "io.k8s.api.batch.v1", "CronJob", "cronjobs");
+  row.short_names = {"cj"};
+  row.categories = {"all"};
+  row.has_generation = true;
+  row.unobeyed = "Pintle stores cron jobs, but its controllers do not run them";
+  GiveStatus(row);
+  row.set_defaults = SetCronJobDefaults;
+  row.validate = ValidateCronJob;
+  row.columns = {NameColumn(),
+                 TextColumn("Schedule", "When jobs are made, in cron's format."),
+                 TextColumn("Timezone", "The time zone of the schedule."),
+                 {"Suspend", "boolean", "", "Whether it makes no jobs for now.", 0},
+                 {"Active", "integer", "", "How many of its jobs run.", 0},
+                 TextColumn("Last Schedule", "Time since the last job was made."),
+                 AgeColumn(),
+                 ContainersColumn(),
+                 ImagesColumn(),
+                 SelectorColumn()};
+  row.row = CronJobCells;
+  return row;
+}
+
+}  // namespace pintle::server::kube

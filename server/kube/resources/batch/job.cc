@@ -1,0 +1,212 @@
+#include <optional>
+#include <string>
+
+#include "server/kube/openapi/json_write.h"
+#include "server/kube/resources/age.h"
+#include "server/kube/resources/apps/workload.h"
+#include "server/kube/resources/batch/job_spec.h"
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/kinds.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr const char* kUidLabel = "batch.kubernetes.io/controller-uid";
+// Each has an old name, too.
+constexpr const char* kUidLabels[] = {"controller-uid", kUidLabel};
+constexpr const char* kNameLabels[] = {"job-name", "batch.kubernetes.io/job-name"};
+
+bool HasManualSelector(const Json& job) { return At(job, {"spec", "manualSelector"}) == true; }
+
+// A job without labels has those of its pods.
+void CopyPodLabels(Json& job) {
+  const Json labels = At(job, {"spec", "template", "metadata", "labels"});
+  if (!labels.empty() && At(job, {"metadata", "labels"}).empty()) {
+    MakeObject(job, "metadata")["labels"] = labels;
+  }
+}
+
+void SetJobDefaults(Json& object) {
+  Json& spec = MakeObject(object, "spec");
+  if (At(spec, {"parallelism"}).is_null()) SetDefault(spec, "completions", 1);
+  SetDefault(spec, "parallelism", 1);
+  const bool per_index = !At(spec, {"backoffLimitPerIndex"}).is_null();
+  SetDefault(spec, "backoffLimit", per_index ? 2147483647 : 6);
+  SetDefault(spec, "completionMode", "NonIndexed");
+  SetDefault(spec, "suspend", false);
+  const bool has_policy = !At(spec, {"podFailurePolicy"}).is_null();
+  SetDefault(spec, "podReplacementPolicy", has_policy ? "Failed" : "TerminatingOrFailed");
+  SetDefault(spec, "manualSelector", false);
+  SetJobSpecDefaults(spec);
+  MakeObject(object, "status");
+  // A new one waits for the labels that it is about to get.
+  if (!At(spec, {"selector"}).is_null()) CopyPodLabels(object);
+}
+
+// Labels that no other job's pods have, and a selector for them.
+void PrepareJob(Json& object, absl::Time) {
+  object["status"] = Json::object();
+  Json& spec = object["spec"];
+  if (!HasManualSelector(object)) {
+    Json& labels = MakeObject(MakeObject(MakeObject(spec, "template"), "metadata"), "labels");
+    const std::string uid = StringAt(object, {"metadata", "uid"});
+    for (const char* label : kNameLabels) {
+      SetDefault(labels, label, StringAt(object, {"metadata", "name"}));
+    }
+    for (const char* label : kUidLabels) SetDefault(labels, label, uid);
+    SetDefault(MakeObject(MakeObject(spec, "selector"), "matchLabels"), kUidLabel, uid);
+  }
+  CopyPodLabels(object);
+}
+
+void ValidateGeneratedLabels(const Json& object, FieldErrors& errors) {
+  const Json& labels = At(object, {"spec", "template", "metadata", "labels"});
+  Json expected = Json::object();
+  for (const char* label : kUidLabels) expected[label] = StringAt(object, {"metadata", "uid"});
+  for (const char* label : kNameLabels) expected[label] = StringAt(object, {"metadata", "name"});
+  for (const auto& [label, value] : expected.items()) {
+    if (At(labels, {label}) == value) continue;
+    AddInvalid(errors, Keyed("spec.template.metadata.labels", label), labels,
+               "must be '" + value.get<std::string>() + "'");
+  }
+  const Json& selector = At(object, {"spec", "selector"});
+  if (!SelectorMatches(selector, expected)) {
+    AddInvalid(errors, "spec.selector", selector, "`selector` not auto-generated");
+  }
+}
+
+void ValidateJobSelector(const Json& object, FieldErrors& errors) {
+  const Json& selector = At(object, {"spec", "selector"});
+  if (selector.is_null()) return AddRequired(errors, "spec.selector");
+  if (!HasManualSelector(object)) ValidateGeneratedLabels(object, errors);
+  ValidateLabelSelector(selector, "spec.selector", errors);
+  const Json& labels = At(object, {"spec", "template", "metadata", "labels"});
+  if (!SelectorMatches(selector, labels)) {
+    AddInvalid(errors, "spec.template.metadata.labels", labels,
+               "`selector` does not match template `labels`");
+  }
+}
+
+// Pods are of one kind; where they run may change until the first has started.
+void ValidateJobTemplateUpdate(const Json& object, const Json& old, FieldErrors& errors) {
+  const Json& wanted = At(object, {"spec", "template"});
+  Json allowed = At(old, {"spec", "template"});
+  if (At(old, {"spec", "suspend"}) == true && At(old, {"status", "startTime"}).is_null()) {
+    for (const char* name : {"labels", "annotations"}) {
+      allowed["metadata"][name] = At(wanted, {"metadata", name});
+    }
+    for (const char* name : {"nodeSelector", "tolerations", "schedulingGates"}) {
+      allowed["spec"][name] = At(wanted, {"spec", name});
+    }
+    allowed["spec"]["affinity"]["nodeAffinity"] = At(wanted, {"spec", "affinity", "nodeAffinity"});
+  }
+  if (!TypedEqual("core.v1.PodTemplateSpec", wanted, allowed))
+    AddInvalid(errors, "spec.template", wanted, "field is immutable");
+}
+
+void ValidateJobUpdate(const Json& object, const Json& old, FieldErrors& errors) {
+  const Json& spec = At(object, {"spec"});
+  const Json& completions = At(spec, {"completions"});
+  if (StringAt(spec, {"completionMode"}) != "Indexed") {
+    ValidateImmutable(completions, At(old, {"spec", "completions"}), "spec.completions", errors);
+  } else if (completions != At(old, {"spec", "completions"}) &&
+             completions != At(spec, {"parallelism"})) {
+    AddInvalid(errors, "spec.completions", completions,
+               "can only be modified in tandem with spec.parallelism");
+  }
+  ValidateJobTemplateUpdate(object, old, errors);
+  for (const char* name : {"selector", "completionMode", "podFailurePolicy", "backoffLimitPerIndex",
+                           "managedBy", "successPolicy"}) {
+    ValidateImmutable(At(spec, {name}), At(old, {"spec", name}), std::string("spec.") + name,
+                      errors);
+  }
+}
+
+void ValidateJob(const Json& object, const Json* old, FieldErrors& errors) {
+  const Json& spec = At(object, {"spec"});
+  ValidateJobSelector(object, errors);
+  ValidateJobSpec(spec, "spec", errors);
+  const int64_t completions = IntAt(spec, {"completions"});
+  const std::string name = StringAt(object, {"metadata", "name"});
+  if (StringAt(spec, {"completionMode"}) == "Indexed" && completions > 0) {
+    const std::string host = name + "-" + std::to_string(completions - 1);
+    if (!CheckDns1123Label(host).empty()) {
+      AddInvalid(errors, "metadata.name", name,
+                 "will not able to create pod with invalid DNS label: " + host);
+    }
+  }
+  for (const char* count : {"active", "succeeded", "failed", "ready", "terminating"}) {
+    ValidateNonNegative(At(object, {"status"}), count, "status", errors);
+  }
+  if (old != nullptr) ValidateJobUpdate(object, *old, errors);
+}
+
+std::string JobState(const Json& object) {
+  const auto holds = [&](std::string_view type) {
+    for (const Json& condition : At(object, {"status", "conditions"})) {
+      if (At(condition, {"type"}) == type) return At(condition, {"status"}) == "True";
+    }
+    return false;
+  };
+  if (holds("Complete")) return "Complete";
+  if (holds("Failed")) return "Failed";
+  if (!At(object, {"metadata", "deletionTimestamp"}).is_null()) return "Terminating";
+  for (const char* type : {"Suspended", "FailureTarget", "SuccessCriteriaMet"}) {
+    if (holds(type)) return type;
+  }
+  return "Running";
+}
+
+std::string JobCompletions(const Json& object) {
+  const std::string done = std::to_string(IntAt(object, {"status", "succeeded"}));
+  const Json& wanted = At(object, {"spec", "completions"});
+  if (wanted.is_number()) return done + "/" + Dump(wanted);
+  const int64_t parallelism = IntAt(object, {"spec", "parallelism"});
+  return done + "/1" + (parallelism > 1 ? " of " + std::to_string(parallelism) : "");
+}
+
+std::string JobDuration(const Json& object, absl::Time now) {
+  const std::optional<absl::Time> start = TimeOf(At(object, {"status", "startTime"}));
+  if (!start) return "";
+  return HumanDuration(TimeOf(At(object, {"status", "completionTime"})).value_or(now) - *start);
+}
+
+std::vector<Json> JobCells(const Json& object, absl::Time now) {
+  std::vector<Json> cells = {StringAt(object, {"metadata", "name"}), JobState(object),
+                             JobCompletions(object), JobDuration(object, now),
+                             ObjectAge(object, now)};
+  AppendTemplateCells(object, /*with_selector=*/true, cells);
+  return cells;
+}
+
+}  // namespace
+
+Resource JobRow() {
+  Resource row = PlainRow("batch", "io.k8s.api.batch.v1", "Job", "jobs");
+  row.orphans_dependents = true;
+  row.categories = {"all"};
+  row.has_generation = true;
+  row.unobeyed = "Pintle stores jobs, but its controllers do not run them";
+  GiveStatus(row);
+  row.set_defaults = SetJobDefaults;
+  row.prepare_for_create = PrepareJob;
+  row.validate = ValidateJob;
+  row.columns = {NameColumn(),
+                 TextColumn("Status", "Where it is in its life."),
+                 TextColumn("Completions", "How many pods have succeeded, of how many wanted."),
+                 TextColumn("Duration", "How long it took, or has taken so far."),
+                 AgeColumn(),
+                 ContainersColumn(),
+                 ImagesColumn(),
+                 SelectorColumn()};
+  row.row = JobCells;
+  row.field_labels = {{"status.successful", [](const Json& object) {
+                         return std::to_string(IntAt(object, {"status", "succeeded"}));
+                       }}};
+  return row;
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,124 @@
+#include "server/kube/resources/batch/job_spec.h"
+
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr int64_t kMostIndexes = 100'000;  // running or failed at a time
+constexpr int64_t kMostOfMany = 10'000;    // the same, when there are more completions than that
+constexpr size_t kMostManagedByBytes = 63;
+
+void ValidateAtMost(const Json& spec, const char* name, int64_t most, const std::string& why,
+                    const std::string& field, FieldErrors& errors) {
+  const Json& value = At(spec, {name});
+  if (value.is_number() && value > most) {
+    AddInvalid(errors, field + "." + name, value,
+               "must be less than or equal to " + std::to_string(most) + why);
+  }
+}
+
+void ValidateIndexedJob(const Json& spec, const std::string& field, FieldErrors& errors) {
+  const Json& completions = At(spec, {"completions"});
+  const Json& max_failed = At(spec, {"maxFailedIndexes"});
+  if (completions.is_null()) {
+    AddRequired(errors, field + ".completions", "when completion mode is Indexed");
+  }
+  ValidateAtMost(spec, "parallelism", kMostIndexes, " when completion mode is Indexed", field,
+                 errors);
+  if (completions.is_number() && max_failed.is_number() && max_failed > completions) {
+    AddInvalid(errors, field + ".maxFailedIndexes", max_failed,
+               "must be less than or equal to completions");
+  }
+  ValidateAtMost(spec, "maxFailedIndexes", kMostIndexes, "", field, errors);
+  if (!completions.is_number() || completions <= kMostIndexes ||
+      At(spec, {"backoffLimitPerIndex"}).is_null()) {
+    return;
+  }
+  const std::string many = std::to_string(kMostIndexes);
+  if (max_failed.is_null()) {
+    AddRequired(errors, field + ".maxFailedIndexes",
+                "must be specified when completions is above " + many);
+  }
+  const std::string why =
+      " when completions are above " + many + " and used with backoff limit per index";
+  ValidateAtMost(spec, "parallelism", kMostOfMany, why, field, errors);
+  ValidateAtMost(spec, "maxFailedIndexes", kMostOfMany, why, field, errors);
+}
+
+void ValidateCompletion(const Json& spec, const std::string& field, FieldErrors& errors) {
+  ValidateOneOf(spec, "completionMode", field, {"NonIndexed", "Indexed"}, errors);
+  const bool indexed = StringAt(spec, {"completionMode"}) == "Indexed";
+  if (indexed) {
+    ValidateIndexedJob(spec, field, errors);
+  } else {
+    for (const char* name : {"backoffLimitPerIndex", "maxFailedIndexes"}) {
+      const Json& value = At(spec, {name});
+      if (value.is_null()) continue;
+      AddInvalid(errors, field + "." + name, value, "requires indexed completion mode");
+    }
+  }
+  if (!At(spec, {"podFailurePolicy"}).is_null()) {
+    ValidatePodFailurePolicy(spec, field + ".podFailurePolicy", errors);
+    ValidateOneOf(spec, "podReplacementPolicy", field, {"Failed"}, errors);
+  } else {
+    ValidateOneOf(spec, "podReplacementPolicy", field, {"Failed", "TerminatingOrFailed"}, errors);
+  }
+  const Json& success = At(spec, {"successPolicy"});
+  if (success.is_null()) return;
+  if (indexed) {
+    ValidateSuccessPolicy(spec, field + ".successPolicy", errors);
+  } else {
+    AddInvalid(errors, field + ".successPolicy", success, "requires indexed completion mode");
+  }
+}
+
+void ValidateJobRestart(const Json& spec, const std::string& field, FieldErrors& errors) {
+  const std::string at = field + ".template.spec.restartPolicy";
+  const std::string restart = StringAt(spec, {"template", "spec", "restartPolicy"});
+  if (restart.empty() || restart == "Always") {
+    AddRequired(errors, at, "valid values: \"OnFailure\", \"Never\"");
+  } else if (restart != "OnFailure" && restart != "Never") {
+    AddNotSupported(errors, at, restart, {"OnFailure", "Never"});
+  } else if (restart != "Never" && !At(spec, {"podFailurePolicy"}).is_null()) {
+    AddInvalid(errors, at, restart,
+               "only \"Never\" is supported when podFailurePolicy is specified");
+  }
+}
+
+}  // namespace
+
+void SetJobSpecDefaults(Json& spec) {
+  SetPodTemplateDefaults(spec);
+  const auto policy = spec.find("podFailurePolicy");
+  if (policy == spec.end() || !policy->is_object()) return;
+  ForEach(*policy, "rules", [](Json& rule) {
+    ForEach(rule, "onPodConditions", [](Json& pattern) { SetDefault(pattern, "status", "True"); });
+  });
+}
+
+void ValidateJobSpec(const Json& spec, const std::string& field, FieldErrors& errors) {
+  for (const char* name : {"parallelism", "completions", "activeDeadlineSeconds", "backoffLimit",
+                           "ttlSecondsAfterFinished", "backoffLimitPerIndex", "maxFailedIndexes"}) {
+    ValidateNonNegative(spec, name, field, errors);
+  }
+  if (!At(spec, {"maxFailedIndexes"}).is_null() && At(spec, {"backoffLimitPerIndex"}).is_null()) {
+    AddRequired(errors, field + ".backoffLimitPerIndex", "when maxFailedIndexes is specified");
+  }
+  const Json& manager = At(spec, {"managedBy"});
+  if (manager.is_string()) {
+    const std::string& text = manager.get_ref<const std::string&>();
+    ValidateDomainPrefixedPath(text, field + ".managedBy", errors);
+    if (text.size() > kMostManagedByBytes) {
+      AddTooLong(errors, field + ".managedBy", static_cast<int>(kMostManagedByBytes));
+    }
+  }
+  ValidateCompletion(spec, field, errors);
+  ValidatePodTemplate(At(spec, {"template"}), field + ".template", errors);
+  ValidateJobRestart(spec, field, errors);
+}
+
+}  // namespace pintle::server::kube

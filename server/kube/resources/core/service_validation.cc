@@ -1,0 +1,275 @@
+#include <set>
+#include <string>
+
+#include "absl/strings/ascii.h"
+#include "server/kube/resources/core/service_network.h"
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr const char* kSourceRanges = "service.beta.kubernetes.io/load-balancer-source-ranges";
+
+void ValidateServicePort(const Json& port, const std::string& field, bool name_required,
+                         std::set<std::string>& names, FieldErrors& errors) {
+  const std::string name = StringAt(port, {"name"});
+  if (name.empty()) {
+    if (name_required) AddRequired(errors, field + ".name");
+  } else {
+    AddComplaints(errors, field + ".name", name, CheckDns1123Label(name));
+    if (!names.insert(name).second) AddDuplicate(errors, field + ".name", name);
+  }
+  ValidatePortNumber(At(port, {"port"}), field + ".port", errors);
+  ValidateOneOf(port, "protocol", field, {"SCTP", "TCP", "UDP"}, errors);
+  ValidatePortNumberOrName(At(port, {"targetPort"}), field + ".targetPort", errors);
+  const Json& protocol = At(port, {"appProtocol"});
+  if (protocol.is_string()) {
+    AddComplaints(errors, field + ".appProtocol", protocol,
+                  CheckQualifiedName(protocol.get_ref<const std::string&>()));
+  }
+}
+
+void ValidateServicePorts(const Json& service, FieldErrors& errors) {
+  const Json& ports = At(service, {"spec", "ports"});
+  std::set<std::string> names;
+  for (size_t i = 0; i < ports.size(); ++i) {
+    ValidateServicePort(ports[i], Indexed("spec.ports", i), ports.size() > 1, names, errors);
+  }
+  std::set<std::string> numbers;
+  std::set<std::string> node_ports;
+  for (size_t i = 0; i < ports.size(); ++i) {
+    const std::string at = Indexed("spec.ports", i);
+    const std::string protocol = StringAt(ports[i], {"protocol"});
+    const int64_t node_port = IntAt(ports[i], {"nodePort"});
+    if (node_port != 0 && ServiceType(service) == "ClusterIP") {
+      AddForbidden(errors, at + ".nodePort", "may not be used when `type` is 'ClusterIP'");
+    } else if (node_port != 0 && !node_ports.insert(protocol + std::to_string(node_port)).second) {
+      AddDuplicate(errors, at + ".nodePort", ports[i]["nodePort"]);
+    }
+    const std::string number = protocol + std::to_string(IntAt(ports[i], {"port"}));
+    if (!numbers.insert(number).second) {
+      AddDuplicate(errors, at, {{"port", At(ports[i], {"port"})}, {"protocol", protocol}});
+    }
+  }
+}
+
+void ValidateExternalName(const Json& service, FieldErrors& errors) {
+  for (const char* name : {"clusterIPs", "ipFamilies", "ipFamilyPolicy"}) {
+    if (!At(service, {"spec", name}).empty()) {
+      AddForbidden(errors, std::string("spec.") + name, "may not be set for ExternalName services");
+    }
+  }
+  const std::string name = StringAt(service, {"spec", "externalName"});
+  std::string_view host = name;
+  if (host.ends_with('.')) host.remove_suffix(1);
+  if (host.empty()) {
+    AddRequired(errors, "spec.externalName");
+  } else {
+    AddComplaints(errors, "spec.externalName", host, CheckDns1123Subdomain(host));
+  }
+}
+
+void ValidateServiceType(const Json& service, FieldErrors& errors) {
+  const std::string type = ServiceType(service);
+  if (At(service, {"spec", "ports"}).empty() && !IsHeadless(service) && NeedsClusterIp(service)) {
+    AddRequired(errors, "spec.ports");
+  }
+  if (NeedsNodePorts(service) && IsHeadless(service)) {
+    AddInvalid(errors, "spec.clusterIPs[0]", "None",
+               "may not be set to 'None' for " + type + " services");
+  }
+  if (type == "ExternalName") ValidateExternalName(service, errors);
+  ValidateOneOf(At(service, {"spec"}), "type", "spec",
+                {"ClusterIP", "ExternalName", "LoadBalancer", "NodePort"}, errors);
+}
+
+void ValidateAffinity(const Json& spec, FieldErrors& errors) {
+  constexpr int64_t kLongest = 86400;
+  ValidateOneOf(spec, "sessionAffinity", "spec", {"ClientIP", "None"}, errors);
+  const int64_t timeout = IntAt(spec, {"sessionAffinityConfig", "clientIP", "timeoutSeconds"});
+  if (StringAt(spec, {"sessionAffinity"}) == "ClientIP" && (timeout <= 0 || timeout > kLongest)) {
+    AddInvalid(errors, "spec.sessionAffinityConfig.clientIP.timeoutSeconds", timeout,
+               "must be greater than 0 and less than 86400");
+  }
+}
+
+// Each family once, and each address of the family that is said of it.
+void ValidateFamilies(const Json& spec, FieldErrors& errors) {
+  const Json& families = At(spec, {"ipFamilies"});
+  std::set<std::string> seen;
+  for (size_t i = 0; i < families.size(); ++i) {
+    const std::string at = Indexed("spec.ipFamilies", i);
+    const std::string family = families[i].get<std::string>();
+    if (family != "IPv4" && family != "IPv6") AddNotSupported(errors, at, family, {"IPv4", "IPv6"});
+    if (!seen.insert(family).second) AddDuplicate(errors, at, family);
+  }
+  ValidateOneOf(spec, "ipFamilyPolicy", "spec",
+                {"PreferDualStack", "RequireDualStack", "SingleStack"}, errors);
+}
+
+void ValidateClusterIps(const Json& service, FieldErrors& errors) {
+  if (!NeedsClusterIp(service)) return;
+  const Json& spec = At(service, {"spec"});
+  const Json& ips = At(spec, {"clusterIPs"});
+  const Json& families = At(spec, {"ipFamilies"});
+  const std::string first = ServiceClusterIp(service);
+  if (first.empty() && !ips.empty()) {
+    AddInvalid(errors, "spec.clusterIPs", ips, "must be empty when `clusterIP` is not specified");
+  } else if (!ips.empty() && ips[0] != first) {
+    AddInvalid(errors, "spec.clusterIPs", ips, "first value must match `clusterIP`");
+  }
+  ValidateFamilies(spec, errors);
+  if (ips.size() > 1 && ips[0] == "None") {
+    AddInvalid(errors, "spec.clusterIPs", ips, "'None' must be the first and only value");
+    return;
+  }
+  if (ips.size() > 2) AddInvalid(errors, "spec.clusterIPs", ips, "may only hold up to 2 values");
+  std::set<std::string> seen;
+  for (size_t i = 0; i < ips.size() && ips[0] != "None"; ++i) {
+    const std::string at = Indexed("spec.clusterIPs", i);
+    const std::string ip = ips[i].get<std::string>();
+    const size_t before = errors.size();
+    ValidateIpAddress(ip, at, errors);
+    if (errors.size() != before) return;
+    const std::string family = ip.find(':') == std::string::npos ? "IPv4" : "IPv6";
+    if (!seen.insert(family).second) {
+      AddInvalid(errors, "spec.clusterIPs", ips,
+                 "may specify no more than one IP for each IP family");
+    } else if (i < families.size() && families[i] != family) {
+      AddInvalid(errors, at, ip,
+                 "expected an " + families[i].get<std::string>() + " value as indicated by `" +
+                     Indexed("ipFamilies", i) + "`");
+    }
+  }
+}
+
+// From where a load balancer takes traffic: the field, or the annotation that was there before it.
+void ValidateSourceRanges(const Json& service, FieldErrors& errors) {
+  const Json& ranges = At(service, {"spec", "loadBalancerSourceRanges"});
+  const std::string annotated = StringAt(service, {"metadata", "annotations", kSourceRanges});
+  const bool balanced = ServiceType(service) == "LoadBalancer";
+  std::string field = "spec.LoadBalancerSourceRanges";
+  const auto check = [&](std::string_view range, const std::string& at) {
+    const std::string text(
+        absl::StripAsciiWhitespace(absl::string_view(range.data(), range.size())));
+    ValidateCidr(text, at, errors);
+  };
+  if (ranges.empty() && annotated.empty()) return;
+  if (ranges.empty()) field = Keyed("metadata.annotations", kSourceRanges);
+  if (!balanced) AddForbidden(errors, field, "may only be used when `type` is 'LoadBalancer'");
+  for (size_t i = 0; i < ranges.size(); ++i) {
+    check(ranges[i].get_ref<const std::string&>(), Indexed(field, i));
+  }
+  for (size_t at = 0; ranges.empty() && at <= annotated.size();) {
+    const size_t comma = std::min(annotated.find(',', at), annotated.size());
+    check(std::string_view(annotated).substr(at, comma - at), field);
+    at = comma + 1;
+  }
+}
+
+void ValidateLoadBalancer(const Json& service, FieldErrors& errors) {
+  ValidateSourceRanges(service, errors);
+  const Json& spec = At(service, {"spec"});
+  const bool balanced = ServiceType(service) == "LoadBalancer";
+  for (const char* name : {"allocateLoadBalancerNodePorts", "loadBalancerClass"}) {
+    if (!balanced && !At(spec, {name}).is_null()) {
+      AddForbidden(errors, std::string("spec.") + name,
+                   "may only be used when `type` is 'LoadBalancer'");
+    }
+  }
+  const Json& balancer = At(spec, {"loadBalancerClass"});
+  if (balanced && balancer.is_string()) {
+    AddComplaints(errors, "spec.loadBalancerClass", balancer,
+                  CheckQualifiedName(balancer.get_ref<const std::string&>()));
+  }
+}
+
+void ValidateTraffic(const Json& service, FieldErrors& errors) {
+  const Json& spec = At(service, {"spec"});
+  const std::string external = StringAt(spec, {"externalTrafficPolicy"});
+  if (IsExternallyAccessible(service)) {
+    ValidateOneOf(spec, "externalTrafficPolicy", "spec", {"Cluster", "Local"}, errors);
+  } else if (!external.empty()) {
+    AddInvalid(errors, "spec.externalTrafficPolicy", external,
+               "may only be set for externally-accessible services");
+  }
+  const Json& health = At(spec, {"healthCheckNodePort"});
+  if (health.is_number() && health != 0) {
+    if (NeedsHealthCheckPort(service)) {
+      ValidatePortNumber(health, "spec.healthCheckNodePort", errors);
+    } else {
+      AddInvalid(errors, "spec.healthCheckNodePort", health,
+                 "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is "
+                 "'Local'");
+    }
+  }
+  ValidateOneOf(spec, "internalTrafficPolicy", "spec", {"Cluster", "Local"}, errors);
+  ValidateOneOf(spec, "trafficDistribution", "spec",
+                {"PreferClose", "PreferSameNode", "PreferSameZone"}, errors);
+}
+
+// The first cluster IP stays, as long as the type needs one before and after.
+void ValidateServiceUpdate(const Json& service, const Json& old, FieldErrors& errors) {
+  const Json& ips = At(service, {"spec", "clusterIPs"});
+  const Json& old_ips = At(old, {"spec", "clusterIPs"});
+  if (NeedsClusterIp(service) && NeedsClusterIp(old) && !old_ips.empty()) {
+    if (ips.empty()) {
+      AddInvalid(errors, "spec.clusterIPs[0]", ips, "primary clusterIP can not be unset");
+    } else if (ips[0] != old_ips[0]) {
+      AddInvalid(errors, "spec.clusterIPs[0]", ips, "may not change once set");
+    }
+  }
+  if (ServiceType(service) == "LoadBalancer" && ServiceType(old) == "LoadBalancer" &&
+      At(service, {"spec", "loadBalancerClass"}) != At(old, {"spec", "loadBalancerClass"})) {
+    AddInvalid(errors, "spec.loadBalancerClass", At(service, {"spec", "loadBalancerClass"}),
+               "may not change once set");
+  }
+  if (NeedsHealthCheckPort(service) && NeedsHealthCheckPort(old) &&
+      IntAt(service, {"spec", "healthCheckNodePort"}) !=
+          IntAt(old, {"spec", "healthCheckNodePort"})) {
+    AddForbidden(errors, "spec.healthCheckNodePort", "field is immutable");
+  }
+}
+
+void ValidateLoadBalancerStatus(const Json& service, FieldErrors& errors) {
+  const Json& ingress = At(service, {"status", "loadBalancer", "ingress"});
+  for (size_t i = 0; i < ingress.size(); ++i) {
+    const std::string at = Indexed("status.loadBalancer.ingress", i);
+    const std::string ip = StringAt(ingress[i], {"ip"});
+    const std::string host = StringAt(ingress[i], {"hostname"});
+    if (!ip.empty()) ValidateIpAddress(ip, at + ".ip", errors);
+    if (!host.empty()) {
+      AddComplaints(errors, at + ".hostname", host, CheckDns1123Subdomain(host));
+      if (IsIpAddress(host)) {
+        AddInvalid(errors, at + ".hostname", host, "must be a DNS name, not an IP address");
+      }
+    }
+  }
+}
+
+}  // namespace
+
+void ValidateService(const Json& service, const Json* old, FieldErrors& errors) {
+  const Json& spec = At(service, {"spec"});
+  if (old != nullptr) {
+    const size_t before = errors.size();
+    ValidateServiceUpdate(service, *old, errors);
+    if (errors.size() != before) return;
+  }
+  ValidateServiceType(service, errors);
+  ValidateServicePorts(service, errors);
+  ValidateLabels(At(spec, {"selector"}), "spec.selector", errors);
+  ValidateAffinity(spec, errors);
+  ValidateClusterIps(service, errors);
+  const Json& addresses = At(spec, {"externalIPs"});
+  for (size_t i = 0; i < addresses.size(); ++i) {
+    ValidateRoutableIp(addresses[i].get<std::string>(), Indexed("spec.externalIPs", i), errors);
+  }
+  ValidateLoadBalancer(service, errors);
+  ValidateTraffic(service, errors);
+  ValidateLoadBalancerStatus(service, errors);
+}
+
+}  // namespace pintle::server::kube

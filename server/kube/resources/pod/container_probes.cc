@@ -1,0 +1,104 @@
+#include <algorithm>
+#include <string>
+
+#include "absl/strings/ascii.h"
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/pod/pod_parts.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+bool IsHeaderName(const std::string& name) {
+  return !name.empty() && std::all_of(name.begin(), name.end(),
+                                      [](char c) { return absl::ascii_isalnum(c) || c == '-'; });
+}
+
+void ValidateHttpGet(const Json& get, const std::string& field, FieldErrors& errors) {
+  if (StringAt(get, {"path"}).empty()) AddRequired(errors, field + ".path");
+  ValidatePortNumberOrName(At(get, {"port"}), field + ".port", errors);
+  ValidateOneOf(get, "scheme", field, {"HTTP", "HTTPS"}, errors);
+  for (const Json& header : At(get, {"httpHeaders"})) {
+    const std::string name = StringAt(header, {"name"});
+    if (!IsHeaderName(name)) {
+      AddInvalid(errors, field + ".httpHeaders", name,
+                 "a valid HTTP header must consist of alphanumeric characters or '-' (e.g. "
+                 "'X-Header-Name', regex used for validation is '[-A-Za-z0-9]+')");
+    }
+  }
+}
+
+void ValidateAction(const std::string& name, const Json& action, const std::string& field,
+                    const PodContext& pod, FieldErrors& errors) {
+  if (name == "exec") {
+    if (At(action, {"command"}).empty()) AddRequired(errors, field + ".command");
+  } else if (name == "httpGet") {
+    ValidateHttpGet(action, field, errors);
+  } else if (name == "tcpSocket" || name == "grpc") {
+    ValidatePortNumberOrName(At(action, {"port"}), field + ".port", errors);
+  } else if (pod.grace_period) {
+    const int64_t seconds = IntAt(action, {"seconds"});
+    if (seconds < 0 || seconds > *pod.grace_period) {
+      AddInvalid(errors, field, seconds,
+                 "must be non-negative and less than terminationGracePeriodSeconds (" +
+                     std::to_string(*pod.grace_period) + ")");
+    }
+  }
+}
+
+void ValidateHandler(const Json& handler, const std::string& field, const PodContext& pod,
+                     FieldErrors& errors) {
+  int count = 0;
+  for (const char* name : {"exec", "httpGet", "tcpSocket", "grpc", "sleep"}) {
+    const Json& action = At(handler, {name});
+    if (action.is_null()) continue;
+    const std::string at = field + "." + name;
+    if (++count > 1) {
+      AddForbidden(errors, at, "may not specify more than 1 handler type");
+    } else {
+      ValidateAction(name, action, at, pod, errors);
+    }
+  }
+  if (count == 0) AddRequired(errors, field, "must specify a handler type");
+}
+
+void ValidateProbe(const Json& container, const char* name, const std::string& parent,
+                   const PodContext& pod, FieldErrors& errors) {
+  const Json& probe = At(container, {name});
+  if (probe.is_null()) return;
+  const std::string field = parent + "." + name;
+  ValidateHandler(probe, field, pod, errors);
+  for (const char* number : {"initialDelaySeconds", "timeoutSeconds", "periodSeconds",
+                             "successThreshold", "failureThreshold"}) {
+    ValidateNonNegative(probe, number, field, errors);
+  }
+  const Json& grace = At(probe, {"terminationGracePeriodSeconds"});
+  const std::string grace_field = field + ".terminationGracePeriodSeconds";
+  if (grace.is_number() && grace <= 0) {
+    AddInvalid(errors, grace_field, grace, "must be greater than 0");
+  }
+  // A container that is not ready is not stopped, and may need more than one success.
+  if (std::string_view(name) == "readinessProbe") {
+    if (grace.is_number()) {
+      AddInvalid(errors, grace_field, grace, "must not be set for readinessProbes");
+    }
+  } else if (IntAt(probe, {"successThreshold"}, 1) != 1) {
+    AddInvalid(errors, field + ".successThreshold", At(probe, {"successThreshold"}), "must be 1");
+  }
+}
+
+}  // namespace
+
+void ValidateLifecycleAndProbes(const Json& container, const std::string& field,
+                                const PodContext& pod, FieldErrors& errors) {
+  for (const char* hook : {"postStart", "preStop"}) {
+    const Json& handler = At(container, {"lifecycle", hook});
+    if (!handler.is_null()) ValidateHandler(handler, field + ".lifecycle." + hook, pod, errors);
+  }
+  for (const char* probe : {"livenessProbe", "readinessProbe", "startupProbe"}) {
+    ValidateProbe(container, probe, field, pod, errors);
+  }
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,149 @@
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "absl/strings/ascii.h"
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/pod/pod_parts.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+void ValidateContainerPort(const Json& port, const std::string& field, const PodContext& pod,
+                           FieldErrors& errors) {
+  const std::string name = StringAt(port, {"name"});
+  if (!name.empty()) AddComplaints(errors, field + ".name", name, CheckPortName(name));
+  const int64_t number = IntAt(port, {"containerPort"});
+  const int64_t host_port = IntAt(port, {"hostPort"});
+  if (number == 0) {
+    AddRequired(errors, field + ".containerPort");
+  } else {
+    ValidatePortNumber(number, field + ".containerPort", errors);
+  }
+  if (host_port != 0) ValidatePortNumber(host_port, field + ".hostPort", errors);
+  if (StringAt(port, {"protocol"}).empty()) AddRequired(errors, field + ".protocol");
+  ValidateOneOf(port, "protocol", field, {"SCTP", "TCP", "UDP"}, errors);
+  // A template's are filled in when a pod is made of it.
+  if (pod.host_network && host_port != number && (host_port != 0 || !pod.is_template)) {
+    AddInvalid(errors, field + ".hostPort", host_port,
+               "must match `containerPort` when `hostNetwork` is true");
+  }
+}
+
+void ValidateContainerPorts(const Json& container, const std::string& field, const PodContext& pod,
+                            FieldErrors& errors) {
+  std::set<std::string> names;
+  const Json& ports = At(container, {"ports"});
+  for (size_t i = 0; i < ports.size(); ++i) {
+    const std::string at = Indexed(field + ".ports", i);
+    ValidateContainerPort(ports[i], at, pod, errors);
+    const std::string name = StringAt(ports[i], {"name"});
+    if (!name.empty() && !names.insert(name).second) AddDuplicate(errors, at + ".name", name);
+  }
+}
+
+// `taken`: "TCP/<host ip>/80" of the containers that run beside this one.
+void ValidateHostPorts(const Json& container, const std::string& field,
+                       std::set<std::string>& taken, FieldErrors& errors) {
+  const Json& ports = At(container, {"ports"});
+  for (size_t i = 0; i < ports.size(); ++i) {
+    const int64_t number = IntAt(ports[i], {"hostPort"});
+    if (number == 0) continue;
+    const std::string place = StringAt(ports[i], {"protocol"}) + "/" +
+                              StringAt(ports[i], {"hostIP"}) + "/" + std::to_string(number);
+    if (!taken.insert(place).second) {
+      AddDuplicate(errors, Indexed(field + ".ports", i) + ".hostPort", place);
+    }
+  }
+}
+
+void ValidateImage(const Json& container, const std::string& field, const PodContext& pod,
+                   FieldErrors& errors) {
+  const std::string image = StringAt(container, {"image"});
+  if (image.empty()) {
+    AddRequired(errors, field + ".image");
+  } else if (!pod.is_template && absl::StripAsciiWhitespace(image) != image) {
+    AddInvalid(errors, field + ".image", image, "must not have leading or trailing whitespace");
+  }
+}
+
+void ValidateResizePolicy(const Json& container, const std::string& field, const PodContext& pod,
+                          FieldErrors& errors) {
+  const Json& policies = At(container, {"resizePolicy"});
+  std::set<std::string> seen;
+  for (size_t i = 0; i < policies.size(); ++i) {
+    const std::string name = StringAt(policies[i], {"resourceName"});
+    const std::string restart = StringAt(policies[i], {"restartPolicy"});
+    if (!seen.insert(name).second) AddDuplicate(errors, Indexed(field, i), name);
+    if (name.empty() || restart.empty()) AddRequired(errors, field);
+    ValidateOneOf(policies[i], "resourceName", field, {"cpu", "memory"}, errors);
+    ValidateOneOf(policies[i], "restartPolicy", field, {"NotRequired", "RestartContainer"}, errors);
+    if (pod.restart_policy == "Never" && restart == "RestartContainer") {
+      AddInvalid(errors, field, restart, "must be 'NotRequired' when `restartPolicy` is 'Never'");
+    }
+  }
+}
+
+// What every container has, of whatever sort.
+void ValidateContainer(const Json& container, const std::string& field, PodContext& pod,
+                       FieldErrors& errors) {
+  const std::string name = StringAt(container, {"name"});
+  if (name.empty()) {
+    AddRequired(errors, field + ".name");
+  } else {
+    AddComplaints(errors, field + ".name", name, CheckDns1123Label(name));
+    if (!pod.container_names.insert(name).second) AddDuplicate(errors, field + ".name", name);
+  }
+  ValidateImage(container, field, pod, errors);
+  ValidateOneOf(container, "terminationMessagePolicy", field, {"File", "FallbackToLogsOnError"},
+                errors);
+  ValidateContainerPorts(container, field, pod, errors);
+  ValidateEnvironment(container, field, pod, errors);
+  ValidateMounts(container, field, pod, errors);
+  ValidateOneOf(container, "imagePullPolicy", field, {"Always", "IfNotPresent", "Never"}, errors);
+  ValidateResources(At(container, {"resources"}), field + ".resources", pod, errors);
+  ValidateResizePolicy(container, field + ".resizePolicy", pod, errors);
+  ValidateContainerSecurity(container, field, pod, errors);
+}
+
+// Init containers run one after the other, but for those that are started again: sidecars.
+void ValidateInitContainer(const Json& container, const std::string& field, PodContext& pod,
+                           FieldErrors& errors) {
+  ValidateContainer(container, field, pod, errors);
+  ValidateContainerRestart(container, /*is_init=*/true, field, errors);
+  std::set<std::string> host_ports;
+  ValidateHostPorts(container, field, host_ports, errors);
+  if (StringAt(container, {"restartPolicy"}) == "Always")
+    return ValidateLifecycleAndProbes(container, field, pod, errors);
+  for (const char* name : {"lifecycle", "livenessProbe", "readinessProbe", "startupProbe"}) {
+    if (At(container, {name}).is_null()) continue;
+    AddForbidden(errors, field + "." + name,
+                 "may not be set for init containers without restartPolicy=Always");
+  }
+}
+
+}  // namespace
+
+void ValidateContainers(const Json& spec, const std::string& field, PodContext& pod,
+                        FieldErrors& errors) {
+  const Json& containers = At(spec, {"containers"});
+  if (containers.empty()) AddRequired(errors, field + ".containers");
+  for (size_t i = 0; i < containers.size(); ++i) {
+    const std::string at = Indexed(field + ".containers", i);
+    ValidateContainer(containers[i], at, pod, errors);
+    ValidateLifecycleAndProbes(containers[i], at, pod, errors);
+    ValidateContainerRestart(containers[i], /*is_init=*/false, at, errors);
+  }
+  std::set<std::string> host_ports;
+  for (size_t i = 0; i < containers.size(); ++i) {
+    ValidateHostPorts(containers[i], Indexed(field + ".containers", i), host_ports, errors);
+  }
+  const Json& init_containers = At(spec, {"initContainers"});
+  for (size_t i = 0; i < init_containers.size(); ++i) {
+    ValidateInitContainer(init_containers[i], Indexed(field + ".initContainers", i), pod, errors);
+  }
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,144 @@
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/kinds.h"
+#include "server/kube/resources/pod/pod_row.h"
+#include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/row_parts.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr const char* kMirrorAnnotation = "kubernetes.io/config.mirror";
+
+void SetPodDefaults(Json& object) {
+  Json& spec = MakeObject(object, "spec");
+  SetPodSpecDefaults(spec);
+  // The mirror of a static pod has no account: its node is not to get one by it.
+  const bool has_none = StringAt(spec, {"serviceAccountName"}).empty() &&
+                        !At(object, {"metadata", "annotations", kMirrorAnnotation}).is_null();
+  SetPodOnlyDefaults(spec);
+  if (has_none) {
+    spec.erase("serviceAccountName");
+    spec.erase("serviceAccount");
+  }
+  MakeObject(object, "status");
+}
+
+void PreparePodForCreate(Json& object, absl::Time) {
+  object["status"] = {{"phase", "Pending"}, {"qosClass", QosClass(At(object, {"spec"}))}};
+  if (At(object, {"spec", "schedulingGates"}).empty()) return;
+  object["status"]["conditions"] =
+      Json::array({{{"type", "PodScheduled"},
+                    {"status", "False"},
+                    {"reason", "SchedulingGated"},
+                    {"message", "Scheduling is blocked due to non-empty scheduling gates"}}});
+}
+
+// These annotations act like fields of the spec, and are as immutable.
+void ValidatePodAnnotationsUpdate(const Json& pod, const Json& old, FieldErrors& errors) {
+  const auto forbid = [&](const std::string& key, const std::string& change) {
+    const bool is_mirror = key == kMirrorAnnotation;
+    if (!is_mirror && !key.starts_with("container.apparmor.security.beta.kubernetes.io/")) return;
+    AddForbidden(
+        errors, Keyed("metadata.annotations", key),
+        "may not " + change + (is_mirror ? " mirror pod annotation" : " AppArmor annotations"));
+  };
+  const Json& before = At(old, {"metadata", "annotations"});
+  const Json& after = At(pod, {"metadata", "annotations"});
+  for (const auto& [key, value] : before.items()) {
+    if (At(after, {key}) != value) forbid(key, "remove or update");
+  }
+  for (const auto& [key, value] : after.items()) {
+    if (!before.contains(key)) forbid(key, "add");
+  }
+}
+
+void ValidatePod(const Json& object, const Json* old, FieldErrors& errors) {
+  const Json& spec = At(object, {"spec"});
+  ValidatePodSpec(spec, "spec", /*is_template=*/false, errors);
+  const Json& mirror = At(object, {"metadata", "annotations", kMirrorAnnotation});
+  if (!mirror.is_null() && StringAt(spec, {"nodeName"}).empty()) {
+    AddInvalid(errors, Keyed("metadata.annotations", kMirrorAnnotation), mirror,
+               "must set spec.nodeName if mirror pod annotation is set");
+  }
+  if (old != nullptr) {
+    ValidatePodAnnotationsUpdate(object, *old, errors);
+    return ValidatePodSpecUpdate(spec, At(*old, {"spec"}), errors);
+  }
+  if (!At(spec, {"ephemeralContainers"}).empty()) {
+    AddForbidden(errors, "spec.ephemeralContainers", "cannot be set on create");
+  }
+  if (!At(spec, {"schedulingGates"}).empty() && !StringAt(spec, {"nodeName"}).empty()) {
+    AddForbidden(errors, "spec.nodeName",
+                 "cannot be set until all schedulingGates have been cleared");
+  }
+}
+
+Resource::FieldLabel SpecLabel(const char* name) {
+  return {std::string("spec.") + name, [name](const Json& object) {
+            return StringAt(object, {"spec", name});
+          }};
+}
+
+Resource::FieldLabel StatusLabel(const char* name) {
+  return {std::string("status.") + name, [name](const Json& object) {
+            return StringAt(object, {"status", name});
+          }};
+}
+
+std::string HostNetwork(const Json& object) {
+  return At(object, {"spec", "hostNetwork"}) == true ? "true" : "false";
+}
+
+// All addresses, joined by commas.
+std::string PodIps(const Json& object) {
+  std::string text;
+  for (const Json& ip : At(object, {"status", "podIPs"})) {
+    if (!text.empty()) text += ",";
+    text += StringAt(ip, {"ip"});
+  }
+  return text;
+}
+
+}  // namespace
+
+Resource PodRow() {
+  Resource row;
+  row.version = "v1";
+  row.plural = "pods";
+  row.singular = "pod";
+  row.kind = "Pod";
+  row.short_names = {"po"};
+  row.categories = {"all"};
+  row.verbs = AllVerbs();
+  row.subresources = {{"attach", "", "v1", "PodAttachOptions", {"create", "get"}},
+                      {"binding", "", "v1", "Binding", {"create"}},
+                      {"eviction", "policy", "v1", "Eviction", {"create"}},
+                      {"exec", "", "v1", "PodExecOptions", {"create", "get"}},
+                      {"log", "", "", "", {"get"}},
+                      {"portforward", "", "v1", "PodPortForwardOptions", {"create", "get"}},
+                      StatusSubresource()};
+  row.answers_deleted = true;
+  row.storage_prefix = "/registry/pods";
+  row.definition = "io.k8s.api.core.v1.Pod";
+  row.has_status = true;
+  row.has_generation = true;
+  row.status_writes_labels = true;
+  row.graceful_deletion = true;
+  row.set_defaults = SetPodDefaults;
+  row.prepare_for_create = PreparePodForCreate;
+  row.validate = ValidatePod;
+  row.columns = PodColumns();
+  row.row = PodCells;
+  row.field_labels = {SpecLabel("nodeName"),
+                      SpecLabel("restartPolicy"),
+                      SpecLabel("schedulerName"),
+                      SpecLabel("serviceAccountName"),
+                      {"spec.hostNetwork", HostNetwork},
+                      StatusLabel("phase"),
+                      StatusLabel("podIP"),
+                      {"status.podIPs", PodIps},
+                      StatusLabel("nominatedNodeName")};
+  return row;
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,155 @@
+// spec.resources of a pod: what its containers share (beside what each of them asks for).
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/pod/pod_parts.h"
+#include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/quantity.h"
+#include "server/kube/resources/resource_names.h"
+#include "server/kube/resources/row_parts.h"
+
+namespace pintle::server::kube {
+namespace {
+
+using Amounts = std::map<std::string, Quantity>;
+
+bool IsSharedResource(std::string_view name) {
+  return name == "cpu" || name == "memory" || IsHugePages(name);
+}
+
+// What can be shared of container.resources[list].
+Amounts SharedAmounts(const Json& container, const char* list) {
+  Amounts amounts;
+  const Json& values = At(container, {"resources", list});
+  if (!values.is_object()) return amounts;
+  for (const auto& [name, value] : values.items()) {
+    if (!IsSharedResource(name) || !value.is_string()) continue;
+    const absl::StatusOr<Quantity> amount = Quantity::Parse(value.get_ref<const std::string&>());
+    if (amount.ok()) amounts.emplace(name, *amount);
+  }
+  return amounts;
+}
+
+void Add(const Amounts& more, Amounts& sum) {
+  for (const auto& [name, amount] : more) {
+    const auto [it, first] = sum.emplace(name, amount);
+    if (!first) it->second += amount;
+  }
+}
+
+// The most that the containers have at a time: all that run for good together, or one that runs
+// before them beside the sidecars that have been started by then.
+Amounts OfAllContainers(const Json& spec, const char* list) {
+  Amounts sum;
+  for (const Json& container : At(spec, {"containers"})) Add(SharedAmounts(container, list), sum);
+  Amounts sidecars;
+  Amounts most;
+  for (const Json& container : At(spec, {"initContainers"})) {
+    Amounts now = SharedAmounts(container, list);
+    if (StringAt(container, {"restartPolicy"}) == "Always") {
+      Add(now, sum);
+      Add(now, sidecars);
+      now = sidecars;
+    } else {
+      Add(sidecars, now);
+    }
+    for (const auto& [name, amount] : now) {
+      const auto [it, first] = most.emplace(name, amount);
+      if (!first && it->second < amount) it->second = amount;
+    }
+  }
+  for (const auto& [name, amount] : most) {
+    const auto [it, first] = sum.emplace(name, amount);
+    if (!first && it->second < amount) it->second = amount;
+  }
+  return sum;
+}
+
+bool HasAmounts(const Json& resources) {
+  return !At(resources, {"limits"}).empty() || !At(resources, {"requests"}).empty();
+}
+
+void CheckSharedNames(const Json& amounts, const std::string& field, FieldErrors& errors) {
+  if (!amounts.is_object()) return;
+  for (const auto& [name, value] : amounts.items()) {
+    const std::string at = Keyed(field, name);
+    const size_t before = errors.size();
+    ValidateResourceName(name, at, errors);
+    if (errors.size() == before && !IsSharedResource(name)) {
+      AddNotSupported(errors, at, name, {"cpu", "hugepages-", "memory"});
+    }
+    ValidateResourceAmount(name, value, at, errors);
+  }
+}
+
+// The pod asks for no less than its containers together.
+void CheckSum(const Json& spec, const std::string& field, FieldErrors& errors) {
+  const Json& requests = At(spec, {"resources", "requests"});
+  if (!requests.is_object()) return;
+  const Amounts sum = OfAllContainers(spec, "requests");
+  for (const auto& [name, value] : requests.items()) {
+    const auto wanted = sum.find(name);
+    const absl::StatusOr<Quantity> shared = Quantity::Parse(value.get_ref<const std::string&>());
+    if (wanted == sum.end() || !shared.ok() || !(*shared < wanted->second)) continue;
+    AddInvalid(errors, Keyed(field + ".requests", name), value,
+               "must be greater than or equal to aggregate container requests of " +
+                   wanted->second.Canonical());
+  }
+}
+
+// No container may use more than the pod.
+void CheckContainerLimits(const Json& spec, const char* list, const std::string& field,
+                          FieldErrors& errors) {
+  const Amounts most = SharedAmounts(spec, "limits");
+  const Json& containers = At(spec, {list});
+  for (size_t i = 0; i < containers.size(); ++i) {
+    for (const auto& [name, limit] : SharedAmounts(containers[i], "limits")) {
+      const auto shared = most.find(name);
+      if (shared == most.end() || !(shared->second < limit)) continue;
+      AddInvalid(errors, Keyed(Indexed(field + "." + list, i), name) + ".limits", limit.Canonical(),
+                 "must be less than or equal to pod limits of " + shared->second.Canonical());
+    }
+  }
+}
+
+}  // namespace
+
+void SetPodResourceDefaults(Json& spec) {
+  const auto found = spec.find("resources");
+  if (found == spec.end() || !found->is_object() || !HasAmounts(*found)) return;
+  for (const auto& [name, amount] : OfAllContainers(spec, "limits")) {
+    if (IsHugePages(name)) {
+      SetDefault(MakeObject(*found, "limits"), name.c_str(), amount.Canonical());
+    }
+  }
+  for (const auto& [name, amount] : OfAllContainers(spec, "requests")) {
+    SetDefault(MakeObject(*found, "requests"), name.c_str(), amount.Canonical());
+  }
+  const Json limits = At(*found, {"limits"});
+  if (!limits.is_object()) return;
+  for (const auto& [name, limit] : limits.items()) {
+    if (IsSharedResource(name)) SetDefault(MakeObject(*found, "requests"), name.c_str(), limit);
+  }
+}
+
+void ValidatePodResources(const Json& spec, const std::string& field, FieldErrors& errors) {
+  const Json& resources = At(spec, {"resources"});
+  if (resources.is_null()) return;
+  const std::string at = field + ".resources";
+  if (StringAt(spec, {"os", "name"}) == "windows") {
+    AddForbidden(errors, at, "may not be set for a windows pod");
+  }
+  if (!At(resources, {"claims"}).empty()) {
+    AddForbidden(errors, at + ".claims", "claims may not be set for Resources at pod-level");
+  }
+  CheckSharedNames(At(resources, {"limits"}), at + ".limits", errors);
+  CheckSharedNames(At(resources, {"requests"}), at + ".requests", errors);
+  ValidateRequestsWithinLimits(resources, at, errors);
+  CheckSum(spec, at, errors);
+  CheckContainerLimits(spec, "initContainers", at, errors);
+  CheckContainerLimits(spec, "containers", at, errors);
+}
+
+}  // namespace pintle::server::kube

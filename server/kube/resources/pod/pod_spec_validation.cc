@@ -1,0 +1,272 @@
+#include <algorithm>
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/pod/pod_parts.h"
+#include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+void ValidateToleration(const Json& toleration, const std::string& field, FieldErrors& errors) {
+  const std::string key = StringAt(toleration, {"key"});
+  const std::string op = StringAt(toleration, {"operator"});
+  const std::string effect = StringAt(toleration, {"effect"});
+  if (!key.empty()) AddComplaints(errors, field + ".key", key, CheckQualifiedName(key));
+  if (key.empty() && op != "Exists") {
+    AddInvalid(errors, field + ".operator", op,
+               "operator must be Exists when `key` is empty, which means \"match all values and "
+               "all keys\"");
+  }
+  if (!At(toleration, {"tolerationSeconds"}).is_null() && effect != "NoExecute") {
+    AddInvalid(errors, field + ".effect", effect,
+               "effect must be 'NoExecute' when `tolerationSeconds` is set");
+  }
+  if (op == "Exists") {
+    if (!StringAt(toleration, {"value"}).empty()) {
+      AddInvalid(errors, field + ".operator", At(toleration, {"value"}),
+                 "value must be empty when `operator` is 'Exists'");
+    }
+  } else if (op.empty() || op == "Equal") {
+    const std::string value = StringAt(toleration, {"value"});
+    AddComplaints(errors, field + ".operator", value, CheckLabelValue(value));
+  } else {
+    AddNotSupported(errors, field + ".operator", op, {"Equal", "Exists"});
+  }
+  if (!effect.empty() && effect != "NoSchedule" && effect != "PreferNoSchedule" &&
+      effect != "NoExecute") {
+    AddNotSupported(errors, field + ".effect", effect,
+                    {"NoSchedule", "PreferNoSchedule", "NoExecute"});
+  }
+}
+
+void ValidatePolicies(const Json& spec, const std::string& field, FieldErrors& errors) {
+  const std::string restart = StringAt(spec, {"restartPolicy"});
+  if (restart.empty()) {
+    AddRequired(errors, field + ".restartPolicy");
+  } else if (restart != "Always" && restart != "OnFailure" && restart != "Never") {
+    AddNotSupported(errors, field + ".restartPolicy", restart, {"Always", "OnFailure", "Never"});
+  }
+  const std::string dns = StringAt(spec, {"dnsPolicy"});
+  if (dns.empty()) {
+    AddRequired(errors, field + ".dnsPolicy");
+  } else if (dns != "ClusterFirst" && dns != "ClusterFirstWithHostNet" && dns != "Default" &&
+             dns != "None") {
+    AddNotSupported(errors, field + ".dnsPolicy", dns,
+                    {"ClusterFirst", "ClusterFirstWithHostNet", "Default", "None"});
+  }
+}
+
+// The text at spec[name], when there is one.
+void ValidateText(const Json& spec, const char* name, Complaints (*check)(std::string_view),
+                  const std::string& field, FieldErrors& errors) {
+  const std::string text = StringAt(spec, {name});
+  if (!text.empty()) AddComplaints(errors, field + "." + name, text, check(text));
+}
+
+void ValidateSearches(const Json& searches, const std::string& field, FieldErrors& errors) {
+  static constexpr size_t kMostSearches = 32;
+  static constexpr size_t kMostSearchCharacters = 2048;
+  if (searches.size() > kMostSearches) {
+    AddInvalid(errors, field, searches, "must not have more than 32 search paths");
+  }
+  size_t length = searches.empty() ? 0 : searches.size() - 1;
+  for (size_t i = 0; i < searches.size(); ++i) {
+    std::string search = searches[i].get<std::string>();
+    length += search.size();
+    if (search == ".") continue;
+    if (search.ends_with('.')) search.pop_back();
+    std::replace(search.begin(), search.end(), '_', 'x');  // as resolvers take them
+    AddComplaints(errors, Indexed(field, i), searches[i], CheckDns1123Subdomain(search));
+  }
+  if (length > kMostSearchCharacters) {
+    AddInvalid(errors, field, searches,
+               "must not have more than 2048 characters (including spaces) in the search list");
+  }
+}
+
+void ValidateDnsConfig(const Json& spec, const std::string& field, FieldErrors& errors) {
+  const Json& config = At(spec, {"dnsConfig"});
+  const Json& servers = At(config, {"nameservers"});
+  if (StringAt(spec, {"dnsPolicy"}) == "None") {
+    if (config.is_null()) {
+      return AddRequired(errors, field, "must provide `dnsConfig` when `dnsPolicy` is None");
+    }
+    if (servers.empty()) {
+      return AddRequired(errors, field + ".nameservers",
+                         "must provide at least one DNS nameserver when `dnsPolicy` is None");
+    }
+  }
+  if (servers.size() > 3) {
+    AddInvalid(errors, field + ".nameservers", servers, "must not have more than 3 nameservers");
+  }
+  for (size_t i = 0; i < servers.size(); ++i) {
+    ValidateIpAddress(servers[i].get<std::string>(), Indexed(field + ".nameservers", i), errors);
+  }
+  ValidateSearches(At(config, {"searches"}), field + ".searches", errors);
+  const Json& options = At(config, {"options"});
+  for (size_t i = 0; i < options.size(); ++i) {
+    if (StringAt(options[i], {"name"}).empty()) {
+      AddRequired(errors, Indexed(field + ".options", i), "must not be empty");
+    }
+  }
+}
+
+void ValidateGates(const Json& spec, const std::string& field, FieldErrors& errors) {
+  const Json& readiness = At(spec, {"readinessGates"});
+  for (size_t i = 0; i < readiness.size(); ++i) {
+    const std::string type = StringAt(readiness[i], {"conditionType"});
+    AddComplaints(errors, Indexed(field + ".readinessGates", i) + ".conditionType", type,
+                  CheckQualifiedName(type));
+  }
+  const Json& scheduling = At(spec, {"schedulingGates"});
+  std::set<std::string> names;
+  for (size_t i = 0; i < scheduling.size(); ++i) {
+    const std::string at = Indexed(field + ".schedulingGates", i);
+    const std::string name = StringAt(scheduling[i], {"name"});
+    AddComplaints(errors, at, name, CheckQualifiedName(name));
+    if (!names.insert(name).second) AddDuplicate(errors, at, name);
+  }
+}
+
+void ValidateHostAliases(const Json& spec, const std::string& field, FieldErrors& errors) {
+  const Json& aliases = At(spec, {"hostAliases"});
+  for (size_t i = 0; i < aliases.size(); ++i) {
+    const std::string at = Indexed(field + ".hostAliases", i);
+    ValidateIpAddress(StringAt(aliases[i], {"ip"}), at + ".ip", errors);
+    const Json& names = At(aliases[i], {"hostnames"});
+    for (size_t j = 0; j < names.size(); ++j) {
+      AddComplaints(errors, Indexed(at + ".hostnames", j), names[j],
+                    CheckDns1123Subdomain(names[j].get<std::string>()));
+    }
+  }
+}
+
+// The name that the kernel gets instead of the one made of hostname and subdomain.
+void ValidateHostnameOverride(const Json& spec, const std::string& field, FieldErrors& errors) {
+  static constexpr size_t kMostBytes = 64;
+  const Json& name = At(spec, {"hostnameOverride"});
+  if (!name.is_string()) return;
+  const std::string at = field + ".hostnameOverride";
+  if (name.get_ref<const std::string&>().size() > kMostBytes) AddTooLong(errors, at, kMostBytes);
+  AddComplaints(errors, at, name, CheckDns1123Subdomain(name.get_ref<const std::string&>()));
+  for (const char* other : {"hostNetwork", "setHostnameAsFQDN"}) {
+    if (At(spec, {other}) == true) {
+      AddForbidden(errors, at, std::string("may not be specified when ") + other + " is true");
+    }
+  }
+}
+
+void ValidatePlacement(const Json& spec, const std::string& field, const PodContext& pod,
+                       FieldErrors& errors) {
+  ValidateLabels(At(spec, {"nodeSelector"}), field + ".nodeSelector", errors);
+  ValidatePodSecurity(spec, field, errors);
+  ValidateAffinityRules(spec, field, errors);
+  ValidateDnsConfig(spec, field + ".dnsConfig", errors);
+  ValidateGates(spec, field, errors);
+  ValidateTopologySpread(spec, field, errors);
+  ValidateText(spec, "serviceAccountName", CheckDns1123Subdomain, field, errors);
+  ValidateText(spec, "nodeName", CheckDns1123Subdomain, field, errors);
+  ValidateNonNegative(spec, "terminationGracePeriodSeconds", field, errors);
+  const Json& deadline = At(spec, {"activeDeadlineSeconds"});
+  if (deadline.is_number()) {
+    ValidateRange(deadline.get<int64_t>(), 1, 2147483647, field + ".activeDeadlineSeconds", errors);
+  }
+  ValidateText(spec, "hostname", CheckDns1123Label, field, errors);
+  ValidateText(spec, "subdomain", CheckDns1123Label, field, errors);
+  ValidateHostnameOverride(spec, field, errors);
+  ValidateTolerations(At(spec, {"tolerations"}), field + ".tolerations", errors);
+  ValidateHostAliases(spec, field, errors);
+  ValidateText(spec, "priorityClassName", CheckDns1123Subdomain, field, errors);
+  ValidateText(spec, "runtimeClassName", CheckDns1123Subdomain, field, errors);
+  ValidateOneOf(spec, "preemptionPolicy", field, {"Never", "PreemptLowerPriority"}, errors);
+  ValidateOperatingSystem(spec, field, errors);
+  if (pod.is_template && !At(spec, {"ephemeralContainers"}).empty()) {
+    AddForbidden(errors, field + ".ephemeralContainers",
+                 "ephemeral containers not allowed in pod template");
+  }
+}
+
+void ValidateResourceClaims(const Json& spec, const std::string& field, PodContext& pod,
+                            FieldErrors& errors) {
+  const Json& claims = At(spec, {"resourceClaims"});
+  for (size_t i = 0; i < claims.size(); ++i) {
+    const std::string at = Indexed(field + ".resourceClaims", i);
+    const std::string name = StringAt(claims[i], {"name"});
+    if (name.empty()) {
+      AddRequired(errors, at + ".name");
+    } else {
+      AddComplaints(errors, at + ".name", name, CheckDns1123Label(name));
+      if (!pod.claims.insert(name).second) AddDuplicate(errors, at + ".name", name);
+    }
+    const bool named = !StringAt(claims[i], {"resourceClaimName"}).empty();
+    const bool templated = !StringAt(claims[i], {"resourceClaimTemplateName"}).empty();
+    if (named == templated) {
+      AddInvalid(errors, at, claims[i],
+                 named ? "at most one of `resourceClaimName` or `resourceClaimTemplateName` may be "
+                         "specified"
+                       : "must specify one of: `resourceClaimName`, `resourceClaimTemplateName`");
+    }
+  }
+}
+
+}  // namespace
+
+void ValidateTolerations(const Json& tolerations, const std::string& field, FieldErrors& errors) {
+  for (size_t i = 0; i < tolerations.size(); ++i) {
+    ValidateToleration(tolerations[i], Indexed(field, i), errors);
+  }
+}
+
+void ValidatePodSpec(const Json& spec, const std::string& field, bool is_template,
+                     FieldErrors& errors) {
+  PodContext pod;
+  pod.is_template = is_template;
+  pod.host_network = At(spec, {"hostNetwork"}) == true;
+  pod.host_users = At(spec, {"hostUsers"}) != false;
+  pod.restart_policy = StringAt(spec, {"restartPolicy"});
+  const Json& grace_period = At(spec, {"terminationGracePeriodSeconds"});
+  if (grace_period.is_number()) pod.grace_period = grace_period.get<int64_t>();
+  ValidateVolumes(spec, field, pod, errors);
+  ValidateResourceClaims(spec, field, pod, errors);
+  ValidateContainers(spec, field, pod, errors);
+  ValidatePodResources(spec, field, errors);
+  ValidatePolicies(spec, field, errors);
+  ValidatePlacement(spec, field, pod, errors);
+}
+
+void ValidatePodTemplate(const Json& pod_template, const std::string& field, FieldErrors& errors) {
+  ValidateLabels(At(pod_template, {"metadata", "labels"}), field + ".metadata.labels", errors);
+  ValidateAnnotations(At(pod_template, {"metadata", "annotations"}),
+                      field + ".metadata.annotations", errors);
+  ValidatePodSpec(At(pod_template, {"spec"}), field + ".spec", /*is_template=*/true, errors);
+}
+
+void ValidateOwnedTemplate(const Json& owner_spec, std::string_view owner, FieldErrors& errors) {
+  const Json& selector = At(owner_spec, {"selector"});
+  const Json& labels = At(owner_spec, {"template", "metadata", "labels"});
+  // No selector matches nothing, an empty one everything.
+  const bool matches = selector.is_null()
+                           ? owner == "ReplicationController"
+                           : IsEmptySelector(selector) || SelectorMatches(selector, labels);
+  if (!matches) {
+    AddInvalidText(errors, "spec.template.metadata.labels",
+                   labels.is_null() ? "map[string]string(nil)" : GoText(labels),
+                   "`selector` does not match template `labels`");
+  }
+  ValidatePodTemplate(At(owner_spec, {"template"}), "spec.template", errors);
+  const std::string restart = StringAt(owner_spec, {"template", "spec", "restartPolicy"});
+  if (restart == "OnFailure" || restart == "Never") {
+    AddNotSupported(errors, "spec.template.spec.restartPolicy", restart, {"Always"});
+  }
+  if (!At(owner_spec, {"template", "spec", "activeDeadlineSeconds"}).is_null()) {
+    AddForbidden(errors, "spec.template.spec.activeDeadlineSeconds",
+                 "activeDeadlineSeconds in " + std::string(owner) + " is not Supported");
+  }
+}
+
+}  // namespace pintle::server::kube

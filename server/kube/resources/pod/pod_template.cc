@@ -1,0 +1,30 @@
+#include <string>
+
+#include "server/kube/resources/kinds.h"
+#include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+
+Resource PodTemplateRow() {
+  Resource row = PlainRow("", "io.k8s.api.core.v1", "PodTemplate", "podtemplates");
+  row.has_generation = true;
+  row.answers_deleted = true;
+  row.unobeyed = "Pintle stores pod templates; nothing makes pods from them";
+  row.set_defaults = SetPodTemplateDefaults;
+  row.validate = [](const Json& object, const Json*, FieldErrors& errors) {
+    ValidatePodTemplate(At(object, {"template"}), "template", errors);
+  };
+  row.columns = {NameColumn(), TextColumn("Containers", "Their names."),
+                 TextColumn("Images", "What they run."),
+                 TextColumn("Pod Labels", "Labels of the pods.")};
+  row.row = [](const Json& object, absl::Time) -> std::vector<Json> {
+    const Json& spec = At(object, {"template", "spec"});
+    return {StringAt(object, {"metadata", "name"}), ContainerNames(spec), ContainerImages(spec),
+            FormatLabels(At(object, {"template", "metadata", "labels"}))};
+  };
+  return row;
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,135 @@
+#include <algorithm>
+#include <string>
+
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// Each of the old ones must stay, but for how long it lasts.
+bool OnlyAddsTolerations(const Json& tolerations, const Json& old) {
+  const auto bare = [](Json toleration) {
+    toleration.erase("tolerationSeconds");
+    return toleration;
+  };
+  return std::all_of(old.begin(), old.end(), [&](const Json& before) {
+    return std::any_of(tolerations.begin(), tolerations.end(),
+                       [&](const Json& after) { return SemanticEqual(bare(after), bare(before)); });
+  });
+}
+
+void CopyImages(const Json& from, Json& to, const char* list) {
+  const Json& sources = At(from, {list});
+  const auto it = to.find(list);
+  if (it == to.end() || it->size() != sources.size()) return;
+  for (size_t i = 0; i < sources.size(); ++i) {
+    (*it)[i]["image"] = At(sources[i], {"image"});
+  }
+}
+
+void ValidateDeadlineUpdate(const Json& spec, const Json& old_spec, FieldErrors& errors) {
+  const Json& deadline = At(spec, {"activeDeadlineSeconds"});
+  const Json& old_deadline = At(old_spec, {"activeDeadlineSeconds"});
+  if (!old_deadline.is_number()) return;
+  if (!deadline.is_number()) {
+    AddInvalid(errors, "spec.activeDeadlineSeconds", deadline,
+               "must not update from a positive integer to nil value");
+  } else if (deadline > old_deadline) {
+    AddInvalid(errors, "spec.activeDeadlineSeconds", deadline,
+               "must be less than or equal to previous value");
+  }
+}
+
+void ValidateGatesUpdate(const Json& spec, const Json& old_spec, FieldErrors& errors) {
+  const Json& old = At(old_spec, {"schedulingGates"});
+  const Json& gates = At(spec, {"schedulingGates"});
+  for (size_t i = 0; i < gates.size(); ++i) {
+    if (std::find(old.begin(), old.end(), gates[i]) != old.end()) continue;
+    AddForbidden(errors, Indexed("spec.schedulingGates", i) + ".name",
+                 "only deletion is allowed, but found new scheduling gate '" +
+                     StringAt(gates[i], {"name"}) + "'");
+  }
+}
+
+// Whether every term of `old` is still there with what it asked for, and maybe more.
+bool OnlyNarrowsTerms(const Json& terms, const Json& old) {
+  if (terms.size() != old.size()) return old.empty();
+  for (size_t i = 0; i < old.size(); ++i) {
+    for (const char* name : {"matchExpressions", "matchFields"}) {
+      const Json& before = At(old[i], {name});
+      const Json& after = At(terms[i], {name});
+      if (after.size() < before.size()) return false;
+      for (size_t j = 0; j < before.size(); ++j) {
+        if (!SemanticEqual(after[j], before[j])) return false;
+      }
+    }
+  }
+  return true;
+}
+
+// Before its gates are open, a pod may still be told where it may run, ever more narrowly.
+void AllowNarrowing(const Json& spec, Json& allowed, FieldErrors& errors) {
+  const Json old_selector = At(allowed, {"nodeSelector"});
+  const Json& selector = At(spec, {"nodeSelector"});
+  if (old_selector.is_object()) {
+    for (const auto& [key, value] : old_selector.items()) {
+      if (At(selector, {key}) == value) continue;
+      AddInvalid(errors, "spec.nodeSelector", selector, "only additions are allowed");
+      break;
+    }
+  }
+  allowed["nodeSelector"] = selector;
+  const Json& affinity = At(spec, {"affinity", "nodeAffinity"});
+  if (affinity.is_null() && At(allowed, {"affinity", "nodeAffinity"}).is_null()) return;
+  static constexpr const char* kTerms = "requiredDuringSchedulingIgnoredDuringExecution";
+  if (!OnlyNarrowsTerms(At(affinity, {kTerms, "nodeSelectorTerms"}),
+                        At(allowed, {"affinity", "nodeAffinity", kTerms, "nodeSelectorTerms"}))) {
+    AddInvalid(errors, std::string("spec.affinity.nodeAffinity.") + kTerms + ".nodeSelectorTerms",
+               At(affinity, {kTerms, "nodeSelectorTerms"}),
+               "no additions/deletions to non-empty NodeSelectorTerms list are allowed");
+  }
+  MakeObject(allowed, "affinity")["nodeAffinity"] = affinity;
+}
+
+}  // namespace
+
+void ValidatePodSpecUpdate(const Json& spec, const Json& old_spec, FieldErrors& errors) {
+  for (const char* list : {"containers", "initContainers"}) {
+    if (At(spec, {list}).size() != At(old_spec, {list}).size()) {
+      AddForbidden(errors, std::string("spec.") + list,
+                   "pod updates may not add or remove containers");
+      return;
+    }
+  }
+  const size_t before = errors.size();
+  ValidateDeadlineUpdate(spec, old_spec, errors);
+  if (!OnlyAddsTolerations(At(spec, {"tolerations"}), At(old_spec, {"tolerations"}))) {
+    AddForbidden(errors, "spec.tolerations",
+                 "existing toleration can not be modified except its tolerationSeconds");
+  }
+  ValidateGatesUpdate(spec, old_spec, errors);
+  if (errors.size() > before) return;
+  Json allowed = old_spec;
+  CopyImages(spec, allowed, "containers");
+  CopyImages(spec, allowed, "initContainers");
+  for (const char* name : {"activeDeadlineSeconds", "tolerations", "schedulingGates"}) {
+    allowed[name] = At(spec, {name});
+  }
+  if (!At(old_spec, {"schedulingGates"}).empty()) AllowNarrowing(spec, allowed, errors);
+  if (IntAt(old_spec, {"terminationGracePeriodSeconds"}) < 0 &&
+      IntAt(spec, {"terminationGracePeriodSeconds"}) == 1) {
+    allowed["terminationGracePeriodSeconds"] = 1;
+  }
+  if (errors.size() == before && !TypedEqual("core.v1.PodSpec", spec, allowed)) {
+    AddForbidden(errors, "spec",
+                 "pod updates may not change fields other than `spec.containers[*].image`,"
+                 "`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` "
+                 "(only additions to existing tolerations),`spec.terminationGracePeriodSeconds` "
+                 "(allow it to be set to 1 if it was previously negative)");
+  }
+}
+
+}  // namespace pintle::server::kube

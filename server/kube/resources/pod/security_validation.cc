@@ -1,0 +1,220 @@
+#include <algorithm>
+#include <initializer_list>
+#include <set>
+#include <string>
+
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/pod/pod_parts.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr int64_t kMostId = 2147483647;
+
+void ValidateIds(const Json& context, std::initializer_list<const char*> names,
+                 const std::string& field, FieldErrors& errors) {
+  for (const char* name : names) {
+    if (At(context, {name}).is_null()) continue;
+    ValidateRange(IntAt(context, {name}), 0, kMostId, field + "." + name, errors);
+  }
+}
+
+// seccompProfile and appArmorProfile: `what` is how their texts call them.
+void ValidateProfile(const Json& context, const std::string& name, const std::string& what,
+                     const std::string& field, FieldErrors& errors) {
+  const Json& profile = At(context, {name});
+  if (profile.is_null()) return;
+  const std::string at = field + "." + name;
+  const std::string type = StringAt(profile, {"type"});
+  const Json& file = At(profile, {"localhostProfile"});
+  if (type.empty()) {
+    AddRequired(errors, at + ".type", "type is required when " + name + " is set");
+  }
+  ValidateOneOf(profile, "type", at, {"Localhost", "RuntimeDefault", "Unconfined"}, errors);
+  if (type == "Localhost") {
+    if (file.is_null() || file == "") {
+      AddRequired(errors, at + ".localhostProfile",
+                  "must be set when " + what + " type is Localhost");
+    } else if (name == "seccompProfile") {
+      ValidateDescendingPath(StringAt(profile, {"localhostProfile"}), at + ".localhostProfile",
+                             errors);
+    }
+  } else if (!file.is_null()) {
+    AddInvalid(errors, at + ".localhostProfile", file,
+               "can only be set when " + what + " type is Localhost");
+  }
+}
+
+bool IsSysctlEdge(char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); }
+
+// Segments of lower case letters, digits, - and _, joined by dots or slashes.
+bool IsSysctlName(const std::string& name) {
+  bool at_edge = true;  // the next one begins a segment
+  for (const char c : name) {
+    if (IsSysctlEdge(c)) {
+      at_edge = false;
+    } else if (at_edge || (c != '-' && c != '_' && c != '.' && c != '/')) {
+      return false;
+    } else if (c == '.' || c == '/') {
+      at_edge = true;
+    }
+  }
+  if (at_edge || !IsSysctlEdge(name.back()) || name.size() > 253) return false;
+  for (const char* end : {"-.", "_.", "-/", "_/"}) {
+    if (name.find(end) != std::string::npos) return false;
+  }
+  return true;
+}
+
+// Those that the host's own namespaces hold are the host's.
+std::string SysctlConflict(const Json& spec, std::string name) {
+  std::replace(name.begin(), name.end(), '/', '.');
+  const bool is_ipc = name.starts_with("kernel.shm") || name.starts_with("kernel.msg") ||
+                      name == "kernel.sem" || name.starts_with("fs.mqueue.");
+  if (At(spec, {"hostNetwork"}) == true && name.starts_with("net."))
+    return "may not be specified when 'hostNetwork' is true";
+  if (At(spec, {"hostIPC"}) == true && is_ipc) return "may not be specified when 'hostIPC' is true";
+  return "";
+}
+
+void ValidateSysctls(const Json& spec, const std::string& field, FieldErrors& errors) {
+  const Json& sysctls = At(spec, {"securityContext", "sysctls"});
+  std::set<std::string> names;
+  for (size_t i = 0; i < sysctls.size(); ++i) {
+    const std::string at = Indexed(field + ".sysctls", i) + ".name";
+    const std::string name = StringAt(sysctls[i], {"name"});
+    if (name.empty()) {
+      AddRequired(errors, at);
+      continue;
+    }
+    if (!IsSysctlName(name)) {
+      AddInvalid(errors, at, name,
+                 "must have at most 253 characters and match regex "
+                 "^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$");
+    } else if (!names.insert(name).second) {
+      AddDuplicate(errors, at, name);
+    }
+    const std::string conflict = SysctlConflict(spec, name);
+    if (!conflict.empty()) AddInvalid(errors, at, name, conflict);
+  }
+}
+
+void ValidateHostUsers(const Json& spec, const std::string& field, FieldErrors& errors) {
+  if (At(spec, {"hostUsers"}) != false) return;
+  for (const auto& [name, spelled] :
+       {std::pair("hostNetwork", "hostNetwork"), {"hostPID", "HostPID"}, {"hostIPC", "HostIPC"}}) {
+    if (At(spec, {name}) != true) continue;
+    AddForbidden(errors, field + "." + spelled, "when `pod.Spec.HostUsers` is false");
+  }
+}
+
+// Members of `part` that the pod's operating system does not have.
+void ForbidMembers(const Json& part, std::initializer_list<const char*> names,
+                   const std::string& field, FieldErrors& errors) {
+  for (const char* name : names) {
+    if (!At(part, {name}).is_null()) {
+      AddForbidden(errors, field + "." + name, "cannot be set for a windows pod");
+    }
+  }
+}
+
+template <typename Visit>
+void VisitSecurityContexts(const Json& spec, const std::string& field, Visit visit) {
+  for (const char* list : {"containers", "initContainers"}) {
+    const Json& containers = At(spec, {list});
+    for (size_t i = 0; i < containers.size(); ++i) {
+      visit(At(containers[i], {"securityContext"}),
+            Indexed(field + "." + list, i) + ".securityContext");
+    }
+  }
+}
+
+}  // namespace
+
+void ValidatePodSecurity(const Json& spec, const std::string& field, FieldErrors& errors) {
+  const Json& context = At(spec, {"securityContext"});
+  const std::string at = field + ".securityContext";
+  ValidateIds(context, {"fsGroup", "runAsUser", "runAsGroup"}, at, errors);
+  const Json& groups = At(context, {"supplementalGroups"});
+  for (size_t i = 0; i < groups.size(); ++i) {
+    ValidateRange(groups[i].get<int64_t>(), 0, kMostId, Indexed(at + ".supplementalGroups", i),
+                  errors);
+  }
+  if (At(spec, {"shareProcessNamespace"}) == true && At(spec, {"hostPID"}) == true) {
+    AddInvalid(errors, at + ".shareProcessNamespace", true,
+               "ShareProcessNamespace and HostPID cannot both be enabled");
+  }
+  ValidateSysctls(spec, at, errors);
+  ValidateOneOf(context, "fsGroupChangePolicy", at, {"Always", "OnRootMismatch"}, errors);
+  ValidateProfile(context, "seccompProfile", "seccomp", at, errors);
+  ValidateProfile(context, "appArmorProfile", "AppArmor", at, errors);
+  ValidateOneOf(context, "supplementalGroupsPolicy", at, {"Merge", "Strict"}, errors);
+  ValidateOneOf(context, "seLinuxChangePolicy", at, {"MountOption", "Recursive"}, errors);
+  ValidateWindowsOptions(context, at, errors);
+  ValidateHostUsers(spec, field, errors);
+}
+
+void ValidateContainerSecurity(const Json& container, const std::string& field,
+                               const PodContext& pod, FieldErrors& errors) {
+  const Json& context = At(container, {"securityContext"});
+  if (context.is_null()) return;
+  const std::string at = field + ".securityContext";
+  ValidateIds(context, {"runAsUser", "runAsGroup"}, at, errors);
+  ValidateOneOf(context, "procMount", at, {"Default", "Unmasked"}, errors);
+  if (StringAt(context, {"procMount"}) == "Unmasked" && pod.host_users) {
+    AddInvalid(errors, at + ".procMount", "Unmasked",
+               "`hostUsers` must be false to use `Unmasked`");
+  }
+  ValidateProfile(context, "seccompProfile", "seccomp", at, errors);
+  ValidateProfile(context, "appArmorProfile", "AppArmor", at, errors);
+  ValidateWindowsOptions(context, at, errors);
+  if (At(context, {"allowPrivilegeEscalation"}) != false) return;
+  if (At(context, {"privileged"}) == true) {
+    AddInvalid(errors, at, context,
+               "cannot set `allowPrivilegeEscalation` to false and `privileged` to true");
+  }
+  for (const Json& capability : At(context, {"capabilities", "add"})) {
+    if (capability != "CAP_SYS_ADMIN") continue;
+    AddInvalid(errors, at, context,
+               "cannot set `allowPrivilegeEscalation` to false and `capabilities.Add` "
+               "CAP_SYS_ADMIN");
+  }
+}
+
+void ValidateOperatingSystem(const Json& spec, const std::string& field, FieldErrors& errors) {
+  const Json& os = At(spec, {"os"});
+  if (os.is_null()) return;
+  const std::string name = StringAt(os, {"name"});
+  if (name.empty()) return AddRequired(errors, field + ".os.name");
+  ValidateOneOf(os, "name", field + ".os", {"linux", "windows"}, errors);
+  const Json& context = At(spec, {"securityContext"});
+  const std::string at = field + ".securityContext";
+  if (name == "linux") {
+    const auto forbid = [&](const Json& part, const std::string& where) {
+      if (At(part, {"windowsOptions"}).is_null()) return;
+      AddForbidden(errors, where + ".windowsOptions",
+                   "windows options cannot be set for a linux pod");
+    };
+    forbid(context, at);
+    VisitSecurityContexts(spec, field, forbid);
+  } else if (name == "windows") {
+    ForbidMembers(
+        context,
+        {"appArmorProfile", "seLinuxOptions", "seccompProfile", "fsGroup", "fsGroupChangePolicy",
+         "sysctls", "runAsUser", "runAsGroup", "supplementalGroups", "supplementalGroupsPolicy"},
+        at, errors);
+    ForbidMembers(spec, {"hostUsers", "hostPID", "hostIPC", "shareProcessNamespace"}, field,
+                  errors);
+    VisitSecurityContexts(spec, field, [&](const Json& part, const std::string& where) {
+      ForbidMembers(part,
+                    {"appArmorProfile", "seLinuxOptions", "seccompProfile", "capabilities",
+                     "readOnlyRootFilesystem", "privileged", "allowPrivilegeEscalation",
+                     "procMount", "runAsUser", "runAsGroup"},
+                    where, errors);
+    });
+  }
+}
+
+}  // namespace pintle::server::kube

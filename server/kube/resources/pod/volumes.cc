@@ -1,0 +1,106 @@
+#include "server/kube/resources/pod/volumes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr std::pair<const char*, const char*> kAccessModes[] = {{"ReadWriteOnce", "RWO"},
+                                                                {"ReadOnlyMany", "ROX"},
+                                                                {"ReadWriteMany", "RWX"},
+                                                                {"ReadWriteOncePod", "RWOP"}};
+
+bool IsAccessMode(const Json& mode) {
+  return std::any_of(std::begin(kAccessModes), std::end(kAccessModes),
+                     [&](const auto& each) { return mode == each.first; });
+}
+
+}  // namespace
+
+void ValidateAccessModes(const Json& modes, const std::string& field, std::string_view when_empty,
+                         FieldErrors& errors) {
+  if (modes.empty()) return AddRequired(errors, field, when_empty);
+  bool alone = false;
+  for (const Json& mode : modes) {
+    alone = alone || mode == "ReadWriteOncePod";
+    if (IsAccessMode(mode)) continue;
+    AddNotSupported(errors, field, mode,
+                    {"ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"});
+  }
+  if (alone && modes.size() > 1) {
+    AddForbidden(errors, field, "may not use ReadWriteOncePod with other access modes");
+  }
+}
+
+void ValidateDriverName(const std::string& name, const std::string& field, FieldErrors& errors) {
+  if (name.empty()) return AddRequired(errors, field);
+  if (name.size() > 63) AddTooLong(errors, field, 63);
+  AddComplaints(errors, field, name, CheckDns1123Subdomain(absl::AsciiStrToLower(name)));
+}
+
+void ValidateProvisioner(const std::string& name, const std::string& field, FieldErrors& errors) {
+  if (name.empty()) return AddRequired(errors, field);
+  AddComplaints(errors, field, name, CheckQualifiedName(absl::AsciiStrToLower(name)));
+}
+
+void ValidateProvisionerParameters(const Json& parameters, FieldErrors& errors) {
+  constexpr int kMostParameters = 512;
+  constexpr int kMostBytes = 256 * 1024;
+  if (!parameters.is_object()) return;
+  if (parameters.size() > kMostParameters) {
+    return AddTooLong(errors, "parameters", kMostParameters);
+  }
+  size_t bytes = 0;
+  for (const auto& [key, value] : parameters.items()) {
+    if (key.empty()) AddInvalid(errors, "parameters", key, "field can not be empty.");
+    bytes += key.size() + value.get_ref<const std::string&>().size();
+  }
+  if (bytes > kMostBytes) AddTooLong(errors, "parameters", kMostBytes);
+}
+
+void ValidateStorageClassAndMode(const Json& spec, const std::string& field, FieldErrors& errors) {
+  const std::string storage_class = StringAt(spec, {"storageClassName"});
+  if (!storage_class.empty()) {
+    AddComplaints(errors, field + ".storageClassName", storage_class,
+                  CheckDns1123Subdomain(storage_class));
+  }
+  ValidateOneOf(spec, "volumeMode", field, {"Block", "Filesystem"}, errors);
+}
+
+std::string FormatAccessModes(const Json& modes) {
+  std::string text;
+  for (const auto& [mode, letters] : kAccessModes) {
+    if (std::find(modes.begin(), modes.end(), mode) == modes.end()) continue;
+    if (!text.empty()) text += ",";
+    text += letters;
+  }
+  return text;
+}
+
+std::string StorageAmount(const Json& resources) {
+  const std::string amount = StringAt(resources, {"storage"});
+  return amount.empty() ? "0" : amount;
+}
+
+std::string StorageClassOf(const Json& object) {
+  const Json& annotated =
+      At(object, {"metadata", "annotations", "volume.beta.kubernetes.io/storage-class"});
+  return annotated.is_string() ? annotated.get<std::string>()
+                               : StringAt(object, {"spec", "storageClassName"});
+}
+
+std::string VolumePhase(const Json& object) {
+  return At(object, {"metadata", "deletionTimestamp"}).is_null()
+             ? StringAt(object, {"status", "phase"})
+             : "Terminating";
+}
+
+std::string OrUnset(std::string text) { return text.empty() ? "<unset>" : text; }
+
+}  // namespace pintle::server::kube

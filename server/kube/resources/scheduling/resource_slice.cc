@@ -1,0 +1,144 @@
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/kinds.h"
+#include "server/kube/resources/pod/pod_parts.h"
+#include "server/kube/resources/pod/volumes.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+void ValidatePool(const Json& pool, FieldErrors& errors) {
+  const std::string name = StringAt(pool, {"name"});
+  if (name.empty()) {
+    AddRequired(errors, "spec.pool.name");
+  } else {
+    if (name.size() > 253) AddTooLong(errors, "spec.pool.name", 253);
+    const std::vector<std::string> parts = absl::StrSplit(name, '/');
+    for (const std::string& part : parts) {
+      AddComplaints(errors, "spec.pool.name", part, CheckDns1123Subdomain(part));
+    }
+  }
+  const int64_t slices = IntAt(pool, {"resourceSliceCount"});
+  if (slices <= 0) {
+    AddInvalid(errors, "spec.pool.resourceSliceCount", slices, "must be greater than zero");
+  }
+  const int64_t generation = IntAt(pool, {"generation"});
+  if (generation < 0) {
+    AddInvalid(errors, "spec.pool.generation", generation, "must be greater than or equal to zero");
+  }
+}
+
+// Which nodes can use the devices is said in one of four ways.
+void ValidateWhere(const Json& spec, FieldErrors& errors) {
+  const std::string one =
+      "exactly one of `nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection` is required";
+  std::vector<std::string> said;
+  const Json& node = At(spec, {"nodeName"});
+  if (node == "") {
+    AddInvalid(errors, "spec.nodeName", node, "must be either unset or set to a non-empty string");
+  } else if (!node.is_null()) {
+    said.push_back("`nodeName`");
+    AddComplaints(errors, "spec.nodeName", node, CheckDns1123Subdomain(node.get<std::string>()));
+  }
+  const Json& selector = At(spec, {"nodeSelector"});
+  if (!selector.is_null()) {
+    said.push_back("`nodeSelector`");
+    ValidateNodeSelector(selector, "spec.nodeSelector", errors);
+    const Json& terms = At(selector, {"nodeSelectorTerms"});
+    if (terms.size() != 1) {
+      AddInvalid(errors, "spec.nodeSelector.nodeSelectorTerms", terms,
+                 "must have exactly one node selector term");
+    }
+  }
+  for (const char* name : {"allNodes", "perDeviceNodeSelection"}) {
+    const Json& value = At(spec, {name});
+    if (value == true) said.push_back("`" + std::string(name) + "`");
+    if (value != false) continue;
+    AddInvalid(errors, std::string("spec.") + name, value, "must be either unset or set to true");
+  }
+  if (said.empty()) return AddRequired(errors, "spec", one);
+  if (said.size() == 1) return;
+  AddInvalid(errors, "spec", "{" + absl::StrJoin(said, ", ") + "}",
+             one + ", but multiple fields are set");
+}
+
+void ValidateDevices(const Json& devices, FieldErrors& errors) {
+  constexpr size_t kMostDevices = 128;
+  constexpr size_t kMostAttributes = 32;
+  if (devices.size() > kMostDevices) {
+    return AddTooMany(errors, "spec.devices", devices.size(), kMostDevices);
+  }
+  std::set<std::string> names;
+  for (size_t i = 0; i < devices.size(); ++i) {
+    const std::string at = Indexed("spec.devices", i);
+    const std::string name = StringAt(devices[i], {"name"});
+    AddComplaints(errors, at + ".name", name, CheckDns1123Label(name));
+    if (!names.insert(name).second) AddDuplicate(errors, at, name);
+    const Json& attributes = At(devices[i], {"attributes"});
+    const size_t known = attributes.size() + At(devices[i], {"capacity"}).size();
+    if (known > kMostAttributes) {
+      AddInvalid(errors, at, known,
+                 "the total number of attributes and capacities must not exceed 32");
+    }
+    for (const auto& [key, value] : attributes.items()) {
+      if (value.size() == 1) continue;
+      const std::string where = Keyed(at + ".attributes", key);
+      if (value.empty()) {
+        AddRequired(errors, where, "exactly one value must be specified");
+      } else {
+        AddInvalid(errors, where, value, "exactly one value must be specified");
+      }
+    }
+  }
+}
+
+void ValidateResourceSlice(const Json& object, const Json* old, FieldErrors& errors) {
+  const Json& spec = At(object, {"spec"});
+  ValidateDriverName(StringAt(spec, {"driver"}), "spec.driver", errors);
+  ValidatePool(At(spec, {"pool"}), errors);
+  if (old != nullptr) {
+    const Json& before = At(*old, {"spec"});
+    ValidateImmutable(At(spec, {"pool", "name"}), At(before, {"pool", "name"}), "spec.pool.name",
+                      errors);
+    for (const char* name : {"driver", "nodeName"}) {
+      ValidateImmutable(At(spec, {name}), At(before, {name}), std::string("spec.") + name, errors);
+    }
+  }
+  ValidateWhere(spec, errors);
+  ValidateDevices(At(spec, {"devices"}), errors);
+}
+
+}  // namespace
+
+Resource ResourceSliceRow() {
+  Resource row =
+      PlainRow("resource.k8s.io", "io.k8s.api.resource.v1", "ResourceSlice", "resourceslices");
+  row.namespaced = false;
+  row.has_generation = true;
+  row.unobeyed = "Pintle stores what devices there are, but its scheduler gives none to pods";
+  row.answers_deleted = true;
+  row.validate = ValidateResourceSlice;
+  row.columns = {NameColumn(), TextColumn("Node", "The node that has the devices."),
+                 TextColumn("Driver", "Their driver."), TextColumn("Pool", "Their pool."),
+                 AgeColumn()};
+  row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
+    const Json& spec = At(object, {"spec"});
+    return {StringAt(object, {"metadata", "name"}), StringAt(spec, {"nodeName"}),
+            StringAt(spec, {"driver"}), StringAt(spec, {"pool", "name"}), ObjectAge(object, now)};
+  };
+  for (const char* name : {"nodeName", "driver"}) {
+    row.field_labels.push_back({std::string("spec.") + name, [name](const Json& object) {
+                                  return StringAt(object, {"spec", name});
+                                }});
+  }
+  return row;
+}
+
+}  // namespace pintle::server::kube

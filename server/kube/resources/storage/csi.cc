@@ -1,0 +1,194 @@
+// CSIDriver, CSINode and CSIStorageCapacity: what drivers for storage say of themselves.
+#include <set>
+#include <string>
+
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/kinds.h"
+#include "server/kube/resources/pod/volumes.h"
+#include "server/kube/resources/quantity.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+void SetDriverDefaults(Json& object) {
+  Json& spec = MakeObject(object, "spec");
+  SetDefault(spec, "attachRequired", true);
+  for (const char* name :
+       {"podInfoOnMount", "storageCapacity", "requiresRepublish", "seLinuxMount"})
+    SetDefault(spec, name, false);
+  SetDefault(spec, "fsGroupPolicy", "ReadWriteOnceWithFSType");
+  if (At(spec, {"volumeLifecycleModes"}).empty())
+    spec["volumeLifecycleModes"] = Json::array({"Persistent"});
+}
+
+void ValidateTokenRequests(const Json& requests, FieldErrors& errors) {
+  constexpr int64_t kShortest = 600;
+  constexpr int64_t kLongest = int64_t{1} << 32;
+  std::set<std::string> audiences;
+  for (size_t i = 0; i < requests.size(); ++i) {
+    const std::string at = Indexed("spec.tokenRequests", i);
+    const std::string audience = StringAt(requests[i], {"audience"});
+    if (!audiences.insert(audience).second) {
+      AddDuplicate(errors, at + ".audience", audience);
+      continue;
+    }
+    const int64_t seconds = IntAt(requests[i], {"expirationSeconds"}, kShortest);
+    if (seconds < kShortest) {
+      AddInvalid(errors, at + ".expirationSeconds", seconds,
+                 "may not specify a duration less than 10 minutes");
+    } else if (seconds > kLongest) {
+      AddInvalid(errors, at + ".expirationSeconds", seconds,
+                 "may not specify a duration larger than 2^32 seconds");
+    }
+  }
+}
+
+void ValidateDriver(const Json& object, const Json* old, FieldErrors& errors) {
+  const Json& spec = At(object, {"spec"});
+  ValidateOneOf(spec, "fsGroupPolicy", "spec", {"File", "None", "ReadWriteOnceWithFSType"}, errors);
+  ValidateTokenRequests(At(spec, {"tokenRequests"}), errors);
+  for (const Json& mode : At(spec, {"volumeLifecycleModes"})) {
+    if (mode == "Persistent" || mode == "Ephemeral") continue;
+    AddNotSupported(errors, "spec.volumeLifecycleModes", mode, {"Persistent", "Ephemeral"});
+  }
+  const Json& period = At(spec, {"nodeAllocatableUpdatePeriodSeconds"});
+  if (period.is_number() && period < 10) {
+    AddInvalid(errors, "spec.nodeAllocatableUpdatePeriodSeconds", period,
+               "must be greater than or equal to 10 seconds");
+  }
+  if (old == nullptr) return;
+  ValidateImmutable(At(spec, {"attachRequired"}), At(*old, {"spec", "attachRequired"}),
+                    "spec.attachedRequired", errors);
+  ValidateImmutable(At(spec, {"volumeLifecycleModes"}), At(*old, {"spec", "volumeLifecycleModes"}),
+                    "spec.volumeLifecycleModes", errors);
+}
+
+std::vector<Json> DriverCells(const Json& object, absl::Time now) {
+  const Json& spec = At(object, {"spec"});
+  const auto joined = [](const Json& list, const char* member) {
+    std::string text;
+    for (const Json& each : list) {
+      if (&each != &list.front()) text += ",";
+      text += member == nullptr ? each.get<std::string>() : StringAt(each, {member});
+    }
+    return text;
+  };
+  const Json& tokens = At(spec, {"tokenRequests"});
+  return {StringAt(object, {"metadata", "name"}),
+          At(spec, {"attachRequired"}) != false,
+          At(spec, {"podInfoOnMount"}) == true,
+          At(spec, {"storageCapacity"}) == true,
+          tokens.is_null() ? "<unset>" : joined(tokens, "audience"),
+          At(spec, {"requiresRepublish"}) == true,
+          OrNone(joined(At(spec, {"volumeLifecycleModes"}), nullptr)),
+          ObjectAge(object, now)};
+}
+
+void ValidateNodeDriver(const Json& driver, const std::string& field, FieldErrors& errors) {
+  ValidateDriverName(StringAt(driver, {"name"}), field + ".name", errors);
+  const std::string id = StringAt(driver, {"nodeID"});
+  if (id.empty()) AddRequired(errors, field + ".nodeID");
+  if (id.size() > 192) AddInvalid(errors, field + ".nodeID", id, "must be 192 characters or less");
+  ValidateNonNegative(At(driver, {"allocatable"}), "count", field + ".allocatable", errors);
+  std::set<Json> keys;
+  for (const Json& key : At(driver, {"topologyKeys"})) {
+    const std::string text = key.get<std::string>();
+    if (text.empty()) AddRequired(errors, field);
+    if (!keys.insert(key).second) AddDuplicate(errors, field, key);
+    AddComplaints(errors, field, key, CheckQualifiedName(text));
+  }
+}
+
+void ValidateCsiNode(const Json& object, const Json* old, FieldErrors& errors) {
+  const Json& drivers = At(object, {"spec", "drivers"});
+  std::set<std::string> names;
+  for (size_t i = 0; i < drivers.size(); ++i) {
+    const std::string at = Indexed("spec.drivers", i);
+    ValidateNodeDriver(drivers[i], at, errors);
+    const std::string name = StringAt(drivers[i], {"name"});
+    if (!names.insert(name).second) AddDuplicate(errors, at + ".name", name);
+    if (old == nullptr) continue;
+    for (Json before : At(*old, {"spec", "drivers"})) {
+      if (StringAt(before, {"name"}) != name) continue;
+      // How many volumes fit may change while the driver runs.
+      Json now = drivers[i];
+      now.erase("allocatable");
+      before.erase("allocatable");
+      ValidateImmutable(now, before, "CSINodeDriver", errors);
+    }
+  }
+}
+
+void ValidateCapacity(const Json& object, const Json* old, FieldErrors& errors) {
+  ValidateLabelSelector(At(object, {"nodeTopology"}), "nodeTopology", errors);
+  const std::string storage_class = StringAt(object, {"storageClassName"});
+  AddComplaints(errors, "storageClassName", storage_class, CheckDns1123Subdomain(storage_class));
+  for (const char* name : {"capacity", "maximumVolumeSize"}) {
+    const std::string text = StringAt(object, {name});
+    const absl::StatusOr<Quantity> amount = Quantity::Parse(text);
+    if (text.empty() || !amount.ok() || !amount->is_negative()) continue;
+    AddInvalid(errors, name, text, "must be greater than or equal to 0");
+  }
+  if (old == nullptr) return;
+  for (const char* name : {"nodeTopology", "storageClassName"}) {
+    ValidateImmutable(At(object, {name}), At(*old, {name}), name, errors);
+  }
+}
+
+Resource CsiRow(const char* kind, const char* plural) {
+  Resource row = PlainRow("storage.k8s.io", "io.k8s.api.storage.v1", kind, plural);
+  row.unconditional_update = false;
+  row.unobeyed = "Pintle stores what storage drivers need, but its simulated nodes run no drivers";
+  return row;
+}
+
+}  // namespace
+
+Resource CSIDriverRow() {
+  Resource row = CsiRow("CSIDriver", "csidrivers");
+  row.answers_deleted = true;
+  row.namespaced = false;
+  row.set_defaults = SetDriverDefaults;
+  row.validate = ValidateDriver;
+  row.columns = {NameColumn(),
+                 {"AttachRequired", "boolean", "", "Whether volumes are attached first.", 0},
+                 {"PodInfoOnMount", "boolean", "", "Whether it is told of the pod.", 0},
+                 {"StorageCapacity", "boolean", "", "Whether it tells how much room is left.", 0},
+                 TextColumn("TokenRequests", "Whom the tokens that it needs are for."),
+                 {"RequiresRepublish", "boolean", "", "Whether it is called again and again.", 0},
+                 TextColumn("Modes", "Persistent, Ephemeral."),
+                 AgeColumn()};
+  row.row = DriverCells;
+  return row;
+}
+
+Resource CSINodeRow() {
+  Resource row = CsiRow("CSINode", "csinodes");
+  row.answers_deleted = true;
+  row.namespaced = false;
+  row.validate = ValidateCsiNode;
+  row.columns = {
+      NameColumn(), {"Drivers", "integer", "", "How many drivers it has.", 0}, AgeColumn()};
+  row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
+    return {StringAt(object, {"metadata", "name"}), At(object, {"spec", "drivers"}).size(),
+            ObjectAge(object, now)};
+  };
+  return row;
+}
+
+Resource CSIStorageCapacityRow() {
+  Resource row = CsiRow("CSIStorageCapacity", "csistoragecapacities");
+  row.validate = ValidateCapacity;
+  row.columns = {NameColumn(), TextColumn("StorageClassName", "The storage class."),
+                 TextColumn("Capacity", "How much is left.")};
+  row.row = [](const Json& object, absl::Time) -> std::vector<Json> {
+    const std::string capacity = StringAt(object, {"capacity"});
+    return {StringAt(object, {"metadata", "name"}), StringAt(object, {"storageClassName"}),
+            capacity.empty() ? "<unset>" : capacity};
+  };
+  return row;
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,156 @@
+#include <string>
+
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/kinds.h"
+#include "server/kube/resources/pod/pod_parts.h"
+#include "server/kube/resources/pod/storage_systems.h"
+#include "server/kube/resources/pod/volumes.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+void SetPersistentVolumeDefaults(Json& object) {
+  Json& spec = MakeObject(object, "spec");
+  SetDefault(spec, "persistentVolumeReclaimPolicy", "Retain");
+  SetDefault(spec, "volumeMode", "Filesystem");
+  if (const auto path = spec.find("hostPath"); path != spec.end()) SetDefault(*path, "type", "");
+  SetDefault(MakeObject(object, "status"), "phase", "Pending");
+}
+
+void ValidateLocalDisk(const Json& source, const std::string& field, FieldErrors& errors) {
+  ValidateNoBacksteps(StringAt(source, {"path"}), field + ".path", errors);
+}
+
+// In the order in which upstream looks.
+constexpr VolumeSource kPersistentSources[] = {
+    {"hostPath", {"path"}, ValidateHostPath},
+    {"gcePersistentDisk", {"pdName"}, ValidatePartition, "persistentDisk"},
+    {"awsElasticBlockStore", {"volumeID"}, ValidatePartition},
+    {"glusterfs", {"endpoints", "path"}},
+    {"flocker", {}, ValidateFlocker},
+    {"nfs", {"server", "path"}, ValidateNfs},
+    {"rbd", {"monitors", "image"}},
+    {"quobyte", {"registry", "volume"}},
+    {"cephfs", {"monitors"}},
+    {"iscsi", {"targetPortal", "iqn"}, ValidateIscsi},
+    {"cinder", {"volumeID"}},
+    {"fc", {}, ValidateFibreChannel},
+    {"flexVolume", {"driver"}, ValidateFlexVolume},
+    {"azureFile", {"secretName", "shareName"}},
+    {"vsphereVolume", {"volumePath"}},
+    {"photonPersistentDisk", {"pdID"}},
+    {"portworxVolume", {"volumeID"}},
+    {"azureDisk", {"diskName", "diskURI"}, ValidateAzureDisk},
+    {"scaleIO", {"gateway", "system", "volumeName"}},
+    {"local", {"path"}, ValidateLocalDisk},
+    {"storageos", {"volumeName"}, ValidateStorageOs},
+    {"csi", {"driver", "volumeHandle"}, ValidateCsi},
+};
+
+void ValidateVolumeCapacity(const Json& capacity, FieldErrors& errors) {
+  if (capacity.empty()) AddRequired(errors, "spec.capacity");
+  if (capacity.size() != 1 || !capacity.contains("storage")) {
+    AddNotSupported(errors, "spec.capacity", capacity.is_null() ? Json::object() : capacity,
+                    {"storage"});
+  }
+  if (!capacity.is_object()) return;
+  for (const auto& [name, amount] : capacity.items()) {
+    ValidatePositiveQuantity(amount, Keyed("spec.capacity", name), errors);
+  }
+}
+
+void ValidateVolumePlace(const Json& spec, const std::string& source, FieldErrors& errors) {
+  const Json& affinity = At(spec, {"nodeAffinity"});
+  if (affinity.is_null()) {
+    if (source == "local") {
+      AddRequired(errors, "spec.nodeAffinity", "Local volume requires node affinity");
+    }
+    return;
+  }
+  const Json& required = At(affinity, {"required"});
+  if (required.is_null()) {
+    return AddRequired(errors, "spec.nodeAffinity.required",
+                       "must specify required node constraints");
+  }
+  ValidateNodeSelector(required, "spec.nodeAffinity.required", errors);
+}
+
+void ValidateVolumeUpdate(const Json& spec, const Json& old_spec, FieldErrors& errors) {
+  for (const VolumeSource& kind : kPersistentSources) {
+    if (TypedEqual("core.v1.PersistentVolumeSpec", {{kind.name, At(spec, {kind.name})}},
+                   {{kind.name, At(old_spec, {kind.name})}}))
+      continue;
+    AddForbidden(errors, "spec.persistentvolumesource",
+                 "spec.persistentvolumesource is immutable after creation");
+    break;
+  }
+  ValidateImmutable(At(spec, {"volumeMode"}), At(old_spec, {"volumeMode"}), "volumeMode", errors);
+  const Json& affinity = At(old_spec, {"nodeAffinity"});
+  if (!affinity.is_null()) {
+    ValidateImmutable(At(spec, {"nodeAffinity"}), affinity, "nodeAffinity", errors);
+  }
+}
+
+void ValidatePersistentVolume(const Json& object, const Json* old, FieldErrors& errors) {
+  const Json& spec = At(object, {"spec"});
+  ValidateAccessModes(At(spec, {"accessModes"}), "spec.accessModes", {}, errors);
+  ValidateVolumeCapacity(At(spec, {"capacity"}), errors);
+  ValidateOneOf(spec, "persistentVolumeReclaimPolicy", "spec", {"Delete", "Recycle", "Retain"},
+                errors);
+  const std::string source = ValidateVolumeSource(spec, kPersistentSources, "spec", errors);
+  ValidateVolumePlace(spec, source, errors);
+  if (StringAt(spec, {"hostPath", "path"}) == "/" &&
+      StringAt(spec, {"persistentVolumeReclaimPolicy"}) == "Recycle") {
+    AddForbidden(errors, "spec.persistentVolumeReclaimPolicy",
+                 "may not be 'recycle' for a hostPath mount of '/'");
+  }
+  ValidateStorageClassAndMode(spec, "spec", errors);
+  if (old != nullptr) ValidateVolumeUpdate(spec, At(*old, {"spec"}), errors);
+}
+
+std::vector<Json> PersistentVolumeCells(const Json& object, absl::Time now) {
+  const Json& spec = At(object, {"spec"});
+  const Json& claim = At(spec, {"claimRef"});
+  return {StringAt(object, {"metadata", "name"}),
+          StorageAmount(At(spec, {"capacity"})),
+          FormatAccessModes(At(spec, {"accessModes"})),
+          StringAt(spec, {"persistentVolumeReclaimPolicy"}),
+          VolumePhase(object),
+          claim.is_null() ? "" : StringAt(claim, {"namespace"}) + "/" + StringAt(claim, {"name"}),
+          StorageClassOf(object),
+          OrUnset(StringAt(spec, {"volumeAttributesClassName"})),
+          StringAt(object, {"status", "reason"}),
+          ObjectAge(object, now),
+          OrUnset(StringAt(spec, {"volumeMode"}))};
+}
+
+}  // namespace
+
+Resource PersistentVolumeRow() {
+  Resource row = PlainRow("", "io.k8s.api.core.v1", "PersistentVolume", "persistentvolumes");
+  row.short_names = {"pv"};
+  row.namespaced = false;
+  row.unobeyed = "Pintle stores volumes, but its controllers do not bind claims to them";
+  row.answers_deleted = true;
+  GiveStatus(row, {{"phase", "Pending"}});
+  row.set_defaults = SetPersistentVolumeDefaults;
+  row.validate = ValidatePersistentVolume;
+  row.columns = {NameColumn(),
+                 TextColumn("Capacity", "How much storage it has."),
+                 TextColumn("Access Modes", "How it can be mounted."),
+                 TextColumn("Reclaim Policy", "What becomes of it when its claim goes."),
+                 TextColumn("Status", "Where it is in its life."),
+                 TextColumn("Claim", "The claim that it is bound to."),
+                 TextColumn("StorageClass", "The kind of storage."),
+                 TextColumn("VolumeAttributesClass", "The class of changeable attributes."),
+                 TextColumn("Reason", "Why it is in that state."),
+                 AgeColumn(),
+                 WideColumn("VolumeMode", "string", "A file system or a raw device.")};
+  row.row = PersistentVolumeCells;
+  return row;
+}
+
+}  // namespace pintle::server::kube

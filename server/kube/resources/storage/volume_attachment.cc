@@ -1,0 +1,101 @@
+#include <string>
+
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/kinds.h"
+#include "server/kube/resources/pod/volumes.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+void ValidateAttachedVolume(const Json& source, FieldErrors& errors) {
+  constexpr const char* kOne =
+      "must specify exactly one of inlineVolumeSpec and persistentVolumeName";
+  const Json& name = At(source, {"persistentVolumeName"});
+  const bool is_inline = !At(source, {"inlineVolumeSpec"}).is_null();
+  if (name.is_null()) {
+    if (!is_inline) AddRequired(errors, "spec.source", kOne);
+    return;
+  }
+  if (is_inline) return AddForbidden(errors, "spec.source", kOne);
+  const std::string field = "spec.source.persistentVolumeName";
+  const std::string text = name.get<std::string>();
+  if (text.empty())
+    return AddRequired(errors, field, "must specify non empty persistentVolumeName");
+  AddComplaints(errors, field, text, CheckDns1123Subdomain(text));
+}
+
+void ValidateAttachment(const Json& object, const Json* old, FieldErrors& errors) {
+  const Json& spec = At(object, {"spec"});
+  ValidateDriverName(StringAt(spec, {"attacher"}), "spec.attacher", errors);
+  ValidateAttachedVolume(At(spec, {"source"}), errors);
+  const std::string node = StringAt(spec, {"nodeName"});
+  AddComplaints(errors, "spec.nodeName", node, CheckDns1123Subdomain(node));
+  for (const char* name : {"attachError", "detachError"}) {
+    if (StringAt(object, {"status", name, "message"}).size() <= 1024) continue;
+    AddTooLong(errors, std::string("status.") + name + ".message", 1024);
+  }
+  if (old != nullptr) ValidateImmutable(spec, At(*old, {"spec"}), "spec", errors);
+}
+
+void ValidateAttributesClass(const Json& object, const Json* old, FieldErrors& errors) {
+  const Json& parameters = At(object, {"parameters"});
+  ValidateProvisioner(StringAt(object, {"driverName"}), "driverName", errors);
+  if (parameters.empty()) {
+    AddRequired(errors, "parameters", "must contain at least one key/value pair");
+  }
+  ValidateProvisionerParameters(parameters, errors);
+  if (old == nullptr) return;
+  for (const char* name : {"driverName", "parameters"}) {
+    if (SemanticEqual(At(object, {name}), At(*old, {name}))) continue;
+    AddForbidden(errors, name, "updates to " + std::string(name) + " are forbidden.");
+  }
+}
+
+}  // namespace
+
+Resource VolumeAttachmentRow() {
+  Resource row =
+      PlainRow("storage.k8s.io", "io.k8s.api.storage.v1", "VolumeAttachment", "volumeattachments");
+  row.namespaced = false;
+  row.unconditional_update = false;
+  row.unobeyed = "Pintle stores volume attachments; what attaches volumes is their driver";
+  row.answers_deleted = true;
+  GiveStatus(row, {{"attached", false}});
+  row.validate = ValidateAttachment;
+  row.columns = {NameColumn(),
+                 TextColumn("Attacher", "The driver that does it."),
+                 TextColumn("PV", "The persistent volume."),
+                 TextColumn("Node", "The node."),
+                 {"Attached", "boolean", "", "Whether it is attached.", 0},
+                 AgeColumn()};
+  row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
+    const Json& spec = At(object, {"spec"});
+    return {StringAt(object, {"metadata", "name"}),
+            StringAt(spec, {"attacher"}),
+            StringAt(spec, {"source", "persistentVolumeName"}),
+            StringAt(spec, {"nodeName"}),
+            At(object, {"status", "attached"}) == true,
+            ObjectAge(object, now)};
+  };
+  return row;
+}
+
+Resource VolumeAttributesClassRow() {
+  Resource row = PlainRow("storage.k8s.io", "io.k8s.api.storage.v1", "VolumeAttributesClass",
+                          "volumeattributesclasses");
+  row.short_names = {"vac"};
+  row.namespaced = false;
+  row.unobeyed = "Pintle stores classes of volume attributes; what applies them is their driver";
+  row.answers_deleted = true;
+  row.validate = ValidateAttributesClass;
+  row.columns = {NameColumn(), TextColumn("DriverName", "The driver."), AgeColumn()};
+  row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
+    return {StringAt(object, {"metadata", "name"}), StringAt(object, {"driverName"}),
+            ObjectAge(object, now)};
+  };
+  return row;
+}
+
+}  // namespace pintle::server::kube
