@@ -15,7 +15,7 @@
 #include "server/default_host.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/member_certificates.h"
-#include "server/kube/service_addresses.h"
+#include "server/kube/allocator/service_addresses.h"
 #include "server/logging.h"
 
 namespace pintle::server {

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "server/kube/encryption/encryption.h"
+#include "server/kube/storage/encryption/encryption.h"
 
 namespace pintle::server {
 

@@ -9,8 +9,8 @@
 
 #include "server/kube/authorization/node_pods.h"
 #include "server/kube/authorization/rbac_index.h"
-#include "server/kube/stored_form.h"
-#include "server/kube/text.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -5,133 +5,133 @@ add_subdirectory(openapi)
 add_subdirectory(custom)
 add_subdirectory(ownership)
 
-pintle_library(pintle_kube_text SOURCES text.cc)
+pintle_library(pintle_kube_text SOURCES meta/text.cc)
 
 pintle_library(pintle_server_kube
   SOURCES
-    access.cc
     admission/admission.cc
     admission/amounts.cc
     admission/announce_rule.cc
+    admission/certificate_requests.cc
     admission/default_classes.cc
     admission/first_marks.cc
     admission/limit_ranger.cc
+    admission/node_restriction.cc
     admission/plugins.cc
+    admission/pod_accounts.cc
     admission/pod_classes.cc
     admission/pod_security.cc
     admission/pod_standards.cc
     admission/pod_standards_baseline.cc
     admission/pod_standards_restricted.cc
-    admission/quota_count.cc
+    admission/policy/policy.cc
+    admission/policy/policy_review.cc
+    admission/policy/policy_set.cc
+    admission/policy_steps.cc
     admission/quota_usage.cc
     admission/quotas.cc
     admission/steps.cc
-    apply.cc
+    admission/webhook/admission_review.cc
+    admission/webhook/callee_client.cc
+    admission/webhook/webhook.cc
+    admission/webhook/webhook_set.cc
+    admission/webhook/write_matcher.cc
+    allocator/range_allocation.cc
+    allocator/service_addresses.cc
+    allocator/service_families.cc
+    apiextensions/custom_kinds.cc
+    apiextensions/definition_cleanup.cc
+    apiextensions/definition_status.cc
     audit/audit.cc
-    authentication/impersonation.cc
-    authentication/issuer_pages.cc
     authentication/oidc.cc
     authentication/request_authenticator.cc
-    authentication/reviews.cc
     authentication/service_account_tokens.cc
     authentication/static_tokens.cc
     authentication/token_keys.cc
-    authentication/token_request.cc
-    authorization/access_reviews.cc
     authorization/attributes.cc
-    binding.cc
-    bootstrap.cc
-    custom_kinds.cc
-    definition_cleanup.cc
-    definition_status.cc
-    deletes.cc
-    discovery.cc
-    eviction.cc
-    face_addresses.cc
-    event_frame.cc
-    field_selector.cc
-    kube_face.cc
-    label_selector.cc
-    list.cc
-    list_body.cc
-    list_options.cc
-    made_objects.cc
-    media.cc
-    meta_pages.cc
-    object_body.cc
-    object_messages.cc
-    object_meta.cc
-    owners.cc
-    object_text.cc
-    patch.cc
-    plan_create.cc
-    plan_delete.cc
-    plan_update.cc
-    pod_connections.cc
-    random.cc
-    range_allocation.cc
-    read_collection.cc
-    read_range.cc
-    reads.cc
-    registry.cc
-    reply.cc
-    request.cc
-    requester.cc
-    reviews.cc
-    scale.cc
-    service_addresses.cc
-    service_families.cc
-    shared_events.cc
-    shared_leases.cc
-    status_error.cc
-    store_txn.cc
-    stored_form.cc
-    strategic_merge.cc
-    table.cc
-    turns.cc
-    watch_stream.cc
-    webhooks/admission_review.cc
-    webhooks/hooked_write.cc
-    webhooks/webhook.cc
-    webhooks/callee_client.cc
-    webhooks/webhook_set.cc
-    with_lease.cc
-    write_loop.cc
-    write_options.cc
-    writes.cc
-    yaml.cc
-    yaml_text.cc
-    yaml_writer.cc
-    https_url.cc
-    store_follower.cc
     authorization/default_policy.cc
     authorization/default_policy_text.cc
-    authorization/escalation.cc
     authorization/node_authorizer.cc
     authorization/node_pods.cc
-    admission/node_restriction.cc
-    authorization/policy_keeper.cc
     authorization/policy_rule.cc
     authorization/rbac_authorizer.cc
     authorization/rbac_index.cc
-    admission/certificate_requests.cc
-    admission/pod_accounts.cc
-    webhooks/hooked_body.cc
-    webhooks/write_matcher.cc
-    admission/policy_steps.cc
-    conversion/conversions.cc
-    aggregation/availability.cc
-    aggregation/proxy.cc
-    aggregation/remote_apis.cc
-    policies/policy.cc
-    policies/policy_set.cc
-    policies/policy_review.cc
-    encryption/encryption.cc
-    encryption/encryption_config.cc
-    encryption/open_member.cc
-    encryption/value_keys.cc
-    json_patch.cc
-    compactor.cc
+    controlplane/availability.cc
+    controlplane/bootstrap.cc
+    controlplane/compactor.cc
+    controlplane/face_addresses.cc
+    controlplane/policy_keeper.cc
+    controlplane/quota_count.cc
+    flowcontrol/turns.cc
+    handlers/access_reviews.cc
+    handlers/aggregation/proxy.cc
+    handlers/aggregation/remote_apis.cc
+    handlers/apply.cc
+    handlers/conversions.cc
+    handlers/deletes.cc
+    handlers/filters/access.cc
+    handlers/filters/impersonation.cc
+    handlers/hooked_body.cc
+    handlers/hooked_write.cc
+    handlers/list.cc
+    handlers/list_options.cc
+    handlers/made_objects.cc
+    handlers/read_collection.cc
+    handlers/reads.cc
+    handlers/reviews.cc
+    handlers/token_reviews.cc
+    handlers/watch_stream.cc
+    handlers/with_lease.cc
+    handlers/writes.cc
+    issuer_pages.cc
+    kube_face.cc
+    meta/field_selector.cc
+    meta/https_url.cc
+    meta/json_patch.cc
+    meta/label_selector.cc
+    meta/object_meta.cc
+    meta/patch.cc
+    meta/random.cc
+    meta/status_error.cc
+    meta/strategic_merge.cc
+    meta_pages.cc
+    registry/escalation.cc
+    registry/object_body.cc
+    registry/owners.cc
+    registry/plan_create.cc
+    registry/plan_delete.cc
+    registry/plan_update.cc
+    request/discovery.cc
+    request/media.cc
+    request/registry.cc
+    request/request.cc
+    request/requester.cc
+    request/write_options.cc
+    request/yaml.cc
+    request/yaml_text.cc
+    request/yaml_writer.cc
+    response/event_frame.cc
+    response/list_body.cc
+    response/object_messages.cc
+    response/object_text.cc
+    response/reply.cc
+    response/shared_events.cc
+    response/table.cc
+    storage/encryption/encryption.cc
+    storage/encryption/encryption_config.cc
+    storage/encryption/open_member.cc
+    storage/encryption/value_keys.cc
+    storage/read_range.cc
+    storage/shared_leases.cc
+    storage/store_follower.cc
+    storage/store_txn.cc
+    storage/stored_form.cc
+    storage/write_loop.cc
+    subresources/binding.cc
+    subresources/eviction.cc
+    subresources/pod_connections.cc
+    subresources/scale.cc
+    subresources/token_request.cc
   DEPS pintle_kube_custom pintle_kube_openapi pintle_kube_ownership pintle_kube_resources pintle_kube_text pintle_kv pintle_server_crypto
        pintle_watch pintle_net pintle_base
        nlohmann_json::nlohmann_json absl::any_invocable absl::flat_hash_map absl::random_random absl::statusor absl::strings absl::time

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/kube/discovery.h"
-#include "server/kube/text.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/request/discovery.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -35,7 +35,7 @@ MAY_INCLUDE = [
     ("server/kube/cel/", ["base/", "server/kube/cel/", "server/kube/openapi/json_write.h", "server/kube/resources/quantity.h"]),
     ("server/kube/resources/", ["base/", "server/kube/cel/", "server/kube/openapi/", "server/kube/resources/"]),
     ("server/kube/custom/", ["base/", "server/kube/custom/", "server/kube/openapi/", "server/kube/resources/",
-                             "server/kube/text.h"]),
+                             "server/kube/meta/text.h"]),
     ("server/kube/ownership/", ["base/", "server/kube/openapi/", "server/kube/ownership/", "server/kube/resources/"]),
     ("server/kube/", ["base/", "kv/", "watch/", "proto/", "net/", "server/crypto/", "server/replica/", "server/kube/",
                       "server/version.h"]),

@@ -2,7 +2,7 @@
 
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/steps.h"
-#include "server/kube/object_meta.h"
+#include "server/kube/meta/object_meta.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "kv/read_view.h"
-#include "server/kube/plans.h"
+#include "server/kube/registry/plans.h"
 
 namespace pintle::server::kube {
 

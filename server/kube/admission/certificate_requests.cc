@@ -9,8 +9,8 @@
 #include "absl/strings/escaping.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/authorizer.h"
+#include "server/kube/meta/text.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/text.h"
 
 namespace pintle::server::kube {
 namespace {

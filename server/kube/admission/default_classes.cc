@@ -1,6 +1,6 @@
 // DefaultStorageClass and DefaultIngressClass: the class of claims and ingresses that name none.
 #include "server/kube/admission/steps.h"
-#include "server/kube/object_meta.h"
+#include "server/kube/meta/object_meta.h"
 #include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {

@@ -8,10 +8,10 @@
 #include "absl/strings/str_format.h"
 #include "server/kube/admission/amounts.h"
 #include "server/kube/admission/steps.h"
-#include "server/kube/object_meta.h"
-#include "server/kube/read_range.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/text.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/text.h"
+#include "server/kube/storage/read_range.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -12,10 +12,10 @@
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/authorizer.h"
 #include "server/kube/authorization/node_authorizer.h"
-#include "server/kube/object_meta.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/text.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/typed_equal.h"
-#include "server/kube/text.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "kv/read_view.h"
-#include "server/kube/plans.h"
+#include "server/kube/registry/plans.h"
 
 namespace pintle::server::kube {
 

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "server/kube/text.h"
+#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -8,12 +8,12 @@
 
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/node_pods.h"
-#include "server/kube/object_meta.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/random.h"
+#include "server/kube/meta/text.h"
 #include "server/kube/openapi/schema.h"
-#include "server/kube/owners.h"
-#include "server/kube/random.h"
+#include "server/kube/registry/owners.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/text.h"
 
 namespace pintle::server::kube {
 namespace {

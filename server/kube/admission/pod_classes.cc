@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "server/kube/admission/steps.h"
-#include "server/kube/object_meta.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/text.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -10,10 +10,10 @@
 
 #include "server/kube/admission/pod_standards.h"
 #include "server/kube/admission/steps.h"
-#include "server/kube/object_meta.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/text.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/text.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -3,8 +3,8 @@
 #include <set>
 
 #include "server/kube/admission/pod_standards.h"
+#include "server/kube/meta/text.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/text.h"
 
 namespace pintle::server::kube {
 namespace {

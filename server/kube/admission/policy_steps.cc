@@ -1,6 +1,6 @@
 // Admission policies (policies/) among the other steps.
+#include "server/kube/admission/policy/policy_review.h"
 #include "server/kube/admission/steps.h"
-#include "server/kube/policies/policy_review.h"
 
 namespace pintle::server::kube {
 

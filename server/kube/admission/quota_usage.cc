@@ -5,10 +5,10 @@
 #include <set>
 #include <vector>
 
+#include "server/kube/meta/text.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/resource_names.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/text.h"
 
 namespace pintle::server::kube {
 namespace {

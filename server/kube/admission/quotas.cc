@@ -7,10 +7,10 @@
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/quota_usage.h"
 #include "server/kube/admission/steps.h"
-#include "server/kube/object_meta.h"
-#include "server/kube/read_range.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/text.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/text.h"
+#include "server/kube/storage/read_range.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -6,7 +6,7 @@
 // the same rest. The first count of a new or changed quota is quota_count.h's. Pure; any thread.
 #pragma once
 
-#include "server/kube/plans.h"
+#include "server/kube/registry/plans.h"
 
 namespace pintle::server::kube {
 

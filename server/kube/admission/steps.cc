@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "server/kube/object_meta.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/text.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/text.h"
 
 namespace pintle::server::kube {
 

@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "server/kube/authentication/claims.h"
+#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/openapi/scalars.h"
 #include "server/kube/resources/resource.h"
-#include "server/kube/text.h"
 
 namespace pintle::server::kube {
 namespace {

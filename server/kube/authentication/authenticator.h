@@ -10,8 +10,8 @@
 
 #include "absl/functional/any_invocable.h"
 #include "net/http.h"
-#include "server/kube/authentication/user.h"
-#include "server/kube/status_error.h"
+#include "server/kube/meta/status_error.h"
+#include "server/kube/meta/user.h"
 
 namespace pintle::server::kube {
 

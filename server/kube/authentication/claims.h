@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "server/kube/authentication/user.h"
+#include "server/kube/meta/user.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {

@@ -5,10 +5,10 @@
 
 #include "base/status_macros.h"
 #include "server/kube/authentication/claims.h"
-#include "server/kube/https_url.h"
+#include "server/kube/meta/https_url.h"
+#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/text.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -19,8 +19,8 @@
 #include "server/crypto/public_keys.h"
 #include "server/crypto/signed_token.h"
 #include "server/kube/authentication/options.h"
-#include "server/kube/authentication/user.h"
-#include "server/kube/status_error.h"
+#include "server/kube/meta/status_error.h"
+#include "server/kube/meta/user.h"
 
 namespace pintle::server::kube {
 

@@ -4,7 +4,7 @@
 
 #include "base/status_macros.h"
 #include "server/crypto/signed_token.h"
-#include "server/kube/text.h"
+#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -6,11 +6,11 @@
 #include "base/status_macros.h"
 #include "server/crypto/digest.h"
 #include "server/kube/authentication/claims.h"
-#include "server/kube/object_meta.h"
-#include "server/kube/random.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/random.h"
+#include "server/kube/meta/text.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/stored_form.h"
-#include "server/kube/text.h"
+#include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
 namespace {

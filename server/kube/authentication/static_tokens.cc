@@ -6,7 +6,7 @@
 #include "absl/status/status.h"
 #include "base/status_macros.h"
 #include "server/crypto/digest.h"
-#include "server/kube/text.h"
+#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -7,7 +7,7 @@
 #include <unordered_map>
 
 #include "absl/status/statusor.h"
-#include "server/kube/authentication/user.h"
+#include "server/kube/meta/user.h"
 
 namespace pintle::server::kube {
 

@@ -7,7 +7,7 @@
 #include "server/crypto/sealed.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/stored_form.h"
+#include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "server/kube/selectors.h"
-#include "server/kube/text.h"
+#include "server/kube/meta/selectors.h"
+#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "server/kube/authentication/user.h"
-#include "server/kube/request.h"
+#include "server/kube/meta/user.h"
+#include "server/kube/request/request.h"
 
 namespace pintle::server::kube {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "server/kube/authorization/policy_rule.h"
-#include "server/kube/text.h"
+#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube {
 namespace {

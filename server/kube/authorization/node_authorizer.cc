@@ -5,10 +5,10 @@
 
 #include "server/kube/authorization/default_policy.h"
 #include "server/kube/authorization/policy_rule.h"
-#include "server/kube/object_meta.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/text.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/stored_form.h"
-#include "server/kube/text.h"
+#include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
 namespace {

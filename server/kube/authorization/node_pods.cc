@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_scan.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/stored_form.h"
-#include "server/kube/text.h"
+#include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
 namespace {

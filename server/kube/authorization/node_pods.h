@@ -13,7 +13,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "server/kube/resources/resource.h"
-#include "server/kube/store_follower.h"
+#include "server/kube/storage/store_follower.h"
 
 namespace pintle::server::kube {
 

@@ -4,8 +4,8 @@
 #include <mutex>
 #include <utility>
 
-#include "server/kube/stored_form.h"
-#include "server/kube/text.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -13,7 +13,7 @@
 #include "server/kube/authorization/authorizer.h"
 #include "server/kube/authorization/node_authorizer.h"
 #include "server/kube/authorization/rbac_index.h"
-#include "server/kube/store_follower.h"
+#include "server/kube/storage/store_follower.h"
 
 namespace pintle::server::kube {
 

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "server/kube/authorization/policy_rule.h"
+#include "server/kube/meta/status_error.h"
+#include "server/kube/meta/text.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
-#include "server/kube/status_error.h"
-#include "server/kube/text.h"
 
 namespace pintle::server::kube {
 namespace {

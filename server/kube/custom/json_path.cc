@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
-#include "server/kube/text.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "server/kube/bootstrap.h"
+#include "server/kube/controlplane/bootstrap.h"
 #include "tests/kube/authorization/rbac_harness.h"
 
 namespace pintle::server::kube::testing {

@@ -7,7 +7,7 @@
 #include <memory>
 #include <numeric>
 
-#include "server/kube/text.h"
+#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube {
 namespace {

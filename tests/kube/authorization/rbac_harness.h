@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "server/kube/authentication/authenticator.h"
-#include "server/kube/text.h"
+#include "server/kube/meta/text.h"
 #include "tests/kube/harness.h"
 
 namespace pintle::server::kube::testing {

@@ -1,7 +1,7 @@
 // A Service's network fields: defaults, checks, and what an update carries over from before.
 // Source: kube-apiserver 1.33: pkg/apis/core/v1/defaults.go, pkg/apis/core/validation,
 // pkg/registry/core/service. Addresses, node ports and IP families themselves are given out by the
-// machinery (server/kube/service_addresses.h). Pure; any thread.
+// machinery (server/kube/allocator/service_addresses.h). Pure; any thread.
 #pragma once
 
 #include <string>

@@ -1,0 +1,50 @@
+// PolicySet: the admission policies that are bound to something, in step with the store.
+//
+// In the order of their bindings' names. Owner: FaceContext. Threads: any. Without policies a
+// question costs two loads and an empty list.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "server/kube/admission/policy/policy.h"
+#include "server/kube/storage/kept_objects.h"
+
+namespace pintle::server::kube {
+
+struct BoundPolicy {
+  std::shared_ptr<const AdmissionPolicy> policy;
+  std::shared_ptr<const PolicyBinding> binding;
+};
+
+class PolicySet {
+ public:
+  using List = std::vector<BoundPolicy>;
+  using ListPtr = std::shared_ptr<const List>;
+
+  // `member` outlives this.
+  explicit PolicySet(replica::LocalMember& member);
+
+  ListPtr validating() { return validating_.Current(); }
+  ListPtr mutating() { return mutating_.Current(); }
+
+ private:
+  class OneSort {
+   public:
+    OneSort(replica::LocalMember& member, const char* policies, const char* bindings);
+    ListPtr Current();
+
+   private:
+    std::mutex mutex_;  // guards the rest
+    KeptObjects<std::shared_ptr<const AdmissionPolicy>> policies_;
+    KeptObjects<std::shared_ptr<const PolicyBinding>> bindings_;
+    ListPtr bound_ = std::make_shared<const List>();
+  };
+
+  OneSort validating_;
+  OneSort mutating_;
+};
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,66 @@
+// CalleeClient: asks whom the configuration of a cluster names, over HTTPS. Redirects are not
+// followed.
+//
+// Owner: FaceContext. Threads: any; an answer comes on the thread of the executor that was given.
+// Limits: answers of kMostAnswerBytes; the caller's timeout.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "kv/read_view.h"
+#include "net/executor.h"
+#include "net/http_client.h"
+#include "net/memory_file.h"
+#include "net/tls_policy.h"
+#include "server/kube/admission/webhook/callee.h"
+#include "server/kube/meta/https_url.h"
+
+namespace pintle::server::kube {
+
+class CalleeClient {
+ public:
+  static constexpr size_t kMostAnswerBytes = size_t{64} << 20;
+
+  // What is shown to those that Reach is told to show it to: two files, or none.
+  explicit CalleeClient(std::string certificate_file = {}, std::string key_file = {})
+      : certificate_file_(std::move(certificate_file)), key_file_(std::move(key_file)) {}
+
+  // The error says why there is no answer. `view`: where a Service is looked up.
+  using Done = absl::AnyInvocable<void(absl::StatusOr<Json> answer)>;
+  void Ask(const Callee& callee, absl::Duration timeout, const Json& question,
+           const kv::ReadView& view, net::Executor& executor, Done done);
+
+  // Any request; without a target it goes where the callee is. Its timeout counts for all of it.
+  using Answered = absl::AnyInvocable<void(const absl::StatusOr<net::HttpClientResponse>&)>;
+  void Send(const Callee& callee, bool shows_certificate, net::HttpClientRequest request,
+            const kv::ReadView& view, net::Executor& executor, Answered done);
+
+  // For whoever takes the answer as it comes.
+  struct Reached {
+    std::unique_ptr<net::HttpClient> client;
+    std::string path;
+  };
+  absl::StatusOr<Reached> Reach(const Callee& callee, absl::Duration timeout,
+                                bool shows_certificate, const kv::ReadView& view,
+                                net::Executor& executor);
+
+ private:
+  struct Trust {
+    std::shared_ptr<net::MemoryFile> file;  // read by the policy
+    std::shared_ptr<net::TlsPolicy> policy;
+  };
+  absl::StatusOr<std::shared_ptr<net::TlsPolicy>> PolicyFor(const Callee& callee,
+                                                            bool shows_certificate);
+
+  const std::string certificate_file_, key_file_;
+  std::mutex mutex_;  // guards the rest
+  std::map<std::string, Trust> trusts_;
+};
+
+}  // namespace pintle::server::kube

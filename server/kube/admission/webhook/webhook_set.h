@@ -1,0 +1,45 @@
+// WebhookSet: the webhooks of the cluster, in step with the store.
+//
+// In the order of their configurations' names, as upstream asks them. Owner: FaceContext. Threads:
+// any. Without webhooks a question costs one load and an empty list.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "server/kube/admission/webhook/webhook.h"
+#include "server/kube/storage/kept_objects.h"
+
+namespace pintle::server::kube {
+
+class WebhookSet {
+ public:
+  using List = std::vector<Webhook>;
+  using ListPtr = std::shared_ptr<const List>;
+
+  // `member` outlives this.
+  explicit WebhookSet(replica::LocalMember& member);
+
+  ListPtr mutating() { return mutating_.Current(); }
+  ListPtr validating() { return validating_.Current(); }
+  bool MayWant(const Resource& resource, std::string_view subresource);
+
+ private:
+  class OneKind {
+   public:
+    OneKind(replica::LocalMember& member, const char* plural);
+    ListPtr Current();
+
+   private:
+    std::mutex mutex_;  // guards the rest
+    KeptObjects<List> configurations_;
+    ListPtr all_ = std::make_shared<const List>();
+  };
+
+  OneKind mutating_;
+  OneKind validating_;
+};
+
+}  // namespace pintle::server::kube

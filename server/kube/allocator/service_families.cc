@@ -1,0 +1,121 @@
+#include "server/kube/allocator/service_families.h"
+
+#include <string>
+
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/row_parts.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr const char* kSingle = "SingleStack";
+constexpr const char* kRequireDual = "RequireDualStack";
+constexpr const char* kClusterFamily = "IPv4";
+
+std::string Policy(const Json& spec) { return StringAt(spec, {"ipFamilyPolicy"}); }
+std::string FamilyOf(const std::string& ip) { return Contains(ip, ":") ? "IPv6" : "IPv4"; }
+
+// Without a selector its endpoints are somebody else's, and may be of any family.
+bool IsHeadlessWithoutSelector(const Json& spec) {
+  return StringAt(spec, {"clusterIP"}) == "None" && At(spec, {"selector"}).empty();
+}
+
+// Such a service is neither given a family nor robbed of one when the cluster changes.
+bool StaysAsItIs(const Json& spec, const Json* old) {
+  if (old == nullptr || Policy(spec) != "PreferDualStack") return false;
+  const Json& before = At(*old, {"spec"});
+  return Policy(before) == Policy(spec) && At(before, {"clusterIPs"}) == At(spec, {"clusterIPs"}) &&
+         At(before, {"ipFamilies"}) == At(spec, {"ipFamilies"});
+}
+
+void SettlePolicy(Json& spec, const Json* old) {
+  if (!Policy(spec).empty()) return;
+  const std::string before = old == nullptr ? "" : Policy(At(*old, {"spec"}));
+  if (!before.empty()) {
+    spec["ipFamilyPolicy"] = before;
+  } else {
+    spec["ipFamilyPolicy"] = IsHeadlessWithoutSelector(spec) ? kRequireDual : kSingle;
+  }
+}
+
+// Single is said clearly enough by the policy alone; giving up the second of two needs it said.
+void FollowPolicy(Json& spec, const Json* old, FieldErrors& errors) {
+  const struct {
+    const char* field;
+    const char* what;
+    const char* released;
+  } kLists[] = {{"clusterIPs", "cluster IPs", "cluster IP"},
+                {"ipFamilies", "IP families", "IP family"}};
+  for (const auto& list : kLists) {
+    const Json& before = old == nullptr ? Json() : At(*old, {"spec", list.field});
+    const bool same = before == At(spec, {list.field});
+    const size_t size = At(spec, {list.field}).size();
+    if (Policy(spec) != kSingle) {
+      if (size < before.size() && size > 0)
+        AddInvalid(errors, "spec.ipFamilyPolicy", Policy(spec),
+                   StrCat("must be 'SingleStack' to release the secondary ", list.released));
+    } else if (size > 1 && same) {
+      spec[list.field] = Json::array({spec[list.field][0]});
+    } else if (size > 1) {
+      AddInvalid(errors, "spec.ipFamilyPolicy", Policy(spec),
+                 StrCat("must be 'RequireDualStack' or 'PreferDualStack' when multiple ", list.what,
+                        " are specified"));
+    }
+  }
+}
+
+// Families that the addresses tell.
+void InferFamilies(Json& spec, FieldErrors& errors) {
+  const Json ips = At(spec, {"clusterIPs"});
+  for (size_t i = At(spec, {"ipFamilies"}).size(); i < ips.size() && ips[i] != "None"; ++i) {
+    const std::string family = FamilyOf(ips[i].get<std::string>());
+    if (family == kClusterFamily) {
+      spec["ipFamilies"].push_back(family);
+    } else {
+      AddInvalid(errors, Indexed("spec.clusterIPs", i), ips,
+                 StrCat(family, " is not configured on this cluster"));
+    }
+  }
+}
+
+void SettleFreeFamilies(Json& spec) {
+  Json& families = spec["ipFamilies"];
+  if (families.empty()) families = Json::array({kClusterFamily});
+  if (families.size() < 2 && Policy(spec) != kSingle)
+    families.push_back(families[0] == "IPv4" ? "IPv6" : "IPv4");
+}
+
+void CheckFamilies(Json& spec, FieldErrors& errors) {
+  if (Policy(spec) == kRequireDual)
+    AddInvalid(errors, "spec.ipFamilyPolicy", kRequireDual,
+               "this cluster is not configured for dual-stack services");
+  const Json& families = At(spec, {"ipFamilies"});
+  for (size_t i = 0; i < families.size(); ++i) {
+    if (families[i] != kClusterFamily)
+      AddInvalid(errors, Indexed("spec.ipFamilies", i), families[i],
+                 "not configured on this cluster");
+  }
+  if (families.empty()) spec["ipFamilies"] = Json::array({kClusterFamily});
+}
+
+}  // namespace
+
+Result<Done> SettleIpFamilies(Json& service, const Json* old) {
+  Json& spec = service["spec"];
+  if (StringAt(spec, {"type"}) == "ExternalName" || StaysAsItIs(spec, old)) return Done{};
+  FieldErrors errors;
+  SettlePolicy(spec, old);
+  FollowPolicy(spec, old, errors);
+  InferFamilies(spec, errors);
+  if (errors.empty() && IsHeadlessWithoutSelector(spec)) {
+    SettleFreeFamilies(spec);
+  } else if (errors.empty()) {
+    CheckFamilies(spec, errors);
+  }
+  if (!errors.empty()) return InvalidKind("", "Service", Name(service), errors);
+  return Done{};
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,88 @@
+#include "server/kube/apiextensions/custom_kinds.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "server/kube/apiextensions/definition_cleanup.h"
+#include "server/kube/apiextensions/definition_status.h"
+#include "server/kube/custom/custom_rows.h"
+#include "server/kube/openapi/json_limits.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/storage/stored_form.h"
+
+namespace pintle::server::kube {
+namespace {
+
+const Resource& DefinitionRow() {
+  static const Resource& row =
+      *FindResource("apiextensions.k8s.io", "v1", "customresourcedefinitions");
+  return row;
+}
+
+std::string_view NameInKey(std::string_view key) { return key.substr(key.rfind('/') + 1); }
+
+}  // namespace
+
+CustomKinds::CustomKinds(replica::LocalMember& member)
+    : member_(member),
+      follower_(member, CollectionRange(DefinitionRow(), ""),
+                {.forget =
+                     [this] {
+                       definitions_.clear();
+                       changed_ = told_anew_ = true;
+                     },
+                 .put = [this](const kv::KeyValueView& pair) { Take(pair); },
+                 .remove =
+                     [this](std::string_view key) {
+                       const auto found = definitions_.find(NameInKey(key));
+                       if (found != definitions_.end()) definitions_.erase(found);
+                       changed_ = true;
+                     }}),
+      registry_(std::make_shared<const Registry>()) {}
+
+RegistryPtr CustomKinds::registry() {
+  const std::lock_guard lock(mutex_);
+  if (!follower_.has_news()) return registry_;
+  follower_.CatchUp();
+  if (std::exchange(told_anew_, false)) {
+    for (const auto& definition : definitions_) {
+      if (definition.second.is_ending) CleanUpDefinition(member_, definition.first);
+    }
+  }
+  if (std::exchange(changed_, false)) MakeRegistry();
+  return registry_;
+}
+
+void CustomKinds::Take(const kv::KeyValueView& pair) {
+  const Json object = ParseBoundedJson(pair.value);
+  const std::string name = StringAt(object, {"metadata", "name"});
+  changed_ = true;
+  Definition& definition = definitions_[name];
+  definition = {pair.create_revision, {}, !At(object, {"metadata", "deletionTimestamp"}).is_null()};
+  if (!IsEstablished(object)) return;
+  for (Resource& row : MakeCustomRows(object))
+    definition.rows.push_back(std::make_shared<const Resource>(std::move(row)));
+}
+
+void CustomKinds::MakeRegistry() {
+  std::vector<const Definition*> oldest_first;
+  for (const auto& definition : definitions_) oldest_first.push_back(&definition.second);
+  std::sort(oldest_first.begin(), oldest_first.end(), [](const Definition* a, const Definition* b) {
+    return a->create_revision < b->create_revision;
+  });
+  Registry::Resources rows;
+  for (const Definition* definition : oldest_first)
+    rows.insert(rows.end(), definition->rows.begin(), definition->rows.end());
+  // Groups in the alphabet's order, as discovery shows them.
+  std::stable_sort(rows.begin(), rows.end(),
+                   [](const auto& a, const auto& b) { return a->group < b->group; });
+  registry_ = std::make_shared<const Registry>(std::move(rows));
+}
+
+void CustomKinds::AfterWrite(const Resource& resource, const std::string& name) {
+  if (IsDefinitionKind(resource)) return CleanUpDefinition(member_, name);
+  if (resource.ends) CleanUpDefinition(member_, resource.plural + "." + resource.group);
+}
+
+}  // namespace pintle::server::kube

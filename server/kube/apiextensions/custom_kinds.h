@@ -1,0 +1,53 @@
+// CustomKinds: keeps the Registry in step with the CustomResourceDefinitions in the store, and
+// removes the objects of those that are deleted.
+//
+// The next request after a change takes it in (store_follower.h): only what has changed is parsed.
+// What a deleted definition leaves behind is removed on the member's background thread, a batch at
+// a time, by whoever took the request that made it possible; any member may do it, also two at
+// once, for each batch is guarded.
+//
+// Owner: KubeFace. Threads: any.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "server/kube/request/registry.h"
+#include "server/kube/storage/store_follower.h"
+#include "server/replica/local_member.h"
+
+namespace pintle::server::kube {
+
+class CustomKinds {
+ public:
+  // `member` outlives this.
+  explicit CustomKinds(replica::LocalMember& member);
+
+  // The kinds as of now: a definition that this member has applied is in it.
+  RegistryPtr registry();
+
+  // After a write went through: a definition may have been deleted, or the last object of one.
+  void AfterWrite(const Resource& resource, const std::string& name);
+
+ private:
+  void Take(const kv::KeyValueView& pair);
+  void MakeRegistry();
+
+  struct Definition {
+    int64_t create_revision = 0;  // the oldest has the names
+    Registry::Resources rows;
+    bool is_ending = false;
+  };
+
+  replica::LocalMember& member_;
+  std::mutex mutex_;  // guards what follows; held while definitions are parsed
+  std::map<std::string, Definition, std::less<>> definitions_;
+  bool changed_ = false;
+  bool told_anew_ = false;
+  StoreFollower follower_;
+  RegistryPtr registry_;
+};
+
+}  // namespace pintle::server::kube

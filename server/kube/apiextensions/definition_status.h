@@ -1,0 +1,22 @@
+// The status of CustomResourceDefinitions: whether their names are free, and since when they are
+// served. Settled in the very write that makes or changes one, so that who created it may use it at
+// once. Pure; any thread.
+#pragma once
+
+#include "absl/time/time.h"
+#include "server/kube/request/registry.h"
+
+namespace pintle::server::kube {
+
+inline constexpr std::string_view kDefinitionCleanup = "customresourcecleanup.apiextensions.k8s.io";
+
+inline bool IsDefinitionKind(const Resource& resource) {
+  return resource.plural == "customresourcedefinitions" && resource.group == "apiextensions.k8s.io";
+}
+
+// Sets acceptedNames, conditions and storedVersions, given the kinds that are served.
+void SettleDefinitionStatus(const Registry& registry, Json& definition, absl::Time now);
+
+bool IsEstablished(const Json& definition);
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,85 @@
+#include "server/kube/controlplane/availability.h"
+
+#include <utility>
+
+#include "server/kube/handlers/aggregation/proxy.h"
+#include "server/kube/handlers/with_lease.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/openapi/json_limits.h"
+#include "server/kube/registry/plans.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr absl::Duration kAnswerWithin = absl::Seconds(4);
+
+const Resource& ApiServiceRowOfTable() {
+  static const Resource& row = *FindResource("apiregistration.k8s.io", "v1", "apiservices");
+  return row;
+}
+
+}  // namespace
+
+void Availability::KeepUp(net::Executor& executor) {
+  keeper_ = &executor;
+  executor.Post([this] { Look(); });
+}
+
+void Availability::Look() {
+  timer_ = keeper_->After(kLookAgain, [this] { Look(); });
+  if (!face_.member.store_usable()) return;
+  for (const std::shared_ptr<const RemoteApi>& api : face_.apis.All()) {
+    if (api->is_local) {
+      Tell(*api, true, "Local", "Local APIServices are always available");
+    } else {
+      Ask(api);
+    }
+  }
+}
+
+void Availability::Ask(const std::shared_ptr<const RemoteApi>& api) {
+  static const User& self = *new User{"system:kube-aggregator", {}, {std::string(kMastersGroup)}};
+  const std::string path = StrCat("/apis/", api->group, "/", api->version);
+  net::HttpClientRequest request{.target = path, .timeout = kAnswerWithin};
+  request.headers.Add("accept", "application/json");
+  AddRemoteUser(self, request.headers);
+  face_.callees.Send(
+      api->callee, /*shows_certificate=*/true, std::move(request), *face_.member.view(), *keeper_,
+      [this, api, path](const absl::StatusOr<net::HttpClientResponse>& response) {
+        const absl::Status& status = response.status();
+        std::string why(status.message());
+        if (absl::IsNotFound(status)) return Tell(*api, false, "ServiceNotFound", why);
+        const bool is_silent = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
+        if (!status.ok() && !is_silent) return Tell(*api, false, "ServiceAccessError", why);
+        if (status.ok() && response->status != 200)
+          why = StrCat("bad status from ", path, ": ", response->status);
+        if (!why.empty())
+          return Tell(*api, false, "FailedDiscoveryCheck",
+                      StrCat("failing or missing response: ", why));
+        face_.apis.Learn(api->name, KindsOf(*api, ParseBoundedJson(response->body)));
+        Tell(*api, true, "Passed", "all checks passed");
+      });
+}
+
+void Availability::Tell(const RemoteApi& api, bool available, const std::string& reason,
+                        const std::string& message) {
+  UpdateInput input;
+  input.context = ContextOfServer(face_, ApiServiceRowOfTable(), "");
+  input.context.subresource = "status";
+  input.scope = UpdateScope::kStatus;
+  input.name = api.name;
+  input.is_patch = true;
+  input.change = [&, now = input.context.now](const Json& old) -> Result<Json> {
+    Json object = old;
+    SetCondition(object, "Available", available, reason, message, now);
+    return object;
+  };
+  const Result<WritePlan> plan = PlanUpdate(input, *face_.member.view());
+  if (!plan.ok() || plan->txn.empty()) return;
+  // If another one was faster, the next look will tell.
+  face_.member.Propose(replica::RequestKind::kTxn, EncodeTxn(plan->txn),
+                       [](const absl::StatusOr<replica::Applied>&) {});
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,170 @@
+#include "server/kube/controlplane/bootstrap.h"
+
+#include <utility>
+#include <vector>
+
+#include "server/kube/handlers/with_lease.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/registry/owners.h"
+#include "server/kube/registry/plans.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr int kMostRounds = 8;  // two are enough unless others write the same at the same time
+
+struct FirstObject {
+  const Resource* row;
+  std::string name_space;
+  Json object;
+};
+
+Json SystemClass(const char* name, int64_t value, const char* description) {
+  return {{"metadata", {{"name", name}}}, {"value", value}, {"description", description}};
+}
+
+// Without a selector: where it leads is written by the façades themselves.
+Json KubernetesService(const FaceContext& face) {
+  const ApiPort port = ApiPortOf(face.options);
+  return {{"metadata",
+           {{"name", "kubernetes"},
+            {"namespace", "default"},
+            {"labels", {{"component", "apiserver"}, {"provider", "kubernetes"}}}}},
+          {"spec",
+           {{"type", "ClusterIP"},
+            {"clusterIP", face.addresses.first_ip()},
+            {"ipFamilyPolicy", "SingleStack"},
+            {"ports", Json::array({{{"name", port.name},
+                                    {"protocol", "TCP"},
+                                    {"port", port.of_service},
+                                    {"targetPort", port.number}}})}}}};
+}
+
+// What another server reads to know whom this one speaks for (aggregation/).
+Json ExtensionAuthentication(const KubeOptions& options) {
+  return {
+      {"metadata", {{"name", "extension-apiserver-authentication"}, {"namespace", "kube-system"}}},
+      {"data",
+       {{"client-ca-file", options.client_authorities},
+        {"requestheader-client-ca-file", options.proxy_authorities},
+        {"requestheader-allowed-names", options.proxy_allowed_names},
+        {"requestheader-username-headers", "[\"X-Remote-User\"]"},
+        {"requestheader-uid-headers", "[\"X-Remote-Uid\"]"},
+        {"requestheader-group-headers", "[\"X-Remote-Group\"]"},
+        {"requestheader-extra-headers-prefix", "[\"X-Remote-Extra-\"]"}}}};
+}
+
+std::vector<FirstObject> FirstObjects(const FaceContext& face) {
+  const Resource* namespaces = FindResource("", "v1", "namespaces");
+  const Resource* classes = FindResource("scheduling.k8s.io", "v1", "priorityclasses");
+  std::vector<FirstObject> objects;
+  for (const char* name : {"default", "kube-system", "kube-public", "kube-node-lease"})
+    objects.push_back({namespaces, "", {{"metadata", {{"name", name}}}}});
+  objects.push_back(
+      {classes, "",
+       SystemClass("system-cluster-critical", 2'000'000'000,
+                   "For pods that the cluster needs, but not on the node where they are.")});
+  objects.push_back({classes, "",
+                     SystemClass("system-node-critical", 2'000'001'000,
+                                 "For pods that their node needs; nothing goes before them.")});
+  objects.push_back({FindResource("", "v1", "services"), "default", KubernetesService(face)});
+  if (!face.options.proxy_authorities.empty())
+    objects.push_back({FindResource("", "v1", "configmaps"), "kube-system",
+                       ExtensionAuthentication(face.options)});
+  for (FirstObject& each : objects) {
+    each.object["kind"] = each.row->kind;
+    each.object["apiVersion"] = each.row->group_version();
+    each.row->set_defaults(each.object);
+  }
+  return objects;
+}
+
+// Creates what is absent. What cannot be made is left out: its namespace comes first, or somebody
+// else has its address.
+StoreTxn PlanMissing(const FaceContext& face, const kv::ReadView& view) {
+  StoreTxn txn;
+  for (FirstObject& each : FirstObjects(face)) {
+    const ObjectKey key{each.name_space, Name(each.object)};
+    const Result<kv::EncodedKeyValue> there = ReadPair(view, StorageKey(*each.row, key));
+    if (!there.ok() || *there != nullptr) continue;
+    const PlanContext context = ContextOfServer(face, *each.row, each.name_space);
+    OwnNewObject(context, each.object);
+    Result<WritePlan> plan = PlanCreate(context, std::move(each.object), view);
+    if (!plan.ok()) continue;
+    txn.Add(std::move(plan->txn));
+  }
+  return txn;
+}
+
+}  // namespace
+
+void Bootstrap::Ensure(std::shared_ptr<net::HttpExchange> exchange, Finished next) {
+  if (done()) return next(Done{});
+  net::Executor& executor = exchange->executor();
+  Make(executor, kMostRounds,
+       [this, exchange = std::move(exchange), next = std::move(next)](Result<Done> made) mutable {
+         if (made.ok()) done_.store(true, std::memory_order_release);
+         net::Executor* keeper = keeper_.load(std::memory_order_acquire);
+         if (made.ok() && keeper != nullptr) keeper->Post([this] { Look(); });
+         next(std::move(made));
+       });
+}
+
+void Bootstrap::NoteApiUse() {
+  if (!compactor_.NoteApiUse() || !done()) return;
+  if (net::Executor* keeper = keeper_.load(std::memory_order_acquire))
+    keeper->Post([this] { Look(); });
+}
+
+void Bootstrap::KeepUp(net::Executor& executor) {
+  keeper_.store(&executor, std::memory_order_release);
+  executor.Post([this] { Look(); });
+  compactor_.Start(executor);
+}
+
+void Bootstrap::Look() {
+  net::Executor& keeper = *keeper_.load(std::memory_order_acquire);
+  timer_ = keeper.After(kLookAgain, [this] { Look(); });
+  if (!face_.member.store_usable()) return;
+  const std::shared_ptr<const kv::ReadView> view = face_.member.view();
+  const Result<kv::EncodedKeyValue> first =
+      ReadPair(*view, StorageKey(*FindResource("", "v1", "namespaces"), {"", "default"}));
+  const bool in_use = first.ok() && *first != nullptr;
+  if (!in_use) return;
+  addresses_.Look(keeper);
+  if (!Plan(*view).empty()) Make(keeper, kMostRounds, [](const Result<Done>&) {});
+}
+
+StoreTxn Bootstrap::Plan(const kv::ReadView& view) {
+  StoreTxn txn = PlanMissing(face_, view);
+  txn.Add(compactor_.PlanMarker(view));
+  if (face_.authorizer != nullptr) txn.Add(policy_.Plan(view));
+  return txn;
+}
+
+void Bootstrap::Make(net::Executor& executor, int rounds, Finished next) {
+  face_.member.LinearizableRead(
+      [this, &executor, rounds, next = std::move(next)](absl::StatusOr<ViewPtr> view) mutable {
+        executor.Post(
+            [this, &executor, rounds, next = std::move(next), view = std::move(view)]() mutable {
+              if (!view.ok()) return next(FromMember(view.status(), false));
+              StoreTxn txn = Plan(**view);
+              if (txn.empty() || rounds == 0) return next(Done{});
+              Propose(executor, std::move(txn), rounds - 1, std::move(next));
+            });
+      });
+}
+
+void Bootstrap::Propose(net::Executor& executor, StoreTxn txn, int rounds, Finished next) {
+  face_.member.Propose(replica::RequestKind::kTxn, EncodeTxn(txn),
+                       [this, &executor, rounds, next = std::move(next)](
+                           const absl::StatusOr<replica::Applied>& applied) mutable {
+                         executor.Post([this, &executor, rounds, next = std::move(next),
+                                        status = applied.status()]() mutable {
+                           if (!status.ok()) return next(FromMember(status, true));
+                           Make(executor, rounds, std::move(next));
+                         });
+                       });
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,61 @@
+// Bootstrap: what kube-apiserver makes by itself in every cluster: the first namespaces, the
+// system's priority classes, the Service default/kubernetes and where it leads (face_addresses.h),
+// and, where requests are checked by them, roles and bindings (authorization/policy_keeper.h).
+//
+// Idempotent and without coordination: each object is "create if absent" on the store. The first
+// requests wait until one run went through; from then on it costs one atomic load. KeepUp looks
+// again every few seconds, so that what somebody deletes comes back. A store that no façade was
+// ever asked for is left alone: it may be used as an etcd only. Threads: any; what KeepUp does runs
+// on its executor's.
+#pragma once
+
+#include <atomic>
+#include <memory>
+
+#include "absl/functional/any_invocable.h"
+#include "net/http.h"
+#include "server/kube/controlplane/compactor.h"
+#include "server/kube/controlplane/face_addresses.h"
+#include "server/kube/controlplane/policy_keeper.h"
+#include "server/kube/handlers/call.h"
+
+namespace pintle::server::kube {
+
+class Bootstrap {
+ public:
+  static constexpr absl::Duration kLookAgain = absl::Seconds(5);
+
+  explicit Bootstrap(FaceContext& face)
+      : face_(face),
+        addresses_(face),
+        policy_(face),
+        compactor_(face.member, face.options.compaction) {}
+
+  bool done() const { return done_.load(std::memory_order_acquire); }
+  // Calls `next` on the exchange's thread with how it ended; at once when it is done.
+  using Finished = absl::AnyInvocable<void(Result<Done>)>;
+  void Ensure(std::shared_ptr<net::HttpExchange> exchange, Finished next);
+
+  // For each authorized resource request, before Ensure.
+  void NoteApiUse();
+
+  // Once; also starts periodic compaction. The executor stops before this is destroyed.
+  void KeepUp(net::Executor& executor);
+
+ private:
+  void Look();
+  StoreTxn Plan(const kv::ReadView& view);
+  // Makes what is missing, as often as it takes to make what needs something that was missing too.
+  void Make(net::Executor& executor, int rounds, Finished next);
+  void Propose(net::Executor& executor, StoreTxn txn, int rounds, Finished next);
+
+  FaceContext& face_;
+  FaceAddresses addresses_;
+  PolicyKeeper policy_;
+  Compactor compactor_;
+  std::atomic<bool> done_ = false;
+  std::atomic<net::Executor*> keeper_ = nullptr;
+  std::unique_ptr<net::Executor::Timer> timer_;  // the keeper's
+};
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,217 @@
+#include "server/kube/controlplane/face_addresses.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/random.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/openapi/json_limits.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+#include "server/kube/storage/read_range.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr std::string_view kAnnounced = "/registry/masterleases/";
+constexpr const char* kName = "kubernetes";
+constexpr const char* kServiceLabel = "kubernetes.io/service-name";
+
+const Resource& EndpointsKind() { return *FindResource("", "v1", "endpoints"); }
+const Resource& SliceKind() { return *FindResource("discovery.k8s.io", "v1", "endpointslices"); }
+
+std::string HostOf(const KubeOptions& options) {
+  const std::string& address = options.advertised_address;
+  return address.substr(0, address.rfind(':'));
+}
+
+// {"addresses": [{"ip": …}], "ports": […]}: both what a façade announces and a part of Endpoints.
+Json OwnSubset(const KubeOptions& options) {
+  const ApiPort port = ApiPortOf(options);
+  return {
+      {"addresses", Json::array({{{"ip", HostOf(options)}}})},
+      {"ports", Json::array({{{"name", port.name}, {"port", port.number}, {"protocol", "TCP"}}})}};
+}
+
+// Subsets by their ports, so that façades at the same port share one.
+std::map<Json, Json> ByPorts(const std::vector<Json>& announced) {
+  std::map<Json, std::map<std::string, Json>> sorted;
+  for (const Json& subset : announced) {
+    for (const Json& address : At(subset, {"addresses"}))
+      sorted[At(subset, {"ports"})][StringAt(address, {"ip"})] = address;
+  }
+  std::map<Json, Json> addresses;
+  for (auto& [ports, by_ip] : sorted) {
+    Json& list = addresses[ports] = Json::array();
+    for (auto& [ip, address] : by_ip) list.push_back(std::move(address));
+  }
+  return addresses;
+}
+
+// One slice has one set of ports: the first has the Service's name, as upstream's only one has.
+std::vector<Json> SlicesOf(const std::map<Json, Json>& by_ports) {
+  std::vector<Json> slices;
+  for (const auto& [ports, addresses] : by_ports) {
+    Json endpoints = Json::array();
+    for (const Json& address : addresses)
+      endpoints.push_back(
+          {{"addresses", Json::array({address["ip"]})}, {"conditions", {{"ready", true}}}});
+    const std::string suffix = slices.empty() ? "" : StrCat("-", IntAt(ports.at(0), {"port"}));
+    slices.push_back(
+        {{"metadata", {{"name", kName + suffix}, {"labels", {{kServiceLabel, kName}}}}},
+         {"addressType", Contains(StringAt(addresses.at(0), {"ip"}), ":") ? "IPv6" : "IPv4"},
+         {"endpoints", std::move(endpoints)},
+         {"ports", ports}});
+  }
+  return slices;
+}
+
+// What of an object is ours to say, over what is stored; nothing when it says so already. Without
+// the checks of a client's write: they refuse addresses of loopback, where a façade may well be.
+Result<Done> SettleObject(const Resource& resource, const Json& wanted, const kv::ReadView& view,
+                          absl::Time now, StoreTxn& txn) {
+  const ObjectKey where{"default", Name(wanted)};
+  KUBE_ASSIGN_OR_RETURN(std::optional<Stored> stored, ReadObject(view, resource, where));
+  Json object = stored ? stored->object
+                       : Json{{"kind", resource.kind},
+                              {"apiVersion", resource.group_version()},
+                              {"metadata", {{"name", where.name}, {"namespace", "default"}}}};
+  object["metadata"]["labels"] = wanted["metadata"]["labels"];
+  for (const auto& [name, value] : wanted.items()) {
+    if (name != "metadata") object[name] = value;
+  }
+  if (stored && object == stored->object) return Done{};
+  if (!stored) {
+    PrepareMetaForCreate(resource, object, now);
+  } else if (resource.has_generation) {
+    object["metadata"]["generation"] = IntAt(object, {"metadata", "generation"}) + 1;
+  }
+  std::string key = StorageKey(resource, where);
+  txn.guards.push_back({key, stored ? stored->mod_revision : 0});
+  txn.puts.push_back({std::move(key), EncodeStored(resource, object), kv::LeaseId()});
+  return Done{};
+}
+
+Result<Done> DropOtherSlices(const std::vector<Json>& wanted, const kv::ReadView& view,
+                             StoreTxn& txn) {
+  KUBE_ASSIGN_OR_RETURN(
+      std::vector<Stored> stored,
+      ReadRange(view, SliceKind(),
+                {StorageKey(SliceKind(), {"default", kName}),
+                 StorageKey(SliceKind(), {"default", StrCat(kName, ".")})}));  // "-" is before "."
+  for (const Stored& each : stored) {
+    const std::string name = Name(each.object);
+    const bool ours = At(each.object, {"metadata", "labels", kServiceLabel}) == kName;
+    const bool stays = std::any_of(wanted.begin(), wanted.end(),
+                                   [&](const Json& slice) { return Name(slice) == name; });
+    if (!ours || stays) continue;
+    std::string key = StorageKey(SliceKind(), {"default", name});
+    txn.guards.push_back({key, each.mod_revision});
+    txn.deletes.push_back(std::move(key));
+  }
+  return Done{};
+}
+
+// Everybody's announcement; one's own is put when it is not there under this lease.
+Result<std::vector<Json>> Announced(const KubeOptions& options, kv::LeaseId lease,
+                                    const kv::ReadView& view, StoreTxn& txn) {
+  const std::string own_key = StrCat(kAnnounced, options.advertised_address);
+  const Json own = OwnSubset(options);
+  std::vector<Json> subsets = {own};
+  kv::RangeRequest request;
+  request.range = {std::string(kAnnounced), "/registry/masterleases0"};
+  absl::StatusOr<kv::RangeResult> found = view.Range(request);
+  if (!found.ok()) return FromMember(found.status(), false);
+  bool announced = false;
+  for (const kv::EncodedKeyValue& pair : found->kvs) {
+    kv::KeyValueView parsed;
+    if (!kv::ParseKeyValue(*pair, parsed)) continue;
+    const Json object = ParseBoundedJson(parsed.value);
+    if (parsed.key != own_key) {
+      for (const Json& subset : At(object, {"subsets"})) subsets.push_back(subset);
+    } else {
+      announced = parsed.lease == lease && At(object, {"subsets"}) == Json::array({own});
+    }
+  }
+  if (!announced)
+    txn.puts.push_back({own_key,
+                        EncodeStored({{"kind", "Endpoints"},
+                                      {"apiVersion", "v1"},
+                                      {"metadata", {{"name", options.advertised_address}}},
+                                      {"subsets", Json::array({own})}}),
+                        lease});
+  return subsets;
+}
+
+Result<StoreTxn> PlanAddresses(const KubeOptions& options, kv::LeaseId lease,
+                               const kv::ReadView& view) {
+  StoreTxn txn;
+  KUBE_ASSIGN_OR_RETURN(std::vector<Json> announced, Announced(options, lease, view, txn));
+  const std::map<Json, Json> by_ports = ByPorts(announced);
+  Json subsets = Json::array();
+  for (const auto& [ports, addresses] : by_ports)
+    subsets.push_back({{"addresses", addresses}, {"ports", ports}});
+  const absl::Time now = options.now();
+  // Slices for it are written here; nobody else is to mirror them.
+  const Json labels = {{"endpointslice.kubernetes.io/skip-mirror", "true"}};
+  KUBE_RETURN_IF_ERROR(SettleObject(
+      EndpointsKind(),
+      {{"metadata", {{"name", kName}, {"labels", labels}}}, {"subsets", std::move(subsets)}}, view,
+      now, txn));
+  const std::vector<Json> slices = SlicesOf(by_ports);
+  for (const Json& slice : slices)
+    KUBE_RETURN_IF_ERROR(SettleObject(SliceKind(), slice, view, now, txn));
+  KUBE_RETURN_IF_ERROR(DropOtherSlices(slices, view, txn));
+  return txn;
+}
+
+}  // namespace
+
+ApiPort ApiPortOf(const KubeOptions& options) {
+  const std::string& address = options.advertised_address;
+  ApiPort port{options.secure ? "https" : "http", options.secure ? 443 : 80, 0};
+  ParseInteger(std::string_view(address).substr(address.rfind(':') + 1), port.number);
+  return port;
+}
+
+void FaceAddresses::Look(net::Executor& executor) {
+  if (busy_ || !IsIpAddress(HostOf(face_.options))) return;
+  busy_ = true;
+  if (lease_.value() == 0) return KeepLease(executor);
+  face_.member.LeaseKeepAlive(lease_, [this, &executor](absl::StatusOr<int64_t> ttl) {
+    executor.Post([this, &executor, ttl = std::move(ttl)] {
+      const bool expired = ttl.ok() && *ttl <= 0;
+      return expired ? KeepLease(executor) : Settle(executor);
+    });
+  });
+}
+
+void FaceAddresses::KeepLease(net::Executor& executor) {
+  const kv::LeaseId id(RandomPositive());
+  face_.member.Propose(replica::RequestKind::kLeaseGrant, EncodeLeaseGrant(id, kLeaseSeconds),
+                       [this, &executor, id](const absl::StatusOr<replica::Applied>& applied) {
+                         executor.Post([this, &executor, id, granted = applied.ok()] {
+                           lease_ = granted ? id : kv::LeaseId();
+                           if (granted) return Settle(executor);
+                           busy_ = false;
+                         });
+                       });
+}
+
+void FaceAddresses::Settle(net::Executor& executor) {
+  const Result<StoreTxn> txn = PlanAddresses(face_.options, lease_, *face_.member.view());
+  if (!txn.ok() || txn->empty()) {
+    busy_ = false;
+    return;
+  }
+  // When somebody else came first, the next look sees to it.
+  face_.member.Propose(replica::RequestKind::kTxn, EncodeTxn(*txn),
+                       [this, &executor](const absl::StatusOr<replica::Applied>&) {
+                         executor.Post([this] { busy_ = false; });
+                       });
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,43 @@
+// FaceAddresses: where the Service default/kubernetes leads: its Endpoints and EndpointSlices hold
+// the address of every façade that lives.
+//
+// As kube-apiserver's lease reconciler: each façade announces itself under /registry/masterleases
+// with a lease that it keeps alive, and whoever looks brings the objects in line with what is
+// announced. At rest nothing is written; a façade that died is gone with its lease. Thread: the
+// executor's that Look is called with, always the same.
+#pragma once
+
+#include <string>
+
+#include "net/executor.h"
+#include "server/kube/handlers/call.h"
+
+namespace pintle::server::kube {
+
+// The port of the API as the Service shows it: "https" at 443, or "http" at 80.
+struct ApiPort {
+  std::string name;
+  int64_t of_service = 0;
+  int64_t number = 0;  // where the façade listens
+};
+ApiPort ApiPortOf(const KubeOptions& options);
+
+class FaceAddresses {
+ public:
+  static constexpr int64_t kLeaseSeconds = 15;  // upstream's
+
+  explicit FaceAddresses(FaceContext& face) : face_(face) {}
+
+  // One look; does nothing while the last one is under way.
+  void Look(net::Executor& executor);
+
+ private:
+  void KeepLease(net::Executor& executor);
+  void Settle(net::Executor& executor);
+
+  FaceContext& face_;
+  kv::LeaseId lease_;
+  bool busy_ = false;
+};
+
+}  // namespace pintle::server::kube

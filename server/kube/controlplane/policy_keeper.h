@@ -1,0 +1,45 @@
+// PolicyKeeper: makes the default roles and bindings (default_policy.h) where they are missing,
+// adds what somebody took out of them, and writes into roles that are made of others what they
+// give.
+//
+// An object whose annotation autoupdate says "false" is left as it is. Threads: any.
+#pragma once
+
+#include <cstdint>
+#include <mutex>
+#include <vector>
+
+#include "kv/read_view.h"
+#include "server/kube/storage/store_txn.h"
+
+namespace pintle::server::kube {
+
+struct FaceContext;
+
+class PolicyKeeper {
+ public:
+  explicit PolicyKeeper(FaceContext& face) : face_(face) {}
+
+  // What is to be written; empty when all is well. Some of it may need another look afterwards.
+  // Costs little where nothing has changed since the last.
+  StoreTxn Plan(const kv::ReadView& view);
+
+ private:
+  StoreTxn PlanDefaults(const kv::ReadView& view);
+  StoreTxn PlanGathered(const kv::ReadView& view);
+
+  // How many ClusterRoles there are, and when one was last written.
+  struct State {
+    int64_t count = -1;
+    int64_t newest = 0;
+    bool operator==(const State&) const = default;
+  };
+  static State StateOfRoles(const kv::ReadView& view);
+
+  FaceContext& face_;
+  std::mutex mutex_;              // guards what follows
+  std::vector<int64_t> well_at_;  // revisions at which the default objects were found well
+  State gathered_at_;             // and the roles that are made of others
+};
+
+}  // namespace pintle::server::kube

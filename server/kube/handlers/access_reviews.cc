@@ -1,0 +1,115 @@
+// Who may do what, asked by POST: the same answer as the request itself would get.
+#include <utility>
+
+#include "server/kube/authentication/claims.h"
+#include "server/kube/authorization/policy_rule.h"
+#include "server/kube/handlers/filters/access.h"
+#include "server/kube/handlers/reviews.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/resources/row_parts.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// Of SubjectAccessReview and LocalSubjectAccessReview.
+UserPtr SubjectOf(const Json& spec) {
+  User user;
+  user.name = StringAt(spec, {"user"});
+  user.uid = StringAt(spec, {"uid"});
+  user.groups = StringsOf(At(spec, {"groups"}));
+  for (const auto& [key, values] : At(spec, {"extra"}).items()) user.extra[key] = StringsOf(values);
+  return std::make_shared<const User>(std::move(user));
+}
+
+FieldErrors WrongWith(const Call& call, const Json& review) {
+  FieldErrors errors;
+  const Json& spec = At(review, {"spec"});
+  const bool has_resource = !At(spec, {"resourceAttributes"}).is_null();
+  const bool has_path = !At(spec, {"nonResourceAttributes"}).is_null();
+  const auto add = [&](const char* field, const std::string& message) {
+    errors.Add({FieldError::Type::kInvalid, field, StrCat("Invalid value: ", message)});
+  };
+  if (has_resource && has_path)
+    add("spec.nonResourceAttributes", "cannot be specified in combination with resourceAttributes");
+  if (!has_resource && !has_path)
+    add("spec.resourceAttributes",
+        "null: exactly one of nonResourceAttributes or resourceAttributes must be specified");
+  if (call.resource().kind != "SelfSubjectAccessReview" && StringAt(spec, {"user"}).empty() &&
+      At(spec, {"groups"}).empty())
+    add("spec.user", "\"\": at least one of user or group must be specified");
+  if (!call.resource().namespaced) return errors;
+  if (StringAt(spec, {"resourceAttributes", "namespace"}) != call.info.name_space)
+    add("spec.resourceAttributes.namespace", "must match the namespace of the request");
+  if (has_path) add("spec.nonResourceAttributes", "disallowed on this kind of request");
+  return errors;
+}
+
+// Who asks for others passes on the selector of a list, taken apart.
+std::string NodeAskedFor(const Json& resource) {
+  for (const Json& each : At(resource, {"fieldSelector", "requirements"})) {
+    const std::vector<std::string> values = StringsOf(At(each, {"values"}));
+    if (StringAt(each, {"key"}) == "spec.nodeName" && StringAt(each, {"operator"}) == "In" &&
+        values.size() == 1)
+      return values[0];
+  }
+  return {};
+}
+
+Attributes WantedBy(UserPtr user, const Json& spec) {
+  const Json& resource = At(spec, {"resourceAttributes"});
+  if (resource.is_null()) {
+    const Json& path = At(spec, {"nonResourceAttributes"});
+    return AttributesOfPath(std::move(user), StringAt(path, {"verb"}), StringAt(path, {"path"}));
+  }
+  return {.user = std::move(user),
+          .verb = StringAt(resource, {"verb"}),
+          .group = StringAt(resource, {"group"}),
+          .version = StringAt(resource, {"version"}),
+          .resource = StringAt(resource, {"resource"}),
+          .subresource = StringAt(resource, {"subresource"}),
+          .name_space = StringAt(resource, {"namespace"}),
+          .name = StringAt(resource, {"name"}),
+          .node = NodeAskedFor(resource)};
+}
+
+void AnswerAccess(const CallPtr& call, Json review) {
+  if (FieldErrors errors = WrongWith(*call, review); !errors.empty())
+    return call->reply.SendError(Invalid(call->resource(), "", errors));
+  const Json& spec = At(review, {"spec"});
+  const bool self = call->resource().kind == "SelfSubjectAccessReview";
+  Attributes wanted = WantedBy(self ? call->requester.user : SubjectOf(spec), spec);
+  IsAllowed(call->face, std::move(wanted), call->reply.exchange->executor(),
+            [call, review = std::move(review)](Result<Decision> decision) mutable {
+              if (!decision.ok()) return call->reply.SendError(decision.error());
+              review["status"] = {{"allowed", decision->allowed}};
+              if (!decision->reason.empty()) review["status"]["reason"] = decision->reason;
+              call->reply.Send(201, review);
+            });
+}
+
+void AnswerRules(const CallPtr& call, Json review) {
+  const std::string name_space = StringAt(review, {"spec", "namespace"});
+  if (name_space.empty()) return call->reply.SendError(BadRequest("no namespace on request"));
+  PolicyRules rules = {{.verbs = {"*"}, .groups = {"*"}, .resources = {"*"}},
+                       {.verbs = {"*"}, .paths = {"*"}}};
+  if (call->face.authorizer != nullptr)
+    rules = call->face.authorizer->RulesFor(*call->requester.user, name_space);
+  Json resources = Json::array();
+  Json paths = Json::array();
+  for (const PolicyRule& rule : rules)
+    (rule.paths.empty() ? resources : paths).push_back(ToJson(rule));
+  review["status"] = {{"resourceRules", std::move(resources)},
+                      {"nonResourceRules", std::move(paths)},
+                      {"incomplete", false}};
+  call->reply.Send(201, review);
+}
+
+}  // namespace
+
+void AnswerAccessReview(CallPtr call, Json review) {
+  if (call->resource().kind == "SelfSubjectRulesReview")
+    return AnswerRules(call, std::move(review));
+  AnswerAccess(call, std::move(review));
+}
+
+}  // namespace pintle::server::kube

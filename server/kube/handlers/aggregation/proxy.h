@@ -1,0 +1,20 @@
+// Proxy: a request for another server's part of the API, passed on in the name of who asks.
+//
+// That server believes the headers X-Remote-* of whoever shows this member's certificate for it,
+// and decides itself, by asking back. Answers are passed on as they come, watches too. Thread: the
+// exchange's. Limits: kMostHeld bytes that the client has not taken; then it is broken off.
+#pragma once
+
+#include "server/kube/handlers/aggregation/remote_apis.h"
+#include "server/kube/handlers/call.h"
+#include "server/kube/meta/user.h"
+
+namespace pintle::server::kube {
+
+void PassOn(FaceContext& face, const RemoteApi& api, const User& user,
+            const net::HttpRequest& request, const Reply& reply);
+
+// The headers that say who asks.
+void AddRemoteUser(const User& user, net::Headers& headers);
+
+}  // namespace pintle::server::kube

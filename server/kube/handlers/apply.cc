@@ -1,0 +1,125 @@
+#include "server/kube/handlers/apply.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/ownership/merge.h"
+#include "server/kube/registry/owners.h"
+#include "server/kube/resources/row_parts.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr const char* kLastAppliedAnnotation = "kubectl.kubernetes.io/last-applied-configuration";
+constexpr size_t kMaxAnnotationBytes = 256 * 1024;  // of all together
+
+// Upstream has no reason and no better code for it.
+StatusError Untyped(const ExpectedType& type, const Json& document,
+                    const std::vector<std::string>& problems) {
+  std::string list = problems.front();
+  if (problems.size() > 1) list = StrCat("errors:\n  ", Join(problems, "\n  "));
+  StatusError error;
+  error.code = 500;
+  error.message = StrCat("failed to create typed patch object (",
+                         StringAt(document, {"metadata", "namespace"}), "/", Name(document), "; ",
+                         type.group, "/", type.version, ", Kind=", type.kind, "): ", list);
+  return error;
+}
+
+Result<Done> CheckDocument(const Json& document, const CommonWriteOptions& options,
+                           const ExpectedType& type) {
+  if (options.field_manager.empty())
+    return InvalidKind("meta.k8s.io", "PatchOptions", "",
+                       {{FieldError::Type::kRequired, "fieldManager",
+                         "Required value: is required for apply patch"}});
+  if (!document.is_object()) return BadRequest("error decoding YAML: an object is expected");
+  if (!At(document, {"metadata", "managedFields"}).is_null())
+    return BadRequest("metadata.managedFields must be nil");
+  const std::string version = StringAt(document, {"apiVersion"});
+  if (version != type.group_version())
+    return BadRequest(
+        StrCat("Incorrect version specified in apply patch. Specified patch version: ", version,
+               ", expected: ", type.group_version()));
+  if (type.definition == nullptr) return Done{};
+  const std::vector<std::string> problems = ownership::ProblemsOf(document, type.definition);
+  if (!problems.empty()) return Untyped(type, document, problems);
+  return Done{};
+}
+
+// By manager, as people read it; clients take the causes.
+StatusError ApplyConflict(const std::vector<ownership::Conflict>& conflicts) {
+  StatusError error;
+  error.code = 409;
+  error.reason = "Conflict";
+  Json& causes = error.details["causes"] = Json::array();
+  std::string list;
+  const std::string* manager = nullptr;
+  for (const ownership::Conflict& each : conflicts) {
+    causes.push_back({{"reason", "FieldManagerConflict"},
+                      {"message", StrCat("conflict with ", each.manager)},
+                      {"field", each.field}});
+    if (manager == nullptr || *manager != each.manager)
+      StrAppend(&list, list.empty() ? "" : "\n", "conflicts with ", each.manager, ":");
+    manager = &each.manager;
+    StrAppend(&list, "\n- ", each.field);
+  }
+  error.message = StrCat("Apply failed with ", conflicts.size(), " conflicts: ", list);
+  if (conflicts.size() == 1)
+    error.message = StrCat("Apply failed with 1 conflict: conflict with ", conflicts[0].manager,
+                           ": ", conflicts[0].field);
+  return error;
+}
+
+// An object that `kubectl apply` made stays readable for it.
+void KeepLastApplied(Json& object, const std::string& text) {
+  if (StringAt(object, {"metadata", "annotations", kLastAppliedAnnotation}).empty()) return;
+  Json& annotations = object["metadata"]["annotations"];
+  annotations[kLastAppliedAnnotation] = text;
+  size_t bytes = 0;
+  for (const auto& [name, value] : annotations.items())
+    bytes += name.size() + (value.is_string() ? value.get_ref<const std::string&>().size() : 0);
+  if (bytes > kMaxAnnotationBytes) annotations.erase(kLastAppliedAnnotation);
+}
+
+std::string TextOf(Json document) {
+  if (const auto metadata = document.find("metadata");
+      metadata != document.end() && metadata->is_object()) {
+    const auto annotations = metadata->find("annotations");
+    if (annotations != metadata->end() && annotations->is_object())
+      annotations->erase(kLastAppliedAnnotation);
+  }
+  return Dump(document) + "\n";
+}
+
+}  // namespace
+
+Result<AppliedConfiguration> ReadApplied(Call& call, const CommonWriteOptions& options,
+                                         const ExpectedType& type) {
+  StrictProblems problems;
+  KUBE_ASSIGN_OR_RETURN(Json document, ParseYaml(call.request.body, &problems));
+  KUBE_RETURN_IF_ERROR(CheckDocument(document, options, type));
+  AppliedConfiguration applied;
+  applied.force = options.force;
+  if (options.field_manager == "kubectl") applied.text = TextOf(document);
+  KUBE_ASSIGN_OR_RETURN(applied.document,
+                        DecodeAs(type, std::move(document), options.field_validation,
+                                 std::move(problems), call.reply.warnings));
+  return applied;
+}
+
+Result<Json> ApplyTo(const AppliedConfiguration& applied, const PlanContext& context,
+                     UpdateScope scope, const Json& old) {
+  Json object = old;
+  Json owners = old.empty() ? Json() : TakeOwners(object);
+  const std::vector<ownership::Conflict> conflicts =
+      ownership::Apply(object, owners, applied.document, OwnedWrite(context, scope), applied.force);
+  if (!conflicts.empty()) return ApplyConflict(conflicts);
+  if (!applied.text.empty()) KeepLastApplied(object, applied.text);
+  context.resource->set_defaults(object);
+  PutOwners(object, std::move(owners));
+  return object;
+}
+
+}  // namespace pintle::server::kube

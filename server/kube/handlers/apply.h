@@ -1,0 +1,31 @@
+// Apply: server-side apply patches, from the request to an object with its owners. Pure functions
+// but for the first, which reads the call; any thread.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "server/kube/handlers/call.h"
+#include "server/kube/registry/object_body.h"
+#include "server/kube/registry/plans.h"
+
+namespace pintle::server::kube {
+
+struct AppliedConfiguration {
+  Json document;     // decoded
+  std::string text;  // as JSON, for those who read kubectl's annotation
+  bool force = false;
+};
+
+// The body as an object of `type`. Refusals: no manager, managedFields, another version, fields
+// that the schema does not know, keys that are missing or repeated.
+Result<AppliedConfiguration> ReadApplied(Call& call, const CommonWriteOptions& options,
+                                         const ExpectedType& type);
+
+// `old` with the configuration applied, metadata.managedFields included; an empty `old` is a
+// create. 409 names every field that others own and have another value for.
+Result<Json> ApplyTo(const AppliedConfiguration& applied, const PlanContext& context,
+                     UpdateScope scope, const Json& old);
+
+}  // namespace pintle::server::kube

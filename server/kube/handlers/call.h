@@ -1,0 +1,112 @@
+// Call: one request of the façade while it is being answered, and what all calls share.
+//
+// Owner: whoever continues the work holds the shared_ptr. Thread: the exchange's.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "kv/value_cache.h"
+#include "net/http.h"
+#include "server/kube/admission/plugins.h"
+#include "server/kube/admission/policy/policy_set.h"
+#include "server/kube/admission/webhook/callee_client.h"
+#include "server/kube/admission/webhook/hook_stage.h"
+#include "server/kube/admission/webhook/webhook_set.h"
+#include "server/kube/allocator/service_addresses.h"
+#include "server/kube/apiextensions/custom_kinds.h"
+#include "server/kube/authentication/authenticator.h"
+#include "server/kube/authentication/service_account_tokens.h"
+#include "server/kube/authorization/authorizer.h"
+#include "server/kube/flowcontrol/turns.h"
+#include "server/kube/handlers/aggregation/remote_apis.h"
+#include "server/kube/kube_face.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/openapi/schema.h"
+#include "server/kube/request/media.h"
+#include "server/kube/request/request.h"
+#include "server/kube/request/requester.h"
+#include "server/kube/response/reply.h"
+#include "server/kube/response/shared_events.h"
+#include "server/kube/storage/shared_leases.h"
+#include "server/kube/storage/stored_form.h"
+#include "server/replica/local_member.h"
+
+namespace pintle::server::kube {
+
+struct FaceContext {
+  replica::LocalMember& member;
+  const KubeOptions options;
+  const ServiceAddresses addresses;
+  const Schema& schema;
+  SharedLeases leases;
+  CustomKinds kinds;
+  AdmissionPlugins admission;
+  WebhookSet webhooks;
+  CalleeClient callees;
+  PolicySet policies;
+  RemoteApis apis;
+  SharedEvents events{};
+  kv::ValueCache messages{size_t{32} << 20};  // object_messages.h
+  Turns large_reads{2};                       // how many whole collections are documents at a time
+  Turns kept_lists{4};                        // how many keep what they have, up to 32 MiB each
+  Turns address_writes{1};                    // writes of Services
+  // Requests of all sorts, and those whose bodies take long to work through (kube_face.cc).
+  Turns requests{400};
+  Turns large_requests{2};
+  std::unique_ptr<ServiceAccountTokens> tokens{};
+  NamedTurns quota_writes{};  // by namespace: creates and deletes where there are quotas
+  // Null, both: everybody may do everything (access.h).
+  std::unique_ptr<Authenticator> authenticator{};
+  std::unique_ptr<Authorizer> authorizer{};
+};
+
+struct Call {
+  FaceContext& face;
+  RegistryPtr registry;  // keeps the resource of `info`
+  net::HttpRequest request;
+  RequestInfo info;
+  ResponseForm form;
+  Reply reply;
+  Requester requester;
+  std::shared_ptr<HookStage> hooks{};    // null: no webhook wants to hear of it
+  Turns::TurnPtr turn{};                 // until it is answered, or its answer is a stream
+  std::shared_ptr<AuditRecord> audit{};  // null: nobody wants to know
+
+  const Resource& resource() const { return *info.resource; }
+  absl::Time now() const { return face.options.now(); }
+};
+using CallPtr = std::shared_ptr<Call>;
+
+// --- One entry per verb. Each answers the exchange exactly once, now or later.
+void HandleGet(CallPtr call);               // reads.cc
+void HandleList(CallPtr call);              // list.cc
+void HandleMade(CallPtr call);              // made_objects.cc: get and list
+void HandleWatch(CallPtr call);             // watch_stream.cc
+void HandleCreate(CallPtr call);            // writes.cc
+void HandleUpdate(CallPtr call);            // writes.cc
+void HandlePatch(CallPtr call);             // writes.cc
+void HandleDelete(CallPtr call);            // deletes.cc
+void HandleDeleteCollection(CallPtr call);  // deletes.cc
+void HandleScaleGet(CallPtr call);          // scale.cc
+void HandleScaleWrite(CallPtr call);        // scale.cc: PUT and PATCH
+void HandleBinding(CallPtr call);           // binding.cc
+void HandleEviction(CallPtr call);          // eviction.cc
+void HandlePodConnection(CallPtr call);     // pod_connections.cc
+
+// A view for reading, on the call's thread: the newest local one, or one confirmed by a quorum.
+// Reads that were confirmed together each wait for room of their own (net/room.h).
+using ViewPtr = std::shared_ptr<const kv::ReadView>;
+using UseView = absl::AnyInvocable<void(absl::StatusOr<ViewPtr>)>;
+void WithView(const CallPtr& call, bool newest_local, UseView use);  // reads.cc
+
+// The object that the call names, as it is now.
+void WithObject(const CallPtr& call, absl::AnyInvocable<void(Result<Json>)> use);  // reads.cc
+
+// Sends one object in the form that was asked for.
+void SendObject(const Call& call, int http_status, Json object);
+
+}  // namespace pintle::server::kube

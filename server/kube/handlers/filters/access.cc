@@ -1,0 +1,91 @@
+#include "server/kube/handlers/filters/access.h"
+
+#include <utility>
+
+#include "server/kube/meta/text.h"
+
+namespace pintle::server::kube {
+
+StatusError ForbiddenTo(const Attributes& attributes, std::string_view reason) {
+  StatusError error;
+  error.code = 403;
+  error.reason = "Forbidden";
+  const std::string who =
+      StrCat("User ", Quoted(attributes.user->name), " cannot ", attributes.verb);
+  const std::string why = reason.empty() ? "" : StrCat(": ", reason);
+  if (attributes.resource.empty()) {
+    error.message = StrCat("forbidden: ", who, " path ", Quoted(attributes.path), why);
+    error.details = Json::object();
+    return error;
+  }
+  const std::string& part = attributes.subresource;
+  const std::string qualified = attributes.group.empty()
+                                    ? attributes.resource
+                                    : StrCat(attributes.resource, ".", attributes.group);
+  const std::string where = attributes.name_space.empty()
+                                ? "at the cluster scope"
+                                : StrCat("in the namespace ", Quoted(attributes.name_space));
+  error.message =
+      StrCat(qualified, attributes.name.empty() ? "" : StrCat(" ", Quoted(attributes.name)),
+             " is forbidden: ", who, " resource ",
+             Quoted(StrCat(attributes.resource, part.empty() ? "" : "/", part)), " in API group ",
+             Quoted(attributes.group), " ", where, why);
+  error.details = {{"kind", attributes.resource}};
+  if (!attributes.name.empty()) error.details["name"] = attributes.name;
+  if (!attributes.group.empty()) error.details["group"] = attributes.group;
+  return error;
+}
+
+void Identify(FaceContext& face, const net::HttpRequest& request, const Reply& reply,
+              absl::AnyInvocable<void(UserPtr)> next) {
+  static const UserPtr& anonymous = *new UserPtr(std::make_shared<const User>(User::Anonymous()));
+  if (face.authenticator == nullptr) return next(anonymous);
+  face.authenticator->Authenticate(
+      request, reply.exchange->executor(),
+      [&face, reply, next = std::move(next)](Result<UserPtr> user) mutable {
+        if (!user.ok()) return reply.SendError(user.error());
+        if (*user != nullptr) return next(*std::move(user));
+        if (!face.options.authentication.anonymous) return reply.SendError(Unauthorized());
+        next(anonymous);
+      });
+}
+
+namespace {
+
+// What etcd's clients must prove, nobody is to get around by asking here.
+Decision WithoutAuthorizer(FaceContext& face, const Attributes& attributes) {
+  if (attributes.resource.empty() || !face.member.auth_enabled()) return {.allowed = true};
+  return {.reason =
+              "etcd's authentication is enabled, and this API knows no users: start it with "
+              "--keyring, or with --api-authorization-mode=RBAC and a way to know them"};
+}
+
+}  // namespace
+
+void IsAllowed(FaceContext& face, Attributes attributes, net::Executor& executor,
+               absl::AnyInvocable<void(Result<Decision>)> done) {
+  if (face.authorizer == nullptr) return done(WithoutAuthorizer(face, attributes));
+  Decision decision = face.authorizer->Authorize(attributes);
+  if (decision.allowed) return done(std::move(decision));
+  face.member.LinearizableRead([&face, &executor, attributes = std::move(attributes),
+                                done = std::move(done)](const auto& view) mutable {
+    executor.Post([&face, attributes = std::move(attributes), done = std::move(done),
+                   status = view.status()]() mutable {
+      if (!status.ok()) return done(FromMember(status, false));
+      done(face.authorizer->Authorize(attributes));
+    });
+  });
+}
+
+void Authorize(FaceContext& face, Attributes attributes, const Reply& reply,
+               absl::AnyInvocable<void()> next) {
+  const Attributes same = attributes;
+  IsAllowed(face, std::move(attributes), reply.exchange->executor(),
+            [same, reply, next = std::move(next)](Result<Decision> decision) mutable {
+              if (!decision.ok()) return reply.SendError(decision.error());
+              if (!decision->allowed) return reply.SendError(ForbiddenTo(same, decision->reason));
+              next();
+            });
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,29 @@
+// Access: who asks, and whether they may. Both come before anything else of a request is done.
+//
+// A façade without an authenticator and an authorizer serves everybody, and listens on loopback
+// only. Thread: the exchange's.
+#pragma once
+
+#include "absl/functional/any_invocable.h"
+#include "net/http.h"
+#include "server/kube/authorization/attributes.h"
+#include "server/kube/handlers/call.h"
+
+namespace pintle::server::kube {
+
+// Calls `next` with who asks; else answers 401.
+void Identify(FaceContext& face, const net::HttpRequest& request, const Reply& reply,
+              absl::AnyInvocable<void(UserPtr)> next);
+
+// Calls `next` when it is allowed; else answers 403. A refusal rests on a linearizable read: a
+// right may have been given through another member.
+void Authorize(FaceContext& face, Attributes attributes, const Reply& reply,
+               absl::AnyInvocable<void()> next);
+// The same without an answer.
+void IsAllowed(FaceContext& face, Attributes attributes, net::Executor& executor,
+               absl::AnyInvocable<void(Result<Decision>)> done);
+
+// "pods is forbidden: User "u" cannot list resource "pods" in API group "" in the namespace "x"".
+StatusError ForbiddenTo(const Attributes& attributes, std::string_view reason);
+
+}  // namespace pintle::server::kube

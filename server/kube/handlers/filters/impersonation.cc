@@ -1,0 +1,113 @@
+#include "server/kube/handlers/filters/impersonation.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "server/kube/handlers/filters/access.h"
+#include "server/kube/meta/text.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr std::string_view kPrefix = "impersonate-";
+constexpr std::string_view kExtra = "impersonate-extra-";
+constexpr std::string_view kAccount = "system:serviceaccount:";
+constexpr size_t kMostWishes = 200;  // each is a decision
+
+struct Wishes {
+  User user;
+  std::vector<Attributes> rights;  // that the requester needs
+};
+
+Attributes Right(const UserPtr& requester, std::string group, std::string resource,
+                 std::string name) {
+  Attributes right;
+  right.user = requester;
+  right.verb = "impersonate";
+  right.group = std::move(group);
+  right.resource = std::move(resource);
+  right.name = std::move(name);
+  return right;
+}
+
+void AddUser(const UserPtr& requester, const std::string& name, Wishes& wishes) {
+  wishes.user.name = name;
+  const size_t colon = name.find(':', kAccount.size());
+  if (!name.starts_with(kAccount) || colon == std::string::npos) {
+    wishes.rights.push_back(Right(requester, "", "users", name));
+    return;
+  }
+  Attributes right = Right(requester, "", "serviceaccounts", name.substr(colon + 1));
+  right.name_space = name.substr(kAccount.size(), colon - kAccount.size());
+  wishes.rights.push_back(std::move(right));
+}
+
+// What belongs to whoever it is, when no groups are named.
+void CompleteGroups(User& user) {
+  const size_t colon = user.name.find(':', kAccount.size());
+  if (user.groups.empty() && user.name.starts_with(kAccount) && colon != std::string::npos) {
+    user.groups = {"system:serviceaccounts",
+                   StrCat("system:serviceaccounts:",
+                          user.name.substr(kAccount.size(), colon - kAccount.size()))};
+  }
+  const User& anonymous = User::Anonymous();
+  const std::string_view last =
+      user.name == anonymous.name ? kUnauthenticatedGroup : kAuthenticatedGroup;
+  if (!user.InGroup(kUnauthenticatedGroup) && !user.InGroup(last)) user.groups.emplace_back(last);
+}
+
+Result<Wishes> Read(const net::HttpRequest& request, const UserPtr& requester) {
+  constexpr const char* kGroup = "authentication.k8s.io";
+  Wishes wishes;
+  for (const auto& [name, value] : request.headers.fields()) {
+    if (!name.starts_with(kPrefix)) continue;
+    if (name == "impersonate-user") {
+      if (!wishes.user.name.empty()) return BadRequest("only one user can be impersonated");
+      AddUser(requester, value, wishes);
+    } else if (name == "impersonate-group") {
+      wishes.user.groups.push_back(value);
+      wishes.rights.push_back(Right(requester, "", "groups", value));
+    } else if (name == "impersonate-uid") {
+      wishes.user.uid = value;
+      wishes.rights.push_back(Right(requester, kGroup, "uids", value));
+    } else if (name.starts_with(kExtra)) {
+      std::string key;
+      if (!net::PercentDecode(std::string_view(name).substr(kExtra.size()), false, key))
+        return BadRequest(StrCat("invalid escape in the header ", name));
+      wishes.user.extra[key].push_back(value);
+      wishes.rights.push_back(Right(requester, kGroup, "userextras", value));
+      wishes.rights.back().subresource = key;
+    }
+    if (wishes.rights.size() > kMostWishes) return BadRequest("too much is to be impersonated");
+  }
+  if (wishes.user.name.empty() && !wishes.rights.empty())
+    return BadRequest("groups, uids and extras can only be impersonated together with a user");
+  if (!wishes.user.name.empty()) CompleteGroups(wishes.user);
+  return wishes;
+}
+
+void AskFor(FaceContext& face, std::shared_ptr<const Wishes> wishes, size_t i, const Reply& reply,
+            absl::AnyInvocable<void(UserPtr)> next) {
+  if (i == wishes->rights.size()) return next(UserPtr(wishes, &wishes->user));
+  Authorize(face, wishes->rights[i], reply,
+            [&face, wishes, i, reply, next = std::move(next)]() mutable {
+              AskFor(face, std::move(wishes), i + 1, reply, std::move(next));
+            });
+}
+
+}  // namespace
+
+void Impersonate(FaceContext& face, const net::HttpRequest& request, UserPtr requester,
+                 const Reply& reply, absl::AnyInvocable<void(UserPtr)> next) {
+  const auto& fields = request.headers.fields();
+  const bool any = std::any_of(fields.begin(), fields.end(),
+                               [](const auto& field) { return field.first.starts_with(kPrefix); });
+  if (!any) return next(std::move(requester));
+  Result<Wishes> wishes = Read(request, requester);
+  if (!wishes.ok()) return reply.SendError(wishes.error());
+  if (wishes->rights.empty()) return next(std::move(requester));
+  AskFor(face, std::make_shared<const Wishes>(*std::move(wishes)), 0, reply, std::move(next));
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,268 @@
+// List: a collection at one revision, from stored bytes to answer bytes.
+//
+// Work is done in slices with a turn of the event loop between them, so that a list of a hundred
+// thousand objects does not hold up the other connections of its thread. What is small is answered
+// whole, what is large leaves slice by slice, as the client takes it: nothing ever holds more of it
+// than that, and no memory is touched but the same few pages again and again.
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "server/kube/handlers/call.h"
+#include "server/kube/handlers/conversions.h"
+#include "server/kube/handlers/list_options.h"
+#include "server/kube/response/list_body.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// Pairs in a slice: a few at first, for they may be large, and more as long as they are small.
+constexpr int64_t kFirstSlice = 50;
+constexpr int64_t kMostInSlice = 500;
+constexpr size_t kSliceBytes = size_t{128} << 10;
+constexpr size_t kMostUnsent = size_t{256} << 10;
+// Of many objects none is in the processor's caches: so many pairs before its turn one is sent for.
+constexpr size_t kAhead = 8;
+// Where the length has to be in front so much is kept, by a few lists more; what is larger is
+// measured, and made again.
+constexpr size_t kMostKept = size_t{1} << 20;
+constexpr size_t kMostKeptInTurn = size_t{32} << 20;
+
+class ListJob : public std::enable_shared_from_this<ListJob> {
+ public:
+  ListJob(CallPtr call, ListOptions options)
+      : call_(std::move(call)),
+        options_(std::move(options)),
+        whole_(TakeRange(call_->info, options_.selection)),
+        body_(
+            ListBody::Create(call_->resource(), call_->form, call_->now(), call_->face.messages)) {}
+
+  void Start() {
+    exchange().OnClose([gone = gone_] { *gone = true; });
+    const std::optional<int64_t> least = options_.least_revision();
+    const bool local = least && *least <= call_->face.member.view()->revision();
+    WithView(call_, local, [self = shared_from_this()](absl::StatusOr<ViewPtr> view) {
+      if (!view.ok()) return self->Fail(FromMember(view.status(), false));
+      self->BeginAt(**view);
+    });
+  }
+
+ private:
+  // What becomes of the bytes: they are kept, counted only, or sent.
+  enum class Way { kKeep, kCount, kSend };
+
+  net::HttpExchange& exchange() const { return *call_->reply.exchange; }
+
+  void BeginAt(const kv::ReadView& view) {
+    const int64_t asked =
+        std::max(options_.exact_revision(), options_.resource_version.value_or(0));
+    if (asked > view.revision()) return Fail(TooLargeResourceVersion(asked, view.revision()));
+    revision_ = options_.exact_revision() > 0 ? options_.exact_revision() : view.revision();
+    Begin();
+  }
+
+  void Begin() {
+    taken_ = 0;
+    range_ = whole_;
+    if (options_.token) {
+      // The client writes the token: it may narrow the authorized range, never move it.
+      if (range_.single()) range_.end = range_.key + '\0';
+      range_.key = std::clamp(StrCat(call_->resource().storage_prefix, "/", options_.token->start),
+                              whole_.key, range_.end);
+    }
+    body_->Begin(measured_);
+    Step();
+  }
+
+  void Step() {
+    if (*gone_) return;
+    kv::RangeRequest request;
+    request.range = range_;
+    request.revision = revision_;
+    request.skip_count = true;
+    request.limit = options_.limit > 0 && options_.selection.empty()
+                        ? std::min(slice_, options_.limit - taken_)
+                        : slice_;
+    // Each time the newest: an old one would be kept for as long as a client does not read.
+    absl::StatusOr<kv::RangeResult> page = call_->face.member.view()->Range(request);
+    if (!page.ok()) return Fail(TooOld(page.status()));
+    if (call_->resource().converter == nullptr) return TakePage(*page);
+    ConvertFirst(call_, page->kvs,
+                 [self = shared_from_this(), page = *page](const Result<Converted>& converted) {
+                   if (!converted.ok()) return self->Fail(converted.error());
+                   const Conversions::Use use(**converted);
+                   self->TakePage(page);
+                 });
+  }
+
+  void TakePage(const kv::RangeResult& page) {
+    const size_t before = body_->size();
+    size_t seen = 0;
+    for (; seen < page.kvs.size() && !full(); ++seen) {
+      if (seen + kAhead < page.kvs.size()) __builtin_prefetch(page.kvs[seen + kAhead]->data());
+      if (Result<Done> added = Add(page.kvs[seen]); !added.ok()) return Fail(added.error());
+    }
+    if (seen > 0) GoOnBehind(*page.kvs[seen - 1]);
+    const bool more = page.more || seen < page.kvs.size();
+    const bool small = body_->size() - before < kSliceBytes;
+    slice_ = small ? std::min(slice_ * 2, kMostInSlice) : std::max<int64_t>(slice_ / 2, 1);
+    GoOn(more, !more || full());
+  }
+
+  void GoOnBehind(const std::string& encoded) {
+    kv::KeyValueView pair;
+    if (!kv::ParseKeyValue(encoded, pair)) return;  // Add says so
+    range_.key.assign(pair.key);
+    range_.key.push_back('\0');
+  }
+
+  bool full() const { return options_.limit > 0 && taken_ == options_.limit; }
+
+  void GoOn(bool more, bool last) {
+    all_seen_ = last;
+    // Once measured it stays as it is.
+    if (last && metadata_.is_null()) metadata_ = Metadata(more);
+    if (last) body_->End(metadata_);
+    if (way_ == Way::kKeep) {
+      if (last && body_->size() <= net::Room::kSmallAnswerBytes) return Answer();
+      if (!last && MayKeep(body_->size())) return PostStep();
+      way_ = last || !body_->needs_size() ? Way::kSend : Way::kCount;
+    }
+    if (way_ == Way::kSend) return SendPiece();
+    measured_ += body_->size();
+    body_->Drop();
+    if (!last) return PostStep();
+    way_ = Way::kSend;
+    Begin();
+  }
+
+  bool MayKeep(size_t bytes) {
+    if (!body_->needs_size()) return bytes <= net::Room::kSmallAnswerBytes;
+    if (bytes > kMostKept && turn_ == nullptr) turn_ = call_->face.kept_lists.TryEnter();
+    return bytes <= (turn_ != nullptr ? kMostKeptInTurn : kMostKept);
+  }
+
+  void PostStep() {
+    exchange().executor().Post([self = shared_from_this()] { self->Step(); });
+  }
+
+  void Answer() {
+    call_->reply.SendBytes(200, ContentTypeOf(call_->form.encoding), body_->TakeAll());
+  }
+
+  void SendPiece() {
+    if (*gone_) return;
+    if (!std::exchange(started_, true)) StartPieces();
+    exchange().WritePieces(body_->Take(kSliceBytes));
+    if (all_seen_ && body_->size() == 0) return exchange().Finish();
+    waits_for_client_ = !exchange().WantsMore(kMostUnsent);
+    if (!waits_for_client_)
+      exchange().executor().Post([self = shared_from_this()] { self->MakeNextPiece(); });
+  }
+
+  void MakeNextPiece() { return body_->size() > 0 ? SendPiece() : Step(); }
+
+  void StartPieces() {
+    call_->turn.reset();  // how long the client takes is nobody else's matter
+    exchange().Start(200, call_->reply.MakeHeaders(ContentTypeOf(call_->form.encoding)));
+    exchange().OnClose([self = shared_from_this()] { self->End(); });
+    exchange().OnDrain([weak = weak_from_this()] {
+      const auto self = weak.lock();
+      if (self != nullptr && std::exchange(self->waits_for_client_, false)) self->MakeNextPiece();
+    });
+  }
+
+  void End() {
+    *gone_ = true;
+    body_->Drop();
+    turn_.reset();
+  }
+
+  // What has begun to leave can only be broken off: the client finds it incomplete.
+  void Fail(const StatusError& error) {
+    if (started_) return exchange().Finish();
+    call_->reply.SendError(error);
+  }
+
+  Result<Done> Add(const kv::EncodedKeyValue& encoded) {
+    kv::KeyValueView pair;
+    if (!kv::ParseKeyValue(*encoded, pair)) return InternalError("unreadable pair in the store");
+    if (IsSealed(pair.value)) return SealedError(pair, true);
+    if (options_.selection.empty()) {
+      ++taken_;
+      return body_->Add(encoded, pair, nullptr);
+    }
+    KUBE_ASSIGN_OR_RETURN(const Json object, DecodeStored(call_->resource(), pair));
+    if (!options_.selection.Matches(object)) return Done{};
+    ++taken_;
+    return body_->Add(encoded, pair, &object);
+  }
+
+  // `more`: there are keys of the range that were not looked at.
+  Json Metadata(bool more) const {
+    Json metadata = {{"resourceVersion", StrCat(revision_)}};
+    if (!more) return metadata;
+    metadata["continue"] = NextToken(revision_).Encode();
+    if (options_.selection.empty()) metadata["remainingItemCount"] = CountLeft();
+    return metadata;
+  }
+
+  // Asked of the newest state where that is what was read: the store keeps a view in mind of which
+  // a page was cut, and the next pages are cheap.
+  int64_t CountLeft() const {
+    const ViewPtr view = call_->face.member.view();
+    kv::RangeRequest request;
+    request.range = range_;
+    request.revision = revision_ == view->revision() ? 0 : revision_;
+    request.limit = 1;
+    request.keys_only = true;
+    const absl::StatusOr<kv::RangeResult> left = view->Range(request);
+    return left.ok() ? std::max<int64_t>(left->count, 1) : 1;
+  }
+
+  ContinueToken NextToken(int64_t revision) const {
+    return {revision, range_.key.substr(call_->resource().storage_prefix.size() + 1)};
+  }
+
+  // A page whose revision is compacted away: the client may go on, at the price of consistency.
+  StatusError TooOld(const absl::Status& status) const {
+    StatusError error = FromMember(status, false);
+    if (error.code == 410 && options_.token) {
+      error.message =
+          "The provided continue parameter is too old to display a consistent list result. You can "
+          "start a new list without the continue parameter, or use the continue token in this "
+          "response to retrieve the remainder of the results. Continuing with the provided token "
+          "results in an inconsistent list - objects that were created, modified, or deleted "
+          "between the time the first chunk was returned and now may show up in the list.";
+      error.continue_token = NextToken(-1).Encode();
+    }
+    return error;
+  }
+
+  const CallPtr call_;
+  ListOptions options_;
+  const kv::KeyRange whole_;
+  const std::unique_ptr<ListBody> body_;
+  int64_t revision_ = 0;
+  kv::KeyRange range_;  // what is still to be looked at
+  int64_t taken_ = 0;
+  int64_t slice_ = kFirstSlice;
+  Json metadata_;  // the list's
+  Way way_ = Way::kKeep;
+  size_t measured_ = 0;
+  Turns::TurnPtr turn_;    // to keep more
+  bool all_seen_ = false;  // what body_ has is the last
+  bool started_ = false;
+  bool waits_for_client_ = false;
+  const std::shared_ptr<bool> gone_ = std::make_shared<bool>(false);  // the client is
+};
+
+}  // namespace
+
+void HandleList(CallPtr call) {
+  Result<ListOptions> options = ParseListOptions(call->resource(), call->info.query);
+  if (!options.ok()) return call->reply.SendError(options.error());
+  std::make_shared<ListJob>(std::move(call), *std::move(options))->Start();
+}
+
+}  // namespace pintle::server::kube

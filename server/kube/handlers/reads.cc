@@ -1,0 +1,97 @@
+// Get of one object; views for all that reads.
+#include <utility>
+
+#include "server/kube/handlers/call.h"
+#include "server/kube/handlers/conversions.h"
+#include "server/kube/handlers/list_options.h"
+
+namespace pintle::server::kube {
+namespace {
+
+void SendPair(const Call& call, const kv::KeyValueView& pair) {
+  if (call.form.transform == Transform::kNone) {
+    std::string body;
+    AppendObject(call.resource(), pair.value, pair.mod_revision, body);
+    return call.reply.SendText(200, std::move(body));
+  }
+  Result<Json> object = DecodeStored(call.resource(), pair);
+  if (!object.ok()) return call.reply.SendError(object.error());
+  SendObject(call, 200, *std::move(object));
+}
+
+void AnswerGet(const CallPtr& asked, const kv::ReadView& view, int64_t at_least) {
+  const Call& call = *asked;
+  const Resource& resource = call.resource();
+  if (at_least > view.revision())
+    return call.reply.SendError(TooLargeResourceVersion(at_least, view.revision()));
+  Result<kv::EncodedKeyValue> pair =
+      ReadPair(view, StorageKey(resource, {call.info.name_space, call.info.name}));
+  if (!pair.ok()) return call.reply.SendError(pair.error());
+  if (*pair == nullptr) return call.reply.SendError(NotFound(resource, call.info.name));
+  kv::KeyValueView parsed;
+  if (!kv::ParseKeyValue(**pair, parsed))
+    return call.reply.SendError(InternalError("unreadable pair in the store"));
+  if (IsSealed(parsed.value)) return call.reply.SendError(SealedError(parsed, false));
+  net::HttpExchange& exchange = *call.reply.exchange;
+  if (!exchange.HasRoom(parsed.value.size()))
+    return exchange.OnRoom(parsed.value.size(), [asked, at_least] {
+      AnswerGet(asked, *asked->face.member.view(), at_least);
+    });
+  if (resource.converter == nullptr) return SendPair(call, parsed);
+  ConvertFirst(asked, {*pair}, [asked, pair = *pair](const Result<Converted>& converted) {
+    if (!converted.ok()) return asked->reply.SendError(converted.error());
+    const Conversions::Use use(**converted);
+    kv::KeyValueView again;
+    if (kv::ParseKeyValue(*pair, again)) SendPair(*asked, again);
+  });
+}
+
+}  // namespace
+
+void HandleGet(CallPtr call) {
+  Result<std::optional<int64_t>> version = ParseResourceVersion(call->info.query);
+  if (!version.ok()) return call->reply.SendError(version.error());
+  WithView(call, /*newest_local=*/*version == 0,
+           [call, at_least = version->value_or(0)](const absl::StatusOr<ViewPtr>& view) {
+             if (!view.ok()) return call->reply.SendError(FromMember(view.status(), false));
+             AnswerGet(call, **view, at_least);
+           });
+}
+
+void WithObject(const CallPtr& call, absl::AnyInvocable<void(Result<Json>)> use) {
+  WithView(call, /*newest_local=*/false,
+           [call, use = std::move(use)](const absl::StatusOr<ViewPtr>& view) mutable {
+             if (!view.ok()) return use(FromMember(view.status(), false));
+             const ObjectKey key{call->info.name_space, call->info.name};
+             const Result<kv::EncodedKeyValue> pair =
+                 ReadPair(**view, StorageKey(call->resource(), key));
+             if (!pair.ok()) return use(pair.error());
+             if (*pair == nullptr) return use(NotFound(call->resource(), key.name));
+             ConvertFirst(
+                 call, {*pair},
+                 [call, pair = *pair, use = std::move(use)](Result<Converted> converted) mutable {
+                   if (!converted.ok()) return use(std::move(converted).error());
+                   const Conversions::Use with(**converted);
+                   kv::KeyValueView parsed;
+                   if (!kv::ParseKeyValue(*pair, parsed))
+                     return use(InternalError("unreadable pair in the store"));
+                   use(DecodeStored(call->resource(), parsed));
+                 });
+           });
+}
+
+void WithView(const CallPtr& call, bool newest_local, UseView use) {
+  replica::LocalMember& member = call->face.member;
+  if (newest_local) return use(member.view());
+  member.LinearizableRead([call, use = std::move(use)](absl::StatusOr<ViewPtr> view) mutable {
+    net::HttpExchange& exchange = *call->reply.exchange;
+    exchange.executor().Post([call, &exchange, use = std::move(use),
+                              view = std::move(view)]() mutable {
+      if (!view.ok() || exchange.HasRoom(0)) return use(std::move(view));
+      // As good, by then, as the one that was confirmed.
+      exchange.OnRoom(0, [call, use = std::move(use)]() mutable { use(call->face.member.view()); });
+    });
+  });
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,45 @@
+// Who asks, and whose a token is, asked by POST.
+#include <utility>
+
+#include "server/kube/authentication/claims.h"
+#include "server/kube/handlers/reviews.h"
+#include "server/kube/resources/row_parts.h"
+
+namespace pintle::server::kube {
+namespace {
+
+std::vector<std::string> AudiencesOf(const Json& review) {
+  std::vector<std::string> audiences;
+  for (const Json& each : At(review, {"spec", "audiences"}))
+    audiences.push_back(each.get<std::string>());
+  return audiences;
+}
+
+void AnswerTokenReview(const CallPtr& call, Json review) {
+  const std::string token = StringAt(review, {"spec", "token"});
+  if (token.empty())
+    return call->reply.SendError(BadRequest("token is required for TokenReview in authentication"));
+  auto answer = [call, review](Result<Authenticator::TokenOwner> owner) mutable {
+    if (!owner.ok()) {
+      review["status"] = {{"authenticated", false}};
+      if (owner.error().code != 401) review["status"]["error"] = owner.error().message;
+      return call->reply.Send(201, review);
+    }
+    review["status"] = {{"authenticated", true}, {"user", UserInfoOf(*owner->user)}};
+    if (!owner->audiences.empty()) review["status"]["audiences"] = owner->audiences;
+    call->reply.Send(201, review);
+  };
+  if (call->face.authenticator == nullptr) return answer(Unauthorized());
+  call->face.authenticator->ReviewToken(token, AudiencesOf(review),
+                                        call->reply.exchange->executor(), std::move(answer));
+}
+
+}  // namespace
+
+void AnswerAuthenticationReview(CallPtr call, Json review) {
+  if (call->resource().kind == "TokenReview") return AnswerTokenReview(call, std::move(review));
+  review["status"] = {{"userInfo", UserInfoOf(*call->requester.user)}};
+  call->reply.Send(201, review);
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,439 @@
+#include "server/kube/handlers/watch_stream.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "server/kube/handlers/conversions.h"
+#include "server/kube/meta/random.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/response/event_frame.h"
+#include "server/kube/response/list_body.h"
+#include "server/kube/response/object_text.h"
+#include "server/kube/response/table.h"
+#include "server/kube/storage/stored_form.h"
+
+namespace pintle::server::kube {
+
+namespace {
+
+std::string NameOfForm(const Resource& resource, const ResponseForm& form) {
+  return StrCat(resource.group_version(), "/", resource.kind, "/", static_cast<int>(form.encoding),
+                static_cast<int>(form.transform), static_cast<int>(form.include_object),
+                form.meta_version, "/");
+}
+
+// Of what a WebSocket's client offers: the one that upstream speaks, or else any but its token. A
+// browser hangs up when it offered something and none is taken.
+std::string_view SubprotocolOf(const net::HttpRequest& request) {
+  std::string_view chosen;
+  for (const std::string_view each : Split(request.headers.Get("sec-websocket-protocol"), ',')) {
+    const std::string_view name = Trim(each);
+    if (name == "base64.binary.k8s.io") return name;
+    if (chosen.empty() && !name.starts_with("base64url.bearer.authorization.k8s.io."))
+      chosen = name;
+  }
+  return chosen;
+}
+
+// A page of any web site can open a WebSocket to this machine and read what comes; browsers leave
+// it to the server to ask where the page is from. Whoever is no browser says nothing.
+bool IsForeignPage(const net::HttpRequest& request) {
+  std::string_view origin = request.headers.Get("origin");
+  if (origin.empty()) return false;
+  origin.remove_prefix(std::min(origin.size(), origin.find("://") + 3));
+  const std::string_view host =
+      origin.substr(0, origin.starts_with('[') ? origin.find(']') + 1 : origin.find(':'));
+  return host != "localhost" && host != "127.0.0.1" && host != "[::1]";
+}
+
+// An empty list in the client's own form, from which it builds the list that it was sent in events.
+std::string ListBlueprint(const Call& call) {
+  ResponseForm form = call.form;
+  form.pretty = false;
+  const std::unique_ptr<ListBody> list =
+      ListBody::Create(call.resource(), form, call.now(), call.face.messages);
+  list->Begin(0);
+  list->End(Json::object());
+  return absl::Base64Escape(list->TakeAll() + (form.encoding == Encoding::kJson ? "\n" : ""));
+}
+
+}  // namespace
+
+WatchStream::WatchStream(CallPtr call, WatchOptions options)
+    : call_(std::move(call)),
+      options_(std::move(options)),
+      form_name_(NameOfForm(call_->resource(), call_->form)),
+      range_(TakeRange(call_->info, options_.selection)) {}
+
+bool WatchStream::Open() {
+  net::HttpExchange& exchange = *call_->reply.exchange;
+  if (!net::OffersWebSocket(call_->request)) {
+    const Encoding encoding = call_->form.encoding;
+    const std::string_view stream = encoding == Encoding::kProtobuf ? ";stream=watch" : "";
+    exchange.Start(200, call_->reply.MakeHeaders(StrCat(ContentTypeOf(encoding), stream)));
+    return true;
+  }
+  if (IsForeignPage(call_->request)) {
+    call_->reply.SendError(Forbidden(call_->resource(), call_->info.name,
+                                     "WebSockets are for pages of this machine only"));
+    return false;
+  }
+  net::Headers headers;
+  if (const std::string_view protocol = SubprotocolOf(call_->request); !protocol.empty())
+    headers.Add("sec-websocket-protocol", std::string(protocol));
+  socket_ = exchange.Upgrade(std::move(headers), [](const std::string& /*ignored*/) {});
+  if (!socket_) call_->reply.SendError(BadRequest("the WebSocket's handshake is not complete"));
+  return socket_;
+}
+
+void WatchStream::Start(ViewPtr view) {
+  if (!Open()) return;
+  net::HttpExchange& exchange = *call_->reply.exchange;
+  // Keeps this alive until the client is gone or the answer is finished.
+  exchange.OnClose([self = shared_from_this()] {
+    self->finished_ = true;
+    self->subscription_.reset();
+    self->end_timer_.reset();
+    self->bookmark_timer_.reset();
+    self->leader_timer_.reset();
+    self->rest_timer_.reset();
+  });
+  exchange.OnDrain([weak = weak_from_this()] {
+    if (auto self = weak.lock()) self->Pump();
+  });
+  StartTimers();
+  Begin(std::move(view));
+}
+
+void WatchStream::Begin(ViewPtr view) {
+  const int64_t asked = options_.resource_version.value_or(0);
+  if (view == nullptr) {
+    Subscribe(asked + 1);
+  } else if (!options_.initial_state) {
+    Subscribe(view->revision() + 1);
+  } else if (asked > view->revision()) {
+    return SendError(TooLargeResourceVersion(asked, view->revision()));
+  } else {
+    initial_revision_ = view->revision();
+    initial_rest_ = range_;
+    if (call_->form.encoding == Encoding::kProtobuf)
+      initial_messages_ =
+          std::make_unique<ObjectMessages>(call_->resource(), call_->form, call_->face.messages);
+  }
+  Pump();
+}
+
+void WatchStream::StartTimers() {
+  const absl::Duration least = call_->face.options.default_watch_timeout;
+  // Spread out, so that the watches of a restarted server do not all end together.
+  const absl::Duration timeout =
+      options_.timeout_seconds > 0
+          ? absl::Seconds(options_.timeout_seconds)
+          : least + absl::Milliseconds(RandomBelow(absl::ToInt64Milliseconds(least) + 1));
+  net::Executor& executor = call_->reply.exchange->executor();
+  end_timer_ = executor.After(timeout, [weak = weak_from_this()] {
+    auto self = weak.lock();
+    if (self == nullptr || self->finished_) return;
+    self->rest_timer_.reset();
+    self->Pump();
+    if (self->options_.bookmarks) self->SendProgress();
+    self->Finish();
+  });
+  if (options_.bookmarks) RestartBookmarks();
+  WatchLeader(/*had_leader=*/true);
+}
+
+// A member that is cut off gets no events, and its clients' caches must not go stale silently.
+void WatchStream::WatchLeader(bool had_leader) {
+  constexpr absl::Duration kInterval = absl::Seconds(5);  // longer than an election
+  net::Executor& executor = call_->reply.exchange->executor();
+  leader_timer_ = executor.After(kInterval, [weak = weak_from_this(), had_leader] {
+    const auto self = weak.lock();
+    if (self == nullptr || self->finished_) return;
+    const bool has_leader = self->call_->face.member.status().leader_id != 0;
+    if (has_leader || had_leader) return self->WatchLeader(has_leader);
+    self->SendError(FromMember(absl::UnavailableError("etcdserver: no leader"), false));
+  });
+}
+
+void WatchStream::RestartBookmarks() {
+  net::Executor& executor = call_->reply.exchange->executor();
+  bookmark_timer_ =
+      executor.After(call_->face.options.bookmark_interval, [weak = weak_from_this()] {
+        auto self = weak.lock();
+        if (self == nullptr || self->finished_) return;
+        self->SendProgress();
+        self->RestartBookmarks();
+      });
+}
+
+void WatchStream::Subscribe(int64_t from_revision) {
+  watch::SubscribeOptions options;
+  options.range = range_;
+  options.start_revision = from_revision;
+  options.prev_kv = true;  // a DELETED carries the last state; selectors need what was before
+  last_revision_ = from_revision - 1;
+  int64_t revision = 0;
+  net::Executor& executor = call_->reply.exchange->executor();
+  subscription_ = call_->face.member.hub().Subscribe(
+      std::move(options),
+      [weak = weak_from_this(), &executor] {
+        executor.Post([weak] {
+          if (auto self = weak.lock()) self->Pump();
+        });
+      },
+      revision);
+}
+
+void WatchStream::PostPump() {
+  if (std::exchange(pump_posted_, true)) return;
+  call_->reply.exchange->executor().Post([weak = weak_from_this()] {
+    auto self = weak.lock();
+    if (self == nullptr) return;
+    self->pump_posted_ = false;
+    self->Pump();
+  });
+}
+
+void WatchStream::Pump() {
+  if (finished_ || converting_ || full()) return;  // when full, OnDrain calls again
+  if (initial_revision_ == 0 || PumpInitial()) PumpEvents();
+  Flush();
+}
+
+bool WatchStream::PumpInitial() {
+  kv::RangeRequest request;
+  request.range = initial_rest_;
+  request.revision = initial_revision_;
+  request.limit = initial_slice_;
+  request.skip_count = true;
+  // Each time the newest: an old one would be kept for as long as a client does not read.
+  absl::StatusOr<kv::RangeResult> page = call_->face.member.view()->Range(request);
+  if (!page.ok()) {
+    SendError(FromMember(page.status(), false));
+    return false;
+  }
+  if (call_->resource().converter == nullptr) return SendPage(*page);
+  Convert(page->kvs, [this, page = *page] { SendPage(page); });
+  return false;
+}
+
+void WatchStream::Convert(const std::vector<kv::EncodedKeyValue>& pairs,
+                          absl::AnyInvocable<void()> next) {
+  converting_ = true;
+  ConvertFirst(call_, pairs,
+               [self = shared_from_this(),
+                next = std::move(next)](const Result<Converted>& converted) mutable {
+                 self->converting_ = false;
+                 if (self->finished_) return;
+                 if (!converted.ok()) return self->SendError(converted.error());
+                 const Conversions::Use use(**converted);
+                 next();
+                 self->Flush();
+                 self->PostPump();  // what came meanwhile woke nobody
+               });
+}
+
+bool WatchStream::SendPage(const kv::RangeResult& page) {
+  size_t sent = 0;
+  while (sent < page.kvs.size() && !finished_ && !HasEnough()) SendInitial(*page.kvs[sent++]);
+  if (finished_) return false;
+  // Few at a time while they are large.
+  initial_slice_ = HasEnough() ? std::max<int64_t>(initial_slice_ / 2, 1)
+                               : std::min(initial_slice_ * 2, kMostInSlice);
+  if (page.more || sent < page.kvs.size()) {
+    PostPump();
+    return false;
+  }
+  const int64_t revision = std::exchange(initial_revision_, 0);
+  initial_messages_.reset();
+  if (options_.bookmarks) SendBookmark(revision, /*ends_initial=*/true);
+  Subscribe(revision + 1);
+  return true;
+}
+
+void WatchStream::SendInitial(const std::string& encoded) {
+  kv::KeyValueView pair;
+  if (!kv::ParseKeyValue(encoded, pair)) return;
+  if (IsSealed(pair.value)) return SendError(SealedError(pair, true));
+  initial_rest_.key.assign(pair.key);
+  initial_rest_.key.push_back('\0');
+  if (!Matches(pair)) return;
+  if (initial_messages_ == nullptr)
+    return Send(MakeFrame("ADDED", pair, std::exchange(first_frame_, false)));
+  const Result<std::string> envelope = initial_messages_->EnvelopeOf(pair);
+  if (envelope.ok()) Send(ProtobufEventFrame("ADDED", *envelope));
+}
+
+void WatchStream::Rest() {
+  const absl::Duration rest = call_->face.options.watch_rest;
+  if (rest == absl::ZeroDuration()) return;
+  rest_timer_ = call_->reply.exchange->executor().After(rest, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    self->rest_timer_.reset();
+    if (std::exchange(self->woken_, false)) self->Pump();
+  });
+}
+
+void WatchStream::PumpEvents() {
+  if (finished_) return;
+  woken_ = rest_timer_ != nullptr;
+  if (woken_) return;
+  watch::Batch batch = subscription_->Next(kBatchBytes);
+  if (call_->resource().converter == nullptr || batch.events.empty()) return SendBatch(batch);
+  std::vector<kv::EncodedKeyValue> pairs;
+  for (const watch::Delivered& delivered : batch.events) {
+    pairs.push_back(delivered.event->kv);
+    pairs.push_back(delivered.prev_kv);
+  }
+  Convert(pairs, [this, batch = std::move(batch)] { SendBatch(batch); });
+}
+
+void WatchStream::SendBatch(const watch::Batch& batch) {
+  for (const watch::Delivered& delivered : batch.events) {
+    SendEvent(delivered);
+    if (finished_) return;
+  }
+  if (batch.compacted) return SendExpired(batch.compact_revision);
+  if (!batch.error.ok()) return SendError(FromMember(batch.error, false));
+  if (batch.more) return PostPump();
+  if (!batch.events.empty()) Rest();
+}
+
+void WatchStream::SendEvent(const watch::Delivered& delivered) {
+  const kv::Event& event = *delivered.event;
+  const int64_t revision = event.revision.main;
+  last_revision_ = std::max(last_revision_, revision);
+  kv::KeyValueView now, before;
+  const bool was = delivered.prev_kv != nullptr && kv::ParseKeyValue(*delivered.prev_kv, before) &&
+                   !IsSealed(before.value);
+  // What was there is compacted away: a deletion cannot be told any more, so the client lists anew.
+  const bool needs_before = event.type == kv::EventType::kDelete || !options_.selection.empty();
+  if (!was && needs_before && event.previous.main != 0) return SendExpired(revision);
+  before.mod_revision = revision;
+  const bool is = event.type != kv::EventType::kDelete && event.kv != nullptr &&
+                  kv::ParseKeyValue(*event.kv, now);
+  if (IsSealed(now.value)) return SendError(SealedError(now, true));
+  const std::shared_ptr<SharedEvent> shared =
+      call_->face.events.Find(event.revision, std::max(now.value.size(), before.value.size()));
+  const bool matched = was && Matches(*shared, "before", before);
+  if (is && Matches(*shared, "now", now)) {
+    const bool created = options_.selection.empty() ? event.create_revision == revision : !matched;
+    SendObject(*shared, created ? "ADDED" : "MODIFIED", now);
+  } else if (matched) {
+    SendObject(*shared, "DELETED", before);
+  }
+}
+
+void WatchStream::SendProgress() {
+  // Events that wait for a conversion webhook have left the subscription but are not sent yet.
+  if (subscription_ == nullptr || converting_ || full()) return;
+  const int64_t revision = subscription_->synced_revision();
+  if (revision <= last_revision_) return;
+  last_revision_ = revision;
+  SendBookmark(revision, /*ends_initial=*/false);
+  Flush();
+}
+
+void WatchStream::SendBookmark(int64_t revision, bool ends_initial) {
+  const Resource& resource = call_->resource();
+  Json metadata = {{"resourceVersion", StrCat(revision)}};
+  if (ends_initial)
+    metadata["annotations"] = {
+        {"k8s.io/initial-events-end", "true"},
+        {"kubernetes.io/initial-events-list-blueprint", ListBlueprint(*call_)}};
+  Json object = {{"kind", resource.kind},
+                 {"apiVersion", resource.group_version()},
+                 {"metadata", std::move(metadata)}};
+  ResponseForm form = call_->form;
+  form.include_object = IncludeObject::kMetadata;  // a table's row has nothing else to say
+  const bool first = std::exchange(first_frame_, false);
+  Send(EventFrame(form.encoding, "BOOKMARK",
+                  Dump(RenderEventObject(resource, form, std::move(object), first, call_->now()))));
+}
+
+void WatchStream::SendError(const StatusError& error) {
+  Send(EventFrame(call_->form.encoding, "ERROR", Dump(error.ToJson())));
+  Finish();
+}
+
+void WatchStream::SendExpired(int64_t compact_revision) {
+  SendError(
+      Expired(StrCat("too old resource version: ", last_revision_, " (", compact_revision, ")")));
+}
+
+std::string WatchStream::MakeFrame(std::string_view type, const kv::KeyValueView& pair,
+                                   bool first) const {
+  std::string object;
+  object.reserve(pair.value.size() + 128);
+  const ObjectText text(call_->resource(), call_->form, call_->now());
+  if (!text.AppendAlone(pair, first, object).ok()) return {};
+  return EventFrame(call_->form.encoding, type, std::move(object));
+}
+
+void WatchStream::SendObject(SharedEvent& shared, std::string_view type,
+                             const kv::KeyValueView& pair) {
+  const bool first = std::exchange(first_frame_, false);
+  const bool apart = first && call_->form.transform == Transform::kTable;
+  if (apart) return Send(MakeFrame(type, pair, first));
+  Send(*shared.frames.Get(StrCat(form_name_, type), [&] { return MakeFrame(type, pair, false); }));
+}
+
+void WatchStream::Send(std::string frame) {
+  if (!socket_) {
+    unsent_ += frame;
+  } else if (!frame.empty()) {
+    call_->reply.exchange->Write(std::move(frame));
+  }
+}
+
+void WatchStream::Flush() {
+  if (unsent_.empty()) return;
+  if (!call_->reply.exchange->Write(std::exchange(unsent_, std::string()))) finished_ = true;
+}
+
+void WatchStream::Finish() {
+  if (std::exchange(finished_, true)) return;
+  subscription_.reset();
+  Flush();
+  call_->reply.exchange->Finish();
+}
+
+bool WatchStream::Matches(const kv::KeyValueView& pair) const {
+  if (options_.selection.empty()) return true;
+  const Result<Json> object = DecodeStored(call_->resource(), pair);
+  return object.ok() && options_.selection.Matches(*object);
+}
+
+bool WatchStream::Matches(SharedEvent& shared, std::string_view state,
+                          const kv::KeyValueView& pair) const {
+  if (options_.selection.empty()) return true;
+  const std::string name = StrCat(call_->resource().group_version(), "/", state);
+  const std::shared_ptr<const Json> object = shared.objects.Get(name, [&] {
+    Result<Json> decoded = DecodeStored(call_->resource(), pair);
+    return decoded.ok() ? *std::move(decoded) : Json();
+  });
+  return object->is_object() && options_.selection.Matches(*object);
+}
+
+void HandleWatch(CallPtr call) {
+  Result<WatchOptions> options = ParseWatchOptions(call->resource(), call->info.query);
+  if (!options.ok()) return call->reply.SendError(options.error());
+  const std::optional<int64_t> least = options->resource_version;
+  const bool from_there = !options->initial_state && least.value_or(0) > 0;
+  auto stream = std::make_shared<WatchStream>(call, *std::move(options));
+  if (from_there) return stream->Start(nullptr);
+  replica::LocalMember& member = call->face.member;
+  ViewPtr local = member.view();
+  if (least && *least <= local->revision()) return stream->Start(std::move(local));
+  member.LinearizableRead([call, stream](absl::StatusOr<ViewPtr> view) {
+    call->reply.exchange->executor().Post([call, stream, view = std::move(view)]() mutable {
+      if (!view.ok()) return call->reply.SendError(FromMember(view.status(), false));
+      stream->Start(*std::move(view));
+    });
+  });
+}
+
+}  // namespace pintle::server::kube

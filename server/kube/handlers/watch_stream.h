@@ -1,0 +1,92 @@
+// WatchStream: one watch of a client, from the hub's subscription to frames on its exchange, by
+// HTTP or by WebSocket.
+//
+// Order: the state it begins with, where one is asked for, and a bookmark behind it; then events.
+// Owner: the exchange's close callback. Thread: the exchange's; the hub's wake only posts here.
+// Pauses while the exchange holds kMaxUnsentBytes unsent and goes on when it drains: a slow client
+// lags alone, in the store's history, and gets a 410 when that is gone. The first event after a
+// while leaves at once; then it rests for a moment (KubeOptions::watch_rest), for what costs is not
+// the event but the write to the socket, and the client that it wakes. What an event looks like is
+// made once for all watchers (shared_events.h). Source of order and completeness: watch/hub.h.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "server/kube/handlers/call.h"
+#include "server/kube/handlers/list_options.h"
+#include "server/kube/response/object_messages.h"
+#include "watch/hub.h"
+
+namespace pintle::server::kube {
+
+class WatchStream : public std::enable_shared_from_this<WatchStream> {
+ public:
+  WatchStream(CallPtr call, WatchOptions options);
+
+  // `view`: the state that it begins with, or after; null: after a resourceVersion.
+  void Start(ViewPtr view);
+
+ private:
+  static constexpr size_t kMaxUnsentBytes = 256 << 10;
+  static constexpr size_t kBatchBytes = 64 << 10;
+  static constexpr int64_t kFirstSlice = 50;  // of the initial state, in pairs
+  static constexpr int64_t kMostInSlice = 500;
+
+  bool Open();  // false: refused
+  void Begin(ViewPtr view);
+  void StartTimers();
+  void RestartBookmarks();
+  void WatchLeader(bool had_leader);
+  void Subscribe(int64_t from_revision);
+  void PostPump();
+  void Pump();                                 // as much as the exchange takes
+  bool PumpInitial();                          // true when the initial state is out
+  bool SendPage(const kv::RangeResult& page);  // the same
+  void PumpEvents();
+  void SendBatch(const watch::Batch& batch);
+  // Runs `next` once a webhook has converted them; until then nothing is sent.
+  void Convert(const std::vector<kv::EncodedKeyValue>& pairs, absl::AnyInvocable<void()> next);
+  void Rest();
+  void SendInitial(const std::string& pair);
+  void SendEvent(const watch::Delivered& delivered);
+  void SendBookmark(int64_t revision, bool ends_initial);
+  void SendProgress();
+  void SendError(const StatusError& error);  // and ends
+  void SendExpired(int64_t compact_revision);
+  // `pair` as the event's object; its mod_revision is what the client is told.
+  void SendObject(SharedEvent& shared, std::string_view type, const kv::KeyValueView& pair);
+  std::string MakeFrame(std::string_view type, const kv::KeyValueView& pair, bool first) const;
+  void Send(std::string frame);
+  void Flush();
+  void Finish();
+
+  bool Matches(const kv::KeyValueView& pair) const;
+  bool Matches(SharedEvent& shared, std::string_view state, const kv::KeyValueView& pair) const;
+  // For one turn.
+  bool HasEnough() { return unsent_.size() >= kMaxUnsentBytes || (socket_ && full()); }
+  bool full() { return !call_->reply.exchange->WantsMore(kMaxUnsentBytes); }
+
+  const CallPtr call_;
+  WatchOptions options_;
+  const std::string form_name_;  // whoever has the same is sent the same
+  const kv::KeyRange range_;
+  int64_t initial_revision_ = 0;  // of the state it begins with; 0: that is out
+  kv::KeyRange initial_rest_;
+  std::unique_ptr<ObjectMessages> initial_messages_;  // null: it is told in JSON
+  int64_t initial_slice_ = kFirstSlice;
+  std::unique_ptr<watch::Subscription> subscription_;
+  std::unique_ptr<net::Executor::Timer> end_timer_, bookmark_timer_, leader_timer_;
+  std::unique_ptr<net::Executor::Timer> rest_timer_;  // while it rests
+  bool woken_ = false;                                // meanwhile
+  int64_t last_revision_ = 0;                         // told to the client, by event or bookmark
+  std::string unsent_;   // frames of this turn; they leave in one piece
+  bool socket_ = false;  // it is a WebSocket: each frame is a message
+  bool first_frame_ = true;
+  bool pump_posted_ = false;
+  bool converting_ = false;
+  bool finished_ = false;
+};
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,34 @@
+// What others need to check tokens of service accounts: who issues them, and the public keys
+// (OpenID Connect discovery).
+#include "server/kube/authentication/service_account_tokens.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/meta_pages.h"
+
+namespace pintle::server::kube {
+
+bool MetaPages::HandleIssuer(const net::HttpRequest& request, const Reply& reply) {
+  const bool about = request.path == "/.well-known/openid-configuration";
+  if (request.method != "GET" || (!about && request.path != "/openid/v1/jwks")) return false;
+  const std::shared_ptr<const TokenKeySet> keys = face_.tokens->keys().Current(face_.options.now());
+  if (keys->checking.empty()) return false;
+  if (!about) {
+    reply.SendBytes(200, "application/jwk-set+json", Dump(crypto::KeySetOf(keys->checking)));
+    return true;
+  }
+  std::string uri = face_.tokens->options().key_set_uri;
+  if (uri.empty()) uri = StrCat("https://", face_.options.advertised_address, "/openid/v1/jwks");
+  Json algorithms = Json::array();
+  for (const crypto::PublicKey& key : keys->checking) {
+    if (std::find(algorithms.begin(), algorithms.end(), key.checks->name()) == algorithms.end())
+      algorithms.push_back(key.checks->name());
+  }
+  reply.SendBytes(200, kJsonType,
+                  Dump({{"issuer", face_.tokens->issuer()},
+                        {"jwks_uri", uri},
+                        {"response_types_supported", {"id_token"}},
+                        {"subject_types_supported", {"public"}},
+                        {"id_token_signing_alg_values_supported", algorithms}}));
+  return true;
+}
+
+}  // namespace pintle::server::kube

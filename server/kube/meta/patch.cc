@@ -1,0 +1,35 @@
+#include "server/kube/meta/patch.h"
+
+#include "server/kube/meta/text.h"
+
+namespace pintle::server::kube {
+
+StatusError PatchTooLarge(std::string_view why) {
+  StatusError error;
+  error.code = 413;
+  error.reason = "RequestEntityTooLarge";
+  error.message = StrCat("Request entity too large: ", why);
+  return error;
+}
+
+Result<PatchType> FindPatchType(std::string_view content_type) {
+  const std::string type = Lower(Trim(content_type.substr(0, content_type.find(';'))));
+  if (type == "application/json-patch+json") return PatchType::kJson;
+  if (type == "application/merge-patch+json") return PatchType::kMerge;
+  if (type == "application/strategic-merge-patch+json") return PatchType::kStrategicMerge;
+  if (type == "application/apply-patch+yaml") return PatchType::kApply;
+  return UnsupportedMediaType("415: Unsupported Media Type");
+}
+
+Result<Json> ApplyPatch(PatchType type, Json document, const Json& patch,
+                        const Definition* definition) {
+  if (type == PatchType::kJson) return ApplyJsonPatch(std::move(document), patch);
+  if (!patch.is_object()) return BadRequest("Invalid JSON Patch");
+  if (type == PatchType::kMerge) {
+    document.merge_patch(patch);
+    return document;
+  }
+  return StrategicMerge(std::move(document), patch, definition);
+}
+
+}  // namespace pintle::server::kube

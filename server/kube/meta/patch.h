@@ -1,0 +1,34 @@
+// Patches: a document that says how to change another. Pure functions; any thread.
+#pragma once
+
+#include <string_view>
+
+#include "server/kube/meta/status_error.h"
+#include "server/kube/openapi/schema.h"
+#include "server/kube/resources/resource.h"
+
+namespace pintle::server::kube {
+
+enum class PatchType { kJson, kMerge, kStrategicMerge, kApply };
+
+inline constexpr size_t kMaxJsonPatchOperations = 10'000;
+
+// By Content-Type; 415 for anything else.
+Result<PatchType> FindPatchType(std::string_view content_type);
+
+// `document` changed by `patch`, already parsed; not for kApply (apply.h). `definition` (of the
+// document) is needed by kStrategicMerge; null there means that lists are replaced. Errors: 400 for
+// what is no patch, 422 for what does not fit the document.
+Result<Json> ApplyPatch(PatchType type, Json document, const Json& patch,
+                        const Definition* definition);
+
+// RFC 6902 (json_patch.cc). Copies may add 3 MiB in all, and the result respects kMaxJsonDepth.
+Result<Json> ApplyJsonPatch(Json document, const Json& patch);
+
+// 413, for a patch that would take too much work.
+StatusError PatchTooLarge(std::string_view why);
+
+// Strategic merge (strategic_merge.cc): apimachinery's strategicpatch, directives included.
+Result<Json> StrategicMerge(Json document, const Json& patch, const Definition* definition);
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,115 @@
+#include "server/kube/registry/object_body.h"
+
+#include "server/kube/custom/values.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/openapi/decode.h"
+#include "server/kube/registry/owners.h"
+#include "server/kube/resources/row_parts.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr size_t kMaxWarnings = 32;  // of one answer: headers are limited on the other side too
+
+StatusError CannotBeHandled(const ExpectedType& type, std::string_view why) {
+  return BadRequest(StrCat(type.kind, " in version ", Quoted(type.version),
+                           " cannot be handled as a ", type.kind, ": ", why));
+}
+
+Result<Done> CheckType(const ExpectedType& type, Json& body) {
+  for (const char* name : {"kind", "apiVersion"}) {
+    if (body.contains(name) && !body[name].is_string())
+      return BadRequest(StrCat("the object provided is unrecognized (must be of type ", type.kind,
+                               "): couldn't get version/kind; json parse error: ",
+                               "json: cannot unmarshal into Go struct field .", name,
+                               " of type string"));
+  }
+  const std::string kind = StringAt(body, {"kind"});
+  const std::string api_version = StringAt(body, {"apiVersion"});
+  if (!kind.empty() && kind != type.kind) {
+    const size_t slash = api_version.find('/');
+    const std::string version =
+        slash == std::string::npos ? api_version : api_version.substr(slash + 1);
+    return BadRequest(StrCat(kind, " in version ", Quoted(version.empty() ? type.version : version),
+                             " cannot be handled as a ", type.kind, ": converting (", kind,
+                             ") to (", type.kind, "): unknown conversion"));
+  }
+  if (!api_version.empty() && api_version != type.group_version())
+    return BadRequest(StrCat("the API version in the data (", api_version,
+                             ") does not match the expected API version (", type.group_version(),
+                             ")"));
+  body["kind"] = type.kind;
+  body["apiVersion"] = type.group_version();
+  return Done{};
+}
+
+void AddUnknownField(StrictProblems& problems, std::string_view path) {
+  if (problems.messages.size() < kMaxStrictProblems)
+    problems.messages.push_back(StrCat("unknown field ", Quoted(path)));
+}
+
+// Metadata is typed as everybody's; the rest is the definition's to describe.
+Result<Done> DecodeCustom(const ExpectedType& type, Json& body, StrictProblems& problems) {
+  if (const auto metadata = body.find("metadata"); metadata != body.end()) {
+    Json outer = {{"metadata", std::move(*metadata)}};
+    const Definition* everybody = BuiltInSchema().FindByKind("", "v1", "ConfigMap");
+    if (absl::Status status = DecodeObject(*everybody, outer, &problems); !status.ok())
+      return CannotBeHandled(type, std::string(status.message()));
+    body["metadata"] = outer.value("metadata", Json::object());
+  }
+  std::vector<std::string> unknown;
+  PruneCustomObject(*type.shape->schema, body, &unknown);
+  for (const std::string& path : unknown) AddUnknownField(problems, path);
+  // managedFields mirror each field this much deeper, and the stored object must stay readable.
+  constexpr int kManagedFieldsDepth = 6;
+  for (const auto& [name, value] : body.items()) {
+    if (name != "metadata" && MeasureJson(value).depth + kManagedFieldsDepth > kMaxJsonDepth)
+      return CannotBeHandled(type, "exceeded max depth");
+  }
+  return Done{};
+}
+
+}  // namespace
+
+ExpectedType TypeOf(const Resource& resource, const Schema& schema) {
+  const Definition* definition =
+      resource.shape == nullptr ? schema.Find(resource.definition) : resource.shape->merge.get();
+  return {resource.group, resource.version, resource.kind, definition, resource.shape.get()};
+}
+
+Result<Json> DecodeAs(const ExpectedType& type, Json body, FieldValidation validation,
+                      StrictProblems problems, std::vector<std::string>& warnings) {
+  if (!body.is_object())
+    return BadRequest(StrCat("the object provided is unrecognized (must be of type ", type.kind,
+                             "): couldn't get version/kind; json parse error: json: cannot "
+                             "unmarshal into Go value of type struct"));
+  KUBE_RETURN_IF_ERROR(CheckType(type, body));
+  if (type.shape == nullptr && type.definition != nullptr) {
+    if (absl::Status status = DecodeObject(*type.definition, body, &problems); !status.ok())
+      return CannotBeHandled(type, std::string(status.message()));
+  }
+  if (type.shape != nullptr) KUBE_RETURN_IF_ERROR(DecodeCustom(type, body, problems));
+  if (validation == FieldValidation::kStrict && !problems.empty())
+    return CannotBeHandled(type, problems.StrictError());
+  for (const std::vector<std::string>* list : {&problems.yaml, &problems.messages}) {
+    for (const std::string& each : *list) {
+      if (validation == FieldValidation::kWarn && warnings.size() < kMaxWarnings)
+        warnings.push_back(each);
+    }
+  }
+  if (!body["metadata"].is_object()) body["metadata"] = Json::object();
+  return body;
+}
+
+Result<Json> DecodeChanged(const Resource& resource, Json object) {
+  std::vector<std::string> ignored;
+  // That list is the server's, and may be a text yet.
+  Json owners = At(object, {"metadata"}).is_object() ? TakeOwners(object) : Json();
+  KUBE_ASSIGN_OR_RETURN(Json decoded, DecodeAs(TypeOf(resource, BuiltInSchema()), std::move(object),
+                                               FieldValidation::kIgnore, {}, ignored));
+  PutOwners(decoded, std::move(owners));
+  resource.set_defaults(decoded);
+  return decoded;
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,256 @@
+#include "server/kube/response/list_body.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/byte_codec.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/openapi/json_scan.h"
+#include "server/kube/openapi/protobuf_objects.h"
+#include "server/kube/openapi/transcoder.h"
+#include "server/kube/request/yaml_text.h"
+#include "server/kube/response/object_messages.h"
+#include "server/kube/response/object_text.h"
+#include "server/kube/response/table.h"
+#include "server/kube/storage/stored_form.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// A part of a string is shared when to copy it costs more than to look after it.
+constexpr size_t kWorthSharing = 1024;
+// What is copied is cut into pieces, so that it does not move as it grows.
+constexpr size_t kMostText = size_t{64} << 10;
+
+bool IsMetadata(Transform transform) {
+  return transform == Transform::kPartial || transform == Transform::kPartialList;
+}
+
+// All but metadata and items.
+Json HeadOf(const Resource& resource, const ResponseForm& form) {
+  if (form.transform == Transform::kTable) {
+    Json table = EmptyTable(resource, form, true);
+    table.erase("rows");
+    table.erase("metadata");
+    return table;
+  }
+  if (IsMetadata(form.transform))
+    return {{"kind", "PartialObjectMetadataList"},
+            {"apiVersion", StrCat("meta.k8s.io/", form.meta_version)}};
+  return {{"kind", resource.ListKind()}, {"apiVersion", resource.group_version()}};
+}
+
+std::string_view ItemsName(const ResponseForm& form) {
+  return form.transform == Transform::kTable ? "rows" : "items";
+}
+
+class JsonList final : public ListBody {
+ public:
+  JsonList(const Resource& resource, const ResponseForm& form, absl::Time now)
+      : resource_(resource), form_(form), object_text_(resource, form, now) {}
+
+  void Begin(size_t /*size*/) override {
+    count_ = 0;
+    Drop();
+    Append(Dump(HeadOf(resource_, form_)), 0);
+    // The object goes on.
+    text_.resize(text_.size() - (form_.pretty ? 2 : 1));
+    Next(1);
+    StrAppend(&text_, Quoted(ItemsName(form_)), form_.pretty ? ": [" : ":[");
+  }
+
+  Result<Done> Add(const kv::EncodedKeyValue& encoded, const kv::KeyValueView& pair,
+                   const Json* object) override {
+    if (count_++ > 0) text_ += ',';
+    if (!form_.pretty) return AddCompact(encoded, pair, object);
+    std::string item;
+    KUBE_RETURN_IF_ERROR(object_text_.AppendItem(pair, object, item));
+    NewLine(2);
+    AppendPrettyJson(item, 2, text_);
+    return Done{};
+  }
+
+  void End(const Json& metadata) override {
+    if (count_ > 0) NewLine(1);
+    text_ += ']';
+    Next(1);
+    text_ += form_.pretty ? "\"metadata\": " : "\"metadata\":";
+    Append(Dump(metadata), 1);
+    NewLine(0);
+    text_ += '}';
+  }
+
+ private:
+  Result<Done> AddCompact(const kv::EncodedKeyValue& encoded, const kv::KeyValueView& pair,
+                          const Json* object) {
+    const std::string_view rest = object_text_.RestOfItem(pair);
+    if (rest.empty()) return object_text_.AppendItem(pair, object, text_);
+    AppendListItemHead(pair.mod_revision, text_);
+    AppendPart(encoded, rest);
+    return Done{};
+  }
+  void NewLine(size_t level) {
+    if (!form_.pretty) return;
+    text_ += '\n';
+    text_.append(2 * level, ' ');
+  }
+  void Next(size_t level) {
+    text_ += ',';
+    NewLine(level);
+  }
+  void Append(const std::string& json, int level) {
+    if (form_.pretty) {
+      AppendPrettyJson(json, level, text_);
+    } else {
+      text_ += json;
+    }
+  }
+
+  const Resource& resource_;
+  const ResponseForm& form_;
+  const ObjectText object_text_;
+  size_t count_ = 0;
+};
+
+class YamlList final : public ListBody {
+ public:
+  YamlList(const Resource& resource, const ResponseForm& form, absl::Time now)
+      : resource_(resource), form_(form), object_text_(resource, form, now) {}
+
+  void Begin(size_t /*size*/) override {
+    empty_ = true;
+    text_ = WriteYaml(HeadOf(resource_, form_));
+  }
+
+  Result<Done> Add(const kv::EncodedKeyValue& /*encoded*/, const kv::KeyValueView& pair,
+                   const Json* object) override {
+    if (std::exchange(empty_, false)) StrAppend(&text_, ItemsName(form_), ":\n");
+    std::string item;
+    KUBE_RETURN_IF_ERROR(object_text_.AppendItem(pair, object, item));
+    text_ += WriteYaml(Json::array({Json::parse(item, nullptr, false)}));
+    return Done{};
+  }
+
+  void End(const Json& metadata) override {
+    if (empty_) StrAppend(&text_, ItemsName(form_), ": []\n");
+    const Json rest = {{"metadata", metadata}};
+    text_ += WriteYaml(rest);
+  }
+
+ private:
+  const Resource& resource_;
+  const ResponseForm& form_;
+  const ObjectText object_text_;
+  bool empty_ = true;
+};
+
+class ProtobufList final : public ListBody {
+ public:
+  ProtobufList(const Resource& resource, const ResponseForm& form, kv::ValueCache& messages)
+      : messages_(resource, form, messages) {
+    const Json head = HeadOf(resource, form);
+    const std::string kind = head["kind"], version = head["apiVersion"];
+    head_ = ProtobufEnvelopeHead(version, kind);
+    list_ = FindProtobufKind(BuiltInSchema(), version, kind);
+  }
+
+  void Begin(size_t size) override {
+    Drop();
+    size_ = size;
+    if (size_ > 0) front_ = Head();
+  }
+
+  Result<Done> Add(const kv::EncodedKeyValue& /*encoded*/, const kv::KeyValueView& pair,
+                   const Json* /*object*/) override {
+    KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue message, messages_.Of(pair));
+    text_ += kItemTag;
+    base::AppendVarint(text_, message->size());
+    if (size_ > 0) {
+      AppendPart(message, *message);
+    } else {  // it is kept for a while: others have the same messages
+      bytes_.Append(std::exchange(text_, std::string()), message, *message);
+    }
+    return Done{};
+  }
+
+  // A message in pieces is read as one: here the list's metadata follow its items.
+  void End(const Json& metadata) override {
+    const Json rest = {{"metadata", metadata}};
+    std::string text = Dump(rest);
+    text_ += Transcoder().Message(*list_, text).value_or(std::string_view());
+    text_ += kProtobufEnvelopeEnd;
+    if (size_ > 0) return;
+    size_ = head_.size() + 1 + kLengthBytes + size();
+    front_ = Head();
+  }
+
+  bool needs_size() const override { return true; }
+
+ private:
+  static constexpr char kMessageTag = 0x12;  // field 2 of the envelope
+  static constexpr char kItemTag = 0x12;     // field 2 of a list
+  static constexpr size_t kLengthBytes = 5;
+
+  // The length in as many bytes as are counted for it: a varint may have zeros at its end.
+  std::string Head() const {
+    std::string head = head_;
+    head += kMessageTag;
+    size_t length = size_ - head_.size() - 1 - kLengthBytes - kProtobufEnvelopeEnd.size();
+    for (size_t i = 0; i < kLengthBytes; ++i, length >>= 7) {
+      const size_t more = i + 1 < kLengthBytes ? 0x80 : 0;
+      head += static_cast<char>((length & 0x7f) | more);
+    }
+    return head;
+  }
+
+  ObjectMessages messages_;
+  std::string head_;
+  const Definition* list_ = nullptr;
+  size_t size_ = 0;  // of all; 0: not known yet
+};
+
+}  // namespace
+
+void ListBody::AppendPart(const std::shared_ptr<const std::string>& whole, std::string_view part) {
+  if (part.size() < kWorthSharing && text_.size() < kMostText) {
+    text_ += part;
+    return;
+  }
+  bytes_.Append(std::exchange(text_, std::string()), whole, part);
+}
+
+net::ByteQueue ListBody::Take(size_t most_bytes) {
+  net::ByteQueue next;
+  next.Append(std::exchange(front_, std::string()));
+  const size_t grown = text_.size();
+  bytes_.Append(std::exchange(text_, std::string()));
+  if (grown > kWorthSharing) text_.reserve(grown);
+  next.Move(bytes_, most_bytes);
+  return next;
+}
+
+std::string ListBody::TakeAll() {
+  if (front_.empty() && bytes_.empty()) return std::exchange(text_, std::string());
+  net::ByteQueue all = Take(SIZE_MAX);
+  std::string joined;
+  all.Take(joined, all.size());
+  return joined;
+}
+
+void ListBody::Drop() {
+  front_.clear();
+  bytes_.Clear();
+  text_.clear();
+}
+
+std::unique_ptr<ListBody> ListBody::Create(const Resource& resource, const ResponseForm& form,
+                                           absl::Time now, kv::ValueCache& messages) {
+  if (form.encoding == Encoding::kYaml) return std::make_unique<YamlList>(resource, form, now);
+  if (form.encoding == Encoding::kProtobuf)
+    return std::make_unique<ProtobufList>(resource, form, messages);
+  return std::make_unique<JsonList>(resource, form, now);
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,60 @@
+// ListBody: the bytes of a List, a Table or a PartialObjectMetadataList, item by item, in JSON,
+// YAML or protobuf.
+//
+// What is known only at the end, `continue` and how many are left, stands behind the items: no form
+// minds the order, and nothing is moved or made twice for it. The bytes can be taken while the list
+// grows, so that it need never be whole. Protobuf alone wants its length in front, and keeps what
+// it has until that is known. What is large and stands somewhere already, in a stored pair or a
+// kept message (object_messages.h), is not copied but shared, all the way to the socket. Owner: one
+// list. Thread: the exchange's.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/time/time.h"
+#include "kv/types.h"
+#include "kv/value_cache.h"
+#include "net/byte_queue.h"
+#include "server/kube/meta/status_error.h"
+#include "server/kube/request/media.h"
+#include "server/kube/resources/resource.h"
+
+namespace pintle::server::kube {
+
+class ListBody {
+ public:
+  // All outlive it. `messages`: object_messages.h.
+  static std::unique_ptr<ListBody> Create(const Resource& resource, const ResponseForm& form,
+                                          absl::Time now, kv::ValueCache& messages);
+  virtual ~ListBody() = default;
+
+  // The first call. `size`: of all bytes from here to End, where that matters and is known; else 0.
+  virtual void Begin(size_t size) = 0;
+  // `pair` lies in `encoded`. `object`: the same, where it has been decoded already; or null.
+  virtual Result<Done> Add(const kv::EncodedKeyValue& encoded, const kv::KeyValueView& pair,
+                           const Json* object) = 0;
+  // `metadata`: the list's.
+  virtual void End(const Json& metadata) = 0;
+
+  // Nothing can be taken before End, but for what was begun with its size.
+  virtual bool needs_size() const { return false; }
+  // What there is and was not taken.
+  size_t size() const { return front_.size() + bytes_.size() + text_.size(); }
+  // About `most_bytes` of it, or all.
+  net::ByteQueue Take(size_t most_bytes);
+  std::string TakeAll();
+  void Drop();
+
+ protected:
+  // `part` lies in `whole`.
+  void AppendPart(const std::shared_ptr<const std::string>& whole, std::string_view part);
+
+  std::string front_;     // before all
+  net::ByteQueue bytes_;  // then this
+  std::string text_;      // then what is being written
+};
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,46 @@
+#include "server/kube/response/object_messages.h"
+
+#include <memory>
+#include <utility>
+
+#include "base/hash64.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/openapi/protobuf_objects.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// Of two keys that were written at one revision.
+constexpr uint64_t kKeyBits = (uint64_t{1} << 48) - 1;
+
+}  // namespace
+
+ObjectMessages::ObjectMessages(const Resource& resource, const ResponseForm& form,
+                               kv::ValueCache& kept)
+    : api_version_(form.transform == Transform::kNone ? resource.group_version()
+                                                      : StrCat("meta.k8s.io/", form.meta_version)),
+      kind_(form.transform == Transform::kNone ? resource.kind : "PartialObjectMetadata"),
+      text_(resource, form, absl::Time()),
+      definition_(FindProtobufKind(BuiltInSchema(), api_version_, kind_)),
+      seed_(base::Hash64(StrCat(resource.group_version(), kind_), 0)),
+      kept_(kept) {}
+
+Result<kv::EncodedKeyValue> ObjectMessages::Of(const kv::KeyValueView& pair) {
+  const auto key = static_cast<int64_t>(base::Hash64(pair.key, seed_) & kKeyBits);
+  const kv::Revision place = {pair.mod_revision, key};
+  if (kv::EncodedKeyValue known = kept_.Get(place)) return known;
+  json_.clear();
+  KUBE_RETURN_IF_ERROR(text_.AppendItem(pair, nullptr, json_));
+  const std::optional<std::string_view> message = transcoder_.Message(*definition_, json_);
+  if (!message) return InternalError(StrCat("unable to decode the value of ", pair.key));
+  auto made = std::make_shared<const std::string>(*message);
+  kept_.Put(place, made);
+  return kv::EncodedKeyValue(std::move(made));
+}
+
+Result<std::string> ObjectMessages::EnvelopeOf(const kv::KeyValueView& pair) {
+  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue message, Of(pair));
+  return ProtobufEnvelope(api_version_, kind_, *message);
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,42 @@
+// ObjectMessages: stored objects as protobuf messages, whole or their metadata, for one list or
+// watch.
+//
+// What was made is kept, by key and revision, for whoever asks next: a list asks twice, as its
+// length stands in front, and a hundred informers that start together ask for the same. Owner: the
+// list or the watch; `kept` is FaceContext's and bounds the bytes. Thread: the exchange's.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "kv/types.h"
+#include "kv/value_cache.h"
+#include "server/kube/meta/status_error.h"
+#include "server/kube/openapi/transcoder.h"
+#include "server/kube/request/media.h"
+#include "server/kube/resources/resource.h"
+#include "server/kube/response/object_text.h"
+
+namespace pintle::server::kube {
+
+class ObjectMessages {
+ public:
+  // The kind has such a form (FindProtobufKind). All outlive this.
+  ObjectMessages(const Resource& resource, const ResponseForm& form, kv::ValueCache& kept);
+
+  // `pair` is as it was written: its mod_revision belongs to this very value. Never null.
+  Result<kv::EncodedKeyValue> Of(const kv::KeyValueView& pair);
+  // The same in its envelope.
+  Result<std::string> EnvelopeOf(const kv::KeyValueView& pair);
+
+ private:
+  const std::string api_version_, kind_;  // as the client is told
+  const ObjectText text_;
+  const Definition* const definition_;
+  const uint64_t seed_;  // tells one form of an object from another
+  kv::ValueCache& kept_;
+  Transcoder transcoder_;
+  std::string json_;
+};
+
+}  // namespace pintle::server::kube

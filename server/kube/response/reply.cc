@@ -1,0 +1,50 @@
+#include "server/kube/response/reply.h"
+
+#include "server/kube/meta/text.h"
+#include "server/kube/openapi/json_scan.h"
+#include "server/kube/openapi/protobuf_objects.h"
+#include "server/kube/request/yaml_text.h"
+#include "server/kube/storage/stored_form.h"
+
+namespace pintle::server::kube {
+
+net::Headers Reply::MakeHeaders(std::string_view content_type) const {
+  net::Headers headers;
+  headers.Add("content-type", std::string(content_type));
+  headers.Add("cache-control", "no-cache, private");
+  for (const std::string& warning : warnings)
+    headers.Add("warning", StrCat("299 - ", Quoted(warning)));
+  return headers;
+}
+
+void Reply::SendBytes(int status, std::string_view content_type, std::string body) const {
+  exchange->Respond(status, MakeHeaders(content_type), std::move(body));
+}
+
+Reply::Body Reply::Encode(std::string json) const {
+  if (encoding == Encoding::kYaml) return {kYamlType, WriteYaml(Json::parse(json, nullptr, false))};
+  if (encoding == Encoding::kProtobuf) {
+    absl::StatusOr<std::string> encoded = EncodeProtobuf(BuiltInSchema(), json);
+    if (encoded.ok()) return {kProtobufType, *std::move(encoded)};
+  }
+  if (!pretty) return {kJsonType, std::move(json)};
+  std::string text;
+  AppendPrettyJson(json, 0, text);
+  return {kJsonType, std::move(text)};
+}
+
+void Reply::Send(int status, const Json& body) const { SendText(status, Dump(body)); }
+
+void Reply::SendText(int status, std::string json) const {
+  Body encoded = Encode(std::move(json));
+  SendBytes(status, encoded.content_type, std::move(encoded.bytes));
+}
+
+void Reply::SendError(const StatusError& error) const {
+  Body encoded = Encode(Dump(error.ToJson()));
+  net::Headers headers = MakeHeaders(encoded.content_type);
+  if (error.retry_after_seconds > 0) headers.Add("retry-after", StrCat(error.retry_after_seconds));
+  exchange->Respond(error.code, std::move(headers), std::move(encoded.bytes));
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,54 @@
+// Encryption: which kinds are stored encrypted, and with which keys, as an EncryptionConfiguration
+// of kube-apiserver says (kubernetes.io/docs/tasks/administer-cluster/encrypt-data).
+//
+// The configuration can be replaced while requests are served; each read and each write rests on
+// one of them. Owner: whoever reads the file, and the façade. Any thread.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "kv/guarded.h"
+#include "server/kube/storage/encryption/value_keys.h"
+
+namespace pintle::server::kube {
+
+struct GroupResource {
+  std::string group;     // "" for core; "*": any
+  std::string resource;  // "secrets"; "*": any
+  friend auto operator<=>(const GroupResource&, const GroupResource&) = default;
+};
+
+class EncryptionRules {
+ public:
+  // YAML or JSON. INVALID_ARGUMENT, UNIMPLEMENTED: one line that names the field; no secrets.
+  static absl::StatusOr<EncryptionRules> Parse(std::string_view text);  // encryption_config.cc
+
+  // For what is stored at `key`, or in a range that begins there. Null: it is stored as it is.
+  const ValueKeys* For(std::string_view key) const;
+
+ private:
+  std::map<GroupResource, ValueKeys> keys_;
+};
+
+class Encryption {
+ public:
+  using RulesPtr = std::shared_ptr<const EncryptionRules>;
+
+  explicit Encryption(EncryptionRules rules)
+      : rules_(std::make_shared<const EncryptionRules>(std::move(rules))) {}
+
+  void Replace(EncryptionRules rules);
+  RulesPtr rules() const {
+    return rules_.With([](const RulesPtr& rules) { return rules; });
+  }
+
+ private:
+  kv::Guarded<RulesPtr> rules_;
+};
+
+}  // namespace pintle::server::kube

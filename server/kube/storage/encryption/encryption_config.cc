@@ -1,0 +1,219 @@
+// EncryptionConfiguration, from its text to rules. Whatever is not understood is refused: a field
+// that is passed over may be the one that was to encrypt something.
+#include <algorithm>
+#include <initializer_list>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "base/status_macros.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/request/media.h"
+#include "server/kube/storage/encryption/encryption.h"
+
+namespace pintle::server::kube {
+namespace {
+
+absl::Status Wrong(std::string_view where, std::string_view why) {
+  return absl::InvalidArgumentError(StrCat(where, ": ", why));
+}
+
+// `where` is an object with no other fields than these; a field without a value is as good as none.
+absl::Status CheckFields(const std::string& where, Json& object,
+                         std::initializer_list<std::string_view> known) {
+  if (!object.is_object()) return Wrong(where, "is no object");
+  for (auto it = object.begin(); it != object.end();) {
+    if (std::find(known.begin(), known.end(), it.key()) == known.end())
+      return Wrong(where, StrCat("unknown field ", Quoted(it.key())));
+    it = it->is_null() ? object.erase(it) : std::next(it);
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Json> ListAt(const std::string& where, const Json& object, const char* name) {
+  const auto found = object.find(name);
+  if (found == object.end() || (found->is_array() && found->empty()))
+    return Wrong(where, StrCat("at least one of ", name, " is required"));
+  if (!found->is_array()) return Wrong(StrCat(where, ".", name), "is no list");
+  return *found;
+}
+
+std::string TextOf(const Json& object, const char* name) {
+  const auto found = object.find(name);
+  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
+}
+
+struct ProviderSort {
+  std::string_view name;
+  std::string_view prefix;
+  std::string_view no_key;
+  std::initializer_list<size_t> key_bytes;
+  std::string_view wanted_bytes;
+  std::unique_ptr<const crypto::ValueCipher> (*make)(std::string key);
+};
+
+const ProviderSort kSorts[] = {
+    {"aesgcm",
+     "k8s:enc:aesgcm:v1:",
+     "no matching key was found for the provided AES transformer",
+     {16, 24, 32},
+     "16, 24 or 32",
+     crypto::MakeAesGcm},
+    {"aescbc",
+     "k8s:enc:aescbc:v1:",
+     "no matching key was found for the provided AES transformer",
+     {16, 24, 32},
+     "16, 24 or 32",
+     crypto::MakeAesCbc},
+    {"secretbox",
+     "k8s:enc:secretbox:v1:",
+     "no matching key was found for the provided Secretbox transformer",
+     {32},
+     "32",
+     crypto::MakeSecretbox},
+};
+
+// The message never has the secret.
+absl::StatusOr<ValueProvider::Key> KeyOf(const std::string& where, Json object,
+                                         const ProviderSort& sort) {
+  PINTLE_RETURN_IF_ERROR(CheckFields(where, object, {"name", "secret"}));
+  const std::string name = TextOf(object, "name");
+  if (name.empty()) return Wrong(StrCat(where, ".name"), "is required");
+  std::string packed = TextOf(object, "secret"), secret;
+  if (packed.empty()) return Wrong(StrCat(where, ".secret"), "is required");
+  std::erase_if(packed, [](char c) { return c == '\n' || c == '\r'; });
+  if (packed.size() % 4 != 0 || !absl::Base64Unescape(packed, &secret))
+    return Wrong(StrCat(where, ".secret"), "is not base64");
+  if (std::find(sort.key_bytes.begin(), sort.key_bytes.end(), secret.size()) ==
+      sort.key_bytes.end())
+    return Wrong(StrCat(where, ".secret"),
+                 StrCat("is a key of ", secret.size(), " bytes, want ", sort.wanted_bytes));
+  return ValueProvider::Key{StrCat(name, ":"), sort.make(std::move(secret))};
+}
+
+absl::StatusOr<ValueProvider> ProviderOf(const std::string& where, Json object) {
+  PINTLE_RETURN_IF_ERROR(
+      CheckFields(where, object, {"aesgcm", "aescbc", "secretbox", "identity", "kms"}));
+  if (object.size() != 1)
+    return Wrong(where, "want one of identity, aesgcm, aescbc, secretbox in each element");
+  const std::string name = object.begin().key();
+  const std::string inner = StrCat(where, ".", name);
+  Json& settings = *object.begin();
+  if (name == "kms")
+    return absl::UnimplementedError(
+        StrCat(inner, " is unimplemented: use secretbox, aescbc or aesgcm"));
+  ValueProvider provider;
+  if (name == "identity") {
+    PINTLE_RETURN_IF_ERROR(CheckFields(inner, settings, {}));
+    return provider;
+  }
+  const ProviderSort& sort = *std::ranges::find(kSorts, name, &ProviderSort::name);
+  provider.prefix = sort.prefix;
+  provider.no_key = sort.no_key;
+  PINTLE_RETURN_IF_ERROR(CheckFields(inner, settings, {"keys"}));
+  PINTLE_ASSIGN_OR_RETURN(const Json keys, ListAt(inner, settings, "keys"));
+  for (size_t i = 0; i < keys.size(); ++i) {
+    PINTLE_ASSIGN_OR_RETURN(ValueProvider::Key key,
+                            KeyOf(StrCat(inner, ".keys[", i, "]"), keys[i], sort));
+    provider.keys.push_back(std::move(key));
+  }
+  return provider;
+}
+
+// "secrets", "deployments.apps", "*." (all of core), "*.apps", "*.*".
+absl::StatusOr<GroupResource> KindOf(const std::string& where, const Json& value) {
+  if (!value.is_string() || value.get_ref<const std::string&>().empty())
+    return Wrong(where, "is no resource");
+  const std::string text = value;
+  if (Lower(text) != text) return Wrong(where, StrCat(text, ": want small letters"));
+  if (text == "*") return Wrong(where, "want '*.' for all of the core group, or '*.*' for all");
+  if (text == "apiserveripinfo" || text == "serviceipallocations" ||
+      text == "servicenodeportallocations")
+    return Wrong(where, StrCat(text, " cannot be encrypted"));
+  const size_t dot = std::min(text.find('.'), text.size());
+  GroupResource kind{text.substr(std::min(dot + 1, text.size())), text.substr(0, dot)};
+  if (kind.group == "events.k8s.io") return Wrong(where, "events are stored as 'events'");
+  if (kind.group == "extensions") return Wrong(where, "there is no group 'extensions' any more");
+  if (kind.group == "*" && kind.resource != "*")
+    return Wrong(where, StrCat(text, ": one resource cannot be named for all groups"));
+  return kind;
+}
+
+std::string NameOf(const GroupResource& kind) {
+  return kind.group.empty() && kind.resource != "*" ? kind.resource
+                                                    : StrCat(kind.resource, ".", kind.group);
+}
+
+bool Covers(const GroupResource& rule, const GroupResource& kind) {
+  return rule.resource == "*" && (rule.group == "*" || rule.group == kind.group);
+}
+
+// Within one list each says something that the others do not.
+absl::StatusOr<std::vector<GroupResource>> KindsOf(const std::string& where, const Json& list) {
+  std::vector<GroupResource> kinds;
+  for (size_t i = 0; i < list.size(); ++i) {
+    PINTLE_ASSIGN_OR_RETURN(const GroupResource kind, KindOf(StrCat(where, "[", i, "]"), list[i]));
+    for (const GroupResource& other : kinds) {
+      if (other == kind) return Wrong(where, StrCat(NameOf(kind), " is there twice"));
+      if (Covers(other, kind) || Covers(kind, other))
+        return Wrong(where, StrCat(NameOf(other), " and ", NameOf(kind), " overlap"));
+    }
+    kinds.push_back(kind);
+  }
+  return kinds;
+}
+
+// Also as it was called in Kubernetes 1.7 to 1.12.
+bool IsEncryptionConfiguration(const Json& document) {
+  const std::string kind = TextOf(document, "kind"), version = TextOf(document, "apiVersion");
+  return (kind == "EncryptionConfiguration" && version == "apiserver.config.k8s.io/v1") ||
+         (kind == "EncryptionConfig" && version == "v1");
+}
+
+absl::StatusOr<Json> ReadDocument(std::string_view text) {
+  StrictProblems problems;
+  Result<Json> document = ParseYaml(text, &problems);
+  if (!document.ok()) return absl::InvalidArgumentError(document.error().message);
+  if (document->is_null()) return absl::InvalidArgumentError("the file is empty");
+  if (!problems.empty())
+    return absl::InvalidArgumentError(problems.yaml.empty() ? problems.messages.front()
+                                                            : problems.yaml.front());
+  if (!document->is_object() || !IsEncryptionConfiguration(*document))
+    return absl::InvalidArgumentError(
+        "want kind: EncryptionConfiguration and apiVersion: apiserver.config.k8s.io/v1");
+  PINTLE_RETURN_IF_ERROR(CheckFields("the file", *document, {"kind", "apiVersion", "resources"}));
+  return *std::move(document);
+}
+
+}  // namespace
+
+absl::StatusOr<EncryptionRules> EncryptionRules::Parse(std::string_view text) {
+  PINTLE_ASSIGN_OR_RETURN(const Json document, ReadDocument(text));
+  PINTLE_ASSIGN_OR_RETURN(Json all, ListAt("the file", document, "resources"));
+  EncryptionRules rules;
+  for (size_t i = 0; i < all.size(); ++i) {
+    const std::string where = StrCat("resources[", i, "]");
+    PINTLE_RETURN_IF_ERROR(CheckFields(where, all[i], {"resources", "providers"}));
+    PINTLE_ASSIGN_OR_RETURN(const Json resources, ListAt(where, all[i], "resources"));
+    PINTLE_ASSIGN_OR_RETURN(const std::vector<GroupResource> kinds,
+                            KindsOf(StrCat(where, ".resources"), resources));
+    PINTLE_ASSIGN_OR_RETURN(const Json listed, ListAt(where, all[i], "providers"));
+    std::vector<ValueProvider> providers;
+    for (size_t j = 0; j < listed.size(); ++j) {
+      PINTLE_ASSIGN_OR_RETURN(ValueProvider provider,
+                              ProviderOf(StrCat(where, ".providers[", j, "]"), listed[j]));
+      providers.push_back(std::move(provider));
+    }
+    for (const GroupResource& kind : kinds) {
+      for (const auto& [earlier, keys] : rules.keys_) {
+        if (Covers(earlier, kind))
+          return Wrong(where, StrCat("resource ", Quoted(NameOf(kind)),
+                                     " is masked by earlier rule ", Quoted(NameOf(earlier))));
+      }
+      const auto [place, is_new] = rules.keys_.try_emplace(kind, providers);
+      if (!is_new) place->second.Append(providers);
+    }
+  }
+  return rules;
+}
+
+}  // namespace pintle::server::kube

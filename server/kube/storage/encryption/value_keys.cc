@@ -1,0 +1,88 @@
+#include "server/kube/storage/encryption/value_keys.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/kube/meta/text.h"
+#include "server/kube/openapi/protobuf_objects.h"
+#include "server/kube/storage/stored_form.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// One reason as it is, several in brackets; each of them once.
+absl::Status Refusal(const std::vector<std::string>& reasons) {
+  std::vector<std::string> known;
+  for (const std::string& reason : reasons) {
+    if (std::find(known.begin(), known.end(), reason) == known.end()) known.push_back(reason);
+  }
+  return absl::InvalidArgumentError(known.size() == 1 ? known.front()
+                                                      : StrCat("[", Join(known, ", "), "]"));
+}
+
+// AES-CBC takes one in 256 wrong keys for right, by the padding, and gives noise. One in 256 of
+// that begins like JSON, so the end and what is between count, too.
+bool MayBeObject(std::string_view value) {
+  if (value.starts_with(kProtobufMagic)) return true;
+  const std::string_view text = Trim(value);
+  return text.starts_with('{') && text.ends_with('}') &&
+         std::none_of(text.begin(), text.end(), [](char c) {
+           return static_cast<unsigned char>(c) < ' ' && c != '\t' && c != '\n' && c != '\r';
+         });
+}
+
+absl::StatusOr<ValueKeys::Opened> OpenWith(const ValueProvider& provider, std::string_view stored,
+                                           std::string_view place) {
+  std::vector<std::string> reasons;
+  for (const ValueProvider::Key& key : provider.keys) {
+    if (!stored.starts_with(key.prefix)) continue;
+    absl::StatusOr<std::string> value =
+        key.cipher->Decrypt(stored.substr(key.prefix.size()), place);
+    if (value.ok() && MayBeObject(*value))
+      return ValueKeys::Opened{*std::move(value), &key != &provider.keys.front()};
+    reasons.emplace_back(value.ok() ? "invalid padding on input"
+                                    : std::string(value.status().message()));
+  }
+  if (reasons.empty()) reasons.push_back(provider.no_key);
+  return Refusal(reasons);
+}
+
+}  // namespace
+
+ValueKeys::ValueKeys(std::vector<ValueProvider> providers) : providers_(std::move(providers)) {}
+
+void ValueKeys::Append(const std::vector<ValueProvider>& more) {
+  providers_.insert(providers_.end(), more.begin(), more.end());
+}
+
+std::string ValueKeys::Seal(std::string value, std::string_view place) const {
+  const ValueProvider& provider = providers_.front();
+  if (provider.keys.empty()) return value;
+  const ValueProvider::Key& key = provider.keys.front();
+  return StrCat(provider.prefix, key.prefix, key.cipher->Encrypt(value, place));
+}
+
+absl::StatusOr<ValueKeys::Opened> ValueKeys::Open(std::string_view stored,
+                                                  std::string_view place) const {
+  std::vector<std::string> reasons;
+  for (const ValueProvider& provider : providers_) {
+    const bool is_first = &provider == &providers_.front();
+    if (provider.keys.empty()) {
+      if (!IsSealed(stored)) return Opened{std::string(stored), !is_first};
+      continue;
+    }
+    if (!stored.starts_with(provider.prefix)) continue;
+    // Two providers may be of one sort, the new key's and the old one's: each has its turn.
+    absl::StatusOr<Opened> opened =
+        OpenWith(provider, stored.substr(provider.prefix.size()), place);
+    if (opened.ok()) {
+      opened->is_stale = opened->is_stale || !is_first;
+      return opened;
+    }
+    reasons.emplace_back(opened.status().message());
+  }
+  if (reasons.empty()) reasons.emplace_back("no matching prefix found");
+  return Refusal(reasons);
+}
+
+}  // namespace pintle::server::kube

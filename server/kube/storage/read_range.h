@@ -1,0 +1,17 @@
+// ReadRange: several objects of a view at once, for plans that must know their neighbours.
+// For ranges that are small by nature (the budgets of a namespace); lists go page by page
+// (list.cc). Pure; any thread.
+#pragma once
+
+#include <vector>
+
+#include "kv/read_view.h"
+#include "server/kube/storage/stored_form.h"
+
+namespace pintle::server::kube {
+
+// Sorted by key.
+Result<std::vector<Stored>> ReadRange(const kv::ReadView& view, const Resource& resource,
+                                      kv::KeyRange range);
+
+}  // namespace pintle::server::kube

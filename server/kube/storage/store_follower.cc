@@ -1,0 +1,95 @@
+#include "server/kube/storage/store_follower.h"
+
+#include <utility>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/time/clock.h"
+#include "server/kube/storage/stored_form.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr size_t kFollowedBytes = size_t{1} << 20;  // of events at a time
+constexpr int64_t kFollowedPage = 500;              // pairs
+constexpr int64_t kSealedNanoseconds = 1'000'000'000;
+
+}  // namespace
+
+StoreFollower::StoreFollower(replica::LocalMember& member, kv::KeyRange range, Listener listener)
+    : member_(member), range_(std::move(range)), listener_(std::move(listener)) {}
+
+void StoreFollower::CatchUp() {
+  // Before the store can be believed nothing is known.
+  if (!has_news() || !member_.store_usable()) return;
+  has_news_.store(false, std::memory_order_release);
+  // A listener that throws has missed changes: the next request reloads instead of trusting it.
+  absl::Cleanup reload_later = [this] {
+    subscription_.reset();
+    has_news_.store(true, std::memory_order_release);
+  };
+  const bool current = (subscription_ != nullptr && !WantsSealed() && TakeEvents()) || Load();
+  if (current) std::move(reload_later).Cancel();
+}
+
+bool StoreFollower::WantsSealed() const {
+  const int64_t sealed_at = sealed_at_.load(std::memory_order_relaxed);
+  return sealed_at != 0 && absl::GetCurrentTimeNanos() - sealed_at >= kSealedNanoseconds;
+}
+
+void StoreFollower::Put(const kv::KeyValueView& pair) {
+  if (IsSealed(pair.value))
+    sealed_at_.store(absl::GetCurrentTimeNanos(), std::memory_order_relaxed);
+  listener_.put(pair);
+}
+
+bool StoreFollower::TellAll(const kv::ReadView& view) {
+  listener_.forget();
+  sealed_at_.store(0, std::memory_order_relaxed);
+  kv::RangeRequest request;
+  request.range = range_;
+  request.limit = kFollowedPage;
+  for (bool more = true; more;) {
+    const absl::StatusOr<kv::RangeResult> page = view.Range(request);
+    if (!page.ok()) return false;
+    for (const kv::EncodedKeyValue& each : page->kvs) {
+      kv::KeyValueView pair;
+      if (!kv::ParseKeyValue(*each, pair)) return false;
+      Put(pair);
+      request.range.key = std::string(pair.key) + '\0';
+    }
+    more = page->more;
+  }
+  return true;
+}
+
+bool StoreFollower::Load() {
+  const std::shared_ptr<const kv::ReadView> view = member_.view();
+  if (!TellAll(*view)) return false;
+  watch::SubscribeOptions options;
+  options.range = range_;
+  options.start_revision = view->revision() + 1;
+  int64_t revision = 0;
+  subscription_ = member_.hub().Subscribe(
+      std::move(options), [this] { has_news_.store(true, std::memory_order_release); }, revision);
+  return true;
+}
+
+bool StoreFollower::TakeEvents() {
+  for (bool more = true; more;) {
+    const watch::Batch batch = subscription_->Next(kFollowedBytes);
+    if (batch.compacted || !batch.error.ok()) return false;
+    for (const watch::Delivered& delivered : batch.events) {
+      const kv::Event& event = *delivered.event;
+      kv::KeyValueView pair;
+      if (event.type == kv::EventType::kDelete) {
+        listener_.remove(event.key);
+      } else if (event.kv != nullptr && kv::ParseKeyValue(*event.kv, pair)) {
+        Put(pair);
+      }
+    }
+    more = batch.more;
+  }
+  return true;
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,114 @@
+#include "server/kube/storage/store_txn.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/byte_codec.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// Field numbers of proto/etcd/rpc.proto.
+constexpr uint32_t kTxnCompare = 1, kTxnSuccess = 2;
+constexpr uint32_t kCompareTarget = 2, kCompareKey = 3, kCompareModRevision = 6;
+constexpr uint64_t kTargetMod = 2;
+constexpr uint32_t kOpPut = 2, kOpDeleteRange = 3;
+constexpr uint32_t kPutKey = 1, kPutValue = 2, kPutLease = 3;
+constexpr uint32_t kDeleteKey = 1;
+constexpr uint32_t kGrantTtl = 1, kGrantId = 2;
+constexpr uint32_t kCompactionRevision = 1;
+
+std::string EncodeGuard(const StoreTxn::Guard& guard) {
+  std::string out;
+  base::AppendVarintField(out, kCompareTarget, kTargetMod);
+  base::AppendBytesField(out, kCompareKey, guard.key);
+  // Zero is written too: it is a oneof's value, and "must not exist" is said by it.
+  base::AppendVarint(out, kCompareModRevision << 3);
+  base::AppendVarint(out, static_cast<uint64_t>(guard.mod_revision));
+  return out;
+}
+
+// Nothing: the operation is no put.
+std::optional<StoreTxn::Put> DecodePut(std::string_view op) {
+  base::ByteReader operations(op);
+  base::WireField field;
+  if (!base::NextField(operations, field) || field.number != kOpPut) return std::nullopt;
+  base::ByteReader fields(field.bytes);
+  StoreTxn::Put put;
+  while (base::NextField(fields, field)) {
+    if (field.number == kPutKey) put.key = field.bytes;
+    if (field.number == kPutValue) put.value = field.bytes;
+    if (field.number == kPutLease) put.lease = kv::LeaseId(static_cast<int64_t>(field.integer));
+  }
+  return put;
+}
+
+std::string EncodePut(const StoreTxn::Put& put) {
+  std::string message;
+  message.reserve(put.key.size() + put.value.size() + 32);
+  base::AppendBytesField(message, kPutKey, put.key);
+  base::AppendBytesField(message, kPutValue, put.value);
+  base::AppendVarintField(message, kPutLease, static_cast<uint64_t>(put.lease.value()));
+  std::string op;
+  base::AppendMessageField(op, kOpPut, message);
+  return op;
+}
+
+}  // namespace
+
+void StoreTxn::Add(StoreTxn other) {
+  std::move(other.guards.begin(), other.guards.end(), std::back_inserter(guards));
+  std::move(other.puts.begin(), other.puts.end(), std::back_inserter(puts));
+  std::move(other.deletes.begin(), other.deletes.end(), std::back_inserter(deletes));
+}
+
+std::string EncodeTxn(const StoreTxn& txn) {
+  std::string out;
+  for (const StoreTxn::Guard& guard : txn.guards)
+    base::AppendMessageField(out, kTxnCompare, EncodeGuard(guard));
+  for (const StoreTxn::Put& put : txn.puts)
+    base::AppendMessageField(out, kTxnSuccess, EncodePut(put));
+  for (const std::string& key : txn.deletes) {
+    std::string message, op;
+    base::AppendBytesField(message, kDeleteKey, key);
+    base::AppendMessageField(op, kOpDeleteRange, message);
+    base::AppendMessageField(out, kTxnSuccess, op);
+  }
+  return out;
+}
+
+std::string ChangeValues(std::string txn, const ChangeValue& change) {
+  std::string out;
+  size_t copied = 0;
+  base::ByteReader reader(txn);
+  base::WireField field;
+  for (size_t begin = 0; base::NextField(reader, field);
+       begin = txn.size() - reader.rest().size()) {
+    std::optional<StoreTxn::Put> put;
+    if (field.number == kTxnSuccess) put = DecodePut(field.bytes);
+    std::optional<std::string> value = put ? change(*put) : std::nullopt;
+    if (!value) continue;
+    put->value = *std::move(value);
+    out.append(txn, copied, begin - copied);
+    base::AppendMessageField(out, kTxnSuccess, EncodePut(*put));
+    copied = txn.size() - reader.rest().size();
+  }
+  if (copied == 0) return txn;
+  return out.append(txn, copied);
+}
+
+std::string EncodeLeaseGrant(kv::LeaseId id, int64_t ttl_seconds) {
+  std::string out;
+  base::AppendVarintField(out, kGrantTtl, static_cast<uint64_t>(ttl_seconds));
+  base::AppendVarintField(out, kGrantId, static_cast<uint64_t>(id.value()));
+  return out;
+}
+
+std::string EncodeCompaction(int64_t revision) {
+  std::string out;
+  base::AppendVarintField(out, kCompactionRevision, static_cast<uint64_t>(revision));
+  return out;
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,203 @@
+#include "server/kube/storage/stored_form.h"
+
+#include <utility>
+
+#include "server/kube/handlers/conversions.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/openapi/decode.h"
+#include "server/kube/openapi/protobuf_objects.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr std::string_view kMetadataOpen = "\"metadata\":{";
+constexpr std::string_view kSealed = "k8s:enc:";
+constexpr char kReasonFollows = '\n';  // no provider is called so
+
+std::string StoredApiVersion(const Resource& resource) {
+  return resource.stored_api_version.empty() ? resource.group_version()
+                                             : resource.stored_api_version;
+}
+
+// What stored bytes of this kind begin with, up to and with metadata's brace.
+std::string StoredPrefix(const Resource& resource) {
+  return StrCat("{\"kind\":\"", resource.kind, "\",\"apiVersion\":\"", StoredApiVersion(resource),
+                "\",", kMetadataOpen);
+}
+
+void TurnToVersion(const Resource& resource, Json& object) {
+  if (resource.converter != nullptr)
+    Conversions::Turn(resource.converter, object, resource.group_version());
+  if (resource.from_stored != nullptr) resource.from_stored(object);
+  object["kind"] = resource.kind;
+  object["apiVersion"] = resource.group_version();
+}
+
+Json ParseForeign(const Resource& resource, std::string_view stored) {
+  Json object = ParseStored(stored);
+  if (!object.is_object()) object = Json::object();
+  if (!object["metadata"].is_object()) object["metadata"] = Json::object();
+  TurnToVersion(resource, object);
+  return object;
+}
+
+void AppendMember(std::string_view name, const Json& value, std::string& out) {
+  if (out.back() != '{') out += ',';
+  AppendJsonString(name, out);
+  out += ':';
+  AppendJson(value, out);
+}
+
+std::string EncodeAs(const Json& object, const std::string& api_version) {
+  std::string out = "{";
+  AppendMember("kind", object.at("kind"), out);
+  AppendMember("apiVersion", api_version, out);
+  StrAppend(&out, ",", kMetadataOpen);
+  const Json& metadata = object.at("metadata");
+  for (auto it = metadata.begin(); it != metadata.end(); ++it) {
+    if (it.key() != "resourceVersion") AppendMember(it.key(), *it, out);
+  }
+  out += '}';
+  for (auto it = object.begin(); it != object.end(); ++it) {
+    if (it.key() != "kind" && it.key() != "apiVersion" && it.key() != "metadata")
+      AppendMember(it.key(), *it, out);
+  }
+  return out + "}";
+}
+
+}  // namespace
+
+std::string StorageKey(const Resource& resource, const ObjectKey& key) {
+  if (!resource.namespaced) return StrCat(resource.storage_prefix, "/", key.name);
+  return StrCat(resource.storage_prefix, "/", key.name_space, "/", key.name);
+}
+
+kv::KeyRange CollectionRange(const Resource& resource, std::string_view name_space) {
+  std::string prefix = StrCat(resource.storage_prefix, "/");
+  if (!name_space.empty()) StrAppend(&prefix, name_space, "/");
+  std::string end = prefix;
+  end.back() = '/' + 1;
+  return {std::move(prefix), std::move(end)};
+}
+
+std::string EncodeStored(const Resource& resource, const Json& object) {
+  const bool is_stored = resource.stored_api_version.empty();
+  if (resource.to_stored == nullptr && (resource.converter == nullptr || is_stored))
+    return EncodeAs(object, StoredApiVersion(resource));
+  Json turned = object;
+  if (resource.converter != nullptr) {
+    Conversions::Turn(resource.converter, turned, resource.stored_api_version);
+  } else {
+    resource.to_stored(turned);
+  }
+  return EncodeAs(turned, StoredApiVersion(resource));
+}
+
+std::string EncodeStored(const Json& object) {
+  return EncodeAs(object, object.at("apiVersion").get_ref<const std::string&>());
+}
+
+Json ParseStored(std::string_view stored) {
+  absl::StatusOr<Json> decoded = stored.starts_with(kProtobufMagic)
+                                     ? DecodeProtobuf(BuiltInSchema(), nullptr, stored)
+                                     : ParseJsonBody(stored, nullptr);
+  return decoded.ok() ? *std::move(decoded) : Json();
+}
+
+void SetResourceVersion(Json& object, int64_t revision) {
+  object["metadata"]["resourceVersion"] = StrCat(revision);
+}
+
+bool IsSealed(std::string_view stored) { return stored.starts_with(kSealed); }
+
+std::string SealedBecause(std::string_view reason) {
+  return StrCat(kSealed, std::string_view(&kReasonFollows, 1), reason);
+}
+
+StatusError SealedError(const kv::KeyValueView& pair, bool for_list) {
+  std::string_view why = pair.value.substr(kSealed.size());
+  if (why.starts_with(kReasonFollows)) {
+    why.remove_prefix(1);
+  } else {
+    why = "identity transformer tried to read encrypted data";
+  }
+  if (!for_list) return InternalError(std::string(why));
+  return InternalError(StrCat("unable to transform key ", Quoted(pair.key), ": ", why));
+}
+
+Result<Json> DecodeStored(const Resource& resource, const kv::KeyValueView& pair) {
+  Json object = ParseStored(pair.value);
+  if (!object.is_object() && IsSealed(pair.value)) return SealedError(pair, false);
+  if (!object.is_object()) return InternalError(StrCat("unable to decode the value of ", pair.key));
+  if (!object["metadata"].is_object()) object["metadata"] = Json::object();
+  TurnToVersion(resource, object);
+  SetResourceVersion(object, pair.mod_revision);
+  return object;
+}
+
+StoredCut::StoredCut(const Resource& resource) {
+  const bool is_turned = resource.from_stored != nullptr ||
+                         (resource.converter != nullptr && !resource.stored_api_version.empty());
+  if (!is_turned) prefix_ = StoredPrefix(resource);
+}
+
+// An empty metadata is not of our shape: a comma would have to be dropped.
+std::string_view StoredCut::Rest(std::string_view stored) const {
+  if (prefix_.empty() || !stored.starts_with(prefix_)) return {};
+  const std::string_view rest = stored.substr(prefix_.size());
+  return rest.starts_with('"') ? rest : std::string_view();
+}
+
+void AppendObject(const Resource& resource, std::string_view stored, int64_t revision,
+                  std::string& out) {
+  const std::string_view rest = StoredCut(resource).Rest(stored);
+  if (rest.empty()) {
+    Json object = ParseForeign(resource, stored);
+    SetResourceVersion(object, revision);
+    out += Dump(object);
+    return;
+  }
+  StrAppend(&out, "{\"kind\":\"", resource.kind, "\",\"apiVersion\":\"", resource.group_version(),
+            "\",", kMetadataOpen, "\"resourceVersion\":\"", revision, "\",", rest);
+}
+
+void AppendListItem(const Resource& resource, std::string_view stored, int64_t revision,
+                    std::string& out) {
+  const std::string_view rest = StoredCut(resource).Rest(stored);
+  if (rest.empty()) {
+    Json object = ParseForeign(resource, stored);
+    SetResourceVersion(object, revision);
+    object.erase("kind");
+    object.erase("apiVersion");
+    out += Dump(object);
+    return;
+  }
+  AppendListItemHead(revision, out);
+  out += rest;
+}
+
+void AppendListItemHead(int64_t revision, std::string& out) {
+  constexpr size_t kMostBytes = 64;
+  out.reserve(out.size() + kMostBytes);  // often it stands alone, and need not grow in steps
+  StrAppend(&out, "{", kMetadataOpen, "\"resourceVersion\":\"", revision, "\",");
+}
+
+Result<kv::EncodedKeyValue> ReadPair(const kv::ReadView& view, std::string key) {
+  kv::RangeRequest request;
+  request.range.key = std::move(key);
+  absl::StatusOr<kv::RangeResult> found = view.Range(request);
+  if (!found.ok()) return FromMember(found.status(), false);
+  return found->kvs.empty() ? kv::EncodedKeyValue() : found->kvs.front();
+}
+
+Result<std::optional<Stored>> ReadObject(const kv::ReadView& view, const Resource& resource,
+                                         const ObjectKey& key) {
+  KUBE_ASSIGN_OR_RETURN(kv::EncodedKeyValue pair, ReadPair(view, StorageKey(resource, key)));
+  if (pair == nullptr) return std::optional<Stored>();
+  kv::KeyValueView parsed;
+  if (!kv::ParseKeyValue(*pair, parsed)) return InternalError("unreadable pair in the store");
+  KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource, parsed));
+  return std::optional<Stored>(Stored{std::move(object), parsed.mod_revision});
+}
+
+}  // namespace pintle::server::kube

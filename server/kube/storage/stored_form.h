@@ -1,0 +1,80 @@
+// StoredForm: objects as bytes in the store, and from there to bytes on the wire.
+//
+// Keys are kube-apiserver's own ("/registry/pods/<namespace>/<name>"). Values are JSON that begins
+//   {"kind":"Pod","apiVersion":"v1","metadata":{
+// and has no resourceVersion, so that a GET, a list item or a watch event is one cut and one insert
+// into the stored bytes (docs/decisions/0014). What was written in another shape, or in protobuf by
+// a kube-apiserver, is parsed and written anew.
+// Pure functions; any thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "kv/read_view.h"
+#include "kv/types.h"
+#include "server/kube/meta/status_error.h"
+#include "server/kube/openapi/json_write.h"
+#include "server/kube/resources/resource.h"
+
+namespace pintle::server::kube {
+
+struct ObjectKey {
+  std::string name_space;  // empty for cluster-scoped kinds
+  std::string name;
+};
+
+std::string StorageKey(const Resource& resource, const ObjectKey& key);
+// All objects of the kind, or those of one namespace.
+kv::KeyRange CollectionRange(const Resource& resource, std::string_view name_space);
+
+// `object` has kind, apiVersion and metadata. resourceVersion is left out.
+std::string EncodeStored(const Json& object);
+// In the version that is stored.
+std::string EncodeStored(const Resource& resource, const Json& object);
+// Whatever is stored, as a document: JSON, or protobuf as kube-apiserver keeps the built-in kinds
+// under the same keys. No object: neither.
+Json ParseStored(std::string_view stored);
+// An encrypted value that was not opened. Readers get none but those that cannot be
+// (encryption/open_member.h), which then say why.
+bool IsSealed(std::string_view stored);
+std::string SealedBecause(std::string_view reason);  // such a value
+// `for_list`: a list has to name the object; otherwise it is known.
+StatusError SealedError(const kv::KeyValueView& pair, bool for_list);
+// With metadata.resourceVersion set to the pair's revision. 500 when the bytes are no JSON object.
+Result<Json> DecodeStored(const Resource& resource, const kv::KeyValueView& pair);
+
+// Wire forms. `revision` becomes metadata.resourceVersion.
+void AppendObject(const Resource& resource, std::string_view stored, int64_t revision,
+                  std::string& out);
+void AppendListItem(const Resource& resource, std::string_view stored, int64_t revision,
+                    std::string& out);  // without kind and apiVersion
+// What such an item begins with. Behind it stands, as it is stored, the rest that StoredCut finds.
+void AppendListItemHead(int64_t revision, std::string& out);
+
+// Where resourceVersion is inserted into stored values of one kind.
+class StoredCut {
+ public:
+  explicit StoredCut(const Resource& resource);
+  // What follows metadata's opening brace; empty: this value has to be written anew.
+  std::string_view Rest(std::string_view stored) const;
+
+ private:
+  std::string prefix_;  // up to and with the brace; empty: all have to be
+};
+
+// One object of a view.
+struct Stored {
+  Json object;               // with resourceVersion
+  int64_t mod_revision = 0;  // what a guard compares with
+};
+Result<std::optional<Stored>> ReadObject(const kv::ReadView& view, const Resource& resource,
+                                         const ObjectKey& key);
+// The raw pair; null when absent.
+Result<kv::EncodedKeyValue> ReadPair(const kv::ReadView& view, std::string key);
+
+void SetResourceVersion(Json& object, int64_t revision);
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,222 @@
+// pods/eviction: a deletion that the disruption budgets must allow. The budget pays in the very
+// transaction that deletes the pod, so that two evictions cannot spend the same allowance.
+// Source: kube-apiserver, registry/core/pod/storage/eviction.go.
+#include <utility>
+#include <vector>
+
+#include "server/kube/handlers/call.h"
+#include "server/kube/handlers/with_lease.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/openapi/scalars.h"
+#include "server/kube/registry/object_body.h"
+#include "server/kube/registry/plans.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+#include "server/kube/storage/read_range.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr size_t kMostDisruptedPods = 2000;  // of one budget, until its controller has seen them
+constexpr int kSecondsToBeSeen = 10;
+
+const Resource& Budgets() { return *FindResource("policy", "v1", "poddisruptionbudgets"); }
+
+StatusError WouldViolate(std::string why, int retry_after_seconds) {
+  StatusError error =
+      TooManyRequests("Cannot evict pod as it would violate the pod's disruption budget.");
+  error.retry_after_seconds = retry_after_seconds;
+  error.details["causes"] =
+      Json::array({{{"reason", "DisruptionBudget"}, {"message", std::move(why)}}});
+  return error;
+}
+
+// Sets the condition of that type; the time stays while the status does.
+void SetCondition(Json& status, Json condition, absl::Time now) {
+  Json& conditions = status["conditions"];
+  if (!conditions.is_array()) conditions = Json::array();
+  condition["lastTransitionTime"] = Rfc3339Seconds(now);
+  for (Json& each : conditions) {
+    if (StringAt(each, {"type"}) != condition["type"]) continue;
+    if (each.value("status", "") == condition["status"] && each.contains("lastTransitionTime"))
+      condition["lastTransitionTime"] = each["lastTransitionTime"];
+    each = std::move(condition);
+    return;
+  }
+  conditions.push_back(std::move(condition));
+}
+
+bool PodIsReady(const Json& pod) {
+  for (const Json& condition : At(pod, {"status", "conditions"})) {
+    if (StringAt(condition, {"type"}) == "Ready") return StringAt(condition, {"status"}) == "True";
+  }
+  return false;
+}
+
+// What does not run yet, or no longer, is missed by nobody.
+bool NeedsNoBudget(const Json& pod) {
+  const std::string phase = StringAt(pod, {"status", "phase"});
+  return phase == "Succeeded" || phase == "Failed" || phase == "Pending" || IsBeingDeleted(pod);
+}
+
+// Why nothing may be disrupted now, in upstream's words.
+std::string WhyNot(const Json& budget) {
+  const std::string name = Name(budget);
+  const int64_t desired = IntAt(budget, {"status", "desiredHealthy"});
+  const int64_t current = IntAt(budget, {"status", "currentHealthy"});
+  std::string reason, message;
+  for (const Json& each : At(budget, {"status", "conditions"})) {
+    if (StringAt(each, {"type"}) != "DisruptionAllowed" || StringAt(each, {"status"}) != "False")
+      continue;
+    reason = StringAt(each, {"reason"});
+    message = StringAt(each, {"message"});
+  }
+  const std::string not_now =
+      StrCat("The disruption budget ", name, " does not allow evicting pods currently");
+  if (reason == "SyncFailed" && !message.empty())
+    return StrCat(not_now, " because it failed sync: ", message);
+  if (current <= desired)
+    return StrCat("The disruption budget ", name, " needs ", desired, " healthy pods and has ",
+                  current, " currently");
+  return message.empty() ? not_now : StrCat(not_now, " (", reason, "): ", message);
+}
+
+// Takes one disruption from the budget for the pod of that name.
+Result<Done> Pay(Json& budget, const std::string& pod, absl::Time now) {
+  const std::string name = Name(budget);
+  Json& status = MakeObject(budget, "status");
+  const int64_t observed = IntAt(status, {"observedGeneration"});
+  if (observed < IntAt(budget, {"metadata", "generation"}))
+    return WouldViolate(
+        StrCat("The disruption budget ", name, " is still being processed by the server."),
+        kSecondsToBeSeen);
+  if (At(status, {"disruptedPods"}).size() > kMostDisruptedPods) {
+    Resource one = Budgets();
+    one.plural = one.singular;  // upstream names it so here
+    return Forbidden(one, name,
+                     "DisruptedPods map too big - too many evictions not confirmed by PDB "
+                     "controller");
+  }
+  const int64_t allowed = IntAt(status, {"disruptionsAllowed"});
+  if (allowed <= 0) return WouldViolate(WhyNot(budget), 0);
+  status["disruptionsAllowed"] = allowed - 1;
+  MakeObject(status, "disruptedPods")[pod] = Rfc3339Seconds(now);
+  if (allowed == 1)
+    SetCondition(status,
+                 {{"type", "DisruptionAllowed"},
+                  {"status", "False"},
+                  {"reason", "InsufficientPods"},
+                  {"message", ""},
+                  {"observedGeneration", observed}},
+                 now);
+  return Done{};
+}
+
+// The pod's budget, if there is one.
+Result<std::optional<Stored>> BudgetOf(const Json& pod, const std::string& name_space,
+                                       const kv::ReadView& view) {
+  KUBE_ASSIGN_OR_RETURN(std::vector<Stored> budgets,
+                        ReadRange(view, Budgets(), CollectionRange(Budgets(), name_space)));
+  std::erase_if(budgets, [&](const Stored& each) {
+    const Json& selector = At(each.object, {"spec", "selector"});
+    return selector.is_null() || !SelectorMatches(selector, At(pod, {"metadata", "labels"}));
+  });
+  if (budgets.empty()) return std::optional<Stored>();
+  if (budgets.size() > 1) {
+    StatusError error;
+    error.message =
+        "This pod has more than one PodDisruptionBudget, which the eviction subresource does not "
+        "support.";
+    return error;
+  }
+  return std::optional<Stored>(std::move(budgets.front()));
+}
+
+// Whether a pod that is not ready may go without the budget's paying.
+bool MayGoUnready(const Json& pod, const Json& budget) {
+  if (PodIsReady(pod)) return false;
+  if (StringAt(budget, {"spec", "unhealthyPodEvictionPolicy"}) == "AlwaysAllow") return true;
+  const int64_t desired = IntAt(budget, {"status", "desiredHealthy"});
+  return desired > 0 && IntAt(budget, {"status", "currentHealthy"}) >= desired;
+}
+
+// What the budget has to do with it, as a part of the transaction.
+Result<Done> AskBudget(const DeleteInput& input, const Json& pod, const kv::ReadView& view,
+                       StoreTxn& txn) {
+  const std::string& name_space = input.context.name_space;
+  KUBE_ASSIGN_OR_RETURN(std::optional<Stored> budget, BudgetOf(pod, name_space, view));
+  if (!budget) return Done{};
+  std::string key = StorageKey(Budgets(), {name_space, Name(budget->object)});
+  txn.guards.push_back({key, budget->mod_revision});
+  if (MayGoUnready(pod, budget->object)) return Done{};
+  KUBE_RETURN_IF_ERROR(Pay(budget->object, input.name, input.context.now));
+  txn.puts.push_back({std::move(key), EncodeStored(Budgets(), budget->object), kv::LeaseId()});
+  return Done{};
+}
+
+Result<WritePlan> PlanEviction(const DeleteInput& input, const kv::ReadView& view) {
+  const Resource& pods = *input.context.resource;
+  KUBE_ASSIGN_OR_RETURN(std::optional<Stored> pod,
+                        ReadObject(view, pods, {input.context.name_space, input.name}));
+  if (!pod) return NotFound(pods, input.name);
+  StoreTxn payment;
+  if (!NeedsNoBudget(pod->object))
+    KUBE_RETURN_IF_ERROR(AskBudget(input, pod->object, view, payment));
+  KUBE_ASSIGN_OR_RETURN(WritePlan plan, PlanDelete(input, view));
+  if (plan.txn.deletes.empty() && !plan.txn.puts.empty()) {
+    // It stays for a while, and says why it goes.
+    SetCondition(MakeObject(plan.object, "status"),
+                 {{"type", "DisruptionTarget"},
+                  {"status", "True"},
+                  {"reason", "EvictionByEvictionAPI"},
+                  {"message", "Eviction API: evicting"}},
+                 input.context.now);
+    plan.txn.puts.front().value = EncodeStored(pods, plan.object);
+  }
+  for (StoreTxn::Guard& each : payment.guards) plan.txn.guards.push_back(std::move(each));
+  for (StoreTxn::Put& each : payment.puts) plan.txn.puts.push_back(std::move(each));
+  plan.object = SuccessStatus(Json(), 201);
+  plan.sets_resource_version = false;
+  plan.http_status = 201;
+  return plan;
+}
+
+Result<DeleteInput> ReadEviction(const CallPtr& call) {
+  KUBE_ASSIGN_OR_RETURN(CommonWriteOptions options,
+                        ParseWriteOptions("CreateOptions", call->info.query));
+  const Schema& schema = call->face.schema;
+  ExpectedType type{"policy", "v1", "Eviction", schema.FindByKind("policy", "v1", "Eviction")};
+  StrictProblems problems;
+  KUBE_ASSIGN_OR_RETURN(Json body, ParseBody(call->request, type.definition, &problems));
+  // Clients before 1.22 know no other; it has the same fields.
+  if (StringAt(body, {"apiVersion"}) == "policy/v1beta1") type.version = "v1beta1";
+  KUBE_ASSIGN_OR_RETURN(Json eviction, DecodeAs(type, std::move(body), options.field_validation,
+                                                std::move(problems), call->reply.warnings));
+  const std::string name_space = StringAt(eviction, {"metadata", "namespace"});
+  if (!name_space.empty() && name_space != call->info.name_space)
+    return BadRequest(
+        "the namespace of the provided object does not match the namespace sent on the request");
+  if (Name(eviction) != call->info.name)
+    return BadRequest("name in URL does not match name in Eviction object");
+  DeleteInput input{ContextOf(*call, kv::LeaseId()), call->info.name, DeleteOptions()};
+  if (const Json& wanted = At(eviction, {"deleteOptions"}); wanted.is_object()) {
+    KUBE_ASSIGN_OR_RETURN(input.options, DeleteOptionsOf(wanted, schema));
+  }
+  input.options.dry_run |= options.dry_run;
+  return input;
+}
+
+}  // namespace
+
+void HandleEviction(CallPtr call) {
+  Result<DeleteInput> input = ReadEviction(call);
+  if (!input.ok()) return call->reply.SendError(input.error());
+  const bool dry_run = input->options.dry_run;
+  RunCallWrite(
+      call, {dry_run},
+      [input = *std::move(input)](const kv::ReadView& view) { return PlanEviction(input, view); },
+      [call](Result<WritePlan> outcome) { SendWritten(*call, std::move(outcome)); });
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,66 @@
+// pods/log, exec, attach and portforward: what a pod's node would have to answer. The façade passes
+// nothing on to nodes, and a simulated one has nothing to say; each request is told so.
+#include <utility>
+
+#include "server/kube/handlers/call.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/resources/row_parts.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr std::string_view kPlainText = "text/plain; charset=utf-8";
+
+// Set by `pintle controllers --simulated-nodes`.
+bool IsSimulated(const kv::ReadView& view, const std::string& node) {
+  const Result<std::optional<Stored>> found =
+      ReadObject(view, *FindResource("", "v1", "nodes"), {"", node});
+  return found.ok() && *found &&
+         StringAt((*found)->object, {"metadata", "annotations", "pintle.dev/simulated"}) == "true";
+}
+
+std::string WhatFails(std::string_view subresource, const std::string& pod) {
+  if (subresource == "log") return StrCat("pod ", Quoted(pod), " has no logs");
+  if (subresource == "portforward") return StrCat("no port of pod ", Quoted(pod), " is open");
+  return StrCat("nothing can be run in pod ", Quoted(pod));
+}
+
+StatusError NobodyThere(std::string_view subresource, const std::string& pod,
+                        const std::string& node, const kv::ReadView& view) {
+  const std::string what = WhatFails(subresource, pod);
+  if (IsSimulated(view, node))
+    return BadRequest(
+        StrCat(what, ": pods are simulated on node ", Quoted(node), ", no process is behind them"));
+  StatusError error;
+  error.code = 501;
+  error.reason = "NotImplemented";
+  error.message = StrCat(what, " through this API: Pintle does not connect to nodes; ask node ",
+                         Quoted(node), " itself");
+  return error;
+}
+
+void AnswerConnection(const Call& call, const kv::ReadView& view) {
+  const std::string& name = call.info.name;
+  const Result<std::optional<Stored>> pod =
+      ReadObject(view, call.resource(), {call.info.name_space, name});
+  if (!pod.ok()) return call.reply.SendError(pod.error());
+  if (!*pod) return call.reply.SendError(NotFound(call.resource(), name));
+  const std::string node = StringAt((*pod)->object, {"spec", "nodeName"});
+  const std::string_view subresource = call.info.subresource_name();
+  if (!node.empty()) return call.reply.SendError(NobodyThere(subresource, name, node, view));
+  // As kube-apiserver: what runs nowhere yet has logged nothing yet.
+  if (subresource == "log") return call.reply.SendBytes(200, kPlainText, "");
+  call.reply.SendError(BadRequest(StrCat("pod ", name, " does not have a host assigned")));
+}
+
+}  // namespace
+
+void HandlePodConnection(CallPtr call) {
+  WithView(call, /*newest_local=*/false, [call](const absl::StatusOr<ViewPtr>& view) {
+    if (!view.ok()) return call->reply.SendError(FromMember(view.status(), false));
+    AnswerConnection(*call, **view);
+  });
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,146 @@
+// serviceaccounts/token: a token for one account, as `kubectl create token` and kubelets ask for
+// it.
+#include <algorithm>
+#include <utility>
+
+#include "server/kube/admission/node_restriction.h"
+#include "server/kube/authentication/service_account_tokens.h"
+#include "server/kube/handlers/call.h"
+#include "server/kube/handlers/reviews.h"
+#include "server/kube/handlers/with_lease.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/openapi/scalars.h"
+#include "server/kube/request/write_options.h"
+#include "server/kube/resources/row_parts.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr int64_t kShortest = 600;  // seconds
+constexpr int64_t kDefault = 3600;
+constexpr int64_t kLongest = int64_t{1} << 32;
+
+StatusError NotIssued() {
+  StatusError error;
+  error.code = 501;
+  error.reason = "NotImplemented";
+  error.message =
+      "unimplemented: this server has no key to sign tokens with: start it with --keyring, or with "
+      "--api-service-account-signing-key-file";
+  return error;
+}
+
+FieldErrors WrongLifetime(const Json& spec) {
+  FieldErrors errors;
+  const int64_t seconds = IntAt(spec, {"expirationSeconds"}, kDefault);
+  const auto add = [&](const char* why) {
+    errors.Add({FieldError::Type::kInvalid, "spec.expirationSeconds",
+                StrCat("Invalid value: ", seconds, ": ", why)});
+  };
+  if (seconds < kShortest) add("may not specify a duration less than 10 minutes");
+  if (seconds > kLongest) add("may not specify a duration larger than 2^32 seconds");
+  return errors;
+}
+
+// The object without which the token ends, as the token names it.
+Result<Json> BoundClaims(const Call& call, const Json& reference, const kv::ReadView& view) {
+  if (reference.is_null()) return Json();
+  const std::string kind = StringAt(reference, {"kind"});
+  const std::string name = StringAt(reference, {"name"});
+  const std::string version = StringAt(reference, {"apiVersion"});
+  if (version != "v1" || (kind != "Pod" && kind != "Secret" && kind != "Node"))
+    return BadRequest(StrCat("cannot bind token for serviceaccount ", Quoted(call.info.name),
+                             " to object of type ", version, ", Kind=", kind));
+  const Resource& row = *FindResourceByKind("", "v1", kind);
+  const ObjectKey key{row.namespaced ? call.info.name_space : "", name};
+  KUBE_ASSIGN_OR_RETURN(const std::optional<Stored> bound, ReadObject(view, row, key));
+  if (!bound) return NotFound(row, name);
+  const std::string uid = StringAt(reference, {"uid"});
+  if (!uid.empty() && uid != Uid(bound->object))
+    return Conflict(row, name,
+                    StrCat("the UID in the bound object reference (", uid,
+                           ") does not match the UID in record. The object might have been deleted "
+                           "and then recreated"));
+  Json claims = {{Lower(kind), {{"name", name}, {"uid", Uid(bound->object)}}}};
+  if (kind != "Pod") return claims;
+  const std::string account = StringAt(bound->object, {"spec", "serviceAccountName"});
+  if (account != call.info.name)
+    return BadRequest(StrCat("cannot bind token for serviceaccount ", Quoted(call.info.name),
+                             " to pod running with different serviceaccount name."));
+  const std::string node = StringAt(bound->object, {"spec", "nodeName"});
+  if (node.empty()) return claims;
+  KUBE_ASSIGN_OR_RETURN(const std::optional<Stored> host,
+                        ReadObject(view, *FindResource("", "v1", "nodes"), {"", node}));
+  claims["node"] = {{"name", node}};
+  if (host) claims["node"]["uid"] = Uid(host->object);
+  return claims;
+}
+
+Result<Json> Issue(const Call& call, Json request, const kv::ReadView& view) {
+  const Json& spec = At(request, {"spec"});
+  KUBE_RETURN_IF_ERROR(CheckNodeToken(ContextOf(call, kv::LeaseId()), call.info.name, spec, view));
+  ServiceAccountTokens& tokens = *call.face.tokens;
+  const std::shared_ptr<const TokenKeySet> keys = tokens.keys().Current(call.now());
+  if (keys->signing == nullptr) return NotIssued();
+  const Resource& accounts = call.resource();
+  KUBE_ASSIGN_OR_RETURN(const std::optional<Stored> account,
+                        ReadObject(view, accounts, {call.info.name_space, call.info.name}));
+  if (!account) return NotFound(accounts, call.info.name);
+  TokenWish wish{call.info.name_space, call.info.name, Uid(account->object)};
+  for (const Json& audience : At(spec, {"audiences"}))
+    wish.audiences.push_back(audience.get<std::string>());
+  if (wish.audiences.empty()) wish.audiences = tokens.own_audiences();
+  KUBE_ASSIGN_OR_RETURN(wish.bound, BoundClaims(call, At(spec, {"boundObjectRef"}), view));
+  wish.lifetime = std::min(absl::Seconds(IntAt(spec, {"expirationSeconds"}, kDefault)),
+                           tokens.options().longest);
+  const absl::StatusOr<IssuedToken> token = IssueToken(*keys, tokens.issuer(), wish, call.now());
+  if (!token.ok()) return InternalError(std::string(token.status().message()));
+  request["spec"]["audiences"] = wish.audiences;
+  request["spec"]["expirationSeconds"] = absl::ToInt64Seconds(wish.lifetime);
+  request["metadata"]["name"] = call.info.name;
+  request["metadata"]["namespace"] = call.info.name_space;
+  request["status"] = {{"token", token->text},
+                       {"expirationTimestamp", Rfc3339Seconds(token->ends)}};
+  return request;
+}
+
+void Answer(const CallPtr& call, Json request) {
+  WithView(call, /*newest_local=*/false,
+           [call, request = std::move(request)](const absl::StatusOr<ViewPtr>& view) mutable {
+             if (!view.ok()) return call->reply.SendError(FromMember(view.status(), false));
+             Result<Json> answer = Issue(*call, std::move(request), **view);
+             if (!answer.ok()) return call->reply.SendError(answer.error());
+             call->reply.Send(201, *answer);
+           });
+}
+
+}  // namespace
+
+void HandleTokenRequest(CallPtr call) {
+  Result<Json> request = ReadReview(*call, "authentication.k8s.io", "TokenRequest");
+  if (!request.ok()) return call->reply.SendError(request.error());
+  const Json& metadata = At(*request, {"metadata"});
+  for (const auto& [field, wanted] :
+       {std::pair("name", &call->info.name), std::pair("namespace", &call->info.name_space)}) {
+    const std::string given = StringAt(metadata, {field});
+    if (!given.empty() && given != *wanted)
+      return call->reply.SendError(
+          BadRequest(StrCat("the ", field, " of the token request is not that of the URL")));
+  }
+  if (const FieldErrors errors = WrongLifetime(At(*request, {"spec"})); !errors.empty())
+    return call->reply.SendError(
+        InvalidKind("authentication.k8s.io", "TokenRequest", call->info.name, errors));
+  if (call->face.tokens == nullptr) return call->reply.SendError(NotIssued());
+  TokenKeys& keys = call->face.tokens->keys();
+  if (!keys.WantsRenewal(call->now())) return Answer(call, *std::move(request));
+  RunWrite(
+      call->face.member, call->reply.exchange, {},
+      [&keys, now = call->now()](const kv::ReadView& view) { return keys.PlanRenewal(view, now); },
+      [call, request = *std::move(request)](Result<WritePlan> outcome) mutable {
+        if (!outcome.ok()) return call->reply.SendError(outcome.error());
+        Answer(call, std::move(request));
+      });
+}
+
+}  // namespace pintle::server::kube
