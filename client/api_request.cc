@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "net/http.h"
+#include "net/http/http.h"
 
 namespace pintle::client {
 namespace {

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "net/executor.h"
+#include "net/io/executor.h"
 
 namespace pintle::client {
 

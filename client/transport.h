@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "net/endpoint.h"
-#include "net/executor.h"
-#include "net/http_client.h"
+#include "net/client/endpoint.h"
+#include "net/client/http_client.h"
+#include "net/io/executor.h"
 
 namespace pintle::client {
 

@@ -1,43 +1,43 @@
 # The transport: HTTP/1.1, HTTP/2 and gRPC, both ends. Asio, nghttp2 and llhttp stay inside (private headers only).
 pintle_library(pintle_net
   SOURCES
-    backlog.cc
-    byte_queue.cc
-    certificates.cc
+    client/endpoint.cc
+    client/grpc_client.cc
+    client/grpc_client_session.cc
+    client/http1_client_session.cc
+    client/http_client.cc
     connection.cc
-    dial.cc
-    endpoint.cc
-    event_loop.cc
-    grpc_client.cc
-    grpc_client_session.cc
-    grpc_compression.cc
-    grpc_framing.cc
-    grpc_server_call.cc
-    grpc_stats.cc
-    http1_client_session.cc
-    http1_exchange.cc
-    http1_session.cc
+    grpc/grpc_compression.cc
+    grpc/grpc_framing.cc
+    grpc/grpc_server_call.cc
+    grpc/grpc_stats.cc
+    http/http1_exchange.cc
+    http/http1_session.cc
+    http/http_text.cc
+    http/percent.cc
+    http/websocket.cc
     http2/connection.cc
     http2/exchange.cc
     http2/frames.cc
     http2/header_blocks.cc
     http2/session.cc
-    http_client.cc
-    http_text.cc
+    io/backlog.cc
+    io/byte_queue.cc
+    io/dial.cc
+    io/event_loop.cc
+    io/guarded_executor.cc
+    io/listen.cc
     io_threads.cc
-    listen.cc
-    memory_file.cc
-    percent.cc
-    private_file.cc
     server.cc
     server_session.cc
-    tls_checks.cc
-    tls_material.cc
-    tls_policy.cc
-    tls_self_signed.cc
-    tls_session.cc
-    websocket.cc
-    guarded_executor.cc
+    tls/certificates.cc
+    tls/memory_file.cc
+    tls/private_file.cc
+    tls/tls_checks.cc
+    tls/tls_material.cc
+    tls/tls_policy.cc
+    tls/tls_self_signed.cc
+    tls/tls_session.cc
   DEPS pintle_base absl::status absl::statusor absl::any_invocable absl::time
   PRIVATE_DEPS pintle_asio pintle_llhttp PkgConfig::NGHTTP2 OpenSSL::SSL ZLIB::ZLIB
     absl::flat_hash_map absl::inlined_vector absl::strings absl::core_headers

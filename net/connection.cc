@@ -15,9 +15,9 @@
 #include <cstring>
 #include <utility>
 
-#include "net/concat.h"
-#include "net/dial.h"
-#include "net/tls_policy.h"
+#include "net/io/concat.h"
+#include "net/io/dial.h"
+#include "net/tls/tls_policy.h"
 
 namespace pintle::net {
 namespace {

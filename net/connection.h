@@ -16,8 +16,8 @@
 #include <string_view>
 
 #include "absl/functional/any_invocable.h"
-#include "net/event_loop.h"
-#include "net/session.h"
+#include "net/io/event_loop.h"
+#include "net/io/session.h"
 
 namespace pintle::net {
 

@@ -4,8 +4,8 @@
 #include <memory>
 #include <vector>
 
-#include "net/backlog.h"
-#include "net/event_loop.h"
+#include "net/io/backlog.h"
+#include "net/io/event_loop.h"
 #include "net/server.h"
 
 namespace pintle::net {

@@ -19,13 +19,13 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "base/status_macros.h"
-#include "net/concat.h"
 #include "net/connection.h"
-#include "net/dial.h"
+#include "net/io/concat.h"
+#include "net/io/dial.h"
+#include "net/io/listen.h"
 #include "net/io_threads.h"
-#include "net/listen.h"
 #include "net/server_session.h"
-#include "net/tls_session.h"
+#include "net/tls/tls_session.h"
 
 namespace pintle::net {
 namespace {

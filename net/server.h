@@ -17,12 +17,12 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "net/connection_bound.h"
-#include "net/executor.h"
-#include "net/grpc.h"
-#include "net/http.h"
-#include "net/keepalive.h"
-#include "net/tls_policy.h"
+#include "net/grpc/grpc.h"
+#include "net/http/http.h"
+#include "net/io/connection_bound.h"
+#include "net/io/executor.h"
+#include "net/io/keepalive.h"
+#include "net/tls/tls_policy.h"
 
 namespace pintle::net {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "net/http1_session.h"
+#include "net/http/http1_session.h"
 #include "net/http2/exchange.h"
 
 namespace pintle::net {

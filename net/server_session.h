@@ -11,12 +11,12 @@
 #include <string_view>
 #include <utility>
 
-#include "net/backlog.h"
-#include "net/few_per_second.h"
-#include "net/grpc_server_call.h"
+#include "net/grpc/grpc_server_call.h"
 #include "net/http2/session.h"
+#include "net/io/backlog.h"
+#include "net/io/few_per_second.h"
+#include "net/io/session.h"
 #include "net/server.h"
-#include "net/session.h"
 
 namespace pintle::net {
 

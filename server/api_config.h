@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "net/tls_policy.h"
+#include "net/tls/tls_policy.h"
 #include "server/kube/authentication/options.h"
 #include "server/rotating_file.h"
 

@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "net/listen.h"
+#include "net/io/listen.h"
 #include "server/api_urls.h"
 #include "server/audit_file.h"
 #include "server/default_host.h"

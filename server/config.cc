@@ -13,7 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
-#include "net/listen.h"
+#include "net/io/listen.h"
 #include "server/api_urls.h"
 #include "server/config_file.h"
 #include "server/default_host.h"

@@ -15,7 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "net/tls_policy.h"
+#include "net/tls/tls_policy.h"
 #include "server/api_config.h"
 
 namespace pintle::server {

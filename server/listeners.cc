@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
-#include "net/listen.h"
+#include "net/io/listen.h"
 
 namespace pintle::server {
 namespace {

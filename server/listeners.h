@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 #include "net/server.h"
-#include "net/tls_policy.h"
+#include "net/tls/tls_policy.h"
 #include "server/config.h"
 #include "server/replica/peers/peer_transport.h"
 

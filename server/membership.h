@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "net/tls_policy.h"
+#include "net/tls/tls_policy.h"
 #include "server/config.h"
 #include "server/replica/local_member.h"
 #include "server/replica/membership/member_list.h"

@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
-#include "net/guarded_executor.h"
+#include "net/io/guarded_executor.h"
 #include "net/server.h"
 #include "server/admin/metrics.h"
 #include "server/api_options.h"

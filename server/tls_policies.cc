@@ -13,8 +13,8 @@
 #include "absl/time/time.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
-#include "net/certificates.h"
-#include "net/tls_self_signed.h"
+#include "net/tls/certificates.h"
+#include "net/tls/tls_self_signed.h"
 #include "server/logging.h"
 
 namespace pintle::server {

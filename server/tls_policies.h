@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
-#include "net/tls_policy.h"
+#include "net/tls/tls_policy.h"
 #include "server/config.h"
 
 namespace pintle::server {

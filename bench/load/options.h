@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "net/endpoint.h"
+#include "net/client/endpoint.h"
 
 namespace pintle::bench {
 

@@ -17,7 +17,7 @@
 #include "bench/load/histogram.h"
 #include "bench/load/options.h"
 #include "bench/load/trouble.h"
-#include "net/grpc_client.h"
+#include "net/client/grpc_client.h"
 #include "net/server.h"
 
 namespace pintle::bench {

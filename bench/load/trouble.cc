@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "bench/load/messages.h"
-#include "net/grpc_client.h"
+#include "net/client/grpc_client.h"
 
 namespace pintle::bench {
 namespace {

@@ -17,7 +17,7 @@
 
 #include "absl/status/status.h"
 #include "bench/load/options.h"
-#include "net/executor.h"
+#include "net/io/executor.h"
 
 namespace pintle::bench {
 

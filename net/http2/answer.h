@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "absl/functional/any_invocable.h"
-#include "net/close_callbacks.h"
-#include "net/guarded_executor.h"
 #include "net/http2/session.h"
+#include "net/io/close_callbacks.h"
+#include "net/io/guarded_executor.h"
 
 namespace pintle::net {
 

@@ -31,9 +31,9 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
 #include "absl/functional/function_ref.h"
-#include "net/byte_queue.h"
 #include "net/http2/frames.h"
 #include "net/http2/header_blocks.h"
+#include "net/io/byte_queue.h"
 
 namespace pintle::net {
 

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "net/http_text.h"
+#include "net/http/http_text.h"
 
 namespace pintle::net {
 

@@ -8,9 +8,9 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
-#include "net/grpc_framing.h"
-#include "net/http_text.h"
-#include "net/room.h"
+#include "net/grpc/grpc_framing.h"
+#include "net/http/http_text.h"
+#include "net/io/room.h"
 
 namespace pintle::net {
 namespace {

@@ -9,7 +9,7 @@
 // Received data: the stream's window opens as its answers drain, so a client that does not read
 // cannot make us keep its requests' answers without bound.
 //
-// Whole answers wait for room (net/room.h): at most kMaxUnsentAnswerBytes of them are unsent,
+// Whole answers wait for room (net/io/room.h): at most kMaxUnsentAnswerBytes of them are unsent,
 // beside the largest; a large one waits for that, too, so that large ones hold up only each other.
 // Requests that are whole by then wait in the order of their streams; watches, keep-alives, PING,
 // WINDOW_UPDATE and RST_STREAM go on.
@@ -17,7 +17,7 @@
 // Streams share kMaxUnsentStreamBytes. One that has nothing unsent may have one piece more, so that
 // those which nobody reads do not hold up the others.
 //
-// While all connections together keep too much (net/backlog.h), this one keeps no more than a
+// While all connections together keep too much (net/io/backlog.h), this one keeps no more than a
 // share: answers and streams wait, requests that would need more are reset.
 //
 // When unfinished requests pile up, the windows of all streams shrink and only the oldest uploads
@@ -48,12 +48,12 @@
 #include <utility>
 #include <vector>
 
-#include "net/backlog.h"
-#include "net/byte_queue.h"
-#include "net/http.h"
+#include "net/http/http.h"
 #include "net/http2/connection.h"
-#include "net/keepalive.h"
-#include "net/session.h"
+#include "net/io/backlog.h"
+#include "net/io/byte_queue.h"
+#include "net/io/keepalive.h"
+#include "net/io/session.h"
 
 namespace pintle::net {
 

@@ -15,7 +15,7 @@
 #include <map>
 #include <string>
 
-#include "net/grpc.h"
+#include "net/grpc/grpc.h"
 #include "net/server.h"
 #include "server/admin/page.h"
 #include "server/etcd/face_counters.h"

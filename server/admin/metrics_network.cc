@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "net/guarded_executor.h"
+#include "net/io/guarded_executor.h"
 #include "server/admin/metrics.h"
 
 namespace pintle::server::admin {

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "net/grpc_client.h"
+#include "net/client/grpc_client.h"
 #include "net/server.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/backup/sha256.h"

@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "net/endpoint.h"
+#include "net/client/endpoint.h"
 #include "server/backup/credentials.h"
 #include "server/backup/progress.h"
 #include "server/storage/file_system.h"

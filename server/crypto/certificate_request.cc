@@ -4,7 +4,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 
-#include "net/openssl_pointer.h"
+#include "net/tls/openssl_pointer.h"
 
 namespace pintle::server::crypto {
 namespace {

@@ -15,7 +15,7 @@
 #include "absl/strings/escaping.h"
 #include "base/check.h"
 #include "base/status_macros.h"
-#include "net/openssl_pointer.h"
+#include "net/tls/openssl_pointer.h"
 #include "server/crypto/bytes.h"
 #include "server/crypto/digest.h"
 #include "server/crypto/signed_token.h"

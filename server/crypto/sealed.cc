@@ -4,7 +4,7 @@
 #include <openssl/rand.h>
 
 #include "base/check.h"
-#include "net/openssl_pointer.h"
+#include "net/tls/openssl_pointer.h"
 #include "server/crypto/bytes.h"
 
 namespace pintle::server::crypto {

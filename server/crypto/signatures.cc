@@ -18,7 +18,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "net/openssl_pointer.h"
+#include "net/tls/openssl_pointer.h"
 #include "server/crypto/bytes.h"
 
 namespace pintle::server::crypto {

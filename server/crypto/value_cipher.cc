@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "net/openssl_pointer.h"
+#include "net/tls/openssl_pointer.h"
 #include "server/crypto/bytes.h"
 
 namespace pintle::server::crypto {

@@ -1,6 +1,6 @@
 #include "server/etcd/service.h"
 
-#include "net/http.h"
+#include "net/http/http.h"
 #include "server/etcd/auth/auth_caller.h"
 #include "server/replica/errors.h"
 

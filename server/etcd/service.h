@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "net/grpc.h"
+#include "net/grpc/grpc.h"
 #include "server/etcd/auth/auth_rules.h"
 #include "server/etcd/errors.h"
 #include "server/etcd/etcd_face.h"

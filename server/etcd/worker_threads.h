@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
-#include "net/executor.h"
+#include "net/io/executor.h"
 
 namespace pintle::server::etcd {
 

@@ -14,7 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "net/certificates.h"
+#include "net/tls/certificates.h"
 
 namespace pintle::server::keyring {
 

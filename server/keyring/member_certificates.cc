@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "net/private_file.h"
+#include "net/tls/private_file.h"
 
 namespace pintle::server::keyring {
 namespace {

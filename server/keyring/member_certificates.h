@@ -1,6 +1,6 @@
 // MemberCertificates: what a member shows and believes, made of its keyring into
 // <data-dir>/fixtures/keyring, and made anew in time. Whoever listens or dials reads the files
-// again when they change (net/tls_policy.h).
+// again when they change (net/tls/tls_policy.h).
 //
 //   etcd-ca.crt          kubernetes-ca.crt     the authorities
 //   etcd.crt etcd.key                          for clients and the other members

@@ -6,7 +6,7 @@
 // hub, so that any member answers consistently.
 //
 // Owner: the server, for as long as it listens. Threads: Handle() on any I/O thread, concurrently
-// for different exchanges; an exchange's work stays on its own thread (net/http.h). Order of
+// for different exchanges; an exchange's work stays on its own thread (net/http/http.h). Order of
 // destruction: first the HTTP server (no more Handle), then the member (no more callbacks), then
 // this. Limits: bodies by net (413), JSON depth (openapi/decode.h), continue tokens, selectors and
 // patch operations here. Errors are answered as Kubernetes Status objects (status_error.h).
@@ -20,7 +20,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "net/http.h"
+#include "net/http/http.h"
 #include "server/kube/audit/audit.h"
 #include "server/kube/authentication/options.h"
 #include "server/replica/local_member.h"

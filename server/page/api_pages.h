@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include "net/http.h"
+#include "net/http/http.h"
 #include "server/page/overview.h"
 #include "server/page/sign_ins.h"
 

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "net/http_client.h"
+#include "net/client/http_client.h"
 #include "server/replica/local_member.h"
 #include "server/replica/peers/peer_http.h"
 

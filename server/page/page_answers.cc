@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "net/listen.h"
+#include "net/io/listen.h"
 #include "server/page/page_files.h"
 
 namespace pintle::server::page {

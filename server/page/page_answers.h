@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "net/http.h"
+#include "net/http/http.h"
 
 namespace pintle::server::page {
 

@@ -17,7 +17,7 @@
 
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "net/http.h"
+#include "net/http/http.h"
 
 namespace pintle::server::page {
 

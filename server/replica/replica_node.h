@@ -13,7 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "net/event_loop.h"
+#include "net/io/event_loop.h"
 #include "server/replica/loop/replica_loop.h"
 #include "server/replica/member.h"
 

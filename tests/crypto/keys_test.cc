@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/time/clock.h"
-#include "net/certificates.h"
+#include "net/tls/certificates.h"
 #include "server/crypto/public_keys.h"
 #include "server/crypto/signed_token.h"
 

@@ -15,7 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "net/grpc_client.h"
+#include "net/client/grpc_client.h"
 
 namespace pintle::tests {
 

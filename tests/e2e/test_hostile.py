@@ -20,7 +20,7 @@ MOST_GROWTH_KB = 96 << 10
 # What a connection may leave unsent (net/http2/session.h): kMaxUnsentAnswerBytes beside the largest answer, and one more;
 # 64 KiB are on their way to the socket, and an open stream takes 2 KiB.
 ROOM_KB = 1 << 10
-# What all connections together may (net/backlog.h): the limit, and for each a share and one small answer.
+# What all connections together may (net/io/backlog.h): the limit, and for each a share and one small answer.
 BACKLOG_KB = 256 << 10
 SHARE_KB = 2 * 64
 SLOWEST_PUT = 6.0  # seconds: far below a hang, far above what a busy machine takes

@@ -21,7 +21,7 @@
 #include "absl/time/clock.h"
 #include "base/byte_codec.h"
 #include "bench/load/messages.h"
-#include "net/grpc_client.h"
+#include "net/client/grpc_client.h"
 #include "net/server.h"
 
 namespace pintle::tests {

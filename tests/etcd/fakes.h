@@ -14,8 +14,8 @@
 #include <utility>
 #include <vector>
 
-#include "net/grpc.h"
-#include "net/http.h"
+#include "net/grpc/grpc.h"
+#include "net/http/http.h"
 #include "server/replica/apply/command_codec.h"
 #include "server/replica/apply/downgrade_codec.h"
 #include "server/replica/errors.h"
@@ -80,7 +80,7 @@ class FakeExecutor final : public net::Executor {
   absl::Duration now_;
 };
 
-// The room of a client that is not there (net/room.h).
+// The room of a client that is not there (net/io/room.h).
 struct FakeRoom {
   bool Has(size_t answer_bytes) const { return answer_bytes < bytes; }
   void Give() {

@@ -8,8 +8,8 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "net/openssl_pointer.h"
-#include "net/tls_checks.h"
+#include "net/tls/openssl_pointer.h"
+#include "net/tls/tls_checks.h"
 #include "server/crypto/public_keys.h"
 #include "server/crypto/signed_token.h"
 #include "server/kube/authentication/oidc.h"

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
-#include "net/tls_policy.h"
+#include "net/tls/tls_policy.h"
 #include "server/config.h"
 #include "server/keyring/member_certificates.h"
 

@@ -13,9 +13,9 @@
 #include <string_view>
 #include <vector>
 
-#include "net/grpc.h"
+#include "net/grpc/grpc.h"
+#include "net/io/session.h"
 #include "net/server.h"
-#include "net/session.h"
 
 namespace pintle::net {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "net/tls_policy.h"
+#include "net/tls/tls_policy.h"
 
 namespace pintle::net {
 

@@ -22,7 +22,7 @@
 #include <thread>
 #include <vector>
 
-#include "net/event_loop.h"
+#include "net/io/event_loop.h"
 #include "server/replica/peers/asio_peer_transport.h"
 #include "server/replica/peers/peer_frame.h"
 #include "server/replica/peers/raft_codec.h"

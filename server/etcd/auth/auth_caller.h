@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "kv/auth/types.h"
 #include "kv/read_view.h"
-#include "net/grpc.h"
+#include "net/grpc/grpc.h"
 #include "server/etcd/auth/auth_rules.h"
 #include "server/etcd/service.h"
 

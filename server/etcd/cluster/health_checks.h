@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "net/http.h"
+#include "net/http/http.h"
 #include "server/etcd/service.h"
 
 namespace pintle::server::etcd {

@@ -5,7 +5,7 @@
 // Threads: the call's. Limit: one look at the status per kLook until then.
 #pragma once
 
-#include "net/grpc.h"
+#include "net/grpc/grpc.h"
 #include "server/etcd/service.h"
 
 namespace pintle::server::etcd {

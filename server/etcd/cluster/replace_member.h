@@ -12,7 +12,7 @@
 
 #include <memory>
 
-#include "net/http.h"
+#include "net/http/http.h"
 #include "server/etcd/service.h"
 
 namespace pintle::server::etcd {

@@ -17,8 +17,8 @@
 #include <string>
 #include <string_view>
 
-#include "net/grpc.h"
-#include "net/http.h"
+#include "net/grpc/grpc.h"
+#include "net/http/http.h"
 
 namespace google::protobuf {
 class MethodDescriptor;

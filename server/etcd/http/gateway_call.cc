@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/status_macros.h"
-#include "net/grpc_framing.h"
+#include "net/grpc/grpc_framing.h"
 #include "server/etcd/errors.h"
 #include "server/etcd/http/gateway.h"
 #include "server/etcd/http/gateway_json.h"

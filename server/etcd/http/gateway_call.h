@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "net/http.h"
+#include "net/http/http.h"
 #include "server/etcd/http/gateway.h"
 #include "server/etcd/http/gateway_json.h"
 #include "server/etcd/http/local_call.h"

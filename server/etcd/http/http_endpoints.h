@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "net/http.h"
+#include "net/http/http.h"
 #include "server/etcd/http/gateway.h"
 #include "server/etcd/service.h"
 

@@ -18,8 +18,8 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
-#include "net/close_callbacks.h"
-#include "net/grpc.h"
+#include "net/grpc/grpc.h"
+#include "net/io/close_callbacks.h"
 
 namespace pintle::server::etcd {
 
@@ -30,7 +30,7 @@ struct LocalCallOptions {
   absl::AnyInvocable<void(std::string)> on_message;
   absl::AnyInvocable<void(absl::Status)> on_end;  // once; not after Cancel()
   std::shared_ptr<net::Room> outer;  // who is told what on_message hears; null: there is room
-  bool counted = false;              // among the calls of its method (net/grpc_stats.h)
+  bool counted = false;              // among the calls of its method (net/grpc/grpc_stats.h)
   // Optional. True: messages are queued for a paused service, so stop reading more. False: the
   // queue is empty again. Called synchronously; must not end the call.
   absl::AnyInvocable<void(bool)> on_backpressure{};

@@ -14,7 +14,7 @@
 #include <cstddef>
 #include <memory>
 
-#include "net/http.h"
+#include "net/http/http.h"
 
 namespace pintle::server::etcd {
 

@@ -7,7 +7,7 @@
 #include "base/byte_codec.h"
 #include "base/status_macros.h"
 #include "kv/auth/authorize.h"
-#include "net/grpc_framing.h"
+#include "net/grpc/grpc_framing.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/etcd/auth/auth_caller.h"
 #include "server/etcd/kv/replies.h"

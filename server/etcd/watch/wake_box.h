@@ -12,7 +12,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "net/executor.h"
+#include "net/io/executor.h"
 
 namespace pintle::server::etcd {
 

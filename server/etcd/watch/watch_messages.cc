@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/byte_codec.h"
-#include "net/grpc_framing.h"
+#include "net/grpc/grpc_framing.h"
 
 namespace pintle::server::etcd {
 namespace {

@@ -7,8 +7,8 @@
 // Thread: the call's; what a watch has missed is read by one of Service::long_reads, so that nobody
 // else waits for it. Lives as long as its call; ends its subscriptions when that closes.
 // Limits: kMaxWatches per stream; nothing is pulled while unsent bytes are above
-// EtcdFaceOptions::watch_stream_bytes, or the connection's part is full (net/room.h): a stream that
-// does not read costs one such amount, and then lags in the hub, alone.
+// EtcdFaceOptions::watch_stream_bytes, or the connection's part is full (net/io/room.h): a stream
+// that does not read costs one such amount, and then lags in the hub, alone.
 #pragma once
 
 #include <cstdint>

@@ -6,7 +6,7 @@
 #include <utility>
 #include <variant>
 
-#include "net/guarded_executor.h"
+#include "net/io/guarded_executor.h"
 #include "server/kube/apiextensions/definition_status.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/text.h"

@@ -13,7 +13,7 @@
 #include <string>
 
 #include "absl/time/time.h"
-#include "net/http.h"
+#include "net/http/http.h"
 #include "server/kube/authorization/attributes.h"
 
 namespace pintle::server::kube {

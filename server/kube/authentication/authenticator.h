@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
-#include "net/http.h"
+#include "net/http/http.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/meta/user.h"
 

@@ -15,7 +15,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "net/http_client.h"
+#include "net/client/http_client.h"
 #include "server/crypto/public_keys.h"
 #include "server/crypto/signed_token.h"
 #include "server/kube/authentication/options.h"

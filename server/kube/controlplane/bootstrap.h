@@ -13,7 +13,7 @@
 #include <memory>
 
 #include "absl/functional/any_invocable.h"
-#include "net/http.h"
+#include "net/http/http.h"
 #include "server/kube/controlplane/compactor.h"
 #include "server/kube/controlplane/face_addresses.h"
 #include "server/kube/controlplane/policy_keeper.h"

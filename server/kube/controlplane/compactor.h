@@ -18,7 +18,7 @@
 #include <string>
 
 #include "absl/functional/any_invocable.h"
-#include "net/executor.h"
+#include "net/io/executor.h"
 #include "server/kube/kube_face.h"
 #include "server/kube/storage/store_txn.h"
 #include "server/replica/local_member.h"

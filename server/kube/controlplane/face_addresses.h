@@ -9,7 +9,7 @@
 
 #include <string>
 
-#include "net/executor.h"
+#include "net/io/executor.h"
 #include "server/kube/handlers/call.h"
 
 namespace pintle::server::kube {

@@ -9,7 +9,7 @@
 #include <memory>
 
 #include "absl/functional/any_invocable.h"
-#include "net/executor.h"
+#include "net/io/executor.h"
 #include "server/kube/handlers/call.h"
 
 namespace pintle::server::kube {

@@ -23,7 +23,7 @@
 #include <string_view>
 
 #include "absl/functional/any_invocable.h"
-#include "net/executor.h"
+#include "net/io/executor.h"
 
 namespace pintle::server::kube {
 

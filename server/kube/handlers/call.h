@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "kv/value_cache.h"
-#include "net/http.h"
+#include "net/http/http.h"
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/policy/policy_set.h"
 #include "server/kube/admission/webhook/callee_client.h"
@@ -98,7 +98,7 @@ void HandleEviction(CallPtr call);          // eviction.cc
 void HandlePodConnection(CallPtr call);     // pod_connections.cc
 
 // A view for reading, on the call's thread: the newest local one, or one confirmed by a quorum.
-// Reads that were confirmed together each wait for room of their own (net/room.h).
+// Reads that were confirmed together each wait for room of their own (net/io/room.h).
 using ViewPtr = std::shared_ptr<const kv::ReadView>;
 using UseView = absl::AnyInvocable<void(absl::StatusOr<ViewPtr>)>;
 void WithView(const CallPtr& call, bool newest_local, UseView use);  // reads.cc

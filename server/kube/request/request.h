@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "net/http.h"
+#include "net/http/http.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/request/registry.h"
 

@@ -7,7 +7,7 @@
 #include <set>
 #include <sstream>
 
-#include "net/http.h"
+#include "net/http/http.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"

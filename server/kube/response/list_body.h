@@ -17,7 +17,7 @@
 #include "absl/time/time.h"
 #include "kv/types.h"
 #include "kv/value_cache.h"
-#include "net/byte_queue.h"
+#include "net/io/byte_queue.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/request/media.h"
 #include "server/kube/resources/resource.h"

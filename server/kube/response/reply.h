@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "net/http.h"
+#include "net/http/http.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/request/media.h"
 

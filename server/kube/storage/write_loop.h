@@ -15,7 +15,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "kv/read_view.h"
-#include "net/http.h"
+#include "net/http/http.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/storage/store_txn.h"
 #include "server/replica/local_member.h"

@@ -17,7 +17,7 @@
 #include <memory>
 #include <thread>
 
-#include "net/event_loop.h"
+#include "net/io/event_loop.h"
 #include "server/replica/member.h"
 
 namespace pintle::server::replica {

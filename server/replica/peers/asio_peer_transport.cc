@@ -17,7 +17,7 @@
 #include "base/advice.h"
 #include "base/check.h"
 #include "base/status_macros.h"
-#include "net/listen.h"
+#include "net/io/listen.h"
 #include "server/replica/peers/peer_greeting.h"
 #include "server/replica/peers/raft_codec.h"
 

@@ -22,7 +22,7 @@
 #include <string>
 #include <vector>
 
-#include "net/event_loop.h"
+#include "net/io/event_loop.h"
 #include "server/replica/peers/complaints.h"
 #include "server/replica/peers/peer_frame.h"
 #include "server/replica/peers/peer_link.h"

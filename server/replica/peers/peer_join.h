@@ -14,7 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "net/tls_policy.h"
+#include "net/tls/tls_policy.h"
 #include "server/replica/membership/member_list.h"
 #include "server/replica/peers/peer_address.h"
 #include "server/replica/peers/peer_greeting.h"

@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include "net/event_loop.h"
+#include "net/io/event_loop.h"
 #include "server/replica/peers/peer_frame_reader.h"
 #include "server/replica/peers/peer_transport.h"
 

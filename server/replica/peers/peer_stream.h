@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "net/tls_policy.h"
+#include "net/tls/tls_policy.h"
 
 namespace pintle::server::replica {
 

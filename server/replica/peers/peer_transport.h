@@ -21,7 +21,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "net/tls_policy.h"
+#include "net/tls/tls_policy.h"
 #include "raft/message.h"
 #include "server/replica/membership/restore_origin.h"
 #include "server/replica/peers/peer_address.h"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "net/grpc_client.h"
+#include "net/client/grpc_client.h"
 #include "proto/etcd/rpc.pb.h"
 #include "tests/history/watch_history.h"
 

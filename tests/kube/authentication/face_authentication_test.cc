@@ -1,6 +1,6 @@
 // Who asks: certificates, tokens of a file, of service accounts and of identity providers, and
 // asking as somebody else.
-#include "net/certificates.h"
+#include "net/tls/certificates.h"
 #include "server/crypto/public_keys.h"
 #include "server/crypto/sealed.h"
 #include "server/crypto/signed_token.h"

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "absl/functional/any_invocable.h"
-#include "net/http.h"
+#include "net/http/http.h"
 #include "server/kube/authorization/attributes.h"
 #include "server/kube/handlers/call.h"
 
