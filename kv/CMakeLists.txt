@@ -1,5 +1,37 @@
 pintle_library(pintle_kv
-  SOURCES alarm_set.cc auth/auth_record.cc auth/auth_state.cc auth/auth_table.cc auth/authorize.cc auth/errors.cc auth/key_intervals.cc compaction.cc content_hash.cc errors.cc hash_chain.cc key_entry.cc key_index.cc kv_hash.cc lease_table.cc memory_backend.cc quick.cc range.cc record.cc
-          record_reader.cc snapshot.cc store.cc store_impl.cc store_load.cc store_view.cc store_view_events.cc txn.cc types.cc
-          validate.cc value_cache.cc write_txn.cc key_loader.cc index_file.cc parts.cc
+  SOURCES
+    auth/auth_record.cc
+    auth/auth_state.cc
+    auth/auth_table.cc
+    auth/authorize.cc
+    auth/errors.cc
+    auth/key_intervals.cc
+    errors.cc
+    hash/content_hash.cc
+    hash/hash_chain.cc
+    hash/kv_hash.cc
+    index/index_file.cc
+    index/key_entry.cc
+    index/key_index.cc
+    index/key_loader.cc
+    mvcc/alarm_set.cc
+    mvcc/compaction.cc
+    mvcc/lease_table.cc
+    mvcc/quick.cc
+    mvcc/range.cc
+    mvcc/store_impl.cc
+    mvcc/store_load.cc
+    mvcc/store_view.cc
+    mvcc/store_view_events.cc
+    mvcc/txn.cc
+    mvcc/write_txn.cc
+    record/memory_backend.cc
+    record/parts.cc
+    record/record.cc
+    record/record_reader.cc
+    record/snapshot.cc
+    record/value_cache.cc
+    store.cc
+    types.cc
+    validate.cc
   DEPS pintle_base absl::status absl::statusor absl::strings absl::flat_hash_map absl::inlined_vector)

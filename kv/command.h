@@ -117,7 +117,7 @@ struct Alarm {
   friend auto operator<=>(const Alarm&, const Alarm&) = default;
 };
 
-// What an alarm does: kv/alarm_set.h.
+// What an alarm does: kv/mvcc/alarm_set.h.
 struct AlarmRequest {
   enum class Action : uint8_t { kGet = 0, kActivate = 1, kDeactivate = 2 };
   Action action = Action::kGet;

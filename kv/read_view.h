@@ -19,8 +19,8 @@
 #include "absl/status/statusor.h"
 #include "kv/auth/auth_state.h"
 #include "kv/command.h"
-#include "kv/content_hash.h"
-#include "kv/kv_hash.h"
+#include "kv/hash/content_hash.h"
+#include "kv/hash/kv_hash.h"
 #include "kv/types.h"
 
 namespace pintle::kv {

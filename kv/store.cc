@@ -7,7 +7,7 @@
 #include "base/fault_point.h"
 #include "base/status_macros.h"
 #include "kv/guarded.h"
-#include "kv/store_impl.h"
+#include "kv/mvcc/store_impl.h"
 
 namespace pintle::kv {
 namespace {

@@ -69,7 +69,8 @@ class Store {
 
   virtual Sequence sequence() const = 0;  // of the last Write(), or what Open found
   virtual uint64_t term() const = 0;      // of the entry at sequence(); 0 when none
-  virtual uint64_t hash() const = 0;      // the chain at sequence() (kv/hash_chain.h); 0: not known
+  virtual uint64_t hash()
+      const = 0;  // the chain at sequence() (kv/hash/hash_chain.h); 0: not known
 
   // A crash comes back at this position or a later one: the log may be dropped up to here and no
   // further. Any thread.
@@ -109,8 +110,9 @@ class Store {
   virtual std::shared_ptr<const BackendReader> NewSnapshot() const = 0;
 
   // The keys of the newest view as the bytes of a file, with which the store is opened faster the
-  // next time (kv/index_file.h). Nothing while a compaction is under way: the index forgets before
-  // the backend does. Between batches; the bytes from any one thread at a time, without the disk.
+  // next time (kv/index/index_file.h). Nothing while a compaction is under way: the index forgets
+  // before the backend does. Between batches; the bytes from any one thread at a time, without the
+  // disk.
   virtual ByteSource IndexFile() const = 0;
 
   // The newest published view. Any thread, never blocks.

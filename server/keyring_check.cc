@@ -9,7 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
-#include "kv/record.h"
+#include "kv/record/record.h"
 #include "server/inspect/overlay_file_system.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/keyring_config.h"

@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "base/check.h"
-#include "kv/content_hash.h"
-#include "kv/memory_backend.h"
-#include "kv/record.h"
+#include "kv/hash/content_hash.h"
+#include "kv/record/memory_backend.h"
+#include "kv/record/record.h"
 #include "kv/store.h"
 #include "server/storage/store/leveldb_backend.h"
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "kv/memory_backend.h"
+#include "kv/record/memory_backend.h"
 #include "kv/store.h"
 #include "watch/hub.h"
 

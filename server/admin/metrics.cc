@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "kv/alarm_set.h"
+#include "kv/mvcc/alarm_set.h"
 #include "server/admin/process.h"
 #include "server/version.h"
 

@@ -8,9 +8,9 @@
 
 #include "absl/strings/str_format.h"
 #include "base/status_macros.h"
-#include "kv/alarm_set.h"
 #include "kv/auth/auth_record.h"
-#include "kv/record.h"
+#include "kv/mvcc/alarm_set.h"
+#include "kv/record/record.h"
 #include "raft/membership.h"
 #include "server/backup/bolt_writer.h"
 #include "server/backup/etcd_schema.h"

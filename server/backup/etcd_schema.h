@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "kv/command.h"
-#include "kv/record.h"
+#include "kv/record/record.h"
 #include "kv/types.h"
 
 namespace pintle::server::backup {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "kv/alarm_set.h"
+#include "kv/mvcc/alarm_set.h"
 #include "server/version.h"
 
 namespace pintle::server::page {

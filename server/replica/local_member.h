@@ -199,8 +199,8 @@ class LocalMember {
   };
   using TimeToLiveDone = absl::AnyInvocable<void(absl::StatusOr<LeaseTime>)>;
   virtual void LeaseTimeToLive(kv::LeaseId id, TimeToLiveDone done) = 0;
-  // etcd's HashKV (kv/kv_hash.h) of this member's store, 0: as of now; and a number for everything
-  // that it stores.
+  // etcd's HashKV (kv/hash/kv_hash.h) of this member's store, 0: as of now; and a number for
+  // everything that it stores.
   struct KvHashAnswer {
     uint32_t hash = 0;
     int64_t compact_revision = -1;

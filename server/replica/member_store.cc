@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
-#include "kv/record.h"
+#include "kv/record/record.h"
 #include "server/replica/member.h"
 #include "server/storage/fatal.h"
 

@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "kv/memory_backend.h"
-#include "kv/record.h"
+#include "kv/record/memory_backend.h"
+#include "kv/record/record.h"
 #include "kv/store.h"
 #include "raft/membership.h"
 #include "server/backup/etcd_export.h"

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/crc32c.h"
 #include "base/status_macros.h"
-#include "kv/record.h"
+#include "kv/record/record.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/backup/etcd_schema.h"
 #include "server/backup/etcd_snapshot.h"

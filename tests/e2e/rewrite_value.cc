@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "kv/record.h"
+#include "kv/record/record.h"
 #include "kv/types.h"
 #include "server/storage/store/leveldb_backend.h"
 

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "kv/alarm_set.h"
-#include "kv/memory_backend.h"
+#include "kv/mvcc/alarm_set.h"
+#include "kv/record/memory_backend.h"
 #include "kv/store.h"
 
 namespace pintle::kv::testing {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "kv/memory_backend.h"
+#include "kv/record/memory_backend.h"
 #include "kv/store.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/replica/apply/command_codec.h"

@@ -5,7 +5,7 @@
 #include <memory>
 #include <optional>
 
-#include "kv/memory_backend.h"
+#include "kv/record/memory_backend.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::replica {

@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
-#include "kv/index_file.h"
-#include "kv/memory_backend.h"
+#include "kv/index/index_file.h"
+#include "kv/record/memory_backend.h"
 #include "kv/store.h"
 #include "tests/storage/memory_file_system.h"
 

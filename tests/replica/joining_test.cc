@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "kv/memory_backend.h"
+#include "kv/record/memory_backend.h"
 #include "tests/replica/virtual_member.h"
 
 namespace pintle::server::replica {

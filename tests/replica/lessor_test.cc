@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "kv/lease_table.h"
+#include "kv/mvcc/lease_table.h"
 #include "tests/replica/moments.h"
 
 namespace pintle::server::replica {

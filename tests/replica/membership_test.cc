@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "kv/memory_backend.h"
+#include "kv/record/memory_backend.h"
 #include "server/replica/apply/downgrade_codec.h"
 #include "server/replica/apply/proposal_codec.h"
 #include "server/replica/errors.h"

@@ -17,7 +17,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "kv/memory_backend.h"
+#include "kv/record/memory_backend.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/replica/apply/downgrade_codec.h"
 #include "server/replica/errors.h"

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "kv/memory_backend.h"
+#include "kv/record/memory_backend.h"
 #include "kv/store.h"
 #include "server/replica/loop/log_retention.h"
 #include "server/replica/snapshots/snapshot_counts.h"

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "kv/content_hash.h"
-#include "kv/record.h"
+#include "kv/hash/content_hash.h"
+#include "kv/record/record.h"
 #include "tests/replica/virtual_cluster.h"
 
 namespace pintle::server::replica {

@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "kv/memory_backend.h"
+#include "kv/record/memory_backend.h"
 #include "server/replica/member.h"
 #include "tests/storage/memory_file_system.h"
 

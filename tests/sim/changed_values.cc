@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "base/check.h"
-#include "kv/record.h"
+#include "kv/record/record.h"
 #include "kv/types.h"
 
 namespace pintle::sim {

@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
-#include "kv/content_hash.h"
+#include "kv/hash/content_hash.h"
 #include "server/replica/membership/member_list.h"
 #include "tests/sim/simulation.h"
 

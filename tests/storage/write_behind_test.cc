@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "kv/memory_backend.h"
+#include "kv/record/memory_backend.h"
 
 namespace pintle::server::storage {
 namespace {

@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "kv/memory_backend.h"
+#include "kv/record/memory_backend.h"
 #include "kv/store.h"
 #include "raft/membership.h"
 #include "server/backup/etcd_export.h"

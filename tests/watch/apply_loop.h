@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "kv/memory_backend.h"
+#include "kv/record/memory_backend.h"
 #include "kv/store.h"
 #include "watch/hub.h"
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "kv/alarm_set.h"
+#include "kv/mvcc/alarm_set.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/etcd/cluster/downgrade.h"
 #include "server/etcd/cluster/move_leader.h"

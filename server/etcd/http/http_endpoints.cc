@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "kv/alarm_set.h"
+#include "kv/mvcc/alarm_set.h"
 #include "server/etcd/cluster/downgrade.h"
 #include "server/etcd/cluster/health_checks.h"
 #include "server/etcd/cluster/replace_member.h"

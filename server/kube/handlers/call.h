@@ -9,7 +9,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "kv/value_cache.h"
+#include "kv/record/value_cache.h"
 #include "net/http/http.h"
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/policy/policy_set.h"

@@ -15,8 +15,8 @@
 #include <utility>
 
 #include "absl/time/time.h"
+#include "kv/record/value_cache.h"
 #include "kv/types.h"
-#include "kv/value_cache.h"
 #include "net/io/byte_queue.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/request/media.h"

@@ -9,8 +9,8 @@
 #include <cstdint>
 #include <string>
 
+#include "kv/record/value_cache.h"
 #include "kv/types.h"
-#include "kv/value_cache.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/openapi/transcoder.h"
 #include "server/kube/request/media.h"

@@ -15,8 +15,8 @@ namespace pintle::server::replica {
 struct Checkpoint {
   // The numbers are on the wire: never reuse one.
   enum class Kind : uint8_t {
-    kChain = 1,    // kv/hash_chain.h
-    kContent = 2,  // kv/content_hash.h
+    kChain = 1,    // kv/hash/hash_chain.h
+    kContent = 2,  // kv/hash/content_hash.h
   };
   Kind kind = Kind::kChain;
   raft::Index index;

@@ -13,7 +13,7 @@
 #include <optional>
 
 #include "absl/status/status.h"
-#include "kv/content_hash.h"
+#include "kv/hash/content_hash.h"
 #include "raft/types.h"
 #include "server/replica/integrity/checkpoint.h"
 

@@ -21,7 +21,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "kv/content_hash.h"
+#include "kv/hash/content_hash.h"
 #include "kv/read_view.h"
 #include "server/replica/local_member.h"
 

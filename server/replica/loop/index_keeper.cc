@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "base/fault_point.h"
 #include "base/status_macros.h"
-#include "kv/index_file.h"
+#include "kv/index/index_file.h"
 
 namespace pintle::server::replica {
 namespace {

@@ -1,5 +1,5 @@
 // IndexKeeper: writes the store's key index into a file beside the store, from time to time, so
-// that the next start reads that instead of every record (kv/index_file.h).
+// that the next start reads that instead of every record (kv/index/index_file.h).
 //
 // Worth it where there are many keys, and once a start would have to read a tenth as many records
 // beside the file: when hardly anything is written at the moment, or after some minutes. It takes

@@ -16,7 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "kv/backend.h"
-#include "kv/snapshot.h"
+#include "kv/record/snapshot.h"
 #include "raft/message.h"
 #include "raft/types.h"
 

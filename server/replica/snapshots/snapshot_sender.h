@@ -17,7 +17,7 @@
 #include <string>
 
 #include "kv/backend.h"
-#include "kv/snapshot.h"
+#include "kv/record/snapshot.h"
 #include "raft/message.h"
 #include "raft/types.h"
 

@@ -1,6 +1,6 @@
 #include "server/replica/space/quota.h"
 
-#include "kv/alarm_set.h"
+#include "kv/mvcc/alarm_set.h"
 #include "server/replica/apply/command_codec.h"
 
 namespace pintle::server::replica {

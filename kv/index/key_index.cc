@@ -1,0 +1,101 @@
+#include "kv/index/key_index.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "base/check.h"
+
+namespace pintle::kv {
+
+KeyBounds BoundsOf(const KeyRange& range) {
+  return {.first = range.key, .last = range.end, .unbounded = range.to_the_end()};
+}
+
+int64_t CountLive(const KeyTree::Node* root, const KeyRange& range) {
+  if (!range.single()) return KeyTree::CountLive(root, BoundsOf(range));
+  const KeyEntry* entry = KeyTree::Find(root, range.key);
+  return entry != nullptr && entry->live() ? 1 : 0;
+}
+
+Revision PreviousOf(const KeyEntry* entry, int64_t main, int64_t compact_revision) {
+  if (entry == nullptr || main - 1 < compact_revision) return {};
+  return entry->LiveAt(main - 1).value_or(Revision{});
+}
+
+KeyIndex::~KeyIndex() {
+  KeyTree::Walk<Visiting::kAll>(tree_.root(), {}, [this](const KeyEntry& entry) {
+    Retire(entry.past().versions);
+    return true;
+  });
+}
+
+void KeyIndex::Retire(OldVersions* versions) {
+  if (versions != nullptr) reclaimer_.Retire(versions, &OldVersions::Free, versions->bytes());
+}
+
+void KeyIndex::Add(std::string_view key, const KeyEntry* current, const NewVersion& version) {
+  if (current == nullptr) return tree_.Put(KeyEntry::New(key, version));
+  PINTLE_CHECK(current->revision() < version.revision, "a key's revisions only grow");
+  // Slots behind an entry's past are seen by no reader of any root, because only the newest entry
+  // of a key is ever followed.
+  const Past past = current->PastOfNext();
+  if (past.versions != current->past().versions) Retire(current->past().versions);
+  tree_.Put(KeyEntry::New(key, version, past));
+}
+
+KeyIndex::Progress KeyIndex::Compact(int64_t compact_revision, std::string_view from, int limit,
+                                     const std::function<void(const Removed&)>& removed) {
+  // Entries may go while the tree changes: first choose, then change.
+  std::vector<const KeyEntry*> dirty;
+  int64_t versions = 0;
+  Progress progress;
+  KeyTree::Walk<Visiting::kDirty>(tree_.root(), {.first = from}, [&](const KeyEntry& entry) {
+    if (versions >= limit) {
+      progress = {.next = std::string(entry.key()), .more = true};
+      return false;
+    }
+    dirty.push_back(&entry);
+    versions += entry.past().count + 1;
+    return true;
+  });
+  for (const KeyEntry* entry : dirty) {
+    if (Trim(*entry, compact_revision, static_cast<uint32_t>(limit), removed)) continue;
+    return {.next = std::string(entry->key()), .more = true};
+  }
+  return progress;
+}
+
+bool KeyIndex::Trim(const KeyEntry& entry, int64_t compact_revision, uint32_t limit,
+                    const std::function<void(const Removed&)>& removed) {
+  const auto drop = [&](const OldVersion& old) {
+    removed({{old.main, old.sub}, old.tombstone != 0, old.bytes_with_key()});
+  };
+  const std::span<const OldVersion> old = entry.past().items();
+  const bool newest_too = entry.mod_revision() <= compact_revision;
+  uint32_t gone = newest_too ? entry.past().count : entry.OldUpTo(compact_revision);
+  // Readable; or a deletion at the compact revision itself, which may be watched from there.
+  if (!newest_too && gone > 0 &&
+      (old[gone - 1].tombstone == 0 || old[gone - 1].main >= compact_revision)) {
+    --gone;
+  }
+  const bool all = gone <= limit;
+  gone = std::min(gone, limit);
+  for (const OldVersion& version : old.first(gone)) drop(version);
+  if (all && entry.tombstone() && entry.mod_revision() < compact_revision) {
+    drop(entry.AsOld());
+    Retire(entry.past().versions);
+    tree_.Erase(entry.key());
+    return true;
+  }
+  if (gone == 0) return true;
+  Past kept{nullptr, entry.past().count - gone};
+  if (kept.count > 0) {
+    kept.versions = OldVersions::New(kept.count + 1);
+    std::ranges::copy(old.subspan(gone), kept.versions->items);
+  }
+  Retire(entry.past().versions);
+  tree_.Put(KeyEntry::New(entry.key(), entry.newest(), kept));
+  return all;
+}
+
+}  // namespace pintle::kv

@@ -1,0 +1,77 @@
+#include "kv/mvcc/quick.h"
+
+#include <cstdint>
+#include <memory>
+#include <variant>
+
+#include "kv/index/key_index.h"
+
+namespace pintle::kv {
+namespace {
+
+constexpr int64_t kMostKeys = 100;
+
+// Looks through one command, and counts the keys that it touches.
+class Look {
+ public:
+  explicit Look(const WorkingState& state) : state_(state) {}
+
+  bool operator()(const PutRequest& put) {
+    return ++keys_ <= kMostKeys && (!(put.prev_kv || put.ignore_value) || Holds({put.key, ""}));
+  }
+  bool operator()(const DeleteRangeRequest& request) {
+    return IsSmall(request.range) && (!request.prev_kv || Holds(request.range));
+  }
+  bool operator()(const RangeRequest& range) {
+    if (range.count_only && range.revision == 0) return true;
+    return range.revision == 0 && IsSmall(range.range) && (range.keys_only || Holds(range.range));
+  }
+  bool operator()(const std::shared_ptr<TxnRequest>& txn) {
+    return txn != nullptr && (*this)(*txn);
+  }
+  // Of both branches: which of them is taken is not known yet.
+  bool operator()(const TxnRequest& txn) {
+    for (const Compare& compare : txn.compares) {
+      if (!IsSmall(compare.range)) return false;
+      if (compare.target == Compare::Target::kValue && !Holds(compare.range)) return false;
+    }
+    for (const auto* branch : {&txn.success, &txn.failure}) {
+      for (const TxnOp& op : *branch) {
+        if (!std::visit(*this, op)) return false;
+      }
+    }
+    return true;
+  }
+  bool operator()(const LeaseGrantRequest&) { return true; }
+  bool operator()(const LeaseCheckpointRequest&) { return true; }
+  // Compactions, revocations, alarms, users: seldom, or long.
+  template <typename Other>
+  bool operator()(const Other&) {
+    return false;
+  }
+
+ private:
+  bool IsSmall(const KeyRange& range) {
+    keys_ += range.single() ? 1 : CountLive(state_.keys.root(), range);
+    return keys_ <= kMostKeys;
+  }
+  bool Holds(const KeyRange& range) const {
+    bool all = true;
+    WalkRange<Visiting::kLive>(state_.keys.root(), range, [&](const KeyEntry& entry) {
+      all = state_.records.Holds(entry.revision());
+      return all;
+    });
+    return all;
+  }
+
+  const WorkingState& state_;
+  int64_t keys_ = 0;
+};
+
+}  // namespace
+
+bool IsQuick(const WorkingState& state, const Command& command) {
+  return std::visit(Look(state), command);
+}
+
+}  // namespace pintle::kv

@@ -1,0 +1,212 @@
+// StoreImpl::Load: from the backend's bytes to the index in memory.
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "kv/auth/auth_record.h"
+#include "kv/index/index_file.h"
+#include "kv/index/key_loader.h"
+#include "kv/mvcc/store_impl.h"
+#include "kv/record/record.h"
+
+namespace pintle::kv {
+namespace {
+
+absl::Status Damaged(std::string_view key) {
+  return absl::DataLossError(
+      absl::StrCat("stored bytes under the key ", Printable(key), " are not what the store wrote"));
+}
+
+// Nothing when the key does not exist.
+template <typename T>
+absl::StatusOr<std::optional<T>> ReadMeta(const Backend& backend, const std::string& key,
+                                          std::optional<T> (*parse)(std::string_view)) {
+  auto value = backend.Get(key);
+  if (absl::IsNotFound(value.status())) return std::optional<T>();
+  PINTLE_RETURN_IF_ERROR(value.status());
+  std::optional<T> parsed = parse(*value);
+  if (!parsed.has_value()) return Damaged(key);
+  return parsed;
+}
+
+// An older format is written as the present one from now on.
+absl::Status CheckFormat(const Backend& backend, BackendBatch& batch) {
+  PINTLE_ASSIGN_OR_RETURN(const auto format, ReadMeta<int64_t>(backend, FormatKey(), &ParseNumber));
+  if (format == static_cast<int64_t>(kRecordFormatVersion)) return absl::OkStatus();
+  if (!format.has_value() || *format == static_cast<int64_t>(kRecordFormatVersion1)) {
+    batch.Put(FormatKey(), EncodeNumber(kRecordFormatVersion));
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the store has format ", *format, ", this program knows format ", kRecordFormatVersion));
+}
+
+absl::Status LoadLeases(const Backend& backend, WorkingState& state) {
+  absl::Status status;
+  PINTLE_RETURN_IF_ERROR(backend.Scan(FirstLeaseKey(), EndOfLeaseKeys(),
+                                      [&](std::string_view key, std::string_view value) {
+                                        const auto lease = ParseLease(value);
+                                        if (!lease.has_value() || LeaseKey(lease->id) != key) {
+                                          status = Damaged(key);
+                                          return false;
+                                        }
+                                        state.size_bytes += LeaseBytes(*lease);
+                                        state.leases.Put(*lease);
+                                        return true;
+                                      }));
+  return status;
+}
+
+absl::Status LoadAuth(const Backend& backend, auth::AuthTable& table) {
+  absl::Status status;
+  const auto load = [&](bool (auth::AuthTable::*one)(std::string_view, std::string_view)) {
+    return [&, one](std::string_view key, std::string_view value) {
+      if (!(table.*one)(key, value)) status = Damaged(key);
+      return status.ok();
+    };
+  };
+  PINTLE_RETURN_IF_ERROR(
+      backend.Scan(auth::RoleKey(""), auth::EndOfRoleKeys(), load(&auth::AuthTable::LoadRole)));
+  PINTLE_RETURN_IF_ERROR(status);
+  PINTLE_RETURN_IF_ERROR(
+      backend.Scan(auth::UserKey(""), auth::EndOfUserKeys(), load(&auth::AuthTable::LoadUser)));
+  return status;
+}
+
+// False: the key has a version that is as new.
+using AddVersion = std::function<bool(std::string_view key, const NewVersion& version)>;
+
+absl::Status LoadRecord(std::string_view key, std::string_view value, int64_t newest,
+                        const AddVersion& add) {
+  const auto id = ParseRecordKey(key);
+  KeyValueView pair;
+  if (!id.has_value() || !ParseKeyValue(value, pair)) return Damaged(key);
+  const bool right = pair.mod_revision == id->revision.main && !pair.key.empty() &&
+                     (pair.version == 0) == id->tombstone && id->revision.main <= newest;
+  const NewVersion version{.revision = id->revision,
+                           .create_revision = pair.create_revision,
+                           .version = pair.version,
+                           .lease = pair.lease,
+                           .record_bytes = value.size()};
+  return right && add(pair.key, version) ? absl::OkStatus() : Damaged(key);
+}
+
+// Those of revision `from` and later ones.
+absl::Status LoadRecords(const Backend& backend, int64_t from, WorkingState& state,
+                         const AddVersion& add) {
+  absl::Status status;
+  int64_t bytes = 0;
+  PINTLE_RETURN_IF_ERROR(backend.Scan(FirstRecordKey(from), FirstRecordKey(-1),
+                                      [&](std::string_view key, std::string_view value) {
+                                        bytes += static_cast<int64_t>(key.size() + value.size());
+                                        status = LoadRecord(key, value, state.revision, add);
+                                        return status.ok();
+                                      }));
+  state.size_bytes += bytes;
+  return status;
+}
+
+absl::Status LoadAllRecords(const Backend& backend, WorkingState& state, bool& has_leases) {
+  KeyLoader keys;
+  PINTLE_RETURN_IF_ERROR(LoadRecords(
+      backend, 0, state,
+      [&](std::string_view key, const NewVersion& version) { return keys.Add(key, version); }));
+  has_leases = keys.has_leases();
+  keys.Finish(state.keys);
+  return absl::OkStatus();
+}
+
+// What the file knows, and a compaction that has finished since has deleted.
+void ForgetCompacted(int64_t compact_revision, WorkingState& state) {
+  constexpr int kAtOnce = 10'000;
+  KeyIndex::Progress progress{.more = compact_revision >= 0};
+  while (progress.more) {
+    progress = state.keys.Compact(
+        compact_revision, progress.next, kAtOnce,
+        [&](const KeyIndex::Removed& removed) { state.size_bytes -= removed.bytes; });
+  }
+}
+
+// From what a file says of the index, and the records that are newer. False: it says nothing that
+// holds, and nothing has changed.
+absl::StatusOr<bool> LoadWithIndexFile(const Backend& backend, const ByteSource& file,
+                                       int64_t finished_compaction, WorkingState& state,
+                                       bool& has_leases) {
+  if (!file) return false;
+  IndexFileReader index(file);
+  const absl::StatusOr<int64_t> revision = index.ReadRevision();
+  if (!revision.ok() || *revision > state.revision) return false;
+  if (state.compact_revision > *revision) return false;
+  if (!index.ReadKeys().ok()) return false;
+  has_leases = index.has_leases();
+  state.size_bytes += index.record_bytes();
+  index.Fill(state.keys);
+  PINTLE_RETURN_IF_ERROR(LoadRecords(
+      backend, *revision + 1, state, [&](std::string_view key, const NewVersion& version) {
+        const KeyEntry* const current = state.keys.Find(key);
+        if (current != nullptr && version.revision <= current->revision()) return false;
+        state.keys.Add(key, current, version);
+        has_leases = has_leases || version.lease;
+        return true;
+      }));
+  ForgetCompacted(finished_compaction, state);
+  return true;
+}
+
+void AttachLeases(WorkingState& state) {
+  KeyTree::Walk<Visiting::kLive>(state.keys.root(), {}, [&](const KeyEntry& entry) {
+    if (entry.lease()) state.leases.Attach(entry.lease(), entry.key());
+    return true;
+  });
+}
+
+}  // namespace
+
+absl::Status StoreImpl::LoadMeta(BackendBatch& first) {
+  PINTLE_RETURN_IF_ERROR(CheckFormat(*backend_, first));
+  PINTLE_ASSIGN_OR_RETURN(const auto stored, ReadMeta(*backend_, StateKey(), &ParseState));
+  PINTLE_ASSIGN_OR_RETURN(const auto scheduled,
+                          ReadMeta(*backend_, ScheduledCompactionKey(), &ParseNumber));
+  PINTLE_ASSIGN_OR_RETURN(const auto finished,
+                          ReadMeta(*backend_, FinishedCompactionKey(), &ParseNumber));
+  written_ = stored.value_or(StoredState());
+  ended_ = written_;
+  shared_->opened_sequence = written_.sequence;
+  state_.revision = written_.revision;
+  state_.compact_revision = scheduled.value_or(-1);
+  compaction_.SetFinished(finished.value_or(-1));
+  PINTLE_RETURN_IF_ERROR(backend_->Scan(ServerKey(""), EndOfServerKeys(),
+                                        [&](std::string_view key, std::string_view value) {
+                                          state_.server.emplace(key.substr(1), value);
+                                          return true;
+                                        }));
+  // Every write says how far it goes.
+  if (!stored.has_value() && !state_.server.empty()) return Damaged(StateKey());
+  if (!state_.alarms.Parse(GetMeta(kAlarmsMetaName).value_or(""))) {
+    return Damaged(ServerKey(kAlarmsMetaName));
+  }
+  if (!state_.auth.LoadSwitch(GetMeta(auth::kAuthMetaName).value_or(""))) {
+    return Damaged(ServerKey(auth::kAuthMetaName));
+  }
+  return LoadAuth(*backend_, state_.auth);
+}
+
+absl::Status StoreImpl::Load(const ByteSource& index_file) {
+  BackendBatch first;
+  PINTLE_RETURN_IF_ERROR(LoadMeta(first));
+  PINTLE_RETURN_IF_ERROR(LoadLeases(*backend_, state_));
+  bool has_leases = false;
+  PINTLE_ASSIGN_OR_RETURN(
+      const bool with_file,
+      LoadWithIndexFile(*backend_, index_file, compaction_.finished(), state_, has_leases));
+  if (!with_file) PINTLE_RETURN_IF_ERROR(LoadAllRecords(*backend_, state_, has_leases));
+  if (has_leases) AttachLeases(state_);
+  if (!first.ops.empty()) PINTLE_RETURN_IF_ERROR(backend_->Apply(first));
+  Publish();
+  return absl::OkStatus();
+}
+
+}  // namespace pintle::kv
