@@ -16,38 +16,38 @@ pintle_library(pintle_client
 
 pintle_library(pintle_client_controllers
   SOURCES
-    controllers/controller.cc
     controllers/controller_choice.cc
     controllers/controller_set.cc
     controllers/controllers_main.cc
-    controllers/deployment.cc
-    controllers/deployment_reconcile.cc
-    controllers/deployment_status.cc
-    controllers/discovery.cc
-    controllers/disruption.cc
-    controllers/disruption_reconcile.cc
-    controllers/endpoint_parts.cc
-    controllers/endpoints.cc
-    controllers/endpoints_reconcile.cc
-    controllers/garbage_collector.cc
-    controllers/garbage_reconcile.cc
+    controllers/deployment/deployment.cc
+    controllers/deployment/deployment_reconcile.cc
+    controllers/deployment/deployment_status.cc
+    controllers/deployment/rolling_update.cc
+    controllers/disruption/disruption.cc
+    controllers/disruption/disruption_reconcile.cc
+    controllers/endpoints/endpoint_parts.cc
+    controllers/endpoints/endpoints.cc
+    controllers/endpoints/endpoints_reconcile.cc
+    controllers/endpoints/slices_reconcile.cc
+    controllers/framework/controller.cc
+    controllers/framework/discovery.cc
+    controllers/framework/ownership.cc
+    controllers/framework/plan.cc
+    controllers/framework/pod_util.cc
+    controllers/garbagecollector/garbage_collector.cc
+    controllers/garbagecollector/garbage_reconcile.cc
     controllers/manager.cc
-    controllers/namespace_defaults.cc
-    controllers/namespace_status.cc
-    controllers/namespaces.cc
-    controllers/node_health.cc
-    controllers/node_lifecycle.cc
-    controllers/ownership.cc
-    controllers/plan.cc
-    controllers/pod_util.cc
-    controllers/quantity.cc
-    controllers/replica_set.cc
-    controllers/replica_set_reconcile.cc
-    controllers/rolling_update.cc
-    controllers/scheduler.cc
-    controllers/scheduling.cc
-    controllers/simulated_nodes.cc
-    controllers/simulated_objects.cc
-    controllers/slices_reconcile.cc
+    controllers/namespace/namespace_defaults.cc
+    controllers/namespace/namespace_status.cc
+    controllers/namespace/namespaces.cc
+    controllers/nodelifecycle/node_health.cc
+    controllers/nodelifecycle/node_lifecycle.cc
+    controllers/replicaset/replica_set.cc
+    controllers/replicaset/replica_set_reconcile.cc
+    controllers/scheduler/quantity.cc
+    controllers/scheduler/scheduler.cc
+    controllers/scheduler/scheduling.cc
+    controllers/simulated/simulated_nodes.cc
+    controllers/simulated/simulated_objects.cc
   DEPS pintle_client
   PRIVATE_DEPS spdlog::spdlog CLI11::CLI11)

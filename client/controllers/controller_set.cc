@@ -3,14 +3,14 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "client/controllers/deployment.h"
-#include "client/controllers/disruption.h"
-#include "client/controllers/endpoints.h"
-#include "client/controllers/garbage_collector.h"
-#include "client/controllers/namespace_defaults.h"
-#include "client/controllers/namespaces.h"
-#include "client/controllers/replica_set.h"
-#include "client/controllers/scheduler.h"
+#include "client/controllers/deployment/deployment.h"
+#include "client/controllers/disruption/disruption.h"
+#include "client/controllers/endpoints/endpoints.h"
+#include "client/controllers/garbagecollector/garbage_collector.h"
+#include "client/controllers/namespace/namespace_defaults.h"
+#include "client/controllers/namespace/namespaces.h"
+#include "client/controllers/replicaset/replica_set.h"
+#include "client/controllers/scheduler/scheduler.h"
 
 namespace pintle::client::controllers {
 

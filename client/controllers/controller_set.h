@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "client/controllers/controller.h"
 #include "client/controllers/controller_choice.h"
-#include "client/controllers/node_lifecycle.h"
+#include "client/controllers/framework/controller.h"
+#include "client/controllers/nodelifecycle/node_lifecycle.h"
 #include "client/event_recorder.h"
 #include "client/informer_set.h"
 

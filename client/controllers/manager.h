@@ -8,7 +8,7 @@
 #include <string>
 
 #include "client/controllers/controller_set.h"
-#include "client/controllers/simulated_nodes.h"
+#include "client/controllers/simulated/simulated_nodes.h"
 #include "client/leader_election.h"
 
 namespace pintle::client::controllers {

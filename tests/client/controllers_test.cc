@@ -6,8 +6,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "client/controllers/framework/pod_util.h"
 #include "client/controllers/manager.h"
-#include "client/controllers/pod_util.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/client/fake_api_server.h"

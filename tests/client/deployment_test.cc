@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "client/controllers/deployment_reconcile.h"
-#include "client/controllers/deployment_status.h"
-#include "client/controllers/rolling_update.h"
+#include "client/controllers/deployment/deployment_reconcile.h"
+#include "client/controllers/deployment/deployment_status.h"
+#include "client/controllers/deployment/rolling_update.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "client/controllers/disruption_reconcile.h"
+#include "client/controllers/disruption/disruption_reconcile.h"
 #include "gtest/gtest.h"
 
 namespace pintle::client::controllers {

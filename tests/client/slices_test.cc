@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "client/controllers/slices_reconcile.h"
+#include "client/controllers/endpoints/slices_reconcile.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
