@@ -11,18 +11,43 @@ add_subdirectory(page)
 add_subdirectory(inspect)
 
 pintle_library(pintle_server_config
-  SOURCES api_urls.cc config.cc config_file.cc file_limits.cc default_host.cc flag_setters.cc flag_table.cc flag_table_api.cc flag_table_rest.cc flags.cc journal_sink.cc log_rotation.cc logging.cc notify.cc rotating_file.cc keyring/keyring_config.cc
+  SOURCES
+    config/api_urls.cc
+    config/config.cc
+    config/config_file.cc
+    config/default_host.cc
+    config/flag_setters.cc
+    config/flag_table.cc
+    config/flag_table_api.cc
+    config/flag_table_rest.cc
+    config/flags.cc
+    keyring/keyring_config.cc
+    logging/journal_sink.cc
+    logging/log_rotation.cc
+    logging/logging.cc
+    logging/rotating_file.cc
+    startup/file_limits.cc
+    startup/notify.cc
   DEPS pintle_base pintle_net pintle_server_keyring absl::time spdlog::spdlog
   PRIVATE_DEPS nlohmann_json::nlohmann_json yaml-cpp)
 
 # What stands before the HTTP of the client and the metrics URLs.
 pintle_library(pintle_server_http_access
-  SOURCES clean_paths.cc http_access.cc
+  SOURCES etcd/http/clean_paths.cc etcd/http/http_access.cc
   DEPS pintle_net
   PRIVATE_DEPS pintle_server_etcd absl::strings)
 
 pintle_library(pintle_server
-  SOURCES api_options.cc audit_file.cc etcd_files.cc listeners.cc membership.cc server.cc tls_policies.cc encryption_file.cc keyring_check.cc
+  SOURCES
+    logging/audit_file.cc
+    server.cc
+    startup/api_options.cc
+    startup/encryption_file.cc
+    startup/etcd_files.cc
+    startup/keyring_check.cc
+    startup/listeners.cc
+    startup/membership.cc
+    startup/tls_policies.cc
   DEPS pintle_server_config pintle_server_http_access pintle_server_admin pintle_server_etcd pintle_server_kube pintle_server_page pintle_server_node
     pintle_server_peers pintle_server_leveldb pintle_server_takeover pintle_net
   PRIVATE_DEPS pintle_asio pintle_server_inspect)

@@ -14,29 +14,29 @@
 #include "net/io/guarded_executor.h"
 #include "net/server.h"
 #include "server/admin/metrics.h"
-#include "server/api_options.h"
-#include "server/api_urls.h"
-#include "server/clean_paths.h"
-#include "server/encryption_file.h"
+#include "server/config/api_urls.h"
+#include "server/config/flags.h"
 #include "server/etcd/cluster/peer_pages.h"
 #include "server/etcd/etcd_face.h"
+#include "server/etcd/http/clean_paths.h"
 #include "server/etcd/http/gateway.h"
-#include "server/etcd_files.h"
-#include "server/file_limits.h"
-#include "server/flags.h"
-#include "server/http_access.h"
-#include "server/keyring_check.h"
+#include "server/etcd/http/http_access.h"
 #include "server/kube/kube_face.h"
-#include "server/listeners.h"
-#include "server/logging.h"
-#include "server/membership.h"
+#include "server/logging/logging.h"
 #include "server/page/api_pages.h"
 #include "server/page/client_pages.h"
 #include "server/page/overview.h"
 #include "server/replica/peers/asio_peer_transport.h"
 #include "server/replica/replica_node.h"
+#include "server/startup/api_options.h"
+#include "server/startup/encryption_file.h"
+#include "server/startup/etcd_files.h"
+#include "server/startup/file_limits.h"
+#include "server/startup/keyring_check.h"
+#include "server/startup/listeners.h"
+#include "server/startup/membership.h"
+#include "server/startup/tls_policies.h"
 #include "server/storage/store/leveldb_backend.h"
-#include "server/tls_policies.h"
 #include "server/version.h"
 
 namespace pintle::server {
@@ -268,11 +268,11 @@ struct Server::Impl {
   std::unique_ptr<replica::ReplicaNode> node;
   std::unique_ptr<etcd::EtcdFace> etcd_face;
   std::unique_ptr<kube::KubeFace> kube_face;
-  std::unique_ptr<CleanPaths> clean_paths;  // before the face's HTTP, and before metrics_only
-  std::unique_ptr<CleanPaths> clean_metrics_paths;
-  std::unique_ptr<HttpAccess> client_access;
-  std::unique_ptr<MetricsOnly> metrics_only;
-  NoHttp no_http;
+  std::unique_ptr<etcd::CleanPaths> clean_paths;  // before the face's HTTP, and before metrics_only
+  std::unique_ptr<etcd::CleanPaths> clean_metrics_paths;
+  std::unique_ptr<etcd::HttpAccess> client_access;
+  std::unique_ptr<etcd::MetricsOnly> metrics_only;
+  etcd::NoHttp no_http;
   net::GrpcRouter router;
   std::unique_ptr<net::Executor::Timer> renewal;    // of certificates; on the first I/O thread
   std::shared_ptr<EncryptionFile> encryption_file;  // null: nothing is encrypted
@@ -388,12 +388,13 @@ absl::Status Server::Impl::StartListeners(const Config& config, const FileLimits
     for_clients.answer_large_body =
         etcd::Gateway::AnswerToLargeBodies(options.max_grpc_message_bytes);
   }
-  clean_paths = std::make_unique<CleanPaths>(etcd_face->http());
-  client_access = std::make_unique<HttpAccess>(
-      HttpAccess::Allowed{.origins = config.cors, .hosts = config.host_whitelist}, *clean_paths);
+  clean_paths = std::make_unique<etcd::CleanPaths>(etcd_face->http());
+  client_access = std::make_unique<etcd::HttpAccess>(
+      etcd::HttpAccess::Allowed{.origins = config.cors, .hosts = config.host_whitelist},
+      *clean_paths);
   MakePage(config);
-  metrics_only = std::make_unique<MetricsOnly>(etcd_face->http());
-  clean_metrics_paths = std::make_unique<CleanPaths>(*metrics_only);
+  metrics_only = std::make_unique<etcd::MetricsOnly>(etcd_face->http());
+  clean_metrics_paths = std::make_unique<etcd::CleanPaths>(*metrics_only);
   const bool separate = !config.listen_client_http_urls.empty();
   net::HttpHandler& beside_grpc =
       separate ? static_cast<net::HttpHandler&>(no_http) : *client_pages;

@@ -12,9 +12,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "server/config.h"
-#include "server/membership.h"
+#include "server/config/config.h"
 #include "server/replica/peers/peer_transport.h"
+#include "server/startup/membership.h"
 
 namespace pintle::server {
 

@@ -4,7 +4,7 @@
   deploy/install/manual.py BINARY FOLDER    fills FOLDER with man1/, bash/, zsh/ and fish/
   deploy/install/manual.py BINARY FILE.md   writes the flags as a page: docs/configuration.md
 
-cmake --install calls it (cmake/Install.cmake). Both forms of help are read: that of the flag table (server/config.cc) and that of
+cmake --install calls it (cmake/Install.cmake). Both forms of help are read: that of the flag table (server/config/config.cc) and that of
 CLI11, which the verbs have.
 """
 

@@ -15,9 +15,9 @@
 #include "server/backup/restore.h"
 #include "server/backup/save.h"
 #include "server/backup/status_text.h"
-#include "server/config.h"
-#include "server/membership.h"
-#include "server/parse_tool.h"
+#include "server/config/config.h"
+#include "server/config/parse_tool.h"
+#include "server/startup/membership.h"
 
 namespace pintle::server::backup {
 namespace {

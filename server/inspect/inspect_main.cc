@@ -2,8 +2,8 @@
 #include <cstdio>
 #include <iostream>
 
+#include "server/config/parse_tool.h"
 #include "server/inspect/inspect.h"
-#include "server/parse_tool.h"
 
 namespace pintle::server::inspect {
 namespace {

@@ -19,8 +19,8 @@
 #include "net/server.h"
 #include "net/tls/memory_file.h"
 #include "net/tls/private_file.h"
+#include "server/config/parse_tool.h"
 #include "server/keyring/keyring.h"
-#include "server/parse_tool.h"
 
 namespace pintle::server::keyring {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "server/flag_setters.h"
+#include "server/config/flag_setters.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/member_certificates.h"
 

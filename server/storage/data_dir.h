@@ -16,7 +16,7 @@
 // Claim refuses, with one line that says what to do, and touches nothing: a folder with foreign
 // files, one that another process holds, one of another member or cluster, and a --wal-dir that is
 // not where its log lies (FAILED_PRECONDITION); that of a member that was an etcd's lies within
-// etcd's (server/etcd_files.h).
+// etcd's (server/startup/etcd_files.h).
 // DATA_LOSS: both copies of the identity are damaged, or the log and its witness are gone. Threads:
 // any.
 #pragma once

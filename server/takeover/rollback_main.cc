@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/status_macros.h"
-#include "server/parse_tool.h"
+#include "server/config/parse_tool.h"
 #include "server/takeover/rollback.h"
 
 namespace pintle::server::takeover {

@@ -11,7 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
 #include "net/tls/tls_policy.h"
-#include "server/config.h"
+#include "server/config/config.h"
 #include "server/keyring/member_certificates.h"
 
 namespace pintle::server::keyring {

@@ -1,5 +1,5 @@
 // Flags, variables and the config file: what is taken, what is refused, and in which words.
-#include "server/config.h"
+#include "server/config/config.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,8 +8,8 @@
 #include <fstream>
 #include <sstream>
 
-#include "server/default_host.h"
-#include "server/flags.h"
+#include "server/config/default_host.h"
+#include "server/config/flags.h"
 
 namespace pintle::server {
 namespace {

@@ -1,4 +1,4 @@
-#include "server/file_limits.h"
+#include "server/startup/file_limits.h"
 
 #include <gtest/gtest.h>
 

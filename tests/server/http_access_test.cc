@@ -1,12 +1,12 @@
 // Which hosts and origins may ask, and in which words the others are sent away.
-#include "server/http_access.h"
+#include "server/etcd/http/http_access.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/clean_paths.h"
+#include "server/etcd/http/clean_paths.h"
 
-namespace pintle::server {
+namespace pintle::server::etcd {
 namespace {
 
 using testing::HasSubstr;
@@ -134,4 +134,4 @@ TEST(CleanPathTest, DotsAndSlashes) {
 }
 
 }  // namespace
-}  // namespace pintle::server
+}  // namespace pintle::server::etcd

@@ -1,5 +1,5 @@
 // Log lines as tools read them, rotation, and what systemd hears.
-#include "server/logging.h"
+#include "server/logging/logging.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -14,9 +14,9 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
-#include "server/journal_sink.h"
-#include "server/log_rotation.h"
-#include "server/notify.h"
+#include "server/logging/journal_sink.h"
+#include "server/logging/log_rotation.h"
+#include "server/startup/notify.h"
 
 namespace pintle::server {
 namespace {

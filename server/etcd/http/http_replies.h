@@ -1,4 +1,4 @@
-// Plain HTTP answers; what lets browsers' scripts ask is added by server/http_access.h.
+// Plain HTTP answers; what lets browsers' scripts ask is added by server/etcd/http/http_access.h.
 #pragma once
 
 #include <string>

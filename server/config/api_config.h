@@ -1,0 +1,47 @@
+// ApiConfig: what a member is told about the Kubernetes API that it serves: kube-apiserver's flags,
+// with --api- in front. A plain value; files are read by api_options.h.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "net/tls/tls_policy.h"
+#include "server/kube/authentication/options.h"
+#include "server/logging/rotating_file.h"
+
+namespace pintle::server {
+
+struct ApiConfig {
+  // Certificate and key for its users, and whose certificates they may show. Without a certificate:
+  // the same TLS as for etcd's clients.
+  net::TlsOptions tls;
+  std::string advertise_address;
+  bool insecure = false;  // beyond loopback, too
+  // What it shows to servers behind APIService objects, and whose certificate that is.
+  std::string proxy_client_cert_file, proxy_client_key_file;
+  std::string requestheader_client_ca_file;
+  std::vector<std::string> requestheader_allowed_names;
+
+  std::string authorization_mode;  // empty: RBAC as soon as anything says who users are
+  bool anonymous_auth = true;
+  std::string token_auth_file;
+  std::vector<std::string> service_account_issuers;
+  std::vector<std::string> service_account_key_files;
+  std::string service_account_signing_key_file;
+  std::string service_account_jwks_uri;
+  absl::Duration service_account_max_token_expiration = absl::ZeroDuration();  // 0: a year
+  std::vector<std::string> audiences;
+  std::vector<std::string> enabled_admission_plugins;
+  std::vector<std::string> disabled_admission_plugins;
+  std::string encryption_provider_config;  // a file; empty: everything is stored as it is
+  bool encryption_provider_config_automatic_reload = false;
+  std::optional<absl::Duration> etcd_compaction_interval;  // unset: the default
+  absl::Duration event_ttl = absl::Hours(1);
+  std::string audit_log_path;  // empty: none
+  LogRotation audit_log_rotation;
+  kube::OidcOptions oidc;  // without an issuer: none
+};
+
+}  // namespace pintle::server

@@ -1,0 +1,55 @@
+#include "server/config/api_urls.h"
+
+#include <string_view>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+
+namespace pintle::server {
+namespace {
+
+absl::Status Refuse(const Url& url, std::string_view why) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("--api-listen-url=", url.text, ": ", std::string(why)));
+}
+
+}  // namespace
+
+bool IsLoopback(const Url& url) {
+  return url.local() || url.host == "localhost" || url.host == "::1" ||
+         absl::StartsWith(url.host, "127.");
+}
+
+bool KnowsUsers(const Config& config) {
+  const ApiConfig& api = config.api;
+  return !config.keyring.empty() || !api.tls.trusted_ca_file.empty() ||
+         !api.token_auth_file.empty() || !api.service_account_signing_key_file.empty() ||
+         !api.service_account_key_files.empty() || !api.oidc.issuer_url.empty();
+}
+
+absl::Status CheckApiUrls(const Config& config) {
+  const bool open = !KnowsUsers(config) || config.api.authorization_mode == "AlwaysAllow";
+  for (const Url& url : config.api_listen_urls) {
+    if (IsLoopback(url) || config.api.insecure) continue;
+    if (!url.tls()) {
+      return Refuse(url, "without TLS the API binds loopback only: use https, or 127.0.0.1");
+    }
+    if (open) {
+      return Refuse(url,
+                    "an API that serves everybody binds loopback only: start with --keyring (see "
+                    "pintle certs), or say who its users are with --api-client-ca-file");
+    }
+    // Below the API lies the store, with everything in it.
+    for (const auto* urls : {&config.listen_client_urls, &config.listen_peer_urls}) {
+      for (const Url& below : *urls) {
+        if (below.tls() || IsLoopback(below)) continue;
+        return Refuse(url, absl::StrCat("the API leaves this machine only when etcd's ports use "
+                                        "TLS, too: ",
+                                        below.text));
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace pintle::server

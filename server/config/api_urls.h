@@ -1,0 +1,18 @@
+// Who may reach the Kubernetes API from where: decided by the configuration alone, before anything
+// is opened. Pure.
+#pragma once
+
+#include "absl/status/status.h"
+#include "server/config/config.h"
+
+namespace pintle::server {
+
+bool IsLoopback(const Url& url);
+
+// Whether anything says who the API's users are. Without that it serves everybody.
+bool KnowsUsers(const Config& config);
+
+// FAILED_PRECONDITION: it would be open to who must not reach it; one line that says what to do.
+absl::Status CheckApiUrls(const Config& config);
+
+}  // namespace pintle::server

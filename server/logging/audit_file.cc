@@ -1,0 +1,49 @@
+#include "server/logging/audit_file.h"
+
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "server/logging/logging.h"
+
+namespace pintle::server {
+namespace {
+
+constexpr absl::Duration kTellEvery = absl::Minutes(1);
+
+}  // namespace
+
+absl::StatusOr<std::shared_ptr<AuditFile>> AuditFile::Open(const std::string& path,
+                                                           LogRotation rotation) {
+  if (path == "-") return std::shared_ptr<AuditFile>(new AuditFile(nullptr));
+  auto file = RotatingFile::Open(path, rotation);
+  if (file == nullptr) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("--api-audit-log-path=", path, ": ", std::strerror(errno)));
+  }
+  return std::shared_ptr<AuditFile>(new AuditFile(std::move(file)));
+}
+
+void AuditFile::Write(const std::string& line) {
+  const std::string whole = line + "\n";
+  const std::lock_guard lock(mutex_);
+  const bool written = file_ == nullptr
+                           ? std::fwrite(whole.data(), 1, whole.size(), stdout) == whole.size()
+                           : file_->Append(whole);
+  if (written && lost_ > 0) {
+    Log(spdlog::level::warn, "the audit log is written again", {{"lost-lines", lost_}});
+    lost_ = 0;
+    told_ = absl::InfinitePast();
+  }
+  if (written) return;
+  const int why = errno;
+  ++lost_;
+  if (absl::Now() - told_ < kTellEvery) return;
+  told_ = absl::Now();
+  Log(spdlog::level::err, "the audit log cannot be written; requests are served on",
+      {{"error", std::string(std::strerror(why))}, {"lost-lines", lost_}});
+}
+
+}  // namespace pintle::server

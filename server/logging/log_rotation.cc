@@ -1,0 +1,73 @@
+#include "server/logging/log_rotation.h"
+
+#include <spdlog/sinks/base_sink.h>
+
+#include <algorithm>
+#include <memory>
+#include <mutex>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace pintle::server {
+namespace {
+
+class RotatingSink final : public spdlog::sinks::base_sink<std::mutex> {
+ public:
+  explicit RotatingSink(std::unique_ptr<RotatingFile> file) : file_(std::move(file)) {}
+
+ protected:
+  void sink_it_(const spdlog::details::log_msg& message) override {
+    spdlog::memory_buf_t line;
+    formatter_->format(message, line);
+    file_->Append({line.data(), line.size()});
+  }
+  void flush_() override {}
+
+ private:
+  const std::unique_ptr<RotatingFile> file_;
+};
+
+}  // namespace
+
+absl::StatusOr<LogRotation> ParseLogRotation(const std::string& json) {
+  LogRotation rotation;
+  if (json.empty()) return rotation;
+  const auto bad = [&](std::string_view why) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("log rotation config: ", std::string(why), ": ", json));
+  };
+  const nlohmann::json parsed = nlohmann::json::parse(json, nullptr, /*allow_exceptions=*/false);
+  if (!parsed.is_object()) return bad("not a JSON object");
+  for (const auto& [key, value] : parsed.items()) {
+    const bool number = value.is_number_integer() && value.get<int64_t>() >= 0;
+    if (key == "maxsize" && number) {
+      rotation.max_megabytes = std::clamp<int64_t>(value.get<int64_t>(), 0, 1 << 20);
+    } else if (key == "maxage" && number) {
+      rotation.max_age_days = std::min<int64_t>(value.get<int64_t>(), 36500);
+    } else if (key == "maxbackups" && number) {
+      rotation.max_backups = value.get<int64_t>();
+    } else if (key == "localtime" && value.is_boolean()) {
+      rotation.local_time = value.get<bool>();
+    } else if (key == "compress" && value.is_boolean()) {
+      if (value.get<bool>()) {
+        return absl::UnimplementedError("log rotation config: compress is unimplemented");
+      }
+    } else {
+      return bad(absl::StrCat("\"", key, "\" is unknown, or its value is of the wrong kind"));
+    }
+  }
+  if (rotation.max_megabytes == 0) rotation.max_megabytes = 100;  // as lumberjack
+  return rotation;
+}
+
+absl::StatusOr<spdlog::sink_ptr> MakeRotatingSink(const std::string& path, LogRotation rotation) {
+  auto file = RotatingFile::Open(path, rotation);
+  if (file == nullptr) {
+    return absl::InvalidArgumentError(absl::StrCat("--log-outputs=", path, ": cannot be opened"));
+  }
+  return std::make_shared<RotatingSink>(std::move(file));
+}
+
+}  // namespace pintle::server

@@ -1,0 +1,137 @@
+#include "server/startup/api_options.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+#include <sstream>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "net/io/listen.h"
+#include "server/config/api_urls.h"
+#include "server/config/default_host.h"
+#include "server/keyring/keyring.h"
+#include "server/keyring/member_certificates.h"
+#include "server/kube/allocator/service_addresses.h"
+#include "server/logging/audit_file.h"
+#include "server/logging/logging.h"
+
+namespace pintle::server {
+namespace {
+
+constexpr size_t kMostFileBytes = size_t{16} << 20;
+
+absl::StatusOr<std::string> ReadFile(std::string_view flag, const std::string& path) {
+  if (path.empty()) return std::string();
+  std::ifstream file(path, std::ios::binary);
+  std::string text(kMostFileBytes, '\0');
+  if (file) {
+    file.read(text.data(), static_cast<std::streamsize>(text.size()));
+    text.resize(static_cast<size_t>(file.gcount()));
+    if (text.size() < kMostFileBytes) return text;
+  }
+  return absl::FailedPreconditionError(absl::StrCat("--", std::string(flag), "=", path, ": ",
+                                                    file ? "too large" : std::strerror(errno)));
+}
+
+absl::StatusOr<kube::ServiceAccountOptions> AccountsOf(const Config& config) {
+  const ApiConfig& api = config.api;
+  kube::ServiceAccountOptions options;
+  if (!api.service_account_issuers.empty()) options.issuers = api.service_account_issuers;
+  options.audiences = api.audiences;
+  options.key_set_uri = api.service_account_jwks_uri;
+  if (api.service_account_max_token_expiration > absl::ZeroDuration()) {
+    options.longest = api.service_account_max_token_expiration;
+  }
+  PINTLE_ASSIGN_OR_RETURN(options.signing_key, ReadFile("api-service-account-signing-key-file",
+                                                        api.service_account_signing_key_file));
+  for (const std::string& path : api.service_account_key_files) {
+    PINTLE_ASSIGN_OR_RETURN(std::string key, ReadFile("api-service-account-key-file", path));
+    options.keys.push_back(std::move(key));
+  }
+  if (!config.keyring.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring own, keyring::ReadKeyring(config.keyring));
+    options.sealing_key = own.sealing_key;
+  }
+  return options;
+}
+
+bool IsEverywhere(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
+
+// Endpoints want an address, not a name.
+std::string AdvertisedHost(const Config& config, const Url& url) {
+  if (!config.api.advertise_address.empty()) return config.api.advertise_address;
+  if (url.host == "localhost") return "127.0.0.1";
+  if (!IsEverywhere(url.host)) return url.host;
+  if (const auto own = keyring::ReadKeyring(config.keyring); own.ok()) {
+    const std::vector<std::string>& hosts = own->hosts();
+    const auto address = std::ranges::find_if(hosts, net::IsAddressToListenOn);
+    if (address != hosts.end()) return *address;
+  }
+  const std::string host = DefaultHost();
+  return host.empty() ? "127.0.0.1" : host;
+}
+
+kube::CompactionOptions ApiCompactionOf(const Config& config) {
+  const std::optional<absl::Duration>& interval = config.api.etcd_compaction_interval;
+  if (config.auto_compaction_is_explicit) {
+    Log(interval > absl::ZeroDuration() ? spdlog::level::warn : spdlog::level::info,
+        "--auto-compaction-* overrides --api-etcd-compaction-interval",
+        {{"auto-compaction-retention", config.auto_compaction_retention}});
+    return {.interval = absl::ZeroDuration()};
+  }
+  if (!interval) return {};
+  return {.interval = *interval, .is_explicit = true};
+}
+
+}  // namespace
+
+absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
+  kube::KubeOptions options;
+  options.service_cluster_ip_range = config.service_cluster_ip_range;
+  const Url& url = config.api_listen_urls.front();
+  options.advertised_address = absl::StrCat(AdvertisedHost(config, url), ":", url.port);
+  options.secure = url.tls();
+  options.compaction = ApiCompactionOf(config);
+  options.event_ttl = config.api.event_ttl;
+  options.authentication.enabled = KnowsUsers(config);
+  options.authentication.anonymous = config.api.anonymous_auth;
+  const std::string& mode = config.api.authorization_mode;
+  if (mode.empty() ? KnowsUsers(config) : mode != "AlwaysAllow") {
+    options.authorization = kube::Authorization::kRbac;
+  }
+  PINTLE_ASSIGN_OR_RETURN(options.authentication.service_accounts, AccountsOf(config));
+  PINTLE_ASSIGN_OR_RETURN(options.authentication.static_tokens,
+                          ReadFile("api-token-auth-file", config.api.token_auth_file));
+  options.proxy_client_cert_file = config.api.proxy_client_cert_file;
+  options.proxy_client_key_file = config.api.proxy_client_key_file;
+  PINTLE_ASSIGN_OR_RETURN(options.client_authorities,
+                          ReadFile("api-client-ca-file", config.api.tls.trusted_ca_file));
+  PINTLE_ASSIGN_OR_RETURN(
+      options.proxy_authorities,
+      ReadFile("api-requestheader-client-ca-file", config.api.requestheader_client_ca_file));
+  options.proxy_allowed_names = nlohmann::json(config.api.requestheader_allowed_names).dump();
+  options.enabled_admission_plugins = config.api.enabled_admission_plugins;
+  options.disabled_admission_plugins = config.api.disabled_admission_plugins;
+  if (!config.api.audit_log_path.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(
+        options.audit, AuditFile::Open(config.api.audit_log_path, config.api.audit_log_rotation));
+  }
+  if (!config.api.oidc.issuer_url.empty()) {
+    options.authentication.oidc.push_back(config.api.oidc);
+  }
+  return options;
+}
+
+absl::Status KeepCertificates(const Config& config) {
+  if (config.keyring.empty()) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring own, keyring::ReadKeyring(config.keyring));
+  PINTLE_ASSIGN_OR_RETURN(const kube::ServiceAddresses services,
+                          kube::ServiceAddresses::Create(config.service_cluster_ip_range, 1, 2));
+  return keyring::KeepMemberCertificates(own, keyring::CertificateFolder(config.data_dir),
+                                         services.first_ip(), absl::Now());
+}
+
+}  // namespace pintle::server

@@ -1,0 +1,17 @@
+// From the configuration to what the façade is made with: files are read, and what is not said is
+// settled. Errors: one line for the operator.
+#pragma once
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "server/config/config.h"
+#include "server/kube/kube_face.h"
+
+namespace pintle::server {
+
+absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config);
+
+// Makes and renews certificates of the keyring; nothing without one.
+absl::Status KeepCertificates(const Config& config);
+
+}  // namespace pintle::server

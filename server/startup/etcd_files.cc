@@ -1,0 +1,105 @@
+#include "server/startup/etcd_files.h"
+
+#include <chrono>
+#include <random>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "base/status_macros.h"
+#include "server/logging/logging.h"
+#include "server/startup/notify.h"
+#include "server/storage/file_system.h"
+#include "server/takeover/origin.h"
+#include "server/takeover/rollback.h"
+#include "server/takeover/take_over.h"
+
+namespace pintle::server {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr std::chrono::seconds kSayEvery{5};
+constexpr std::chrono::seconds kNotifyEvery{1};
+// From the last word on; the store is yet to be opened then.
+constexpr char kMoreTime[] = "EXTEND_TIMEOUT_USEC=300000000\n";
+
+// What operators and the service manager hear meanwhile; a signal ends it.
+class Reporter {
+ public:
+  explicit Reporter(const Wait& wait) : wait_(wait) {}
+
+  absl::Status Report(const char* what, uint64_t done, uint64_t all) {
+    const Clock::time_point now = Clock::now();
+    if (now < notify_at_) return absl::OkStatus();
+    notify_at_ = now + kNotifyEvery;
+    if (!wait_(absl::ZeroDuration()))
+      return absl::CancelledError(
+          "ended while it took over etcd's data; the next start begins anew");
+    const std::string progress = absl::StrFormat("%s, %d of %d MB", what, done >> 20, all >> 20);
+    NotifyServiceManager(absl::StrCat(kMoreTime, "STATUS=Taking over etcd's data: ", progress));
+    if (now < say_at_) return absl::OkStatus();
+    say_at_ = now + kSayEvery;
+    Log(spdlog::level::info, "taking over etcd's data", {{"progress", progress}});
+    return absl::OkStatus();
+  }
+
+ private:
+  const Wait& wait_;
+  Clock::time_point notify_at_;
+  Clock::time_point say_at_;
+};
+
+absl::Status TakeOverFrom(storage::FileSystem& files, const takeover::Place& etcd,
+                          int64_t max_learners, const Wait& wait) {
+  std::random_device random;
+  const storage::DataDirId fresh{.high = uint64_t{random()} << 32 | random(),
+                                 .low = uint64_t{random()} << 32 | random()};
+  Reporter reporter(wait);
+  PINTLE_ASSIGN_OR_RETURN(const takeover::TakenOver taken,
+                          takeover::TakeOver(
+                              files, etcd, fresh,
+                              [&](const char* what, uint64_t done, uint64_t all) {
+                                return reporter.Report(what, done, all);
+                              },
+                              max_learners));
+  if (!taken.torn.empty()) {
+    Log(spdlog::level::warn, "etcd's last write was cut short, and is left out as etcd would",
+        {{"where", taken.torn}});
+  }
+  Log(spdlog::level::info, "took over etcd's data; its files are as they were",
+      {{"data-dir", takeover::Beside(etcd).data_dir},
+       {"cluster-id", absl::StrCat(absl::Hex(taken.cluster_id))},
+       {"local-member-id", absl::StrCat(absl::Hex(taken.member_id))},
+       {"revision", taken.content.revision},
+       {"store-index", static_cast<int64_t>(taken.position.index.value())},
+       {"log-index", static_cast<int64_t>(taken.last.value())}});
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const Wait& wait) {
+  const auto files = storage::MakePosixFileSystem();
+  const takeover::Place etcd{config.data_dir, config.wal_dir};
+  PINTLE_RETURN_IF_ERROR(takeover::CheckNoPendingRollback(*files, etcd.data_dir));
+  const takeover::Found found = takeover::Look(*files, etcd);
+  // Look cannot see into a directory that belongs to another user, so test the directory itself.
+  if (!files->Exists(takeover::Beside(etcd).data_dir))
+    PINTLE_RETURN_IF_ERROR(takeover::RemoveMigratedGuard(*files, etcd.data_dir));
+  if (found == takeover::Found::kNothingOfEtcd) {
+    PINTLE_RETURN_IF_ERROR(takeover::SetAsideEmptyEtcdData(*files, etcd.data_dir));
+    return OwnFiles{config, takeover::Guard(etcd, std::nullopt)};
+  }
+  if (found == takeover::Found::kEtcd)
+    PINTLE_RETURN_IF_ERROR(TakeOverFrom(*files, etcd, config.max_learners, wait));
+  PINTLE_ASSIGN_OR_RETURN(const raft::Index migrated_at, takeover::CheckOrigin(*files, etcd));
+  Config own = config;
+  const takeover::Place place = takeover::Beside(etcd);
+  own.data_dir = place.data_dir;
+  own.wal_dir = place.wal_dir;
+  own.initial_cluster_state = "existing";
+  return OwnFiles{own, takeover::Guard(etcd, migrated_at)};
+}
+
+}  // namespace pintle::server

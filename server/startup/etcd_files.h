@@ -1,0 +1,22 @@
+// Where a member's files lie: in --data-dir, or, when those of an etcd member are there, beside
+// them: the member goes on in etcd's place (takeover/take_over.h), and the first start makes its
+// files of etcd's. That may take minutes, which the log and the service manager hear.
+//
+// The flags stay etcd's: what they say of the cluster's beginning does not count then, as with
+// etcd. Blocks; errors are one line and say what to do, and leave etcd's files as they are.
+#pragma once
+
+#include "absl/status/statusor.h"
+#include "server/config/config.h"
+#include "server/startup/membership.h"
+#include "server/takeover/guard.h"
+
+namespace pintle::server {
+
+struct OwnFiles {
+  Config config;  // with the directories that hold the member's own files
+  takeover::Guard guard;
+};
+absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const Wait& wait);
+
+}  // namespace pintle::server

@@ -1,0 +1,142 @@
+#include "server/startup/keyring_check.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "base/advice.h"
+#include "base/status_macros.h"
+#include "kv/record/record.h"
+#include "server/inspect/overlay_file_system.h"
+#include "server/keyring/keyring.h"
+#include "server/keyring/keyring_config.h"
+#include "server/keyring/member_certificates.h"
+#include "server/logging/logging.h"
+#include "server/replica/membership/member_ids.h"
+#include "server/replica/membership/member_list.h"
+#include "server/storage/peer_notes.h"
+#include "server/storage/store/leveldb_backend.h"
+#include "server/takeover/etcd_member.h"
+#include "server/takeover/layout.h"
+
+namespace pintle::server {
+namespace {
+
+// The only member of a cluster that it founded alone.
+struct LoneMember {
+  uint64_t id = 0;
+  std::vector<std::string> peer_urls;
+  bool restored = false;
+  bool shrunken = false;
+};
+
+// Unreadable data yields nullopt here and below: the start reports it.
+std::optional<LoneMember> LoneEtcdMember(storage::FileSystem& files, const takeover::Place& place) {
+  const absl::StatusOr<takeover::EtcdMember> etcd =
+      takeover::OpenEtcdMember(files, place.data_dir, place.wal_dir, takeover::Unreported);
+  if (!etcd.ok() || etcd->members.size() != 1) return std::nullopt;
+  const replica::ClusterMember& member = etcd->members.front();
+  if (etcd->wal->cluster_id() != replica::ClusterIdOf({member.id})) return std::nullopt;
+  return LoneMember{.id = member.id, .peer_urls = member.peer_urls};
+}
+
+std::optional<LoneMember> LonePintleMember(storage::FileSystem& files,
+                                           const std::string& data_dir) {
+  const std::optional<storage::DataDirIdentity> identity = takeover::IdentityIn(files, data_dir);
+  if (!identity || identity->cluster_id != replica::ClusterIdOf({identity->member_id}))
+    return std::nullopt;
+  // After a crash this file is newer than the store.
+  const storage::PeerNotes peers(files, data_dir + "/member/peers");
+  if (peers.notes().size() > 1) return std::nullopt;
+
+  LoneMember member{.id = identity->member_id};
+  replica::MemberList list;
+  inspect::OverlayFileSystem read_only(files);
+  const std::string store = data_dir + "/member/store";
+  const uint64_t number = storage::ParsePointer(files.ReadWhole(store).value_or("")).value_or(1);
+  const auto backend =
+      storage::LeveldbBackend::Open({.directory = absl::StrFormat("%s-%d", store, number),
+                                     .files = &read_only,
+                                     .flush_on_close = false});
+  if (backend.ok()) {
+    const std::string bytes = (*backend)->Get(kv::ServerKey(replica::kMembersMeta)).value_or("");
+    if (!replica::DecodeMemberList(bytes, list)) list = {};
+    member.shrunken = !list.removed.empty();
+    member.restored = (*backend)->Get(kv::ServerKey(replica::kRestoredMeta)).ok();
+  }
+  if (list.members.size() > 1) return std::nullopt;
+  if (!list.members.empty()) member.peer_urls = list.members.front().peer_urls;
+  if (!peers.notes().empty()) member.peer_urls = peers.notes().begin()->second.urls;
+  return member;
+}
+
+// Without these flags, a restore creates another cluster of one.
+std::string RestoreCommandFor(const Config& config) {
+  std::vector<std::string> members;
+  for (const auto& [name, urls] : config.initial_cluster) {
+    for (const std::string& url : urls) members.push_back(absl::StrFormat("%s=%s", name, url));
+  }
+  return absl::StrFormat(
+      "pintle snapshot restore FILE --data-dir=NEW --name=%s --initial-cluster=%s "
+      "--initial-advertise-peer-urls=%s",
+      config.name, absl::StrJoin(members, ","),
+      absl::StrJoin(config.initial_advertise_peer_urls, ","));
+}
+
+absl::Status UnrelatedData(const Config& config, size_t members, const LoneMember& lone) {
+  return base::WithAdvice(
+      absl::FailedPreconditionError(absl::StrFormat(
+          "the keyring names %d members, but %s holds the data of an unrelated single member (%x "
+          "at %s), which would run as a cluster of one; the data was not changed",
+          members, config.data_dir, lone.id, absl::StrJoin(lone.peer_urls, ","))),
+      absl::StrFormat(
+          "to start the new cluster empty, move %s away or give another --data-dir. To keep the "
+          "data, start with the previous settings, run `pintle snapshot save FILE`, and restore "
+          "that file on every member; on this one: `%s`. To run this member alone, give "
+          "--initial-cluster=%s=%s",
+          config.data_dir, RestoreCommandFor(config), config.name,
+          config.initial_advertise_peer_urls.front()));
+}
+
+}  // namespace
+
+absl::Status CheckKeyringFitsData(const Config& config) {
+  const bool asked_to_be_alone =
+      config.force_new_cluster ||
+      (config.initial_cluster_given && config.initial_cluster.size() == 1 &&
+       config.initial_cluster.front().name == config.name);
+  if (config.keyring.empty() || asked_to_be_alone) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keys, keyring::ReadKeyring(config.keyring));
+  if (keys.members.size() < 2) return absl::OkStatus();
+
+  using takeover::Found;
+  const auto files = storage::MakePosixFileSystem();
+  const takeover::Place place{config.data_dir, config.wal_dir};
+  const Found found = takeover::Look(*files, place);
+  const takeover::Place own = found == Found::kTakenOver ? takeover::Beside(place) : place;
+  const std::optional<LoneMember> lone = found == Found::kEtcd
+                                             ? LoneEtcdMember(*files, place)
+                                             : LonePintleMember(*files, own.data_dir);
+  if (!lone) return absl::OkStatus();
+
+  const bool same_token = lone->id == replica::MemberIdOf(lone->peer_urls, keys.cluster_token);
+  const bool same_urls =
+      std::ranges::is_permutation(lone->peer_urls, config.initial_advertise_peer_urls) ||
+      std::ranges::count(lone->peer_urls, keyring::PeerUrlOf(keys.hosts().front())) > 0;
+  const bool same_ca =
+      files->ReadWhole(keyring::CertificateFolder(config.data_dir) + "/etcd-ca.crt").value_or("") ==
+      keys.etcd_authority.certificate;
+  // etcdutl leaves no record of a restore, so for etcd's data the address has to suffice.
+  const bool related = same_token ||
+                       ((lone->restored || lone->shrunken) && (same_urls || same_ca)) ||
+                       (same_urls && (same_ca || found != Found::kNothingOfEtcd));
+  if (!related) return UnrelatedData(config, keys.members.size(), *lone);
+  Log(spdlog::level::warn, "the keyring names several members, but this cluster has one",
+      {{"advice", "add the others with `etcdctl member add`"}});
+  return absl::OkStatus();
+}
+
+}  // namespace pintle::server

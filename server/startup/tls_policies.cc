@@ -1,0 +1,195 @@
+#include "server/startup/tls_policies.h"
+
+#include <algorithm>
+#include <fstream>
+#include <sstream>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "base/advice.h"
+#include "base/status_macros.h"
+#include "net/tls/certificates.h"
+#include "net/tls/tls_self_signed.h"
+#include "server/logging/logging.h"
+
+namespace pintle::server {
+namespace {
+
+bool AnyTls(const std::vector<Url>& urls) {
+  return std::ranges::any_of(urls, [](const Url& url) { return url.tls(); });
+}
+
+// Otherwise the API shows and asks what etcd's client URLs do.
+bool HasOwnApiTls(const Config& config) {
+  return !config.api.tls.cert_file.empty() || !config.api.tls.trusted_ca_file.empty();
+}
+
+bool HasPair(const net::TlsOptions& options) {
+  return !options.cert_file.empty() && !options.key_file.empty();
+}
+
+net::TlsPolicy::OnEvent LogEvents(std::string_view endpoint) {
+  return [refused = absl::StrCat("rejected connection on ", std::string(endpoint), " endpoint"),
+          where = std::string(endpoint)](net::TlsPolicy::Event event, std::string_view text) {
+    switch (event) {
+      case net::TlsPolicy::Event::kReloaded:
+        return Log(spdlog::level::info, text, {{"endpoint", where}});
+      case net::TlsPolicy::Event::kNotReloaded:
+        return Log(spdlog::level::err, text, {{"endpoint", where}});
+      case net::TlsPolicy::Event::kRefused:
+        return Log(spdlog::level::warn, refused, {{"error", std::string(text)}});
+    }
+  };
+}
+
+// The same for both: what --cipher-suites and the versions say.
+net::TlsOptions WithShared(const Config& config, net::TlsOptions options) {
+  options.cipher_suites = config.cipher_suites;
+  options.min_version = config.tls_min_version;
+  options.max_version = config.tls_max_version;
+  return options;
+}
+
+// What is said and not done, since the URL says http.
+void WarnOfPlainUrls(const std::vector<Url>& urls, const net::TlsOptions& options) {
+  for (const Url& url : urls) {
+    if (url.tls()) continue;
+    if (HasPair(options)) {
+      Log(spdlog::level::warn,
+          "scheme is HTTP while key and cert files are present; ignoring key and cert files",
+          {{"url", url.text}});
+    }
+    if (options.client_cert_auth) {
+      Log(spdlog::level::warn,
+          "scheme is HTTP while client cert auth is enabled; ignoring client cert auth for this "
+          "URL",
+          {{"url", url.text}});
+    }
+  }
+}
+
+absl::Status UseSelfSigned(const Config& config, std::string_view kind,
+                           const std::vector<Url>& urls, net::TlsOptions& options) {
+  if (HasPair(options)) {
+    Log(spdlog::level::warn, "ignoring auto TLS since certs given", {{"for", std::string(kind)}});
+    return absl::OkStatus();
+  }
+  if (config.self_signed_cert_validity <= 0) {
+    return absl::FailedPreconditionError(
+        "selfSignedCertValidity is invalid,it should be greater than 0");
+  }
+  std::vector<std::string> hosts;
+  for (const Url& url : urls) {
+    if (url.tls() && !url.local()) hosts.push_back(url.host);
+  }
+  const std::string folder = absl::StrCat(config.data_dir, "/fixtures/", std::string(kind));
+  PINTLE_RETURN_IF_ERROR(net::MakeSelfSignedPair(folder, hosts, config.self_signed_cert_validity));
+  options.cert_file = folder + "/cert.pem";
+  options.key_file = folder + "/key.pem";
+  options.verify_server = false;
+  return absl::OkStatus();
+}
+
+// Served all the same, as etcd does: clients may look at other things.
+void WarnOfTimes(const std::string& path) {
+  std::ostringstream text;
+  text << std::ifstream(path).rdbuf();
+  const absl::Time begins = net::BeginningOf(text.str());
+  const absl::Time ends = net::EndOf(text.str());
+  const bool is_over = ends < absl::Now() && ends > absl::InfinitePast();
+  if (!is_over && begins <= absl::Now()) return;
+  Log(spdlog::level::err, is_over ? "a certificate has expired" : "a certificate is not valid yet",
+      {{"file", path},
+       {is_over ? "not-after" : "not-before", absl::FormatTime(is_over ? ends : begins)},
+       {"advice",
+        is_over ? "put a new one there; no restart is needed" : "look at this machine's clock"}});
+}
+
+// `prefix`: of the flags that name the files.
+absl::StatusOr<std::shared_ptr<net::TlsPolicy>> MakePolicy(net::TlsOptions options,
+                                                           std::string_view endpoint,
+                                                           const std::string& prefix) {
+  const std::string certificate = options.cert_file;
+  absl::StatusOr<std::shared_ptr<net::TlsPolicy>> policy =
+      net::TlsPolicy::Create(std::move(options), LogEvents(endpoint));
+  if (!policy.ok()) {
+    return base::WithAdvice(
+        policy.status(),
+        absl::StrCat("look at ", prefix, "cert-file, ", prefix, "key-file and ", prefix,
+                     "trusted-ca-file: all in PEM, and a pair that "
+                     "belongs together"));
+  }
+  if (!certificate.empty()) WarnOfTimes(certificate);
+  return policy;
+}
+
+absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForClients(const Config& config) {
+  net::TlsOptions options = WithShared(config, config.client_tls);
+  std::vector<Url> urls;
+  for (const auto* list :
+       {&config.listen_client_urls, &config.listen_client_http_urls, &config.listen_metrics_urls}) {
+    urls.insert(urls.end(), list->begin(), list->end());
+  }
+  if (!HasOwnApiTls(config))
+    urls.insert(urls.end(), config.api_listen_urls.begin(), config.api_listen_urls.end());
+  WarnOfPlainUrls(config.listen_client_urls, options);
+  if (config.client_auto_tls) {
+    PINTLE_RETURN_IF_ERROR(UseSelfSigned(config, "client", urls, options));
+  }
+  if (!AnyTls(urls) && options.cert_file.empty() && options.key_file.empty()) return nullptr;
+  if (AnyTls(urls) && options.cert_file.empty() && options.key_file.empty()) {
+    const auto first = std::ranges::find_if(urls, [](const Url& url) { return url.tls(); });
+    return absl::FailedPreconditionError(
+        absl::StrCat("TLS key/cert (--cert-file, --key-file) must be provided for client url ",
+                     first->text, " with HTTPS scheme"));
+  }
+  return MakePolicy(std::move(options), "client", "--");
+}
+
+absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForPeers(const Config& config) {
+  net::TlsOptions options = WithShared(config, config.peer_tls);
+  WarnOfPlainUrls(config.listen_peer_urls, options);
+  if (config.peer_auto_tls) {
+    PINTLE_RETURN_IF_ERROR(UseSelfSigned(config, "peer", config.listen_peer_urls, options));
+  }
+  options.check_client_address = !config.peer_skip_client_san_verification;
+  options.http2 = false;  // members speak frames, and whoever looks at a page HTTP/1
+  for (const Url& url : config.listen_peer_urls) {
+    if (!url.tls() || !options.cert_file.empty() || !options.key_file.empty()) continue;
+    return absl::FailedPreconditionError(absl::StrCat("cannot listen on TLS for ", url.host, ":",
+                                                      url.port,
+                                                      ": KeyFile and CertFile are not presented"));
+  }
+  // Also without a pair of our own: other members' URLs may be https.
+  return MakePolicy(std::move(options), "peer", "--peer-");
+}
+
+// Users say who they are in several ways, so that a certificate is asked for and not demanded.
+absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForApi(const Config& config) {
+  net::TlsOptions options = WithShared(config, config.api.tls);
+  options.ask_for_certificate = true;
+  if (options.cert_file.empty()) {
+    options.cert_file = config.client_tls.cert_file;
+    options.key_file = config.client_tls.key_file;
+  }
+  return MakePolicy(std::move(options), "api", "--api-tls-");
+}
+
+}  // namespace
+
+absl::StatusOr<TlsPolicies> MakeTlsPolicies(const Config& config) {
+  TlsPolicies policies;
+  PINTLE_ASSIGN_OR_RETURN(policies.clients, ForClients(config));
+  PINTLE_ASSIGN_OR_RETURN(policies.peers, ForPeers(config));
+  policies.api = policies.clients;
+  if (!AnyTls(config.api_listen_urls) || !HasOwnApiTls(config)) return policies;
+  PINTLE_ASSIGN_OR_RETURN(policies.api, ForApi(config));
+  return policies;
+}
+
+}  // namespace pintle::server
