@@ -19,11 +19,17 @@
 #include "absl/status/statusor.h"
 #include "kv/auth/auth_state.h"
 #include "kv/command.h"
-#include "kv/hash/content_hash.h"
-#include "kv/hash/kv_hash.h"
 #include "kv/types.h"
 
 namespace pintle::kv {
+
+class ContentHash;  // hash/content_hash.h
+class KvHash;       // hash/kv_hash.h
+
+struct KvHashSpan {
+  int64_t compact_revision = -1;
+  int64_t revision = 0;  // > 0; the newest that counts
+};
 
 struct LeaseInfo {
   LeaseId id;
@@ -63,7 +69,7 @@ class ReadView {
 
   // etcd's HashKV of `span`, to be stepped; reads what is stored now and is in this view. Errors:
   // ErrCompacted when a compaction has overtaken the view (ask a newer one).
-  virtual absl::StatusOr<std::unique_ptr<KvHash>> StartKvHash(KvHash::Span span) const = 0;
+  virtual absl::StatusOr<std::unique_ptr<KvHash>> StartKvHash(KvHashSpan span) const = 0;
   // Of everything that is stored now, whatever this view shows.
   virtual std::unique_ptr<ContentHash> StartContentHash() const = 0;
 

@@ -22,16 +22,14 @@
 
 #include "absl/status/status.h"
 #include "kv/backend.h"
+#include "kv/read_view.h"
 #include "kv/types.h"
 
 namespace pintle::kv {
 
 class KvHash {
  public:
-  struct Span {
-    int64_t compact_revision = -1;
-    int64_t revision = 0;  // > 0; the newest that counts
-  };
+  using Span = KvHashSpan;
   // What the key's newest pair was at revision `at`, if it was live: its revision, else {0,0}.
   using LiveAt = std::function<Revision(std::string_view key, int64_t at)>;
   struct Parts {

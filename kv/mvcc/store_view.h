@@ -12,6 +12,8 @@
 
 #include "kv/backend.h"
 #include "kv/guarded.h"
+#include "kv/hash/content_hash.h"
+#include "kv/hash/kv_hash.h"
 #include "kv/index/index_file.h"
 #include "kv/index/key_index.h"
 #include "kv/index/reclaimer.h"

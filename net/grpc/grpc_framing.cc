@@ -140,11 +140,4 @@ std::string DecodeGrpcMessage(std::string_view text) {
   return out;
 }
 
-bool IsGrpcContentType(std::string_view content_type) {
-  constexpr std::string_view kGrpc = "application/grpc";
-  if (!content_type.starts_with(kGrpc)) return false;
-  content_type.remove_prefix(kGrpc.size());
-  return content_type.empty() || content_type[0] == '+' || content_type[0] == ';';
-}
-
 }  // namespace pintle::net

@@ -61,7 +61,4 @@ std::string FormatGrpcTimeout(absl::Duration timeout);
 std::string EncodeGrpcMessage(std::string_view message);
 std::string DecodeGrpcMessage(std::string_view text);
 
-// "application/grpc", "application/grpc+proto", "application/grpc;…".
-bool IsGrpcContentType(std::string_view content_type);
-
 }  // namespace pintle::net

@@ -128,4 +128,11 @@ bool OffersWebSocket(const HttpRequest& request) {
          HasToken(request.headers.Get("upgrade"), "websocket");
 }
 
+bool IsGrpcContentType(std::string_view content_type) {
+  constexpr std::string_view kGrpc = "application/grpc";
+  if (!content_type.starts_with(kGrpc)) return false;
+  content_type.remove_prefix(kGrpc.size());
+  return content_type.empty() || content_type[0] == '+' || content_type[0] == ';';
+}
+
 }  // namespace pintle::net

@@ -34,4 +34,7 @@ std::string HeadTooLarge(size_t most_bytes);
 // Splits "/path?query".
 void SplitTarget(std::string_view target, std::string& path, std::string& query);
 
+// "application/grpc", "application/grpc+proto", "application/grpc;…".
+bool IsGrpcContentType(std::string_view content_type);
+
 }  // namespace pintle::net

@@ -8,7 +8,6 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
-#include "net/grpc/grpc_framing.h"
 #include "net/http/http_text.h"
 #include "net/io/room.h"
 

@@ -8,8 +8,8 @@
 
 #include "absl/time/time.h"
 #include "net/tls/tls_policy.h"
+#include "server/config/log_rotation_options.h"
 #include "server/kube/authentication/options.h"
-#include "server/logging/rotating_file.h"
 
 namespace pintle::server {
 

@@ -11,14 +11,9 @@
 #include <string>
 #include <string_view>
 
-namespace pintle::server {
+#include "server/config/log_rotation_options.h"
 
-struct LogRotation {
-  int64_t max_megabytes = 100;
-  int64_t max_age_days = 0;  // 0: any
-  int64_t max_backups = 0;   // 0: any number
-  bool local_time = false;   // in the names
-};
+namespace pintle::server {
 
 class RotatingFile {
  public:

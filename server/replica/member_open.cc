@@ -372,7 +372,7 @@ Applier::Parts Member::ApplierParts(const storage::WalContents& contents) {
           },
       .on_checkpoint = [this](const Checkpoint& checkpoint) { integrity_->Reached(checkpoint); },
       .on_compaction = [this](const kv::ReadView& view,
-                              kv::KvHash::Span span) { kv_hashes_->Compacted(view, span); },
+                              kv::KvHashSpan span) { kv_hashes_->Compacted(view, span); },
       .on_compacted = options_.on_compacted};
 }
 

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "kv/hash/kv_hash.h"
 #include "net/grpc/grpc.h"
 #include "net/http/http.h"
 #include "server/replica/apply/command_codec.h"

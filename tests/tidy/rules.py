@@ -45,11 +45,28 @@ MAY_INCLUDE = [
                       "server/version.h"]),
     ("server/inspect/", ["base/", "raft/types.h", "raft/entry.h", "kv/", "server/storage/", "server/backup/",
                          "server/inspect/", "server/config/parse_tool.h"]),
+    ("server/config/", ["base/", "net/", "server/config/", "server/keyring/", "server/kube/authentication/options.h"]),
+    ("server/logging/", ["base/", "net/", "server/config/", "server/logging/", "server/kube/audit/audit.h"]),
+    ("server/startup/", ["base/", "kv/", "raft/", "net/", "server/config/", "server/logging/", "server/startup/",
+                         "server/inspect/", "server/keyring/", "server/kube/", "server/replica/", "server/storage/",
+                         "server/takeover/"]),
     ("server/", ["base/", "kv/", "watch/", "raft/", "proto/", "net/", "server/", "client/controllers/"]),
     ("bench/micro/", ["base/", "raft/", "kv/", "watch/", "proto/", "net/", "server/", "bench/"]),
     ("bench/", ["base/", "proto/", "net/", "client/", "bench/"]),
     ("tests/", [""]),
 ]
+
+# Inside these directories a layer includes only itself and the layers before it. "." is the directory's own files, and a
+# tuple is one layer.
+LAYERS = {
+    "kv/": [(".", "auth"), "record", "hash", "index", "mvcc"],
+    "net/": ["io", "tls", "http", "http2", "grpc", ".", "client"],
+    "client/controllers/": ["framework", "deployment", "replicaset", "disruption", "endpoints", "garbagecollector",
+                            "namespace", "nodelifecycle", "scheduler", "simulated", "."],
+    "server/kube/resources/": [".", "pod", "core", "apps", "batch", "autoscaling", "networking", "storage", "scheduling",
+                               "auth", "apiserver"],
+}
+WIRING = ("kv/store.cc",)  # puts the implementation behind the public API
 
 # Their subdirectories share one namespace.
 SHARED_NAMESPACES = ("kv", "net", "client::controllers", "server::kube", "server::replica", "server::etcd", "server::storage")
@@ -102,6 +119,28 @@ def check_layers(path, text):
         for pattern, where in THIRD_PARTY:
             if pattern.search(inc) and not inc.startswith(roots) and not path.startswith(where):
                 out.append(f"{path}: {inc} is confined to {', '.join(where)}")
+    return out
+
+
+def layer_of(root, path):
+    """The position of `path` in LAYERS[root]; None: it is in a directory that is not listed."""
+    rest = path[len(root):].split("/")
+    directory = rest[0] if len(rest) > 1 else "."
+    layers = [layer if isinstance(layer, tuple) else (layer,) for layer in LAYERS[root]]
+    return next((i for i, layer in enumerate(layers) if directory in layer), None)
+
+
+def check_inner_layers(path, text):
+    if not path.endswith(CODE) or path in WIRING:
+        return []
+    out = []
+    for root in filter(path.startswith, LAYERS):
+        own = layer_of(root, path)
+        if own is None:
+            out.append(f"{path}: its directory has no place in LAYERS (tests/tidy/rules.py)")
+            continue
+        out += [f"{path}: may not include {inc}, which is in a higher layer of {root}" for inc in includes(text)
+                if inc.startswith(root) and (layer_of(root, inc) or 0) > own]
     return out
 
 
@@ -237,4 +276,4 @@ def check_links(path, text, exists):
     return out
 
 
-RULES = [check_layers, check_sizes, check_core_is_pure, check_namespace, check_header, check_words]
+RULES = [check_layers, check_inner_layers, check_sizes, check_core_is_pure, check_namespace, check_header, check_words]

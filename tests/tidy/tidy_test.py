@@ -28,6 +28,13 @@ class RulesCanFail(unittest.TestCase):
         self.fails(rules.check_layers, "raft/x.cc", '#include "proto/etcd/rpc.pb.h"\n')
         self.passes(rules.check_layers, "watch/x.cc", '#include "kv/types.h"\n#include <vector>\n')
 
+    def test_inner_layers(self):
+        self.fails(rules.check_inner_layers, "net/io/x.cc", '#include "net/http/http.h"\n')
+        self.fails(rules.check_inner_layers, "kv/x.h", '#include "kv/mvcc/txn.h"\n')
+        self.fails(rules.check_inner_layers, "net/unlisted/x.cc", "")
+        self.passes(rules.check_inner_layers, "net/client/x.cc", '#include "net/server.h"\n#include "net/io/dial.h"\n')
+        self.passes(rules.check_inner_layers, "kv/x.h", '#include "kv/auth/types.h"\n')
+
     def test_sizes(self):
         self.fails(rules.check_sizes, "kv/x.cc", "\n" * 801)
         self.fails(rules.check_sizes, "kv/x.cc", "namespace a {\n" + body(71) + "}\n")

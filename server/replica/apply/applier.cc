@@ -65,7 +65,7 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
   parts_.store.Publish();
   base::FaultPoint("apply.published");
   for (const Checkpoint& checkpoint : checkpoints_) parts_.on_checkpoint(checkpoint);
-  for (const kv::KvHash::Span& span : compacted_) parts_.on_compaction(*view(), span);
+  for (const kv::KvHashSpan& span : compacted_) parts_.on_compaction(*view(), span);
   AnswerAll(last);
   return applied;
 }

@@ -58,8 +58,8 @@ class Applier {
     // The store, written, is there.
     std::function<void(const Checkpoint&)> on_checkpoint = [](const Checkpoint&) {};
     // The view is that of a compaction, of which nothing is deleted yet.
-    std::function<void(const kv::ReadView&, kv::KvHash::Span)> on_compaction =
-        [](const kv::ReadView&, kv::KvHash::Span) {};
+    std::function<void(const kv::ReadView&, kv::KvHashSpan)> on_compaction = [](const kv::ReadView&,
+                                                                                kv::KvHashSpan) {};
     // Everything below this revision is deleted.
     std::function<void(int64_t revision, absl::Duration took)> on_compacted = [](int64_t,
                                                                                  absl::Duration) {};
@@ -113,7 +113,7 @@ class Applier {
   std::vector<kv::Event> events_;
   std::vector<Answer> answers_;
   std::vector<Checkpoint> checkpoints_;
-  std::vector<kv::KvHash::Span> compacted_;
+  std::vector<kv::KvHashSpan> compacted_;
   raft::Term no_op_term_;  // the newest leader whose no-op was in it
   // Physical compactions whose records are not all deleted yet (Proposals::WaitOn).
   std::vector<Answer> compactions_;

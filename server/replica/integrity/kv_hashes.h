@@ -22,6 +22,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "kv/hash/content_hash.h"
+#include "kv/hash/kv_hash.h"
 #include "kv/read_view.h"
 #include "server/replica/local_member.h"
 

@@ -3,6 +3,8 @@
 #include <optional>
 #include <utility>
 
+#include "kv/hash/content_hash.h"
+#include "kv/hash/kv_hash.h"
 #include "server/kube/storage/store_txn.h"
 #include "server/kube/storage/stored_form.h"
 
