@@ -1,5 +1,6 @@
 #include "tests/sim/changed_values.h"
 
+#include <algorithm>
 #include <functional>
 #include <string_view>
 #include <utility>
@@ -72,6 +73,12 @@ void ChangedValues::LookAt(const kv::BackendReader& content) {
   std::erase_if(changes_, [&](const auto& item) {
     const absl::StatusOr<std::string> bytes = content.Get(item.second.record);
     return !absl::IsDataLoss(bytes.status()) && (!bytes.ok() || *bytes != item.second.bytes);
+  });
+}
+
+bool ChangedValues::AreIn(const kv::BackendReader& content) const {
+  return std::ranges::any_of(changes_, [&](const auto& item) {
+    return content.Get(item.second.record).value_or("") == item.second.bytes;
   });
 }
 

@@ -32,6 +32,8 @@ class ChangedValues {
   bool any() const { return armed_ || !changes_.empty(); }
   // This is what the store holds now: of what is not there nothing has to be found.
   void LookAt(const kv::BackendReader& content);
+  // Whether another member's store has one of these values.
+  bool AreIn(const kv::BackendReader& content) const;
   // `value`, as it was before anybody changed it. Also when the store holds it no more: a slow
   // watcher may be told of it yet.
   std::string Right(const std::string& value) const;

@@ -69,9 +69,20 @@ void Simulation::Tell(const std::string& what) {
 }
 
 void Simulation::Check(const absl::Status& status) {
-  if (status.ok() || !outcome_.violation.ok()) return;
+  if (status.ok() || !goes_on()) return;
   outcome_.violation = status;
   Tell(absl::StrCat("VIOLATION: ", std::string(status.message())));
+}
+
+// The faults avoid this (fault_atlas.h), but a crash can leave a store ahead of its log, which then
+// no longer begins at 1. No member promises to find such a value before serving it.
+void Simulation::EndIfSnapshotCarriedChangedValue(SimMember& receiver) {
+  for (const SimMember* other : members_) {
+    if (other == &receiver || other->has_whole_log() || !other->changed_values().any()) continue;
+    if (!other->changed_values().AreIn(*receiver.member().store().NewSnapshot())) continue;
+    NoteFault(receiver, "ended-by-changed-value-in-snapshot");
+    ended_early_ = true;
+  }
 }
 
 bool Simulation::IsPlanned(const char* name, uint64_t passed) const {
@@ -159,6 +170,7 @@ SimMember::Hooks Simulation::MemberHooks() {
           [this](SimMember& member, const raft::SnapshotMeta& meta) {
             ++outcome_.faults["snapshot-installed"];
             Check(raft_checks_.Restored(member, meta));
+            EndIfSnapshotCarriedChangedValue(member);
           },
       .rewound =
           [this](SimMember& member, raft::Index index) {
@@ -351,7 +363,7 @@ void Simulation::Step() {
 }
 
 void Simulation::RunUntil(absl::Duration end) {
-  while (outcome_.violation.ok() && !events_.empty() && events_.next() <= end) Step();
+  while (goes_on() && !events_.empty() && events_.next() <= end) Step();
 }
 
 // What was applied up to there had the same effect on every member.
@@ -375,11 +387,11 @@ Outcome Simulation::Run() {
   auditor_.Turn();
   PlanFaults();
   RunUntil(settings_.duration);
-  if (outcome_.violation.ok()) {
+  if (goes_on()) {
     EndFaults();
     if (WaitUntilLive()) CheckAgreement();
   }
-  if (outcome_.violation.ok()) Check(history_.Finish());
+  if (goes_on()) Check(history_.Finish());
   outcome_.simulated = events_.now();
   outcome_.calls = clients_->calls();
   outcome_.answered = clients_->answered();

@@ -99,6 +99,8 @@ class Simulation {
                   int64_t revision);
   void CheckContent();
   void Check(const absl::Status& status);
+  bool goes_on() const { return outcome_.violation.ok() && !ended_early_; }
+  void EndIfSnapshotCarriedChangedValue(SimMember& receiver);
   void Tell(const std::string& what);
   void Mix(uint64_t value) { outcome_.hash = (outcome_.hash ^ value) * 0x100000001b3; }
   bool IsPlanned(const char* name, uint64_t passed) const;
@@ -125,6 +127,7 @@ class Simulation {
   std::map<SimMember::Place, std::shared_ptr<bool>> probes_;
   bool faults_on_ = true;
   Outcome outcome_;
+  bool ended_early_ = false;
   // Into outcome_.fault_points, by where the name stands: a string for each passing takes too long.
   std::map<const char*, uint64_t*> passings_;
 };

@@ -27,11 +27,11 @@ void Simulation::EndFaults() {
 
 bool Simulation::WaitUntilLive() {
   const absl::Duration limit = events_.now() + kLivenessLimit;
-  while (outcome_.violation.ok() && events_.now() < limit) {
+  while (goes_on() && events_.now() < limit) {
     if (IsLive()) return true;
     RunUntil(events_.now() + absl::Milliseconds(50));
   }
-  if (!outcome_.violation.ok()) return false;
+  if (!goes_on()) return false;
   Check(absl::InternalError("liveness: a healed cluster does not serve again: " + WhatIsMissing()));
   return false;
 }
