@@ -2,6 +2,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "base/bounded_json.h"
 
 namespace pintle::client {
 namespace {
@@ -186,7 +187,7 @@ std::string Dump(const Json& value) {
 }
 
 std::optional<Json> Parse(std::string_view text) {
-  Json value = Json::parse(text, nullptr, /*allow_exceptions=*/false);
+  Json value = base::ParseJson(text);
   if (value.is_discarded()) return std::nullopt;
   return value;
 }

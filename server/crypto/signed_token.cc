@@ -4,6 +4,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "base/bounded_json.h"
 #include "base/status_macros.h"
 
 namespace pintle::server::crypto {
@@ -21,7 +22,7 @@ std::optional<std::string> FromBase64Url(std::string_view text) {
 std::optional<json> ParseObject(std::string_view base64) {
   const auto text = FromBase64Url(base64);
   if (!text.has_value()) return std::nullopt;
-  json object = json::parse(*text, nullptr, /*allow_exceptions=*/false);
+  json object = base::ParseJson(*text);
   if (!object.is_object()) return std::nullopt;
   return object;
 }

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/bounded_json.h"
 
 namespace pintle::server {
 namespace {
@@ -38,7 +39,7 @@ absl::StatusOr<LogRotation> ParseLogRotation(const std::string& json) {
     return absl::InvalidArgumentError(
         absl::StrCat("log rotation config: ", std::string(why), ": ", json));
   };
-  const nlohmann::json parsed = nlohmann::json::parse(json, nullptr, /*allow_exceptions=*/false);
+  const nlohmann::json parsed = base::ParseJson(json);
   if (!parsed.is_object()) return bad("not a JSON object");
   for (const auto& [key, value] : parsed.items()) {
     const bool number = value.is_number_integer() && value.get<int64_t>() >= 0;

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "base/bounded_json.h"
 #include "server/page/page_answers.h"
 
 namespace pintle::server::page {
@@ -67,7 +68,7 @@ Credentials CredentialsOf(const net::HttpRequest& request) {
 }
 
 std::string UserIn(const std::string& review) {
-  const nlohmann::json said = nlohmann::json::parse(review, nullptr, false);
+  const nlohmann::json said = base::ParseJson(review);
   const nlohmann::json::json_pointer name("/status/userInfo/username");
   if (!said.is_object() || !said.contains(name) || !said.at(name).is_string()) return "";
   return said.at(name).get<std::string>();

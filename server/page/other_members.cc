@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "base/bounded_json.h"
 #include "server/replica/peers/peer_address.h"
 #include "server/version.h"
 
@@ -72,8 +73,7 @@ void OtherMembers::Note(uint64_t id, const absl::StatusOr<net::HttpClientRespons
   facts.answers = answer.ok();
   if (answer.ok()) {
     // An older release has no such page.
-    const nlohmann::json said =
-        answer->status == 200 ? nlohmann::json::parse(answer->body, nullptr, false) : nullptr;
+    const nlohmann::json said = answer->status == 200 ? base::ParseJson(answer->body) : nullptr;
     if (!said.is_object()) return;
     facts.applied_index = Number(said, "applied");
     facts.db_size_bytes = static_cast<int64_t>(Number(said, "dbSize"));

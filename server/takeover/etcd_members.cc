@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/bounded_json.h"
 #include "base/byte_codec.h"
 #include "base/crc32c.h"
 #include "base/status_macros.h"
@@ -23,7 +24,7 @@ absl::Status Unreadable(std::string_view what) {
   return absl::DataLossError(absl::StrCat("etcd's ", std::string(what), " cannot be read"));
 }
 
-Json ParseJson(std::string_view text) { return Json::parse(text, nullptr, false); }
+Json ParseJson(std::string_view text) { return base::ParseJson(text); }
 
 // Null where there is none.
 const Json& Child(const Json& node, const std::string& name) {

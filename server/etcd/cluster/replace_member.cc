@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_format.h"
+#include "base/bounded_json.h"
 #include "server/etcd/auth/auth_caller.h"
 #include "server/etcd/cluster/cluster_service.h"
 #include "server/etcd/http/http_replies.h"
@@ -35,7 +36,7 @@ absl::StatusOr<uint64_t> ParseId(const nlohmann::json& request) {
 }
 
 absl::StatusOr<MemberChange> ParseRequest(std::string_view body) {
-  const auto request = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
+  const auto request = base::ParseJson(body);
   if (!request.is_object()) return absl::InvalidArgumentError("the body is not a JSON object");
   const absl::StatusOr<uint64_t> replaced = ParseId(request);
   if (!replaced.ok()) return replaced.status();

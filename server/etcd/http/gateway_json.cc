@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/bounded_json.h"
 #include "base/status_macros.h"
 #include "server/etcd/service.h"
 #include "server/replica/errors.h"
@@ -138,7 +139,7 @@ absl::StatusOr<bool> NextJson(std::string_view& body, std::string_view& value) {
 }
 
 absl::StatusOr<std::string> JsonToBytes(const pb::Descriptor& type, std::string_view json) {
-  auto parsed_json = nlohmann::json::parse(json, nullptr, /*allow_exceptions=*/false);
+  auto parsed_json = base::ParseJson(json);
   if (parsed_json.is_discarded()) {
     return absl::InvalidArgumentError("proto: syntax error: not JSON");
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/bounded_json.h"
 #include "base/status_macros.h"
 #include "server/crypto/sealed.h"
 #include "server/kube/openapi/json_write.h"
@@ -67,7 +68,7 @@ std::vector<TokenKeys::StoredKey> TokenKeys::Read(std::string_view sealed) const
   std::vector<StoredKey> keys;
   const std::optional<std::string> text = crypto::Unseal(sealing_key_, kKey, sealed);
   if (!text) return keys;
-  const Json parsed = Json::parse(*text, nullptr, false);
+  const Json parsed = base::ParseJson(*text);
   for (const Json& key : At(parsed, {"keys"}))
     keys.push_back({absl::FromUnixSeconds(IntAt(key, {"made"})), StringAt(key, {"key"})});
   return keys;

@@ -1,6 +1,7 @@
 // Custom resources in the OpenAPI documents: their own schema, with what every object has.
 #include <utility>
 
+#include "base/bounded_json.h"
 #include "server/kube/openapi/schema_json.h"
 #include "server/kube/resources/apiserver/structural_schema.h"
 
@@ -44,7 +45,7 @@ void AddTypeFields(Json& schema, std::string_view metadata, Dialect dialect) {
 }  // namespace
 
 void AddCustomSchemas(const Resource& resource, Dialect dialect, Json& schemas) {
-  Json object = Json::parse(resource.shape->openapi, nullptr, false);
+  Json object = base::ParseJson(resource.shape->openapi);
   if (!object.is_object()) object = {{"type", "object"}};
   if (dialect == Dialect::kSwagger2) LimitToSwagger2(object);
   AddTypeFields(object, kObjectMeta, dialect);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "base/bounded_json.h"
+
 namespace pintle::server::kube {
 
 JsonSize MeasureJson(const nlohmann::json& value, int max_depth) {
@@ -20,10 +22,7 @@ JsonSize MeasureJson(const nlohmann::json& value, int max_depth) {
 
 nlohmann::json ParseBoundedJson(std::string_view text) {
   constexpr int kMaxDepth = kMaxJsonDepth + 10;  // an object inside a review
-  // The library's parser and destructor do not recurse.
-  nlohmann::json value = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
-  if (MeasureJson(value, kMaxDepth).depth > kMaxDepth) return nlohmann::json::value_t::discarded;
-  return value;
+  return base::ParseJson(text, kMaxDepth);
 }
 
 }  // namespace pintle::server::kube

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "base/bounded_json.h"
 #include "base/status_macros.h"
 
 namespace pintle::server::kube {
@@ -91,7 +92,7 @@ absl::Status ParseAttribute(std::string_view word, Field& field) {
   } else if (name == "map") {
     field.map_type = value;
   } else if (name == "default") {
-    field.default_value = nlohmann::json::parse(value, nullptr, false);
+    field.default_value = base::ParseJson(value);
     if (field.default_value.is_discarded()) field.default_value = value;
   } else if (name == "pb") {
     return ParseNumber(value, field);

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/bounded_json.h"
 #include "base/byte_codec.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_scan.h"
@@ -129,7 +130,9 @@ class YamlList final : public ListBody {
     if (std::exchange(empty_, false)) StrAppend(&text_, ItemsName(form_), ":\n");
     std::string item;
     KUBE_RETURN_IF_ERROR(object_text_.AppendItem(pair, object, item));
-    text_ += WriteYaml(Json::array({Json::parse(item, nullptr, false)}));
+    Json parsed = base::ParseJson(item);
+    text_ += parsed.is_discarded() ? StrCat("- ", item, "\n")  // as Reply::Encode
+                                   : WriteYaml(Json::array({std::move(parsed)}));
     return Done{};
   }
 

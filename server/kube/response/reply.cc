@@ -1,5 +1,6 @@
 #include "server/kube/response/reply.h"
 
+#include "base/bounded_json.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_scan.h"
 #include "server/kube/openapi/protobuf_objects.h"
@@ -22,7 +23,11 @@ void Reply::SendBytes(int status, std::string_view content_type, std::string bod
 }
 
 Reply::Body Reply::Encode(std::string json) const {
-  if (encoding == Encoding::kYaml) return {kYamlType, WriteYaml(Json::parse(json, nullptr, false))};
+  if (encoding == Encoding::kYaml) {
+    const Json document = base::ParseJson(json);
+    // JSON is YAML, too: an object that was stored too deeply nested is sent as it is.
+    return {kYamlType, document.is_discarded() ? std::move(json) : WriteYaml(document)};
+  }
   if (encoding == Encoding::kProtobuf) {
     absl::StatusOr<std::string> encoded = EncodeProtobuf(BuiltInSchema(), json);
     if (encoded.ok()) return {kProtobufType, *std::move(encoded)};
