@@ -10,6 +10,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "base/bounded_json.h"
 #include "base/status_macros.h"
 #include "server/crypto/sealed.h"
 
@@ -130,7 +131,7 @@ absl::StatusOr<Keyring> ReadKeyring(const std::string& path) {
   file.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<size_t>(file.gcount()));
   if (text.size() > kMostBytes) return bad("larger than a keyring is");
-  const json object = json::parse(text, nullptr, /*allow_exceptions=*/false);
+  const json object = base::ParseJson(text);
   if (!object.is_object() || !object.contains("pintle-keyring")) {
     return bad("no keyring: pintle certs makes one for each member");
   }
@@ -151,7 +152,7 @@ absl::StatusOr<net::CertifiedKey> MakeClientCertificate(const net::CertifiedKey&
                                                         const std::string& user,
                                                         const std::vector<std::string>& groups,
                                                         absl::Duration lifetime, absl::Time now) {
-  if (user.empty() || user == kMemberCommonName) {
+  if (user.empty() || user == kMemberCommonName || user == kProxyCommonName) {
     return absl::InvalidArgumentError(absl::StrCat("'", user, "' is no name for a client"));
   }
   return net::MakeCertificate(

@@ -46,6 +46,8 @@ absl::StatusOr<Keyring> ReadKeyring(const std::string& path);  // one line for t
 
 // How the members know each other under TLS; no client's certificate has this name.
 inline constexpr char kMemberCommonName[] = "pintle-member";
+// Nor this one: an aggregated API server believes its holder about who the user is.
+inline constexpr char kProxyCommonName[] = "front-proxy-client";
 // A client's certificate, for etcd's port or for the API.
 absl::StatusOr<net::CertifiedKey> MakeClientCertificate(const net::CertifiedKey& authority,
                                                         const std::string& user,

@@ -16,8 +16,6 @@
 
 namespace pintle::server::keyring {
 
-inline constexpr char kProxyCommonName[] = "front-proxy-client";
-
 std::string CertificateFolder(const std::string& data_dir);
 
 // Writes what is missing, belongs to another keyring, or has less than a third of its time left.

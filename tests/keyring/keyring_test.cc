@@ -67,6 +67,16 @@ TEST_F(KeyringTest, ServesMembersThatJoinLater) {
   EXPECT_EQ(more->back().sealing_key, first.sealing_key);
 }
 
+TEST_F(KeyringTest, GivesNoClientTheNameOfAMemberOrOfTheFrontProxy) {
+  const Keyring keyring = MakeKeyrings({{"m1", {"a"}}}, now_)->front();
+  const auto issues = [&](const char* name) {
+    return MakeClientCertificate(keyring.kubernetes_authority, name, {}, absl::Hours(1), now_).ok();
+  };
+  EXPECT_TRUE(issues("jane"));
+  EXPECT_FALSE(issues(kMemberCommonName));
+  EXPECT_FALSE(issues(kProxyCommonName));
+}
+
 TEST_F(KeyringTest, SaysWhatIsWrong) {
   const auto why = [this](const std::string& text) {
     return std::string(ReadKeyring(Write(text)).status().message());
