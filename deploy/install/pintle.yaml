@@ -53,4 +53,8 @@ initial-cluster: default=http://localhost:2380
 # The Kubernetes API. Without a keyring it serves everybody on this machine, and nobody else.
 #api-listen-url: http://127.0.0.1:6443          # example
 
+# Its audit log, off without a path. The default would keep every full file of 100 MB.
+#api-audit-log-path: /var/lib/pintle/audit/audit.log  # example
+api-audit-log-maxbackup: 10
+
 #log-level: info
