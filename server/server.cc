@@ -42,6 +42,8 @@
 namespace pintle::server {
 namespace {
 
+constexpr int kApiWorkers = 2;
+
 // A stop, counted from its beginning: leadership is with another by then, who waits for an answer
 // has it, streams are closed. What is left is to end threads and to flush the store.
 constexpr absl::Duration kHandedOverBy = absl::Milliseconds(600);
@@ -279,7 +281,8 @@ struct Server::Impl {
   std::unique_ptr<net::Executor::Timer> encryption_timer;  // on the first thread of the API
   std::unique_ptr<net::IoThreads> io;
   std::unique_ptr<net::IoThreads> api_io;
-  std::unique_ptr<page::Overview> overview;  // asks the other members on the first I/O thread
+  std::unique_ptr<net::IoThreads> api_workers;  // for heavy writes
+  std::unique_ptr<page::Overview> overview;     // asks the other members on the first I/O thread
   std::unique_ptr<page::ClientPages> client_pages;
   std::unique_ptr<page::ApiPages> api_pages;
   std::unique_ptr<net::Server> clients;
@@ -300,16 +303,19 @@ struct Server::Impl {
 };
 
 admin::MetricsSources Server::Impl::Sources(const Config& config) {
-  return {.member = node->member(),
-          .counters = node->member().counters(),
-          .face = etcd_face->counters(),
-          .methods = router,
-          .client_traffic = [this] { return clients->counters(); },
-          .log = [this] { return LogFactsOf(node->member()); },
-          .peers = [this] { return PeerTrafficOf(node->member()); },
-          .store_disk_bytes = [this] { return node->member().store_disk_bytes(); },
-          .quota_bytes = QuotaOf(config),
-          .extensive = config.metrics == "extensive"};
+  return {
+      .member = node->member(),
+      .counters = node->member().counters(),
+      .face = etcd_face->counters(),
+      .methods = router,
+      .client_traffic = [this] { return clients->counters(); },
+      .log = [this] { return LogFactsOf(node->member()); },
+      .peers = [this] { return PeerTrafficOf(node->member()); },
+      .store_disk_bytes = [this] { return node->member().store_disk_bytes(); },
+      .unreadable_guard_rejections =
+          [this] { return kube_face == nullptr ? 0 : kube_face->unreadable_guard_rejections(); },
+      .quota_bytes = QuotaOf(config),
+      .extensive = config.metrics == "extensive"};
 }
 
 void Server::Impl::MakePage(const Config& config) {
@@ -352,6 +358,8 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   if (config.api_listen_urls.empty()) return absl::OkStatus();
   PINTLE_ASSIGN_OR_RETURN(kube::KubeOptions kube_options, KubeOptionsOf(config));
   if (encryption_file != nullptr) kube_options.encryption = encryption_file->encryption();
+  api_workers = std::make_unique<net::IoThreads>(kApiWorkers);
+  for (int i = 0; i < kApiWorkers; ++i) kube_options.workers.push_back(&api_workers->executor(i));
   PINTLE_ASSIGN_OR_RETURN(kube_face,
                           kube::KubeFace::Create(node->member(), std::move(kube_options)));
   return absl::OkStatus();
@@ -552,7 +560,7 @@ void Server::Stop() {
   if (impl_->etcd_face != nullptr) impl_->etcd_face->Stop();
   // Answers everybody who still waits (their posts find the I/O threads), then the threads end.
   if (impl_->node != nullptr) impl_->node->Stop();
-  for (auto* threads : {&impl_->api_io, &impl_->io}) {
+  for (auto* threads : {&impl_->api_workers, &impl_->api_io, &impl_->io}) {
     if (*threads != nullptr) (*threads)->Stop();
   }
 }

@@ -145,6 +145,9 @@ void AddCalls(Page& page, const MetricsSources& sources) {
   page.Counter("pintle_request_exceptions_total",
                "Unexpected exceptions that failed a request or a step of an API server task.",
                static_cast<double>(net::ContainedExceptions()));
+  page.Counter("pintle_admission_unreadable_rejections_total",
+               "Writes rejected because a webhook, policy, quota or limit range is unreadable.",
+               static_cast<double>(sources.unreadable_guard_rejections()));
   const char* help = "Calls by the version that the client says it has.";
   for (const auto& calls : sources.face.client_versions.Read()) {
     page.Counter("etcd_server_client_requests_total", help, static_cast<double>(calls.unary),

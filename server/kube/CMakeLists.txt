@@ -10,12 +10,15 @@ pintle_library(pintle_kube_text SOURCES meta/text.cc)
 pintle_library(pintle_server_kube
   SOURCES
     admission/admission.cc
+    admission/admission_request.cc
     admission/amounts.cc
     admission/announce_rule.cc
     admission/certificate_requests.cc
     admission/default_classes.cc
     admission/first_marks.cc
     admission/limit_ranger.cc
+    admission/matched_version.cc
+    admission/namespace_lifecycle.cc
     admission/node_restriction.cc
     admission/plugins.cc
     admission/pod_accounts.cc
@@ -27,7 +30,7 @@ pintle_library(pintle_server_kube
     admission/policy/policy.cc
     admission/policy/policy_review.cc
     admission/policy/policy_set.cc
-    admission/policy_steps.cc
+    admission/quota_count.cc
     admission/quota_usage.cc
     admission/quotas.cc
     admission/steps.cc
@@ -39,6 +42,7 @@ pintle_library(pintle_server_kube
     allocator/range_allocation.cc
     allocator/service_addresses.cc
     allocator/service_families.cc
+    apiextensions/conversions.cc
     apiextensions/custom_kinds.cc
     apiextensions/definition_cleanup.cc
     apiextensions/definition_status.cc
@@ -61,18 +65,14 @@ pintle_library(pintle_server_kube
     controlplane/compactor.cc
     controlplane/face_addresses.cc
     controlplane/policy_keeper.cc
-    controlplane/quota_count.cc
     flowcontrol/turns.cc
     handlers/access_reviews.cc
     handlers/aggregation/proxy.cc
     handlers/aggregation/remote_apis.cc
-    handlers/apply.cc
-    handlers/conversions.cc
-    handlers/deletes.cc
+    handlers/conversion_webhook.cc
     handlers/filters/access.cc
     handlers/filters/impersonation.cc
-    handlers/hooked_body.cc
-    handlers/hooked_write.cc
+    handlers/filters/offload.cc
     handlers/list.cc
     handlers/list_options.cc
     handlers/made_objects.cc
@@ -81,8 +81,15 @@ pintle_library(pintle_server_kube
     handlers/reviews.cc
     handlers/token_reviews.cc
     handlers/watch_stream.cc
-    handlers/with_lease.cc
-    handlers/writes.cc
+    handlers/write/admission_webhooks.cc
+    handlers/write/apply.cc
+    handlers/write/change.cc
+    handlers/write/create.cc
+    handlers/write/delete.cc
+    handlers/write/delete_collection.cc
+    handlers/write/operation.cc
+    handlers/write/pipeline.cc
+    handlers/write/update.cc
     issuer_pages.cc
     kube_face.cc
     meta/field_selector.cc
@@ -100,12 +107,13 @@ pintle_library(pintle_server_kube
     registry/owners.cc
     registry/plan_create.cc
     registry/plan_delete.cc
+    registry/plan_store.cc
     registry/plan_update.cc
+    registry/server_write.cc
     request/discovery.cc
     request/media.cc
     request/registry.cc
     request/request.cc
-    request/requester.cc
     request/write_options.cc
     request/yaml.cc
     request/yaml_text.cc
@@ -117,6 +125,7 @@ pintle_library(pintle_server_kube
     response/reply.cc
     response/shared_events.cc
     response/table.cc
+    routes.cc
     storage/encryption/encryption.cc
     storage/encryption/encryption_config.cc
     storage/encryption/open_member.cc
@@ -126,7 +135,7 @@ pintle_library(pintle_server_kube
     storage/store_follower.cc
     storage/store_txn.cc
     storage/stored_form.cc
-    storage/write_loop.cc
+    storage/write_plan.cc
     subresources/binding.cc
     subresources/eviction.cc
     subresources/pod_connections.cc

@@ -1,24 +1,24 @@
 #include "server/kube/kube_face.h"
 
+#include <atomic>
 #include <utility>
 
 #include "base/status_macros.h"
+#include "server/kube/admission/quota_count.h"
 #include "server/kube/authentication/request_authenticator.h"
 #include "server/kube/authorization/rbac_authorizer.h"
 #include "server/kube/controlplane/availability.h"
 #include "server/kube/controlplane/bootstrap.h"
-#include "server/kube/controlplane/quota_count.h"
 #include "server/kube/handlers/aggregation/proxy.h"
 #include "server/kube/handlers/call.h"
 #include "server/kube/handlers/filters/access.h"
 #include "server/kube/handlers/filters/impersonation.h"
-#include "server/kube/handlers/hooked_body.h"
-#include "server/kube/handlers/hooked_write.h"
-#include "server/kube/handlers/reviews.h"
+#include "server/kube/handlers/filters/offload.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/meta_pages.h"
+#include "server/kube/routes.h"
 #include "server/kube/storage/encryption/open_member.h"
 #include "server/replica/errors.h"
 
@@ -53,51 +53,6 @@ bool SplitApiPath(std::string_view path, ApiPath& api) {
   return !api.rest.empty();
 }
 
-void DispatchSubresource(CallPtr call) {
-  const std::string_view name = call->info.subresource_name();
-  const Verb verb = call->info.verb;
-  if (name == "scale") {
-    if (verb == Verb::kGet) return HandleScaleGet(std::move(call));
-    return HandleScaleWrite(std::move(call));
-  }
-  if (name == "binding") return AskAboutBody(call, [call] { HandleBinding(call); });
-  if (name == "eviction") return AskAboutBody(call, [call] { HandleEviction(call); });
-  if (name == "token") return AskAboutBody(call, [call] { HandleTokenRequest(call); });
-  if (name == "log" || name == "exec" || name == "attach" || name == "portforward")
-    return HandlePodConnection(std::move(call));
-  const bool is_part = name == "status" || name == "finalize" || name == "approval";
-  if (!is_part) return call->reply.SendError(UnknownResource());
-  if (verb == Verb::kGet) return HandleGet(std::move(call));
-  if (verb == Verb::kUpdate) return HandleUpdate(std::move(call));
-  if (verb == Verb::kPatch) return HandlePatch(std::move(call));
-  call->reply.SendError(MethodNotAllowed());
-}
-
-void Dispatch(CallPtr call) {
-  if (call->resource().is_review) return HandleReview(std::move(call));
-  if (call->resource().make_all != nullptr) return HandleMade(std::move(call));
-  if (call->info.subresource != nullptr) return DispatchSubresource(std::move(call));
-  switch (call->info.verb) {
-    case Verb::kGet:
-      return HandleGet(std::move(call));
-    case Verb::kList:
-      return HandleList(std::move(call));
-    case Verb::kWatch:
-      call->turn.reset();
-      return HandleWatch(std::move(call));
-    case Verb::kCreate:
-      return HandleCreate(std::move(call));
-    case Verb::kUpdate:
-      return HandleUpdate(std::move(call));
-    case Verb::kPatch:
-      return HandlePatch(std::move(call));
-    case Verb::kDelete:
-      return HandleDelete(std::move(call));
-    case Verb::kDeleteCollection:
-      return HandleDeleteCollection(std::move(call));
-  }
-}
-
 StatusError UnderRepair() {
   return FromMember(replica::ErrStoreUnderRepair(), /*was_write=*/false);
 }
@@ -123,7 +78,7 @@ class KubeFace::Impl {
               PolicySet(member_),
               RemoteApis(member_)},
         bootstrap_(face_),
-        quotas_(face_),
+        quotas_(member_, face_.kinds),
         availability_(face_),
         pages_(face_, bootstrap_) {}
 
@@ -162,9 +117,11 @@ class KubeFace::Impl {
   void KeepUp(net::Executor& executor) {
     bootstrap_.KeepUp(executor);
     if (face_.authenticator != nullptr) face_.authenticator->KeepUp(executor);
-    quotas_.KeepUp(executor);
+    if (face_.admission.Has(AdmissionPlugin::kResourceQuota)) quotas_.KeepUp(executor);
     availability_.KeepUp(executor);
   }
+
+  uint64_t unreadable_guard_rejections() const { return face_.unreadable_guard_rejections; }
 
  private:
   // A request until it is a Call, or a page.
@@ -229,13 +186,11 @@ class KubeFace::Impl {
     Result<ResponseForm> form = NegotiateForm(asked->request, *info);
     if (!form.ok()) return reply.SendError(form.error());
     if (!face_.member.store_usable()) return reply.SendError(UnderRepair());
-    Attributes wanted = AttributesOf(user, *info);
+    info->user = std::move(user);
+    Attributes wanted = AttributesOf(*info);
     if (asked->audit != nullptr) asked->audit->wanted = wanted;
-    Requester requester =
-        RequesterOf(std::move(user), asked->request, info->query.Get("fieldManager"));
     auto call = std::make_shared<Call>(Call{face_, std::move(registry), std::move(asked->request),
-                                            *std::move(info), *std::move(form), reply,
-                                            std::move(requester)});
+                                            *std::move(info), *std::move(form), reply});
     call->reply.pretty = call->form.pretty;
     call->reply.encoding = call->form.encoding;
     call->audit = asked->audit;
@@ -254,9 +209,10 @@ class KubeFace::Impl {
 
   // Leases keep nodes and controllers alive: they wait for nobody.
   void TakeTurn(const CallPtr& call) {
-    call->hooks = HookStageOf(*call);
-    if (call->resource().kind == "Lease") return Serve(call);
     const bool large = call->request.body.size() >= kLargeBodyBytes;
+    const Resource& resource = call->resource();
+    if (!large && resource.kind == "Lease" && resource.group == "coordination.k8s.io")
+      return Serve(call);
     Turns& turns = large ? face_.large_requests : face_.requests;
     call->turn = turns.TryEnter();
     if (call->turn != nullptr) return Serve(call);
@@ -266,16 +222,25 @@ class KubeFace::Impl {
           call->turn = std::move(turn);
           Serve(call);
         },
-        call->requester.user->name);
+        call->info.user->name);
     if (!waits)
       call->reply.SendError(TooManyRequests("Too many requests, please try again later."));
   }
 
   void Serve(const CallPtr& call) {
     bootstrap_.NoteApiUse();
-    if (bootstrap_.done()) return Dispatch(call);
+    if (bootstrap_.done()) return Run(call);
     // Until the namespaces are there each request makes them; when that fails, so will the request.
-    bootstrap_.Ensure(call->reply.exchange, [call](const Result<Done>&) { Dispatch(call); });
+    bootstrap_.Ensure(call->reply.exchange, [this, call](const Result<Done>&) { Run(call); });
+  }
+
+  void Run(const CallPtr& call) {
+    const std::vector<net::Executor*>& workers = face_.options.workers;
+    if (workers.empty() || !IsHeavyWrite(*call)) return Dispatch(call);
+    std::shared_ptr<net::HttpExchange>& exchange = call->reply.exchange;
+    exchange = OffloadExchange(std::move(exchange), *workers[next_worker_++ % workers.size()],
+                               StrCat(call->request.method, " ", call->request.path));
+    exchange->executor().Post([call] { Dispatch(call); });
   }
 
   const std::unique_ptr<replica::LocalMember> open_member_;  // null: nothing is encrypted
@@ -285,6 +250,7 @@ class KubeFace::Impl {
   QuotaKeeper quotas_;
   Availability availability_;
   MetaPages pages_;
+  std::atomic<size_t> next_worker_ = 0;
 };
 
 absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(replica::LocalMember& member,
@@ -318,6 +284,10 @@ void KubeFace::Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchang
 }
 
 void KubeFace::KeepUp(net::Executor& executor) { impl_->KeepUp(executor); }
+
+uint64_t KubeFace::unreadable_guard_rejections() const {
+  return impl_->unreadable_guard_rejections();
+}
 
 net::LargeBodyAnswer KubeFace::AnswerToLargeBody() {
   const StatusError error = TooLargeBody(net::kMostHttpBodyBytes);

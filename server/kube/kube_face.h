@@ -13,63 +13,17 @@
 // Source: kubernetes.io/docs/reference/using-api/api-concepts, and what kube-apiserver does.
 #pragma once
 
-#include <functional>
+#include <cstdint>
 #include <memory>
-#include <string>
-#include <vector>
 
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "net/http/http.h"
-#include "server/kube/audit/audit.h"
-#include "server/kube/authentication/options.h"
+#include "server/kube/handlers/options.h"
 #include "server/replica/local_member.h"
 
 namespace pintle::server::kube {
 
 class Authenticator;
-class Encryption;
-
-// Who may do what: everybody everything, or what the cluster's roles and bindings say.
-enum class Authorization { kAlwaysAllow, kRbac };
-
-// See compactor.h.
-struct CompactionOptions {
-  absl::Duration interval = absl::Minutes(5);  // 0: off
-  bool is_explicit = false;  // set by the operator: other clients' keys are no obstacle
-};
-
-struct KubeOptions {
-  // IPv4, from /12 to /30; the first address belongs to the Service default/kubernetes.
-  std::string service_cluster_ip_range = "10.96.0.0/16";
-  int first_node_port = 30000;
-  int last_node_port = 32767;
-  // "host:port" under which clients reach this member's façade; shown by GET /api and by the
-  // Endpoints of the Service default/kubernetes.
-  std::string advertised_address = "127.0.0.1:8080";
-  bool secure = false;  // it is to be reached by HTTPS
-  AuthenticationOptions authentication{};
-  std::shared_ptr<AuditSink> audit{};  // null: no audit log
-  Authorization authorization = Authorization::kAlwaysAllow;
-  absl::Duration bookmark_interval = absl::Minutes(1);
-  // After an event a watch rests for so long; what comes meanwhile leaves in one piece.
-  absl::Duration watch_rest = absl::Milliseconds(10);
-  // Watches without timeoutSeconds end between one and two of these.
-  absl::Duration default_watch_timeout = absl::Minutes(30);
-  CompactionOptions compaction{};
-  absl::Duration event_ttl = absl::Hours(1);  // 0: Events never expire
-  // Admission plug-ins beyond, and without, those that are on by default (admission/README.md).
-  std::vector<std::string> enabled_admission_plugins{};
-  std::vector<std::string> disabled_admission_plugins{};
-  // What this member shows to servers behind APIService objects (aggregation/): two files in PEM.
-  std::string proxy_client_cert_file{}, proxy_client_key_file{};
-  // By what they know it: the authority of that certificate, and the names that it may have, as
-  // JSON. With the authority of this API's own users, in PEM.
-  std::string proxy_authorities{}, proxy_allowed_names = "[]", client_authorities{};
-  std::shared_ptr<const Encryption> encryption{};  // of what is stored; null: none
-  // The wall clock: creationTimestamp, ages, expiry. Replaced in tests.
-  std::function<absl::Time()> now = absl::Now;
-};
 
 class KubeFace : public net::HttpHandler {
  public:
@@ -86,6 +40,8 @@ class KubeFace : public net::HttpHandler {
   // Once, when it can be reached: from now on what every cluster has is kept there (bootstrap.h).
   // The executor stops before this is destroyed.
   void KeepUp(net::Executor& executor);
+  // Writes that were rejected because a webhook, policy, quota or limit range is unreadable.
+  uint64_t unreadable_guard_rejections() const;
   // For net::ServerOptions: a Status that names the limit.
   static net::LargeBodyAnswer AnswerToLargeBody();
 

@@ -5,7 +5,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "server/config/config.h"
-#include "server/kube/kube_face.h"
+#include "server/kube/handlers/options.h"
 
 namespace pintle::server {
 

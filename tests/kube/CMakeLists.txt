@@ -27,6 +27,7 @@ pintle_test(kube_test
     handlers/face_watch_test.cc
     handlers/face_write_test.cc
     handlers/face_zero_values_test.cc
+    handlers/write_pipeline_test.cc
     meta/patch_test.cc
     meta/selectors_test.cc
     openapi/json_write_test.cc

@@ -97,6 +97,12 @@ class Exchange final : public net::HttpExchange {
   absl::AnyInvocable<void()> on_close_;
 };
 
+class Lines final : public AuditSink {
+ public:
+  void Write(const std::string& line) override { all.push_back(line); }
+  std::vector<std::string> all;
+};
+
 using HeaderList = std::vector<std::pair<std::string, std::string>>;
 
 class FaceTest : public ::testing::Test {

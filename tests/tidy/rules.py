@@ -63,6 +63,10 @@ LAYERS = {
     "net/": ["io", "tls", "http", "http2", "grpc", ".", "client"],
     "client/controllers/": ["framework", "deployment", "replicaset", "disruption", "endpoints", "garbagecollector",
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],
+    # After k8s.io/apiserver. MAY_INCLUDE has the rules between those of the first layer.
+    "server/kube/": [("resources", "openapi", "cel", "custom", "ownership", "meta"), "flowcontrol", "request", "storage",
+                     "response", "allocator", "apiextensions", "authentication", "authorization", "audit",
+                     ("registry", "admission"), "handlers", "subresources", "controlplane", "."],
     "server/kube/resources/": [".", "pod", "core", "apps", "batch", "autoscaling", "networking", "storage", "scheduling",
                                "auth", "apiserver"],
 }
@@ -79,7 +83,7 @@ THIRD_PARTY = [
     (re.compile(r"^openssl/sha"), ("net/", "tests/net/", "server/replica/membership/member_ids")),
     (re.compile(r"^leveldb/"), ("server/storage/", "tests/")),
     (re.compile(r"^google/protobuf|\.pb\.h$"), ("server/", "client/", "bench/", "tests/", "proto/")),
-    (re.compile(r"^(nlohmann|simdjson)"), ("server/", "client/", "bench/", "tests/")),
+    (re.compile(r"^(nlohmann|simdjson)"), ("server/", "client/", "bench/", "tests/", "base/bounded_json.h")),
 ]
 
 # What would let a clock, chance or a thread into the deterministic core.
@@ -113,6 +117,8 @@ def check_layers(path, text):
     out = []
     if path.startswith("server/kube/") and "/json_write." not in path and re.search(r"(\.|->)dump\(", text):
         out.append(f"{path}: dump() throws on invalid UTF-8: use Dump (server/kube/openapi/json_write.h)")
+    if path.startswith(("server/", "client/")) and re.search(r'[Jj]son::parse\((?!R?")', text):
+        out.append(f"{path}: json::parse has no depth limit: use base::ParseJson (base/bounded_json.h)")
     for inc in includes(text):
         if inc.startswith(roots) and not any(inc.startswith(a) for a in allowed):
             out.append(f"{path}: may not include {inc} (ARCHITECTURE.md, who may include whom)")

@@ -26,6 +26,7 @@ class RulesCanFail(unittest.TestCase):
         self.fails(rules.check_layers, "kv/x.cc", "#include <leveldb/db.h>\n")
         self.fails(rules.check_layers, "client/x.cc", '#include "server/replica/local_member.h"\n')
         self.fails(rules.check_layers, "raft/x.cc", '#include "proto/etcd/rpc.pb.h"\n')
+        self.fails(rules.check_layers, "server/x.cc", "auto value = nlohmann::json::parse(text);\n")
         self.passes(rules.check_layers, "watch/x.cc", '#include "kv/types.h"\n#include <vector>\n')
 
     def test_inner_layers(self):

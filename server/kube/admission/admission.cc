@@ -9,22 +9,27 @@ namespace {
 
 using Plugin = AdmissionPlugin;
 
-// A step for the objects of one kind; without a name: for all.
+// A step for creates and updates of one resource: of the main resource, or of the subresource with
+// that handler.
 template <typename Object>
 struct AdmissionStep {
   Plugin plugin;
   std::string_view group;
-  std::string_view plural;
+  std::string_view plural;  // empty: every request, whatever its operation and subresource
   Result<Done> (*run)(AdmissionRequest& request, Object& object);
+  SubresourceHandler handler = SubresourceHandler::kNone;
 
-  bool Concerns(const Resource& resource) const {
-    return plural.empty() || (plural == resource.plural && group == resource.group);
+  bool Matches(const AdmissionRequest& request) const {
+    const RequestInfo& info = request.context.info;
+    return plural.empty() || (plural == info.resource->plural && group == info.resource->group &&
+                              handler == info.handler() && request.operation != Operation::kDelete);
   }
 };
 
 constexpr AdmissionStep<Json> kChanges[] = {
     {Plugin::kLimitRanger, "", "pods", SetDefaultLimits},
     {Plugin::kServiceAccount, "", "pods", SetPodAccount},
+    {Plugin::kNodeRestriction, "", "", RestrictNode},
     {Plugin::kTaintNodesByCondition, "", "nodes", TaintNewNode},
     {Plugin::kPriority, "", "pods", SetPodPriority},
     {Plugin::kDefaultStorageClass, "", "persistentvolumeclaims", SetStorageClass},
@@ -32,8 +37,7 @@ constexpr AdmissionStep<Json> kChanges[] = {
     {Plugin::kStorageObjectInUseProtection, "", "persistentvolumes", ProtectVolume},
     {Plugin::kRuntimeClass, "", "pods", SetRuntime},
     {Plugin::kDefaultIngressClass, "networking.k8s.io", "ingresses", SetIngressClass},
-    {Plugin::kResourceQuota, "", "resourcequotas", KeepQuotaStatus},
-    {Plugin::kMutatingAdmissionPolicy, "", "", ApplyMutatingPolicies},
+    {Plugin::kResourceQuota, "", "resourcequotas", KeepQuotaStatus, SubresourceHandler::kStatus},
 };
 
 constexpr AdmissionStep<const Json> kChecks[] = {
@@ -41,7 +45,6 @@ constexpr AdmissionStep<const Json> kChecks[] = {
     {Plugin::kLimitRanger, "", "persistentvolumeclaims", CheckClaimLimits},
     {Plugin::kLimitRanger, "", "limitranges", AnnounceRule},
     {Plugin::kServiceAccount, "", "pods", CheckPodSecrets},
-    {Plugin::kNodeRestriction, "", "", CheckNodeWrite},
     {Plugin::kPodSecurity, "", "namespaces", CheckNamespaceSecurity},
     {Plugin::kPodSecurity, "", "pods", CheckPodSecurity},
     {Plugin::kPodSecurity, "", "podtemplates", CheckTemplateSecurity},
@@ -55,36 +58,37 @@ constexpr AdmissionStep<const Json> kChecks[] = {
     {Plugin::kPriority, "scheduling.k8s.io", "priorityclasses", CheckDefaultPriority},
     {Plugin::kRuntimeClass, "", "pods", CheckRuntime},
     {Plugin::kCertificateApproval, "certificates.k8s.io", "certificatesigningrequests",
-     CheckApproval},
-    {Plugin::kCertificateSigning, "certificates.k8s.io", "certificatesigningrequests",
-     CheckSigning},
+     CheckApproval, SubresourceHandler::kApproval},
+    {Plugin::kCertificateSigning, "certificates.k8s.io", "certificatesigningrequests", CheckSigning,
+     SubresourceHandler::kStatus},
     {Plugin::kCertificateSubjectRestriction, "certificates.k8s.io", "certificatesigningrequests",
      CheckCertificateSubject},
-    {Plugin::kValidatingAdmissionPolicy, "", "", CheckValidatingPolicies},
     {Plugin::kResourceQuota, "", "resourcequotas", AnnounceRule},
-    {Plugin::kResourceQuota, "", "", ChargeWrite},
 };
 
 template <typename Object, size_t kSteps>
-Result<Done> RunSteps(const AdmissionStep<Object> (&steps)[kSteps], AdmissionRequest& request,
-                      Object& object) {
-  const PlanContext& context = request.context;
-  if (context.admission == nullptr) return Done{};
+Result<Done> RunSteps(const AdmissionStep<Object> (&steps)[kSteps], AdmissionRequest& request) {
   for (const AdmissionStep<Object>& step : steps) {
-    if (!step.Concerns(*context.resource) || !context.admission->Has(step.plugin)) continue;
-    KUBE_RETURN_IF_ERROR(step.run(request, object));
+    if (step.Matches(request) && request.context.admission->Has(step.plugin))
+      KUBE_RETURN_IF_ERROR(step.run(request, request.object));
   }
   return Done{};
 }
 
 }  // namespace
 
-Result<Done> ChangeByAdmission(AdmissionRequest& request, Json& object) {
-  return RunSteps(kChanges, request, object);
+Result<Done> RunMutatingPlugins(AdmissionRequest& request) {
+  // In a second pass the steps add their guards and writes again.
+  request.plan.txn = {};
+  request.limit_ranges.reset();
+  KUBE_RETURN_IF_ERROR(CheckNamespaceLifecycle(request));
+  if (!request.reinvocation.is_second_pass()) return RunSteps(kChanges, request);
+  const Json before = request.object;
+  KUBE_RETURN_IF_ERROR(RunSteps(kChanges, request));
+  if (request.object != before) request.reinvocation.NoteChange();
+  return Done{};
 }
 
-Result<Done> CheckByAdmission(AdmissionRequest& request, const Json& object) {
-  return RunSteps(kChecks, request, object);
-}
+Result<Done> RunValidatingPlugins(AdmissionRequest& request) { return RunSteps(kChecks, request); }
 
 }  // namespace pintle::server::kube

@@ -10,9 +10,7 @@ namespace pintle::server::kube {
 
 Result<Done> AnnounceRule(AdmissionRequest& request, const Json& rule) {
   // Who has read a rule guards it: a change need not be announced but for what quotas count.
-  const bool is_new =
-      request.is_create() || (request.scope == UpdateScope::kMain &&
-                              !SemanticEqual(At(rule, {"spec"}), At(*request.old, {"spec"})));
+  const bool is_new = request.is_create() || At(rule, {"spec"}) != At(*request.old, {"spec"});
   if (!is_new) return Done{};
   KUBE_RETURN_IF_ERROR(KnowNamespace(request));
   kv::KeyValueView pair;

@@ -20,12 +20,12 @@ constexpr std::string_view kClientSigner = "kubernetes.io/kube-apiserver-client"
 // Rights on signers are given one by one, or for all of a domain: "example.com/*".
 Result<Done> CheckMayUseSigner(const AdmissionRequest& request, const char* verb) {
   const PlanContext& context = request.context;
-  if (context.authorizer == nullptr || context.user == nullptr) return Done{};
+  if (context.authorizer == nullptr || context.info.user == nullptr) return Done{};
   const std::string signer = StringAt(*request.old, {"spec", "signerName"});
   const auto may_use = [&](std::string name) {
-    const Attributes wanted{.user = context.user,
+    const Attributes wanted{.user = context.info.user,
                             .verb = verb,
-                            .group = context.resource->group,
+                            .group = context.info.resource->group,
                             .version = "*",
                             .resource = "signers",
                             .name = std::move(name)};
@@ -47,11 +47,11 @@ absl::StatusOr<crypto::CertificateRequest> ReadSigningRequest(const Json& object
 }
 
 void NameRequester(const PlanContext& context, Json& object) {
-  const Resource& resource = *context.resource;
+  const Resource& resource = *context.info.resource;
   const bool is_request =
       resource.group == "certificates.k8s.io" && resource.plural == "certificatesigningrequests";
-  if (!is_request || context.user == nullptr) return;
-  const User& user = *context.user;
+  if (!is_request || context.info.user == nullptr) return;
+  const User& user = *context.info.user;
   Json& spec = object["spec"];
   spec["username"] = user.name;
   if (!user.uid.empty()) spec["uid"] = user.uid;
@@ -60,12 +60,10 @@ void NameRequester(const PlanContext& context, Json& object) {
 }
 
 Result<Done> CheckApproval(AdmissionRequest& request, const Json& /*object*/) {
-  if (request.context.subresource != "approval") return Done{};
   return CheckMayUseSigner(request, "approve");
 }
 
 Result<Done> CheckSigning(AdmissionRequest& request, const Json& object) {
-  if (request.context.subresource != "status") return Done{};
   const auto is_same = [&](const char* field) {
     return SemanticEqual(At(object, {"status", field}), At(*request.old, {"status", field}));
   };

@@ -21,9 +21,13 @@ constexpr const char* kLimitRangerNote = "kubernetes.io/limit-ranger";
 Result<Done> KnowLimitRanges(AdmissionRequest& request) {
   static const Resource* const row = FindResource("", "v1", "limitranges");
   if (request.limit_ranges) return Done{};
-  const std::string& name_space = request.context.name_space;
-  KUBE_ASSIGN_OR_RETURN(request.limit_ranges,
-                        ReadRange(request.view, *row, CollectionRange(*row, name_space)));
+  const std::string& name_space = request.context.info.name_space;
+  Result<std::vector<Stored>> ranges =
+      ReadRange(request.view, *row, CollectionRange(*row, name_space));
+  if (!ranges.ok())
+    return UnreadableGuard(StrCat("a LimitRange of namespace ", name_space),
+                           ranges.error().message);
+  request.limit_ranges = *std::move(ranges);
   for (const Stored& each : *request.limit_ranges)
     request.plan.txn.guards.push_back(
         {StorageKey(*row, {name_space, Name(each.object)}), each.mod_revision});
@@ -113,11 +117,14 @@ std::string CheckRatio(const std::string& type, const std::string& name, const Q
   return StrCat(text, "provided ratio is ", absl::StrFormat("%.6f", ratio));
 }
 
+constexpr size_t kMaxLimitProblems = 100;
+
 void CheckLimit(const Json& limit, const Asked& asked, std::vector<std::string>& problems) {
   const std::string type = StringAt(limit, {"type"});
   const auto check = [&](const char* list, auto check_one) {
     for (const auto& [name, amount] : ReadAmounts(At(limit, {list}))) {
       std::string problem = check_one(type, name, amount, asked);
+      if (problems.size() >= kMaxLimitProblems) return;
       const bool known = std::find(problems.begin(), problems.end(), problem) != problems.end();
       if (!problem.empty() && !known) problems.push_back(std::move(problem));
     }

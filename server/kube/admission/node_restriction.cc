@@ -1,14 +1,11 @@
 // A node's role lets it write nodes, pods and more. Here it is held to its own, so that who has one
 // node has neither the others nor secrets that no pod of that node uses.
 // Source: kube-apiserver, plugin/pkg/admission/noderestriction.
-#include "server/kube/admission/node_restriction.h"
-
 #include <algorithm>
 #include <set>
 #include <utility>
 #include <vector>
 
-#include "server/kube/admission/plugins.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/authorizer.h"
 #include "server/kube/authorization/node_authorizer.h"
@@ -35,12 +32,9 @@ constexpr std::string_view kLabelsOfNodes[] = {"beta.kubernetes.io/arch",
                                                "topology.kubernetes.io/region",
                                                "topology.kubernetes.io/zone"};
 
-// The node that asks; empty: somebody else does, or nodes are not held to anything.
+// The node that asks; empty: somebody else does.
 std::string RestrictedNode(const PlanContext& context) {
-  const bool is_on =
-      context.admission != nullptr && context.admission->Has(AdmissionPlugin::kNodeRestriction);
-  if (!is_on || context.user == nullptr) return {};
-  const User& user = *context.user;
+  const User& user = *context.info.user;
   // Who comes as a node without a name has no objects of its own: none is called so.
   if (user.name == kNodePrefix && user.InGroup("system:nodes")) return user.name;
   return NodeOf(user);
@@ -51,8 +45,8 @@ std::string RestrictedNode(const PlanContext& context) {
 // Of kinds of which a node has one object.
 std::string AgainstName(const std::string& node, const PlanContext& context,
                         const std::string& name) {
-  const std::string kind = context.resource->qualified();
-  if (kind == "leases.coordination.k8s.io" && context.name_space != "kube-node-lease")
+  const std::string kind = context.info.resource->qualified();
+  if (kind == "leases.coordination.k8s.io" && context.info.name_space != "kube-node-lease")
     return "can only access leases in the \"kube-node-lease\" system namespace";
   if (name == node) return {};
   if (kind == "nodes")
@@ -100,11 +94,12 @@ std::string AgainstNode(const std::string& node, const Json& object, const Json*
   const Json none;
   const Json& before = old == nullptr ? none : *old;
   const std::string who = StrCat("node ", Quoted(node), " is not allowed to ");
-  for (const auto& [part, field] :
-       {std::pair("spec", "taints"), std::pair("metadata", "ownerReferences")}) {
-    if (old != nullptr && !SemanticEqual(At(object, {part, field}), At(before, {part, field})))
-      return StrCat(who, "modify ", field);
-  }
+  if (old != nullptr &&
+      !TypedFieldEqual("core.v1.NodeSpec", "taints", At(object, {"spec"}), At(before, {"spec"})))
+    return StrCat(who, "modify taints");
+  if (old != nullptr && !TypedFieldEqual(kObjectMetaType, "ownerReferences",
+                                         At(object, {"metadata"}), At(before, {"metadata"})))
+    return StrCat(who, "modify ownerReferences");
   const std::string labels =
       ProtectedChanges(At(object, {"metadata", "labels"}), At(before, {"metadata", "labels"}));
   if (labels.empty()) return {};
@@ -172,7 +167,7 @@ std::string AgainstPodStatus(const std::string& node, const Json& pod, const Jso
       {"extendedResourceClaimStatus", "extended resource claim status"},
       {"nodeAllocatableResourceClaimStatuses", "node allocatable resource claim statuses"}};
   for (const auto& [field, called] : kClaimFields) {
-    if (!SemanticEqual(At(pod, {"status", field}), At(old, {"status", field})))
+    if (!TypedFieldEqual("core.v1.PodStatus", field, At(pod, {"status"}), At(old, {"status"})))
       return StrCat(who, " cannot update ", called);
   }
   return {};
@@ -181,22 +176,25 @@ std::string AgainstPodStatus(const std::string& node, const Json& pod, const Jso
 std::string AgainstPodWrite(const std::string& node, const AdmissionRequest& request,
                             const Json& pod) {
   if (request.is_create()) return AgainstNewPod(node, pod);
-  if (request.context.subresource == "status") return AgainstPodStatus(node, pod, *request.old);
+  if (request.context.info.handler() == SubresourceHandler::kStatus)
+    return AgainstPodStatus(node, pod, *request.old);
   return StrCat("unexpected operation \"UPDATE\", node ", Quoted(node),
                 " can only create and delete mirror pods");
 }
 
 std::string AgainstClaimWrite(const std::string& node, const AdmissionRequest& request,
                               const Json& claim) {
-  if (request.context.subresource != "status") return "may only update PVC status";
+  if (request.context.info.handler() != SubresourceHandler::kStatus)
+    return "may only update PVC status";
   const auto rest = [](Json object) {
     object["metadata"].erase("resourceVersion");
+    object["metadata"].erase("managedFields");
     for (const char* field :
          {"capacity", "conditions", "allocatedResources", "allocatedResourceStatuses"})
       MakeObject(object, "status").erase(field);
     return object;
   };
-  if (SemanticEqual(rest(claim), rest(*request.old))) return {};
+  if (TypedEqual("core.v1.PersistentVolumeClaim", rest(claim), rest(*request.old))) return {};
   return StrCat("node ", Quoted(node),
                 " is not allowed to update fields other than status.quantity and "
                 "status.conditions");
@@ -217,7 +215,7 @@ std::string AgainstSigningRequest(const std::string& node, const AdmissionReques
 
 std::string AgainstWrite(const std::string& node, const AdmissionRequest& request,
                          const Json& object) {
-  const std::string kind = request.context.resource->qualified();
+  const std::string kind = request.context.info.resource->qualified();
   if (kind == "pods") return AgainstPodWrite(node, request, object);
   if (kind == kClaimKind) return AgainstClaimWrite(node, request, object);
   if (kind == "certificatesigningrequests.certificates.k8s.io")
@@ -230,15 +228,12 @@ std::string AgainstWrite(const std::string& node, const AdmissionRequest& reques
 }
 
 std::string AgainstAct(const std::string& node, const PlanContext& context, const Json& stored) {
-  const std::string kind = context.resource->qualified();
-  const std::string& part = context.subresource;
+  const std::string kind = context.info.resource->qualified();
+  const bool evicts = context.info.handler() == SubresourceHandler::kEviction;
   const bool is_its_own = StringAt(stored, {"spec", "nodeName"}) == node;
-  if (kind == "pods" && !part.empty() && part != "eviction")
-    return StrCat("unexpected pod subresource ", Quoted(part),
-                  ", only 'status' and 'eviction' are allowed");
   if (kind == "pods" && !is_its_own)
-    return StrCat("node ", part.empty() ? Quoted(node) : node, " can only ",
-                  part.empty() ? "delete" : "evict", " pods with spec.nodeName set to itself");
+    return StrCat("node ", evicts ? node : Quoted(node), " can only ", evicts ? "evict" : "delete",
+                  " pods with spec.nodeName set to itself");
   if (kind == kClaimKind) return "may only update PVC status";
   if (kind == kSliceKind && !is_its_own)
     return "can only delete ResourceSlice with the same NodeName as the requesting node";
@@ -305,54 +300,81 @@ Result<std::string> AgainstAudience(const PlanContext& context, const std::strin
   KUBE_ASSIGN_OR_RETURN(const bool has, PodHasAudience(pod, audience, view));
   if (has || audience.empty()) return std::string();
   Attributes attributes;
-  attributes.user = context.user;
+  attributes.user = context.info.user;
   attributes.verb = "request-serviceaccounts-token-audience";
   attributes.resource = audience;
-  attributes.name_space = context.name_space;
+  attributes.name_space = context.info.name_space;
   attributes.name = account;
   if (context.authorizer != nullptr && context.authorizer->Authorize(attributes).allowed)
     return std::string();
   return StrCat("audience ", Quoted(audience), " not found in pod spec volume");
 }
 
-}  // namespace
-
-Result<Done> CheckNodeWrite(AdmissionRequest& request, const Json& object) {
-  const std::string node = RestrictedNode(request.context);
-  if (node.empty()) return Done{};
-  const std::string why = AgainstWrite(node, request, object);
-  if (!why.empty()) return RefusedByAdmission(request, object, why);
-  const bool is_new_pod = request.is_create() && request.context.resource->qualified() == "pods";
-  return is_new_pod ? CheckOwnerUid(request, node, object) : Done{};
+Result<Done> CheckNodeWrite(const AdmissionRequest& request, const std::string& node) {
+  const std::string why = AgainstWrite(node, request, request.object);
+  if (!why.empty()) return RefusedByAdmission(request, request.object, why);
+  const bool is_new_pod =
+      request.is_create() && request.context.info.resource->qualified() == "pods";
+  return is_new_pod ? CheckOwnerUid(request, node, request.object) : Done{};
 }
 
-Result<Done> CheckNodeAct(const PlanContext& context, const Json& stored) {
-  const std::string node = RestrictedNode(context);
-  if (node.empty()) return Done{};
+// Of a deletion or an eviction.
+Result<Done> CheckNodeAct(const PlanContext& context, const std::string& node, const Json& stored) {
   const std::string why = AgainstAct(node, context, stored);
   if (why.empty()) return Done{};
-  return Forbidden(*context.resource, Name(stored), why);
+  return Forbidden(*context.info.resource, Name(stored), why);
 }
 
-Result<Done> CheckNodeToken(const PlanContext& context, const std::string& account,
-                            const Json& spec, const kv::ReadView& view) {
+Result<Done> CheckNodeEviction(const AdmissionRequest& request, const std::string& node) {
+  const RequestInfo& info = request.context.info;
+  KUBE_ASSIGN_OR_RETURN(const std::optional<Stored> pod,
+                        ReadObject(request.view, *info.resource, {info.name_space, info.name}));
+  if (!pod) return NotFound(*info.resource, info.name);
+  return CheckNodeAct(request.context, node, pod->object);
+}
+
+Result<Done> CheckNodeToken(const PlanContext& context, const std::string& node, const Json& spec,
+                            const kv::ReadView& view) {
   static const Resource* const pods = FindResource("", "v1", "pods");
-  const std::string node = RestrictedNode(context);
-  if (node.empty()) return Done{};
+  const std::string& account = context.info.name;
   const Json& reference = At(spec, {"boundObjectRef"});
   const std::string pod = StringAt(reference, {"name"});
   if (StringAt(reference, {"apiVersion"}) != "v1" || StringAt(reference, {"kind"}) != "Pod" ||
       pod.empty())
-    return Forbidden(*context.resource, account, "node requested token not bound to a pod");
+    return Forbidden(*context.info.resource, account, "node requested token not bound to a pod");
   KUBE_ASSIGN_OR_RETURN(const std::optional<Stored> found,
-                        ReadObject(view, *pods, {context.name_space, pod}));
+                        ReadObject(view, *pods, {context.info.name_space, pod}));
   if (!found) return NotFound(*pods, pod);
   std::string why = AgainstToken(node, reference, found->object);
   if (why.empty()) {
     KUBE_ASSIGN_OR_RETURN(why, AgainstAudience(context, account, spec, found->object, view));
   }
   if (why.empty()) return Done{};
-  return Forbidden(*context.resource, account, why);
+  return Forbidden(*context.info.resource, account, why);
+}
+
+}  // namespace
+
+Result<Done> RestrictNode(AdmissionRequest& request, Json& object) {
+  const PlanContext& context = request.context;
+  const std::string node = RestrictedNode(context);
+  if (node.empty()) return Done{};
+  if (request.operation == Operation::kDelete) return CheckNodeAct(context, node, *request.old);
+  switch (context.info.handler()) {
+    case SubresourceHandler::kEviction:
+      return CheckNodeEviction(request, node);
+    case SubresourceHandler::kToken:
+      return CheckNodeToken(context, node, At(object, {"spec"}), request.view);
+    case SubresourceHandler::kNone:
+    case SubresourceHandler::kStatus:
+      return CheckNodeWrite(request, node);
+    default:
+      if (context.info.resource->qualified() != "pods") return Done{};
+      return RefusedByAdmission(
+          request, object,
+          StrCat("unexpected pod subresource ", Quoted(context.info.subresource_name()),
+                 ", only 'status' and 'eviction' are allowed"));
+  }
 }
 
 }  // namespace pintle::server::kube

@@ -12,7 +12,7 @@
 #include "server/kube/meta/random.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/schema.h"
-#include "server/kube/registry/owners.h"
+#include "server/kube/registry/server_write.h"
 #include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
@@ -28,21 +28,19 @@ constexpr int kReadableByAll = 0644;
 // same transaction.
 Result<Json> AddDefaultAccount(AdmissionRequest& request, const Resource& accounts) {
   const PlanContext& asked = request.context;
-  PlanContext own{&accounts, asked.addresses, asked.name_space, asked.now, kv::LeaseId()};
-  own.definition = BuiltInSchema().Find(accounts.definition);
-  own.field_manager = "kube-apiserver";
+  const ServerWrite write(accounts, {asked.info.name_space, kDefaultAccount}, *asked.addresses,
+                          asked.now);
   Json account = {{"kind", accounts.kind},
                   {"apiVersion", accounts.group_version()},
-                  {"metadata", {{"name", kDefaultAccount}, {"namespace", asked.name_space}}}};
-  OwnNewObject(own, account);
-  KUBE_ASSIGN_OR_RETURN(WritePlan plan, PlanCreate(own, std::move(account), request.view));
+                  {"metadata", {{"name", kDefaultAccount}}}};
+  KUBE_ASSIGN_OR_RETURN(WritePlan plan, write.Create(std::move(account), request.view));
   request.plan.txn.Add(std::move(plan.txn));
   return std::move(plan.object);
 }
 
 Result<Json> FindAccount(AdmissionRequest& request, const Json& pod) {
   static const Resource* const accounts = FindResource("", "v1", "serviceaccounts");
-  const std::string& name_space = request.context.name_space;
+  const std::string& name_space = request.context.info.name_space;
   const std::string name = StringAt(pod, {"spec", "serviceAccountName"});
   KUBE_ASSIGN_OR_RETURN(Json account, ReadGuarded(request, *accounts, {name_space, name}));
   if (!account.is_null()) return account;
@@ -132,11 +130,6 @@ std::vector<SecretUse> SecretUsesIn(const Json& spec) {
   return uses;
 }
 
-bool IsListed(const Json& references, const std::string& name) {
-  return std::any_of(references.begin(), references.end(),
-                     [&](const Json& each) { return StringAt(each, {"name"}) == name; });
-}
-
 // An account may say that its pods use no secrets but its own. Why not; empty: they may.
 std::string AgainstSecrets(const Json& account, const Json& spec) {
   const std::string enforces =
@@ -144,14 +137,16 @@ std::string AgainstSecrets(const Json& account, const Json& spec) {
   if (enforces != "1" && Lower(enforces) != "t" && Lower(enforces) != "true") return {};
   const std::string why = StrCat(" is not allowed because service account ", Name(account),
                                  " does not reference that ");
+  const std::set<std::string> secrets = ValuesOf(At(account, {"secrets"}), "name");
+  const std::set<std::string> pull_secrets = ValuesOf(At(account, {"imagePullSecrets"}), "name");
   for (const SecretUse& use : SecretUsesIn(spec)) {
-    if (!IsListed(At(account, {"secrets"}), use.secret))
+    if (!secrets.contains(use.secret))
       return StrCat(use.how, " secret.secretName=\"", use.secret, "\"", why, "secret");
   }
   const Json& pulls = At(spec, {"imagePullSecrets"});
   for (size_t i = 0; i < pulls.size(); ++i) {
     const std::string name = StringAt(pulls[i], {"name"});
-    if (!IsListed(At(account, {"imagePullSecrets"}), name))
+    if (!pull_secrets.contains(name))
       return StrCat("imagePullSecrets[", i, "].name=\"", name, "\"", why, "imagePullSecret");
   }
   return {};
@@ -176,7 +171,8 @@ std::string AgainstMirror(const Json& pod) {
 }  // namespace
 
 Result<Done> SetPodAccount(AdmissionRequest& request, Json& pod) {
-  if (!request.is_create() || IsMirror(pod)) return Done{};
+  if (!request.is_create()) return Done{};
+  if (IsMirror(pod)) return CheckPodSecrets(request, pod);
   KUBE_ASSIGN_OR_RETURN(request.account, FindAccount(request, pod));
   Json& spec = pod["spec"];
   if (WantsToken(request.account, spec)) GiveToken(spec);

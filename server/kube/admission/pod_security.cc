@@ -99,7 +99,7 @@ void WarnOf(AdmissionRequest& request, const SecurityPolicy& policy, const Json&
             const Json& spec) {
   const std::vector<Violation> violations = FindViolations(policy, metadata, spec);
   if (violations.empty()) return;
-  request.plan.warnings.push_back(
+  request.warnings.push_back(
       StrCat("would violate PodSecurity ", Quoted(policy.Text()), ": ", DetailsOf(violations)));
 }
 
@@ -157,7 +157,7 @@ Result<Done> WarnOfPodsIn(AdmissionRequest& request, const std::string& name_spa
     AlikePods& alike = by_reasons[reasons];
     if (alike.count++ == 0) alike.first = Name(pod);
   }
-  std::vector<std::string>& warnings = request.plan.warnings;
+  std::vector<std::string>& warnings = request.warnings;
   if (found->more)
     warnings.push_back(StrCat("new PodSecurity enforce level only checked against the first ",
                               found->kvs.size(), " of ", found->count, " existing pods"));
@@ -188,11 +188,10 @@ const Json& TemplateOf(const Resource& resource, const Json& object) {
 }  // namespace
 
 Result<Done> CheckNamespaceSecurity(AdmissionRequest& request, const Json& name_space) {
-  if (request.scope != UpdateScope::kMain) return Done{};
   const SecurityPolicies policies = PoliciesOf(name_space);
   const SecurityPolicies old = request.is_create() ? SecurityPolicies() : PoliciesOf(*request.old);
   if (!policies.errors.empty() && !SameComplaints(policies.errors, old.errors))
-    return Invalid(*request.context.resource, Name(name_space), policies.errors);
+    return Invalid(*request.context.info.resource, Name(name_space), policies.errors);
   const bool is_stricter =
       policies.enforce.minor != old.enforce.minor || policies.enforce.level > old.enforce.level;
   if (request.is_create() || !is_stricter) return Done{};
@@ -201,7 +200,6 @@ Result<Done> CheckNamespaceSecurity(AdmissionRequest& request, const Json& name_
 }
 
 Result<Done> CheckPodSecurity(AdmissionRequest& request, const Json& pod) {
-  if (request.scope != UpdateScope::kMain) return Done{};
   if (!request.is_create() && !HasOtherImages(pod, *request.old)) return Done{};
   KUBE_ASSIGN_OR_RETURN(const SecurityPolicies policies, PoliciesFor(request));
   if (!policies.matter()) return Done{};
@@ -218,10 +216,9 @@ Result<Done> CheckPodSecurity(AdmissionRequest& request, const Json& pod) {
 }
 
 Result<Done> CheckTemplateSecurity(AdmissionRequest& request, const Json& object) {
-  if (request.scope != UpdateScope::kMain || !request.context.subresource.empty()) return Done{};
   KUBE_ASSIGN_OR_RETURN(const SecurityPolicies policies, PoliciesFor(request));
   if (!policies.matter()) return Done{};
-  const Json& pod_template = TemplateOf(*request.context.resource, object);
+  const Json& pod_template = TemplateOf(*request.context.info.resource, object);
   NoteOf(request, policies.audit, At(pod_template, {"metadata"}), At(pod_template, {"spec"}));
   WarnOf(request, policies.warn, At(pod_template, {"metadata"}), At(pod_template, {"spec"}));
   return Done{};

@@ -1,6 +1,6 @@
 // The Pod Security Standards: what a pod may not do at the levels "baseline" and "restricted", in
 // each version since 1.0, and how it is told. Source: kubernetes.io/docs/concepts/security/
-// pod-security-standards and k8s.io/pod-security-admission/policy of 1.33. Pure; any thread.
+// pod-security-standards and k8s.io/pod-security-admission/policy of 1.34. Pure; any thread.
 #pragma once
 
 #include <optional>

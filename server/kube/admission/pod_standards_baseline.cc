@@ -111,6 +111,32 @@ RuleResult CheckHostPorts(const PodToCheck& pod) {
                                       Join(Sorted(ports), ", "))};
 }
 
+// The kubelet would send a request to any host that a probe or a lifecycle handler names.
+RuleResult CheckProbeHosts(const PodToCheck& pod) {
+  std::set<std::string> hosts;
+  const Names bad = ContainersThat(pod, [&](const Json& container) {
+    bool is_bad = false;
+    for (const Json* handler :
+         {&At(container, {"livenessProbe"}), &At(container, {"readinessProbe"}),
+          &At(container, {"startupProbe"}), &At(container, {"lifecycle", "postStart"}),
+          &At(container, {"lifecycle", "preStop"})}) {
+      for (const char* action : {"httpGet", "tcpSocket"}) {
+        std::string host = StringAt(*handler, {action, "host"});
+        if (host.empty()) continue;
+        hosts.insert(std::move(host));
+        is_bad = true;
+      }
+    }
+    return is_bad;
+  });
+  if (bad.empty()) return std::nullopt;
+  return Violation{
+      "probe or lifecycle host",
+      StrCat(ContainersText(bad), Plural(bad.size(), " uses ", " use "),
+             Plural(hosts.size(), "probe or lifecycle host ", "probe or lifecycle hosts "),
+             QuotedList(Sorted(hosts)))};
+}
+
 RuleResult CheckPrivileged(const PodToCheck& pod) {
   const Names bad = ContainersThat(pod, [](const Json& container) {
     return At(container, {"securityContext", "privileged"}) == true;
@@ -247,17 +273,12 @@ RuleResult CheckHostProcess(const PodToCheck& pod) {
 
 const std::vector<SecurityRule>& BaselineRules() {
   static const auto& rules = *new std::vector<SecurityRule>{
-      {.check = CheckAppArmor},
-      {.replaced_since = 22, .check = CheckAddedCapabilities},
-      {.check = CheckHostNamespaces},
-      {.replaced_since = 0, .check = CheckHostPaths},
-      {.check = CheckHostPorts},
-      {.check = CheckPrivileged},
-      {.check = CheckProcMount},
-      {.check = CheckSeLinux},
-      {.replaced_since = 19, .check = CheckSeccomp},
-      {.check = CheckSysctls},
-      {.check = CheckHostProcess},
+      {.check = CheckAppArmor},       {.replaced_since = 22, .check = CheckAddedCapabilities},
+      {.check = CheckHostNamespaces}, {.replaced_since = 0, .check = CheckHostPaths},
+      {.check = CheckHostPorts},      {.since = 34, .check = CheckProbeHosts},
+      {.check = CheckPrivileged},     {.check = CheckProcMount},
+      {.check = CheckSeLinux},        {.replaced_since = 19, .check = CheckSeccomp},
+      {.check = CheckSysctls},        {.check = CheckHostProcess},
   };
   return rules;
 }

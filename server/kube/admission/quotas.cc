@@ -26,16 +26,14 @@ struct Charge {
   const Json* next;
 
   bool is_pod() const {
-    return context.resource->group.empty() && context.resource->plural == "pods";
+    return context.info.resource->group.empty() && context.info.resource->plural == "pods";
   }
-  // What runs already is never refused.
-  bool is_limited() const { return next != nullptr && (old == nullptr || !is_pod()); }
 };
 
 // Whether the quota is for such an object at all.
 bool Counts(const Json& quota, const Charge& charge, const Json* object) {
   if (object == nullptr) return false;
-  const Resource& resource = *charge.context.resource;
+  const Resource& resource = *charge.context.info.resource;
   for (const auto& [name, amount] : At(quota, {"spec", "hard"}).items()) {
     if (MayUse(resource, name)) return InScope(quota, resource, *object);
   }
@@ -44,14 +42,14 @@ bool Counts(const Json& quota, const Charge& charge, const Json* object) {
 
 Amounts UsageIn(const Json& quota, const Charge& charge, const Json* object) {
   if (!Counts(quota, charge, object)) return {};
-  Amounts usage = UsageOf(*charge.context.resource, *object);
+  Amounts usage = UsageOf(*charge.context.info.resource, *object);
   const Json& hard = At(quota, {"spec", "hard"});
   std::erase_if(usage, [&](const auto& each) { return !hard.contains(each.first); });
   return usage;
 }
 
 StatusError RefusedByQuota(const Charge& charge, std::string_view why) {
-  return Forbidden(*charge.context.resource, Name(*charge.next), why);
+  return Forbidden(*charge.context.info.resource, Name(*charge.next), why);
 }
 
 // What grows must fit. `hard` and `used` are the quota's.
@@ -106,7 +104,7 @@ Result<bool> ChargeQuota(const Charge& charge, Json& quota) {
   }
   std::erase_if(
       grown, [](const auto& each) { return each.second.is_negative() || each.second.is_zero(); });
-  if (charge.is_limited())
+  if (charge.next != nullptr)
     KUBE_RETURN_IF_ERROR(CheckRoom(charge, Name(quota), grown, ReadAmounts(hard), known));
   status["used"] = WriteAmounts(used);
   return true;
@@ -116,7 +114,7 @@ Result<bool> ChargeQuota(const Charge& charge, Json& quota) {
 // not be missed (announce_rule.cc).
 Result<Done> GuardRules(const PlanContext& context, const kv::ReadView& view, StoreTxn& txn) {
   static const Resource* const namespaces = FindResource("", "v1", "namespaces");
-  std::string key = StorageKey(*namespaces, {"", context.name_space});
+  std::string key = StorageKey(*namespaces, {"", context.info.name_space});
   KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found, ReadPair(view, key));
   kv::KeyValueView pair;
   if (found != nullptr && !kv::ParseKeyValue(*found, pair))
@@ -130,19 +128,29 @@ Result<Done> GuardRules(const PlanContext& context, const kv::ReadView& view, St
 Result<Done> ChargeQuotas(const PlanContext& context, const kv::ReadView& view, const Json* old,
                           const Json* next, StoreTxn& txn) {
   if (context.admission == nullptr || !context.admission->Has(AdmissionPlugin::kResourceQuota) ||
-      !IsCounted(*context.resource))
+      !IsCounted(*context.info.resource))
+    return Done{};
+  if (old != nullptr && next != nullptr && !MayChangeUsage(*context.info.resource, *old, *next))
     return Done{};
   if (old != nullptr) KUBE_RETURN_IF_ERROR(GuardRules(context, view, txn));
   const Resource& row = QuotaRow();
-  KUBE_ASSIGN_OR_RETURN(std::vector<Stored> quotas,
-                        ReadRange(view, row, CollectionRange(row, context.name_space)));
+  Result<std::vector<Stored>> quotas =
+      ReadRange(view, row, CollectionRange(row, context.info.name_space));
+  if (!quotas.ok()) {
+    // A removal exceeds nothing, and unreadable quotas must be replaceable. The next count corrects
+    // the usage in the readable ones.
+    if (next == nullptr || (context.info.resource == &row && !context.info.name.empty()))
+      return Done{};
+    return UnreadableGuard(StrCat("a ResourceQuota of namespace ", context.info.name_space),
+                           quotas.error().message);
+  }
   const Charge charge{context, old, next};
-  for (Stored& each : quotas) {
+  for (Stored& each : *quotas) {
     const std::string name = Name(each.object);
-    if (context.resource == &row && old != nullptr && Name(*old) == name) continue;  // itself
+    if (context.info.resource == &row && old != nullptr && Name(*old) == name) continue;  // itself
     KUBE_ASSIGN_OR_RETURN(const bool counts, ChargeQuota(charge, each.object));
     if (!counts) continue;
-    std::string key = StorageKey(row, {context.name_space, name});
+    std::string key = StorageKey(row, {context.info.name_space, name});
     txn.guards.push_back({key, each.mod_revision});
     txn.puts.push_back({std::move(key), EncodeStored(row, each.object), kv::LeaseId()});
   }
@@ -160,13 +168,6 @@ bool HasQuotas(const kv::ReadView& view, std::string_view name_space) {
 Result<Done> KeepQuotaStatus(AdmissionRequest& request, Json& quota) {
   if (!request.is_create()) quota["status"] = At(*request.old, {"status"});
   return Done{};
-}
-
-Result<Done> ChargeWrite(AdmissionRequest& request, const Json& object) {
-  const bool may_matter =
-      request.is_create() || MayChangeUsage(*request.context.resource, *request.old, object);
-  if (!may_matter) return Done{};
-  return ChargeQuotas(request.context, request.view, request.old, &object, request.plan.txn);
 }
 
 }  // namespace pintle::server::kube

@@ -6,7 +6,9 @@
 // the same rest. The first count of a new or changed quota is quota_count.h's. Pure; any thread.
 #pragma once
 
-#include "server/kube/registry/plans.h"
+#include "kv/read_view.h"
+#include "server/kube/registry/plan_context.h"
+#include "server/kube/storage/store_txn.h"
 
 namespace pintle::server::kube {
 

@@ -10,23 +10,15 @@ namespace pintle::server::kube {
 
 StatusError RefusedByAdmission(const AdmissionRequest& request, const Json& object,
                                std::string_view why) {
-  std::string name = Name(object);
+  std::string name = request.context.info.name;
+  if (name.empty()) name = Name(object);
   if (name.empty()) name = StringAt(object, {"metadata", "generateName"});
   if (name.empty()) name = "Unknown";
-  return Forbidden(*request.context.resource, name, why);
+  return Forbidden(*request.context.info.resource, name, why);
 }
 
 bool IsMirror(const Json& pod) {
   return !At(pod, {"metadata", "annotations", "kubernetes.io/config.mirror"}).is_null();
-}
-
-Result<Done> KnowNamespace(AdmissionRequest& request) {
-  static const Resource* const namespaces = FindResource("", "v1", "namespaces");
-  if (request.name_space != nullptr) return Done{};
-  KUBE_ASSIGN_OR_RETURN(
-      request.name_space,
-      ReadPair(request.view, StorageKey(*namespaces, {"", request.context.name_space})));
-  return Done{};
 }
 
 Result<Json> ReadGuarded(AdmissionRequest& request, const Resource& resource,

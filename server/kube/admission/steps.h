@@ -10,6 +10,8 @@
 
 namespace pintle::server::kube {
 
+// namespace_lifecycle.cc: cannot be disabled
+Result<Done> CheckNamespaceLifecycle(AdmissionRequest& request);
 // limit_ranger.cc
 Result<Done> SetDefaultLimits(AdmissionRequest& request, Json& pod);
 Result<Done> CheckPodLimits(AdmissionRequest& request, const Json& pod);
@@ -18,7 +20,7 @@ Result<Done> CheckClaimLimits(AdmissionRequest& request, const Json& claim);
 Result<Done> SetPodAccount(AdmissionRequest& request, Json& pod);
 Result<Done> CheckPodSecrets(AdmissionRequest& request, const Json& pod);
 // node_restriction.cc
-Result<Done> CheckNodeWrite(AdmissionRequest& request, const Json& object);
+Result<Done> RestrictNode(AdmissionRequest& request, Json& object);
 // certificate_requests.cc
 Result<Done> CheckApproval(AdmissionRequest& request, const Json& object);
 Result<Done> CheckSigning(AdmissionRequest& request, const Json& object);
@@ -41,10 +43,6 @@ Result<Done> CheckPodSecurity(AdmissionRequest& request, const Json& pod);
 Result<Done> CheckTemplateSecurity(AdmissionRequest& request, const Json& object);
 // quotas.cc: usage is the server's to count, whatever controllers write
 Result<Done> KeepQuotaStatus(AdmissionRequest& request, Json& quota);
-Result<Done> ChargeWrite(AdmissionRequest& request, const Json& object);
-// policy_steps.cc
-Result<Done> ApplyMutatingPolicies(AdmissionRequest& request, Json& object);
-Result<Done> CheckValidatingPolicies(AdmissionRequest& request, const Json& object);
 // announce_rule.cc: after a new rule of a namespace, every write that was planned without it is
 // planned again.
 Result<Done> AnnounceRule(AdmissionRequest& request, const Json& rule);
@@ -59,8 +57,6 @@ bool IsMirror(const Json& pod);
 // What a CertificateSigningRequest asks for.
 absl::StatusOr<crypto::CertificateRequest> ReadSigningRequest(const Json& object);
 
-// Fills in request.name_space; it stays null when there is none.
-Result<Done> KnowNamespace(AdmissionRequest& request);
 // One object, which the write depends on from now on; null: there is none.
 Result<Json> ReadGuarded(AdmissionRequest& request, const Resource& resource, const ObjectKey& key);
 // The objects of a range whose stored text has `word` in it. Others are worth no document.

@@ -4,6 +4,7 @@
 
 #include "server/kube/authentication/claims.h"
 #include "server/kube/meta/text.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/openapi/scalars.h"
 #include "server/kube/resources/resource.h"
@@ -11,16 +12,38 @@
 namespace pintle::server::kube {
 namespace {
 
-constexpr size_t kMostTextBytes = 4096;  // of what a client says about itself
+constexpr size_t kMostTextBytes = 4096;     // of each text that a client can choose
+constexpr size_t kMaxPartBytes = 32 << 10;  // of a user, and of all annotations
+
+// Only the name of a user with too many groups or extras.
+Json AuditedUser(const User& user) {
+  Json info = UserInfoOf(user);
+  if (MeasureJson(info).bytes <= kMaxPartBytes) return info;
+  return {{"username", user.name.substr(0, kMostTextBytes)}};
+}
+
+Json AuditedNotes(const AuditNotes& notes) {
+  Json kept = Json::object();
+  size_t bytes = 0;
+  for (const auto& [key, value] : notes) {
+    bytes += key.size() + value.size();
+    if (bytes > kMaxPartBytes) {
+      kept["audit.k8s.io/truncated"] = "true";
+      break;
+    }
+    kept[key] = value;
+  }
+  return kept;
+}
 
 Json ObjectReference(const Attributes& wanted) {
-  Json reference = {{"resource", wanted.resource}, {"apiVersion", wanted.version}};
-  const std::pair<const char*, const std::string*> parts[] = {{"namespace", &wanted.name_space},
-                                                              {"name", &wanted.name},
-                                                              {"apiGroup", &wanted.group},
-                                                              {"subresource", &wanted.subresource}};
+  Json reference = Json::object();
+  const std::pair<const char*, const std::string*> parts[] = {
+      {"resource", &wanted.resource},    {"apiVersion", &wanted.version},
+      {"namespace", &wanted.name_space}, {"name", &wanted.name},
+      {"apiGroup", &wanted.group},       {"subresource", &wanted.subresource}};
   for (const auto& [name, value] : parts) {
-    if (!value->empty()) reference[name] = *value;
+    if (!value->empty()) reference[name] = value->substr(0, kMostTextBytes);
   }
   return reference;
 }
@@ -108,15 +131,15 @@ std::string AuditLine(const AuditRecord& record, std::string_view stage, int sta
                {"stage", stage},
                {"requestURI", record.uri.substr(0, kMostTextBytes)},
                {"verb", record.wanted.verb},
-               {"user", record.user == nullptr ? Json::object() : UserInfoOf(*record.user)},
+               {"user", record.user == nullptr ? Json::object() : AuditedUser(*record.user)},
                {"sourceIPs", Json::array({WithoutPort(record.source)})},
                {"responseStatus", {{"metadata", Json::object()}, {"code", status}}},
                {"requestReceivedTimestamp", Rfc3339Micros(record.received)},
                {"stageTimestamp", Rfc3339Micros(now)}};
   if (!record.user_agent.empty()) line["userAgent"] = record.user_agent.substr(0, kMostTextBytes);
-  if (record.impersonated != nullptr) line["impersonatedUser"] = UserInfoOf(*record.impersonated);
+  if (record.impersonated != nullptr) line["impersonatedUser"] = AuditedUser(*record.impersonated);
   if (!record.wanted.resource.empty()) line["objectRef"] = ObjectReference(record.wanted);
-  if (!record.notes.empty()) line["annotations"] = record.notes;
+  if (!record.notes.empty()) line["annotations"] = AuditedNotes(record.notes);
   return Dump(line);
 }
 

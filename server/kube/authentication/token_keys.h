@@ -17,7 +17,7 @@
 #include "absl/status/statusor.h"
 #include "server/crypto/public_keys.h"
 #include "server/kube/authentication/options.h"
-#include "server/kube/storage/write_loop.h"
+#include "server/kube/storage/write_plan.h"
 
 namespace pintle::server::kube {
 

@@ -26,11 +26,14 @@ struct Attributes {
   std::string path{};  // of what is no resource: "/healthz"
 };
 
-Attributes AttributesOf(UserPtr user, const RequestInfo& info);
+Attributes AttributesOf(const RequestInfo& info);
 // Of kinds that another server has: "/apis/<group>/<version>/<rest>".
 Attributes AttributesOfUnknown(UserPtr user, const net::HttpRequest& request,
                                std::string_view group, std::string_view version,
                                std::string_view rest);
 Attributes AttributesOfPath(UserPtr user, std::string_view method, std::string_view path);
+
+// "pods is forbidden: User "u" cannot list resource "pods" in API group "" in the namespace "x"".
+StatusError ForbiddenTo(const Attributes& attributes, std::string_view reason);
 
 }  // namespace pintle::server::kube

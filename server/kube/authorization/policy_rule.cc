@@ -13,6 +13,10 @@ namespace pintle::server::kube {
 namespace {
 
 constexpr size_t kMostParts = 10'000;
+// Limits of one coverage check. Past them a rule counts as missing, whole.
+constexpr size_t kMaxComparisons = 100'000'000;  // as if no comparison ended early
+constexpr size_t kMaxPartBytes = size_t{8} << 20;
+constexpr size_t kMaxDescriptionBytes = size_t{64} << 10;
 
 std::vector<std::string> StringsIn(const Json& object, std::string_view name) {
   std::vector<std::string> strings;
@@ -74,7 +78,26 @@ size_t PartsOf(const PolicyRule& rule) {
   size_t parts = rule.verbs.size();
   for (const size_t factor : {rule.groups.size(), rule.resources.size(), rule.names.size()})
     parts = std::min(parts * std::max<size_t>(factor, 1), kMostParts + 1);
-  return parts + rule.verbs.size() * rule.paths.size();
+  return std::min(parts + rule.verbs.size() * rule.paths.size(), kMostParts + 1);
+}
+
+struct RuleSize {
+  size_t comparisons = 1;  // against one text; a long text counts several times
+  size_t part_bytes = 0;   // of its largest part
+};
+
+RuleSize SizeOf(const PolicyRule& rule) {
+  constexpr size_t kBytesPerComparison = 256;
+  RuleSize size;
+  for (const auto* list : {&rule.verbs, &rule.groups, &rule.resources, &rule.names, &rule.paths}) {
+    size_t longest = 0;
+    for (const std::string& text : *list) {
+      longest = std::max(longest, text.size());
+      size.comparisons += 1 + text.size() / kBytesPerComparison;
+    }
+    size.part_bytes += longest;
+  }
+  return size;
 }
 
 template <typename Visit>
@@ -135,11 +158,18 @@ bool Allows(const PolicyRule& rule, const Attributes& wanted) {
 
 PolicyRules Missing(const PolicyRules& held, const PolicyRules& wanted) {
   PolicyRules missing;
-  size_t looked_at = 0;
+  size_t held_size = 0;
+  for (const PolicyRule& rule : held) held_size += SizeOf(rule).comparisons;
+  size_t comparisons = 0, parts = 0, part_bytes = 0;
   for (const PolicyRule& rule : wanted) {
-    if (AnyGives(held, rule)) continue;
-    looked_at += PartsOf(rule);
-    if (looked_at > kMostParts) {
+    const RuleSize size = SizeOf(rule);
+    comparisons += held_size * size.comparisons;
+    if (comparisons <= kMaxComparisons && AnyGives(held, rule)) continue;
+    const size_t count = PartsOf(rule);
+    parts += count;
+    part_bytes += count * size.part_bytes;
+    comparisons += count * held_size;
+    if (parts > kMostParts || part_bytes > kMaxPartBytes || comparisons > kMaxComparisons) {
       missing.push_back(rule);
       continue;
     }
@@ -178,7 +208,8 @@ std::string Describe(const PolicyRules& missing) {
     DescribeList("Verbs", rule.verbs, line);
     lines.insert(line + "}");
   }
-  return Join({lines.begin(), lines.end()}, "\n");
+  const std::string text = Join({lines.begin(), lines.end()}, "\n");
+  return text.size() <= kMaxDescriptionBytes ? text : text.substr(0, kMaxDescriptionBytes) + "...";
 }
 
 }  // namespace pintle::server::kube

@@ -3,11 +3,10 @@
 #include <utility>
 
 #include "server/kube/handlers/aggregation/proxy.h"
-#include "server/kube/handlers/with_lease.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
-#include "server/kube/registry/plans.h"
+#include "server/kube/registry/server_write.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -64,18 +63,16 @@ void Availability::Ask(const std::shared_ptr<const RemoteApi>& api) {
 
 void Availability::Tell(const RemoteApi& api, bool available, const std::string& reason,
                         const std::string& message) {
-  UpdateInput input;
-  input.context = ContextOfServer(face_, ApiServiceRowOfTable(), "");
-  input.context.subresource = "status";
-  input.scope = UpdateScope::kStatus;
-  input.name = api.name;
-  input.is_patch = true;
-  input.change = [&, now = input.context.now](const Json& old) -> Result<Json> {
+  const Resource& row = ApiServiceRowOfTable();
+  const absl::Time now = face_.options.now();
+  ServerWrite write(row, {"", api.name}, face_.addresses, now);
+  write.set_subresource(row.FindSubresource("status"));
+  const auto change = [&](const Json& old) -> Result<Json> {
     Json object = old;
     SetCondition(object, "Available", available, reason, message, now);
     return object;
   };
-  const Result<WritePlan> plan = PlanUpdate(input, *face_.member.view());
+  const Result<WritePlan> plan = write.Update(change, *face_.member.view());
   if (!plan.ok() || plan->txn.empty()) return;
   // If another one was faster, the next look will tell.
   face_.member.Propose(replica::RequestKind::kTxn, EncodeTxn(plan->txn),

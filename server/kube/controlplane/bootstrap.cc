@@ -3,10 +3,8 @@
 #include <utility>
 #include <vector>
 
-#include "server/kube/handlers/with_lease.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/registry/owners.h"
-#include "server/kube/registry/plans.h"
+#include "server/kube/registry/server_write.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -87,9 +85,8 @@ StoreTxn PlanMissing(const FaceContext& face, const kv::ReadView& view) {
     const ObjectKey key{each.name_space, Name(each.object)};
     const Result<kv::EncodedKeyValue> there = ReadPair(view, StorageKey(*each.row, key));
     if (!there.ok() || *there != nullptr) continue;
-    const PlanContext context = ContextOfServer(face, *each.row, each.name_space);
-    OwnNewObject(context, each.object);
-    Result<WritePlan> plan = PlanCreate(context, std::move(each.object), view);
+    const ServerWrite write(*each.row, key, face.addresses, face.options.now());
+    Result<WritePlan> plan = write.Create(std::move(each.object), view);
     if (!plan.ok()) continue;
     txn.Add(std::move(plan->txn));
   }

@@ -19,7 +19,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "net/io/executor.h"
-#include "server/kube/kube_face.h"
+#include "server/kube/handlers/options.h"
 #include "server/kube/storage/store_txn.h"
 #include "server/replica/local_member.h"
 

@@ -6,9 +6,8 @@
 #include "server/kube/authorization/default_policy.h"
 #include "server/kube/authorization/policy_rule.h"
 #include "server/kube/handlers/call.h"
-#include "server/kube/handlers/with_lease.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/registry/owners.h"
+#include "server/kube/registry/server_write.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/storage/read_range.h"
 
@@ -61,20 +60,12 @@ bool LeadsElsewhere(const Json& wanted, const Json& old) {
 
 Result<WritePlan> PlanMending(const FaceContext& face, const PolicyObject& wanted,
                               const kv::ReadView& view) {
-  UpdateInput input;
-  input.context = ContextOfServer(face, *wanted.row, wanted.name_space);
-  input.name = Name(wanted.object);
-  KUBE_ASSIGN_OR_RETURN(const std::optional<Stored> there,
-                        ReadObject(view, *wanted.row, {wanted.name_space, input.name}));
-  if (!there) {
-    Json object = wanted.object;
-    OwnNewObject(input.context, object);
-    return PlanCreate(input.context, std::move(object), view);
-  }
-  if (LeadsElsewhere(wanted.object, there->object))
-    return PlanRemoval(input.context, *there, there->object, view);
-  input.change = [&wanted](const Json& old) { return Mended(wanted.object, old); };
-  return PlanUpdate(input, view);
+  const ObjectKey key{wanted.name_space, Name(wanted.object)};
+  const ServerWrite write(*wanted.row, key, face.addresses, face.options.now());
+  KUBE_ASSIGN_OR_RETURN(const std::optional<Stored> there, ReadObject(view, *wanted.row, key));
+  if (!there) return write.Create(wanted.object, view);
+  if (LeadsElsewhere(wanted.object, there->object)) return write.Remove(view);
+  return write.Update([&wanted](const Json& old) { return Mended(wanted.object, old); }, view);
 }
 
 }  // namespace
@@ -127,19 +118,18 @@ StoreTxn PolicyKeeper::PlanGathered(const kv::ReadView& view) {
   if (!roles.ok()) return txn;
   for (const Stored& role : *roles) {
     if (At(role.object, {"aggregationRule", "clusterRoleSelectors"}).empty()) continue;
-    UpdateInput input;
-    input.context = ContextOfServer(face_, ClusterRoles(), "");
-    input.context.field_manager = "clusterrole-aggregation-controller";
-    input.name = Name(role.object);
-    const std::shared_ptr<const PolicyRules> rules = face_.authorizer->RulesOfRole("", input.name);
+    const std::string name = Name(role.object);
+    const std::shared_ptr<const PolicyRules> rules = face_.authorizer->RulesOfRole("", name);
     if (rules == nullptr || *rules == RulesIn(role.object)) continue;
-    input.change = [&rules](const Json& old) -> Result<Json> {
+    ServerWrite write(ClusterRoles(), {"", name}, face_.addresses, face_.options.now());
+    write.set_field_manager("clusterrole-aggregation-controller");
+    const auto gather = [&rules](const Json& old) -> Result<Json> {
       Json object = old;
       object["rules"] = Json::array();
       for (const PolicyRule& rule : *rules) object["rules"].push_back(ToJson(rule));
       return object;
     };
-    Result<WritePlan> plan = PlanUpdate(input, view);
+    Result<WritePlan> plan = write.Update(gather, view);
     if (plan.ok()) txn.Add(std::move(plan->txn));
   }
   if (txn.empty()) gathered_at_ = state;

@@ -95,7 +95,9 @@ void AddSubresources(const Json& version, Resource& row) {
   const Json& subresources = At(version, {"subresources"});
   if (subresources.contains("status")) {
     row.has_status = true;
-    row.subresources.push_back(StatusSubresource());
+    std::vector<const char*> fixed = AllClientMetadata();
+    fixed.insert(fixed.end(), {"generateName", "deletionGracePeriodSeconds"});
+    row.subresources.push_back(StatusSubresource(std::move(fixed)));
     row.prepare_for_create = [](Json& object, absl::Time) { object.erase("status"); };
   }
   const Json& scale = At(subresources, {"scale"});
@@ -203,6 +205,7 @@ std::vector<Resource> MakeCustomRows(const Json& definition) {
     if (At(version, {"served"}) != true) continue;
     Resource row = MakeCustomRow(definition, version);
     row.converter = converter;
+    for (const Json& each : versions) row.custom_versions.push_back(StringAt(each, {"name"}));
     if (name != stored) row.stored_api_version = row.group + "/" + stored;
     AddShape(definition, version, row);
     AddColumns(version, row);

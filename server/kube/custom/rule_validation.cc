@@ -1,5 +1,5 @@
 // x-kubernetes-validations: each rule sees the value that it stands at, and what was there before.
-#include <algorithm>
+#include <map>
 
 #include "server/kube/custom/values.h"
 #include "server/kube/resources/field_error.h"
@@ -29,8 +29,13 @@ class RuleChecker {
       for (const SchemaRule& rule : schema.rules->expressions) Apply(rule, value, old, at);
     }
     if (value.is_array() && schema.items != nullptr) {
-      for (size_t i = 0; i < value.size(); ++i)
-        Check(*schema.items, value[i], OldItem(schema, value[i], old), Indexed(at, i));
+      const std::map<Json, const Json*> old_items = ItemsByKey(schema, old);
+      for (size_t i = 0; i < value.size(); ++i) {
+        const auto same =
+            old_items.empty() ? old_items.end() : old_items.find(KeyOf(schema, value[i]));
+        Check(*schema.items, value[i], same == old_items.end() ? nullptr : same->second,
+              Indexed(at, i));
+      }
     }
     if (!value.is_object()) return;
     for (auto it = value.begin(); it != value.end(); ++it) {
@@ -44,17 +49,20 @@ class RuleChecker {
   }
 
  private:
-  // The item of the list before that has the same keys; only lists of type map have any.
-  static const Json* OldItem(const StructuralSchema& schema, const Json& item, const Json* old) {
-    if (old == nullptr || !old->is_array() || schema.rules == nullptr ||
-        schema.rules->list_map_keys.empty())
-      return nullptr;
-    const auto found = std::find_if(old->begin(), old->end(), [&](const Json& before) {
-      return std::all_of(
-          schema.rules->list_map_keys.begin(), schema.rules->list_map_keys.end(),
-          [&](const std::string& key) { return At(before, {key}) == At(item, {key}); });
-    });
-    return found == old->end() ? nullptr : &*found;
+  static Json KeyOf(const StructuralSchema& list, const Json& item) {
+    Json key = Json::array();
+    for (const std::string& name : list.rules->list_map_keys) key.push_back(At(item, {name}));
+    return key;
+  }
+
+  // Only the items of a list of type map can be matched with their old values.
+  static std::map<Json, const Json*> ItemsByKey(const StructuralSchema& list, const Json* old) {
+    std::map<Json, const Json*> items;
+    if (old == nullptr || !old->is_array() || list.rules == nullptr ||
+        list.rules->list_map_keys.empty())
+      return items;
+    for (const Json& item : *old) items.emplace(KeyOf(list, item), &item);
+    return items;
   }
 
   void Apply(const SchemaRule& rule, const Json& value, const Json* old, const std::string& at) {

@@ -77,7 +77,7 @@ void AnswerAccess(const CallPtr& call, Json review) {
     return call->reply.SendError(Invalid(call->resource(), "", errors));
   const Json& spec = At(review, {"spec"});
   const bool self = call->resource().kind == "SelfSubjectAccessReview";
-  Attributes wanted = WantedBy(self ? call->requester.user : SubjectOf(spec), spec);
+  Attributes wanted = WantedBy(self ? call->info.user : SubjectOf(spec), spec);
   IsAllowed(call->face, std::move(wanted), call->reply.exchange->executor(),
             [call, review = std::move(review)](Result<Decision> decision) mutable {
               if (!decision.ok()) return call->reply.SendError(decision.error());
@@ -93,7 +93,7 @@ void AnswerRules(const CallPtr& call, Json review) {
   PolicyRules rules = {{.verbs = {"*"}, .groups = {"*"}, .resources = {"*"}},
                        {.verbs = {"*"}, .paths = {"*"}}};
   if (call->face.authorizer != nullptr)
-    rules = call->face.authorizer->RulesFor(*call->requester.user, name_space);
+    rules = call->face.authorizer->RulesFor(*call->info.user, name_space);
   Json resources = Json::array();
   Json paths = Json::array();
   for (const PolicyRule& rule : rules)

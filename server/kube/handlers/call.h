@@ -3,6 +3,7 @@
 // Owner: whoever continues the work holds the shared_ptr. Thread: the exchange's.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 
@@ -14,7 +15,6 @@
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/policy/policy_set.h"
 #include "server/kube/admission/webhook/callee_client.h"
-#include "server/kube/admission/webhook/hook_stage.h"
 #include "server/kube/admission/webhook/webhook_set.h"
 #include "server/kube/allocator/service_addresses.h"
 #include "server/kube/apiextensions/custom_kinds.h"
@@ -23,12 +23,11 @@
 #include "server/kube/authorization/authorizer.h"
 #include "server/kube/flowcontrol/turns.h"
 #include "server/kube/handlers/aggregation/remote_apis.h"
-#include "server/kube/kube_face.h"
+#include "server/kube/handlers/options.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/schema.h"
 #include "server/kube/request/media.h"
 #include "server/kube/request/request.h"
-#include "server/kube/request/requester.h"
 #include "server/kube/response/reply.h"
 #include "server/kube/response/shared_events.h"
 #include "server/kube/storage/shared_leases.h"
@@ -59,6 +58,8 @@ struct FaceContext {
   Turns large_requests{2};
   std::unique_ptr<ServiceAccountTokens> tokens{};
   NamedTurns quota_writes{};  // by namespace: creates and deletes where there are quotas
+  std::atomic<uint64_t> unreadable_guard_rejections{0};
+  std::atomic<int64_t> unreadable_guard_logged_at{0};  // Unix seconds
   // Null, both: everybody may do everything (access.h).
   std::unique_ptr<Authenticator> authenticator{};
   std::unique_ptr<Authorizer> authorizer{};
@@ -71,8 +72,6 @@ struct Call {
   RequestInfo info;
   ResponseForm form;
   Reply reply;
-  Requester requester;
-  std::shared_ptr<HookStage> hooks{};    // null: no webhook wants to hear of it
   Turns::TurnPtr turn{};                 // until it is answered, or its answer is a stream
   std::shared_ptr<AuditRecord> audit{};  // null: nobody wants to know
 
@@ -81,21 +80,11 @@ struct Call {
 };
 using CallPtr = std::shared_ptr<Call>;
 
-// --- One entry per verb. Each answers the exchange exactly once, now or later.
-void HandleGet(CallPtr call);               // reads.cc
-void HandleList(CallPtr call);              // list.cc
-void HandleMade(CallPtr call);              // made_objects.cc: get and list
-void HandleWatch(CallPtr call);             // watch_stream.cc
-void HandleCreate(CallPtr call);            // writes.cc
-void HandleUpdate(CallPtr call);            // writes.cc
-void HandlePatch(CallPtr call);             // writes.cc
-void HandleDelete(CallPtr call);            // deletes.cc
-void HandleDeleteCollection(CallPtr call);  // deletes.cc
-void HandleScaleGet(CallPtr call);          // scale.cc
-void HandleScaleWrite(CallPtr call);        // scale.cc: PUT and PATCH
-void HandleBinding(CallPtr call);           // binding.cc
-void HandleEviction(CallPtr call);          // eviction.cc
-void HandlePodConnection(CallPtr call);     // pod_connections.cc
+// --- Reads. Each answers the exchange exactly once, now or later. Writes: write/pipeline.h.
+void HandleGet(CallPtr call);    // reads.cc
+void HandleList(CallPtr call);   // list.cc
+void HandleMade(CallPtr call);   // made_objects.cc: get and list
+void HandleWatch(CallPtr call);  // watch_stream.cc
 
 // A view for reading, on the call's thread: the newest local one, or one confirmed by a quorum.
 // Reads that were confirmed together each wait for room of their own (net/io/room.h).

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "server/kube/handlers/call.h"
-#include "server/kube/handlers/conversions.h"
+#include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/response/list_body.h"
 
@@ -87,10 +87,10 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
     absl::StatusOr<kv::RangeResult> page = call_->face.member.view()->Range(request);
     if (!page.ok()) return Fail(TooOld(page.status()));
     if (call_->resource().converter == nullptr) return TakePage(*page);
-    ConvertFirst(call_, page->kvs,
-                 [self = shared_from_this(), page = *page](const Result<Converted>& converted) {
+    ConvertPairs(call_, page->kvs,
+                 [self = shared_from_this(), page = *page](Result<Pairs> converted) mutable {
                    if (!converted.ok()) return self->Fail(converted.error());
-                   const Conversions::Use use(**converted);
+                   page.kvs = *std::move(converted);
                    self->TakePage(page);
                  });
   }

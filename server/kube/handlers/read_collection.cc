@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "server/kube/handlers/call.h"
-#include "server/kube/handlers/conversions.h"
+#include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/list_options.h"
 
 namespace pintle::server::kube {
@@ -41,10 +41,10 @@ class CollectionReader : public std::enable_shared_from_this<CollectionReader> {
     request.skip_count = true;
     const absl::StatusOr<kv::RangeResult> page = view_->Range(request);
     if (!page.ok()) return done_(FromMember(page.status(), false));
-    ConvertFirst(call_, page->kvs,
-                 [self = shared_from_this(), page = *page](const Result<Converted>& converted) {
+    ConvertPairs(call_, page->kvs,
+                 [self = shared_from_this(), page = *page](Result<Pairs> converted) mutable {
                    if (!converted.ok()) return self->done_(converted.error());
-                   const Conversions::Use use(**converted);
+                   page.kvs = *std::move(converted);
                    self->TakePage(page);
                  });
   }

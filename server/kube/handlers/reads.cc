@@ -2,8 +2,9 @@
 #include <utility>
 
 #include "server/kube/handlers/call.h"
-#include "server/kube/handlers/conversions.h"
+#include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/list_options.h"
+#include "server/kube/response/table.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -38,11 +39,10 @@ void AnswerGet(const CallPtr& asked, const kv::ReadView& view, int64_t at_least)
       AnswerGet(asked, *asked->face.member.view(), at_least);
     });
   if (resource.converter == nullptr) return SendPair(call, parsed);
-  ConvertFirst(asked, {*pair}, [asked, pair = *pair](const Result<Converted>& converted) {
+  ConvertPairs(asked, {*pair}, [asked](const Result<Pairs>& converted) {
     if (!converted.ok()) return asked->reply.SendError(converted.error());
-    const Conversions::Use use(**converted);
     kv::KeyValueView again;
-    if (kv::ParseKeyValue(*pair, again)) SendPair(*asked, again);
+    if (kv::ParseKeyValue(*converted->front(), again)) SendPair(*asked, again);
   });
 }
 
@@ -67,17 +67,21 @@ void WithObject(const CallPtr& call, absl::AnyInvocable<void(Result<Json>)> use)
                  ReadPair(**view, StorageKey(call->resource(), key));
              if (!pair.ok()) return use(pair.error());
              if (*pair == nullptr) return use(NotFound(call->resource(), key.name));
-             ConvertFirst(
-                 call, {*pair},
-                 [call, pair = *pair, use = std::move(use)](Result<Converted> converted) mutable {
-                   if (!converted.ok()) return use(std::move(converted).error());
-                   const Conversions::Use with(**converted);
-                   kv::KeyValueView parsed;
-                   if (!kv::ParseKeyValue(*pair, parsed))
-                     return use(InternalError("unreadable pair in the store"));
-                   use(DecodeStored(call->resource(), parsed));
-                 });
+             ConvertPairs(call, {*pair},
+                          [call, use = std::move(use)](Result<Pairs> converted) mutable {
+                            if (!converted.ok()) return use(std::move(converted).error());
+                            kv::KeyValueView parsed;
+                            if (!kv::ParseKeyValue(*converted->front(), parsed))
+                              return use(InternalError("unreadable pair in the store"));
+                            use(DecodeStored(call->resource(), parsed));
+                          });
            });
+}
+
+void SendObject(const Call& call, int http_status, Json object) {
+  Result<Json> rendered = RenderObject(call.resource(), call.form, std::move(object), call.now());
+  if (!rendered.ok()) return call.reply.SendError(rendered.error());
+  call.reply.Send(http_status, *rendered);
 }
 
 void WithView(const CallPtr& call, bool newest_local, UseView use) {

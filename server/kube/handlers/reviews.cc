@@ -6,21 +6,18 @@
 #include "server/kube/request/write_options.h"
 
 namespace pintle::server::kube {
+namespace {
 
-Result<Json> ReadReview(Call& call, std::string_view group, std::string_view kind) {
-  KUBE_ASSIGN_OR_RETURN(CommonWriteOptions options,
-                        ParseWriteOptions("CreateOptions", call.info.query));
-  StrictProblems problems;
-  const ExpectedType type{std::string(group), "v1", std::string(kind),
-                          call.face.schema.FindByKind(group, "v1", kind)};
-  KUBE_ASSIGN_OR_RETURN(Json body, ParseBody(call.request, type.definition, &problems));
-  return DecodeAs(type, std::move(body), options.field_validation, std::move(problems),
-                  call.reply.warnings);
+Result<Json> ReadReview(Call& call) {
+  KUBE_ASSIGN_OR_RETURN(call.info.options, ParseWriteOptions(call.info, call.request));
+  return DecodeBody(call.info, call.request, call.reply.warnings);
 }
+
+}  // namespace
 
 void HandleReview(CallPtr call) {
   const Resource& resource = call->resource();
-  Result<Json> review = ReadReview(*call, resource.group, resource.kind);
+  Result<Json> review = ReadReview(*call);
   if (!review.ok()) return call->reply.SendError(review.error());
   if (resource.group == "authentication.k8s.io")
     return AnswerAuthenticationReview(std::move(call), *std::move(review));

@@ -38,7 +38,7 @@ void AnswerTokenReview(const CallPtr& call, Json review) {
 
 void AnswerAuthenticationReview(CallPtr call, Json review) {
   if (call->resource().kind == "TokenReview") return AnswerTokenReview(call, std::move(review));
-  review["status"] = {{"userInfo", UserInfoOf(*call->requester.user)}};
+  review["status"] = {{"userInfo", UserInfoOf(*call->info.user)}};
   call->reply.Send(201, review);
 }
 

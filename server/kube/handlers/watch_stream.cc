@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "server/kube/handlers/conversions.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/response/event_frame.h"
@@ -215,24 +214,25 @@ bool WatchStream::PumpInitial() {
     return false;
   }
   if (call_->resource().converter == nullptr) return SendPage(*page);
-  Convert(page->kvs, [this, page = *page] { SendPage(page); });
+  Convert(page->kvs, [this, page = *page](Pairs converted) mutable {
+    page.kvs = std::move(converted);
+    SendPage(page);
+  });
   return false;
 }
 
-void WatchStream::Convert(const std::vector<kv::EncodedKeyValue>& pairs,
-                          absl::AnyInvocable<void()> next) {
+void WatchStream::Convert(Pairs pairs, absl::AnyInvocable<void(Pairs)> next) {
   converting_ = true;
-  ConvertFirst(call_, pairs,
-               [self = shared_from_this(),
-                next = std::move(next)](const Result<Converted>& converted) mutable {
-                 self->converting_ = false;
-                 if (self->finished_) return;
-                 if (!converted.ok()) return self->SendError(converted.error());
-                 const Conversions::Use use(**converted);
-                 next();
-                 self->Flush();
-                 self->PostPump();  // what came meanwhile woke nobody
-               });
+  ConvertPairs(
+      call_, std::move(pairs),
+      [self = shared_from_this(), next = std::move(next)](Result<Pairs> converted) mutable {
+        self->converting_ = false;
+        if (self->finished_) return;
+        if (!converted.ok()) return self->SendError(converted.error());
+        next(*std::move(converted));
+        self->Flush();
+        self->PostPump();  // what came meanwhile woke nobody
+      });
 }
 
 bool WatchStream::SendPage(const kv::RangeResult& page) {
@@ -288,7 +288,16 @@ void WatchStream::PumpEvents() {
     pairs.push_back(delivered.event->kv);
     pairs.push_back(delivered.prev_kv);
   }
-  Convert(pairs, [this, batch = std::move(batch)] { SendBatch(batch); });
+  Convert(std::move(pairs), [this, batch = std::move(batch)](const Pairs& converted) mutable {
+    auto pair = converted.begin();
+    for (watch::Delivered& delivered : batch.events) {
+      kv::Event event = *delivered.event;
+      event.kv = *pair++;
+      delivered.event = std::make_shared<const kv::Event>(std::move(event));
+      delivered.prev_kv = *pair++;
+    }
+    SendBatch(batch);
+  });
 }
 
 void WatchStream::SendBatch(const watch::Batch& batch) {

@@ -15,6 +15,7 @@
 #include <string>
 
 #include "server/kube/handlers/call.h"
+#include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/response/object_messages.h"
 #include "watch/hub.h"
@@ -47,7 +48,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void PumpEvents();
   void SendBatch(const watch::Batch& batch);
   // Runs `next` once a webhook has converted them; until then nothing is sent.
-  void Convert(const std::vector<kv::EncodedKeyValue>& pairs, absl::AnyInvocable<void()> next);
+  void Convert(Pairs pairs, absl::AnyInvocable<void(Pairs)> next);
   void Rest();
   void SendInitial(const std::string& pair);
   void SendEvent(const watch::Delivered& delivered);

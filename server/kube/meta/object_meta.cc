@@ -1,6 +1,7 @@
 #include "server/kube/meta/object_meta.h"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "server/kube/meta/random.h"
@@ -8,6 +9,7 @@
 #include "server/kube/openapi/scalars.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -15,15 +17,19 @@ namespace {
 constexpr size_t kMaxGeneratedBase = 58;  // with the suffix, a label's 63
 
 // Everything but metadata and status: what a generation counts changes of.
-bool DesiredStateChanged(const Json& object, const Json& old) {
-  const auto counts = [](const std::string& name) {
-    return name != "metadata" && name != "status" && name != "kind" && name != "apiVersion";
+bool DesiredStateChanged(const Resource& resource, const Json& object, const Json& old) {
+  const auto changed = [&](const std::string& name) {
+    if (name == "metadata" || name == "status" || name == "kind" || name == "apiVersion")
+      return false;
+    // In a custom object every value counts, empty ones too.
+    if (resource.shape != nullptr) return At(object, {name}) != At(old, {name});
+    return !TypedFieldEqual(resource.definition, name, object, old);
   };
   for (const auto& [name, value] : object.items()) {
-    if (counts(name) && !SemanticEqual(value, At(old, {name}))) return true;
+    if (changed(name)) return true;
   }
   for (const auto& [name, value] : old.items()) {
-    if (counts(name) && !object.contains(name) && !SemanticEqual(value, Json())) return true;
+    if (!object.contains(name) && changed(name)) return true;
   }
   return false;
 }
@@ -40,11 +46,11 @@ void KeepGeneration(const Resource& resource, Json& object, const Json& old, boo
     return;
   }
   const std::string& part = resource.generation_counts;
-  const bool part_changed =
-      !part.empty() && !SemanticEqual(At(object, {"metadata", part}), At(old, {"metadata", part}));
+  const bool part_changed = !part.empty() && !StringMapsEqual(At(object, {"metadata", part}),
+                                                              At(old, {"metadata", part}));
   const int64_t generation = IntAt(old, {"metadata", "generation"}, 1);
   metadata["generation"] =
-      DesiredStateChanged(object, old) || part_changed ? generation + 1 : generation;
+      DesiredStateChanged(resource, object, old) || part_changed ? generation + 1 : generation;
 }
 
 // Fields that only DELETE sets.
@@ -63,10 +69,11 @@ void KeepDeletionFields(Json& metadata, const Json& old, FieldErrors& errors) {
 
 void CheckNewFinalizers(const Json& object, const Json& old, FieldErrors& errors) {
   if (!IsBeingDeleted(old)) return;
-  const Json& before = At(old, {"metadata", "finalizers"});
+  const Json& old_finalizers = At(old, {"metadata", "finalizers"});
+  const std::set<Json> before(old_finalizers.begin(), old_finalizers.end());
   Json added = Json::array();
   for (const Json& each : At(object, {"metadata", "finalizers"})) {
-    if (std::find(before.begin(), before.end(), each) == before.end()) added.push_back(each);
+    if (!before.contains(each)) added.push_back(each);
   }
   if (added.empty()) return;
   AddForbidden(errors, "metadata.finalizers",

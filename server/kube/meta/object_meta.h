@@ -8,7 +8,6 @@
 
 #include "absl/time/time.h"
 #include "server/kube/resources/resource.h"
-#include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
 

@@ -178,6 +178,14 @@ StatusError InternalError(std::string message) {
   return error;
 }
 
+StatusError UnreadableGuard(std::string_view what, std::string_view why) {
+  StatusError error =
+      InternalError(StrCat("admission cannot read ", what, " (", why,
+                           "): restore its encryption key, or replace or delete it"));
+  error.unreadable_guard = true;
+  return error;
+}
+
 StatusError TooLargeResourceVersion(int64_t asked, int64_t current) {
   StatusError error =
       Make(504, "Timeout",

@@ -20,10 +20,11 @@ struct StatusError {
   int code = 500;
   std::string reason;
   std::string message;
-  Json details;                 // null: left out
-  int retry_after_seconds = 0;  // > 0: also the Retry-After header
-  std::string continue_token;   // 410 of a paged list: where to go on
-  bool lease_gone = false;      // the write's lease is not known (any more): another may do
+  Json details;                   // null: left out
+  int retry_after_seconds = 0;    // > 0: also the Retry-After header
+  std::string continue_token;     // 410 of a paged list: where to go on
+  bool lease_gone = false;        // the write's lease is not known (any more): another may do
+  bool unreadable_guard = false;  // see UnreadableGuard
 
   Json ToJson() const;
 };
@@ -48,6 +49,8 @@ StatusError InvalidKind(std::string_view group, std::string_view kind, std::stri
                         const FieldErrors& errors);  // 422
 StatusError TooManyRequests(std::string message);    // 429, with Retry-After
 StatusError InternalError(std::string message);      // 500
+// A webhook, policy, quota or limit range cannot be read, so a write that it may cover is rejected.
+StatusError UnreadableGuard(std::string_view what, std::string_view why);  // 500
 // A resourceVersion that this cluster has not reached: reflectors know the cause and relist.
 StatusError TooLargeResourceVersion(int64_t asked, int64_t current);  // 504
 

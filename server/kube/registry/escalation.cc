@@ -3,11 +3,12 @@
 #include <memory>
 #include <utility>
 
+#include "server/kube/authorization/authorizer.h"
 #include "server/kube/authorization/policy_rule.h"
-#include "server/kube/handlers/filters/access.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -16,14 +17,14 @@ constexpr std::string_view kRolesGroup = "rbac.authorization.k8s.io";
 
 Result<Done> CheckHolds(const PlanContext& context, const std::string& name,
                         const PolicyRules& rules) {
-  const User& user = *context.user;
+  const User& user = *context.info.user;
   const PolicyRules missing =
-      Missing(context.authorizer->RulesFor(user, context.name_space), rules);
+      Missing(context.authorizer->RulesFor(user, context.info.name_space), rules);
   if (missing.empty()) return Done{};
   std::string groups;
   for (const std::string& group : user.groups)
     StrAppend(&groups, groups.empty() ? "" : " ", Quoted(group));
-  return Forbidden(*context.resource, name,
+  return Forbidden(*context.info.resource, name,
                    StrCat("user ", Quoted(user.name), " (groups=[", groups,
                           "]) is attempting to grant RBAC permissions not currently held:\n",
                           Describe(missing)));
@@ -34,12 +35,12 @@ bool IsMadeOfOthers(const Json& role) {
 }
 
 Result<Done> CheckRole(const PlanContext& context, const Json& role, const Json* old) {
-  const Attributes escalate{.user = context.user,
+  const Attributes escalate{.user = context.info.user,
                             .verb = "escalate",
                             .group = std::string(kRolesGroup),
                             .version = "*",
-                            .resource = context.resource->plural,
-                            .name_space = context.name_space,
+                            .resource = context.info.resource->plural,
+                            .name_space = context.info.name_space,
                             .name = old == nullptr ? "" : Name(role)};
   if (context.authorizer->Authorize(escalate).allowed) return Done{};
   KUBE_RETURN_IF_ERROR(CheckHolds(context, Name(role), RulesIn(role)));
@@ -48,7 +49,7 @@ Result<Done> CheckRole(const PlanContext& context, const Json& role, const Json*
   const PolicyRules everything = {{.verbs = {"*"}, .groups = {"*"}, .resources = {"*"}},
                                   {.verbs = {"*"}, .paths = {"*"}}};
   if (CheckHolds(context, Name(role), everything).ok()) return Done{};
-  return Forbidden(*context.resource, Name(role),
+  return Forbidden(*context.info.resource, Name(role),
                    "must have cluster-admin privileges to use the aggregationRule");
 }
 
@@ -63,50 +64,50 @@ StatusError NoSuchRole(bool is_of_cluster, std::string_view name) {
 Result<Done> CheckRoleBinding(const PlanContext& context, const Json& binding) {
   const bool is_of_cluster = StringAt(binding, {"roleRef", "kind"}) == "ClusterRole";
   const std::string role = StringAt(binding, {"roleRef", "name"});
-  const Attributes bind{.user = context.user,
+  const Attributes bind{.user = context.info.user,
                         .verb = "bind",
                         .group = std::string(kRolesGroup),
                         .version = "*",
                         .resource = is_of_cluster ? "clusterroles" : "roles",
-                        .name_space = context.name_space,
+                        .name_space = context.info.name_space,
                         .name = role};
   if (context.authorizer->Authorize(bind).allowed) return Done{};
   const std::shared_ptr<const PolicyRules> rules =
-      context.authorizer->RulesOfRole(is_of_cluster ? "" : context.name_space, role);
+      context.authorizer->RulesOfRole(is_of_cluster ? "" : context.info.name_space, role);
   if (rules == nullptr) return NoSuchRole(is_of_cluster, role);
   return CheckHolds(context, Name(binding), *rules);
 }
 
 // What garbage collection writes gives nobody anything.
-bool OnlyCollects(Json object, Json old) {
+bool OnlyCollects(const Resource& resource, Json object, Json old) {
   for (const char* name : {"ownerReferences", "finalizers", "managedFields", "resourceVersion"}) {
     object["metadata"].erase(name);
     old["metadata"].erase(name);
   }
-  return SemanticEqual(object, old);
+  return TypedEqual(resource.definition, object, old);
 }
 
 }  // namespace
 
 Result<Done> CheckGrant(const PlanContext& context, const Json& object, const Json* old) {
-  const Resource& resource = *context.resource;
-  if (context.authorizer == nullptr || context.user == nullptr) return Done{};
+  const Resource& resource = *context.info.resource;
+  if (context.authorizer == nullptr || context.info.user == nullptr) return Done{};
   if (resource.group != kRolesGroup) return Done{};
-  if (old != nullptr && OnlyCollects(object, *old)) return Done{};
+  if (old != nullptr && OnlyCollects(resource, object, *old)) return Done{};
   if (resource.plural.ends_with("roles")) return CheckRole(context, object, old);
   return CheckRoleBinding(context, object);
 }
 
 Result<Done> CheckMayCreate(const PlanContext& context, const std::string& name) {
-  if (context.authorizer == nullptr || context.user == nullptr) return Done{};
-  const Resource& resource = *context.resource;
+  if (context.authorizer == nullptr || context.info.user == nullptr) return Done{};
+  const Resource& resource = *context.info.resource;
   const bool is_namespace = resource.group.empty() && resource.plural == "namespaces";
-  const Attributes create{.user = context.user,
+  const Attributes create{.user = context.info.user,
                           .verb = "create",
                           .group = resource.group,
                           .version = resource.version,
                           .resource = resource.plural,
-                          .name_space = is_namespace ? name : context.name_space,
+                          .name_space = is_namespace ? name : context.info.name_space,
                           .name = name};
   const Decision decision = context.authorizer->Authorize(create);
   if (decision.allowed) return Done{};

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "server/kube/registry/plans.h"
+#include "server/kube/registry/plan_context.h"
 
 namespace pintle::server::kube {
 

@@ -3,7 +3,6 @@
 #include "server/kube/custom/values.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/decode.h"
-#include "server/kube/registry/owners.h"
 #include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
@@ -69,12 +68,27 @@ Result<Done> DecodeCustom(const ExpectedType& type, Json& body, StrictProblems& 
   return Done{};
 }
 
+size_t CountListedObjects(const Json& value) {
+  size_t count = 0;
+  for (const Json& each : value) {
+    if (each.is_structured()) count += CountListedObjects(each) + (value.is_array() ? 1 : 0);
+  }
+  return count;
+}
+
 }  // namespace
 
 ExpectedType TypeOf(const Resource& resource, const Schema& schema) {
   const Definition* definition =
       resource.shape == nullptr ? schema.Find(resource.definition) : resource.shape->merge.get();
   return {resource.group, resource.version, resource.kind, definition, resource.shape.get()};
+}
+
+ExpectedType BodyTypeOf(const RequestInfo& info) {
+  const Subresource* sub = info.subresource;
+  if (sub == nullptr || sub->kind.empty()) return TypeOf(*info.resource, BuiltInSchema());
+  return {sub->group, sub->version, sub->kind,
+          BuiltInSchema().FindByKind(sub->group, sub->version, sub->kind)};
 }
 
 Result<Json> DecodeAs(const ExpectedType& type, Json body, FieldValidation validation,
@@ -101,15 +115,52 @@ Result<Json> DecodeAs(const ExpectedType& type, Json body, FieldValidation valid
   return body;
 }
 
-Result<Json> DecodeChanged(const Resource& resource, Json object) {
-  std::vector<std::string> ignored;
-  // That list is the server's, and may be a text yet.
-  Json owners = At(object, {"metadata"}).is_object() ? TakeOwners(object) : Json();
-  KUBE_ASSIGN_OR_RETURN(Json decoded, DecodeAs(TypeOf(resource, BuiltInSchema()), std::move(object),
-                                               FieldValidation::kIgnore, {}, ignored));
-  PutOwners(decoded, std::move(owners));
-  resource.set_defaults(decoded);
-  return decoded;
+Result<Json> DecodeBody(const RequestInfo& info, const net::HttpRequest& request,
+                        std::vector<std::string>& warnings) {
+  const ExpectedType type = BodyTypeOf(info);
+  if (type.shape != nullptr && Contains(request.headers.Get("content-type"), kProtobufType))
+    return UnsupportedMediaType(
+        "the body of the request was in an unknown format - accepted media types include: "
+        "application/json, application/yaml");
+  StrictProblems problems;
+  KUBE_ASSIGN_OR_RETURN(Json body, ParseBody(request, type.definition, &problems));
+  // Clients before 1.22 know no other version of it; the fields are the same.
+  if (info.handler() == SubresourceHandler::kEviction &&
+      StringAt(body, {"apiVersion"}) == "policy/v1beta1")
+    body["apiVersion"] = type.group_version();
+  return DecodeAs(type, std::move(body), info.options.field_validation, std::move(problems),
+                  warnings);
+}
+
+Result<Done> CheckListedObjects(const Resource& resource, const Json& object, const Json* old) {
+  if (resource.shape != nullptr) return Done{};  // its defaults have a limit of their own
+  const size_t count = CountListedObjects(object);
+  if (count <= kMaxListedObjects || (old != nullptr && count <= CountListedObjects(*old)))
+    return Done{};
+  StatusError error = TooLargeBody(0);
+  error.message = StrCat("Request entity too large: the lists of this ", resource.kind, " hold ",
+                         count, " objects, limit is ", kMaxListedObjects);
+  return error;
+}
+
+Result<Done> CheckPlace(const RequestInfo& info, Json& object) {
+  const std::string name = StringAt(object, {"metadata", "name"});
+  const std::string name_space = StringAt(object, {"metadata", "namespace"});
+  Json& metadata = object["metadata"];
+  if (!info.resource->namespaced) {
+    metadata.erase("namespace");
+  } else if (name_space.empty()) {
+    metadata["namespace"] = info.name_space;
+  } else if (name_space != info.name_space) {
+    return BadRequest(
+        "the namespace of the provided object does not match the namespace sent on the request");
+  }
+  if (info.name.empty() || name == info.name) return Done{};
+  if (!name.empty())
+    return BadRequest(StrCat("the name of the object (", name,
+                             ") does not match the name on the URL (", info.name, ")"));
+  metadata["name"] = info.name;
+  return Done{};
 }
 
 }  // namespace pintle::server::kube

@@ -34,7 +34,7 @@ bool TurnForOwners(const Resource& resource, Json& object, std::string_view api_
 
 // What an update cannot change (plan_update.cc) it does not own either.
 ownership::FieldSet OutOfReach(const PlanContext& context, UpdateScope scope) {
-  const Resource& resource = *context.resource;
+  const Resource& resource = *context.info.resource;
   ownership::FieldSet fields = Json::object();
   if (scope == UpdateScope::kMain) {
     if (resource.has_status) fields["f:status"] = Json::object();
@@ -44,27 +44,22 @@ ownership::FieldSet OutOfReach(const PlanContext& context, UpdateScope scope) {
   for (const char* name : {"spec", "status"}) {
     if (name != open) fields[StrCat("f:", name)] = Json::object();
   }
-  if (scope == UpdateScope::kFinalize) {
-    fields["f:metadata"] = Json::object();
-  } else {
-    fields["f:metadata"]["f:ownerReferences"] = Json::object();
-    if (resource.has_generation && !resource.status_writes_labels)
-      fields["f:metadata"]["f:labels"] = Json::object();
-  }
+  for (const char* name : context.info.subresource->fixed_metadata)
+    fields["f:metadata"][StrCat("f:", name)] = Json::object();
   return fields;
 }
 
 }  // namespace
 
-ownership::Write OwnedWrite(const PlanContext& context, UpdateScope scope) {
-  const Resource& resource = *context.resource;
+ownership::Write OwnedWrite(const PlanContext& context) {
+  const Resource& resource = *context.info.resource;
   ownership::Write write;
-  write.manager = context.field_manager;
+  write.manager = context.info.options.field_manager;
   write.api_version = resource.group_version();
-  write.subresource = context.subresource;
+  write.subresource = context.info.subresource_name();
   write.time = Rfc3339Seconds(context.now);
   write.definition = context.definition;
-  write.out_of_reach = OutOfReach(context, scope);
+  write.out_of_reach = OutOfReach(context, context.info.scope());
   write.turn = [&resource](Json& turned, std::string_view api_version,
                            const Definition*& definition) {
     return TurnForOwners(resource, turned, api_version, definition);
@@ -75,8 +70,9 @@ ownership::Write OwnedWrite(const PlanContext& context, UpdateScope scope) {
 void OwnNewObject(const PlanContext& context, Json& object) {
   TakeOwners(object);
   const std::string owners = ownership::OwnersOfNew(
-      object, {context.field_manager, context.resource->group_version(),
-               Rfc3339Seconds(context.now), context.definition, !context.resource->has_status});
+      object,
+      {context.info.options.field_manager, context.info.resource->group_version(),
+       Rfc3339Seconds(context.now), context.definition, !context.info.resource->has_status});
   if (!owners.empty()) object["metadata"]["managedFields"] = WrittenJson(owners);
 }
 
@@ -93,14 +89,14 @@ void PutOwners(Json& object, Json owners) {
   if (!owners.empty()) object["metadata"]["managedFields"] = std::move(owners);
 }
 
-Json OwnersAfterUpdate(const UpdateInput& input, const Json& before, const Json& after,
+Json OwnersAfterUpdate(const PlanContext& context, const Json& before, const Json& after,
                        const Json& owners, const Json& sent) {
   // Through other parts the list cannot be set.
-  const bool counts = input.scope == UpdateScope::kMain && input.context.subresource.empty();
+  const bool counts = context.info.subresource == nullptr;
   if (counts && ownership::ClearsOwners(sent)) return Json();
   const bool replaces = counts && !sent.empty() && sent != owners && ownership::CanBeRead(sent);
   Json next = replaces ? sent : owners;
-  ownership::RecordUpdate(next, before, after, OwnedWrite(input.context, input.scope));
+  ownership::RecordUpdate(next, before, after, OwnedWrite(context));
   return next;
 }
 

@@ -5,12 +5,12 @@
 #include <vector>
 
 #include "server/kube/ownership/managers.h"
-#include "server/kube/registry/plans.h"
+#include "server/kube/registry/plan_context.h"
 
 namespace pintle::server::kube {
 
 // What ownership has to know of a write: its manager, and what it cannot reach.
-ownership::Write OwnedWrite(const PlanContext& context, UpdateScope scope);
+ownership::Write OwnedWrite(const PlanContext& context);
 
 // A new object's fields are its writer's, whatever the client says. Called before the server fills
 // in what it decides (addresses, ids): that is nobody's.
@@ -22,7 +22,7 @@ void PutOwners(Json& object, Json owners);
 
 // The list after an update from `before` to `after`. `sent` is what the client's object had:
 // managers other than those stored count, [{}] clears the list, nothing leaves it as it is.
-Json OwnersAfterUpdate(const UpdateInput& input, const Json& before, const Json& after,
+Json OwnersAfterUpdate(const PlanContext& context, const Json& before, const Json& after,
                        const Json& owners, const Json& sent);
 
 // Entries that a client may not send.

@@ -1,80 +1,48 @@
-// Plans: create, update and delete of one object as pure functions from a view of the store to a
-// guarded transaction (write_loop.h), in the order of kube-apiserver.
-//
-// Inputs are decoded and defaulted already. The same plan serves every kind: what is particular
-// comes from the row. Any thread; inputs are values.
+// Plans: what create, update and delete do to one object, for every resource, as pure functions of
+// one view of the store. What differs between resources comes from their rows. The write pipeline
+// (handlers/write/pipeline.cc) calls them between the phases of admission. Any thread.
 #pragma once
 
-#include <functional>
-#include <string>
+#include <optional>
 
-#include "absl/time/time.h"
-#include "kv/read_view.h"
-#include "server/kube/audit/audit.h"
-#include "server/kube/meta/user.h"
-#include "server/kube/openapi/schema.h"
-#include "server/kube/request/write_options.h"
-#include "server/kube/storage/stored_form.h"
-#include "server/kube/storage/write_loop.h"
+#include "server/kube/admission/admission_request.h"
 
 namespace pintle::server::kube {
 
-class AdmissionPlugins;
-class Authorizer;
-class PolicySet;
-class Registry;
-class ServiceAddresses;
+// One try of a write, on one view.
+struct WriteAttempt : AdmissionRequest {
+  WriteAttempt(const PlanContext& plan_context, const kv::ReadView& read_view)
+      : AdmissionRequest{plan_context, read_view} {}
 
-// What every plan of one request knows.
-struct PlanContext {
-  const Resource* resource = nullptr;
-  const ServiceAddresses* addresses = nullptr;
-  std::string name_space;
-  absl::Time now;
-  kv::LeaseId lease;  // for kinds with a ttl
-  // Who owns what is written (owners.h).
-  const Definition* definition = nullptr;
-  std::string field_manager;
-  std::string subresource;
-  const Registry* registry = nullptr;  // for definitions of kinds, whose names must be free
-  UserPtr user = nullptr;              // who asks; null: the server itself
-  Authorizer* authorizer = nullptr;    // null: everybody may do everything
-  const AdmissionPlugins* admission = nullptr;  // null: nothing is added and nothing is limited
-  HookStage* hooks = nullptr;                   // null: no webhook wants to hear of it
-  PolicySet* policies = nullptr;                // null: nobody looks at them
-  bool dry_run = false;                         // as policies and webhooks are told
-  AuditNotes* audit_notes = nullptr;            // null: there is no log
+  std::optional<Stored> stored;  // the object that the request names
+  // Set instead of `stored` for an admission rule that cannot be read. It may be replaced or
+  // deleted, as it blocks other writes.
+  struct Unreadable {
+    int64_t mod_revision = 0;
+    StatusError error;
+  };
+  std::optional<Unreadable> unreadable;
+
+  enum class Effect { kNone, kPut, kRemove };
+  Effect effect = Effect::kNone;  // kPut stores plan.object
 };
 
-// metadata.managedFields is the caller's to fill in (owners.h).
-Result<WritePlan> PlanCreate(const PlanContext& context, Json object, const kv::ReadView& view);
+// Fills in `stored` or `unreadable`, in the version of the request.
+Result<Done> ReadStored(WriteAttempt& attempt);
+// 404, or why the object is unreadable.
+Result<Done> RequireStored(const WriteAttempt& attempt);
 
-// Which part of the object an update may change.
-enum class UpdateScope { kMain, kStatus, kFinalize };
+// These set what the server decides, validate `object` and choose the effect. Inputs are decoded,
+// defaulted and mutated already.
+Result<Done> PrepareCreate(WriteAttempt& attempt, Json& object);
+enum class UpdateKind { kPut, kPatch, kApply };  // an apply has set metadata.managedFields
+Result<Done> PrepareUpdate(WriteAttempt& attempt, Json& object, UpdateKind kind);
 
-struct UpdateInput {
-  PlanContext context;
-  UpdateScope scope = UpdateScope::kMain;
-  const Subresource* subresource = nullptr;  // that has rules of its own; may be null
-  std::string name;
-  // The object as the client wants it, given the stored one (with its resourceVersion).
-  std::function<Result<Json>(const Json& old)> change;
-  bool is_patch = false;
-  bool is_apply = false;  // `change` sets metadata.managedFields
-  // The object to create where there is none yet; empty: 404.
-  std::function<Result<Json>()> create;
-};
-Result<WritePlan> PlanUpdate(const UpdateInput& input, const kv::ReadView& view);
+Result<Done> CheckPreconditions(const WriteAttempt& attempt, const DeleteOptions& options);
+// Chooses the effect, and sets plan.object: the object marked as deleted, or the response.
+void PlanDeletion(WriteAttempt& attempt, const DeleteOptions& options);
 
-struct DeleteInput {
-  PlanContext context;
-  std::string name;
-  DeleteOptions options;
-};
-Result<WritePlan> PlanDelete(const DeleteInput& input, const kv::ReadView& view);
-
-// Used by plans of several files.
-Result<WritePlan> PlanRemoval(const PlanContext& context, const Stored& stored, Json answer,
-                              const kv::ReadView& view);
+// Adds the effect to plan.txn, with what it changes in quotas and allocated addresses.
+Result<Done> PlanStore(WriteAttempt& attempt);
 
 }  // namespace pintle::server::kube

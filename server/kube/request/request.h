@@ -1,4 +1,5 @@
-// RequestInfo: what an HTTP request asks of which resource.
+// RequestInfo: who asks what of which resource. It is computed once per request; authorization,
+// admission, the write and the audit log all read this value.
 //
 // Purpose: Kubernetes' rules for paths and query parameters, as pure functions from text to values.
 // Threads: any.
@@ -13,7 +14,9 @@
 
 #include "net/http/http.h"
 #include "server/kube/meta/status_error.h"
+#include "server/kube/meta/user.h"
 #include "server/kube/request/registry.h"
+#include "server/kube/request/write_options.h"
 
 namespace pintle::server::kube {
 
@@ -45,7 +48,15 @@ struct RequestInfo {
   std::string name_space;                    // empty: cluster scope, or all namespaces
   std::string name;                          // empty: the collection
   QueryParameters query;
+  UserPtr user;          // null: the server itself
+  WriteOptions options;  // of a write, once it is authorized
 
+  SubresourceHandler handler() const {
+    return subresource == nullptr ? SubresourceHandler::kNone : subresource->handler;
+  }
+  UpdateScope scope() const {
+    return subresource == nullptr ? UpdateScope::kMain : subresource->scope;
+  }
   std::string_view subresource_name() const {
     return subresource == nullptr ? std::string_view() : std::string_view(subresource->name);
   }

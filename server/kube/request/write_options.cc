@@ -3,8 +3,9 @@
 #include "absl/strings/str_format.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/decode.h"
+#include "server/kube/openapi/schema.h"
 #include "server/kube/request/media.h"
-#include "server/kube/request/requester.h"
+#include "server/kube/request/request.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/row_parts.h"
 
@@ -12,6 +13,7 @@ namespace pintle::server::kube {
 namespace {
 
 constexpr std::string_view kMetaGroup = "meta.k8s.io";
+constexpr size_t kMaxFieldManager = 128;  // bytes
 
 Result<bool> ParseDryRun(std::string_view kind, const std::vector<std::string>& values) {
   FieldErrors errors;
@@ -53,8 +55,38 @@ Result<Propagation> SettlePropagation(std::string_view policy, std::optional<boo
   return InvalidKind(kMetaGroup, "DeleteOptions", "", errors);
 }
 
-const Definition* DeleteOptionsIn(const Schema& schema) {
-  return schema.Find("io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions");
+const Definition* DeleteOptionsType() {
+  return BuiltInSchema().Find("io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions");
+}
+
+// Printable ASCII: whatever else a header may hold is no name.
+std::string ProgramOf(std::string_view user_agent) {
+  std::string program;
+  for (const char c : user_agent.substr(0, user_agent.find('/'))) {
+    if (c >= 0x20 && c < 0x7f && program.size() < kMaxFieldManager) program += c;
+  }
+  return program.empty() ? "unknown" : program;
+}
+
+Result<Json> DeleteOptionsInQuery(const QueryParameters& query) {
+  Json sent = Json::object();
+  if (query.Has("dryRun")) sent["dryRun"] = query.All("dryRun");
+  KUBE_ASSIGN_OR_RETURN(const std::optional<int64_t> grace, query.Integer("gracePeriodSeconds"));
+  if (grace) sent["gracePeriodSeconds"] = *grace;
+  if (const std::string_view policy = query.Get("propagationPolicy"); !policy.empty())
+    sent["propagationPolicy"] = policy;
+  if (query.Has("orphanDependents")) sent["orphanDependents"] = query.Flag("orphanDependents");
+  return sent;
+}
+
+Result<WriteOptions> ParseDeleteOptions(const RequestInfo& info, const net::HttpRequest& request) {
+  WriteOptions options;
+  KUBE_ASSIGN_OR_RETURN(options.sent, request.body.empty()
+                                          ? DeleteOptionsInQuery(info.query)
+                                          : ParseBody(request, DeleteOptionsType(), nullptr));
+  KUBE_ASSIGN_OR_RETURN(options.deletion, DeleteOptionsOf(options.sent));
+  options.dry_run = options.deletion.dry_run;
+  return options;
 }
 
 }  // namespace
@@ -70,8 +102,14 @@ void ValidateFieldManager(std::string_view manager, const std::string& field, Fi
   }
 }
 
-Result<CommonWriteOptions> ParseWriteOptions(std::string_view kind, const QueryParameters& query) {
-  CommonWriteOptions options;
+Result<WriteOptions> ParseWriteOptions(const RequestInfo& info, const net::HttpRequest& request) {
+  if (info.verb == Verb::kDelete || info.verb == Verb::kDeleteCollection)
+    return ParseDeleteOptions(info, request);
+  const std::string_view kind = info.verb == Verb::kUpdate  ? "UpdateOptions"
+                                : info.verb == Verb::kPatch ? "PatchOptions"
+                                                            : "CreateOptions";
+  const QueryParameters& query = info.query;
+  WriteOptions options;
   KUBE_ASSIGN_OR_RETURN(options.dry_run, ParseDryRun(kind, query.All("dryRun")));
   options.field_manager = query.Get("fieldManager");
   FieldErrors errors;
@@ -87,12 +125,19 @@ Result<CommonWriteOptions> ParseWriteOptions(std::string_view kind, const QueryP
   }
   options.force = query.Flag("force");
   if (!errors.empty()) return InvalidKind(kMetaGroup, kind, "", errors);
+  if (options.dry_run) options.sent["dryRun"] = query.All("dryRun");
+  if (!validation.empty()) options.sent["fieldValidation"] = validation;
+  if (options.field_manager.empty()) {
+    options.field_manager = ProgramOf(request.headers.Get("user-agent"));
+  } else {
+    options.sent["fieldManager"] = options.field_manager;
+  }
   return options;
 }
 
-Result<DeleteOptions> DeleteOptionsOf(Json body, const Schema& schema) {
+Result<DeleteOptions> DeleteOptionsOf(Json& body) {
   if (!body.is_object()) return BadRequest("the body of a delete must be DeleteOptions");
-  if (const Definition* definition = DeleteOptionsIn(schema); definition != nullptr) {
+  if (const Definition* definition = DeleteOptionsType(); definition != nullptr) {
     if (absl::Status status = DecodeObject(*definition, body, nullptr); !status.ok())
       return BadRequest(
           StrCat("DeleteOptions in version \"v1\" cannot be handled as a "
@@ -114,23 +159,6 @@ Result<DeleteOptions> DeleteOptionsOf(Json body, const Schema& schema) {
     if (each.is_string()) dry_run.push_back(each.get<std::string>());
   }
   KUBE_ASSIGN_OR_RETURN(options.dry_run, ParseDryRun("DeleteOptions", dry_run));
-  return options;
-}
-
-Result<DeleteOptions> ParseDeleteOptions(const net::HttpRequest& request,
-                                         const QueryParameters& query, const Schema& schema) {
-  if (!request.body.empty()) {
-    KUBE_ASSIGN_OR_RETURN(Json body, ParseBody(request, DeleteOptionsIn(schema), nullptr));
-    return DeleteOptionsOf(std::move(body), schema);
-  }
-  DeleteOptions options;
-  KUBE_ASSIGN_OR_RETURN(options.dry_run, ParseDryRun("DeleteOptions", query.All("dryRun")));
-  KUBE_ASSIGN_OR_RETURN(options.grace_period_seconds, query.Integer("gracePeriodSeconds"));
-  KUBE_ASSIGN_OR_RETURN(options.propagation,
-                        SettlePropagation(query.Get("propagationPolicy"),
-                                          query.Has("orphanDependents")
-                                              ? std::optional<bool>(query.Flag("orphanDependents"))
-                                              : std::nullopt));
   return options;
 }
 

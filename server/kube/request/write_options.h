@@ -6,26 +6,14 @@
 #include <optional>
 #include <string>
 
+#include "net/http/http.h"
 #include "server/kube/meta/status_error.h"
-#include "server/kube/openapi/schema.h"
-#include "server/kube/request/request.h"
 
 namespace pintle::server::kube {
 
+struct RequestInfo;
+
 enum class FieldValidation { kIgnore, kWarn, kStrict };
-
-struct CommonWriteOptions {
-  bool dry_run = false;
-  std::string field_manager;  // as given, which an apply must do
-  FieldValidation field_validation = FieldValidation::kWarn;
-  bool force = false;  // apply patches only
-};
-
-// `kind` names the options in errors: "CreateOptions", "UpdateOptions", "PatchOptions".
-Result<CommonWriteOptions> ParseWriteOptions(std::string_view kind, const QueryParameters& query);
-
-void ValidateFieldManager(std::string_view manager, const std::string& field, FieldErrors& errors);
-
 enum class Propagation { kUnspecified, kOrphan, kBackground, kForeground };
 
 struct DeleteOptions {
@@ -36,10 +24,21 @@ struct DeleteOptions {
   std::string resource_version_precondition;
 };
 
-// From what a body holds, or a part of one.
-Result<DeleteOptions> DeleteOptionsOf(Json body, const Schema& schema);
-// The body counts when there is one, else the query.
-Result<DeleteOptions> ParseDeleteOptions(const net::HttpRequest& request,
-                                         const QueryParameters& query, const Schema& schema);
+struct WriteOptions {
+  bool dry_run = false;
+  // The option, or else the User-Agent up to its first slash; "unknown" without either.
+  std::string field_manager;
+  FieldValidation field_validation = FieldValidation::kWarn;
+  bool force = false;  // apply patches only
+  DeleteOptions deletion;
+  Json sent;  // the fields that the client set, for webhooks and policies; null: none
+};
+
+// By the verb. Of a delete, the body counts when there is one, else the query.
+Result<WriteOptions> ParseWriteOptions(const RequestInfo& info, const net::HttpRequest& request);
+// From a body, or a part of one. Unknown fields are removed from it.
+Result<DeleteOptions> DeleteOptionsOf(Json& body);
+
+void ValidateFieldManager(std::string_view manager, const std::string& field, FieldErrors& errors);
 
 }  // namespace pintle::server::kube

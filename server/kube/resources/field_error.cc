@@ -18,6 +18,11 @@ bool AllStrings(const Json& values) {
   return true;
 }
 
+// A value may be a whole list, once for each of its elements: none is printed for an omitted error.
+std::string Shown(const FieldErrors& errors, const Json& value) {
+  return errors.full() ? std::string() : GoText(value);
+}
+
 }  // namespace
 
 std::string GoText(const Json& value) {
@@ -48,7 +53,7 @@ void AddRequired(FieldErrors& errors, std::string field, std::string_view detail
 
 void AddInvalid(FieldErrors& errors, std::string field, const Json& value,
                 std::string_view detail) {
-  AddInvalidText(errors, std::move(field), GoText(value), detail);
+  AddInvalidText(errors, std::move(field), Shown(errors, value), detail);
 }
 
 void AddInvalidText(FieldErrors& errors, std::string field, std::string_view value,
@@ -60,7 +65,7 @@ void AddInvalidText(FieldErrors& errors, std::string field, std::string_view val
 
 void AddNotSupported(FieldErrors& errors, std::string field, const Json& value,
                      std::initializer_list<std::string_view> supported) {
-  std::string message = "Unsupported value: " + GoText(value);
+  std::string message = "Unsupported value: " + Shown(errors, value);
   const char* separator = ": supported values: ";
   for (std::string_view one : supported) {
     message.append(separator).append("\"").append(one).append("\"");
@@ -70,7 +75,8 @@ void AddNotSupported(FieldErrors& errors, std::string field, const Json& value,
 }
 
 void AddDuplicate(FieldErrors& errors, std::string field, const Json& value) {
-  Add(errors, FieldError::Type::kDuplicate, std::move(field), "Duplicate value: " + GoText(value));
+  Add(errors, FieldError::Type::kDuplicate, std::move(field),
+      "Duplicate value: " + Shown(errors, value));
 }
 
 void AddForbidden(FieldErrors& errors, std::string field, std::string_view detail) {
@@ -78,7 +84,7 @@ void AddForbidden(FieldErrors& errors, std::string field, std::string_view detai
 }
 
 void AddNotFound(FieldErrors& errors, std::string field, const Json& value) {
-  Add(errors, FieldError::Type::kNotFound, std::move(field), "Not found: " + GoText(value));
+  Add(errors, FieldError::Type::kNotFound, std::move(field), "Not found: " + Shown(errors, value));
 }
 
 void AddTooLong(FieldErrors& errors, std::string field, int max_bytes) {

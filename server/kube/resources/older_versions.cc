@@ -4,6 +4,7 @@
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/other_version.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -19,7 +20,7 @@ Json OnlyExpression(const char* operation) {
 }
 
 bool SelectsNothingInParticular(const Json& selector) {
-  return selector.is_object() && SemanticEqual(selector, Json::object());
+  return selector.is_object() && TypedEqual(kLabelSelectorType, selector, Json::object());
 }
 
 void TurnSelector(Json& budget, const char* here, const char* there) {
@@ -28,7 +29,7 @@ void TurnSelector(Json& budget, const char* here, const char* there) {
   Json& selector = (*spec)["selector"];
   if (SelectsNothingInParticular(selector)) {
     selector = OnlyExpression(there);
-  } else if (SemanticEqual(selector, OnlyExpression(here))) {
+  } else if (TypedEqual(kLabelSelectorType, selector, OnlyExpression(here))) {
     selector = Json::object();
   }
 }

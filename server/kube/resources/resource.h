@@ -31,14 +31,38 @@ struct Column {
   int priority = 0;  // 1: only with -o wide
 };
 
+// The fields that an update may change.
+enum class UpdateScope {
+  kMain,      // all but the status, where the resource has a status subresource
+  kStatus,    // the status and the metadata
+  kFinalize,  // the spec and the metadata
+};
+
+// Selects the code that serves a subresource (routes.cc). Admission plug-ins match on it, too.
+enum class SubresourceHandler {
+  kNone,  // the main resource
+  kStatus,
+  kApproval,
+  kFinalize,
+  kScale,
+  kBinding,
+  kEviction,
+  kToken,
+  kLog,
+  kExec,  // also attach
+  kPortForward,
+};
+
 struct Subresource {
   std::string name;  // "status", "approval", "scale", "binding", "finalize"
   std::string group, version,
       kind;  // of what is exchanged when it differs from the resource itself; else empty
   std::vector<std::string> verbs;  // sorted
-  // Of a part of the object that is not simply .status: `keep` takes from `old` all that
-  // may not be changed there, `validate` refuses what may not be said there. Empty: nothing
-  // special.
+  SubresourceHandler handler = SubresourceHandler::kNone;
+  UpdateScope scope = UpdateScope::kMain;
+  std::vector<const char*> fixed_metadata{};  // fields of the metadata that are outside the scope
+  // Rules beyond the scope; may be empty. `keep` restores or sets what the client may not choose
+  // there, `validate` rejects what may not be said there.
   std::function<void(nlohmann::json& object, const nlohmann::json& old, absl::Time now)> keep{};
   std::function<void(const nlohmann::json& object, const nlohmann::json& old, FieldErrors& errors)>
       validate{};
@@ -80,6 +104,7 @@ struct Resource {
   std::string stored_api_version;
   // Of custom resources whose versions a webhook turns into each other: its clientConfig.
   std::shared_ptr<const Json> converter;
+  std::vector<std::string> custom_versions;  // all versions of the CRD, served or not
   std::function<void(Json& object)> from_stored;
   std::function<void(Json& object)> to_stored;
   NameRule name_rule = NameRule::kDns1123Subdomain;
@@ -91,13 +116,13 @@ struct Resource {
 
   bool has_status = false;      // .status is ignored by the main resource and written by /status
   bool has_generation = false;  // metadata.generation is kept, bumped when .spec changes
-  bool status_writes_labels = false;  // /status may change them: Pod
   // Part of the metadata that counts, too: "annotations" of Deployments, "labels" of
   // EndpointSlices.
   std::string generation_counts;
   bool graceful_deletion = false;    // Pod
   bool answers_deleted = false;      // DELETE answers the object also when it is gone, not a Status
   bool orphans_dependents = false;   // DELETE that does not say what becomes of them leaves them
+  bool has_dependents = true;        // false: DELETE ignores the propagation policy
   bool unconditional_update = true;  // PUT without resourceVersion overwrites (not Lease)
   bool create_on_update = false;     // PUT of an absent object creates it
   // What is stored, but not acted on here, in a sentence; a create answers with it as a warning.

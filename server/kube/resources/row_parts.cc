@@ -15,10 +15,28 @@ std::vector<std::string> AllVerbsButDeleteCollection() {
   return {"create", "delete", "get", "list", "patch", "update", "watch"};
 }
 
-Subresource StatusSubresource() { return {"status", "", "", "", {"get", "patch", "update"}}; }
+std::vector<const char*> AllClientMetadata() {
+  return {"labels", "annotations", "finalizers", "ownerReferences", "deletionTimestamp"};
+}
+
+Subresource StatusSubresource(std::vector<const char*> fixed_metadata) {
+  return {"status",
+          "",
+          "",
+          "",
+          {"get", "patch", "update"},
+          SubresourceHandler::kStatus,
+          UpdateScope::kStatus,
+          std::move(fixed_metadata)};
+}
 
 Subresource ScaleSubresource() {
-  return {"scale", "autoscaling", "v1", "Scale", {"get", "patch", "update"}};
+  return {"scale",
+          "autoscaling",
+          "v1",
+          "Scale",
+          {"get", "patch", "update"},
+          SubresourceHandler::kScale};
 }
 
 Resource PlainRow(std::string group, const std::string& package, std::string kind,
@@ -37,9 +55,9 @@ Resource PlainRow(std::string group, const std::string& package, std::string kin
   return row;
 }
 
-void GiveStatus(Resource& row, Json initial) {
+void GiveStatus(Resource& row, Json initial, std::vector<const char*> fixed_metadata) {
   row.has_status = true;
-  row.subresources.push_back(StatusSubresource());
+  row.subresources.push_back(StatusSubresource(std::move(fixed_metadata)));
   row.prepare_for_create = [initial = std::move(initial)](Json& object, absl::Time) {
     object["status"] = initial;
   };
@@ -147,6 +165,12 @@ bool MembersEqual(const Json& left, const Json& right) {
 }
 
 }  // namespace
+
+std::set<std::string> ValuesOf(const Json& list, std::string_view field) {
+  std::set<std::string> values;
+  for (const Json& each : list) values.insert(StringAt(each, {field}));
+  return values;
+}
 
 bool SemanticEqual(const Json& left, const Json& right) {
   if (left.is_object() && right.is_object()) return MembersEqual(left, right);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,7 +16,9 @@ namespace pintle::server::kube {
 // Sorted, as discovery shows them.
 std::vector<std::string> AllVerbs();
 std::vector<std::string> AllVerbsButDeleteCollection();
-Subresource StatusSubresource();
+Subresource StatusSubresource(std::vector<const char*> fixed_metadata = {});
+// For a status subresource that changes nothing but the status.
+std::vector<const char*> AllClientMetadata();
 Subresource ScaleSubresource();
 
 // What most rows have: the kind "Job" of `package` "io.k8s.api.batch.v1", with all verbs, stored
@@ -23,7 +26,8 @@ Subresource ScaleSubresource();
 Resource PlainRow(std::string group, const std::string& package, std::string kind,
                   std::string plural);
 // The object's status belongs to /status, and is `initial` at first.
-void GiveStatus(Resource& row, Json initial = Json::object());
+void GiveStatus(Resource& row, Json initial = Json::object(),
+                std::vector<const char*> fixed_metadata = {});
 
 // Name and Age: what a kind prints that has nothing else to say.
 std::vector<Column> NameAndAgeColumns();
@@ -57,6 +61,8 @@ void ForEach(Json& object, const char* name, Visit visit) {
     if (item.is_object()) visit(item);
   }
 }
+// One string field of every element of a list.
+std::set<std::string> ValuesOf(const Json& list, std::string_view field);
 // Equal, where an absent value equals an empty one (null, "", 0, false, [], {}): Go's omitempty
 // makes no difference between them.
 bool SemanticEqual(const Json& left, const Json& right);

@@ -39,13 +39,30 @@ bool StructsEqual(const Definition& definition, const Json& left, const Json& ri
   });
 }
 
+const Definition& BuiltInType(std::string_view type) {
+  const Definition* definition =
+      BuiltInSchema().Find((type.starts_with("io.") ? "" : "io.k8s.api.") + std::string(type));
+  PINTLE_CHECK(definition != nullptr, "unknown built-in type");
+  return *definition;
+}
+
 }  // namespace
 
+// SemanticEqual also covers stored fields that the schema does not know.
 bool TypedEqual(std::string_view type, const Json& left, const Json& right) {
-  const Definition* definition = BuiltInSchema().Find("io.k8s.api." + std::string(type));
-  PINTLE_CHECK(definition != nullptr, "unknown built-in type");
-  // SemanticEqual also covers stored fields that the schema does not know.
-  return SemanticEqual(left, right) && StructsEqual(*definition, left, right);
+  return SemanticEqual(left, right) && StructsEqual(BuiltInType(type), left, right);
+}
+
+bool TypedFieldEqual(std::string_view type, std::string_view field, const Json& left,
+                     const Json& right) {
+  const Json& one = At(left, {field});
+  const Json& other = At(right, {field});
+  if (one == other) return true;
+  if (!SemanticEqual(one, other)) return false;
+  const auto& fields = BuiltInType(type).fields;
+  const auto known =
+      std::ranges::find_if(fields, [&](const Field& each) { return each.name == field; });
+  return known == fields.end() || FieldValuesEqual(*known, one, other);
 }
 
 bool StringMapsEqual(const Json& left, const Json& right) {

@@ -11,8 +11,15 @@
 
 namespace pintle::server::kube {
 
-// `type` names a definition of the built-in schema, without "io.k8s.api.": "core.v1.PodSpec".
+// `type` names a definition of the built-in schema; "io.k8s.api." may be left out:
+// "core.v1.PodSpec".
 bool TypedEqual(std::string_view type, const Json& left, const Json& right);
+// Only one field of two values of that type.
+bool TypedFieldEqual(std::string_view type, std::string_view field, const Json& left,
+                     const Json& right);
+
+inline constexpr char kLabelSelectorType[] = "io.k8s.apimachinery.pkg.apis.meta.v1.LabelSelector";
+inline constexpr char kObjectMetaType[] = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 
 // For maps of strings. An absent map equals an empty one.
 bool StringMapsEqual(const Json& left, const Json& right);

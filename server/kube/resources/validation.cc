@@ -9,6 +9,7 @@
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/quantity.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -400,6 +401,13 @@ void ValidateObjectReference(const Json& reference, const std::string& field, Fi
 void ValidateImmutable(const Json& value, const Json& old, const std::string& field,
                        FieldErrors& errors) {
   if (!SemanticEqual(value, old)) AddInvalid(errors, field, value, "field is immutable");
+}
+
+void ValidateImmutableField(std::string_view type, const std::string& field, const Json& parent,
+                            const Json& old_parent, const std::string& prefix,
+                            FieldErrors& errors) {
+  if (!TypedFieldEqual(type, field, parent, old_parent))
+    AddInvalid(errors, prefix + field, At(parent, {field}), "field is immutable");
 }
 
 }  // namespace pintle::server::kube

@@ -80,8 +80,12 @@ void ValidateDomainPrefixedPath(const std::string& value, const std::string& fie
                                 FieldErrors& errors);
 // Kind and name of another object, as a URL can have them.
 void ValidateObjectReference(const Json& reference, const std::string& field, FieldErrors& errors);
-// new == old, else "field is immutable".
+// new == old, else "field is immutable". An absent value equals an empty one, so this is not for
+// optional numbers or booleans, maps or selectors, nor for what contains them.
 void ValidateImmutable(const Json& value, const Json& old, const std::string& field,
                        FieldErrors& errors);
+// The same for any field of two values of a built-in type (typed_equal.h). `prefix`: "spec.".
+void ValidateImmutableField(std::string_view type, const std::string& field, const Json& parent,
+                            const Json& old_parent, const std::string& prefix, FieldErrors& errors);
 
 }  // namespace pintle::server::kube

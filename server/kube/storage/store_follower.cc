@@ -18,9 +18,10 @@ constexpr int64_t kSealedNanoseconds = 1'000'000'000;
 StoreFollower::StoreFollower(replica::LocalMember& member, kv::KeyRange range, Listener listener)
     : member_(member), range_(std::move(range)), listener_(std::move(listener)) {}
 
-void StoreFollower::CatchUp() {
+bool StoreFollower::CatchUp() {
+  if (!has_news()) return true;
   // Before the store can be believed nothing is known.
-  if (!has_news() || !member_.store_usable()) return;
+  if (!member_.store_usable()) return false;
   has_news_.store(false, std::memory_order_release);
   // A listener that throws has missed changes: the next request reloads instead of trusting it.
   absl::Cleanup reload_later = [this] {
@@ -29,6 +30,7 @@ void StoreFollower::CatchUp() {
   };
   const bool current = (subscription_ != nullptr && !WantsSealed() && TakeEvents()) || Load();
   if (current) std::move(reload_later).Cancel();
+  return current;
 }
 
 bool StoreFollower::WantsSealed() const {

@@ -31,7 +31,8 @@ class StoreFollower {
 
   // False: all that this member has applied has been told.
   bool has_news() const { return has_news_.load(std::memory_order_acquire) || WantsSealed(); }
-  void CatchUp();
+  // False: the store could not be read, and the listener may have missed changes.
+  bool CatchUp();
 
  private:
   bool Load();

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "server/kube/handlers/conversions.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/protobuf_objects.h"
@@ -26,11 +25,9 @@ std::string StoredPrefix(const Resource& resource) {
 }
 
 void TurnToVersion(const Resource& resource, Json& object) {
-  if (resource.converter != nullptr)
-    Conversions::Turn(resource.converter, object, resource.group_version());
   if (resource.from_stored != nullptr) resource.from_stored(object);
   object["kind"] = resource.kind;
-  object["apiVersion"] = resource.group_version();
+  if (resource.converter == nullptr) object["apiVersion"] = resource.group_version();
 }
 
 Json ParseForeign(const Resource& resource, std::string_view stored) {
@@ -81,15 +78,10 @@ kv::KeyRange CollectionRange(const Resource& resource, std::string_view name_spa
 }
 
 std::string EncodeStored(const Resource& resource, const Json& object) {
-  const bool is_stored = resource.stored_api_version.empty();
-  if (resource.to_stored == nullptr && (resource.converter == nullptr || is_stored))
-    return EncodeAs(object, StoredApiVersion(resource));
+  if (resource.converter != nullptr) return EncodeStored(object);
+  if (resource.to_stored == nullptr) return EncodeAs(object, StoredApiVersion(resource));
   Json turned = object;
-  if (resource.converter != nullptr) {
-    Conversions::Turn(resource.converter, turned, resource.stored_api_version);
-  } else {
-    resource.to_stored(turned);
-  }
+  resource.to_stored(turned);
   return EncodeAs(turned, StoredApiVersion(resource));
 }
 

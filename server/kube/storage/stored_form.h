@@ -4,7 +4,8 @@
 //   {"kind":"Pod","apiVersion":"v1","metadata":{
 // and has no resourceVersion, so that a GET, a list item or a watch event is one cut and one insert
 // into the stored bytes (docs/decisions/0014). What was written in another shape, or in protobuf by
-// a kube-apiserver, is parsed and written anew.
+// a kube-apiserver, is parsed and written anew. A custom resource with a conversion webhook
+// keeps its apiVersion here: the caller converts it (apiextensions/conversions.h).
 // Pure functions; any thread.
 #pragma once
 

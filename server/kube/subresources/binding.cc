@@ -1,29 +1,26 @@
 // pods/binding: a scheduler's word on where a pod runs. Once only: whoever comes second is refused.
 #include <utility>
 
-#include "server/kube/admission/node_restriction.h"
-#include "server/kube/handlers/call.h"
-#include "server/kube/handlers/with_lease.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/scalars.h"
-#include "server/kube/registry/object_body.h"
-#include "server/kube/registry/plans.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/subresources/posted_operation.h"
+#include "server/kube/subresources/subresources.h"
 
 namespace pintle::server::kube {
 namespace {
 
-Result<Done> CheckBinding(const Call& call, const Json& binding) {
-  if (!Name(binding).empty() && Name(binding) != call.info.name)
+Result<Done> CheckBinding(const RequestInfo& info, const Json& binding) {
+  if (!Name(binding).empty() && Name(binding) != info.name)
     return BadRequest("name in URL does not match name in Binding object");
   FieldErrors errors;
   const std::string kind = StringAt(binding, {"target", "kind"});
   if (!kind.empty() && kind != "Node")
     AddNotSupported(errors, "target.kind", kind, {"Node", "<empty>"});
   if (StringAt(binding, {"target", "name"}).empty()) AddRequired(errors, "target.name");
-  if (!errors.empty()) return InvalidKind("", "Binding", call.info.name, errors);
+  if (!errors.empty()) return InvalidKind("", "Binding", info.name, errors);
   return Done{};
 }
 
@@ -49,14 +46,13 @@ void SetScheduled(Json& pod, absl::Time now) {
   conditions.push_back(std::move(condition));
 }
 
-Result<WritePlan> PlanBinding(const PlanContext& context, const std::string& name,
-                              const Json& binding, const kv::ReadView& view) {
-  const Resource& pods = *context.resource;
-  const ObjectKey where{context.name_space, name};
-  KUBE_ASSIGN_OR_RETURN(std::optional<Stored> stored, ReadObject(view, pods, where));
-  if (!stored) return NotFound(pods, name);
-  KUBE_RETURN_IF_ERROR(CheckNodeAct(context, stored->object));
-  Json pod = stored->object;
+Result<Done> PlanBinding(WriteAttempt& attempt) {
+  const PlanContext& context = attempt.context;
+  const Resource& pods = *context.info.resource;
+  const std::string& name = context.info.name;
+  const Json& binding = attempt.object;
+  KUBE_RETURN_IF_ERROR(RequireStored(attempt));
+  Json& pod = attempt.plan.object = attempt.stored->object;
   const std::string uid = Uid(binding);
   if (!uid.empty() && uid != Uid(pod))
     return BindingConflict(pods, name,
@@ -76,41 +72,22 @@ Result<WritePlan> PlanBinding(const PlanContext& context, const std::string& nam
   for (const auto& [key, value] : At(binding, {"metadata", "annotations"}).items())
     pod["metadata"]["annotations"][key] = value;
   SetScheduled(pod, context.now);
-
-  WritePlan plan;
-  std::string key = StorageKey(pods, where);
-  plan.txn.guards.push_back({key, stored->mod_revision});
-  plan.txn.puts.push_back({std::move(key), EncodeStored(pods, pod), kv::LeaseId()});
-  plan.object = SuccessStatus(Json(), 201);
-  plan.sets_resource_version = false;
-  plan.http_status = 201;
-  return plan;
-}
-
-Result<Done> StartBinding(const CallPtr& call) {
-  KUBE_ASSIGN_OR_RETURN(CommonWriteOptions options,
-                        ParseWriteOptions("CreateOptions", call->info.query));
-  StrictProblems problems;
-  const ExpectedType type{"", "v1", "Binding", call->face.schema.FindByKind("", "v1", "Binding")};
-  KUBE_ASSIGN_OR_RETURN(Json body, ParseBody(call->request, type.definition, &problems));
-  KUBE_ASSIGN_OR_RETURN(Json binding, DecodeAs(type, std::move(body), options.field_validation,
-                                               std::move(problems), call->reply.warnings));
-  KUBE_RETURN_IF_ERROR(CheckBinding(*call, binding));
-  RunWrite(
-      call->face.member, call->reply.exchange, {options.dry_run},
-      [context = ContextOf(*call, kv::LeaseId()), name = call->info.name,
-       binding = std::move(binding)](const kv::ReadView& view) {
-        return PlanBinding(context, name, binding, view);
-      },
-      [call](Result<WritePlan> outcome) { SendWritten(*call, std::move(outcome)); });
+  attempt.effect = WriteAttempt::Effect::kPut;
   return Done{};
 }
 
+class BindingOperation final : public PostedOperation {
+ public:
+  using PostedOperation::PostedOperation;
+
+  Result<Done> Validate(WriteAttempt& attempt) override {
+    return CheckBinding(attempt.context.info, attempt.object);
+  }
+  Result<Done> Plan(WriteAttempt& attempt) override { return PlanBinding(attempt); }
+};
+
 }  // namespace
 
-void HandleBinding(CallPtr call) {
-  if (Result<Done> started = StartBinding(call); !started.ok())
-    call->reply.SendError(started.error());
-}
+Result<OperationPtr> MakeBinding(Call& call) { return MakePosted<BindingOperation>(call); }
 
 }  // namespace pintle::server::kube

@@ -4,16 +4,14 @@
 #include <utility>
 #include <vector>
 
-#include "server/kube/handlers/call.h"
-#include "server/kube/handlers/with_lease.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/scalars.h"
-#include "server/kube/registry/object_body.h"
-#include "server/kube/registry/plans.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
 #include "server/kube/storage/read_range.h"
+#include "server/kube/subresources/posted_operation.h"
+#include "server/kube/subresources/subresources.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -142,81 +140,59 @@ bool MayGoUnready(const Json& pod, const Json& budget) {
 }
 
 // What the budget has to do with it, as a part of the transaction.
-Result<Done> AskBudget(const DeleteInput& input, const Json& pod, const kv::ReadView& view,
+Result<Done> AskBudget(const PlanContext& context, const Json& pod, const kv::ReadView& view,
                        StoreTxn& txn) {
-  const std::string& name_space = input.context.name_space;
+  const std::string& name_space = context.info.name_space;
   KUBE_ASSIGN_OR_RETURN(std::optional<Stored> budget, BudgetOf(pod, name_space, view));
   if (!budget) return Done{};
   std::string key = StorageKey(Budgets(), {name_space, Name(budget->object)});
   txn.guards.push_back({key, budget->mod_revision});
   if (MayGoUnready(pod, budget->object)) return Done{};
-  KUBE_RETURN_IF_ERROR(Pay(budget->object, input.name, input.context.now));
+  KUBE_RETURN_IF_ERROR(Pay(budget->object, context.info.name, context.now));
   txn.puts.push_back({std::move(key), EncodeStored(Budgets(), budget->object), kv::LeaseId()});
   return Done{};
 }
 
-Result<WritePlan> PlanEviction(const DeleteInput& input, const kv::ReadView& view) {
-  const Resource& pods = *input.context.resource;
-  KUBE_ASSIGN_OR_RETURN(std::optional<Stored> pod,
-                        ReadObject(view, pods, {input.context.name_space, input.name}));
-  if (!pod) return NotFound(pods, input.name);
-  StoreTxn payment;
-  if (!NeedsNoBudget(pod->object))
-    KUBE_RETURN_IF_ERROR(AskBudget(input, pod->object, view, payment));
-  KUBE_ASSIGN_OR_RETURN(WritePlan plan, PlanDelete(input, view));
-  if (plan.txn.deletes.empty() && !plan.txn.puts.empty()) {
-    // It stays for a while, and says why it goes.
-    SetCondition(MakeObject(plan.object, "status"),
-                 {{"type", "DisruptionTarget"},
-                  {"status", "True"},
-                  {"reason", "EvictionByEvictionAPI"},
-                  {"message", "Eviction API: evicting"}},
-                 input.context.now);
-    plan.txn.puts.front().value = EncodeStored(pods, plan.object);
-  }
-  for (StoreTxn::Guard& each : payment.guards) plan.txn.guards.push_back(std::move(each));
-  for (StoreTxn::Put& each : payment.puts) plan.txn.puts.push_back(std::move(each));
-  plan.object = SuccessStatus(Json(), 201);
-  plan.sets_resource_version = false;
-  plan.http_status = 201;
-  return plan;
+Result<DeleteOptions> DeleteOptionsIn(const Json& eviction) {
+  Json wanted = At(eviction, {"deleteOptions"});
+  return wanted.is_object() ? DeleteOptionsOf(wanted) : DeleteOptions();
 }
 
-Result<DeleteInput> ReadEviction(const CallPtr& call) {
-  KUBE_ASSIGN_OR_RETURN(CommonWriteOptions options,
-                        ParseWriteOptions("CreateOptions", call->info.query));
-  const Schema& schema = call->face.schema;
-  ExpectedType type{"policy", "v1", "Eviction", schema.FindByKind("policy", "v1", "Eviction")};
-  StrictProblems problems;
-  KUBE_ASSIGN_OR_RETURN(Json body, ParseBody(call->request, type.definition, &problems));
-  // Clients before 1.22 know no other; it has the same fields.
-  if (StringAt(body, {"apiVersion"}) == "policy/v1beta1") type.version = "v1beta1";
-  KUBE_ASSIGN_OR_RETURN(Json eviction, DecodeAs(type, std::move(body), options.field_validation,
-                                                std::move(problems), call->reply.warnings));
-  const std::string name_space = StringAt(eviction, {"metadata", "namespace"});
-  if (!name_space.empty() && name_space != call->info.name_space)
-    return BadRequest(
-        "the namespace of the provided object does not match the namespace sent on the request");
-  if (Name(eviction) != call->info.name)
-    return BadRequest("name in URL does not match name in Eviction object");
-  DeleteInput input{ContextOf(*call, kv::LeaseId()), call->info.name, DeleteOptions()};
-  if (const Json& wanted = At(eviction, {"deleteOptions"}); wanted.is_object()) {
-    KUBE_ASSIGN_OR_RETURN(input.options, DeleteOptionsOf(wanted, schema));
+class EvictionOperation final : public PostedOperation {
+ public:
+  using PostedOperation::PostedOperation;
+
+  Result<Done> Validate(WriteAttempt& attempt) override {
+    if (Name(attempt.object) != attempt.context.info.name)
+      return BadRequest("name in URL does not match name in Eviction object");
+    KUBE_RETURN_IF_ERROR(DeleteOptionsIn(attempt.object));
+    return Done{};
   }
-  input.options.dry_run |= options.dry_run;
-  return input;
-}
+
+  Result<Done> Plan(WriteAttempt& attempt) override {
+    KUBE_ASSIGN_OR_RETURN(const DeleteOptions options, DeleteOptionsIn(attempt.object));
+    KUBE_RETURN_IF_ERROR(RequireStored(attempt));
+    const Json& pod = attempt.stored->object;
+    if (!NeedsNoBudget(pod))
+      KUBE_RETURN_IF_ERROR(AskBudget(attempt.context, pod, attempt.view, attempt.plan.txn));
+    KUBE_RETURN_IF_ERROR(CheckPreconditions(attempt, options));
+    if (options.dry_run) return Done{};
+    PlanDeletion(attempt, options);
+    if (attempt.effect == WriteAttempt::Effect::kPut) {
+      // It stays for a while, and says why it goes.
+      SetCondition(MakeObject(attempt.plan.object, "status"),
+                   {{"type", "DisruptionTarget"},
+                    {"status", "True"},
+                    {"reason", "EvictionByEvictionAPI"},
+                    {"message", "Eviction API: evicting"}},
+                   attempt.context.now);
+    }
+    return Done{};
+  }
+};
 
 }  // namespace
 
-void HandleEviction(CallPtr call) {
-  Result<DeleteInput> input = ReadEviction(call);
-  if (!input.ok()) return call->reply.SendError(input.error());
-  const bool dry_run = input->options.dry_run;
-  RunCallWrite(
-      call, {dry_run},
-      [input = *std::move(input)](const kv::ReadView& view) { return PlanEviction(input, view); },
-      [call](Result<WritePlan> outcome) { SendWritten(*call, std::move(outcome)); });
-}
+Result<OperationPtr> MakeEviction(Call& call) { return MakePosted<EvictionOperation>(call); }
 
 }  // namespace pintle::server::kube

@@ -2,18 +2,14 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/kube/handlers/apply.h"
-#include "server/kube/handlers/call.h"
 #include "server/kube/handlers/list_options.h"
-#include "server/kube/handlers/with_lease.h"
+#include "server/kube/handlers/write/change.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/patch.h"
 #include "server/kube/meta/text.h"
-#include "server/kube/registry/object_body.h"
-#include "server/kube/registry/plans.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
+#include "server/kube/subresources/subresources.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -54,23 +50,15 @@ Json ScaleOf(const Resource& resource, const Json& object) {
           {"status", std::move(status)}};
 }
 
-ExpectedType ScaleType(const Schema& schema) {
-  return {"autoscaling", "v1", "Scale", schema.FindByKind("autoscaling", "v1", "Scale")};
-}
-
-// `old` with the replicas, and the precondition, that `scale` asks for.
-Result<Json> ApplyScale(const Resource& resource, const Json& scale, const Json& old) {
-  const std::string name = Name(old);
-  if (!Name(scale).empty() && Name(scale) != name)
-    return BadRequest(StrCat("the name of the object (", Name(scale),
-                             ") does not match the name on the URL (", name, ")"));
+// `object` with the replicas, and the precondition, that `scale` asks for.
+Result<Json> ApplyScale(const Resource& resource, const Json& scale, Json object) {
+  const std::string name = Name(object);
   const int64_t replicas = IntAt(scale, {"spec", "replicas"});
   if (replicas < 0) {
     FieldErrors errors;
     AddInvalid(errors, "spec.replicas", replicas, "must be greater than or equal to 0");
     return InvalidKind("autoscaling", "Scale", name, errors);
   }
-  Json object = old;
   if (resource.scale.set != nullptr) {
     resource.scale.set(object, replicas);
   } else {
@@ -81,83 +69,66 @@ Result<Json> ApplyScale(const Resource& resource, const Json& scale, const Json&
   return object;
 }
 
-using Change = std::function<Result<Json>(const Json& old)>;
-
-Result<Change> PatchedScale(const Call& call, PatchType patch_type,
-                            const CommonWriteOptions& options) {
-  absl::StatusOr<Json> document = ParseJsonBody(call.request.body, nullptr);
-  if (!document.ok())
-    return BadRequest(StrCat("error decoding patch: ", std::string(document.status().message())));
-  return Change([&resource = call.resource(), type = ScaleType(call.face.schema), patch_type,
-                 options, document = *std::move(document)](const Json& old) -> Result<Json> {
-    std::vector<std::string> warnings;
-    KUBE_ASSIGN_OR_RETURN(
-        Json patched, ApplyPatch(patch_type, ScaleOf(resource, old), document, type.definition));
-    KUBE_ASSIGN_OR_RETURN(Json scale, DecodeAs(type, std::move(patched), options.field_validation,
-                                               StrictProblems(), warnings));
-    return ApplyScale(resource, scale, old);
-  });
-}
-
 // Applied replicas are owned in the object that is scaled.
-Result<Change> AppliedScale(Call& call, const PlanContext& context,
-                            const CommonWriteOptions& options) {
-  KUBE_ASSIGN_OR_RETURN(AppliedConfiguration applied,
-                        ReadApplied(call, options, ScaleType(call.face.schema)));
+void RetargetToParent(const Resource& resource, AppliedConfiguration& applied) {
   applied.text.clear();
-  applied.document["kind"] = call.resource().kind;
-  applied.document["apiVersion"] = call.resource().group_version();
+  applied.document["kind"] = resource.kind;
+  applied.document["apiVersion"] = resource.group_version();
   applied.document.erase("status");
   // Permission to scale does not cover labels, finalizers or owners.
-  applied.document["metadata"] = ScaleOf(call.resource(), applied.document)["metadata"];
-  if (const ScalePaths& own = call.resource().scale; own.set != nullptr) {
+  applied.document["metadata"] = ScaleOf(resource, applied.document)["metadata"];
+  if (const ScalePaths& own = resource.scale; own.set != nullptr) {
     const int64_t replicas = IntAt(applied.document, {"spec", "replicas"});
     applied.document.erase("spec");
     own.set(applied.document, replicas);
   }
-  return Change([applied = std::move(applied), context](const Json& old) {
-    return ApplyTo(applied, context, UpdateScope::kMain, old);
-  });
 }
 
-Result<Change> PutScale(Call& call, const CommonWriteOptions& options) {
-  const ExpectedType type = ScaleType(call.face.schema);
-  StrictProblems problems;
-  KUBE_ASSIGN_OR_RETURN(Json body, ParseBody(call.request, type.definition, &problems));
-  KUBE_ASSIGN_OR_RETURN(Json scale, DecodeAs(type, std::move(body), options.field_validation,
-                                             std::move(problems), call.reply.warnings));
-  return Change([&resource = call.resource(), scale = std::move(scale)](const Json& old) {
-    return ApplyScale(resource, scale, old);
-  });
-}
+// Admission sees the Scale. Its parent is attempt.plan.object throughout.
+class ScaleOperation final : public WriteOperation {
+ public:
+  explicit ScaleOperation(Change change) : change_(std::move(change)) {}
 
-Result<Change> ScaleChange(Call& call, UpdateInput& input) {
-  KUBE_ASSIGN_OR_RETURN(
-      CommonWriteOptions options,
-      ParseWriteOptions(input.is_patch ? "PatchOptions" : "UpdateOptions", call.info.query));
-  if (!input.is_patch) return PutScale(call, options);
-  KUBE_ASSIGN_OR_RETURN(PatchType type, FindPatchType(call.request.headers.Get("content-type")));
-  input.is_apply = type == PatchType::kApply;
-  return input.is_apply ? AppliedScale(call, input.context, options)
-                        : PatchedScale(call, type, options);
-}
+  Result<Done> Begin(WriteAttempt& attempt) override {
+    const RequestInfo& info = attempt.context.info;
+    KUBE_RETURN_IF_ERROR(RequireStored(attempt));
+    const Json& stored = attempt.stored->object;
+    old_scale_ = ScaleOf(*info.resource, stored);
+    attempt.operation = Operation::kUpdate;
+    attempt.old = &old_scale_;
+    if (change_.kind == UpdateKind::kApply) {
+      KUBE_ASSIGN_OR_RETURN(attempt.plan.object, ApplyTo(change_.applied, attempt.context, stored));
+      attempt.object = ScaleOf(*info.resource, attempt.plan.object);
+    } else {
+      attempt.plan.object = stored;
+      KUBE_ASSIGN_OR_RETURN(attempt.object, change_.Of(info, old_scale_, attempt.warnings));
+    }
+    return Done{};
+  }
 
-Result<Done> StartScale(const CallPtr& call) {
-  UpdateInput input;
-  input.context = ContextOf(*call, kv::LeaseId());
-  input.name = call->info.name;
-  input.is_patch = call->info.verb == Verb::kPatch;
-  KUBE_ASSIGN_OR_RETURN(input.change, ScaleChange(*call, input));
-  const bool dry_run = call->info.query.Has("dryRun");  // checked by now
-  RunCallWrite(
-      call, {dry_run},
-      [input = std::move(input)](const kv::ReadView& view) { return PlanUpdate(input, view); },
-      [call](Result<WritePlan> outcome) {
-        if (!outcome.ok()) return call->reply.SendError(outcome.error());
-        call->reply.Send(200, ScaleOf(call->resource(), outcome->object));
-      });
-  return Done{};
-}
+  Result<Done> Validate(WriteAttempt& attempt) override {
+    const RequestInfo& info = attempt.context.info;
+    Json& parent = attempt.plan.object;
+    KUBE_RETURN_IF_ERROR(CheckPlace(info, attempt.object));
+    KUBE_ASSIGN_OR_RETURN(parent, ApplyScale(*info.resource, attempt.object, std::move(parent)));
+    // The resourceVersion of a Scale is optional even where its parent's is not.
+    const bool unconditional = StringAt(parent, {"metadata", "resourceVersion"}).empty();
+    if (unconditional) SetResourceVersion(parent, attempt.stored->mod_revision);
+    KUBE_RETURN_IF_ERROR(PrepareUpdate(attempt, parent, change_.kind));
+    attempt.object = ScaleOf(*info.resource, parent);
+    return Done{};
+  }
+
+  Result<Done> Plan(WriteAttempt& /*attempt*/) override { return Done{}; }
+
+  void Respond(const CallPtr& call, WritePlan plan) override {
+    call->reply.Send(200, ScaleOf(call->resource(), plan.object));
+  }
+
+ private:
+  const Change change_;
+  Json old_scale_;
+};
 
 }  // namespace
 
@@ -168,9 +139,10 @@ void HandleScaleGet(CallPtr call) {
   });
 }
 
-void HandleScaleWrite(CallPtr call) {
-  if (Result<Done> started = StartScale(call); !started.ok())
-    call->reply.SendError(started.error());
+Result<OperationPtr> MakeScale(Call& call) {
+  KUBE_ASSIGN_OR_RETURN(Change change, Change::Decode(call));
+  if (change.kind == UpdateKind::kApply) RetargetToParent(call.resource(), change.applied);
+  return OperationPtr(std::make_unique<ScaleOperation>(std::move(change)));
 }
 
 }  // namespace pintle::server::kube

@@ -3,16 +3,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/kube/admission/node_restriction.h"
 #include "server/kube/authentication/service_account_tokens.h"
-#include "server/kube/handlers/call.h"
-#include "server/kube/handlers/reviews.h"
-#include "server/kube/handlers/with_lease.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/scalars.h"
-#include "server/kube/request/write_options.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/subresources/posted_operation.h"
+#include "server/kube/subresources/subresources.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -79,7 +76,6 @@ Result<Json> BoundClaims(const Call& call, const Json& reference, const kv::Read
 
 Result<Json> Issue(const Call& call, Json request, const kv::ReadView& view) {
   const Json& spec = At(request, {"spec"});
-  KUBE_RETURN_IF_ERROR(CheckNodeToken(ContextOf(call, kv::LeaseId()), call.info.name, spec, view));
   ServiceAccountTokens& tokens = *call.face.tokens;
   const std::shared_ptr<const TokenKeySet> keys = tokens.keys().Current(call.now());
   if (keys->signing == nullptr) return NotIssued();
@@ -105,42 +101,57 @@ Result<Json> Issue(const Call& call, Json request, const kv::ReadView& view) {
   return request;
 }
 
-void Answer(const CallPtr& call, Json request) {
-  WithView(call, /*newest_local=*/false,
-           [call, request = std::move(request)](const absl::StatusOr<ViewPtr>& view) mutable {
-             if (!view.ok()) return call->reply.SendError(FromMember(view.status(), false));
-             Result<Json> answer = Issue(*call, std::move(request), **view);
-             if (!answer.ok()) return call->reply.SendError(answer.error());
-             call->reply.Send(201, *answer);
-           });
+// The member's view is at least as new as the linearizable one that admitted the request.
+void SendToken(const Call& call, Json request) {
+  const Result<Json> response = Issue(call, std::move(request), *call.face.member.view());
+  if (!response.ok()) return call.reply.SendError(response.error());
+  call.reply.Send(201, *response);
 }
+
+// If another request renews the keys first, the guard breaks and its key is used.
+void RenewKeysAndSendToken(const CallPtr& call, Json request) {
+  Result<WritePlan> renewal =
+      call->face.tokens->keys().PlanRenewal(*call->face.member.view(), call->now());
+  if (!renewal.ok()) return call->reply.SendError(renewal.error());
+  if (renewal->txn.empty()) return SendToken(*call, std::move(request));
+  ProposePlan(call->face.member, call->reply.exchange, *std::move(renewal),
+              [call, request = std::move(request)](
+                  const Result<std::optional<WritePlan>>& outcome) mutable {
+                if (!outcome.ok()) return call->reply.SendError(outcome.error());
+                SendToken(*call, std::move(request));
+              });
+}
+
+class TokenOperation final : public PostedOperation {
+ public:
+  using PostedOperation::PostedOperation;
+
+  Result<Done> Validate(WriteAttempt& attempt) override {
+    const RequestInfo& info = attempt.context.info;
+    if (const std::string name = Name(attempt.object); !name.empty() && name != info.name)
+      return BadRequest("the name of the token request is not that of the URL");
+    KUBE_RETURN_IF_ERROR(RequireStored(attempt));
+    const FieldErrors errors = WrongLifetime(At(attempt.object, {"spec"}));
+    if (!errors.empty())
+      return InvalidKind("authentication.k8s.io", "TokenRequest", info.name, errors);
+    return Done{};
+  }
+
+  Result<Done> Plan(WriteAttempt& attempt) override {
+    attempt.plan.object = std::move(attempt.object);
+    return Done{};
+  }
+
+  void Respond(const CallPtr& call, WritePlan plan) override {
+    if (call->face.tokens == nullptr) return call->reply.SendError(NotIssued());
+    if (call->face.tokens->keys().WantsRenewal(call->now()))
+      return RenewKeysAndSendToken(call, std::move(plan.object));
+    SendToken(*call, std::move(plan.object));
+  }
+};
 
 }  // namespace
 
-void HandleTokenRequest(CallPtr call) {
-  Result<Json> request = ReadReview(*call, "authentication.k8s.io", "TokenRequest");
-  if (!request.ok()) return call->reply.SendError(request.error());
-  const Json& metadata = At(*request, {"metadata"});
-  for (const auto& [field, wanted] :
-       {std::pair("name", &call->info.name), std::pair("namespace", &call->info.name_space)}) {
-    const std::string given = StringAt(metadata, {field});
-    if (!given.empty() && given != *wanted)
-      return call->reply.SendError(
-          BadRequest(StrCat("the ", field, " of the token request is not that of the URL")));
-  }
-  if (const FieldErrors errors = WrongLifetime(At(*request, {"spec"})); !errors.empty())
-    return call->reply.SendError(
-        InvalidKind("authentication.k8s.io", "TokenRequest", call->info.name, errors));
-  if (call->face.tokens == nullptr) return call->reply.SendError(NotIssued());
-  TokenKeys& keys = call->face.tokens->keys();
-  if (!keys.WantsRenewal(call->now())) return Answer(call, *std::move(request));
-  RunWrite(
-      call->face.member, call->reply.exchange, {},
-      [&keys, now = call->now()](const kv::ReadView& view) { return keys.PlanRenewal(view, now); },
-      [call, request = *std::move(request)](Result<WritePlan> outcome) mutable {
-        if (!outcome.ok()) return call->reply.SendError(outcome.error());
-        Answer(call, std::move(request));
-      });
-}
+Result<OperationPtr> MakeTokenRequest(Call& call) { return MakePosted<TokenOperation>(call); }
 
 }  // namespace pintle::server::kube

@@ -9,12 +9,6 @@ using ::testing::HasSubstr;
 
 constexpr char kGroup[] = "/apis/admissionregistration.k8s.io/v1/";
 
-class Lines final : public AuditSink {
- public:
-  void Write(const std::string& line) override { all.push_back(line); }
-  std::vector<std::string> all;
-};
-
 class PoliciesTest : public FaceTest {
  protected:
   void SetUp() override {

@@ -97,6 +97,16 @@ TEST_F(SecurityTest, BaselineForbidsTheKnownWaysOut) {
   for (const auto& test : kCases) EXPECT_EQ(Refusal(test.pod), start + test.why);
 }
 
+TEST_F(SecurityTest, ProbesMayNameNoHostSince134) {
+  const Json pod =
+      With(nullptr, {{"livenessProbe", {{"httpGet", {{"port", 80}, {"host", "example.com"}}}}}});
+  Secure({{"enforce", "baseline"}});
+  EXPECT_THAT(Refusal(pod),
+              HasSubstr(R"(container "c" uses probe or lifecycle host "example.com")"));
+  Patch(200, std::string(kNamespaces) + "/x", "merge", Labelled({{"enforce-version", "v1.33"}}));
+  Must(201, "POST", kThere, pod);
+}
+
 TEST_F(SecurityTest, WarningsAreForPodsAndTemplates) {
   Secure({{"enforce", "baseline"}, {"warn", "restricted"}});
   const auto pod = Do("POST", kThere, Pod("p"));

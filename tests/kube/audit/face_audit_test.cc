@@ -7,12 +7,6 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-class Lines final : public AuditSink {
- public:
-  void Write(const std::string& line) override { all.push_back(line); }
-  std::vector<std::string> all;
-};
-
 class AuditTest : public FaceTest {
  protected:
   void SetUp() override {
@@ -32,6 +26,15 @@ class AuditTest : public FaceTest {
   const HeaderList jane_ = {{"authorization", "Bearer t0ken"}, {"user-agent", "kubectl/1"}};
 };
 
+TEST_F(AuditTest, ALineIsBoundedWhateverTheClientSends) {
+  HeaderList headers = jane_;
+  headers.emplace_back("impersonate-user", "ann");
+  for (int i = 0; i < 100; ++i) headers.emplace_back("impersonate-group", std::string(5000, 'g'));
+  Must(422, "POST", kMaps, ConfigMap(std::string(1'000'000, 'n')), headers);
+  EXPECT_LT(lines_->all.back().size(), 10'000U);
+  EXPECT_EQ(Last()["impersonatedUser"]["username"], "ann");
+}
+
 TEST_F(AuditTest, ChangesAreWritten) {
   Must(201, "POST", std::string(kDefault) + "secrets",
        {{"metadata", {{"name", "s"}}}, {"stringData", {{"a", "pa55word"}}}}, jane_);
@@ -42,8 +45,10 @@ TEST_F(AuditTest, ChangesAreWritten) {
   EXPECT_EQ(line["user"]["username"], "jane");
   EXPECT_EQ(line["userAgent"], "kubectl/1");
   EXPECT_EQ(line["responseStatus"]["code"], 201);
-  EXPECT_EQ(line["objectRef"],
-            Json({{"resource", "secrets"}, {"namespace", "default"}, {"apiVersion", "v1"}}));
+  EXPECT_EQ(line["objectRef"], Json({{"resource", "secrets"},
+                                     {"namespace", "default"},
+                                     {"name", "s"},
+                                     {"apiVersion", "v1"}}));
   EXPECT_EQ(line["requestReceivedTimestamp"], "2023-11-14T22:13:20.000000Z");
 
   HeaderList as_ann = jane_;

@@ -231,6 +231,12 @@ TEST_F(AuthenticationTest, AsksAsSomebodyElse) {
   EXPECT_EQ(
       account["status"]["userInfo"]["groups"],
       Json::array({"system:serviceaccounts", "system:serviceaccounts:ns", "system:authenticated"}));
+  for (const std::string malformed : {"ns:", ":bob", "Ns:bob", "ns:bob:x"}) {
+    const Json user = Must(201, "POST", kWhoAmI, Json::object(),
+                           {{"impersonate-user", "system:serviceaccount:" + malformed}});
+    EXPECT_EQ(user["status"]["userInfo"]["groups"], Json::array({"system:authenticated"}))
+        << malformed;
+  }
 }
 
 class OidcTest : public ::testing::Test {

@@ -94,6 +94,22 @@ TEST(PolicyRule, SomeLackWhatOthersGive) {
   EXPECT_THAT(Missing({kEverything}, {held[0], held[1]}), IsEmpty());
 }
 
+TEST(PolicyRule, LongTextsAreNotCopiedIntoEveryPart) {
+  PolicyRule rule{.groups = {std::string(500'000, 'g')}, .resources = {"pods"}};
+  for (int i = 0; i < 9000; ++i) rule.verbs.push_back(StrCat("v", i));
+  const PolicyRules missing = Missing({}, {rule});
+  EXPECT_THAT(missing, SizeIs(1));
+  EXPECT_LT(Describe(missing).size(), 70'000U);
+}
+
+TEST(PolicyRule, WhatTakesTooLongToCompareCountsAsMissing) {
+  PolicyRule rule{.verbs = {"get"}, .groups = {""}, .resources = {"pods"}};
+  for (int i = 0; i < 9000; ++i) rule.names.push_back(StrCat("n", i));
+  EXPECT_THAT(Missing({rule}, {rule}), IsEmpty());
+  for (int i = 0; i < 1000; ++i) rule.names.push_back(StrCat("m", i));
+  EXPECT_THAT(Missing({rule}, {rule}), SizeIs(1));
+}
+
 TEST(PolicyRule, ARuleOfTooManyPartsIsHeldAsAWhole) {
   PolicyRule vast{.groups = {""}};
   for (int i = 0; i < 10'000; ++i) {

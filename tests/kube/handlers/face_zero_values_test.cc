@@ -39,6 +39,18 @@ TEST_F(ZeroValuesTest, ZerosThatWereMeantSurviveProtobuf) {
       0);
 }
 
+TEST_F(ZeroValuesTest, AZeroThatWasAbsentIsAChange) {
+  Must(201, "POST", kDeployments, Deployment("d"));
+  int generation = 1;
+  for (const char* change : {R"({"spec":{"securityContext":{"runAsUser":0}}})",
+                             R"({"spec":{"automountServiceAccountToken":false}})",
+                             R"({"metadata":{"labels":{"empty":""}}})"}) {
+    const Json patched = Patch(200, std::string(kDeployments) + "/d", "merge",
+                               {{"spec", {{"template", Json::parse(change)}}}});
+    EXPECT_EQ(patched["metadata"]["generation"], ++generation) << change;
+  }
+}
+
 TEST_F(ZeroValuesTest, EmptyTextsGetTheDefault) {
   Json pod = Pod("p");
   pod["spec"]["dnsPolicy"] = "";

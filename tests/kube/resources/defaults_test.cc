@@ -179,7 +179,7 @@ TEST(Defaults, OfOtherKinds) {
        R"({"data":{"a":"Yw==","b":"Yg=="},"type":"Opaque"})"},
       {"Namespace", R"({"metadata":{"name":"n"}})",
        R"({"metadata":{"name":"n","labels":{"kubernetes.io/metadata.name":"n"}},"spec":{},
-           "status":{}})"},
+           "status":{"phase":"Active"}})"},
       {"Endpoints", R"({"subsets":[{"addresses":[{"ip":"1.2.3.4"}],"ports":[{"port":80}]}]})",
        R"({"subsets":[{"addresses":[{"ip":"1.2.3.4"}],"ports":[{"port":80,"protocol":"TCP"}]}]})"},
       {"EndpointSlice",

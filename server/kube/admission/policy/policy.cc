@@ -14,6 +14,7 @@ AdmissionPolicy AdmissionPolicy::Of(const Json& object) {
   policy.name = StringAt(object, {"metadata", "name"});
   policy.matcher = WriteMatcher::OfMatchResources(At(spec, {"matchConstraints"}));
   policy.is_required = StringAt(spec, {"failurePolicy"}) != "Ignore";
+  policy.reinvokes = StringAt(spec, {"reinvocationPolicy"}) == "IfNeeded";
   policy.param_version = StringAt(spec, {"paramKind", "apiVersion"});
   policy.param_kind = StringAt(spec, {"paramKind", "kind"});
   const std::vector<std::string> known = VariablesOfPolicy(spec);

@@ -36,6 +36,7 @@ struct AdmissionPolicy {
   std::string name;
   WriteMatcher matcher;
   bool is_required = true;                // failurePolicy: Fail
+  bool reinvokes = false;                 // reinvocationPolicy: IfNeeded
   std::string param_version, param_kind;  // "v1", "ConfigMap"; empty: it has none
   std::vector<Expression> conditions;
   CelExpression::Named variables;

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/bounded_json.h"
 #include "base/status_macros.h"
-#include "server/kube/admission/policy/policy_set.h"
 #include "server/kube/admission/webhook/admission_review.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/patch.h"
@@ -19,7 +19,7 @@
 namespace pintle::server::kube {
 namespace {
 
-constexpr int64_t kPolicyBudget = 1'000'000;  // steps, for all policies of a write
+constexpr int64_t kPolicyBudget = 1'000'000;  // steps, for each binding, over all its parameters
 constexpr size_t kMostNoteBytes = 10 << 10;
 
 using Expression = AdmissionPolicy::Expression;
@@ -32,76 +32,55 @@ std::string OnOneLine(std::string_view text) {
 
 class PolicyReview {
  public:
-  PolicyReview(const PlanContext& context, const kv::ReadView& view, const Json* object,
-               const Json* old)
-      : context_(context), view_(view) {
-    write_.resource = context.resource;
-    write_.subresource = context.subresource;
-    write_.name_space = context.name_space;
-    if (object != nullptr) write_.object = *object;
-    if (old != nullptr) write_.old_object = *old;
-    write_.name = Name(object != nullptr ? *object : *old);
-  }
+  explicit PolicyReview(AdmissionRequest& request) : request_(request), context_(request.context) {}
 
-  Result<Done> Check(const PolicySet::List& policies, std::vector<std::string>& warnings) {
-    return ForEachWanted(policies, [&](const BoundPolicy& bound) -> Result<Done> {
+  Result<Done> Check(const BoundPolicy& bound) {
+    return ForEachParam(bound, [&]() -> Result<Done> {
       for (const AdmissionPolicy::Check& check : bound.policy->checks)
-        KUBE_RETURN_IF_ERROR(Apply(bound, check, warnings));
+        KUBE_RETURN_IF_ERROR(Apply(bound, check, request_.warnings));
       return TakeNotes(bound);
     });
   }
 
-  // The object as the policies leave it.
-  Result<Json> Change(const PolicySet::List& policies) {
-    const auto change_by = [this](const BoundPolicy& bound) -> Result<Done> {
+  Result<Done> Change(const BoundPolicy& bound) {
+    if (!request_.reinvocation.ShouldInvoke(bound.binding.get())) return Done{};
+    return ForEachParam(bound, [&]() -> Result<Done> {
       for (const AdmissionPolicy::Change& change : bound.policy->changes) {
-        Result<Json> changed = Made(*bound.policy, change);
-        if (changed.ok()) {
-          write_.object = *std::move(changed);
-        } else {
-          KUBE_RETURN_IF_ERROR(Fail(bound, changed.error().message));
-        }
+        Result<Done> changed = Mutate(*bound.policy, change);
+        if (request_.conversions.has_pending()) return changed;
+        if (!changed.ok()) KUBE_RETURN_IF_ERROR(Fail(bound, changed.error().message));
       }
+      if (bound.policy->reinvokes) request_.reinvocation.NoteInvoked(bound.binding.get());
       return Done{};
-    };
-    KUBE_RETURN_IF_ERROR(ForEachWanted(policies, change_by));
-    return std::move(write_.object);
+    });
   }
 
  private:
-  // Those that are for this write, with each of their parameters.
+  // If the policy is for this write: with each of its parameters that meets the conditions.
   template <typename Act>
-  Result<Done> ForEachWanted(const PolicySet::List& policies, Act act) {
-    for (const BoundPolicy& bound : policies) {
-      KUBE_ASSIGN_OR_RETURN(const std::vector<Json> params, Begin(bound));
-      for (const Json& each : params) {
-        params_ = &each;
-        KUBE_ASSIGN_OR_RETURN(const bool wanted, MeetsConditions(bound));
-        if (wanted) KUBE_RETURN_IF_ERROR(act(bound));
-      }
+  Result<Done> ForEachParam(const BoundPolicy& bound, Act act) {
+    KUBE_ASSIGN_OR_RETURN(const auto matched, bound.policy->matcher.Match(request_));
+    if (!matched) return Done{};
+    KUBE_ASSIGN_OR_RETURN(const auto bound_here, bound.binding->matcher.Match(request_));
+    if (!bound_here) return Done{};
+    KUBE_RETURN_IF_ERROR(ShowVersion(*matched));
+    KUBE_RETURN_IF_ERROR(DecodeNamespace(request_));
+    KUBE_ASSIGN_OR_RETURN(const std::vector<Json> params, FindParams(bound));
+    budget_ = kPolicyBudget;
+    for (const Json& each : params) {
+      params_ = &each;
+      KUBE_ASSIGN_OR_RETURN(const bool wanted, MeetsConditions(bound));
+      if (wanted) KUBE_RETURN_IF_ERROR(act());
     }
     return Done{};
   }
 
-  // The parameters to evaluate it with, one after the other; none: it is not for this write.
-  Result<std::vector<Json>> Begin(const BoundPolicy& bound) {
-    const AdmissionPolicy& policy = *bound.policy;
-    if (!policy.matcher.MayWant(*write_.resource, write_.subresource)) return std::vector<Json>();
-    KUBE_RETURN_IF_ERROR(LookAtNamespace());
-    const Json& labels = At(name_space_, {"metadata", "labels"});
-    if (!policy.matcher.Wants(write_, labels) || !bound.binding->matcher.Wants(write_, labels))
-      return std::vector<Json>();
-    if (request_.is_null()) request_ = RequestOf(write_, *context_.user, context_.dry_run);
-    if (policy.param_kind.empty()) return std::vector<Json>(1);
-    return FindParams(bound);
-  }
-
-  Result<Done> LookAtNamespace() {
-    if (write_.name_space.empty() || !name_space_.is_null()) return Done{};
-    KUBE_ASSIGN_OR_RETURN(
-        std::optional<Stored> found,
-        ReadObject(view_, *FindResource("", "v1", "namespaces"), {"", write_.name_space}));
-    if (found) name_space_ = std::move(found->object);
+  // Consecutive policies mostly match the same version, and share its copy.
+  Result<Done> ShowVersion(const MatchedVersion& matched) {
+    if (matched.row == matched_.row && matched.version == matched_.version) return Done{};
+    KUBE_ASSIGN_OR_RETURN(objects_, ObjectsIn(request_, matched));
+    matched_ = matched;
+    attributes_ = RequestOf(request_, matched);
     return Done{};
   }
 
@@ -115,6 +94,7 @@ class PolicyReview {
   }
 
   Result<std::vector<Json>> FindParams(const BoundPolicy& bound) {
+    if (bound.policy->param_kind.empty()) return std::vector<Json>(1);
     const Json& wanted = bound.binding->params;
     const std::string name = StringAt(wanted, {"name"});
     const Resource* kind = KindOfParams(*bound.policy);
@@ -125,20 +105,22 @@ class PolicyReview {
       return std::vector<Json>();
     }
     std::string name_space = StringAt(wanted, {"namespace"});
-    if (name_space.empty() && kind->namespaced) name_space = write_.name_space;
+    if (name_space.empty() && kind->namespaced) name_space = context_.info.name_space;
     std::vector<Json> params;
     if (!name.empty()) {
       KUBE_ASSIGN_OR_RETURN(std::optional<Stored> found,
-                            ReadObject(view_, *kind, {name_space, name}));
+                            ReadObject(request_.view, *kind, {name_space, name}));
       if (found) params.push_back(std::move(found->object));
     } else if (!wanted.is_null()) {
       KUBE_ASSIGN_OR_RETURN(std::vector<Stored> all,
-                            ReadRange(view_, *kind, CollectionRange(*kind, name_space)));
+                            ReadRange(request_.view, *kind, CollectionRange(*kind, name_space)));
       for (Stored& each : all) {
         if (SelectorMatches(At(wanted, {"selector"}), At(each.object, {"metadata", "labels"})))
           params.push_back(std::move(each.object));
       }
     }
+    for (Json& each : params)
+      KUBE_RETURN_IF_ERROR(request_.conversions.Convert(*kind, each, kind->group_version()));
     if (params.empty() && StringAt(wanted, {"parameterNotFoundAction"}) != "Allow")
       KUBE_RETURN_IF_ERROR(Misconfigured(
           bound, "no params found for policy binding with `Deny` parameterNotFoundAction"));
@@ -148,10 +130,10 @@ class PolicyReview {
   absl::StatusOr<Json> Evaluate(const AdmissionPolicy& policy, const Expression& expression) {
     if (expression.code == nullptr)
       return absl::InvalidArgumentError("the expression cannot be compiled");
-    return expression.code->EvaluateWith({{"object", &write_.object},
-                                          {"oldObject", &write_.old_object},
-                                          {"request", &request_},
-                                          {"namespaceObject", &name_space_},
+    return expression.code->EvaluateWith({{"object", &objects_.object},
+                                          {"oldObject", &objects_.old},
+                                          {"request", &attributes_},
+                                          {"namespaceObject", &request_.namespace_object},
                                           {"params", params_}},
                                          budget_, &policy.variables);
   }
@@ -206,7 +188,7 @@ class PolicyReview {
     const std::string message =
         StrCat(validates ? "Validating" : "Mutating", "AdmissionPolicy '", bound.policy->name,
                "' with binding '", bound.binding->name, "' denied request: ", why);
-    StatusError error = Forbidden(*context_.resource, write_.name, message);
+    StatusError error = Forbidden(*context_.info.resource, request_.name(), message);
     error.reason = reason.empty() ? "Invalid" : reason;
     error.code = error.reason == "Forbidden"               ? 403
                  : error.reason == "RequestEntityTooLarge" ? 413
@@ -228,7 +210,7 @@ class PolicyReview {
     if (context_.audit_notes == nullptr) return;
     std::string& note =
         (*context_.audit_notes)["validation.policy.admission.k8s.io/validation_failure"];
-    Json all = note.empty() ? Json::array() : Json::parse(note, nullptr, false);
+    Json all = note.empty() ? Json::array() : base::ParseJson(note);
     const auto index = &check - bound.policy->checks.data();
     all.push_back({{"message", why},
                    {"policy", bound.policy->name},
@@ -251,61 +233,58 @@ class PolicyReview {
     return Done{};
   }
 
-  Result<Json> Made(const AdmissionPolicy& policy, const AdmissionPolicy::Change& change) {
+  Result<Done> Mutate(const AdmissionPolicy& policy, const AdmissionPolicy::Change& change) {
     const absl::StatusOr<Json> value = Evaluate(policy, change.expression);
     if (!value.ok()) return BadRequest(FailedText(change.expression, value.status()));
-    Json object = write_.object;
+    Json object = objects_.object;
     if (change.is_patch) {
       KUBE_ASSIGN_OR_RETURN(object, ApplyPatch(PatchType::kJson, object, *value, nullptr));
     } else {
       if (!value->is_object()) return BadRequest("the expression made no Object");
-      ownership::Merge(object, *value, context_.definition);
+      ownership::Merge(object, *value, TypeIn(context_.info, matched_).definition);
     }
-    return DecodeChanged(*context_.resource, std::move(object));
+    if (object == objects_.object) return Done{};
+    KUBE_RETURN_IF_ERROR(AcceptMutation(request_, matched_, std::move(object)));
+    KUBE_ASSIGN_OR_RETURN(objects_, ObjectsIn(request_, matched_));
+    return Done{};
   }
 
+  AdmissionRequest& request_;
   const PlanContext& context_;
-  const kv::ReadView& view_;
-  HookedWrite write_;
-  Json name_space_;               // null: none, or not read yet
-  Json request_;                  // null: not asked for yet
+  MatchedVersion matched_;  // of the next two
+  VersionedObjects objects_;
+  Json attributes_;               // the variable `request`
   const Json* params_ = nullptr;  // the present ones
-  int64_t budget_ = kPolicyBudget;
+  int64_t budget_ = 0;
 };
-
-// Nobody can lock the cluster by a policy that refuses its own removal.
-bool IsReviewed(const PlanContext& context) {
-  return context.policies != nullptr && context.user != nullptr &&
-         context.resource->group != "admissionregistration.k8s.io";
-}
-
-bool MayConcern(const PolicySet::List& policies, const PlanContext& context) {
-  return std::any_of(policies.begin(), policies.end(), [&](const BoundPolicy& bound) {
-    return bound.policy->matcher.MayWant(*context.resource, context.subresource);
-  });
-}
 
 }  // namespace
 
-bool PoliciesMayConcern(const PlanContext& context) {
-  return IsReviewed(context) && MayConcern(*context.policies->validating(), context);
+Result<Done> RunMutatingPolicies(const PolicySet::List& policies, AdmissionRequest& request) {
+  if (request.object.is_null()) return Done{};
+  Json object = request.object;
+  Reinvocation reinvocation = request.reinvocation;
+  PolicyReview review(request);
+  for (const BoundPolicy& bound : policies) {
+    Result<Done> changed = review.Change(bound);
+    if (changed.ok()) continue;
+    request.object = std::move(object);
+    request.reinvocation = std::move(reinvocation);
+    return changed;
+  }
+  return Done{};
 }
 
-Result<Done> CheckByPolicies(const PlanContext& context, const kv::ReadView& view,
-                             const Json* object, const Json* old,
-                             std::vector<std::string>& warnings) {
-  if (!IsReviewed(context)) return Done{};
-  const PolicySet::ListPtr policies = context.policies->validating();
-  if (!MayConcern(*policies, context)) return Done{};
-  return PolicyReview(context, view, object, old).Check(*policies, warnings);
-}
-
-Result<Done> ChangeByPolicies(const PlanContext& context, const kv::ReadView& view, Json& object,
-                              const Json* old) {
-  if (!IsReviewed(context)) return Done{};
-  const PolicySet::ListPtr policies = context.policies->mutating();
-  if (!MayConcern(*policies, context)) return Done{};
-  KUBE_ASSIGN_OR_RETURN(object, PolicyReview(context, view, &object, old).Change(*policies));
+Result<Done> RunValidatingPolicies(const PolicySet::List& policies, AdmissionRequest& request) {
+  AuditNotes* const notes = request.context.audit_notes;
+  AuditNotes notes_before = notes == nullptr ? AuditNotes() : *notes;
+  PolicyReview review(request);
+  for (const BoundPolicy& bound : policies) {
+    Result<Done> checked = review.Check(bound);
+    if (checked.ok()) continue;
+    if (notes != nullptr && request.conversions.has_pending()) *notes = std::move(notes_before);
+    return checked;
+  }
   return Done{};
 }
 

@@ -1,25 +1,14 @@
-// What admission policies say to a write: steps of a plan (plans.h), in the words of
-// kube-apiserver. An expression that fails counts as the policy's failurePolicy says. Pure; any
-// thread.
+// What admission policies say to a write, in the words of kube-apiserver. An expression that fails
+// counts as the policy's failurePolicy says. While a conversion is pending, both functions fail
+// and can be run again. Pure; any thread.
 #pragma once
 
-#include <string>
-#include <vector>
-
-#include "kv/read_view.h"
-#include "server/kube/registry/plans.h"
+#include "server/kube/admission/admission_request.h"
+#include "server/kube/admission/policy/policy_set.h"
 
 namespace pintle::server::kube {
 
-// False: no policy is for writes of this kind.
-bool PoliciesMayConcern(const PlanContext& context);
-
-// `object`: null: a delete. `old`: null: a create.
-Result<Done> CheckByPolicies(const PlanContext& context, const kv::ReadView& view,
-                             const Json* object, const Json* old,
-                             std::vector<std::string>& warnings);
-
-Result<Done> ChangeByPolicies(const PlanContext& context, const kv::ReadView& view, Json& object,
-                              const Json* old);
+Result<Done> RunMutatingPolicies(const PolicySet::List& policies, AdmissionRequest& request);
+Result<Done> RunValidatingPolicies(const PolicySet::List& policies, AdmissionRequest& request);
 
 }  // namespace pintle::server::kube

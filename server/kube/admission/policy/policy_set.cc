@@ -1,13 +1,12 @@
 #include "server/kube/admission/policy/policy_set.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
 namespace pintle::server::kube {
 
 namespace {
-
-constexpr char kPolicyGroup[] = "admissionregistration.k8s.io";
 
 template <typename Made>
 std::shared_ptr<const Made> Share(const Json& object) {
@@ -18,14 +17,13 @@ std::shared_ptr<const Made> Share(const Json& object) {
 
 PolicySet::OneSort::OneSort(replica::LocalMember& member, const char* policies,
                             const char* bindings)
-    : policies_(member, kPolicyGroup, policies, Share<AdmissionPolicy>),
-      bindings_(member, kPolicyGroup, bindings, Share<PolicyBinding>) {}
+    : policies_(member, kAdmissionGroup, policies, Share<AdmissionPolicy>),
+      bindings_(member, kAdmissionGroup, bindings, Share<PolicyBinding>) {}
 
-PolicySet::ListPtr PolicySet::OneSort::Current() {
-  const std::lock_guard lock(mutex_);
+void PolicySet::OneSort::CatchUp() {
   const bool policies_changed = policies_.CatchUp();
   const bool bindings_changed = bindings_.CatchUp();
-  if (!policies_changed && !bindings_changed) return bound_;
+  if (!policies_changed && !bindings_changed) return;
   std::map<std::string_view, std::shared_ptr<const AdmissionPolicy>> by_name;
   for (const auto& each : policies_.all()) by_name[each.second->name] = each.second;
   List bound;
@@ -34,7 +32,27 @@ PolicySet::ListPtr PolicySet::OneSort::Current() {
     if (found != by_name.end()) bound.push_back({found->second, each.second});
   }
   bound_ = std::make_shared<const List>(std::move(bound));
-  return bound_;
+}
+
+Result<PolicySet::ListPtr> PolicySet::OneSort::For(const RequestInfo& info) {
+  // Nobody can lock the cluster by a policy that refuses its own removal.
+  const bool configures_admission = info.resource->group == kAdmissionGroup;
+  if (configures_admission && !info.resource->kind.ends_with("WebhookConfiguration"))
+    return ListPtr();
+  ListPtr bound;
+  {
+    const std::lock_guard lock(mutex_);
+    CatchUp();
+    if (!configures_admission) {
+      KUBE_RETURN_IF_ERROR(policies_.CheckComplete());
+      KUBE_RETURN_IF_ERROR(bindings_.CheckComplete());
+    }
+    bound = bound_;
+  }
+  const auto may_match = [&](const BoundPolicy& each) {
+    return each.policy->matcher.MayMatch(info);
+  };
+  return std::ranges::any_of(*bound, may_match) ? std::move(bound) : nullptr;
 }
 
 PolicySet::PolicySet(replica::LocalMember& member)

@@ -27,16 +27,19 @@ class PolicySet {
   // `member` outlives this.
   explicit PolicySet(replica::LocalMember& member);
 
-  ListPtr validating() { return validating_.Current(); }
-  ListPtr mutating() { return mutating_.Current(); }
+  // Null: none can match the request. An error: a policy or binding that might is unreadable.
+  Result<ListPtr> Validating(const RequestInfo& info) { return validating_.For(info); }
+  Result<ListPtr> Mutating(const RequestInfo& info) { return mutating_.For(info); }
 
  private:
   class OneSort {
    public:
     OneSort(replica::LocalMember& member, const char* policies, const char* bindings);
-    ListPtr Current();
+    Result<ListPtr> For(const RequestInfo& info);
 
    private:
+    void CatchUp();
+
     std::mutex mutex_;  // guards the rest
     KeptObjects<std::shared_ptr<const AdmissionPolicy>> policies_;
     KeptObjects<std::shared_ptr<const PolicyBinding>> bindings_;

@@ -11,16 +11,23 @@
 namespace pintle::server::kube {
 namespace {
 
-const char* OptionsOf(Operation operation) {
-  switch (operation) {
-    case Operation::kCreate:
-      return "CreateOptions";
-    case Operation::kUpdate:
-      return "UpdateOptions";
-    case Operation::kDelete:
-      return "DeleteOptions";
-  }
-  return "";
+// A patch has those of the create or update that it turns out to be.
+Json OptionsOf(const AdmissionRequest& request) {
+  if (request.operation == Operation::kConnect) return nullptr;
+  Json options = request.context.info.options.sent;
+  options["apiVersion"] = "meta.k8s.io/v1";
+  options["kind"] = request.is_create()                       ? "CreateOptions"
+                    : request.operation == Operation::kUpdate ? "UpdateOptions"
+                                                              : "DeleteOptions";
+  return options;
+}
+
+Json GroupVersionKind(const ExpectedType& type) {
+  return {{"group", type.group}, {"version", type.version}, {"kind", type.kind}};
+}
+
+Json GroupVersionResource(const Resource& row, const std::string& version) {
+  return {{"group", row.group}, {"version", version}, {"resource", row.plural}};
 }
 
 StatusError DeniedBy(const Webhook& hook, const Json& status) {
@@ -38,36 +45,30 @@ StatusError DeniedBy(const Webhook& hook, const Json& status) {
 
 }  // namespace
 
-Json RequestOf(const HookedWrite& write, const User& user, bool dry_run) {
-  const Resource& resource = *write.resource;
-  const Subresource* part = resource.FindSubresource(write.subresource);
-  const bool is_other = part != nullptr && !part->kind.empty();  // "Eviction"
-  const Json kind = {{"group", is_other ? part->group : resource.group},
-                     {"version", is_other ? part->version : resource.version},
-                     {"kind", is_other ? part->kind : resource.kind}};
-  const Json plural = {
-      {"group", resource.group}, {"version", resource.version}, {"resource", resource.plural}};
-  Json request = {
-      {"kind", kind},
-      {"resource", plural},
-      {"requestKind", kind},
-      {"requestResource", plural},
-      {"operation", OperationName(write.operation())},
-      {"userInfo", UserInfoOf(user)},
-      {"dryRun", dry_run},
-      {"options", {{"kind", OptionsOf(write.operation())}, {"apiVersion", "meta.k8s.io/v1"}}}};
-  if (!write.name.empty()) request["name"] = write.name;
-  if (!write.name_space.empty()) request["namespace"] = write.name_space;
-  if (!write.subresource.empty())
-    request["subResource"] = request["requestSubResource"] = write.subresource;
-  return request;
+Json RequestOf(const AdmissionRequest& request, const MatchedVersion& matched) {
+  const RequestInfo& info = request.context.info;
+  Json said = {{"kind", GroupVersionKind(TypeIn(info, matched))},
+               {"resource", GroupVersionResource(*matched.row, matched.version)},
+               {"requestKind", GroupVersionKind(BodyTypeOf(info))},
+               {"requestResource", GroupVersionResource(*info.resource, info.resource->version)},
+               {"operation", OperationName(request.operation)},
+               {"userInfo", UserInfoOf(*info.user)},
+               {"dryRun", info.options.dry_run},
+               {"options", OptionsOf(request)}};
+  const std::string name = request.name();
+  const std::string& name_space =
+      info.resource->qualified() == "namespaces" ? name : info.name_space;
+  if (!name.empty()) said["name"] = name;
+  if (!name_space.empty()) said["namespace"] = name_space;
+  if (info.subresource != nullptr)
+    said["subResource"] = said["requestSubResource"] = info.subresource->name;
+  return said;
 }
 
-Json ReviewOf(const HookedWrite& write, const User& user, bool dry_run, const std::string& uid) {
-  Json request = RequestOf(write, user, dry_run);
+Json ReviewOf(Json request, const VersionedObjects& objects, const std::string& uid) {
   request["uid"] = uid;
-  request["object"] = write.object;
-  request["oldObject"] = write.old_object;
+  request["object"] = objects.object;
+  request["oldObject"] = objects.old;
   return {{"kind", "AdmissionReview"},
           {"apiVersion", "admission.k8s.io/v1"},
           {"request", std::move(request)}};

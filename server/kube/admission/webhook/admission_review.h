@@ -13,9 +13,9 @@
 namespace pintle::server::kube {
 
 // What is said of a write beside its objects: user, operation, names.
-Json RequestOf(const HookedWrite& write, const User& user, bool dry_run);
+Json RequestOf(const AdmissionRequest& request, const MatchedVersion& matched);
 // The same as a question, objects included.
-Json ReviewOf(const HookedWrite& write, const User& user, bool dry_run, const std::string& uid);
+Json ReviewOf(Json request, const VersionedObjects& objects, const std::string& uid);
 
 struct Verdict {
   Json patch;  // operations of a JSON patch; null: none

@@ -1,6 +1,5 @@
 #include "server/kube/admission/webhook/webhook.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -20,15 +19,18 @@ Callee Callee::Of(const Json& client) {
   return callee;
 }
 
-bool Webhook::MeetsConditions(const HookedWrite& write, const Json& request) const {
+absl::StatusOr<bool> Webhook::MeetsConditions(const VersionedObjects& objects,
+                                              const Json& request) const {
   constexpr int64_t kSteps = 100'000;
-  return std::all_of(conditions.begin(), conditions.end(), [&](const auto& condition) {
+  absl::StatusOr<bool> outcome = true;
+  for (const auto& condition : conditions) {
     int64_t budget = kSteps;
     const absl::StatusOr<Json> holds = condition->EvaluateWith(
-        {{"object", &write.object}, {"oldObject", &write.old_object}, {"request", &request}},
-        budget);
-    return !holds.ok() || *holds != false;
-  });
+        {{"object", &objects.object}, {"oldObject", &objects.old}, {"request", &request}}, budget);
+    if (holds.ok() && *holds == false) return false;
+    if (!holds.ok()) outcome = holds.status();
+  }
+  return outcome;
 }
 
 std::vector<Webhook> WebhooksOf(const Json& configuration) {

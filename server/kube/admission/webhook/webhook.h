@@ -23,9 +23,9 @@ struct Webhook {
   WriteMatcher matcher;
   std::vector<std::shared_ptr<const CelExpression>> conditions;  // matchConditions
 
-  // Whether its conditions hold. One that cannot be evaluated holds: the webhook will know.
+  // Whether all its conditions hold. One that is false decides, even beside one that fails.
   // `request`: what is said of the write beside its objects (admission_review.h).
-  bool MeetsConditions(const HookedWrite& write, const Json& request) const;
+  absl::StatusOr<bool> MeetsConditions(const VersionedObjects& objects, const Json& request) const;
 };
 
 // Those of one configuration, in its order.

@@ -4,39 +4,32 @@
 #include <utility>
 
 namespace pintle::server::kube {
-namespace {
-
-constexpr char kHookGroup[] = "admissionregistration.k8s.io";
-
-}  // namespace
 
 WebhookSet::OneKind::OneKind(replica::LocalMember& member, const char* plural)
-    : configurations_(member, kHookGroup, plural, WebhooksOf) {}
+    : configurations_(member, kAdmissionGroup, plural, WebhooksOf) {}
 
-WebhookSet::ListPtr WebhookSet::OneKind::Current() {
+Result<WebhookSet::ListPtr> WebhookSet::OneKind::Current() {
   const std::lock_guard lock(mutex_);
-  if (!configurations_.CatchUp()) return all_;
-  List all;
-  for (const auto& configuration : configurations_.all())
-    all.insert(all.end(), configuration.second.begin(), configuration.second.end());
-  all_ = std::make_shared<const List>(std::move(all));
+  if (configurations_.CatchUp()) {
+    List all;
+    for (const auto& configuration : configurations_.all())
+      all.insert(all.end(), configuration.second.begin(), configuration.second.end());
+    all_ = std::make_shared<const List>(std::move(all));
+  }
+  KUBE_RETURN_IF_ERROR(configurations_.CheckComplete());
   return all_;
+}
+
+Result<WebhookSet::ListPtr> WebhookSet::OneKind::For(const RequestInfo& info) {
+  // Nobody can lock the cluster by a webhook that refuses its own removal.
+  if (info.resource->group == kAdmissionGroup) return ListPtr();
+  KUBE_ASSIGN_OR_RETURN(ListPtr hooks, Current());
+  const auto may_match = [&](const Webhook& hook) { return hook.matcher.MayMatch(info); };
+  return std::ranges::any_of(*hooks, may_match) ? std::move(hooks) : nullptr;
 }
 
 WebhookSet::WebhookSet(replica::LocalMember& member)
     : mutating_(member, "mutatingwebhookconfigurations"),
       validating_(member, "validatingwebhookconfigurations") {}
-
-bool WebhookSet::MayWant(const Resource& resource, std::string_view subresource) {
-  // Nobody can lock the cluster by a webhook that refuses its own removal.
-  if (resource.group == kHookGroup) return false;
-  for (const ListPtr& list : {mutating(), validating()}) {
-    if (std::any_of(list->begin(), list->end(), [&](const Webhook& hook) {
-          return hook.matcher.MayWant(resource, subresource);
-        }))
-      return true;
-  }
-  return false;
-}
 
 }  // namespace pintle::server::kube

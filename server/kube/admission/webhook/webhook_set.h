@@ -22,17 +22,19 @@ class WebhookSet {
   // `member` outlives this.
   explicit WebhookSet(replica::LocalMember& member);
 
-  ListPtr mutating() { return mutating_.Current(); }
-  ListPtr validating() { return validating_.Current(); }
-  bool MayWant(const Resource& resource, std::string_view subresource);
+  // Null: none can match the request. An error: a configuration that might match is unreadable.
+  Result<ListPtr> Mutating(const RequestInfo& info) { return mutating_.For(info); }
+  Result<ListPtr> Validating(const RequestInfo& info) { return validating_.For(info); }
 
  private:
   class OneKind {
    public:
     OneKind(replica::LocalMember& member, const char* plural);
-    ListPtr Current();
+    Result<ListPtr> For(const RequestInfo& info);
 
    private:
+    Result<ListPtr> Current();
+
     std::mutex mutex_;  // guards the rest
     KeptObjects<List> configurations_;
     ListPtr all_ = std::make_shared<const List>();

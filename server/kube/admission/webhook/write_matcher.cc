@@ -36,31 +36,52 @@ bool HasName(const Json& rule, const std::string& name) {
   return names.empty() || std::find(names.begin(), names.end(), name) != names.end();
 }
 
-// `operation`: empty: any.
-bool RulesName(const Json& rules, bool any_version, const Resource& resource,
-               std::string_view subresource, std::string_view operation, const std::string* name) {
-  return std::any_of(rules.begin(), rules.end(), [&](const Json& rule) {
-    return (operation.empty() || HasWordOrStar(At(rule, {"operations"}), operation)) &&
-           HasWordOrStar(At(rule, {"apiGroups"}), resource.group) &&
-           (any_version || HasWordOrStar(At(rule, {"apiVersions"}), resource.version)) &&
-           NamesResource(rule, resource.plural, subresource) &&
-           HasScope(rule, resource.namespaced) && (name == nullptr || HasName(rule, *name));
-  });
+bool NamesVersion(const Json& rule, const MatchedVersion& version) {
+  return HasWordOrStar(At(rule, {"apiGroups"}), version.row->group) &&
+         HasWordOrStar(At(rule, {"apiVersions"}), version.version);
+}
+
+// A rule for the request's own version comes before any for an equivalent one. `request`: null: any
+// operation and name.
+std::optional<MatchedVersion> MatchRules(const Json& rules, bool equivalent,
+                                         const RequestInfo& info, const AdmissionRequest* request) {
+  const MatchedVersion own{info.resource, info.resource->version};
+  std::vector<const Json*> for_other_versions;
+  for (const Json& rule : rules) {
+    if (!NamesResource(rule, info.resource->plural, info.subresource_name()) ||
+        !HasScope(rule, info.resource->namespaced))
+      continue;
+    if (request != nullptr &&
+        !(HasWordOrStar(At(rule, {"operations"}), OperationName(request->operation)) &&
+          HasName(rule, request->name())))
+      continue;
+    if (NamesVersion(rule, own)) return own;
+    if (equivalent) for_other_versions.push_back(&rule);
+  }
+  for (const Json* rule : for_other_versions) {
+    for (MatchedVersion& version : EquivalentVersions(info)) {
+      if (NamesVersion(*rule, version)) return std::move(version);
+    }
+  }
+  return std::nullopt;
+}
+
+Result<bool> MatchesNamespace(const Json& selector, AdmissionRequest& request) {
+  const RequestInfo& info = request.context.info;
+  if (selector.empty()) return true;
+  const Json* name_space = &request.namespace_object;
+  if (info.resource->namespaced) {
+    KUBE_RETURN_IF_ERROR(DecodeNamespace(request));
+  } else if (info.resource->qualified() == "namespaces") {
+    const bool may_set_labels = info.subresource == nullptr && !request.object.is_null();
+    name_space = may_set_labels ? &request.object : request.old;
+  } else {
+    return true;
+  }
+  return SelectorMatches(selector, At(*name_space, {"metadata", "labels"}));
 }
 
 }  // namespace
-
-std::string_view OperationName(Operation operation) {
-  switch (operation) {
-    case Operation::kCreate:
-      return "CREATE";
-    case Operation::kUpdate:
-      return "UPDATE";
-    case Operation::kDelete:
-      return "DELETE";
-  }
-  return "";
-}
 
 WriteMatcher WriteMatcher::OfWebhook(const Json& webhook) {
   WriteMatcher matcher = OfMatchResources(webhook);
@@ -80,30 +101,26 @@ WriteMatcher WriteMatcher::OfMatchResources(const Json& match) {
   return matcher;
 }
 
-bool WriteMatcher::MayWant(const Resource& resource, std::string_view subresource) const {
+bool WriteMatcher::MayMatch(const RequestInfo& info) const {
   if (!needs_rules && rules.empty()) return true;
-  return RulesName(rules, wants_other_versions, resource, subresource, {}, nullptr);
+  return MatchRules(rules, wants_other_versions, info, nullptr).has_value();
 }
 
-bool WriteMatcher::Wants(const HookedWrite& write, const Json& namespace_labels) const {
-  const std::string_view operation = OperationName(write.operation());
-  const auto are_for = [&](const Json& some) {
-    return RulesName(some, wants_other_versions, *write.resource, write.subresource, operation,
-                     &write.name);
+Result<std::optional<MatchedVersion>> WriteMatcher::Match(AdmissionRequest& request) const {
+  const RequestInfo& info = request.context.info;
+  const std::optional<MatchedVersion> none;
+  if (MatchRules(excluded, wants_other_versions, info, &request)) return none;
+  std::optional<MatchedVersion> matched = MatchedVersion{info.resource, info.resource->version};
+  if (needs_rules || !rules.empty())
+    matched = MatchRules(rules, wants_other_versions, info, &request);
+  if (!matched) return none;
+  const auto selected = [this](const Json* object) {
+    return object != nullptr && !object->is_null() &&
+           SelectorMatches(object_selector, At(*object, {"metadata", "labels"}));
   };
-  if (are_for(excluded)) return false;
-  if (!(rules.empty() && !needs_rules) && !are_for(rules)) return false;
-  const auto fits = [this](const Json& object) {
-    return !object.is_null() &&
-           SelectorMatches(object_selector, At(object, {"metadata", "labels"}));
-  };
-  if (!fits(write.object) && !fits(write.old_object)) return false;
-  const bool is_namespace = write.resource->group.empty() && write.resource->plural == "namespaces";
-  if (is_namespace) {
-    const Json& self = write.object.is_null() ? write.old_object : write.object;
-    return SelectorMatches(namespace_selector, At(self, {"metadata", "labels"}));
-  }
-  return !write.resource->namespaced || SelectorMatches(namespace_selector, namespace_labels);
+  if (!selected(&request.object) && !selected(request.old)) return none;
+  KUBE_ASSIGN_OR_RETURN(const bool in_namespace, MatchesNamespace(namespace_selector, request));
+  return in_namespace ? matched : none;
 }
 
 }  // namespace pintle::server::kube

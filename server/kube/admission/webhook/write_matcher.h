@@ -1,29 +1,11 @@
 // WriteMatcher: which writes a webhook or an admission policy is for. Immutable; any thread.
 #pragma once
 
-#include <string>
-#include <string_view>
+#include <optional>
 
-#include "server/kube/resources/resource.h"
+#include "server/kube/admission/matched_version.h"
 
 namespace pintle::server::kube {
-
-enum class Operation { kCreate, kUpdate, kDelete };
-
-// A write as webhooks are told of it.
-struct HookedWrite {
-  const Resource* resource = nullptr;
-  std::string subresource;
-  std::string name_space, name;
-  Json object;      // null: a delete
-  Json old_object;  // null: a create
-
-  Operation operation() const {
-    if (object.is_null()) return Operation::kDelete;
-    return old_object.is_null() ? Operation::kCreate : Operation::kUpdate;
-  }
-};
-std::string_view OperationName(Operation operation);  // "CREATE"
 
 struct WriteMatcher {
   Json rules, excluded;  // lists of RuleWithOperations
@@ -36,10 +18,10 @@ struct WriteMatcher {
   // Of what policies and their bindings have: matchConstraints, matchResources.
   static WriteMatcher OfMatchResources(const Json& match);
 
-  // `namespace_labels`: of the namespace that the write is in; null without one.
-  bool Wants(const HookedWrite& write, const Json& namespace_labels) const;
-  // Whether any write of this kind can be of interest: without the objects.
-  bool MayWant(const Resource& resource, std::string_view subresource) const;
+  // The version in which it wants to see the request; nothing: it is not for this request.
+  Result<std::optional<MatchedVersion>> Match(AdmissionRequest& request) const;
+  // Whether it can match at all, before the objects are known.
+  bool MayMatch(const RequestInfo& info) const;
 };
 
 }  // namespace pintle::server::kube

@@ -2,39 +2,7 @@
 
 #include <utility>
 
-#include "server/kube/meta/text.h"
-
 namespace pintle::server::kube {
-
-StatusError ForbiddenTo(const Attributes& attributes, std::string_view reason) {
-  StatusError error;
-  error.code = 403;
-  error.reason = "Forbidden";
-  const std::string who =
-      StrCat("User ", Quoted(attributes.user->name), " cannot ", attributes.verb);
-  const std::string why = reason.empty() ? "" : StrCat(": ", reason);
-  if (attributes.resource.empty()) {
-    error.message = StrCat("forbidden: ", who, " path ", Quoted(attributes.path), why);
-    error.details = Json::object();
-    return error;
-  }
-  const std::string& part = attributes.subresource;
-  const std::string qualified = attributes.group.empty()
-                                    ? attributes.resource
-                                    : StrCat(attributes.resource, ".", attributes.group);
-  const std::string where = attributes.name_space.empty()
-                                ? "at the cluster scope"
-                                : StrCat("in the namespace ", Quoted(attributes.name_space));
-  error.message =
-      StrCat(qualified, attributes.name.empty() ? "" : StrCat(" ", Quoted(attributes.name)),
-             " is forbidden: ", who, " resource ",
-             Quoted(StrCat(attributes.resource, part.empty() ? "" : "/", part)), " in API group ",
-             Quoted(attributes.group), " ", where, why);
-  error.details = {{"kind", attributes.resource}};
-  if (!attributes.name.empty()) error.details["name"] = attributes.name;
-  if (!attributes.group.empty()) error.details["group"] = attributes.group;
-  return error;
-}
 
 void Identify(FaceContext& face, const net::HttpRequest& request, const Reply& reply,
               absl::AnyInvocable<void(UserPtr)> next) {

@@ -23,7 +23,4 @@ void Authorize(FaceContext& face, Attributes attributes, const Reply& reply,
 void IsAllowed(FaceContext& face, Attributes attributes, net::Executor& executor,
                absl::AnyInvocable<void(Result<Decision>)> done);
 
-// "pods is forbidden: User "u" cannot list resource "pods" in API group "" in the namespace "x"".
-StatusError ForbiddenTo(const Attributes& attributes, std::string_view reason);
-
 }  // namespace pintle::server::kube

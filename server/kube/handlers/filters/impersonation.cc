@@ -1,11 +1,13 @@
 #include "server/kube/handlers/filters/impersonation.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "server/kube/handlers/filters/access.h"
 #include "server/kube/meta/text.h"
+#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -31,26 +33,34 @@ Attributes Right(const UserPtr& requester, std::string group, std::string resour
   return right;
 }
 
+struct AccountName {
+  std::string name_space, name;
+};
+
+// Nothing: an ordinary user, also if its name only begins like a service account's.
+std::optional<AccountName> AccountOf(std::string_view user) {
+  if (!user.starts_with(kAccount)) return std::nullopt;
+  const std::vector<std::string_view> parts = Split(user.substr(kAccount.size()), ':');
+  if (parts.size() != 2 || !CheckDns1123Label(parts[0]).empty() ||
+      !CheckDns1123Subdomain(parts[1]).empty())
+    return std::nullopt;
+  return AccountName{std::string(parts[0]), std::string(parts[1])};
+}
+
 void AddUser(const UserPtr& requester, const std::string& name, Wishes& wishes) {
   wishes.user.name = name;
-  const size_t colon = name.find(':', kAccount.size());
-  if (!name.starts_with(kAccount) || colon == std::string::npos) {
-    wishes.rights.push_back(Right(requester, "", "users", name));
-    return;
-  }
-  Attributes right = Right(requester, "", "serviceaccounts", name.substr(colon + 1));
-  right.name_space = name.substr(kAccount.size(), colon - kAccount.size());
-  wishes.rights.push_back(std::move(right));
+  const std::optional<AccountName> account = AccountOf(name);
+  if (!account) return wishes.rights.push_back(Right(requester, "", "users", name));
+  wishes.rights.push_back(Right(requester, "", "serviceaccounts", account->name));
+  wishes.rights.back().name_space = account->name_space;
 }
 
 // What belongs to whoever it is, when no groups are named.
 void CompleteGroups(User& user) {
-  const size_t colon = user.name.find(':', kAccount.size());
-  if (user.groups.empty() && user.name.starts_with(kAccount) && colon != std::string::npos) {
+  if (const std::optional<AccountName> account = AccountOf(user.name);
+      account && user.groups.empty())
     user.groups = {"system:serviceaccounts",
-                   StrCat("system:serviceaccounts:",
-                          user.name.substr(kAccount.size(), colon - kAccount.size()))};
-  }
+                   StrCat("system:serviceaccounts:", account->name_space)};
   const User& anonymous = User::Anonymous();
   const std::string_view last =
       user.name == anonymous.name ? kUnauthenticatedGroup : kAuthenticatedGroup;

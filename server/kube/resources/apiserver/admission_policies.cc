@@ -1,4 +1,4 @@
-// ValidatingAdmissionPolicy, MutatingAdmissionPolicy and their bindings (policies/ evaluates them).
+// ValidatingAdmissionPolicy, MutatingAdmissionPolicy and their bindings (see admission/policy).
 #include <algorithm>
 #include <set>
 #include <string>
@@ -283,7 +283,7 @@ Resource PolicyBindingRow(const char* kind, const char* plural, bool has_actions
 Resource ValidatingAdmissionPolicyRow() {
   Resource row = PolicyRow("ValidatingAdmissionPolicy", "validatingadmissionpolicies",
                            "validations", "Validations");
-  GiveStatus(row);
+  GiveStatus(row, Json::object(), AllClientMetadata());
   row.validate = ValidateValidatingPolicy;
   return row;
 }

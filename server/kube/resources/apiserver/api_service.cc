@@ -99,7 +99,7 @@ Resource APIServiceRow() {
   row.namespaced = false;
   row.name_rule = NameRule::kPathSegment;
   row.unconditional_update = false;
-  GiveStatus(row);
+  GiveStatus(row, Json::object(), AllClientMetadata());
   row.set_defaults = SetApiServiceDefaults;
   row.validate = ValidateApiService;
   row.columns = {NameColumn(), TextColumn("Service", "The Service that its server runs behind."),

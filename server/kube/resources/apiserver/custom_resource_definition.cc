@@ -99,18 +99,17 @@ void ValidateVersion(const Json& version, const std::string& at, FieldErrors& er
 void ValidateVersions(const Json& spec, FieldErrors& errors) {
   const Json& versions = At(spec, {"versions"});
   int stored = 0;
-  bool unique = true;
   std::vector<std::string> names;
   for (size_t i = 0; i < versions.size(); ++i) {
     ValidateVersion(versions[i], Indexed("spec.versions", i), errors);
     if (At(versions[i], {"storage"}) == true) ++stored;
     std::string name = StringAt(versions[i], {"name"});
-    unique = unique && std::find(names.begin(), names.end(), name) == names.end();
     names.push_back(std::move(name));
   }
   Json shown = Json::array();
   for (const std::string& name : names) shown.push_back(name);
-  if (!unique) AddInvalid(errors, "spec.versions", shown, "must contain unique version names");
+  if (ValuesOf(versions, "name").size() != versions.size())
+    AddInvalid(errors, "spec.versions", shown, "must contain unique version names");
   if (stored != 1)
     AddInvalid(errors, "spec.versions", shown,
                "must have exactly one version marked as storage version");
@@ -133,10 +132,9 @@ void ValidateDefinitionUpdate(const Json& object, const Json& old, FieldErrors& 
     ValidateImmutable(At(object, {"spec", "names", name}), At(old, {"spec", "names", name}),
                       std::string("spec.names.") + name, errors);
   const Json& stored = At(object, {"status", "storedVersions"});
+  const std::set<std::string> versions = ValuesOf(At(object, {"spec", "versions"}), "name");
   for (size_t i = 0; i < stored.size(); ++i) {
-    const Json& versions = At(object, {"spec", "versions"});
-    if (std::none_of(versions.begin(), versions.end(),
-                     [&](const Json& version) { return At(version, {"name"}) == stored[i]; }))
+    if (!versions.contains(StringAt(stored[i], {})))
       AddInvalid(errors, Indexed("status.storedVersions", i), stored[i],
                  "must appear in spec.versions");
   }
@@ -186,7 +184,7 @@ Resource CustomResourceDefinitionRow() {
   row.short_names = {"crd", "crds"};
   row.categories = {"api-extensions"};
   row.has_generation = true;
-  GiveStatus(row);
+  GiveStatus(row, Json::object(), {"labels", "annotations", "ownerReferences"});
   const auto give_status = row.prepare_for_create;
   // Its objects go first; who removes them takes the finalizer off (custom/definition_cleanup.h).
   row.prepare_for_create = [give_status](Json& object, absl::Time now) {

@@ -7,6 +7,7 @@
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
@@ -37,8 +38,8 @@ void CountTemplates(Json& object, const Json& old) {
   const std::string before = StringAt(old, {"metadata", "annotations", kTemplateGeneration});
   int64_t count = 0;
   if (!absl::SimpleAtoi(before, &count)) count = 0;
-  const bool changed =
-      !SemanticEqual(At(object, {"spec", "template"}), At(old, {"spec", "template"}));
+  const bool changed = !TypedEqual("core.v1.PodTemplateSpec", At(object, {"spec", "template"}),
+                                   At(old, {"spec", "template"}));
   if (before.empty() && !changed) return;
   MakeObject(object["metadata"], "annotations")[kTemplateGeneration] =
       changed ? std::to_string(count + 1) : before;

@@ -106,7 +106,7 @@ Resource DeploymentRow() {
   row.short_names = {"deploy"};
   row.categories = {"all"};
   row.verbs = AllVerbs();
-  row.subresources = {ScaleSubresource(), StatusSubresource()};
+  row.subresources = {ScaleSubresource(), StatusSubresource({"labels"})};
   row.storage_prefix = "/registry/deployments";
   row.definition = "io.k8s.api.apps.v1.Deployment";
   row.has_status = true;

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <map>
 
 #include "server/kube/resources/apps/workload.h"
 #include "server/kube/resources/field_error.h"
@@ -42,17 +43,13 @@ Json WithClaimsAsVolumes(Json spec) {
   if (claims.empty()) return spec;
   Json& volumes = MakeObject(MakeObject(spec, "template"), "spec")["volumes"];
   if (!volumes.is_array()) volumes = Json::array();
+  std::map<std::string, size_t> places;
+  for (size_t i = 0; i < volumes.size(); ++i) places.emplace(StringAt(volumes[i], {"name"}), i);
   for (const Json& claim : claims) {
     const std::string name = StringAt(claim, {"metadata", "name"});
     const Json volume = {{"name", name}, {"persistentVolumeClaim", {{"claimName", name}}}};
-    const auto same = std::find_if(volumes.begin(), volumes.end(), [&](const Json& each) {
-      return StringAt(each, {"name"}) == name;
-    });
-    if (same == volumes.end()) {
-      volumes.push_back(volume);
-    } else {
-      *same = volume;
-    }
+    const size_t place = places.emplace(name, volumes.size()).first->second;
+    volumes[place] = volume;
   }
   return spec;
 }

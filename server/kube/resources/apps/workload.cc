@@ -45,9 +45,7 @@ void ValidateOwnerSelector(const Json& object, const Json* old, std::string_view
                      "empty selector is invalid for " + std::string(owner));
     }
   }
-  if (old != nullptr && (!SemanticEqual(selector, At(*old, {"spec", "selector"})) ||
-                         !StringMapsEqual(At(selector, {"matchLabels"}),
-                                          At(*old, {"spec", "selector", "matchLabels"})))) {
+  if (old != nullptr && !TypedEqual(kLabelSelectorType, selector, At(*old, {"spec", "selector"}))) {
     AddInvalidText(errors, "spec.selector", GoSelector(selector), "field is immutable");
   }
 }

@@ -156,7 +156,6 @@ void DateConditions(Json& request, const Json& old, absl::Time now) {
 Subresource SignerPart() {
   Subresource part = StatusSubresource();
   part.keep = [](Json& object, const Json& old, absl::Time now) {
-    object["spec"] = At(old, {"spec"});
     DateConditions(object, old, now);
   };
   part.validate = [](const Json& object, const Json& old, FieldErrors& errors) {
@@ -181,9 +180,9 @@ Subresource SignerPart() {
 Subresource ApprovalPart() {
   Subresource part = StatusSubresource();
   part.name = "approval";
+  part.handler = SubresourceHandler::kApproval;
   part.keep = [](Json& object, const Json& old, absl::Time now) {
     const Json conditions = At(object, {"status", "conditions"});
-    object["spec"] = At(old, {"spec"});
     object["status"] = At(old, {"status"});
     Json& status = MakeObject(object, "status");
     status.erase("conditions");

@@ -111,7 +111,8 @@ void ValidateJobUpdate(const Json& object, const Json& old, FieldErrors& errors)
   const Json& spec = At(object, {"spec"});
   const Json& completions = At(spec, {"completions"});
   if (StringAt(spec, {"completionMode"}) != "Indexed") {
-    ValidateImmutable(completions, At(old, {"spec", "completions"}), "spec.completions", errors);
+    ValidateImmutableField("batch.v1.JobSpec", "completions", spec, At(old, {"spec"}), "spec.",
+                           errors);
   } else if (completions != At(old, {"spec", "completions"}) &&
              completions != At(spec, {"parallelism"})) {
     AddInvalid(errors, "spec.completions", completions,
@@ -120,8 +121,7 @@ void ValidateJobUpdate(const Json& object, const Json& old, FieldErrors& errors)
   ValidateJobTemplateUpdate(object, old, errors);
   for (const char* name : {"selector", "completionMode", "podFailurePolicy", "backoffLimitPerIndex",
                            "managedBy", "successPolicy"}) {
-    ValidateImmutable(At(spec, {name}), At(old, {"spec", name}), std::string("spec.") + name,
-                      errors);
+    ValidateImmutableField("batch.v1.JobSpec", name, spec, At(old, {"spec"}), "spec.", errors);
   }
 }
 

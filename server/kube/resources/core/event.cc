@@ -163,6 +163,7 @@ Resource EventRow() {
   row.name_rule = NameRule::kPathSegment;
   row.create_on_update = true;
   row.expires = true;
+  row.has_dependents = false;
   row.set_defaults = SetEventDefaults;
   row.validate = ValidateEvent;
   row.columns = EventColumns();

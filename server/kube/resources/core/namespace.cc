@@ -13,7 +13,7 @@ void SetNamespaceDefaults(Json& object) {
   const std::string name = StringAt(metadata, {"name"});
   if (!name.empty()) MakeObject(metadata, "labels")["kubernetes.io/metadata.name"] = name;
   MakeObject(object, "spec");
-  MakeObject(object, "status");
+  SetDefault(MakeObject(object, "status"), "phase", "Active");
 }
 
 // Content is deleted by a controller before the namespace goes; "kubernetes" is its finalizer.
@@ -44,6 +44,15 @@ void ValidateNamespace(const Json& object, const Json*, FieldErrors& errors) {
 
 std::string Phase(const Json& object) { return StringAt(object, {"status", "phase"}); }
 
+// Nothing can be created in a namespace that is Terminating, so only a deletion may say so.
+void ValidatePhase(const Json& object, const Json& /*old*/, FieldErrors& errors) {
+  const bool is_deleted = !At(object, {"metadata", "deletionTimestamp"}).is_null();
+  if (Phase(object) == (is_deleted ? "Terminating" : "Active")) return;
+  AddInvalid(errors, "status.Phase", Phase(object),
+             is_deleted ? "may only be 'Terminating' if `deletionTimestamp` is not empty"
+                        : "may only be 'Active' if `deletionTimestamp` is empty");
+}
+
 std::vector<Json> NamespaceCells(const Json& object, absl::Time now) {
   return {StringAt(object, {"metadata", "name"}), Phase(object), ObjectAge(object, now)};
 }
@@ -59,7 +68,10 @@ Resource NamespaceRow() {
   row.short_names = {"ns"};
   row.namespaced = false;
   row.verbs = AllVerbsButDeleteCollection();
-  row.subresources = {{"finalize", "", "", "", {"update"}}, StatusSubresource()};
+  row.subresources = {
+      {"finalize", "", "", "", {"update"}, SubresourceHandler::kFinalize, UpdateScope::kFinalize},
+      StatusSubresource()};
+  row.subresources.back().validate = ValidatePhase;
   row.storage_prefix = "/registry/namespaces";
   row.definition = "io.k8s.api.core.v1.Namespace";
   row.name_rule = NameRule::kDns1123Label;

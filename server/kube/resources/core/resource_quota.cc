@@ -31,13 +31,15 @@ bool IsQuotaScope(std::string_view scope) {
 
 // `field` is where the scopes are, `scope_field` where this one is.
 void ValidateScope(const Json& spec, const std::string& scope, const Json& scopes,
-                   const std::string& field, const std::string& scope_field, FieldErrors& errors) {
+                   const std::string& field, const std::string& scope_field,
+                   std::set<std::string>& seen, FieldErrors& errors) {
   if (!IsQuotaScope(scope)) {
-    return AddInvalid(errors, scope_field, scope_field == field ? scopes : Json(scope),
+    const Json own = scope;
+    return AddInvalid(errors, scope_field, scope_field == field ? scopes : own,
                       "unsupported scope");
   }
   const Json& hard = At(spec, {"hard"});
-  if (!hard.is_object()) return;
+  if (!seen.insert(scope).second || !hard.is_object()) return;
   for (const auto& [name, amount] : hard.items()) {
     if (name.find('/') != std::string::npos || ScopeFits(scope, name)) continue;
     AddInvalid(errors, field, scopes, "unsupported scope applied to resource");
@@ -61,8 +63,7 @@ void ValidateScopeSelector(const Json& spec, FieldErrors& errors) {
     const std::string scope = StringAt(expression, {"scopeName"});
     const std::string op = StringAt(expression, {"operator"});
     const Json& values = At(expression, {"values"});
-    ValidateScope(spec, scope, expressions, at, at + ".scopeName", errors);
-    seen.insert(scope);
+    ValidateScope(spec, scope, expressions, at, at + ".scopeName", seen, errors);
     if (op == "In" || op == "NotIn") {
       if (values.empty()) {
         AddRequired(
@@ -105,8 +106,10 @@ void ValidateResourceQuota(const Json& object, const Json* old, FieldErrors& err
   const Json& spec = At(object, {"spec"});
   const Json& scopes = At(spec, {"scopes"});
   ValidateQuotaAmounts(At(spec, {"hard"}), "spec.hard", errors);
+  std::set<std::string> seen;
   for (const Json& scope : scopes) {
-    ValidateScope(spec, scope.get<std::string>(), scopes, "spec.scopes", "spec.scopes", errors);
+    ValidateScope(spec, scope.get<std::string>(), scopes, "spec.scopes", "spec.scopes", seen,
+                  errors);
   }
   ValidateNoConflict(QuotaScopes(object), scopes, "spec.scopes", errors);
   ValidateScopeSelector(spec, errors);

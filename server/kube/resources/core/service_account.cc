@@ -19,8 +19,12 @@ Resource ServiceAccountRow() {
   row.kind = "ServiceAccount";
   row.short_names = {"sa"};
   row.verbs = AllVerbs();
-  row.subresources = {
-      {"token", "authentication.k8s.io", "v1", "TokenRequest", std::vector<std::string>{"create"}}};
+  row.subresources = {{"token",
+                       "authentication.k8s.io",
+                       "v1",
+                       "TokenRequest",
+                       {"create"},
+                       SubresourceHandler::kToken}};
   row.answers_deleted = true;
   row.storage_prefix = "/registry/serviceaccounts";
   row.definition = "io.k8s.api.core.v1.ServiceAccount";

@@ -235,6 +235,9 @@ void ValidateServiceUpdate(const Json& service, const Json& old, FieldErrors& er
 
 void ValidateLoadBalancerStatus(const Json& service, FieldErrors& errors) {
   const Json& ingress = At(service, {"status", "loadBalancer", "ingress"});
+  if (!ingress.empty() && StringAt(service, {"spec", "type"}) != "LoadBalancer")
+    return AddForbidden(errors, "status.loadBalancer.ingress",
+                        "may only be used when `spec.type` is 'LoadBalancer'");
   for (size_t i = 0; i < ingress.size(); ++i) {
     const std::string at = Indexed("status.loadBalancer.ingress", i);
     const std::string ip = StringAt(ingress[i], {"ip"});

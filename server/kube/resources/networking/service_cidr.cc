@@ -126,7 +126,7 @@ Resource IPAddressRow() {
 
 Resource ServiceCIDRRow() {
   Resource row = AddressRow("ServiceCIDR", "servicecidrs");
-  GiveStatus(row);
+  GiveStatus(row, Json::object(), AllClientMetadata());
   row.validate = ValidateServiceCidr;
   row.columns = {NameColumn(), TextColumn("CIDRs", "The addresses."), AgeColumn()};
   row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {

@@ -10,12 +10,6 @@
 namespace pintle::server::kube {
 namespace {
 
-// Whether one of the list has that value.
-bool HasValue(const Json& list, const char* name, const std::string& value) {
-  return std::any_of(list.begin(), list.end(),
-                     [&](const Json& each) { return StringAt(each, {name}) == value; });
-}
-
 void ValidatePropagation(const Json& mount, bool privileged, const std::string& field,
                          FieldErrors& errors) {
   const std::string propagation = StringAt(mount, {"mountPropagation"});
@@ -60,6 +54,9 @@ void ValidateDevices(const Json& container, const std::string& field, const PodC
                      FieldErrors& errors) {
   const Json& devices = At(container, {"volumeDevices"});
   const Json& mounts = At(container, {"volumeMounts"});
+  if (devices.empty()) return;
+  const std::set<std::string> mounted_names = ValuesOf(mounts, "name");
+  const std::set<std::string> mounted_paths = ValuesOf(mounts, "mountPath");
   std::set<std::string> names;
   std::set<std::string> paths;
   for (size_t i = 0; i < devices.size(); ++i) {
@@ -81,10 +78,10 @@ void ValidateDevices(const Json& container, const std::string& field, const PodC
       AddInvalid(errors, at + ".devicePath", path, "must be unique");
     }
     ValidateNoBacksteps(path, at + ".devicePath", errors);
-    if (HasValue(mounts, "name", name)) {
+    if (mounted_names.contains(name)) {
       AddInvalid(errors, at + ".name", name, "must not already exist in volumeMounts");
     }
-    if (HasValue(mounts, "mountPath", path)) {
+    if (mounted_paths.contains(path)) {
       AddInvalid(errors, at + ".devicePath", path,
                  "must not already exist as a path in volumeMounts");
     }

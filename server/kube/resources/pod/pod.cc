@@ -1,3 +1,4 @@
+#include "server/kube/openapi/scalars.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_row.h"
@@ -8,6 +9,7 @@ namespace pintle::server::kube {
 namespace {
 
 constexpr const char* kMirrorAnnotation = "kubernetes.io/config.mirror";
+constexpr const char* kAppArmorAnnotation = "container.apparmor.security.beta.kubernetes.io/";
 
 void SetPodDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
@@ -23,13 +25,39 @@ void SetPodDefaults(Json& object) {
   MakeObject(object, "status");
 }
 
-void PreparePodForCreate(Json& object, absl::Time) {
+// Null: the annotation names none.
+Json AppArmorProfileOf(const std::string& annotation) {
+  constexpr std::string_view kLocalhost = "localhost/";
+  if (annotation == "unconfined") return {{"type", "Unconfined"}};
+  if (annotation == "runtime/default") return {{"type", "RuntimeDefault"}};
+  if (!annotation.starts_with(kLocalhost) || annotation == kLocalhost) return nullptr;
+  return {{"type", "Localhost"}, {"localhostProfile", annotation.substr(kLocalhost.size())}};
+}
+
+// The field has replaced the annotation, which older manifests still use.
+void CopyAppArmorAnnotations(Json& pod) {
+  const Json& annotations = At(pod, {"metadata", "annotations"});
+  Json& spec = pod["spec"];
+  if (annotations.empty() || StringAt(spec, {"os", "name"}) == "windows") return;
+  for (const char* list : {"initContainers", "containers"}) {
+    ForEach(spec, list, [&](Json& container) {
+      const Json profile = AppArmorProfileOf(
+          StringAt(annotations, {kAppArmorAnnotation + StringAt(container, {"name"})}));
+      if (profile.is_null() || profile == At(spec, {"securityContext", "appArmorProfile"})) return;
+      SetDefault(MakeObject(container, "securityContext"), "appArmorProfile", profile);
+    });
+  }
+}
+
+void PreparePodForCreate(Json& object, absl::Time now) {
+  CopyAppArmorAnnotations(object);
   object["status"] = {{"phase", "Pending"}, {"qosClass", QosClass(At(object, {"spec"}))}};
   if (At(object, {"spec", "schedulingGates"}).empty()) return;
   object["status"]["conditions"] =
       Json::array({{{"type", "PodScheduled"},
                     {"status", "False"},
                     {"reason", "SchedulingGated"},
+                    {"lastTransitionTime", Rfc3339Seconds(now)},
                     {"message", "Scheduling is blocked due to non-empty scheduling gates"}}});
 }
 
@@ -37,7 +65,7 @@ void PreparePodForCreate(Json& object, absl::Time) {
 void ValidatePodAnnotationsUpdate(const Json& pod, const Json& old, FieldErrors& errors) {
   const auto forbid = [&](const std::string& key, const std::string& change) {
     const bool is_mirror = key == kMirrorAnnotation;
-    if (!is_mirror && !key.starts_with("container.apparmor.security.beta.kubernetes.io/")) return;
+    if (!is_mirror && !key.starts_with(kAppArmorAnnotation)) return;
     AddForbidden(
         errors, Keyed("metadata.annotations", key),
         "may not " + change + (is_mirror ? " mirror pod annotation" : " AppArmor annotations"));
@@ -110,19 +138,20 @@ Resource PodRow() {
   row.short_names = {"po"};
   row.categories = {"all"};
   row.verbs = AllVerbs();
-  row.subresources = {{"attach", "", "v1", "PodAttachOptions", {"create", "get"}},
-                      {"binding", "", "v1", "Binding", {"create"}},
-                      {"eviction", "policy", "v1", "Eviction", {"create"}},
-                      {"exec", "", "v1", "PodExecOptions", {"create", "get"}},
-                      {"log", "", "", "", {"get"}},
-                      {"portforward", "", "v1", "PodPortForwardOptions", {"create", "get"}},
-                      StatusSubresource()};
+  using enum SubresourceHandler;
+  row.subresources = {
+      {"attach", "", "v1", "PodAttachOptions", {"create", "get"}, kExec},
+      {"binding", "", "v1", "Binding", {"create"}, kBinding},
+      {"eviction", "policy", "v1", "Eviction", {"create"}, kEviction},
+      {"exec", "", "v1", "PodExecOptions", {"create", "get"}, kExec},
+      {"log", "", "", "", {"get"}, kLog},
+      {"portforward", "", "v1", "PodPortForwardOptions", {"create", "get"}, kPortForward},
+      StatusSubresource({"ownerReferences", "deletionTimestamp"})};
   row.answers_deleted = true;
   row.storage_prefix = "/registry/pods";
   row.definition = "io.k8s.api.core.v1.Pod";
   row.has_status = true;
   row.has_generation = true;
-  row.status_writes_labels = true;
   row.graceful_deletion = true;
   row.set_defaults = SetPodDefaults;
   row.prepare_for_create = PreparePodForCreate;

@@ -171,7 +171,6 @@ void ValidatePlacement(const Json& spec, const std::string& field, const PodCont
   ValidateTopologySpread(spec, field, errors);
   ValidateText(spec, "serviceAccountName", CheckDns1123Subdomain, field, errors);
   ValidateText(spec, "nodeName", CheckDns1123Subdomain, field, errors);
-  ValidateNonNegative(spec, "terminationGracePeriodSeconds", field, errors);
   const Json& deadline = At(spec, {"activeDeadlineSeconds"});
   if (deadline.is_number()) {
     ValidateRange(deadline.get<int64_t>(), 1, 2147483647, field + ".activeDeadlineSeconds", errors);

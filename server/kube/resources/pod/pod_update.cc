@@ -1,4 +1,6 @@
 #include <algorithm>
+#include <array>
+#include <set>
 #include <string>
 
 #include "server/kube/resources/field_error.h"
@@ -11,14 +13,15 @@ namespace {
 
 // Each of the old ones must stay, but for how long it lasts.
 bool OnlyAddsTolerations(const Json& tolerations, const Json& old) {
-  const auto bare = [](Json toleration) {
-    toleration.erase("tolerationSeconds");
-    return toleration;
+  using Identity = std::array<std::string, 4>;
+  const auto identity = [](const Json& each) -> Identity {
+    return {StringAt(each, {"key"}), StringAt(each, {"operator"}), StringAt(each, {"value"}),
+            StringAt(each, {"effect"})};
   };
-  return std::all_of(old.begin(), old.end(), [&](const Json& before) {
-    return std::any_of(tolerations.begin(), tolerations.end(),
-                       [&](const Json& after) { return SemanticEqual(bare(after), bare(before)); });
-  });
+  std::set<Identity> kept;
+  for (const Json& each : tolerations) kept.insert(identity(each));
+  return std::all_of(old.begin(), old.end(),
+                     [&](const Json& before) { return kept.contains(identity(before)); });
 }
 
 void CopyImages(const Json& from, Json& to, const char* list) {
@@ -44,10 +47,10 @@ void ValidateDeadlineUpdate(const Json& spec, const Json& old_spec, FieldErrors&
 }
 
 void ValidateGatesUpdate(const Json& spec, const Json& old_spec, FieldErrors& errors) {
-  const Json& old = At(old_spec, {"schedulingGates"});
+  const std::set<std::string> old = ValuesOf(At(old_spec, {"schedulingGates"}), "name");
   const Json& gates = At(spec, {"schedulingGates"});
   for (size_t i = 0; i < gates.size(); ++i) {
-    if (std::find(old.begin(), old.end(), gates[i]) != old.end()) continue;
+    if (old.contains(StringAt(gates[i], {"name"}))) continue;
     AddForbidden(errors, Indexed("spec.schedulingGates", i) + ".name",
                  "only deletion is allowed, but found new scheduling gate '" +
                      StringAt(gates[i], {"name"}) + "'");

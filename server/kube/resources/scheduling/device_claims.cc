@@ -178,7 +178,7 @@ void ValidateDeviceClaim(const Json& devices, const std::string& field, FieldErr
 
 void ValidateResourceClaim(const Json& object, const Json* old, FieldErrors& errors) {
   if (old != nullptr) {
-    return ValidateImmutable(At(object, {"spec"}), At(*old, {"spec"}), "spec", errors);
+    return ValidateImmutableField("resource.v1.ResourceClaim", "spec", object, *old, "", errors);
   }
   ValidateDeviceClaim(At(object, {"spec", "devices"}), "spec.devices", errors);
 }
@@ -212,7 +212,7 @@ Resource DeviceClassRow() {
 
 Resource ResourceClaimRow() {
   Resource row = DeviceRow("ResourceClaim", "resourceclaims");
-  GiveStatus(row);
+  GiveStatus(row, Json::object(), AllClientMetadata());
   row.set_defaults = [](Json& object) { SetClaimSpecDefaults(MakeObject(object, "spec")); };
   row.validate = ValidateResourceClaim;
   row.columns = {NameColumn(), TextColumn("State", "pending, allocated, reserved, deleted."),
@@ -230,7 +230,8 @@ Resource ResourceClaimTemplateRow() {
   };
   row.validate = [](const Json& object, const Json* old, FieldErrors& errors) {
     ValidateDeviceClaim(At(object, {"spec", "spec", "devices"}), "spec.spec.devices", errors);
-    if (old != nullptr) ValidateImmutable(At(object, {"spec"}), At(*old, {"spec"}), "spec", errors);
+    if (old != nullptr)
+      ValidateImmutableField("resource.v1.ResourceClaimTemplate", "spec", object, *old, "", errors);
   };
   return row;
 }

@@ -108,7 +108,7 @@ void ValidateResourceSlice(const Json& object, const Json* old, FieldErrors& err
     ValidateImmutable(At(spec, {"pool", "name"}), At(before, {"pool", "name"}), "spec.pool.name",
                       errors);
     for (const char* name : {"driver", "nodeName"}) {
-      ValidateImmutable(At(spec, {name}), At(before, {name}), std::string("spec.") + name, errors);
+      ValidateImmutableField("resource.v1.ResourceSliceSpec", name, spec, before, "spec.", errors);
     }
   }
   ValidateWhere(spec, errors);

@@ -1,4 +1,5 @@
 // CSIDriver, CSINode and CSIStorageCapacity: what drivers for storage say of themselves.
+#include <map>
 #include <set>
 #include <string>
 
@@ -104,20 +105,24 @@ void ValidateNodeDriver(const Json& driver, const std::string& field, FieldError
 void ValidateCsiNode(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& drivers = At(object, {"spec", "drivers"});
   std::set<std::string> names;
+  std::map<std::string, const Json*> old_drivers;
+  if (old != nullptr) {
+    for (const Json& each : At(*old, {"spec", "drivers"}))
+      old_drivers[StringAt(each, {"name"})] = &each;
+  }
   for (size_t i = 0; i < drivers.size(); ++i) {
     const std::string at = Indexed("spec.drivers", i);
     ValidateNodeDriver(drivers[i], at, errors);
     const std::string name = StringAt(drivers[i], {"name"});
     if (!names.insert(name).second) AddDuplicate(errors, at + ".name", name);
-    if (old == nullptr) continue;
-    for (Json before : At(*old, {"spec", "drivers"})) {
-      if (StringAt(before, {"name"}) != name) continue;
-      // How many volumes fit may change while the driver runs.
-      Json now = drivers[i];
-      now.erase("allocatable");
-      before.erase("allocatable");
-      ValidateImmutable(now, before, "CSINodeDriver", errors);
-    }
+    const auto known = old_drivers.extract(name);
+    if (known.empty()) continue;
+    // How many volumes fit may change while the driver runs.
+    Json now = drivers[i];
+    Json before = *known.mapped();
+    now.erase("allocatable");
+    before.erase("allocatable");
+    ValidateImmutable(now, before, "CSINodeDriver", errors);
   }
 }
 
@@ -133,7 +138,7 @@ void ValidateCapacity(const Json& object, const Json* old, FieldErrors& errors) 
   }
   if (old == nullptr) return;
   for (const char* name : {"nodeTopology", "storageClassName"}) {
-    ValidateImmutable(At(object, {name}), At(*old, {name}), name, errors);
+    ValidateImmutableField("storage.v1.CSIStorageCapacity", name, object, *old, "", errors);
   }
 }
 

@@ -1,5 +1,6 @@
 #include <string>
 
+#include "server/kube/openapi/scalars.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_parts.h"
@@ -127,6 +128,18 @@ std::vector<Json> PersistentVolumeCells(const Json& object, absl::Time now) {
           OrUnset(StringAt(spec, {"volumeMode"}))};
 }
 
+// Unless the client gives a new time itself.
+void DatePhase(Json& object, const Json& old, absl::Time now) {
+  constexpr const char* kTime = "lastPhaseTransitionTime";
+  Json& status = MakeObject(object, "status");
+  const Json& before = At(old, {"status", kTime});
+  if (At(status, {"phase"}) == At(old, {"status", "phase"})) {
+    if (!before.is_null()) SetDefault(status, kTime, before);
+  } else if (!status.contains(kTime) || status[kTime] == before) {
+    status[kTime] = Rfc3339Seconds(now);
+  }
+}
+
 }  // namespace
 
 Resource PersistentVolumeRow() {
@@ -135,7 +148,11 @@ Resource PersistentVolumeRow() {
   row.namespaced = false;
   row.unobeyed = "Pintle stores volumes, but its controllers do not bind claims to them";
   row.answers_deleted = true;
-  GiveStatus(row, {{"phase", "Pending"}});
+  GiveStatus(row);
+  row.prepare_for_create = [](Json& object, absl::Time now) {
+    object["status"] = {{"phase", "Pending"}, {"lastPhaseTransitionTime", Rfc3339Seconds(now)}};
+  };
+  row.subresources.back().keep = DatePhase;
   row.set_defaults = SetPersistentVolumeDefaults;
   row.validate = ValidatePersistentVolume;
   row.columns = {NameColumn(),

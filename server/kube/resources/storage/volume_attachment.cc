@@ -4,6 +4,7 @@
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/volumes.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
@@ -36,7 +37,8 @@ void ValidateAttachment(const Json& object, const Json* old, FieldErrors& errors
     if (StringAt(object, {"status", name, "message"}).size() <= 1024) continue;
     AddTooLong(errors, std::string("status.") + name + ".message", 1024);
   }
-  if (old != nullptr) ValidateImmutable(spec, At(*old, {"spec"}), "spec", errors);
+  if (old != nullptr)
+    ValidateImmutableField("storage.v1.VolumeAttachment", "spec", object, *old, "", errors);
 }
 
 void ValidateAttributesClass(const Json& object, const Json* old, FieldErrors& errors) {
@@ -48,7 +50,7 @@ void ValidateAttributesClass(const Json& object, const Json* old, FieldErrors& e
   ValidateProvisionerParameters(parameters, errors);
   if (old == nullptr) return;
   for (const char* name : {"driverName", "parameters"}) {
-    if (SemanticEqual(At(object, {name}), At(*old, {name}))) continue;
+    if (TypedFieldEqual("storage.v1.VolumeAttributesClass", name, object, *old)) continue;
     AddForbidden(errors, name, "updates to " + std::string(name) + " are forbidden.");
   }
 }
@@ -62,7 +64,7 @@ Resource VolumeAttachmentRow() {
   row.unconditional_update = false;
   row.unobeyed = "Pintle stores volume attachments; what attaches volumes is their driver";
   row.answers_deleted = true;
-  GiveStatus(row, {{"attached", false}});
+  GiveStatus(row, {{"attached", false}}, AllClientMetadata());
   row.validate = ValidateAttachment;
   row.columns = {NameColumn(),
                  TextColumn("Attacher", "The driver that does it."),

@@ -1,4 +1,4 @@
-#include "server/kube/handlers/apply.h"
+#include "server/kube/handlers/write/apply.h"
 
 #include <algorithm>
 #include <utility>
@@ -28,9 +28,9 @@ StatusError Untyped(const ExpectedType& type, const Json& document,
   return error;
 }
 
-Result<Done> CheckDocument(const Json& document, const CommonWriteOptions& options,
+Result<Done> CheckDocument(const Json& document, const WriteOptions& options,
                            const ExpectedType& type) {
-  if (options.field_manager.empty())
+  if (!options.sent.contains("fieldManager"))
     return InvalidKind("meta.k8s.io", "PatchOptions", "",
                        {{FieldError::Type::kRequired, "fieldManager",
                          "Required value: is required for apply patch"}});
@@ -95,10 +95,13 @@ std::string TextOf(Json document) {
 
 }  // namespace
 
-Result<AppliedConfiguration> ReadApplied(Call& call, const CommonWriteOptions& options,
-                                         const ExpectedType& type) {
+Result<AppliedConfiguration> ReadApplied(Call& call) {
+  const WriteOptions& options = call.info.options;
+  const ExpectedType type = BodyTypeOf(call.info);
   StrictProblems problems;
   KUBE_ASSIGN_OR_RETURN(Json document, ParseYaml(call.request.body, &problems));
+  if (document.is_structured())
+    KUBE_RETURN_IF_ERROR(CheckListedObjects(call.resource(), document, nullptr));
   KUBE_RETURN_IF_ERROR(CheckDocument(document, options, type));
   AppliedConfiguration applied;
   applied.force = options.force;
@@ -110,14 +113,15 @@ Result<AppliedConfiguration> ReadApplied(Call& call, const CommonWriteOptions& o
 }
 
 Result<Json> ApplyTo(const AppliedConfiguration& applied, const PlanContext& context,
-                     UpdateScope scope, const Json& old) {
+                     const Json& old) {
   Json object = old;
   Json owners = old.empty() ? Json() : TakeOwners(object);
   const std::vector<ownership::Conflict> conflicts =
-      ownership::Apply(object, owners, applied.document, OwnedWrite(context, scope), applied.force);
+      ownership::Apply(object, owners, applied.document, OwnedWrite(context), applied.force);
   if (!conflicts.empty()) return ApplyConflict(conflicts);
   if (!applied.text.empty()) KeepLastApplied(object, applied.text);
-  context.resource->set_defaults(object);
+  KUBE_RETURN_IF_ERROR(CheckListedObjects(*context.info.resource, object, &old));
+  context.info.resource->set_defaults(object);
   PutOwners(object, std::move(owners));
   return object;
 }

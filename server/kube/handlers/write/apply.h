@@ -8,7 +8,7 @@
 
 #include "server/kube/handlers/call.h"
 #include "server/kube/registry/object_body.h"
-#include "server/kube/registry/plans.h"
+#include "server/kube/registry/plan_context.h"
 
 namespace pintle::server::kube {
 
@@ -18,14 +18,13 @@ struct AppliedConfiguration {
   bool force = false;
 };
 
-// The body as an object of `type`. Refusals: no manager, managedFields, another version, fields
-// that the schema does not know, keys that are missing or repeated.
-Result<AppliedConfiguration> ReadApplied(Call& call, const CommonWriteOptions& options,
-                                         const ExpectedType& type);
+// The body as an object of its BodyTypeOf. Refusals: no manager, managedFields, another version,
+// fields that the schema does not know, keys that are missing or repeated.
+Result<AppliedConfiguration> ReadApplied(Call& call);
 
 // `old` with the configuration applied, metadata.managedFields included; an empty `old` is a
 // create. 409 names every field that others own and have another value for.
 Result<Json> ApplyTo(const AppliedConfiguration& applied, const PlanContext& context,
-                     UpdateScope scope, const Json& old);
+                     const Json& old);
 
 }  // namespace pintle::server::kube

@@ -1,4 +1,4 @@
-#include "server/kube/controlplane/quota_count.h"
+#include "server/kube/admission/quota_count.h"
 
 #include <algorithm>
 #include <set>
@@ -25,12 +25,16 @@ const Resource& CountedQuotas() {
 
 class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
  public:
-  QuotaCount(FaceContext& face, net::Executor& executor, ObjectKey quota,
-             absl::AnyInvocable<void()> done)
-      : face_(face), executor_(executor.Share()), key_(std::move(quota)), done_(std::move(done)) {}
+  QuotaCount(replica::LocalMember& member, CustomKinds& kinds, net::Executor& executor,
+             ObjectKey quota, absl::AnyInvocable<void()> done)
+      : member_(member),
+        custom_kinds_(kinds),
+        executor_(executor.Share()),
+        key_(std::move(quota)),
+        done_(std::move(done)) {}
 
   void Start() {
-    view_ = face_.member.view();
+    view_ = member_.view();
     Result<std::optional<Stored>> found = ReadObject(*view_, CountedQuotas(), key_);
     if (!found.ok() || !*found || counts_ == kMostCounts) return done_();
     ++counts_;
@@ -44,7 +48,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
 
  private:
   void ChooseKinds() {
-    registry_ = face_.kinds.registry();
+    registry_ = custom_kinds_.registry();
     kinds_.clear();
     std::set<std::string_view> seen;  // a kind has several versions
     for (const Resource* row : registry_->resources()) {
@@ -118,7 +122,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
     txn.guards.push_back({key, quota_.mod_revision});
     txn.puts.push_back(
         {std::move(key), EncodeStored(CountedQuotas(), quota_.object), kv::LeaseId()});
-    face_.member.Propose(
+    member_.Propose(
         replica::RequestKind::kTxn, EncodeTxn(txn),
         [self = shared_from_this()](const absl::StatusOr<replica::Applied>& applied) {
           const auto* result =
@@ -128,12 +132,13 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
         });
   }
 
-  FaceContext& face_;
+  replica::LocalMember& member_;
+  CustomKinds& custom_kinds_;
   const std::shared_ptr<net::Executor> executor_;
   const ObjectKey key_;
   absl::AnyInvocable<void()> done_;
   int counts_ = 0;
-  ViewPtr view_;
+  std::shared_ptr<const kv::ReadView> view_;
   Stored quota_;
   RegistryPtr registry_;
   std::vector<const Resource*> kinds_;  // still to be counted
@@ -143,9 +148,9 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
 
 }  // namespace
 
-void CountQuota(FaceContext& face, net::Executor& executor, ObjectKey quota,
-                absl::AnyInvocable<void()> done) {
-  std::make_shared<QuotaCount>(face, executor, std::move(quota), std::move(done))->Start();
+void CountQuota(replica::LocalMember& member, CustomKinds& kinds, net::Executor& executor,
+                ObjectKey quota, absl::AnyInvocable<void()> done) {
+  std::make_shared<QuotaCount>(member, kinds, executor, std::move(quota), std::move(done))->Start();
 }
 
 void QuotaKeeper::KeepUp(net::Executor& executor) {
@@ -159,12 +164,12 @@ void QuotaKeeper::Wait(absl::Duration time) {
 
 void QuotaKeeper::CountAll() {
   std::vector<ObjectKey> quotas;
-  if (face_.member.store_usable() && face_.admission.Has(AdmissionPlugin::kResourceQuota)) {
+  if (member_.store_usable()) {
     const Resource& row = CountedQuotas();
     kv::RangeRequest wanted;
     wanted.range = CollectionRange(row, "");
     wanted.keys_only = true;
-    const absl::StatusOr<kv::RangeResult> found = face_.member.view()->Range(wanted);
+    const absl::StatusOr<kv::RangeResult> found = member_.view()->Range(wanted);
     for (const kv::EncodedKeyValue& each : found.ok() ? found->kvs : decltype(found->kvs)()) {
       kv::KeyValueView pair;
       if (!kv::ParseKeyValue(*each, pair)) continue;
@@ -183,9 +188,11 @@ void QuotaKeeper::CountNext(std::vector<ObjectKey> quotas) {
   if (quotas.empty()) return;
   ObjectKey next = std::move(quotas.back());
   quotas.pop_back();
-  CountQuota(face_, *executor_, std::move(next), [this, quotas = std::move(quotas)]() mutable {
-    executor_->Post([this, quotas = std::move(quotas)]() mutable { CountNext(std::move(quotas)); });
-  });
+  CountQuota(member_, kinds_, *executor_, std::move(next),
+             [this, quotas = std::move(quotas)]() mutable {
+               executor_->Post(
+                   [this, quotas = std::move(quotas)]() mutable { CountNext(std::move(quotas)); });
+             });
 }
 
 }  // namespace pintle::server::kube

@@ -7,16 +7,18 @@
 #pragma once
 
 #include <memory>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "net/io/executor.h"
-#include "server/kube/handlers/call.h"
+#include "server/kube/apiextensions/custom_kinds.h"
+#include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
 
 // `done` is called when it is written, is not there, or changed too often: then QuotaKeeper has it.
-void CountQuota(FaceContext& face, net::Executor& executor, ObjectKey quota,
-                absl::AnyInvocable<void()> done);
+void CountQuota(replica::LocalMember& member, CustomKinds& kinds, net::Executor& executor,
+                ObjectKey quota, absl::AnyInvocable<void()> done);
 
 // Counts all quotas again every few minutes: other servers write to the same store, too.
 class QuotaKeeper {
@@ -24,7 +26,7 @@ class QuotaKeeper {
   static constexpr absl::Duration kFirst = absl::Seconds(5);
   static constexpr absl::Duration kBetween = absl::Minutes(5);
 
-  explicit QuotaKeeper(FaceContext& face) : face_(face) {}
+  QuotaKeeper(replica::LocalMember& member, CustomKinds& kinds) : member_(member), kinds_(kinds) {}
   // Once. The executor stops before this is destroyed.
   void KeepUp(net::Executor& executor);
 
@@ -33,7 +35,8 @@ class QuotaKeeper {
   void CountAll();
   void CountNext(std::vector<ObjectKey> quotas);
 
-  FaceContext& face_;
+  replica::LocalMember& member_;
+  CustomKinds& kinds_;
   net::Executor* executor_ = nullptr;
   std::unique_ptr<net::Executor::Timer> timer_;
 };

@@ -1,0 +1,107 @@
+#include "server/kube/admission/matched_version.h"
+
+#include <utility>
+
+#include "server/kube/openapi/json_limits.h"
+#include "server/kube/ownership/managers.h"
+#include "server/kube/registry/owners.h"
+#include "server/kube/resources/row_parts.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// False for a Scale or an Eviction, which is the same under every version of its resource.
+bool CarriesResource(const RequestInfo& info) {
+  return info.subresource == nullptr || info.subresource->kind.empty();
+}
+
+// Built-in versions are converted by way of the stored one.
+Result<Done> ConvertVersion(AdmissionRequest& request, const Resource& from, const Resource& to,
+                            const std::string& api_version, Json& object) {
+  if (!CarriesResource(request.context.info) || StringAt(object, {"apiVersion"}) == api_version)
+    return Done{};
+  KUBE_RETURN_IF_ERROR(request.conversions.Convert(from, object, api_version));
+  if (from.to_stored != nullptr) from.to_stored(object);
+  if (to.from_stored != nullptr) to.from_stored(object);
+  object["apiVersion"] = api_version;
+  return Done{};
+}
+
+// The managedFields of a new object are kept as text (WrittenJson).
+Json WithParsedOwners(Json object) {
+  if (const Json& owners = At(object, {"metadata", "managedFields"}); owners.is_binary())
+    object["metadata"]["managedFields"] = ParseBoundedJson(Dump(owners));
+  return object;
+}
+
+}  // namespace
+
+std::vector<MatchedVersion> EquivalentVersions(const RequestInfo& info) {
+  const Resource& own = *info.resource;
+  std::vector<MatchedVersion> versions;
+  for (const std::string& version : own.custom_versions) {
+    if (version != own.version) versions.push_back({&own, version});
+  }
+  for (const Resource& row : AllResources()) {
+    if (&row == &own || row.storage_prefix != own.storage_prefix) continue;
+    if (info.subresource == nullptr || row.FindSubresource(info.subresource->name) != nullptr)
+      versions.push_back({&row, row.version});
+  }
+  return versions;
+}
+
+ExpectedType TypeIn(const RequestInfo& info, const MatchedVersion& matched) {
+  if (!CarriesResource(info)) return BodyTypeOf(info);
+  ExpectedType type = TypeOf(*matched.row, BuiltInSchema());
+  type.version = matched.version;
+  return type;
+}
+
+Result<VersionedObjects> ObjectsIn(AdmissionRequest& request, const MatchedVersion& matched) {
+  const RequestInfo& info = request.context.info;
+  const std::string api_version = TypeIn(info, matched).group_version();
+  VersionedObjects objects{WithParsedOwners(request.object),
+                           request.old == nullptr ? Json() : *request.old};
+  Result<Done> outcome = Done{};
+  for (Json* each : {&objects.object, &objects.old}) {  // both, for one call of the webhook
+    if (each->is_null()) continue;
+    Result<Done> converted =
+        ConvertVersion(request, *info.resource, *matched.row, api_version, *each);
+    if (!converted.ok()) outcome = std::move(converted);
+  }
+  KUBE_RETURN_IF_ERROR(outcome);
+  return objects;
+}
+
+Result<Done> AcceptMutation(AdmissionRequest& request, const MatchedVersion& matched,
+                            Json changed) {
+  const RequestInfo& info = request.context.info;
+  std::vector<std::string> ignored;
+  const auto decode = [&](const ExpectedType& type, Json object) {
+    return DecodeAs(type, std::move(object), FieldValidation::kIgnore, {}, ignored);
+  };
+  if (changed.is_structured())
+    KUBE_RETURN_IF_ERROR(CheckListedObjects(*info.resource, changed, &request.object));
+  const ExpectedType own_type = BodyTypeOf(info);
+  ExpectedType type = TypeIn(info, matched);
+  if (type.group_version() != own_type.group_version()) {
+    // Conversions rely on the types of fields. A custom resource is pruned in its own version
+    // below.
+    if (type.shape != nullptr) type = {type.group, type.version, type.kind};
+    KUBE_ASSIGN_OR_RETURN(changed, decode(type, std::move(changed)));
+    KUBE_RETURN_IF_ERROR(
+        ConvertVersion(request, *matched.row, *info.resource, own_type.group_version(), changed));
+  }
+  KUBE_ASSIGN_OR_RETURN(changed, decode(own_type, std::move(changed)));
+  if (CarriesResource(info)) info.resource->set_defaults(changed);
+  if (const Json& owners = At(changed, {"metadata", "managedFields"});
+      !owners.empty() && !ownership::CanBeRead(owners)) {
+    TakeOwners(changed);
+    PutOwners(changed, TakeOwners(request.object));
+  }
+  request.object = std::move(changed);
+  request.reinvocation.NoteChange();
+  return Done{};
+}
+
+}  // namespace pintle::server::kube

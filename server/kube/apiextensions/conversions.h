@@ -1,0 +1,46 @@
+// Conversions: custom objects in other versions, as their conversion webhook returned them.
+//
+// Convert never waits. Where it has no result yet, it records the object and fails; the caller then
+// calls the webhook (handlers/conversion_webhook.h) and runs the same code again. Owner: one write
+// attempt, or one page of a read. Thread: the exchange's.
+// Source:
+// kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "server/kube/meta/status_error.h"
+
+namespace pintle::server::kube {
+
+class Conversions {
+ public:
+  // The objects for one ConversionReview.
+  struct Batch {
+    std::shared_ptr<const Json> client;  // the CRD's clientConfig
+    std::string api_version;
+    std::vector<std::string> keys;  // in known_
+    Json objects = Json::array();
+  };
+
+  // Does nothing for a resource without a conversion webhook. On failure `object` is unchanged.
+  Result<Done> Convert(const Resource& resource, Json& object, const std::string& api_version);
+
+  bool has_pending() const { return !pending_.empty(); }
+  // Fails after too many rounds.
+  Result<std::vector<Batch>> TakePending();
+  Result<Done> AddResponse(const Batch& batch, const std::string& uid, const Json& review);
+
+ private:
+  std::map<std::string, Json> known_;  // by version and text; null: pending
+  std::vector<Batch> pending_;
+  int rounds_ = 0;
+};
+
+StatusError ConversionFailed(const Json& object, std::string_view why);
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,22 @@
+// Calls to the conversion webhooks of CRDs. Callbacks run on the exchange's thread.
+#pragma once
+
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "kv/types.h"
+#include "server/kube/apiextensions/conversions.h"
+#include "server/kube/handlers/call.h"
+
+namespace pintle::server::kube {
+
+// Resolves what is pending, which must not be empty. `conversions` lives until `next` is called.
+void CallConversionWebhooks(const CallPtr& call, Conversions& conversions,
+                            absl::AnyInvocable<void(Result<Done>)> next);
+
+// The same pairs with their objects in the version of the request. Pairs that are null or hold no
+// object stay as they are.
+using Pairs = std::vector<kv::EncodedKeyValue>;
+void ConvertPairs(const CallPtr& call, Pairs pairs, absl::AnyInvocable<void(Result<Pairs>)> next);
+
+}  // namespace pintle::server::kube

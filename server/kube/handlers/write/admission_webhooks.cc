@@ -1,0 +1,171 @@
+#include "server/kube/handlers/write/admission_webhooks.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "server/kube/admission/webhook/admission_review.h"
+#include "server/kube/handlers/conversion_webhook.h"
+#include "server/kube/meta/patch.h"
+#include "server/kube/meta/random.h"
+
+namespace pintle::server::kube {
+namespace {
+
+StatusError FailedToCall(const Webhook& hook, std::string_view why) {
+  return InternalError(
+      StrCat("failed calling webhook ", Quoted(hook.name), ": failed to call webhook: ", why));
+}
+
+// A webhook that matches, and what it is to be sent.
+struct Invocation {
+  const Webhook* hook = nullptr;
+  MatchedVersion matched;
+  VersionedObjects objects;
+  Json attributes;
+};
+
+Result<std::optional<Invocation>> InvocationOf(const Webhook& hook, AdmissionRequest& request) {
+  const std::optional<Invocation> none;
+  KUBE_ASSIGN_OR_RETURN(const std::optional<MatchedVersion> matched, hook.matcher.Match(request));
+  if (!matched) return none;
+  KUBE_ASSIGN_OR_RETURN(VersionedObjects objects, ObjectsIn(request, *matched));
+  Json attributes = RequestOf(request, *matched);
+  const absl::StatusOr<bool> holds = hook.MeetsConditions(objects, attributes);
+  if (!holds.ok() && hook.is_required)
+    return Forbidden(*request.context.info.resource, request.name(),
+                     StrCat("a match condition of webhook ", Quoted(hook.name),
+                            " resulted in error: ", std::string(holds.status().message())));
+  if (!holds.value_or(false)) return none;
+  return std::optional(Invocation{&hook, *matched, std::move(objects), std::move(attributes)});
+}
+
+// The patch that it returned; null: none. A failed call counts as its failurePolicy says.
+Result<Json> PatchIn(const Webhook& hook, const absl::StatusOr<Json>& response,
+                     const std::string& uid, AdmissionRequest& request) {
+  std::string why(response.status().message());
+  if (response.ok()) {
+    std::variant<Verdict, StatusError, BrokenAnswer> verdict = VerdictOf(hook, *response, uid);
+    if (auto* denial = std::get_if<StatusError>(&verdict)) return std::move(*denial);
+    if (auto* allowed = std::get_if<Verdict>(&verdict)) {
+      request.warnings.insert(request.warnings.end(), allowed->warnings.begin(),
+                              allowed->warnings.end());
+      return std::move(allowed->patch);
+    }
+    why = std::get<BrokenAnswer>(verdict).why;
+  }
+  if (!hook.is_required) return Json();
+  return FailedToCall(hook, why);
+}
+
+void Invoke(const Call& call, const Invocation& invocation, AdmissionRequest& request,
+            absl::AnyInvocable<void(Result<Json> patch)> done) {
+  const Webhook& hook = *invocation.hook;
+  const std::string uid = RandomUid();
+  call.face.callees.Ask(
+      hook.callee, hook.timeout, ReviewOf(invocation.attributes, invocation.objects, uid),
+      request.view, call.reply.exchange->executor(),
+      [&hook, &request, uid, done = std::move(done)](const absl::StatusOr<Json>& response) mutable {
+        done(PatchIn(hook, response, uid, request));
+      });
+}
+
+class MutatingCalls : public std::enable_shared_from_this<MutatingCalls> {
+ public:
+  MutatingCalls(CallPtr call, const WebhookSet::List& hooks, AdmissionRequest& request,
+                absl::AnyInvocable<void(Result<Done>)> done)
+      : call_(std::move(call)), hooks_(hooks), request_(request), done_(std::move(done)) {}
+
+  void CallNext() {
+    for (; next_ < hooks_.size(); ++next_) {
+      if (!request_.reinvocation.ShouldInvoke(&hooks_[next_])) continue;
+      Result<std::optional<Invocation>> found = InvocationOf(hooks_[next_], request_);
+      if (!found.ok()) return FailOrRepeat(std::move(found).error(), &MutatingCalls::CallNext);
+      std::optional<Invocation>& invocation = *found;
+      if (!invocation) continue;
+      invocation_ = *std::move(invocation);
+      return Invoke(*call_, invocation_, request_, [self = shared_from_this()](Result<Json> patch) {
+        if (!patch.ok()) return self->done_(std::move(patch).error());
+        self->patch_ = *std::move(patch);
+        self->TakePatch();
+      });
+    }
+    done_(Done{});
+  }
+
+ private:
+  // A patch that cannot be applied rejects the write whatever the failurePolicy is, as upstream.
+  void TakePatch() {
+    const Webhook& hook = hooks_[next_];
+    if (const Result<Done> applied = Mutate(); !applied.ok())
+      return FailOrRepeat(FailedToCall(hook, applied.error().message), &MutatingCalls::TakePatch);
+    if (hook.again) request_.reinvocation.NoteInvoked(&hook);
+    ++next_;
+    CallNext();
+  }
+
+  Result<Done> Mutate() {
+    if (patch_.empty()) return Done{};
+    const Json& object = invocation_.objects.object;
+    if (object.is_null())
+      return BadRequest(
+          "attempted to modify the object, which is not supported for this operation");
+    KUBE_ASSIGN_OR_RETURN(Json changed, ApplyPatch(PatchType::kJson, object, patch_, nullptr));
+    if (changed == object) return Done{};
+    return AcceptMutation(request_, invocation_.matched, std::move(changed));
+  }
+
+  // Conversions are resolved here: repeating the whole phase would call webhooks twice.
+  void FailOrRepeat(StatusError error, void (MutatingCalls::*step)()) {
+    if (!request_.conversions.has_pending()) return done_(std::move(error));
+    CallConversionWebhooks(call_, request_.conversions,
+                           [self = shared_from_this(), step](Result<Done> called) {
+                             if (!called.ok()) return self->done_(std::move(called));
+                             ((*self).*step)();
+                           });
+  }
+
+  const CallPtr call_;
+  const WebhookSet::List& hooks_;
+  AdmissionRequest& request_;
+  absl::AnyInvocable<void(Result<Done>)> done_;
+  size_t next_ = 0;
+  Invocation invocation_;  // of hooks_[next_]
+  Json patch_;             // its response
+};
+
+}  // namespace
+
+void RunMutatingWebhooks(const CallPtr& call, const WebhookSet::List& hooks,
+                         AdmissionRequest& request, absl::AnyInvocable<void(Result<Done>)> done) {
+  std::make_shared<MutatingCalls>(call, hooks, request, std::move(done))->CallNext();
+}
+
+void RunValidatingWebhooks(const CallPtr& call, const WebhookSet::List& hooks,
+                           AdmissionRequest& request, absl::AnyInvocable<void(Result<Done>)> done) {
+  std::vector<Invocation> invocations;
+  for (const Webhook& hook : hooks) {
+    Result<std::optional<Invocation>> found = InvocationOf(hook, request);
+    if (!found.ok()) return done(std::move(found).error());
+    if (std::optional<Invocation>& invocation = *found)
+      invocations.push_back(*std::move(invocation));
+  }
+  if (invocations.empty()) return done(Done{});
+  struct Round {
+    size_t unanswered;
+    absl::AnyInvocable<void(Result<Done>)> done;
+    Result<Done> outcome = Done{};  // the first rejection
+  };
+  const auto round = std::make_shared<Round>(Round{invocations.size(), std::move(done)});
+  for (const Invocation& invocation : invocations) {
+    Invoke(*call, invocation, request, [round](Result<Json> patch) {
+      if (!patch.ok() && round->outcome.ok()) round->outcome = std::move(patch).error();
+      if (--round->unanswered == 0) round->done(std::move(round->outcome));
+    });
+  }
+}
+
+}  // namespace pintle::server::kube

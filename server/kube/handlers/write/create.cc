@@ -1,0 +1,62 @@
+// Create.
+#include <utility>
+#include <vector>
+
+#include "server/kube/handlers/write/operation.h"
+#include "server/kube/registry/object_body.h"
+#include "server/kube/registry/owners.h"
+#include "server/kube/resources/row_parts.h"
+
+namespace pintle::server::kube {
+namespace {
+
+Result<Json> DecodeNewObject(const Call& call, std::vector<std::string>& warnings) {
+  KUBE_ASSIGN_OR_RETURN(Json object, DecodeBody(call.info, call.request, warnings));
+  KUBE_RETURN_IF_ERROR(CheckListedObjects(call.resource(), object, nullptr));
+  call.resource().set_defaults(object);
+  KUBE_RETURN_IF_ERROR(CheckPlace(call.info, object));
+  if (!StringAt(object, {"metadata", "resourceVersion"}).empty())
+    return BadRequest("resourceVersion should not be set on objects to be created");
+  return object;
+}
+
+class CreateOperation final : public WriteOperation {
+ public:
+  CreateOperation(const Call& call, Json object) : call_(call), object_(std::move(object)) {}
+
+  // An attempt consumes the object. Few creates need a second one: those decode their request
+  // again, and no copy is made for the others.
+  Result<Done> Begin(WriteAttempt& attempt) override {
+    attempt.operation = Operation::kCreate;
+    attempt.object = std::exchange(object_, nullptr);
+    if (attempt.object.is_null()) {
+      std::vector<std::string> known_warnings;
+      KUBE_ASSIGN_OR_RETURN(attempt.object, DecodeNewObject(call_, known_warnings));
+    }
+    OwnNewObject(attempt.context, attempt.object);
+    return Done{};
+  }
+
+  Result<Done> Validate(WriteAttempt& attempt) override {
+    return PrepareCreate(attempt, attempt.object);
+  }
+
+  Result<Done> Plan(WriteAttempt& attempt) override {
+    attempt.plan.object = std::move(attempt.object);
+    return Done{};
+  }
+
+ private:
+  const Call& call_;
+  Json object_;
+};
+
+}  // namespace
+
+Result<OperationPtr> MakeCreate(Call& call) {
+  KUBE_ASSIGN_OR_RETURN(Json object, DecodeNewObject(call, call.reply.warnings));
+  if (call.audit != nullptr) call.audit->wanted.name = StringAt(object, {"metadata", "name"});
+  return OperationPtr(std::make_unique<CreateOperation>(call, std::move(object)));
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,30 @@
+#include "server/kube/handlers/write/operation.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace pintle::server::kube {
+
+void WriteOperation::Respond(const CallPtr& call, WritePlan plan) {
+  const Resource& resource = call->resource();
+  // What is not obeyed is told when it is made; a rule that was not looked at, every time.
+  const bool tells = plan.http_status == 201 || resource.shape != nullptr;
+  const bool obeys =
+      resource.group == "rbac.authorization.k8s.io" && call->face.authorizer != nullptr;
+  if (tells && !obeys && !resource.unobeyed.empty() && call->info.verb != Verb::kDelete)
+    call->reply.warnings.push_back(resource.unobeyed);
+  if (plan.object.value("kind", "") == "Status" && plan.object.value("apiVersion", "") == "v1")
+    return call->reply.Send(plan.http_status, plan.object);
+  // What was stored is answered as it stands: the object is the last thing that a plan puts.
+  const std::vector<StoreTxn::Put>& puts = plan.txn.puts;
+  const bool is_stored = plan.revision > 0 && !puts.empty() && plan.txn.deletes.empty() &&
+                         resource.converter == nullptr;
+  if (!is_stored || call->form.transform != Transform::kNone)
+    return SendObject(*call, plan.http_status, std::move(plan.object));
+  std::string text;
+  AppendObject(resource, puts.back().value, plan.revision, text);
+  call->reply.SendText(plan.http_status, std::move(text));
+}
+
+}  // namespace pintle::server::kube

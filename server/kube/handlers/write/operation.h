@@ -1,0 +1,37 @@
+// WriteOperation: what one verb or subresource contributes to a write. The pipeline (pipeline.cc)
+// calls it between the phases of admission; it has no way to the store of its own.
+//
+// Begin, Validate and Plan are pure and run once per attempt. Owner: the write. Thread: the
+// exchange's.
+#pragma once
+
+#include <memory>
+
+#include "server/kube/handlers/call.h"
+#include "server/kube/registry/plans.h"
+
+namespace pintle::server::kube {
+
+class WriteOperation {
+ public:
+  virtual ~WriteOperation() = default;
+
+  // Sets what admission is to see: attempt.operation, object and old.
+  virtual Result<Done> Begin(WriteAttempt& attempt) = 0;
+  // After mutating admission: validates attempt.object.
+  virtual Result<Done> Validate(WriteAttempt& attempt) = 0;
+  // After validating admission: sets attempt.plan.object and attempt.effect.
+  virtual Result<Done> Plan(WriteAttempt& attempt) = 0;
+  // After the write, or instead of it in a dry run. By default with plan.object.
+  virtual void Respond(const CallPtr& call, WritePlan plan);
+};
+
+// Decodes the request; call.info.options is set by then.
+using OperationPtr = std::unique_ptr<WriteOperation>;
+using MakeOperation = Result<OperationPtr> (*)(Call& call);
+
+Result<OperationPtr> MakeCreate(Call& call);  // create.cc
+Result<OperationPtr> MakeUpdate(Call& call);  // update.cc: PUT and PATCH
+Result<OperationPtr> MakeDelete(Call& call);  // delete.cc
+
+}  // namespace pintle::server::kube

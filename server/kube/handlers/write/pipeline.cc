@@ -1,0 +1,352 @@
+#include "server/kube/handlers/write/pipeline.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "server/kube/admission/admission.h"
+#include "server/kube/admission/policy/policy_review.h"
+#include "server/kube/admission/quota_count.h"
+#include "server/kube/admission/quota_usage.h"
+#include "server/kube/admission/quotas.h"
+#include "server/kube/handlers/conversion_webhook.h"
+#include "server/kube/handlers/write/admission_webhooks.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/registry/object_body.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// A write that names no resourceVersion starts again when another came first, as upstream's
+// GuaranteedUpdate does; this only ends what would never end.
+constexpr int kMaxConflicts = 1000;
+constexpr int kMaxLeases = 3;  // two may be revoked while it is being written
+constexpr size_t kMaxResponseWarnings = 100;
+constexpr int64_t kSecondsBetweenLogLines = 10;
+
+void ReportUnreadableGuard(FaceContext& face, const StatusError& error) {
+  ++face.unreadable_guard_rejections;
+  const int64_t now = absl::ToUnixSeconds(face.options.now());
+  if (now - face.unreadable_guard_logged_at.load() < kSecondsBetweenLogLines) return;
+  face.unreadable_guard_logged_at = now;
+  spdlog::error("rejecting writes: {}", error.message);
+}
+
+// An attempt computes a transaction from one view of the store, guarded by the revisions of what it
+// has read. When a guard breaks, the next attempt starts from OpenView.
+class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
+ public:
+  WritePipeline(CallPtr call, const RequestInfo& info, WriteOperation& operation,
+                absl::AnyInvocable<void(Result<WritePlan>)> done)
+      : call_(std::move(call)),
+        face_(call_->face),
+        info_(info),
+        operation_(operation),
+        done_(std::move(done)),
+        context_{.info = info,
+                 .definition = TypeOf(*info.resource, face_.schema).definition,
+                 .addresses = &face_.addresses,
+                 .registry = call_->registry.get(),
+                 .authorizer = face_.authorizer.get(),
+                 .admission = &face_.admission,
+                 .audit_notes = call_->audit == nullptr ? nullptr : &audit_notes_} {}
+
+  void Start() { GoTo(&WritePipeline::AcquireLease); }
+
+ private:
+  // --- The steps, in the order of kSteps. Each ends by calling Continue, now or later.
+
+  // For kinds that expire (Events).
+  void AcquireLease() {
+    const absl::Duration ttl = face_.options.event_ttl;
+    if (!info_.resource->expires || ttl <= absl::ZeroDuration() || info_.options.dry_run ||
+        deletes())
+      return Continue(Done{});
+    ++leases_;
+    face_.leases.Acquire(ttl, call_->now(), OnOwnThread<kv::LeaseId>([this](kv::LeaseId lease) {
+                           context_.lease = lease;
+                         }));
+  }
+
+  // Writes that change a shared object would only break each other's guards, so they queue: for the
+  // quotas of their namespace, then for the allocated addresses of Services.
+  void TakeQuotaTurn() {
+    const bool changes_count =
+        info_.subresource == nullptr && (info_.verb == Verb::kCreate || deletes());
+    if (!changes_count || !IsCounted(*info_.resource) ||
+        !HasQuotas(*face_.member.view(), info_.name_space))
+      return Continue(Done{});
+    TakeTurn(face_.quota_writes.Of(info_.name_space), quota_turn_);
+  }
+
+  void TakeAddressTurn() {
+    if (info_.subresource != nullptr || !ServiceAddresses::Concerns(*info_.resource))
+      return Continue(Done{});
+    TakeTurn(face_.address_writes, address_turn_);
+  }
+
+  // The member's own view costs no round to the leader, and the guards make a write from it safe.
+  // They cannot confirm a rejection or a no-op, so those are repeated on a linearizable view.
+  // Webhooks are not to be called twice for that, and get a linearizable view at once.
+  void OpenView() {
+    if (Result<Done> found = FindDynamicAdmission(); !found.ok()) return Continue(std::move(found));
+    linearizable_ = linearizable_ || info_.options.dry_run ||
+                    info_.resource->converter != nullptr || mutating_webhooks_ != nullptr ||
+                    validating_webhooks_ != nullptr;
+    if (linearizable_)
+      return face_.member.LinearizableRead(
+          OnOwnThread<ViewPtr>([this](ViewPtr view) { NewAttempt(std::move(view)); }));
+    NewAttempt(face_.member.view());
+    Continue(Done{});
+  }
+
+  void ReadObject() { Continue(ReadStored(*attempt_)); }
+
+  void BeginOperation() { Continue(operation_.Begin(*attempt_)); }
+
+  void MutateByPlugins() { Continue(RunMutatingPlugins(*attempt_)); }
+
+  void MutateByPolicies() {
+    Continue(mutating_policies_ == nullptr ? Done{}
+                                           : RunMutatingPolicies(*mutating_policies_, *attempt_));
+  }
+
+  void MutateByWebhooks() {
+    if (mutating_webhooks_ == nullptr) return Continue(Done{});
+    RunMutatingWebhooks(call_, *mutating_webhooks_, *attempt_, Continuation());
+  }
+
+  void Reinvoke() {
+    if (attempt_->reinvocation.BeginSecondPass()) return GoTo(&WritePipeline::MutateByPlugins);
+    Continue(Done{});
+  }
+
+  void ValidateObject() { Continue(operation_.Validate(*attempt_)); }
+
+  void ValidateByPlugins() { Continue(RunValidatingPlugins(*attempt_)); }
+
+  void ValidateByPolicies() {
+    Continue(validating_policies_ == nullptr
+                 ? Done{}
+                 : RunValidatingPolicies(*validating_policies_, *attempt_));
+  }
+
+  void ValidateByWebhooks() {
+    if (validating_webhooks_ == nullptr) return Continue(Done{});
+    RunValidatingWebhooks(call_, *validating_webhooks_, *attempt_, Continuation());
+  }
+
+  void PlanOperation() { Continue(operation_.Plan(*attempt_)); }
+
+  // Includes the ResourceQuota plug-in, which charges in the same transaction.
+  void PlanTransaction() { Continue(PlanStore(*attempt_)); }
+
+  void Commit() {
+    WritePlan& plan = attempt_->plan;
+    if (plan.txn.empty() && !linearizable_) return Retry();
+    if (plan.txn.empty() || info_.options.dry_run) return Finish(std::move(plan));
+    view_.reset();  // it would keep old versions of the index alive while the write waits
+    ProposePlan(face_.member, call_->reply.exchange, std::move(plan),
+                [self = shared_from_this()](Result<std::optional<WritePlan>> outcome) {
+                  self->OnProposed(std::move(outcome));
+                });
+  }
+
+  using Step = void (WritePipeline::*)();
+  static constexpr Step kSteps[] = {
+      &WritePipeline::AcquireLease,
+      &WritePipeline::TakeQuotaTurn,
+      &WritePipeline::TakeAddressTurn,
+      &WritePipeline::OpenView,
+      &WritePipeline::ReadObject,
+      &WritePipeline::BeginOperation,
+      &WritePipeline::MutateByPlugins,
+      &WritePipeline::MutateByPolicies,
+      &WritePipeline::MutateByWebhooks,
+      &WritePipeline::Reinvoke,
+      &WritePipeline::ValidateObject,
+      &WritePipeline::ValidateByPlugins,
+      &WritePipeline::ValidateByPolicies,
+      &WritePipeline::ValidateByWebhooks,
+      &WritePipeline::PlanOperation,
+      &WritePipeline::PlanTransaction,
+      &WritePipeline::Commit,
+  };
+
+  // --- After the last step
+
+  void OnProposed(Result<std::optional<WritePlan>> outcome) {
+    if (!outcome.ok() && outcome.error().lease_gone && leases_ > 0 && leases_ < kMaxLeases) {
+      face_.leases.Forget(context_.lease);
+      return GoTo(&WritePipeline::AcquireLease);
+    }
+    if (!outcome.ok()) return Finish(std::move(outcome).error());
+    if (std::optional<WritePlan>& written = *outcome) return AfterWrite(*std::move(written));
+    if (++conflicts_ <= kMaxConflicts) return Retry();
+    Finish(ModifiedConflict(*info_.resource, info_.name));
+  }
+
+  // The response to a quota waits until its usage is counted: from then on it holds.
+  void AfterWrite(WritePlan plan) {
+    const bool is_quota =
+        info_.resource->group.empty() && info_.resource->plural == "resourcequotas";
+    if (!is_quota || !plan.txn.deletes.empty()) return Finish(std::move(plan));
+    quota_turn_.reset();
+    ObjectKey key{info_.name_space, Name(plan.object)};
+    CountQuota(face_.member, face_.kinds, executor(), std::move(key),
+               [self = shared_from_this(), plan = std::move(plan)]() mutable {
+                 self->Finish(std::move(plan));
+               });
+  }
+
+  // Only the last attempt's warnings and audit annotations count.
+  void Finish(Result<WritePlan> outcome) {
+    quota_turn_.reset();
+    address_turn_.reset();
+    if (outcome.ok()) face_.kinds.AfterWrite(*info_.resource, info_.name);
+    if (!outcome.ok() && outcome.error().unreadable_guard)
+      ReportUnreadableGuard(face_, outcome.error());
+    if (attempt_ != nullptr) AddWarnings(attempt_->warnings);
+    if (call_->audit != nullptr) call_->audit->notes.merge(audit_notes_);
+    done_(std::move(outcome));
+  }
+
+  // --- From step to step
+
+  void GoTo(Step step) {
+    step_ = std::ranges::find(kSteps, step);
+    (this->**step_)();
+  }
+
+  void Continue(Result<Done> result) {
+    if (result.ok()) return (this->**++step_)();
+    if (attempt_ != nullptr && attempt_->conversions.has_pending()) return ConvertAndRepeatStep();
+    if (attempt_ != nullptr && !linearizable_) return Retry();
+    Finish(std::move(result).error());
+  }
+
+  void ConvertAndRepeatStep() {
+    CallConversionWebhooks(call_, attempt_->conversions,
+                           [self = shared_from_this()](Result<Done> called) {
+                             if (!called.ok()) return self->Finish(std::move(called).error());
+                             self->GoTo(*self->step_);
+                           });
+  }
+
+  void Retry() {
+    linearizable_ = true;
+    GoTo(&WritePipeline::OpenView);
+  }
+
+  absl::AnyInvocable<void(Result<Done>)> Continuation() {
+    return [self = shared_from_this()](Result<Done> result) { self->Continue(std::move(result)); };
+  }
+
+  // A callback for the member, which calls it on any thread: `take` gets the value on ours, and the
+  // next step follows.
+  template <typename Value, typename Take>
+  absl::AnyInvocable<void(absl::StatusOr<Value>)> OnOwnThread(Take take) {
+    return [self = shared_from_this(), take](absl::StatusOr<Value> value) mutable {
+      net::Executor& own = self->executor();
+      own.Post([self = std::move(self), take, value = std::move(value)]() mutable {
+        if (!value.ok()) return self->Finish(FromMember(value.status(), /*was_write=*/false));
+        take(*std::move(value));
+        self->Continue(Done{});
+      });
+    };
+  }
+
+  // --- What the steps share
+
+  void TakeTurn(Turns& turns, Turns::TurnPtr& held) {
+    if (held != nullptr || info_.options.dry_run) return Continue(Done{});
+    const bool waits =
+        turns.Enter(executor(), [self = shared_from_this(), &held](Turns::TurnPtr turn) {
+          held = std::move(turn);
+          self->Continue(Done{});
+        });
+    if (!waits) Finish(TooManyRequests("Too many requests, please try again later."));
+  }
+
+  Result<Done> FindDynamicAdmission() {
+    KUBE_ASSIGN_OR_RETURN(mutating_webhooks_, face_.webhooks.Mutating(info_));
+    KUBE_ASSIGN_OR_RETURN(validating_webhooks_, face_.webhooks.Validating(info_));
+    if (face_.admission.Has(AdmissionPlugin::kMutatingAdmissionPolicy)) {
+      KUBE_ASSIGN_OR_RETURN(mutating_policies_, face_.policies.Mutating(info_));
+    }
+    if (face_.admission.Has(AdmissionPlugin::kValidatingAdmissionPolicy)) {
+      KUBE_ASSIGN_OR_RETURN(validating_policies_, face_.policies.Validating(info_));
+    }
+    return Done{};
+  }
+
+  void NewAttempt(ViewPtr view) {
+    view_ = std::move(view);
+    context_.now = call_->now();
+    audit_notes_.clear();
+    attempt_ = std::make_unique<WriteAttempt>(context_, *view_);
+  }
+
+  void AddWarnings(const std::vector<std::string>& warnings) {
+    std::vector<std::string>& all = call_->reply.warnings;
+    for (const std::string& warning : warnings) {
+      if (all.size() < kMaxResponseWarnings && std::ranges::find(all, warning) == all.end())
+        all.push_back(warning);
+    }
+  }
+
+  bool deletes() const {
+    return info_.verb == Verb::kDelete || info_.verb == Verb::kDeleteCollection;
+  }
+  net::Executor& executor() const { return call_->reply.exchange->executor(); }
+
+  const CallPtr call_;
+  FaceContext& face_;
+  const RequestInfo& info_;
+  WriteOperation& operation_;
+  absl::AnyInvocable<void(Result<WritePlan>)> done_;
+  AuditNotes audit_notes_;
+  PlanContext context_;
+
+  const Step* step_ = nullptr;
+  Turns::TurnPtr quota_turn_, address_turn_;
+  bool linearizable_ = false;
+  int leases_ = 0;
+  int conflicts_ = 0;
+
+  // Of the current attempt. Null lists: none can match.
+  WebhookSet::ListPtr mutating_webhooks_, validating_webhooks_;
+  PolicySet::ListPtr mutating_policies_, validating_policies_;
+  ViewPtr view_;
+  std::unique_ptr<WriteAttempt> attempt_;
+};
+
+Result<OperationPtr> DecodeWrite(Call& call, MakeOperation make) {
+  KUBE_ASSIGN_OR_RETURN(call.info.options, ParseWriteOptions(call.info, call.request));
+  return make(call);
+}
+
+}  // namespace
+
+void HandleWrite(const CallPtr& call, MakeOperation make) {
+  Result<OperationPtr> made = DecodeWrite(*call, make);
+  if (!made.ok()) return call->reply.SendError(made.error());
+  WriteOperation& operation = **made;
+  RunWritePipeline(call, call->info, operation,
+                   [call, owned = *std::move(made)](Result<WritePlan> outcome) {
+                     if (!outcome.ok()) return call->reply.SendError(outcome.error());
+                     owned->Respond(call, *std::move(outcome));
+                   });
+}
+
+void RunWritePipeline(CallPtr call, const RequestInfo& info, WriteOperation& operation,
+                      absl::AnyInvocable<void(Result<WritePlan>)> done) {
+  std::make_shared<WritePipeline>(std::move(call), info, operation, std::move(done))->Start();
+}
+
+}  // namespace pintle::server::kube

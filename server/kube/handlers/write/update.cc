@@ -1,0 +1,84 @@
+// PUT and PATCH of an object, also through the subresources that exchange the object itself.
+#include <string>
+#include <utility>
+
+#include "server/kube/handlers/write/change.h"
+#include "server/kube/handlers/write/operation.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/registry/escalation.h"
+#include "server/kube/registry/owners.h"
+#include "server/kube/resources/row_parts.h"
+
+namespace pintle::server::kube {
+namespace {
+
+class UpdateOperation final : public WriteOperation {
+ public:
+  explicit UpdateOperation(Change change) : change_(std::move(change)) {}
+
+  Result<Done> Begin(WriteAttempt& attempt) override {
+    if (!attempt.stored && MayCreate(attempt)) return BeginCreate(attempt);
+    KUBE_RETURN_IF_ERROR(RequireStored(attempt));
+    attempt.operation = Operation::kUpdate;
+    attempt.old = &attempt.stored->object;
+    return SetObject(attempt, *attempt.old);
+  }
+
+  Result<Done> Validate(WriteAttempt& attempt) override {
+    if (attempt.is_create()) return PrepareCreate(attempt, attempt.object);
+    return PrepareUpdate(attempt, attempt.object, change_.kind);
+  }
+
+  Result<Done> Plan(WriteAttempt& attempt) override {
+    attempt.plan.object = std::move(attempt.object);
+    return Done{};
+  }
+
+ private:
+  bool MayCreate(const WriteAttempt& attempt) const {
+    const RequestInfo& info = attempt.context.info;
+    if (info.subresource != nullptr || change_.kind == UpdateKind::kPatch) return false;
+    if (change_.kind == UpdateKind::kApply || attempt.unreadable) return true;
+    // A client that names a version means an object that exists: a late writer must not restore it.
+    const std::string version = StringAt(change_.document, {"metadata", "resourceVersion"});
+    return info.resource->create_on_update && (version.empty() || version == "0");
+  }
+
+  Result<Done> BeginCreate(WriteAttempt& attempt) const {
+    const RequestInfo& info = attempt.context.info;
+    attempt.operation = Operation::kCreate;
+    KUBE_RETURN_IF_ERROR(SetObject(attempt, Json::object()));
+    if (change_.kind == UpdateKind::kPut) {
+      OwnNewObject(attempt.context, attempt.object);
+    } else if (const std::string uid = Uid(attempt.object); !uid.empty()) {
+      return Conflict(*info.resource, info.name,
+                      StrCat("uid mismatch: the provided object specified uid ", uid,
+                             ", and no existing object was found"));
+    }
+    return CheckMayCreate(attempt.context, info.name);
+  }
+
+  Result<Done> SetObject(WriteAttempt& attempt, const Json& old) const {
+    const RequestInfo& info = attempt.context.info;
+    if (change_.kind == UpdateKind::kApply) {
+      KUBE_ASSIGN_OR_RETURN(attempt.object, ApplyTo(change_.applied, attempt.context, old));
+      return CheckPlace(info, attempt.object);
+    }
+    KUBE_ASSIGN_OR_RETURN(attempt.object, change_.Of(info, old, attempt.warnings));
+    KUBE_RETURN_IF_ERROR(CheckListedObjects(*info.resource, attempt.object, &old));
+    info.resource->set_defaults(attempt.object);
+    return Done{};
+  }
+
+  const Change change_;
+};
+
+}  // namespace
+
+Result<OperationPtr> MakeUpdate(Call& call) {
+  KUBE_ASSIGN_OR_RETURN(Change change, Change::Decode(call));
+  return OperationPtr(std::make_unique<UpdateOperation>(std::move(change)));
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,28 @@
+// PlanContext: the request, and the parts of the server that admission and the plans consult.
+#pragma once
+
+#include "absl/time/time.h"
+#include "kv/types.h"
+#include "server/kube/audit/audit.h"
+#include "server/kube/openapi/schema.h"
+#include "server/kube/request/request.h"
+
+namespace pintle::server::kube {
+
+class AdmissionPlugins;
+class Authorizer;
+class ServiceAddresses;
+
+struct PlanContext {
+  const RequestInfo& info;
+  const Definition* definition = nullptr;  // of the resource, for managedFields
+  const ServiceAddresses* addresses = nullptr;
+  absl::Time now;
+  kv::LeaseId lease;                            // for kinds that expire
+  const Registry* registry = nullptr;           // null: no CRD is written
+  Authorizer* authorizer = nullptr;             // null: everything is allowed
+  const AdmissionPlugins* admission = nullptr;  // null: none is enabled
+  AuditNotes* audit_notes = nullptr;            // null: there is no audit log
+};
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,110 @@
+// The two ends of every write: the stored object, and the transaction that replaces it.
+#include <string>
+#include <utility>
+
+#include "server/kube/admission/quotas.h"
+#include "server/kube/allocator/service_addresses.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/registry/plans.h"
+
+namespace pintle::server::kube {
+namespace {
+
+bool IsAdmissionRule(const Resource& resource) {
+  return resource.group == kAdmissionGroup ||
+         (resource.group.empty() &&
+          (resource.plural == "resourcequotas" || resource.plural == "limitranges"));
+}
+
+// Clients tell by the text whether the name will be free soon.
+Result<Done> CheckNameIsFree(const WriteAttempt& attempt, const std::string& key) {
+  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found, ReadPair(attempt.view, key));
+  kv::KeyValueView pair;
+  if (found == nullptr || !kv::ParseKeyValue(*found, pair)) return Done{};
+  StatusError error = AlreadyExists(*attempt.context.info.resource, Name(attempt.plan.object));
+  if (IsBeingDeleted(ParseStored(pair.value)))
+    error.message = StrCat("object is being deleted: ", error.message);
+  return error;
+}
+
+Result<std::string> Encode(WriteAttempt& attempt) {
+  const Resource& resource = *attempt.context.info.resource;
+  if (resource.converter == nullptr || resource.stored_api_version.empty())
+    return EncodeStored(resource, attempt.plan.object);
+  Json converted = attempt.plan.object;
+  KUBE_RETURN_IF_ERROR(
+      attempt.conversions.Convert(resource, converted, resource.stored_api_version));
+  return EncodeStored(converted);
+}
+
+int64_t StoredRevision(const WriteAttempt& attempt) {
+  if (attempt.stored) return attempt.stored->mod_revision;
+  return attempt.unreadable ? attempt.unreadable->mod_revision : 0;
+}
+
+Result<Done> PlanPut(WriteAttempt& attempt) {
+  const PlanContext& context = attempt.context;
+  const Json& object = attempt.plan.object;
+  StoreTxn& txn = attempt.plan.txn;
+  // First: the step runs again when a conversion is pending.
+  KUBE_ASSIGN_OR_RETURN(std::string value, Encode(attempt));
+  const Json* old = attempt.stored ? &attempt.stored->object : nullptr;
+  KUBE_RETURN_IF_ERROR(ChargeQuotas(context, attempt.view, old, &object, txn));
+  std::string key = StorageKey(*context.info.resource, {context.info.name_space, Name(object)});
+  const int64_t revision = StoredRevision(attempt);
+  if (revision == 0) KUBE_RETURN_IF_ERROR(CheckNameIsFree(attempt, key));
+  txn.guards.push_back({key, revision});
+  txn.puts.push_back({std::move(key), std::move(value), context.lease});
+  return Done{};
+}
+
+Result<Done> PlanRemoval(WriteAttempt& attempt) {
+  const PlanContext& context = attempt.context;
+  const RequestInfo& info = context.info;
+  StoreTxn& txn = attempt.plan.txn;
+  std::string key = StorageKey(*info.resource, {info.name_space, info.name});
+  txn.guards.push_back({key, StoredRevision(attempt)});
+  txn.deletes.push_back(std::move(key));
+  const Json& old = attempt.stored->object;
+  if (ServiceAddresses::Concerns(*info.resource))
+    KUBE_RETURN_IF_ERROR(context.addresses->Release(attempt.view, old, txn));
+  return ChargeQuotas(context, attempt.view, &old, nullptr, txn);
+}
+
+}  // namespace
+
+Result<Done> ReadStored(WriteAttempt& attempt) {
+  const RequestInfo& info = attempt.context.info;
+  if (info.name.empty()) return Done{};
+  const Resource& resource = *info.resource;
+  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found,
+                        ReadPair(attempt.view, StorageKey(resource, {info.name_space, info.name})));
+  if (found == nullptr) return Done{};
+  kv::KeyValueView pair;
+  if (!kv::ParseKeyValue(*found, pair)) return InternalError("unreadable pair in the store");
+  Result<Json> object = DecodeStored(resource, pair);
+  if (!object.ok()) {
+    if (!IsAdmissionRule(resource)) return std::move(object).error();
+    attempt.unreadable = {pair.mod_revision, std::move(object).error()};
+    return Done{};
+  }
+  KUBE_RETURN_IF_ERROR(attempt.conversions.Convert(resource, *object, resource.group_version()));
+  attempt.stored = {*std::move(object), pair.mod_revision};
+  return Done{};
+}
+
+Result<Done> RequireStored(const WriteAttempt& attempt) {
+  if (attempt.stored) return Done{};
+  if (attempt.unreadable) return attempt.unreadable->error;
+  return NotFound(*attempt.context.info.resource, attempt.context.info.name);
+}
+
+Result<Done> PlanStore(WriteAttempt& attempt) {
+  if (attempt.effect == WriteAttempt::Effect::kPut) return PlanPut(attempt);
+  if (attempt.effect == WriteAttempt::Effect::kRemove) return PlanRemoval(attempt);
+  attempt.plan.txn = {};
+  return Done{};
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,51 @@
+#include "server/kube/registry/server_write.h"
+
+#include <utility>
+
+#include "server/kube/admission/steps.h"
+#include "server/kube/registry/owners.h"
+
+namespace pintle::server::kube {
+
+ServerWrite::ServerWrite(const Resource& resource, ObjectKey key, const ServiceAddresses& addresses,
+                         absl::Time now)
+    : info_{.resource = &resource,
+            .name_space = std::move(key.name_space),
+            .name = std::move(key.name),
+            .options = {.field_manager = "kube-apiserver"}},
+      context_{.info = info_,
+               .definition = BuiltInSchema().Find(resource.definition),
+               .addresses = &addresses,
+               .now = now} {}
+
+Result<WritePlan> ServerWrite::Create(Json object, const kv::ReadView& view) const {
+  WriteAttempt attempt(context_, view);
+  KUBE_RETURN_IF_ERROR(CheckNamespaceLifecycle(attempt));
+  OwnNewObject(context_, object);
+  KUBE_RETURN_IF_ERROR(PrepareCreate(attempt, object));
+  attempt.plan.object = std::move(object);
+  KUBE_RETURN_IF_ERROR(PlanStore(attempt));
+  return std::move(attempt.plan);
+}
+
+Result<WritePlan> ServerWrite::Update(const std::function<Result<Json>(const Json& old)>& change,
+                                      const kv::ReadView& view) const {
+  WriteAttempt attempt(context_, view);
+  KUBE_RETURN_IF_ERROR(ReadStored(attempt));
+  KUBE_RETURN_IF_ERROR(RequireStored(attempt));
+  KUBE_ASSIGN_OR_RETURN(attempt.plan.object, change(attempt.stored->object));
+  KUBE_RETURN_IF_ERROR(PrepareUpdate(attempt, attempt.plan.object, UpdateKind::kPatch));
+  KUBE_RETURN_IF_ERROR(PlanStore(attempt));
+  return std::move(attempt.plan);
+}
+
+Result<WritePlan> ServerWrite::Remove(const kv::ReadView& view) const {
+  WriteAttempt attempt(context_, view);
+  KUBE_RETURN_IF_ERROR(ReadStored(attempt));
+  KUBE_RETURN_IF_ERROR(RequireStored(attempt));
+  attempt.effect = WriteAttempt::Effect::kRemove;
+  KUBE_RETURN_IF_ERROR(PlanStore(attempt));
+  return std::move(attempt.plan);
+}
+
+}  // namespace pintle::server::kube
