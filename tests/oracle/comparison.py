@@ -1,0 +1,74 @@
+"""What must be the same in the outcomes of a case: the status, the stored object, and what webhooks were told."""
+
+import json
+import re
+from dataclasses import dataclass
+
+# Chosen by each server for itself.
+OWN_FIELDS = {"uid", "resourceVersion", "creationTimestamp", "managedFields", "nodePort", "healthCheckNodePort"}
+OWN_VALUES = [(re.compile(pattern), stand_in) for pattern, stand_in in (
+    (r"^\d{4}-\d\d-\d\dT[\d:.]+Z$", "TIME"), (r"^[0-9a-f]{8}-[0-9a-f-]{27}$", "UID"), (r"^10\.96\.\d+\.\d+$", "CLUSTER-IP"),
+    (r"^kube-api-access-\w{5}$", "TOKEN-VOLUME"))]
+TOLD_TO_WEBHOOKS = ("operation", "kind", "resource", "requestKind", "requestResource", "subResource", "name", "namespace",
+                    "dryRun", "options", "userInfo")
+
+
+@dataclass
+class Difference:
+    aspect: str  # "status", "stored" or "webhooks"; of the administrator's create: "created"
+    upstream: object
+    pintle: object
+    path: str = ""  # within the object
+    message: str = ""
+
+    def __str__(self):
+        return f"{self.aspect}{self.path}: upstream {self.upstream!r}, Pintle {self.pintle!r} {self.message}"
+
+
+def leaves(value, path=""):
+    """Go writes empty structs and nulls that mean nothing, so these are left out, except as elements of a list."""
+    if isinstance(value, dict):
+        for key, each in value.items():
+            if key not in OWN_FIELDS:
+                yield from leaves(each, f"{path}.{key}")
+    elif isinstance(value, list):
+        for index, each in enumerate(value):
+            yield from leaves(each or json.dumps(each), f"{path}[{index}]")
+    elif isinstance(value, str):
+        yield path, next((stand_in for pattern, stand_in in OWN_VALUES if pattern.match(value)), value)
+    elif value is not None:
+        yield path, value
+
+
+def compare_objects(aspect, upstream, pintle):
+    theirs, ours = dict(leaves(upstream)), dict(leaves(pintle))
+    return [Difference(aspect, theirs.get(path), ours.get(path), path) for path in sorted(theirs | ours)
+            if theirs.get(path) != ours.get(path)]
+
+
+def compare_statuses(aspect, upstream, pintle):
+    if upstream.status == pintle.status:
+        return []
+    messages = (each.json.get("message", "")[:300] for each in (upstream, pintle) if not each.ok)
+    return [Difference(aspect, upstream.status, pintle.status, message=" | ".join(messages))]
+
+
+def told(calls):
+    """By webhook, its last call: upstream repeats calls when it retries."""
+    return {path: {**{field: request.get(field) for field in TOLD_TO_WEBHOOKS},
+                   **{field: (request.get(field) or {}).get("apiVersion") for field in ("object", "oldObject")}}
+            for path, request in calls}
+
+
+def compare(upstream, pintle):
+    if upstream.created is not None and (found := compare_statuses("created", upstream.created, pintle.created)):
+        return found
+    if found := compare_statuses("status", upstream.response, pintle.response):
+        return found
+    if upstream.stored.ok and pintle.stored.ok:
+        found = compare_objects("stored", upstream.stored.json, pintle.stored.json)
+    else:
+        found = compare_statuses("stored", upstream.stored, pintle.stored)
+    if upstream.response.ok:
+        found += compare_objects("webhooks", told(upstream.webhook_calls), told(pintle.webhook_calls))
+    return found
