@@ -1,5 +1,5 @@
 pintle_library(pintle_server_keyring
-  SOURCES keyring.cc member_certificates.cc
+  SOURCES keyring.cc member_certificates.cc rotation.cc
   DEPS pintle_base pintle_net pintle_server_crypto absl::status absl::statusor absl::time
   PRIVATE_DEPS nlohmann_json::nlohmann_json absl::strings)
 

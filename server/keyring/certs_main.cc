@@ -21,6 +21,7 @@
 #include "net/tls/private_file.h"
 #include "server/config/parse_tool.h"
 #include "server/keyring/keyring.h"
+#include "server/keyring/rotation.h"
 
 namespace pintle::server::keyring {
 namespace {
@@ -37,6 +38,13 @@ constexpr char kAboutCerts[] =
     "  pintle certs --keyring m1.keyring m4=10.0.0.4\n"
     "  pintle certs --keyring m1.keyring --etcd-client backup    backup.crt, .key and -ca.crt\n"
     "  pintle certs --keyring m1.keyring --user jane --group dev    the same for the API\n"
+    "\n"
+    "To lock out a lost machine, replace the CAs and keys in three steps, each followed by a\n"
+    "rolling restart with the new keyrings (docs/key-rotation.md):\n"
+    "\n"
+    "  pintle certs --keyring m1.keyring --rotate=start --out 1 m1=10.0.0.1 m2=10.0.0.2\n"
+    "  pintle certs --keyring 1/m1.keyring --rotate=switch --out 2\n"
+    "  pintle certs --keyring 2/m1.keyring --rotate=finish --out 3\n"
     "\n"
     "Exit status: 0 done, 1 failed, 2 usage.";
 constexpr char kAboutKubeconfig[] =
@@ -57,10 +65,19 @@ constexpr char kAboutPage[] =
     "\n"
     "Exit status: 0 done, 1 failed, 2 usage.";
 
+const std::map<std::string, RotationStep>& RotationSteps() {
+  static const auto* const kSteps =
+      new std::map<std::string, RotationStep>{{"start", RotationStep::kStart},
+                                              {"switch", RotationStep::kSwitch},
+                                              {"finish", RotationStep::kFinish}};
+  return *kSteps;
+}
+
 struct Arguments {
   std::vector<std::string> members;
   std::string folder = ".";
   std::string keyring;
+  std::string rotate;
   std::string etcd_client;
   std::string user;
   std::vector<std::string> groups;
@@ -83,12 +100,15 @@ absl::StatusOr<std::map<std::string, std::vector<std::string>>> MembersOf(
   return members;
 }
 
-absl::Status WriteNew(const std::string& path, std::string_view text) {
+absl::Status CheckAbsent(const std::string& path) {
   std::error_code ignored;
-  if (std::filesystem::exists(path, ignored)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(path, " is there already, and is not written over: it may be in use"));
-  }
+  if (!std::filesystem::exists(path, ignored)) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(path, " is there already, and is not written over: it may be in use"));
+}
+
+absl::Status WriteNew(const std::string& path, std::string_view text) {
+  PINTLE_RETURN_IF_ERROR(CheckAbsent(path));
   PINTLE_RETURN_IF_ERROR(net::WritePrivately(path, text));
   std::printf("%s\n", path.c_str());
   return absl::OkStatus();
@@ -105,16 +125,21 @@ absl::StatusOr<std::vector<Keyring>> KeyringsFor(
     const Arguments& arguments, const std::map<std::string, std::vector<std::string>>& members) {
   if (arguments.keyring.empty()) return MakeKeyrings(members, absl::Now());
   PINTLE_ASSIGN_OR_RETURN(const Keyring there, ReadKeyring(arguments.keyring));
-  return MoreKeyrings(there, members);
+  if (arguments.rotate.empty()) return MoreKeyrings(there, members);
+  return Rotate(there, RotationSteps().at(arguments.rotate), members, absl::Now());
 }
 
 absl::Status MakeKeyringFiles(const Arguments& arguments) {
   PINTLE_ASSIGN_OR_RETURN(const auto members, MembersOf(arguments.members));
   PINTLE_ASSIGN_OR_RETURN(const std::vector<Keyring> keyrings, KeyringsFor(arguments, members));
   PINTLE_RETURN_IF_ERROR(MakeFolder(arguments.folder));
+  const auto path = [&](const Keyring& keyring) {
+    return absl::StrCat(arguments.folder, "/", keyring.member, ".keyring");
+  };
+  // All or none: files of two runs hold different secrets, and must not end up side by side.
+  for (const Keyring& keyring : keyrings) PINTLE_RETURN_IF_ERROR(CheckAbsent(path(keyring)));
   for (const Keyring& keyring : keyrings) {
-    PINTLE_RETURN_IF_ERROR(
-        WriteNew(absl::StrCat(arguments.folder, "/", keyring.member, ".keyring"), ToText(keyring)));
+    PINTLE_RETURN_IF_ERROR(WriteNew(path(keyring), ToText(keyring)));
   }
   return absl::OkStatus();
 }
@@ -126,9 +151,9 @@ absl::Status MakeClientFiles(const Arguments& arguments) {
   PINTLE_ASSIGN_OR_RETURN(const Keyring keyring, ReadKeyring(arguments.keyring));
   const bool etcd = !arguments.etcd_client.empty();
   const std::string& name = etcd ? arguments.etcd_client : arguments.user;
-  const net::CertifiedKey& authority = etcd ? keyring.etcd_authority : keyring.kubernetes_authority;
+  const auto authority = etcd ? &Secrets::etcd_authority : &Secrets::kubernetes_authority;
   PINTLE_ASSIGN_OR_RETURN(const net::CertifiedKey made,
-                          MakeClientCertificate(authority, name, arguments.groups,
+                          MakeClientCertificate(keyring.newest().*authority, name, arguments.groups,
                                                 absl::Hours(24 * arguments.days), absl::Now()));
   PINTLE_RETURN_IF_ERROR(MakeFolder(arguments.folder));
   std::string file = name;  // "system:kube-scheduler" is a good name for a file, "a/b" is not
@@ -136,7 +161,7 @@ absl::Status MakeClientFiles(const Arguments& arguments) {
   const std::string stem = absl::StrCat(arguments.folder, "/", file);
   PINTLE_RETURN_IF_ERROR(WriteNew(stem + ".key", made.key));
   PINTLE_RETURN_IF_ERROR(WriteNew(stem + ".crt", made.certificate));
-  return WriteNew(stem + "-ca.crt", authority.certificate);
+  return WriteNew(stem + "-ca.crt", keyring.Bundle(authority));
 }
 
 std::string ServerUrl(const std::string& host) {
@@ -189,10 +214,10 @@ absl::Status PrintKubeconfig(Arguments arguments) {
   }
   PINTLE_ASSIGN_OR_RETURN(
       const net::CertifiedKey pair,
-      MakeClientCertificate(keyring.kubernetes_authority, arguments.user, arguments.groups,
+      MakeClientCertificate(keyring.newest().kubernetes_authority, arguments.user, arguments.groups,
                             absl::Hours(24 * arguments.days), absl::Now()));
   const std::string text = KubeconfigText(servers, first, arguments.user,
-                                          keyring.kubernetes_authority.certificate, pair);
+                                          keyring.Bundle(&Secrets::kubernetes_authority), pair);
   std::fputs(text.c_str(), stdout);
   return absl::OkStatus();
 }
@@ -235,11 +260,13 @@ absl::Status PrintPageLink(Arguments arguments) {
   const std::string url =
       arguments.servers.empty() ? ServerUrl(keyring.hosts().front()) : arguments.servers.front();
   // No longer than the browser is signed in.
-  PINTLE_ASSIGN_OR_RETURN(const net::CertifiedKey pair,
-                          MakeClientCertificate(keyring.kubernetes_authority, arguments.user,
-                                                arguments.groups, absl::Hours(8), absl::Now()));
-  PINTLE_ASSIGN_OR_RETURN(const net::HttpClientResponse answer,
-                          Post(url, "/page/links", keyring.kubernetes_authority.certificate, pair));
+  PINTLE_ASSIGN_OR_RETURN(
+      const net::CertifiedKey pair,
+      MakeClientCertificate(keyring.newest().kubernetes_authority, arguments.user, arguments.groups,
+                            absl::Hours(8), absl::Now()));
+  PINTLE_ASSIGN_OR_RETURN(
+      const net::HttpClientResponse answer,
+      Post(url, "/page/links", keyring.Bundle(&Secrets::kubernetes_authority), pair));
   if (answer.status != 200) {
     return absl::UnavailableError(absl::StrCat(url, " answers ", answer.status, ": ", answer.body));
   }
@@ -278,6 +305,10 @@ int CertsMain(int argc, char** argv) {
   AddClientOptions(app, arguments);
   app.add_option("--etcd-client", arguments.etcd_client,
                  "make a certificate for etcd's port, for a client of this name");
+  app.add_option("--rotate", arguments.rotate, "write the keyrings for one step of a key rotation")
+      ->check(CLI::IsMember(RotationSteps()))
+      ->needs("--keyring")
+      ->excludes("--user", "--etcd-client");
   app.get_formatter()->column_width(42);
   if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
   const bool client = !arguments.etcd_client.empty() || !arguments.user.empty();

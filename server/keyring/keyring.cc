@@ -20,6 +20,8 @@ namespace {
 using nlohmann::json;
 
 constexpr int kVersion = 1;
+// Earlier releases must reject such a file, not ignore half of its secrets.
+constexpr int kVersionDuringRotation = 2;
 constexpr size_t kMostBytes = size_t{1} << 20;
 constexpr absl::Duration kAuthorityLives = absl::Hours(24 * 3650);
 constexpr absl::Duration kSlowClocks = absl::Minutes(5);
@@ -65,30 +67,72 @@ net::CertifiedKey PairOf(const json& object) {
   return {object.at("certificate").get<std::string>(), object.at("key").get<std::string>()};
 }
 
+json ToJson(const Secrets& secrets) {
+  return {{"etcd-authority", ToJson(secrets.etcd_authority)},
+          {"kubernetes-authority", ToJson(secrets.kubernetes_authority)},
+          {"sealing-key", absl::Base64Escape(secrets.sealing_key)}};
+}
+
+Secrets SecretsOf(const json& object) {
+  Secrets secrets;
+  secrets.etcd_authority = PairOf(object.at("etcd-authority"));
+  secrets.kubernetes_authority = PairOf(object.at("kubernetes-authority"));
+  absl::Base64Unescape(object.at("sealing-key").get<std::string>(), &secrets.sealing_key);
+  return secrets;
+}
+
 // Throws json::exception for what is missing or of another type.
 Keyring FromJson(const json& object) {
   Keyring keyring;
   keyring.member = object.at("member").get<std::string>();
   keyring.members = object.at("members").get<decltype(keyring.members)>();
   keyring.cluster_token = object.at("cluster-token").get<std::string>();
-  keyring.etcd_authority = PairOf(object.at("etcd-authority"));
-  keyring.kubernetes_authority = PairOf(object.at("kubernetes-authority"));
-  absl::Base64Unescape(object.at("sealing-key").get<std::string>(), &keyring.sealing_key);
+  keyring.current = SecretsOf(object);
+  if (object.contains("next")) keyring.next = SecretsOf(object["next"]);
+  if (object.contains("previous")) keyring.previous = SecretsOf(object["previous"]);
   return keyring;
 }
 
+bool IsWhole(const Keyring& keyring) {
+  return keyring.members.contains(keyring.member) && !keyring.hosts().empty() &&
+         !(keyring.next && keyring.previous) &&
+         std::ranges::all_of(keyring.trusted(), [](const Secrets* secrets) {
+           return secrets->sealing_key.size() == crypto::kSealingKeyBytes;
+         });
+}
+
 }  // namespace
+
+std::vector<const Secrets*> Keyring::trusted() const {
+  std::vector<const Secrets*> all = {&current};
+  if (next) all.push_back(&*next);
+  if (previous) all.push_back(&*previous);
+  return all;
+}
+
+std::string Keyring::Bundle(net::CertifiedKey Secrets::*authority) const {
+  std::string bundle;
+  for (const Secrets* secrets : trusted()) bundle += (secrets->*authority).certificate;
+  return bundle;
+}
+
+absl::StatusOr<Secrets> MakeSecrets(const std::string& suffix, absl::Time now) {
+  Secrets secrets;
+  secrets.sealing_key = crypto::NewSealingKey();
+  PINTLE_ASSIGN_OR_RETURN(secrets.etcd_authority, MakeAuthority("pintle-etcd-ca" + suffix, now));
+  PINTLE_ASSIGN_OR_RETURN(secrets.kubernetes_authority,
+                          MakeAuthority("pintle-kubernetes-ca" + suffix, now));
+  return secrets;
+}
 
 absl::StatusOr<std::vector<Keyring>> MakeKeyrings(
     const std::map<std::string, std::vector<std::string>>& members, absl::Time now) {
   PINTLE_RETURN_IF_ERROR(CheckMembers(members));
   Keyring keyring;
   keyring.members = members;
-  keyring.sealing_key = crypto::NewSealingKey();
   keyring.cluster_token =
       absl::StrCat("pintle-", absl::BytesToHexString(crypto::NewSealingKey().substr(0, 8)));
-  PINTLE_ASSIGN_OR_RETURN(keyring.etcd_authority, MakeAuthority("pintle-etcd-ca", now));
-  PINTLE_ASSIGN_OR_RETURN(keyring.kubernetes_authority, MakeAuthority("pintle-kubernetes-ca", now));
+  PINTLE_ASSIGN_OR_RETURN(keyring.current, MakeSecrets("", now));
   std::vector<Keyring> all;
   for (const auto& member : members) {
     keyring.member = member.first;
@@ -111,13 +155,13 @@ absl::StatusOr<std::vector<Keyring>> MoreKeyrings(
 }
 
 std::string ToText(const Keyring& keyring) {
-  const json object = {{"pintle-keyring", kVersion},
-                       {"member", keyring.member},
-                       {"members", keyring.members},
-                       {"cluster-token", keyring.cluster_token},
-                       {"etcd-authority", ToJson(keyring.etcd_authority)},
-                       {"kubernetes-authority", ToJson(keyring.kubernetes_authority)},
-                       {"sealing-key", absl::Base64Escape(keyring.sealing_key)}};
+  json object = ToJson(keyring.current);
+  object["pintle-keyring"] = keyring.next || keyring.previous ? kVersionDuringRotation : kVersion;
+  object["member"] = keyring.member;
+  object["members"] = keyring.members;
+  object["cluster-token"] = keyring.cluster_token;
+  if (keyring.next) object["next"] = ToJson(*keyring.next);
+  if (keyring.previous) object["previous"] = ToJson(*keyring.previous);
   return object.dump(1) + "\n";
 }
 
@@ -135,13 +179,13 @@ absl::StatusOr<Keyring> ReadKeyring(const std::string& path) {
   if (!object.is_object() || !object.contains("pintle-keyring")) {
     return bad("no keyring: pintle certs makes one for each member");
   }
-  if (object["pintle-keyring"] != kVersion) return bad("a keyring of a later version of Pintle");
+  const json& version = object["pintle-keyring"];
+  if (version != kVersion && version != kVersionDuringRotation) {
+    return bad("a keyring of a later version of Pintle");
+  }
   try {
     Keyring keyring = FromJson(object);
-    if (!keyring.members.contains(keyring.member) || keyring.hosts().empty() ||
-        keyring.sealing_key.size() != crypto::kSealingKeyBytes) {
-      return bad("the keyring is damaged");
-    }
+    if (!IsWhole(keyring)) return bad("the keyring is damaged");
     return keyring;
   } catch (const json::exception& error) {
     return bad(absl::StrCat("the keyring is damaged: ", error.what()));

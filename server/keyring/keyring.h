@@ -8,6 +8,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,20 +19,38 @@
 
 namespace pintle::server::keyring {
 
-struct Keyring {
-  // Names of the authorities that client certificates come from: those of etcd's clients open no
-  // API, and those of the API's users no store.
-  std::string member;  // whose file it is
-  // All of them, with the names and addresses under which each is reached; the first is told to
-  // the others.
-  std::map<std::string, std::vector<std::string>> members;
-  std::string cluster_token;
+// What a rotation replaces (rotation.h).
+struct Secrets {
+  // Two CAs: certificates of etcd's clients open no API, and those of the API's users no store.
   net::CertifiedKey etcd_authority;
   net::CertifiedKey kubernetes_authority;
   std::string sealing_key;  // crypto/sealed.h
+};
+
+using Members = std::map<std::string, std::vector<std::string>>;
+
+struct Keyring {
+  std::string member;  // whose file it is
+  // All of them, with the names and addresses under which each is reached; the first is told to
+  // the others.
+  Members members;
+  std::string cluster_token;
+  Secrets current;  // what the member signs with
+  // Also trusted, during a rotation; at most one is set.
+  std::optional<Secrets> next;
+  std::optional<Secrets> previous;
 
   const std::vector<std::string>& hosts() const { return members.at(member); }
+  // `current` comes first.
+  std::vector<const Secrets*> trusted() const;
+  // The certificates of one of the two CAs, from all trusted secrets, as PEM.
+  std::string Bundle(net::CertifiedKey Secrets::*authority) const;
+  // Signs clients' certificates, so that they outlive a rotation in progress.
+  const Secrets& newest() const { return next ? *next : current; }
 };
+
+// `suffix` ends the CAs' names.
+absl::StatusOr<Secrets> MakeSecrets(const std::string& suffix, absl::Time now);
 
 // For each member one, alike but for `member`. INVALID_ARGUMENT: a name or host that is none.
 absl::StatusOr<std::vector<Keyring>> MakeKeyrings(

@@ -28,8 +28,11 @@ struct Pair {
   std::vector<std::string> hosts;
 };
 
-absl::Status KeepPair(const std::string& folder, const Pair& pair,
-                      const net::CertifiedKey& authority, absl::Time now) {
+absl::Status KeepPair(const std::string& folder, const Pair& pair, const Keyring& keyring,
+                      net::CertifiedKey Secrets::*which, absl::Time now) {
+  const net::CertifiedKey& authority = keyring.current.*which;
+  // It begins with the CA that signs, so it differs after each step of a rotation.
+  const std::string bundle = keyring.Bundle(which);
   const std::string certificate = absl::StrCat(folder, "/", pair.name, ".crt");
   const std::string key = absl::StrCat(folder, "/", pair.name, ".key");
   const std::string names = absl::StrCat(folder, "/", pair.name, ".hosts");
@@ -37,7 +40,7 @@ absl::Status KeepPair(const std::string& folder, const Pair& pair,
   for (const std::string& host : pair.hosts) absl::StrAppend(&hosts, host, "\n");
   const std::string there = Read(certificate);
   const std::string above = absl::StrCat(folder, "/", pair.name, "-ca.crt");
-  if (Read(above) == authority.certificate && !Read(key).empty() && Read(names) == hosts &&
+  if (Read(above) == bundle && !Read(key).empty() && Read(names) == hosts &&
       net::EndOf(there) - now > kPairLives / 3) {
     return absl::OkStatus();
   }
@@ -51,7 +54,7 @@ absl::Status KeepPair(const std::string& folder, const Pair& pair,
   PINTLE_RETURN_IF_ERROR(net::WritePrivately(key, made.key));
   PINTLE_RETURN_IF_ERROR(net::WritePrivately(certificate, made.certificate));
   PINTLE_RETURN_IF_ERROR(net::WritePrivately(names, hosts));
-  return net::WritePrivately(above, authority.certificate);  // last: it says that the rest is there
+  return net::WritePrivately(above, bundle);  // last: it says that the rest is there
 }
 
 }  // namespace
@@ -68,15 +71,16 @@ absl::Status KeepMemberCertificates(const Keyring& keyring, const std::string& f
   std::vector<std::string> hosts = keyring.hosts();
   for (const char* own : {"localhost", "127.0.0.1", "::1"}) hosts.emplace_back(own);
   PINTLE_RETURN_IF_ERROR(
-      KeepPair(folder, {"etcd", kMemberCommonName, hosts}, keyring.etcd_authority, now));
+      KeepPair(folder, {"etcd", kMemberCommonName, hosts}, keyring, &Secrets::etcd_authority, now));
   for (const char* name : {"kubernetes", "kubernetes.default", "kubernetes.default.svc",
                            "kubernetes.default.svc.cluster.local"}) {
     hosts.emplace_back(name);
   }
   if (!service_address.empty()) hosts.push_back(service_address);
-  PINTLE_RETURN_IF_ERROR(
-      KeepPair(folder, {"kubernetes", "kube-apiserver", hosts}, keyring.kubernetes_authority, now));
-  return KeepPair(folder, {"front-proxy", kProxyCommonName, {}}, keyring.kubernetes_authority, now);
+  PINTLE_RETURN_IF_ERROR(KeepPair(folder, {"kubernetes", "kube-apiserver", hosts}, keyring,
+                                  &Secrets::kubernetes_authority, now));
+  return KeepPair(folder, {"front-proxy", kProxyCommonName, {}}, keyring,
+                  &Secrets::kubernetes_authority, now);
 }
 
 }  // namespace pintle::server::keyring

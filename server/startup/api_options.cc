@@ -53,7 +53,9 @@ absl::StatusOr<kube::ServiceAccountOptions> AccountsOf(const Config& config) {
   }
   if (!config.keyring.empty()) {
     PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring own, keyring::ReadKeyring(config.keyring));
-    options.sealing_key = own.sealing_key;
+    for (const keyring::Secrets* secrets : own.trusted()) {
+      options.sealing_keys.push_back(secrets->sealing_key);
+    }
   }
   return options;
 }

@@ -126,9 +126,10 @@ absl::Status CheckKeyringFitsData(const Config& config) {
   const bool same_urls =
       std::ranges::is_permutation(lone->peer_urls, config.initial_advertise_peer_urls) ||
       std::ranges::count(lone->peer_urls, keyring::PeerUrlOf(keys.hosts().front())) > 0;
+  const std::string last_bundle =
+      files->ReadWhole(keyring::CertificateFolder(config.data_dir) + "/etcd-ca.crt").value_or("");
   const bool same_ca =
-      files->ReadWhole(keyring::CertificateFolder(config.data_dir) + "/etcd-ca.crt").value_or("") ==
-      keys.etcd_authority.certificate;
+      last_bundle.find(keys.current.etcd_authority.certificate) != std::string::npos;
   // etcdutl leaves no record of a restore, so for etcd's data the address has to suffice.
   const bool related = same_token ||
                        ((lone->restored || lone->shrunken) && (same_urls || same_ca)) ||

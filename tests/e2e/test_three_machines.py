@@ -3,61 +3,17 @@
 machines: links fail, certificates are renewed, one is lost for good and replaced. Meanwhile clients write and watch: nothing
 that was acknowledged is lost, and the watcher misses nothing."""
 
-import os
 import shutil
 import signal
-import subprocess
-import tempfile
 import time
-import unittest
 
 from harness import deploy, main, wait_for
+from keyring_machines import KeyringMachines
 from machine_clients import Informer, SecureApi, Writer, check_all_seen
-from machines import Machine, can_make_them, enter
+from machines import can_make_them, enter
 
-@unittest.skipUnless(can_make_them(), "needs root and network namespaces")
-class ThreeMachines(unittest.TestCase):
-    def setUp(self) -> None:
-        self.folder = tempfile.mkdtemp(prefix="pintle-e2e-")
-        self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
-        self.machines = [self.machine(number) for number in (1, 2, 3)]
-        self.pintle("certs", f"--out={self.folder}", *(f"m{m.number}={m.address}" for m in self.machines))
-        self.members = {m.number: self.member(m) for m in self.machines}
 
-    def machine(self, number: int) -> Machine:
-        machine = Machine(number)
-        self.addCleanup(machine.end)
-        return machine
-
-    def pintle(self, *arguments: str) -> str:
-        done = subprocess.run([deploy.BINARY, *arguments], capture_output=True, text=True, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        return done.stdout
-
-    def certs(self, kind: str, name: str, *more: str) -> str:
-        self.pintle("certs", f"--keyring={self.folder}/m1.keyring", f"--out={self.folder}/{name}", kind, name, *more)
-        return f"{self.folder}/{name}/{name}"
-
-    def member(self, machine: Machine, *more: str) -> deploy.Process:
-        name = f"m{machine.number}"
-        process = deploy.Process(name, self.folder, machine.inside(
-            deploy.BINARY, f"--keyring={self.folder}/{name}.keyring", f"--data-dir={self.folder}/{name}.etcd", *more))
-        process.start()
-        self.addCleanup(process.stop)
-        return process
-
-    def etcdctl(self, *arguments: str) -> str:
-        done = subprocess.run(["etcdctl", f"--cacert={self.etcd}-ca.crt", f"--cert={self.etcd}.crt", f"--key={self.etcd}.key",
-                               "--endpoints=" + ",".join(f"https://{m.address}:2379" for m in self.machines), *arguments],
-                              env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        return done.stdout
-
-    def goes_on(self, what: str, more: int = 30) -> None:
-        """Clients write on, whatever has just happened."""
-        wanted = len(self.writer.made) + more
-        wait_for(f"writes after {what}", lambda: len(self.writer.made) >= wanted, 60)
-
+class ThreeMachines(KeyringMachines):
     def test_what_happens_to_machines(self) -> None:
         self.etcd = self.certs("--etcd-client", "operator")
         access = self.certs("--user", "client", "--group=system:masters")

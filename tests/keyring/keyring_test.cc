@@ -13,6 +13,7 @@
 #include "net/tls/tls_policy.h"
 #include "server/config/config.h"
 #include "server/keyring/member_certificates.h"
+#include "server/keyring/rotation.h"
 
 namespace pintle::server::keyring {
 namespace {
@@ -50,9 +51,10 @@ TEST_F(KeyringTest, IsReadAsItWasWritten) {
   ASSERT_TRUE(read.ok()) << read.status();
   EXPECT_EQ(read->member, "m1");
   EXPECT_EQ(read->hosts(), (std::vector<std::string>{"10.0.0.1", "db1"}));
-  EXPECT_EQ(read->sealing_key, keyrings->back().sealing_key);
-  EXPECT_EQ(read->kubernetes_authority.key, keyrings->back().kubernetes_authority.key);
-  EXPECT_NE(read->kubernetes_authority.key, read->etcd_authority.key);
+  EXPECT_EQ(read->current.sealing_key, keyrings->back().current.sealing_key);
+  EXPECT_EQ(read->current.kubernetes_authority.key,
+            keyrings->back().current.kubernetes_authority.key);
+  EXPECT_NE(read->current.kubernetes_authority.key, read->current.etcd_authority.key);
 }
 
 TEST_F(KeyringTest, ServesMembersThatJoinLater) {
@@ -64,13 +66,15 @@ TEST_F(KeyringTest, ServesMembersThatJoinLater) {
   EXPECT_EQ(more->back().members,
             (decltype(first.members){{"m1", {"a"}}, {"m2", {"d"}}, {"m3", {"c"}}}));
   EXPECT_EQ(more->back().cluster_token, first.cluster_token);
-  EXPECT_EQ(more->back().sealing_key, first.sealing_key);
+  EXPECT_EQ(more->back().current.sealing_key, first.current.sealing_key);
 }
 
 TEST_F(KeyringTest, GivesNoClientTheNameOfAMemberOrOfTheFrontProxy) {
   const Keyring keyring = MakeKeyrings({{"m1", {"a"}}}, now_)->front();
   const auto issues = [&](const char* name) {
-    return MakeClientCertificate(keyring.kubernetes_authority, name, {}, absl::Hours(1), now_).ok();
+    return MakeClientCertificate(keyring.current.kubernetes_authority, name, {}, absl::Hours(1),
+                                 now_)
+        .ok();
   };
   EXPECT_TRUE(issues("jane"));
   EXPECT_FALSE(issues(kMemberCommonName));
@@ -83,7 +87,7 @@ TEST_F(KeyringTest, SaysWhatIsWrong) {
   };
   EXPECT_THAT(why("{}"), HasSubstr("pintle certs makes one"));
   EXPECT_THAT(why("-----BEGIN"), HasSubstr("no keyring"));
-  EXPECT_THAT(why(R"({"pintle-keyring":2})"), HasSubstr("later version"));
+  EXPECT_THAT(why(R"({"pintle-keyring":3})"), HasSubstr("later version"));
   EXPECT_THAT(why(R"({"pintle-keyring":1,"member":5})"), HasSubstr("damaged"));
   EXPECT_THAT(std::string(ReadKeyring(folder_ + "/none").status().message()),
               HasSubstr("cannot read the keyring"));
@@ -116,6 +120,33 @@ TEST_F(KeyringTest, CertificatesAreRenewedInTime) {
   const std::string third = Read(pair);
   ASSERT_TRUE(KeepMemberCertificates(other, folder_, "10.97.0.1", later).ok());
   EXPECT_NE(Read(pair), third) << "another authority vouches for it";
+}
+
+TEST_F(KeyringTest, RotatesInThreeStepsAndOnlyInOrder) {
+  const Keyring first = MakeKeyrings({{"m1", {"a"}}, {"lost", {"b"}}}, now_)->back();
+  const auto rotated = [this](const Keyring& keyring, RotationStep step, const Members& members) {
+    for (const RotationStep other :
+         {RotationStep::kStart, RotationStep::kSwitch, RotationStep::kFinish}) {
+      EXPECT_EQ(Rotate(keyring, other, {}, now_).ok(), other == step);
+    }
+    return ReadKeyring(Write(ToText(Rotate(keyring, step, members, now_)->front()))).value();
+  };
+  const Keyring started = rotated(first, RotationStep::kStart, {{"m1", {"a"}}, {"m4", {"c"}}});
+  const Keyring switched = rotated(started, RotationStep::kSwitch, {});
+  const Keyring finished = rotated(switched, RotationStep::kFinish, {});
+  for (const auto authority : {&Secrets::etcd_authority, &Secrets::kubernetes_authority}) {
+    const std::string old_ca = first.Bundle(authority);
+    const std::string new_ca = finished.Bundle(authority);
+    EXPECT_NE(old_ca, new_ca);
+    EXPECT_EQ(started.Bundle(authority), old_ca + new_ca);
+    EXPECT_EQ(switched.Bundle(authority), new_ca + old_ca);
+    EXPECT_EQ((started.newest().*authority).certificate, new_ca);
+  }
+  EXPECT_NE(finished.current.sealing_key, first.current.sealing_key);
+  EXPECT_EQ(finished.cluster_token, first.cluster_token);
+  EXPECT_FALSE(finished.members.contains("lost"));
+  EXPECT_THAT(ToText(switched), HasSubstr(R"("pintle-keyring": 2)"));
+  EXPECT_THAT(ToText(finished), HasSubstr(R"("pintle-keyring": 1)"));
 }
 
 TEST_F(KeyringTest, StandsInForFlags) {

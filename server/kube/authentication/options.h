@@ -18,8 +18,9 @@ struct ServiceAccountOptions {
   std::string signing_key{};             // PEM; empty: only others issue tokens
   std::vector<std::string> keys{};       // PEM; that tokens are checked with, besides that one
   // Instead of both: the keys are made when they are wanted, renewed, and kept in the store, where
-  // only who has this key can read them (crypto/sealed.h).
-  std::string sealing_key{};
+  // only who has the sealing key can read them (crypto/sealed.h). Each sealing key has its own
+  // signing keys: those of the first sign, and all verify.
+  std::vector<std::string> sealing_keys{};
   absl::Duration longest = absl::Hours(24 * 365);
   std::string key_set_uri{};  // where others find the keys; empty: at this façade
 };

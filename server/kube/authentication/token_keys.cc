@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "base/bounded_json.h"
 #include "base/status_macros.h"
+#include "server/crypto/digest.h"
 #include "server/crypto/sealed.h"
+#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/storage/stored_form.h"
@@ -13,7 +16,7 @@
 namespace pintle::server::kube {
 namespace {
 
-constexpr char kKey[] = "/registry/pintle/service-account-keys";
+constexpr char kFirstRecord[] = "/registry/pintle/service-account-keys";
 constexpr absl::Duration kPublishedBefore = absl::Hours(24);
 constexpr absl::Duration kSignsFor = absl::Hours(24 * 90);
 
@@ -36,6 +39,47 @@ void AddChecking(std::vector<crypto::PublicKey> more, TokenKeySet& keys) {
   }
 }
 
+// The stored signing keys of one sealing key.
+struct Record {
+  std::string name;
+  int64_t mod_revision = 0;  // 0: absent
+  std::optional<std::string> text{};
+};
+
+Result<Record> ReadRecordAt(const kv::ReadView& view, const std::string& name,
+                            const std::string& sealing_key) {
+  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue pair, ReadPair(view, name));
+  kv::KeyValueView parsed;
+  if (pair == nullptr || !kv::ParseKeyValue(*pair, parsed)) return Record{name};
+  return Record{name, parsed.mod_revision, crypto::Unseal(sealing_key, name, parsed.value)};
+}
+
+// A cluster's first sealing key uses the name that earlier releases know. Later ones get records of
+// their own, so that the holder of an old keyring never learns a new signing key.
+Result<Record> ReadRecord(const kv::ReadView& view, const std::string& sealing_key) {
+  const std::string id = absl::BytesToHexString(crypto::Sha256(sealing_key).substr(0, 8));
+  KUBE_ASSIGN_OR_RETURN(Record own, ReadRecordAt(view, StrCat(kFirstRecord, "-", id), sealing_key));
+  if (own.mod_revision != 0) return own;
+  KUBE_ASSIGN_OR_RETURN(Record first, ReadRecordAt(view, kFirstRecord, sealing_key));
+  if (first.mod_revision == 0 || first.text) return first;
+  return own;
+}
+
+struct StoredKey {
+  absl::Time made;
+  std::string pem;
+};
+
+// The oldest first.
+std::vector<StoredKey> KeysOf(const Record& record) {
+  std::vector<StoredKey> keys;
+  if (!record.text) return keys;
+  const Json parsed = base::ParseJson(*record.text);
+  for (const Json& key : At(parsed, {"keys"}))
+    keys.push_back({absl::FromUnixSeconds(IntAt(key, {"made"})), StringAt(key, {"key"})});
+  return keys;
+}
+
 }  // namespace
 
 const crypto::PublicKey* TokenKeySet::Find(std::string_view id) const {
@@ -47,8 +91,8 @@ const crypto::PublicKey* TokenKeySet::Find(std::string_view id) const {
 absl::StatusOr<std::unique_ptr<TokenKeys>> TokenKeys::Create(const ServiceAccountOptions& options,
                                                              replica::LocalMember& member) {
   const bool from_files = !options.signing_key.empty() || !options.keys.empty();
-  std::unique_ptr<TokenKeys> made(
-      new TokenKeys(from_files ? std::string() : options.sealing_key, options.longest, member));
+  std::unique_ptr<TokenKeys> made(new TokenKeys(
+      from_files ? std::vector<std::string>() : options.sealing_keys, options.longest, member));
   if (!from_files) return made;
   TokenKeySet keys;
   std::vector<std::string> texts = options.keys;
@@ -64,56 +108,54 @@ absl::StatusOr<std::unique_ptr<TokenKeys>> TokenKeys::Create(const ServiceAccoun
   return made;
 }
 
-std::vector<TokenKeys::StoredKey> TokenKeys::Read(std::string_view sealed) const {
-  std::vector<StoredKey> keys;
-  const std::optional<std::string> text = crypto::Unseal(sealing_key_, kKey, sealed);
-  if (!text) return keys;
-  const Json parsed = base::ParseJson(*text);
-  for (const Json& key : At(parsed, {"keys"}))
-    keys.push_back({absl::FromUnixSeconds(IntAt(key, {"made"})), StringAt(key, {"key"})});
-  return keys;
-}
-
 void TokenKeys::Refresh(absl::Time now) {
-  const Result<kv::EncodedKeyValue> pair = ReadPair(*member_.view(), kKey);
-  kv::KeyValueView parsed;
-  if (!pair.ok() || *pair == nullptr || !kv::ParseKeyValue(**pair, parsed)) return;
-  if (parsed.mod_revision == mod_revision_ && now < look_again_) return;
-  mod_revision_ = parsed.mod_revision;
+  const std::shared_ptr<const kv::ReadView> view = member_.view();
+  std::vector<Record> records;
+  std::vector<int64_t> mod_revisions;
+  for (const std::string& sealing_key : sealing_keys_) {
+    Result<Record> record = ReadRecord(*view, sealing_key);
+    if (!record.ok()) return;
+    mod_revisions.push_back(record->mod_revision);
+    records.push_back(*std::move(record));
+  }
+  if (mod_revisions == mod_revisions_ && now < look_again_) return;
+  mod_revisions_ = std::move(mod_revisions);
   look_again_ = now + absl::Minutes(10);  // a key may have come of age meanwhile
   TokenKeySet keys;
-  for (const StoredKey& key : Read(parsed.value)) {  // the oldest first
+  for (const StoredKey& key : KeysOf(records.front())) {
     newest_ = key.made;
     if (keys.signing == nullptr || now - key.made >= kPublishedBefore)
       AddSigningKey(key.pem, keys).IgnoreError();
-    absl::StatusOr<std::vector<crypto::PublicKey>> more = crypto::ReadPublicKeys(key.pem);
-    if (more.ok()) AddChecking(*std::move(more), keys);
+  }
+  for (const Record& record : records) {
+    for (const StoredKey& key : KeysOf(record)) {
+      absl::StatusOr<std::vector<crypto::PublicKey>> more = crypto::ReadPublicKeys(key.pem);
+      if (more.ok()) AddChecking(*std::move(more), keys);
+    }
   }
   keys_ = std::make_shared<const TokenKeySet>(std::move(keys));
 }
 
 std::shared_ptr<const TokenKeySet> TokenKeys::Current(absl::Time now) {
   const std::lock_guard lock(mutex_);
-  if (!sealing_key_.empty()) Refresh(now);
+  if (!sealing_keys_.empty()) Refresh(now);
   return keys_;
 }
 
 bool TokenKeys::WantsRenewal(absl::Time now) {
   const std::lock_guard lock(mutex_);
-  if (sealing_key_.empty()) return false;
+  if (sealing_keys_.empty()) return false;
   Refresh(now);
   return keys_->signing == nullptr || now - newest_ > kSignsFor;
 }
 
 Result<WritePlan> TokenKeys::PlanRenewal(const kv::ReadView& view, absl::Time now) const {
-  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue pair, ReadPair(view, kKey));
-  kv::KeyValueView there;
-  std::vector<StoredKey> keys;
-  if (pair != nullptr && kv::ParseKeyValue(*pair, there)) {
-    keys = Read(there.value);
-    if (keys.empty())
-      return InternalError(
-          "the keys for tokens of service accounts were sealed with another keyring");
+  const std::string& sealing_key = sealing_keys_.front();
+  KUBE_ASSIGN_OR_RETURN(const Record record, ReadRecord(view, sealing_key));
+  const std::vector<StoredKey> keys = KeysOf(record);
+  if (record.mod_revision != 0 && keys.empty()) {
+    return InternalError(StrCat("the signing keys at ", record.name,
+                                " are damaged; delete them with etcdctl to get new ones"));
   }
   WritePlan plan;
   plan.sets_resource_version = false;
@@ -128,9 +170,10 @@ Result<WritePlan> TokenKeys::PlanRenewal(const kv::ReadView& view, absl::Time no
       kept.push_back({{"made", absl::ToUnixSeconds(keys[i].made)}, {"key", keys[i].pem}});
   }
   kept.push_back({{"made", absl::ToUnixSeconds(now)}, {"key", crypto::NewRsaKey()}});
-  plan.txn.guards.push_back({kKey, there.mod_revision});
-  plan.txn.puts.push_back(
-      {kKey, crypto::Seal(sealing_key_, kKey, Dump(Json({{"keys", kept}}))), kv::LeaseId()});
+  plan.txn.guards.push_back({record.name, record.mod_revision});
+  plan.txn.puts.push_back({record.name,
+                           crypto::Seal(sealing_key, record.name, Dump(Json({{"keys", kept}}))),
+                           kv::LeaseId()});
   return plan;
 }
 

@@ -43,22 +43,18 @@ class TokenKeys {
   Result<WritePlan> PlanRenewal(const kv::ReadView& view, absl::Time now) const;
 
  private:
-  struct StoredKey {
-    absl::Time made;
-    std::string pem;
-  };
-  TokenKeys(std::string sealing_key, absl::Duration longest, replica::LocalMember& member)
-      : sealing_key_(std::move(sealing_key)), longest_(longest), member_(member) {}
+  TokenKeys(std::vector<std::string> sealing_keys, absl::Duration longest,
+            replica::LocalMember& member)
+      : sealing_keys_(std::move(sealing_keys)), longest_(longest), member_(member) {}
 
-  std::vector<StoredKey> Read(std::string_view sealed) const;
   void Refresh(absl::Time now);  // under the lock
 
-  const std::string sealing_key_;  // empty: the keys are from files
-  const absl::Duration longest_;   // that a token lives
+  const std::vector<std::string> sealing_keys_;  // empty: the keys are from files
+  const absl::Duration longest_;                 // that a token lives
   replica::LocalMember& member_;
   std::mutex mutex_;  // guards the rest
   std::shared_ptr<const TokenKeySet> keys_ = std::make_shared<const TokenKeySet>();
-  int64_t mod_revision_ = -1;  // that `keys_` were read at
+  std::vector<int64_t> mod_revisions_;  // of the records that `keys_` were read from
   absl::Time newest_ = absl::InfinitePast();
   absl::Time look_again_ = absl::InfinitePast();
 };

@@ -93,6 +93,22 @@ StoreTxn PlanMissing(const FaceContext& face, const kv::ReadView& view) {
   return txn;
 }
 
+// Replaces the published CAs, which extension servers would otherwise trust after a rotation.
+StoreTxn PlanChangedCas(const FaceContext& face, const kv::ReadView& view) {
+  if (face.options.proxy_authorities.empty()) return {};
+  const Json wanted = ExtensionAuthentication(face.options);
+  const ServerWrite write(*FindResource("", "v1", "configmaps"), {"kube-system", Name(wanted)},
+                          face.addresses, face.options.now());
+  Result<WritePlan> plan = write.Update(
+      [&wanted](Json object) -> Result<Json> {
+        for (const char* key : {"client-ca-file", "requestheader-client-ca-file"})
+          object["data"][key] = wanted["data"][key];
+        return object;
+      },
+      view);
+  return plan.ok() ? std::move(plan->txn) : StoreTxn();
+}
+
 }  // namespace
 
 void Bootstrap::Ensure(std::shared_ptr<net::HttpExchange> exchange, Finished next) {
@@ -129,11 +145,13 @@ void Bootstrap::Look() {
   const bool in_use = first.ok() && *first != nullptr;
   if (!in_use) return;
   addresses_.Look(keeper);
-  if (!Plan(*view).empty()) Make(keeper, kMostRounds, [](const Result<Done>&) {});
+  if (!published_cas_ || !Plan(*view).empty())
+    Make(keeper, kMostRounds, [](const Result<Done>&) {});
 }
 
 StoreTxn Bootstrap::Plan(const kv::ReadView& view) {
   StoreTxn txn = PlanMissing(face_, view);
+  if (!published_cas_) txn.Add(PlanChangedCas(face_, view));
   txn.Add(compactor_.PlanMarker(view));
   if (face_.authorizer != nullptr) txn.Add(policy_.Plan(view));
   return txn;
@@ -146,6 +164,7 @@ void Bootstrap::Make(net::Executor& executor, int rounds, Finished next) {
             [this, &executor, rounds, next = std::move(next), view = std::move(view)]() mutable {
               if (!view.ok()) return next(FromMember(view.status(), false));
               StoreTxn txn = Plan(**view);
+              if (txn.empty()) published_cas_ = true;
               if (txn.empty() || rounds == 0) return next(Done{});
               Propose(executor, std::move(txn), rounds - 1, std::move(next));
             });

@@ -54,6 +54,8 @@ class Bootstrap {
   PolicyKeeper policy_;
   Compactor compactor_;
   std::atomic<bool> done_ = false;
+  // Once per start, or members would overwrite each other throughout a rolling restart.
+  std::atomic<bool> published_cas_ = false;
   std::atomic<net::Executor*> keeper_ = nullptr;
   std::unique_ptr<net::Executor::Timer> timer_;  // the keeper's
 };

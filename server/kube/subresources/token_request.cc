@@ -108,7 +108,7 @@ void SendToken(const Call& call, Json request) {
   call.reply.Send(201, *response);
 }
 
-// If another request renews the keys first, the guard breaks and its key is used.
+// If another request renews the keys first, the guard breaks and the next plan finds its key.
 void RenewKeysAndSendToken(const CallPtr& call, Json request) {
   Result<WritePlan> renewal =
       call->face.tokens->keys().PlanRenewal(*call->face.member.view(), call->now());
@@ -118,6 +118,7 @@ void RenewKeysAndSendToken(const CallPtr& call, Json request) {
               [call, request = std::move(request)](
                   const Result<std::optional<WritePlan>>& outcome) mutable {
                 if (!outcome.ok()) return call->reply.SendError(outcome.error());
+                if (!*outcome) return RenewKeysAndSendToken(call, std::move(request));
                 SendToken(*call, std::move(request));
               });
 }

@@ -19,7 +19,7 @@ constexpr char kTokenReviews[] = "/apis/authentication.k8s.io/v1/tokenreviews";
 class AuthenticationTest : public FaceTest {
  protected:
   void SetUp() override {
-    sealing_key_ = crypto::NewSealingKey();
+    sealing_keys_ = {crypto::NewSealingKey()};
     Restart([](AuthenticationOptions&) {});
   }
 
@@ -30,7 +30,7 @@ class AuthenticationTest : public FaceTest {
     options.now = [this] { return now_; };
     options.authentication.enabled = true;
     options.authentication.static_tokens = "t0ken,jane,7,\"dev,ops\"\n";
-    options.authentication.service_accounts.sealing_key = sealing_key_;
+    options.authentication.service_accounts.sealing_keys = sealing_keys_;
     change(options.authentication);
     Start(std::move(options));
   }
@@ -61,7 +61,7 @@ class AuthenticationTest : public FaceTest {
     return made["status"]["token"];
   }
 
-  std::string sealing_key_;
+  std::vector<std::string> sealing_keys_;
 };
 
 TEST_F(AuthenticationTest, CertificatesNameUserAndGroups) {
@@ -186,19 +186,39 @@ TEST_F(AuthenticationTest, KeysAreRenewedWithoutAnOutage) {
   EXPECT_LT(published["keys"].size(), 8U) << "old ones go";
 }
 
-TEST_F(AuthenticationTest, AnotherKeyringOpensNoKeys) {
+TEST_F(AuthenticationTest, ATokenCountsWhileItsSealingKeyIsTrusted) {
+  constexpr char kBob[] = "system:serviceaccount:default:bob";
+  const std::string old_key = sealing_keys_.front();
+  const std::string new_key = crypto::NewSealingKey();
+  const auto restart_with = [this](std::vector<std::string> keys) {
+    sealing_keys_ = std::move(keys);
+    Restart([](AuthenticationOptions&) {});
+  };
+  MakeAccount("bob");
+  const std::string old_token = TokenFor("bob");
+  restart_with({new_key, old_key});
+  const std::string new_token = TokenFor("bob");
+  EXPECT_EQ(Who(Bearer(old_token)), kBob);
+  restart_with({old_key, new_key});
+  EXPECT_EQ(Who(Bearer(new_token)), kBob) << "a member that is one step behind";
+  restart_with({new_key});
+  EXPECT_EQ(Who(Bearer(old_token)), "401");
+  EXPECT_EQ(Who(Bearer(new_token)), kBob);
+  restart_with({old_key});
+  EXPECT_EQ(Who(Bearer(new_token)), "401") << "the old keyring does not open the new keys";
+}
+
+TEST_F(AuthenticationTest, AnUnrelatedKeyringIssuesTokensWithItsOwnKeys) {
   MakeAccount("bob");
   const std::string token = TokenFor("bob");
-  sealing_key_ = crypto::NewSealingKey();
+  sealing_keys_ = {crypto::NewSealingKey()};
   Restart([](AuthenticationOptions&) {});
   EXPECT_EQ(Who(Bearer(token)), "401");
-  const Json refused = Must(500, "POST", "/api/v1/namespaces/default/serviceaccounts/bob/token",
-                            {{"spec", Json::object()}});
-  EXPECT_THAT(refused["message"].get<std::string>(), HasSubstr("another keyring"));
+  EXPECT_EQ(Who(Bearer(TokenFor("bob"))), "system:serviceaccount:default:bob");
 }
 
 TEST_F(AuthenticationTest, WithoutAKeyNoTokensAreIssued) {
-  sealing_key_.clear();
+  sealing_keys_.clear();
   Restart([](AuthenticationOptions&) {});
   MakeAccount("bob");
   Must(501, "POST", "/api/v1/namespaces/default/serviceaccounts/bob/token",

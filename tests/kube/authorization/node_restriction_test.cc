@@ -25,7 +25,7 @@ class NodeRestrictionTest : public RbacTest {
     }
   }
   void Choose(KubeOptions& options) override {
-    options.authentication.service_accounts.sealing_key = crypto::NewSealingKey();
+    options.authentication.service_accounts.sealing_keys = {crypto::NewSealingKey()};
   }
 
   static Json Named(const std::string& name) { return {{"metadata", {{"name", name}}}}; }

@@ -1,0 +1,37 @@
+#include "server/keyring/rotation.h"
+
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+
+namespace pintle::server::keyring {
+
+absl::StatusOr<std::vector<Keyring>> Rotate(Keyring keyring, RotationStep step,
+                                            const Members& members, absl::Time now) {
+  if (keyring.next) {
+    if (step != RotationStep::kSwitch) {
+      return absl::FailedPreconditionError("the next step for this keyring is --rotate=switch");
+    }
+    keyring.previous = std::exchange(keyring.current, *keyring.next);
+    keyring.next.reset();
+  } else if (keyring.previous) {
+    if (step != RotationStep::kFinish) {
+      return absl::FailedPreconditionError("the next step for this keyring is --rotate=finish");
+    }
+    keyring.previous.reset();
+  } else {
+    if (step != RotationStep::kStart) {
+      return absl::FailedPreconditionError(
+          "this keyring is not being rotated: the first step is --rotate=start");
+    }
+    // Distinct names tell the two CAs of a bundle apart, in error messages too.
+    PINTLE_ASSIGN_OR_RETURN(keyring.next,
+                            MakeSecrets(absl::StrCat("@", absl::ToUnixSeconds(now)), now));
+  }
+  if (!members.empty()) keyring.members = members;
+  return MoreKeyrings(keyring, keyring.members);
+}
+
+}  // namespace pintle::server::keyring
