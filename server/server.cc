@@ -563,6 +563,7 @@ void Server::Stop() {
   for (auto* threads : {&impl_->api_workers, &impl_->api_io, &impl_->io}) {
     if (*threads != nullptr) (*threads)->Stop();
   }
+  if (impl_->kube_face != nullptr) impl_->kube_face->DropQueuedRequests();
 }
 
 }  // namespace pintle::server

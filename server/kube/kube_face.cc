@@ -114,6 +114,13 @@ class KubeFace::Impl {
     return absl::OkStatus();
   }
 
+  void DropQueuedRequests() {
+    for (Turns* turns : {&face_.requests, &face_.large_requests, &face_.large_reads,
+                         &face_.kept_lists, &face_.address_writes})
+      turns->DropWaiting();
+    face_.quota_writes.DropWaiting();
+  }
+
   void KeepUp(net::Executor& executor) {
     bootstrap_.KeepUp(executor);
     if (face_.authenticator != nullptr) face_.authenticator->KeepUp(executor);
@@ -284,6 +291,8 @@ void KubeFace::Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchang
 }
 
 void KubeFace::KeepUp(net::Executor& executor) { impl_->KeepUp(executor); }
+
+void KubeFace::DropQueuedRequests() { impl_->DropQueuedRequests(); }
 
 uint64_t KubeFace::unreadable_guard_rejections() const {
   return impl_->unreadable_guard_rejections();

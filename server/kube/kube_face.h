@@ -40,6 +40,8 @@ class KubeFace : public net::HttpHandler {
   // Once, when it can be reached: from now on what every cluster has is kept there (bootstrap.h).
   // The executor stops before this is destroyed.
   void KeepUp(net::Executor& executor);
+  // After all executors have stopped, and before any is destroyed: queued requests refer to them.
+  void DropQueuedRequests();
   // Writes that were rejected because a webhook, policy, quota or limit range is unreadable.
   uint64_t unreadable_guard_rejections() const;
   // For net::ServerOptions: a Status that names the limit.

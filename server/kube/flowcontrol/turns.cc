@@ -31,6 +31,14 @@ bool Turns::Enter(net::Executor& executor, absl::AnyInvocable<void(TurnPtr)> go,
   return true;
 }
 
+void Turns::DropWaiting() {
+  std::map<std::string, Line> dropped;  // outlives the lock: waiting work may hold other turns
+  const std::lock_guard lock(mutex_);
+  dropped.swap(lines_);
+  order_.clear();
+  waiting_ = 0;
+}
+
 // The turn goes on to whoever waits longest in the line that is next.
 void Turns::Leave() {
   Waiting next;

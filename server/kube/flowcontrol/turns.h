@@ -52,6 +52,8 @@ class Turns {
   // Runs `go` with a turn, later. False: too many wait.
   bool Enter(net::Executor& executor, absl::AnyInvocable<void(TurnPtr)> go,
              const std::string& flow = {});
+  // For a shutdown: destroys the waiting work without running it.
+  void DropWaiting();
 
  private:
   struct Waiting {
@@ -76,6 +78,9 @@ class NamedTurns {
  public:
   Turns& Of(std::string_view name) {
     return turns_[std::hash<std::string_view>()(name) % turns_.size()];
+  }
+  void DropWaiting() {
+    for (Turns& each : turns_) each.DropWaiting();
   }
 
  private:
