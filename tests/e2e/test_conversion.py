@@ -103,6 +103,30 @@ class Conversion(ClusterTest):
         self.assertEqual(self.spec("v1", "kept"), {"address": "e:5"})
         self.assertEqual(self.spec("v1alpha1", "kept"), {"host": "e", "port": 5})
 
+    def test_params_of_a_policy_are_converted_at_once_and_under_its_failure_policy(self) -> None:
+        kubectl = self.cluster.kubectl
+        kubectl("create", "-f", "-", stdin="".join(door("v1", f"d{i}", address="e:5") for i in range(5)))
+        head = {"apiVersion": "admissionregistration.k8s.io/v1", "metadata": {"name": "doors"}}
+        rule = {"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["secrets"]}
+        policy = {**head, "kind": "ValidatingAdmissionPolicy", "spec": {
+            "paramKind": {"apiVersion": "example.com/v1alpha1", "kind": "Door"}, "matchConstraints": {"resourceRules": [rule]},
+            "validations": [{"expression": "params.spec.port == 5"}]}}
+        binding = {**head, "kind": "ValidatingAdmissionPolicyBinding", "spec": {
+            "policyName": "doors", "validationActions": ["Deny"], "paramRef": {"selector": {}, "parameterNotFoundAction": "Deny"}}}
+        for each in (policy, binding):
+            kubectl("create", "-f", "-", stdin=json.dumps(each))
+        self.addCleanup(kubectl, "delete", "validatingadmissionpolicybinding/doors", "validatingadmissionpolicy/doors")
+        self.addCleanup(self.hooks.pages.update, {"/convert": convert})
+        sizes = []
+        self.hooks.pages["/convert"] = lambda hooks, review: sizes.append(len(review["request"]["objects"])) or convert(hooks, review)
+        kubectl("create", "secret", "generic", "converted")
+        self.assertEqual(sizes, [5])
+        self.hooks.pages["/convert"] = lambda _, review: {**review, "response": {
+            "uid": review["request"]["uid"], "result": {"status": "Failed", "message": "cannot do it"}}}
+        self.assertIn("cannot do it", kubectl("create", "secret", "generic", "ignored", check=False).stderr)
+        kubectl("patch", "validatingadmissionpolicy/doors", "--type=merge", "-p", '{"spec": {"failurePolicy": "Ignore"}}')
+        kubectl("create", "secret", "generic", "ignored")
+
     def test_a_failure_says_whose_it_is(self) -> None:
         self.cluster.kubectl("apply", "-f", "-", stdin=door("v1", "x", address="e:5"))
         self.hooks.pages["/convert"] = lambda _, review: {**review, "response": {

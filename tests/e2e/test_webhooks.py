@@ -3,9 +3,12 @@
 
 import base64
 import json
+import signal
 import tempfile
+import threading
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from harness import ClusterTest, deploy, main
@@ -144,6 +147,48 @@ class Webhooks(ClusterTest):
                  "name": "bad.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None",
                  "clientConfig": {"url": self.hooks.url}, "matchConditions": [{"name": "a", "expression": "authorizer.x"}]}]}))
         self.assertIn("undeclared reference to 'authorizer'", done.stderr)
+
+    def test_a_webhook_may_write_to_a_namespace_with_a_quota(self) -> None:
+        called = []
+
+        def write(request: dict) -> dict:
+            called.append(request["name"])
+            self.cluster.kubectl("create", "secret", "generic", request["name"], "-n", "limited")
+            return {"allowed": True}
+        self.cluster.kubectl("create", "namespace", "limited")
+        self.cluster.kubectl("create", "quota", "q", "--hard=secrets=10,configmaps=2", "-n", "limited")
+        self.configure("Validating", "/write", ["CREATE"], write, timeoutSeconds=30)
+        with ThreadPoolExecutor() as pool:
+            done = list(pool.map(lambda name: self.cluster.kubectl("create", "configmap", name, "-n", "limited", check=False), "abcd"))
+        self.assertEqual(sorted("exceeded quota" in each.stderr for each in done), [False, False, True, True], done)
+        self.assertEqual(sorted(called), list("abcd"))
+        used = json.loads(self.cluster.kubectl("get", "quota", "q", "-n", "limited", "-o", "json").stdout)["status"]["used"]
+        self.assertEqual(used, {"configmaps": "2", "secrets": "4"})
+
+    def test_a_member_stops_cleanly_while_writes_queue_behind_a_webhook(self) -> None:
+        entered, stopped = threading.Event(), threading.Event()
+
+        def hang(_: dict) -> dict:
+            entered.set()
+            stopped.wait(30)
+            return {"allowed": True}
+        kubectl, member = self.cluster.kubectl, self.cluster.members[0]
+        kubectl("create", "service", "clusterip", "there", "--tcp=80")
+        self.configure("Mutating", "/hang", ["CREATE"], hang, timeoutSeconds=30,
+                       rules=[{"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["services"]}])
+        with ThreadPoolExecutor() as pool:
+            pool.submit(kubectl, "create", "service", "clusterip", "first", "--tcp=80", check=False)
+            self.assertTrue(entered.wait(30))
+            # A JSON patch runs on a worker thread.
+            pool.submit(kubectl, "patch", "service", "there", "--type=json", "-p",
+                        '[{"op": "add", "path": "/metadata/labels", "value": {}}]', check=False)
+            time.sleep(1)
+            process = member.child
+            member.stop()
+            stopped.set()
+        self.cluster.start_member(0)
+        self.cluster.wait_healthy(0)
+        self.assertEqual(process.returncode, -signal.SIGTERM)
 
     def test_a_service_stands_for_its_address(self) -> None:
         self.cluster.kubectl("create", "service", "externalname", "hooks", "--external-name=localhost", "-n", "default")

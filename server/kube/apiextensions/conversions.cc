@@ -47,6 +47,8 @@ Result<Done> Conversions::Convert(const Resource& resource, Json& object,
     object = known->second;
     return Done{};
   }
+  if (const auto failed = failed_.find(known->first); failed != failed_.end())
+    return *failed->second;
   if (is_new) {
     auto batch = std::ranges::find_if(pending_, [&](const Batch& each) {
       return each.client == resource.converter && each.api_version == api_version;
@@ -60,8 +62,16 @@ Result<Done> Conversions::Convert(const Resource& resource, Json& object,
 
 Result<std::vector<Conversions::Batch>> Conversions::TakePending() {
   std::vector<Batch> batches = std::exchange(pending_, {});
-  if (++rounds_ <= kMaxConversionRounds) return batches;
+  ++rounds_;
+  if (!exhausted()) return batches;
   return ConversionFailed(batches.front().objects.front(), "too many conversions for one request");
+}
+
+bool Conversions::exhausted() const { return rounds_ > kMaxConversionRounds; }
+
+void Conversions::AddFailure(const Batch& batch, const StatusError& error) {
+  const auto shared = std::make_shared<const StatusError>(error);
+  for (const std::string& key : batch.keys) failed_[key] = shared;
 }
 
 Result<Done> Conversions::AddResponse(const Batch& batch, const std::string& uid,

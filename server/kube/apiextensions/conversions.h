@@ -33,10 +33,14 @@ class Conversions {
   bool has_pending() const { return !pending_.empty(); }
   // Fails after too many rounds.
   Result<std::vector<Batch>> TakePending();
+  bool exhausted() const;
   Result<Done> AddResponse(const Batch& batch, const std::string& uid, const Json& review);
+  // From now on Convert returns `error` for the objects of `batch`.
+  void AddFailure(const Batch& batch, const StatusError& error);
 
  private:
   std::map<std::string, Json> known_;  // by version and text; null: pending
+  std::map<std::string, std::shared_ptr<const StatusError>> failed_;
   std::vector<Batch> pending_;
   int rounds_ = 0;
 };

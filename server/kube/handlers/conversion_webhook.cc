@@ -56,7 +56,10 @@ void CallConversionWebhooks(const CallPtr& call, Conversions& conversions,
                                    ? conversions.AddResponse(batch, uid, *response)
                                    : ConversionFailed(batch.objects.front(),
                                                       std::string(response.status().message()));
-          if (!added.ok()) round->outcome = std::move(added);
+          if (!added.ok()) {
+            conversions.AddFailure(batch, added.error());
+            round->outcome = std::move(added);
+          }
           if (--round->unanswered == 0) round->next(std::move(round->outcome));
         });
   }

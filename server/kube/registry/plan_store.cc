@@ -43,14 +43,14 @@ int64_t StoredRevision(const WriteAttempt& attempt) {
   return attempt.unreadable ? attempt.unreadable->mod_revision : 0;
 }
 
-Result<Done> PlanPut(WriteAttempt& attempt) {
+Result<Done> PlanPut(WriteAttempt& attempt, const kv::ReadView& quota_view) {
   const PlanContext& context = attempt.context;
   const Json& object = attempt.plan.object;
   StoreTxn& txn = attempt.plan.txn;
   // First: the step runs again when a conversion is pending.
   KUBE_ASSIGN_OR_RETURN(std::string value, Encode(attempt));
   const Json* old = attempt.stored ? &attempt.stored->object : nullptr;
-  KUBE_RETURN_IF_ERROR(ChargeQuotas(context, attempt.view, old, &object, txn));
+  KUBE_RETURN_IF_ERROR(ChargeQuotas(context, quota_view, old, &object, txn));
   std::string key = StorageKey(*context.info.resource, {context.info.name_space, Name(object)});
   const int64_t revision = StoredRevision(attempt);
   if (revision == 0) KUBE_RETURN_IF_ERROR(CheckNameIsFree(attempt, key));
@@ -59,7 +59,7 @@ Result<Done> PlanPut(WriteAttempt& attempt) {
   return Done{};
 }
 
-Result<Done> PlanRemoval(WriteAttempt& attempt) {
+Result<Done> PlanRemoval(WriteAttempt& attempt, const kv::ReadView& quota_view) {
   const PlanContext& context = attempt.context;
   const RequestInfo& info = context.info;
   StoreTxn& txn = attempt.plan.txn;
@@ -69,7 +69,7 @@ Result<Done> PlanRemoval(WriteAttempt& attempt) {
   const Json& old = attempt.stored->object;
   if (ServiceAddresses::Concerns(*info.resource))
     KUBE_RETURN_IF_ERROR(context.addresses->Release(attempt.view, old, txn));
-  return ChargeQuotas(context, attempt.view, &old, nullptr, txn);
+  return ChargeQuotas(context, quota_view, &old, nullptr, txn);
 }
 
 }  // namespace
@@ -89,6 +89,8 @@ Result<Done> ReadStored(WriteAttempt& attempt) {
     attempt.unreadable = {pair.mod_revision, std::move(object).error()};
     return Done{};
   }
+  // A value that was put through the etcd port may lack it; the key decides.
+  if (resource.namespaced) (*object)["metadata"]["namespace"] = info.name_space;
   KUBE_RETURN_IF_ERROR(attempt.conversions.Convert(resource, *object, resource.group_version()));
   attempt.stored = {*std::move(object), pair.mod_revision};
   return Done{};
@@ -100,9 +102,9 @@ Result<Done> RequireStored(const WriteAttempt& attempt) {
   return NotFound(*attempt.context.info.resource, attempt.context.info.name);
 }
 
-Result<Done> PlanStore(WriteAttempt& attempt) {
-  if (attempt.effect == WriteAttempt::Effect::kPut) return PlanPut(attempt);
-  if (attempt.effect == WriteAttempt::Effect::kRemove) return PlanRemoval(attempt);
+Result<Done> PlanStore(WriteAttempt& attempt, const kv::ReadView& quota_view) {
+  if (attempt.effect == WriteAttempt::Effect::kPut) return PlanPut(attempt, quota_view);
+  if (attempt.effect == WriteAttempt::Effect::kRemove) return PlanRemoval(attempt, quota_view);
   attempt.plan.txn = {};
   return Done{};
 }

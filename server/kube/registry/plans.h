@@ -43,6 +43,7 @@ Result<Done> CheckPreconditions(const WriteAttempt& attempt, const DeleteOptions
 void PlanDeletion(WriteAttempt& attempt, const DeleteOptions& options);
 
 // Adds the effect to plan.txn, with what it changes in quotas and allocated addresses.
-Result<Done> PlanStore(WriteAttempt& attempt);
+// `quota_view` is at least as new as the attempt's.
+Result<Done> PlanStore(WriteAttempt& attempt, const kv::ReadView& quota_view);
 
 }  // namespace pintle::server::kube

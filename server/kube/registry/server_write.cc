@@ -24,7 +24,7 @@ Result<WritePlan> ServerWrite::Create(Json object, const kv::ReadView& view) con
   OwnNewObject(context_, object);
   KUBE_RETURN_IF_ERROR(PrepareCreate(attempt, object));
   attempt.plan.object = std::move(object);
-  KUBE_RETURN_IF_ERROR(PlanStore(attempt));
+  KUBE_RETURN_IF_ERROR(PlanStore(attempt, view));
   return std::move(attempt.plan);
 }
 
@@ -35,7 +35,7 @@ Result<WritePlan> ServerWrite::Update(const std::function<Result<Json>(const Jso
   KUBE_RETURN_IF_ERROR(RequireStored(attempt));
   KUBE_ASSIGN_OR_RETURN(attempt.plan.object, change(attempt.stored->object));
   KUBE_RETURN_IF_ERROR(PrepareUpdate(attempt, attempt.plan.object, UpdateKind::kPatch));
-  KUBE_RETURN_IF_ERROR(PlanStore(attempt));
+  KUBE_RETURN_IF_ERROR(PlanStore(attempt, view));
   return std::move(attempt.plan);
 }
 
@@ -44,7 +44,7 @@ Result<WritePlan> ServerWrite::Remove(const kv::ReadView& view) const {
   KUBE_RETURN_IF_ERROR(ReadStored(attempt));
   KUBE_RETURN_IF_ERROR(RequireStored(attempt));
   attempt.effect = WriteAttempt::Effect::kRemove;
-  KUBE_RETURN_IF_ERROR(PlanStore(attempt));
+  KUBE_RETURN_IF_ERROR(PlanStore(attempt, view));
   return std::move(attempt.plan);
 }
 

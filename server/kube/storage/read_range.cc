@@ -15,6 +15,7 @@ Result<std::vector<Stored>> ReadRange(const kv::ReadView& view, const Resource& 
   for (const kv::EncodedKeyValue& pair : found->kvs) {
     kv::KeyValueView parsed;
     if (!kv::ParseKeyValue(*pair, parsed)) return InternalError("unreadable pair in the store");
+    if (IsSealed(parsed.value)) return SealedError(parsed, /*for_list=*/true);
     KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource, parsed));
     all.push_back({std::move(object), parsed.mod_revision});
   }

@@ -119,8 +119,16 @@ class PolicyReview {
           params.push_back(std::move(each.object));
       }
     }
-    for (Json& each : params)
-      KUBE_RETURN_IF_ERROR(request_.conversions.Convert(*kind, each, kind->group_version()));
+    Result<Done> outcome = Done{};
+    for (Json& each : params) {  // all of them, for one call of the conversion webhook
+      Result<Done> converted = request_.conversions.Convert(*kind, each, kind->group_version());
+      if (!converted.ok()) outcome = std::move(converted);
+    }
+    if (!outcome.ok()) {
+      if (request_.conversions.has_pending()) return std::move(outcome).error();
+      KUBE_RETURN_IF_ERROR(Misconfigured(bound, outcome.error().message));
+      return std::vector<Json>();
+    }
     if (params.empty() && StringAt(wanted, {"parameterNotFoundAction"}) != "Allow")
       KUBE_RETURN_IF_ERROR(Misconfigured(
           bound, "no params found for policy binding with `Deny` parameterNotFoundAction"));

@@ -73,17 +73,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
                          }));
   }
 
-  // Writes that change a shared object would only break each other's guards, so they queue: for the
-  // quotas of their namespace, then for the allocated addresses of Services.
-  void TakeQuotaTurn() {
-    const bool changes_count =
-        info_.subresource == nullptr && (info_.verb == Verb::kCreate || deletes());
-    if (!changes_count || !IsCounted(*info_.resource) ||
-        !HasQuotas(*face_.member.view(), info_.name_space))
-      return Continue(Done{});
-    TakeTurn(face_.quota_writes.Of(info_.name_space), quota_turn_);
-  }
-
+  // Writes that allocate addresses would only break each other's guards, so they queue.
   void TakeAddressTurn() {
     if (info_.subresource != nullptr || !ServiceAddresses::Concerns(*info_.resource))
       return Continue(Done{});
@@ -95,9 +85,10 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   // Webhooks are not to be called twice for that, and get a linearizable view at once.
   void OpenView() {
     if (Result<Done> found = FindDynamicAdmission(); !found.ok()) return Continue(std::move(found));
+    const bool calls_webhooks = mutating_webhooks_ != nullptr || validating_webhooks_ != nullptr;
+    if (calls_webhooks) quota_turn_.reset();
     linearizable_ = linearizable_ || info_.options.dry_run ||
-                    info_.resource->converter != nullptr || mutating_webhooks_ != nullptr ||
-                    validating_webhooks_ != nullptr;
+                    info_.resource->converter != nullptr || calls_webhooks;
     if (linearizable_)
       return face_.member.LinearizableRead(
           OnOwnThread<ViewPtr>([this](ViewPtr view) { NewAttempt(std::move(view)); }));
@@ -143,8 +134,23 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   void PlanOperation() { Continue(operation_.Plan(*attempt_)); }
 
-  // Includes the ResourceQuota plug-in, which charges in the same transaction.
-  void PlanTransaction() { Continue(PlanStore(*attempt_)); }
+  // Writes that change the usage of their namespace's quotas queue. Only after the webhooks, which
+  // may be slow or write to the same namespace.
+  void TakeQuotaTurn() {
+    const bool changes_count =
+        info_.subresource == nullptr && (info_.verb == Verb::kCreate || deletes());
+    if (!changes_count || !IsCounted(*info_.resource) || !HasQuotas(*view_, info_.name_space))
+      return Continue(Done{});
+    TakeTurn(face_.quota_writes.Of(info_.name_space), quota_turn_);
+  }
+
+  // Includes the ResourceQuota plug-in, which charges in the same transaction. It reads the newest
+  // usage: others have changed that while this write waited for its turn.
+  void PlanTransaction() {
+    Result<Done> planned =
+        PlanStore(*attempt_, quota_turn_ == nullptr ? *view_ : *face_.member.view());
+    Continue(std::move(planned));
+  }
 
   void Commit() {
     WritePlan& plan = attempt_->plan;
@@ -160,7 +166,6 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   using Step = void (WritePipeline::*)();
   static constexpr Step kSteps[] = {
       &WritePipeline::AcquireLease,
-      &WritePipeline::TakeQuotaTurn,
       &WritePipeline::TakeAddressTurn,
       &WritePipeline::OpenView,
       &WritePipeline::ReadObject,
@@ -174,6 +179,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
       &WritePipeline::ValidateByPolicies,
       &WritePipeline::ValidateByWebhooks,
       &WritePipeline::PlanOperation,
+      &WritePipeline::TakeQuotaTurn,
       &WritePipeline::PlanTransaction,
       &WritePipeline::Commit,
   };
@@ -230,10 +236,12 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     Finish(std::move(result).error());
   }
 
+  // Also after a failed call: the step decides what that means, as by a failurePolicy.
   void ConvertAndRepeatStep() {
     CallConversionWebhooks(call_, attempt_->conversions,
                            [self = shared_from_this()](Result<Done> called) {
-                             if (!called.ok()) return self->Finish(std::move(called).error());
+                             if (self->attempt_->conversions.exhausted())
+                               return self->Finish(std::move(called).error());
                              self->GoTo(*self->step_);
                            });
   }
