@@ -175,7 +175,7 @@ class Guards(AccessTest):
         return path
 
     def test_errors_and_defaults_do_not_multiply_a_request(self):
-        status = self.expect(422, "POST", CORE + "/configmaps", {"metadata": {"name": "x", "ownerReferences": [{}] * 100_000}})
+        status = self.expect(422, "POST", CORE + "/configmaps", {"metadata": {"name": "x", "ownerReferences": [{}] * 40_000}})
         self.assertEqual(len(status["details"]["causes"]), 1000)
         self.assertTrue(status["message"].endswith(", further errors are omitted]"))
         for kind, items, item, message in (

@@ -69,7 +69,8 @@ class PlaintextRemoval(ClusterTest):
 
         self.assertIn("compacted", self.cluster.etcdctl(*history, check=False).stderr)
         self.assertEqual(self.files_with(needle), [])
-        self.assertEqual(self.cluster.kubectl("get", "secret", "early", "-o", "jsonpath={.data.password}").stdout, stored.decode())
+        read_back = self.cluster.kubectl("get", "secret", "early", "-o", "jsonpath={.data.password}").stdout
+        self.assertEqual(read_back, stored.decode())
 
 
 if __name__ == "__main__":
