@@ -23,6 +23,9 @@ KNOWN = {
         lambda case, difference: case.user.endswith("node") and case.kind.api_version == "events.k8s.io/v1",
     "A role or binding that has two faults is rejected for the other one first.":
         lambda case, difference: case.kind.api_version.startswith("rbac.") and both_reject(difference),
+    "An update that creates an object is authorized as a create before it is validated. Upstream validates first.":
+        lambda case, difference: case.verb in ("put", "apply") and statuses(difference) == (422, 403)
+        and "cannot create resource" in difference.message,
     "Webhooks are told the name of each object of a deletecollection, so rules with resourceNames hold there too.":
         lambda case, difference: case.verb == "deletecollection" and difference.aspect == "webhooks"
         and difference.path.endswith(".name"),
