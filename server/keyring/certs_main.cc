@@ -1,6 +1,7 @@
 #include "server/keyring/certs_main.h"
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <future>
@@ -121,10 +122,23 @@ absl::Status MakeFolder(const std::string& folder) {
   return absl::FailedPreconditionError(absl::StrCat(folder, ": ", error.message()));
 }
 
+void WarnOfDroppedHosts(const Members& before, const Members& after) {
+  for (const auto& [name, hosts] : after) {
+    const auto known = before.find(name);
+    if (known == before.end()) continue;
+    for (const std::string& host : known->second) {
+      if (std::ranges::count(hosts, host) > 0) continue;
+      std::fprintf(stderr, "pintle: warning: the certificates of %s will no longer name %s\n",
+                   name.c_str(), host.c_str());
+    }
+  }
+}
+
 absl::StatusOr<std::vector<Keyring>> KeyringsFor(
     const Arguments& arguments, const std::map<std::string, std::vector<std::string>>& members) {
   if (arguments.keyring.empty()) return MakeKeyrings(members, absl::Now());
   PINTLE_ASSIGN_OR_RETURN(const Keyring there, ReadKeyring(arguments.keyring));
+  WarnOfDroppedHosts(there.members, members);
   if (arguments.rotate.empty()) return MoreKeyrings(there, members);
   return Rotate(there, RotationSteps().at(arguments.rotate), members, absl::Now());
 }
@@ -308,7 +322,7 @@ int CertsMain(int argc, char** argv) {
   app.add_option("--rotate", arguments.rotate, "write the keyrings for one step of a key rotation")
       ->check(CLI::IsMember(RotationSteps()))
       ->needs("--keyring")
-      ->excludes("--user", "--etcd-client");
+      ->excludes("--user", "--group", "--days", "--etcd-client");
   app.get_formatter()->column_width(42);
   if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
   const bool client = !arguments.etcd_client.empty() || !arguments.user.empty();

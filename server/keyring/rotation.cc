@@ -3,8 +3,10 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "server/crypto/digest.h"
 
 namespace pintle::server::keyring {
 
@@ -32,6 +34,11 @@ absl::StatusOr<std::vector<Keyring>> Rotate(Keyring keyring, RotationStep step,
   }
   if (!members.empty()) keyring.members = members;
   return MoreKeyrings(keyring, keyring.members);
+}
+
+std::string RotationId(const Keyring& keyring) {
+  const std::string digest = crypto::Sha256(keyring.newest().etcd_authority.certificate);
+  return absl::BytesToHexString(digest.substr(0, 8));
 }
 
 }  // namespace pintle::server::keyring

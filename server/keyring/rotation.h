@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -21,5 +22,8 @@ enum class RotationStep : uint8_t {
 // FAILED_PRECONDITION: another step comes next.
 absl::StatusOr<std::vector<Keyring>> Rotate(Keyring keyring, RotationStep step,
                                             const Members& members, absl::Time now);
+
+// Identifies the newest secrets, without revealing them.
+std::string RotationId(const Keyring& keyring);
 
 }  // namespace pintle::server::keyring

@@ -14,6 +14,7 @@
 #include "server/config/default_host.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/member_certificates.h"
+#include "server/keyring/rotation.h"
 #include "server/kube/allocator/service_addresses.h"
 #include "server/logging/audit_file.h"
 #include "server/logging/logging.h"
@@ -88,6 +89,13 @@ kube::CompactionOptions ApiCompactionOf(const Config& config) {
   return {.interval = *interval, .is_explicit = true};
 }
 
+// Lets an operator check that all members are at the same step of the same rotation.
+void LogKeyRotation(const keyring::Keyring& own) {
+  if (!own.next && !own.previous) return;
+  Log(spdlog::level::info, "a key rotation is in progress",
+      {{"step", own.next ? "start" : "switch"}, {"rotation-id", keyring::RotationId(own)}});
+}
+
 }  // namespace
 
 absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
@@ -130,6 +138,7 @@ absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
 absl::Status KeepCertificates(const Config& config) {
   if (config.keyring.empty()) return absl::OkStatus();
   PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring own, keyring::ReadKeyring(config.keyring));
+  LogKeyRotation(own);
   PINTLE_ASSIGN_OR_RETURN(const kube::ServiceAddresses services,
                           kube::ServiceAddresses::Create(config.service_cluster_ip_range, 1, 2));
   return keyring::KeepMemberCertificates(own, keyring::CertificateFolder(config.data_dir),

@@ -4,6 +4,7 @@
 import base64
 import http.client
 import json
+import re
 import shutil
 import signal
 import ssl
@@ -97,6 +98,8 @@ class KeyRotation(KeyringMachines):
                (2380, "/version", {"stem": lost_peer})]
 
         self.roll_out("start", *(f"m{m.number}={m.address}" for m in self.machines))
+        ids = [re.findall(r'"rotation-id":"(\w+)"', read(self.members[m.number].log_file)) for m in self.machines]
+        self.assertEqual((len(ids[0]), ids), (1, [ids[0]] * 3))
         self.etcd = self.issue("m1", "--etcd-client", "new-operator")
         self.access = self.issue("m1", "--user", "new-client")
         self.writer.api, informer.api = SecureApi(self.machines, self.access), SecureApi(self.machines, self.access)
@@ -122,11 +125,15 @@ class KeyRotation(KeyringMachines):
         informer.stopped = True
         print(check_all_seen(self.writer, informer))
 
-    def test_a_step_out_of_order_writes_nothing(self):
-        done = subprocess.run([deploy.BINARY, "certs", f"--keyring={self.folder}/m1.keyring", "--rotate=finish",
-                               f"--out={self.folder}/out"], capture_output=True, text=True, check=False)
+    def test_mistakes_are_reported(self):
+        def certs(*arguments):
+            return subprocess.run([deploy.BINARY, "certs", f"--keyring={self.folder}/m1.keyring", f"--out={self.folder}/out",
+                                   *arguments], capture_output=True, text=True, check=False)
+        done = certs("--rotate=finish")
         self.assertEqual((done.returncode, done.stdout), (1, ""))
         self.assertIn("--rotate=start", done.stderr)
+        self.assertEqual(certs("--rotate=start", "--group", "a", "m1=elsewhere").returncode, 2)
+        self.assertIn(f"no longer name {self.machines[0].address}", certs("--rotate=start", "m1=elsewhere").stderr)
 
 
 if __name__ == "__main__":
