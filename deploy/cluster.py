@@ -13,6 +13,7 @@ import ssl
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import urllib.error
 import urllib.request
@@ -334,8 +335,11 @@ class Cluster:
                          for i, n in enumerate(names)],
             "contexts": [{"name": n, "context": {"cluster": n, "user": ""}} for n in names],
         }
-        with open(path, "w", encoding="utf-8") as f:
+        # Replaced in one step: another thread's kubectl may be reading it.
+        unfinished = f"{path}.{os.getpid()}.{threading.get_ident()}"
+        with open(unfinished, "w", encoding="utf-8") as f:
             json.dump(config, f, indent=1)  # JSON is YAML
+        os.replace(unfinished, path)
         return path
 
     def environment_file(self):
