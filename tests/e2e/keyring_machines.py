@@ -2,17 +2,19 @@
 
 import os
 import shutil
+import signal
 import subprocess
 import tempfile
 import unittest
 
 from harness import deploy, wait_for
+from machine_clients import SecureApi
 from machines import Machine, can_make_them
 
 
 @unittest.skipUnless(can_make_them(), "needs root and network namespaces")
 class KeyringMachines(unittest.TestCase):
-    """A test sets `etcd`, the stem of etcdctl's certificate files, and `writer`."""
+    """A test sets `writer`, and `etcd` and `access`: the stems of the certificate files for etcdctl and for the API."""
 
     def setUp(self) -> None:
         self.folder = tempfile.mkdtemp(prefix="pintle-e2e-")
@@ -31,8 +33,8 @@ class KeyringMachines(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
 
-    def certs(self, kind: str, name: str, *more: str) -> str:
-        self.pintle("certs", f"--keyring={self.folder}/m1.keyring", f"--out={self.folder}/{name}", kind, name, *more)
+    def certs(self, kind: str, name: str, *more: str, keyring: str = "m1") -> str:
+        self.pintle("certs", f"--keyring={self.folder}/{keyring}.keyring", f"--out={self.folder}/{name}", kind, name, *more)
         return f"{self.folder}/{name}/{name}"
 
     def member(self, machine: Machine, *more: str) -> deploy.Process:
@@ -54,3 +56,22 @@ class KeyringMachines(unittest.TestCase):
         """Clients write on, whatever has just happened."""
         wanted = len(self.writer.made) + more
         wait_for(f"writes after {what}", lambda: len(self.writer.made) >= wanted, 60)
+
+    def wait_ready(self, machine: Machine) -> None:
+        api = SecureApi([machine], self.access)
+        wait_for("readiness", lambda: deploy.http_get(f"https://{machine.address}:6443/readyz", tls=api.context)[0] == 200, 60)
+
+    def replace_the_third(self) -> None:
+        lost = self.machines.pop()
+        self.members[lost.number].stop(signal.SIGKILL)
+        lost.end()
+        shutil.rmtree(f"{self.folder}/m3.etcd")
+        self.goes_on("a machine was lost")
+        listed = self.etcdctl("member", "list")
+        self.etcdctl("member", "remove", next(line.split(",")[0] for line in listed.splitlines() if ", m3," in line))
+        new = self.machine(4)
+        self.pintle("certs", f"--keyring={self.folder}/m1.keyring", f"--out={self.folder}", f"m4={new.address}")
+        self.etcdctl("member", "add", "m4", f"--peer-urls=https://{new.address}:2380")
+        self.members[4] = self.member(new, "--initial-cluster-state=existing")
+        self.wait_ready(new)
+        self.machines.append(new)

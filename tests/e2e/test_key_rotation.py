@@ -6,7 +6,6 @@ import http.client
 import json
 import re
 import shutil
-import signal
 import ssl
 import subprocess
 
@@ -26,9 +25,7 @@ def read(path):
 
 class KeyRotation(KeyringMachines):
     def issue(self, keyring, kind, name):
-        out = f"{self.folder}/{name}"
-        self.pintle("certs", f"--keyring={self.folder}/{keyring}.keyring", f"--out={out}", kind, name, "--group=system:masters")
-        return f"{out}/{name}"
+        return self.certs(kind, name, "--group=system:masters", keyring=keyring)
 
     def status(self, machine, port, path, stem=None, token=None):
         """Whatever CA the server has, so that only the server's own check decides. 0: the TLS handshake failed."""
@@ -53,10 +50,6 @@ class KeyRotation(KeyringMachines):
         self.assertEqual(status, 201, response)
         return response["status"]["token"]
 
-    def wait_ready(self, machine):
-        api = SecureApi([machine], self.access)
-        wait_for("readiness", lambda: deploy.http_get(f"https://{machine.address}:6443/readyz", tls=api.context)[0] == 200, 60)
-
     def roll_out(self, step, *members):
         out = f"{self.folder}/{step}"
         self.pintle("certs", f"--keyring={self.folder}/m1.keyring", f"--rotate={step}", f"--out={out}", *members)
@@ -69,20 +62,6 @@ class KeyRotation(KeyringMachines):
             for issuer in self.machines:
                 self.assertEqual(self.statuses(6443, "/api", token=self.token_from(issuer)), {200}, (step, machine.number))
 
-    def replace_the_third(self):
-        lost = self.machines.pop()
-        self.members[3].stop(signal.SIGKILL)
-        self.goes_on("a machine was lost")
-        listed = self.etcdctl("member", "list").splitlines()
-        self.etcdctl("member", "remove", next(line.split(",")[0] for line in listed if ", m3," in line))
-        new = self.machine(4)
-        self.pintle("certs", f"--keyring={self.folder}/m1.keyring", f"--out={self.folder}", f"m4={new.address}")
-        self.etcdctl("member", "add", "m4", f"--peer-urls=https://{new.address}:2380")
-        self.members[4] = self.member(new, "--initial-cluster-state=existing")
-        self.wait_ready(new)
-        self.machines.append(new)
-        return f"{self.folder}/m{lost.number}.etcd/fixtures/keyring/etcd"
-
     def test_a_lost_keyring_is_locked_out(self):
         self.etcd = self.issue("m1", "--etcd-client", "operator")
         self.access = self.issue("m1", "--user", "client")
@@ -90,7 +69,9 @@ class KeyRotation(KeyringMachines):
         self.writer.start()
         informer.start()
         self.goes_on("the start")
-        lost_peer = self.replace_the_third()
+        self.wait_ready(self.machines[2])
+        lost_peer = shutil.copytree(f"{self.folder}/m3.etcd/fixtures/keyring", f"{self.folder}/lost") + "/etcd"
+        self.replace_the_third()
         self.assertEqual(self.writer.api.ask("POST", ACCOUNTS, {"metadata": {"name": "app"}})[0], 201)
         old = [(6443, "/api", {"stem": self.issue("m3", "--user", "finder")}),
                (6443, "/api", {"token": self.token_from(self.machines[0])}),

@@ -7,7 +7,7 @@ import shutil
 import signal
 import time
 
-from harness import deploy, main, wait_for
+from harness import main, wait_for
 from keyring_machines import KeyringMachines
 from machine_clients import Informer, SecureApi, Writer, check_all_seen
 from machines import can_make_them, enter
@@ -16,9 +16,9 @@ from machines import can_make_them, enter
 class ThreeMachines(KeyringMachines):
     def test_what_happens_to_machines(self) -> None:
         self.etcd = self.certs("--etcd-client", "operator")
-        access = self.certs("--user", "client", "--group=system:masters")
-        self.api = SecureApi(self.machines, access)
-        self.writer, self.informer = Writer(self.api), Informer(SecureApi(self.machines, access))
+        self.access = self.certs("--user", "client", "--group=system:masters")
+        self.writer = Writer(SecureApi(self.machines, self.access))
+        self.informer = Informer(SecureApi(self.machines, self.access))
         self.writer.start()
         self.informer.start()
         self.goes_on("the start")
@@ -34,27 +34,14 @@ class ThreeMachines(KeyringMachines):
             self.members[machine.number] = self.member(machine)
             self.goes_on(f"{machine.number} was restarted with a new certificate")
         self.replace_the_third()
+        self.lose_another()
         self.writer.stopped = True
         self.writer.join(30)
         wait_for("the informer to have seen it all", lambda: len(self.informer.seen) >= len(self.writer.made), 30)
         self.informer.stopped = True
         print(check_all_seen(self.writer, self.informer))
 
-    def replace_the_third(self) -> None:
-        lost = self.machines.pop()
-        self.members[lost.number].stop(signal.SIGKILL)
-        lost.end()
-        shutil.rmtree(f"{self.folder}/m3.etcd")
-        self.goes_on("a machine was lost")
-        listed = self.etcdctl("member", "list")
-        self.etcdctl("member", "remove", next(line.split(",")[0] for line in listed.splitlines() if ", m3," in line))
-        new = self.machine(4)
-        self.pintle("certs", f"--keyring={self.folder}/m1.keyring", f"--out={self.folder}", f"m4={new.address}")
-        self.etcdctl("member", "add", "m4", f"--peer-urls=https://{new.address}:2380")
-        self.members[4] = self.member(new, "--initial-cluster-state=existing")
-        wait_for("the new machine", lambda: deploy.http_get(f"https://{new.address}:6443/readyz", tls=self.api.context)[0]
-                 == 200, 60)
-        self.machines.append(new)
+    def lose_another(self) -> None:
         self.members[1].stop(signal.SIGKILL)  # the new one is needed for a quorum
         self.goes_on("one of the old machines stopped, too")
         self.members[1] = self.member(self.machines[0])
