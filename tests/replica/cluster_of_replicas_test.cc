@@ -81,6 +81,18 @@ TEST(ClusterOfReplicas, WhoIsRefusedTooEarlyAsksAgainBeforeAnElectionTimeout) {
   }
 }
 
+// In virtual time: campaigns that collide are repeated after a third of an election timeout, so no
+// deadline on a real clock tells this from an ordinary election.
+TEST(ClusterOfReplicas, AConnectedQuorumElectsBeforeAnElectionTimeout) {
+  for (size_t place = 0; place < VirtualCluster::kMembers; ++place) {
+    VirtualCluster cluster(40 + place);
+    VirtualMember& member = cluster.member(place);
+    member.ConnectTo(cluster.member((place + 1) % VirtualCluster::kMembers).id());
+    cluster.RunFor(absl::Milliseconds(200));
+    EXPECT_EQ(member.replica().node().soft_state().role, raft::Role::kLeader) << place;
+  }
+}
+
 // As a newer version may write it, once all say that they know it: an older one that is put in its
 // place must not go on as if nothing had been there.
 TEST(ClusterOfReplicas, ARequestThatIsNotKnownStopsTheMember) {

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <asio/connect.hpp>
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
@@ -26,6 +27,7 @@
 #include "server/replica/peers/asio_peer_transport.h"
 #include "server/replica/peers/peer_frame.h"
 #include "server/replica/peers/raft_codec.h"
+#include "tests/replica/reserved_port.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -37,20 +39,6 @@ using ::testing::Not;
 constexpr uint64_t kCluster = 0xc1;
 // Far longer than anything takes; what is waited for is an event, never time.
 constexpr auto kPatience = std::chrono::seconds(60);
-
-// Below the range from which the kernel takes outgoing ones: a member that dials would take the
-// port of one that does not listen yet.
-uint16_t FreePort() {
-  static uint16_t candidate = static_cast<uint16_t>(10'000 + ::getpid() % 9000);
-  asio::io_context io;
-  asio::error_code error;
-  do {
-    tcp::acceptor acceptor(io, tcp::v4());
-    candidate = candidate < 19'999 ? static_cast<uint16_t>(candidate + 1) : uint16_t{10'000};
-    acceptor.bind({asio::ip::address_v4::loopback(), candidate}, error);
-  } while (error);
-  return candidate;
-}
 
 raft::Message Numbered(uint64_t from, uint64_t to, uint64_t number) {
   return {raft::MemberId(from), raft::MemberId(to), raft::Term(1),
@@ -205,7 +193,8 @@ class PeerTransportTest : public ::testing::Test {
     return false;
   }
 
-  const std::vector<uint16_t> ports_{FreePort(), FreePort(), FreePort()};
+  std::array<ReservedPort, 3> reserved_;
+  const std::vector<uint16_t> ports_{reserved_[0].port(), reserved_[1].port(), reserved_[2].port()};
 };
 
 TEST_F(PeerTransportTest, ThreeMembersHearEachOtherInOrder) {

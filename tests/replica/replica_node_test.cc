@@ -2,11 +2,8 @@
 // beyond what they need: a slow machine makes these tests slow, not red.
 #include "server/replica/replica_node.h"
 
-#include <arpa/inet.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include <array>
@@ -24,6 +21,7 @@
 #include "server/replica/membership/member_ids.h"
 #include "server/replica/peers/asio_peer_transport.h"
 #include "server/storage/store/leveldb_backend.h"
+#include "tests/replica/reserved_port.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -33,31 +31,6 @@ using ::testing::HasSubstr;
 
 constexpr size_t kMembers = 3;
 constexpr absl::Duration kStartPatience = absl::Seconds(60);
-
-// A port that stays ours: bound but not listening, so that a member may listen on it and nobody
-// else is given it.
-class ReservedPort {
- public:
-  ReservedPort() : fd_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-    const int on = 1;
-    setsockopt(fd_, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    bind(fd_, reinterpret_cast<sockaddr*>(&address), sizeof address);
-    socklen_t size = sizeof address;
-    getsockname(fd_, reinterpret_cast<sockaddr*>(&address), &size);
-    port_ = ntohs(address.sin_port);
-  }
-  ~ReservedPort() { close(fd_); }
-  ReservedPort(const ReservedPort&) = delete;
-  ReservedPort& operator=(const ReservedPort&) = delete;
-  uint16_t port() const { return port_; }
-
- private:
-  int fd_;
-  uint16_t port_ = 0;
-};
 
 template <typename T>
 using Answer = std::future<absl::StatusOr<T>>;
@@ -134,7 +107,7 @@ class ReplicaNodeTest : public ::testing::Test {
     member.client_urls = {absl::StrCat("http://client-", place)};
     member.data_dir = absl::StrCat(folder_, "/", place);
     member.heartbeat_interval_ms = 50;
-    member.election_timeout_ms = election_timeout_ms_;
+    member.election_timeout_ms = 500;
     member.wal = {.first_segment_bytes = 1 << 16, .largest_segment_bytes = 1 << 20};
     member.open_backend = open_backend_;
     member.feature_level = feature_levels_[place];
@@ -195,7 +168,6 @@ class ReplicaNodeTest : public ::testing::Test {
       [](const std::string&) -> absl::StatusOr<std::unique_ptr<kv::Backend>> {
     return std::make_unique<kv::MemoryBackend>();
   };
-  int64_t election_timeout_ms_ = 500;
   std::string folder_;
   std::array<ReservedPort, kMembers> ports_;
   std::vector<ClusterMember> members_;
@@ -220,12 +192,6 @@ TEST_F(ReplicaNodeTest, EveryMemberWritesAndReads) {
   EXPECT_GE(status.committed_index, status.applied_index);
   EXPECT_GT(node(leader).wal_stats().bytes_written.load(), 0u);
   for (const auto& [peer, bytes] : node(leader).peer_stats().sent_bytes) EXPECT_GT(bytes, 0u);
-}
-
-TEST_F(ReplicaNodeTest, WhoCanReachAQuorumDoesNotWaitForATimeoutToElect) {
-  election_timeout_ms_ = 10 * absl::ToInt64Milliseconds(kStartPatience);
-  StartAll();
-  Leader();
 }
 
 TEST_F(ReplicaNodeTest, MembersPublishTheirNames) {

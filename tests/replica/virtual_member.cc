@@ -135,6 +135,11 @@ void VirtualMember::Read(LocalMember::ReadDone done) {
   Turn();
 }
 
+void VirtualMember::ConnectTo(raft::MemberId peer) {
+  member_->driver().Connected(peer);
+  Turn();
+}
+
 void VirtualMember::SeeEndOf(raft::MemberId peer) {
   member_->driver().LeaderGone(peer);
   Turn();

@@ -134,6 +134,7 @@ class VirtualMember {
   void ProposeRaw(raft::Payload payload);
   void Read(LocalMember::ReadDone done);
   void HandOver();
+  void ConnectTo(raft::MemberId peer);
   void SeeEndOf(raft::MemberId peer);  // its process ended
   // Only a leader is reached so.
   void KeepAlive(kv::LeaseId id, LocalMember::KeepAliveDone done);
