@@ -30,7 +30,7 @@ pintle_fuzzer(etcd_wal SOURCES etcd_wal.cc DEPS pintle_server_takeover)
 pintle_fuzzer(config_file SOURCES config_file.cc DEPS pintle_server_config)
 pintle_fuzzer(gateway_json SOURCES gateway_json.cc DEPS pintle_server_etcd pintle_proto)
 pintle_fuzzer(kube_api
-  SOURCES kube_api/main.cc kube_api/requests.cc kube_api/values.cc
+  SOURCES kube_api/cost.cc kube_api/main.cc kube_api/requests.cc kube_api/values.cc
   DEPS pintle_server_kube pintle_server_command_codec pintle_watch pintle_kv pintle_net GTest::gmock)
 pintle_fuzzer(kube_objects SOURCES kube_objects.cc DEPS pintle_kube_openapi pintle_proto)
 pintle_fuzzer(request

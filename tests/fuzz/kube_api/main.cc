@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "net/io/guarded_executor.h"
 #include "server/kube/meta/text.h"
+#include "tests/fuzz/kube_api/cost.h"
 #include "tests/fuzz/kube_api/requests.h"
 #include "tests/kube/harness.h"
 
@@ -16,8 +17,6 @@ namespace pintle::server::kube::fuzz {
 namespace {
 
 constexpr int kMaxRequests = 6;
-// A list of errors may take 1 MiB, twice (message and causes), and escaping makes six bytes of one.
-constexpr size_t kMaxResponseBytes = size_t{16} << 20;
 
 class Server {
  public:
@@ -81,13 +80,14 @@ bool MayDial(const net::HttpRequest& request) {
 void Run(Choices choices) {
   static const std::vector<kv::Command> content = StoredSamples();
   Server server(content);
+  Cost cost;
   for (int i = 0; i < kMaxRequests && !choices.empty(); ++i) {
     net::HttpRequest request = AnyRequest(choices);
     if (MayDial(request)) continue;
+    const Cost::Mark start = cost.Begin(request);
     const testing::Exchange& exchange = server.Send(std::move(request));
     PINTLE_CHECK(exchange.status() != 0, "a request got no response");
-    PINTLE_CHECK(exchange.body().size() <= kMaxResponseBytes,
-                 "a response is too large for its request");
+    cost.Check(start, exchange.body().size());
   }
   PINTLE_CHECK(net::ContainedExceptions() == 0, "an exception was contained");
   PINTLE_CHECK(!::testing::UnitTest::GetInstance()->ad_hoc_test_result().Failed(),
