@@ -6,6 +6,7 @@ pintle_library(pintle_net
     client/grpc_client_session.cc
     client/http1_client_session.cc
     client/http_client.cc
+    client/http_pool.cc
     connection.cc
     grpc/grpc_compression.cc
     grpc/grpc_framing.cc

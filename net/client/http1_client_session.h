@@ -30,6 +30,11 @@ struct HttpClientCall : std::enable_shared_from_this<HttpClientCall> {
   void End(absl::Status status);
 };
 
+// Ends a request whose reused connection closed before the first byte of the response.
+inline absl::Status IdleConnectionClosedError() {
+  return absl::UnavailableError("idle connection closed before the answer");
+}
+
 class Http1ClientSession final : public Session {
  public:
   // What the session's owner is told; never from inside llhttp.

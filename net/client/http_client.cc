@@ -21,6 +21,13 @@ bool IsIdempotent(std::string_view method) {
          method == "DELETE";
 }
 
+// Without the default port, as other clients send it: servers build their own URLs from it.
+std::string HostHeaderOf(const std::string& host, uint16_t port, bool tls) {
+  std::string header = HostPort(host, port);
+  if (port == (tls ? 443 : 80)) header.erase(header.rfind(':'));
+  return header;
+}
+
 }  // namespace
 
 struct HttpClient::Impl : std::enable_shared_from_this<HttpClient::Impl>,
@@ -39,7 +46,7 @@ struct HttpClient::Impl : std::enable_shared_from_this<HttpClient::Impl>,
         loop(LoopOf(caller)),
         host(std::move(host_name)),
         port(host_port),
-        authority(HostPort(host, port)),
+        authority(HostHeaderOf(host, port, client_options.tls != nullptr)),
         options(std::move(client_options)) {}
 
   void Start(std::shared_ptr<HttpClientCall> call);
@@ -171,7 +178,8 @@ void HttpClient::Impl::OnUnanswered(std::shared_ptr<HttpClientCall> call, bool r
     waiting.push_front(std::move(call));
     return;  // OnClosed follows and serves it
   }
-  call->End(absl::UnavailableError("connection closed before the answer"));
+  call->End(reused ? IdleConnectionClosedError()
+                   : absl::UnavailableError("connection closed before the answer"));
   call->callbacks = {};
 }
 

@@ -186,6 +186,7 @@ void EventLoop::DropWork() {
     posted.swap(posted_);
   }
   posted.clear();
+  locals_.clear();  // closing a connection asks for a flush, which is dropped below
   std::vector<std::shared_ptr<Flushable>> to_flush;
   to_flush.swap(to_flush_);
 }

@@ -19,6 +19,7 @@
 #include <mutex>
 #include <string>
 #include <thread>
+#include <typeindex>
 #include <utility>
 #include <vector>
 
@@ -32,6 +33,12 @@ class Flushable {
  public:
   virtual ~Flushable() = default;
   virtual void Flush() = 0;
+};
+
+// State of which each loop has its own (EventLoop::Local).
+class LoopLocal {
+ public:
+  virtual ~LoopLocal() = default;
 };
 
 class EventLoop final : public Executor {
@@ -59,7 +66,15 @@ class EventLoop final : public Executor {
   // the loop's own thread.
   void Stop();
   bool stopped() const { return stopped_.load(); }
-  void DropWork();  // after Stop: destroys what was posted
+  void DropWork();  // after Stop: destroys what was posted, and every LoopLocal
+
+  // This loop's T, a LoopLocal that is made on first use. It may hold sockets and timers.
+  template <typename T>
+  T& Local() {
+    std::unique_ptr<LoopLocal>& local = locals_[typeid(T)];
+    if (local == nullptr) local = std::make_unique<T>(*this);
+    return static_cast<T&>(*local);
+  }
 
   // Runs `work` on the loop's thread, and returns when it is done; here and now before Start and
   // after Stop.
@@ -116,6 +131,8 @@ class EventLoop final : public Executor {
 
   std::shared_ptr<TimerQueue> timers_ = std::make_shared<TimerQueue>();
   Clock::time_point armed_for_ = Clock::time_point::max();
+
+  std::map<std::type_index, std::unique_ptr<LoopLocal>> locals_;
 
   int turn_depth_ = 0;
   bool flush_posted_ = false;

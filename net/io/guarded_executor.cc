@@ -65,6 +65,11 @@ void GuardedExecutor::Invoke(absl::FunctionRef<void()> work) {
   loop_.Post([self] { self->Fail(); });
 }
 
+void GuardedExecutor::AbortRequest(Executor& executor) {
+  const auto request = std::dynamic_pointer_cast<GuardedExecutor>(executor.Share());
+  if (request != nullptr) request->Fail();
+}
+
 void InvokeGuarded(std::string_view name, absl::FunctionRef<void()> work) {
   if (const auto exception = ExceptionOf(work)) ReportException(name, *exception);
 }

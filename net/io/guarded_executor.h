@@ -30,6 +30,10 @@ class GuardedExecutor : public Executor, public std::enable_shared_from_this<Gua
   Executor& loop() final { return loop_; }
   std::shared_ptr<Executor> Share() final { return shared_from_this(); }
 
+  // Ends the request that `executor` belongs to as an exception would, but without a log line: a
+  // response that has started is cut off, so that the client sees an error. On its thread.
+  static void AbortRequest(Executor& executor);
+
  protected:
   // For the log; any thread.
   virtual std::string Describe() const = 0;

@@ -3,6 +3,7 @@ pintle_test(net_tests THREADED
     client/endpoint_test.cc
     client/grpc_client_test.cc
     client/http_client_test.cc
+    client/http_pool_test.cc
     client/tls_client_test.cc
     grpc/framing_test.cc
     grpc/grpc_compression_test.cc

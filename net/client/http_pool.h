@@ -1,0 +1,41 @@
+// One-off HTTP/1.1 requests to any server, over connections that each event loop keeps for reuse.
+//
+// The loop owns the pool and the requests in flight, so callers share nothing between threads and
+// may outlive the loop. When it stops, those requests are dropped without a callback.
+// Limits, per loop: the constants below. A request never waits for another one's connection.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "absl/time/time.h"
+#include "net/client/http_client.h"
+
+namespace pintle::net {
+
+inline constexpr size_t kMaxPooledRequests = 4096;  // in flight; more fail with UNAVAILABLE
+inline constexpr size_t kMaxIdleConnections = 128;
+inline constexpr size_t kMaxIdleConnectionsPerOrigin = 32;
+inline constexpr absl::Duration kIdleConnectionTimeout = absl::Seconds(90);
+
+// A connection is reused only for an origin that is equal in every field.
+struct HttpOrigin {
+  std::string host;
+  uint16_t port = 0;
+  std::shared_ptr<TlsPolicy> tls{};  // null: plain
+  std::string server_name{};         // that the certificate must be for; empty: the host
+  size_t max_body_bytes = 0;
+  bool keep_alive = true;  // false: a new connection for each request
+
+  bool operator==(const HttpOrigin&) const = default;
+};
+
+// Call it on the executor's thread; `done` runs there later. The request must be safe to repeat,
+// whatever its method: if a reused connection closes before the first byte of the response, it is
+// sent once more on a new one, within the same timeout.
+void SendPooled(Executor& executor, HttpOrigin origin, HttpClientRequest request,
+                HttpClient::Done done);
+
+}  // namespace pintle::net
