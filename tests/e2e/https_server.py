@@ -18,7 +18,7 @@ class HttpsServer:
     """Answers JSON with what the page of that path, or of the longest beginning of it, returns; `None`: 404; with a status
     and a place: that."""
 
-    def __init__(self, folder: str, port: int, client_authority: str = "") -> None:
+    def __init__(self, folder: str, port: int, client_authority: str = "", keep_alive: bool = False) -> None:
         self.authority = Authority(folder, "server")
         self.port = port
         self.url = f"https://localhost:{port}"
@@ -32,6 +32,8 @@ class HttpsServer:
         pages = self.pages
 
         class Handler(http.server.BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.1" if keep_alive else "HTTP/1.0"
+
             def answer(self) -> None:
                 body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
                 path = max((each for each in pages if self.path.startswith(each)), key=len, default="")
@@ -41,9 +43,12 @@ class HttpsServer:
                 if place:
                     self.send_header("Location", place)
                 self.send_header("Content-Type", "application/json")
+                text = json.dumps(answer).encode()
+                if keep_alive:
+                    self.send_header("Content-Length", str(len(text)))
                 self.end_headers()
                 with contextlib.suppress(OSError):  # who asked may have given up
-                    self.wfile.write(json.dumps(answer).encode())
+                    self.wfile.write(text)
 
             do_GET = do_POST = do_DELETE = answer  # noqa: N815
 

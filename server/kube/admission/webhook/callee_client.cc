@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "base/status_macros.h"
+#include "net/tls/memory_file.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
@@ -12,7 +14,7 @@
 namespace pintle::server::kube {
 namespace {
 
-constexpr size_t kMostTrusts = 100;
+constexpr size_t kMaxTlsPolicies = 100;
 
 struct CalledPlace {
   HttpsUrl url;
@@ -44,20 +46,54 @@ absl::StatusOr<CalledPlace> PlaceOfService(const Callee& callee, const kv::ReadV
   return place;
 }
 
-// Keeps client and request until the answer is there, and a little longer: they are not destroyed
-// by their own callback.
-struct CalledQuestion {
-  std::unique_ptr<net::HttpClient> client;
-  std::unique_ptr<net::HttpClient::Handle> request;
-  CalleeClient::Answered done;
-};
+std::string AuthorityOf(const CalledPlace& place, bool is_service) {
+  const std::string& name = place.server_name;
+  std::string host = Contains(name, ":") ? StrCat("[", name, "]") : name;
+  if (!is_service && place.url.port == 443) return host;
+  return StrCat(host, ":", int{place.url.port});
+}
 
-absl::StatusOr<Json> AnswerOf(const absl::StatusOr<net::HttpClientResponse>& response) {
-  if (!response.ok()) return response.status();
-  if (response->status != 200)
-    return absl::UnavailableError(StrCat("it answered with the status ", response->status));
+// As client-go: the path is decoded, cleaned like a file's (so "//check/" is "/check") and encoded
+// again, and the webhook is told how long it has.
+absl::StatusOr<std::string> WebhookTarget(std::string_view written, absl::Duration timeout) {
+  written = written.substr(0, written.find_first_of("?#"));
+  std::string decoded, path;
+  if (!net::PercentDecode(written, /*plus_is_space=*/false, decoded))
+    return absl::InvalidArgumentError(StrCat("invalid URL escape in ", Quoted(written)));
+  for (const std::string_view segment : Split(decoded, '/')) {
+    if (segment == "..") {
+      if (!path.empty()) path.erase(path.rfind('/'));
+    } else if (!segment.empty() && segment != ".") {
+      StrAppend(&path, "/", net::PercentEncode(segment));
+    }
+  }
+  absl::StrReplaceAll({{"%24", "$"},
+                       {"%26", "&"},
+                       {"%2B", "+"},
+                       {"%2C", ","},
+                       {"%3A", ":"},
+                       {"%3B", ";"},
+                       {"%3D", "="},
+                       {"%40", "@"}},
+                      &path);
+  if (path.empty()) path = "/";
+  return StrCat(path, "?timeout=", absl::ToInt64Seconds(absl::Ceil(timeout, absl::Seconds(1))),
+                "s");
+}
+
+absl::StatusOr<Json> AnswerOf(const std::string& url,
+                              const absl::StatusOr<net::HttpClientResponse>& response) {
+  const auto failed = [&url](absl::StatusCode code, std::string_view why) {
+    return absl::Status(code, StrCat("Post ", Quoted(url), ": ", why));
+  };
+  const absl::Status& status = response.status();
+  if (absl::IsDeadlineExceeded(status)) return failed(status.code(), "context deadline exceeded");
+  if (!status.ok()) return failed(status.code(), std::string(status.message()));
+  if (response->status > 206)  // the range that client-go takes for success
+    return failed(absl::StatusCode::kUnavailable, StrCat("HTTP status ", response->status));
   Json answer = ParseBoundedJson(response->body);
-  if (!answer.is_object()) return absl::UnavailableError("its answer is no JSON object");
+  if (!answer.is_object())
+    return failed(absl::StatusCode::kUnavailable, "the response is not a JSON object");
   return answer;
 }
 
@@ -68,9 +104,8 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> CalleeClient::PolicyFor(const Ca
   const std::string name = StrCat(callee.takes_any_certificate ? "any" : "",
                                   shows_certificate ? "/shown/" : "//", callee.authorities);
   const std::lock_guard lock(mutex_);
-  const auto known = trusts_.find(name);
-  if (known != trusts_.end()) return known->second.policy;
-  Trust trust;
+  const auto known = policies_.find(name);
+  if (known != policies_.end()) return known->second;
   net::TlsOptions options;
   options.http2 = false;
   options.verify_server = !callee.takes_any_certificate;
@@ -78,15 +113,34 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> CalleeClient::PolicyFor(const Ca
     options.client_cert_file = certificate_file_;
     options.client_key_file = key_file_;
   }
+  std::shared_ptr<net::MemoryFile> bundle;
   if (!callee.authorities.empty()) {
-    trust.file = net::MemoryFile::Of(callee.authorities);
-    if (trust.file == nullptr) return absl::ResourceExhaustedError("out of memory");
-    options.trusted_ca_file = trust.file->path();
+    bundle = net::MemoryFile::Of(callee.authorities);
+    if (bundle == nullptr) return absl::ResourceExhaustedError("out of memory");
+    options.trusted_ca_file = bundle->path();
   }
-  PINTLE_ASSIGN_OR_RETURN(trust.policy,
-                          net::TlsPolicy::Create(std::move(options), [](auto, auto) {}));
-  if (trusts_.size() == kMostTrusts) trusts_.clear();
-  return trusts_.emplace(name, std::move(trust)).first->second.policy;
+  // The policy owns the bundle: it rereads that path, which another bundle could take over.
+  PINTLE_ASSIGN_OR_RETURN(std::shared_ptr<net::TlsPolicy> policy,
+                          net::TlsPolicy::Create(std::move(options), [bundle](auto, auto) {}));
+  if (policies_.size() == kMaxTlsPolicies) policies_.clear();
+  return policies_.emplace(name, std::move(policy)).first->second;
+}
+
+absl::StatusOr<CalleeClient::Destination> CalleeClient::Resolve(const Callee& callee,
+                                                                bool shows_certificate,
+                                                                const kv::ReadView& view) {
+  const bool is_service = callee.url.empty();
+  PINTLE_ASSIGN_OR_RETURN(const CalledPlace place,
+                          is_service ? PlaceOfService(callee, view) : PlaceOfUrl(callee.url));
+  PINTLE_ASSIGN_OR_RETURN(std::shared_ptr<net::TlsPolicy> policy,
+                          PolicyFor(callee, shows_certificate));
+  return Destination{.origin = {.host = place.url.host,
+                                .port = place.url.port,
+                                .tls = std::move(policy),
+                                .server_name = place.server_name,
+                                .max_body_bytes = kMostAnswerBytes},
+                     .authority = AuthorityOf(place, is_service),
+                     .path = place.url.path};
 }
 
 absl::StatusOr<CalleeClient::Reached> CalleeClient::Reach(const Callee& callee,
@@ -94,50 +148,44 @@ absl::StatusOr<CalleeClient::Reached> CalleeClient::Reach(const Callee& callee,
                                                           bool shows_certificate,
                                                           const kv::ReadView& view,
                                                           net::Executor& executor) {
-  PINTLE_ASSIGN_OR_RETURN(const CalledPlace place, callee.url.empty() ? PlaceOfService(callee, view)
-                                                                      : PlaceOfUrl(callee.url));
-  PINTLE_ASSIGN_OR_RETURN(std::shared_ptr<net::TlsPolicy> policy,
-                          PolicyFor(callee, shows_certificate));
-  return Reached{
-      std::make_unique<net::HttpClient>(executor, place.url.host, place.url.port,
-                                        net::HttpClientOptions{.connect_timeout = timeout,
-                                                               .max_body_bytes = kMostAnswerBytes,
-                                                               .max_connections = 1,
-                                                               .tls = std::move(policy),
-                                                               .server_name = place.server_name}),
-      place.url.path};
+  PINTLE_ASSIGN_OR_RETURN(const Destination to, Resolve(callee, shows_certificate, view));
+  return Reached{std::make_unique<net::HttpClient>(
+                     executor, to.origin.host, to.origin.port,
+                     net::HttpClientOptions{.connect_timeout = timeout,
+                                            .max_body_bytes = to.origin.max_body_bytes,
+                                            .max_connections = 1,
+                                            .tls = to.origin.tls,
+                                            .server_name = to.origin.server_name}),
+                 to.path};
 }
 
 void CalleeClient::Send(const Callee& callee, bool shows_certificate,
                         net::HttpClientRequest request, const kv::ReadView& view,
                         net::Executor& executor, Answered done) {
-  absl::StatusOr<Reached> reached =
-      Reach(callee, request.timeout, shows_certificate, view, executor);
-  if (!reached.ok()) return done(reached.status());
-  if (request.target.empty()) request.target = reached->path;
-  auto asked = std::make_shared<CalledQuestion>();
-  asked->done = std::move(done);
-  asked->client = std::move(reached->client);
-  asked->request = asked->client->Send(
-      std::move(request),
-      [asked, &executor](const absl::StatusOr<net::HttpClientResponse>& response) {
-        executor.Post([asked] {
-          asked->request.reset();
-          asked->client.reset();
-        });
-        asked->done(response);
-      });
+  absl::StatusOr<Destination> to = Resolve(callee, shows_certificate, view);
+  if (!to.ok()) return done(to.status());
+  if (request.target.empty()) request.target = to->path;
+  // An old connection would hide from an availability check that new ones fail.
+  to->origin.keep_alive = false;
+  net::SendPooled(executor, std::move(to->origin), std::move(request), std::move(done));
 }
 
 void CalleeClient::Ask(const Callee& callee, absl::Duration timeout, const Json& question,
                        const kv::ReadView& view, net::Executor& executor, Done done) {
-  net::HttpClientRequest request{.method = "POST", .body = Dump(question), .timeout = timeout};
+  absl::StatusOr<Destination> to = Resolve(callee, /*shows_certificate=*/false, view);
+  if (!to.ok()) return done(to.status());
+  const absl::StatusOr<std::string> target = WebhookTarget(to->path, timeout);
+  if (!target.ok()) return done(target.status());
+  net::HttpClientRequest request{
+      .method = "POST", .target = *target, .body = Dump(question), .timeout = timeout};
+  request.headers.Add("host", to->authority);
   request.headers.Add("content-type", "application/json");
   request.headers.Add("accept", "application/json");
-  Send(callee, /*shows_certificate=*/false, std::move(request), view, executor,
-       [done = std::move(done)](const absl::StatusOr<net::HttpClientResponse>& response) mutable {
-         done(AnswerOf(response));
-       });
+  net::SendPooled(executor, std::move(to->origin), std::move(request),
+                  [url = StrCat("https://", to->authority, *target), done = std::move(done)](
+                      const absl::StatusOr<net::HttpClientResponse>& response) mutable {
+                    done(AnswerOf(url, response));
+                  });
 }
 
 }  // namespace pintle::server::kube

@@ -1,5 +1,5 @@
 // CalleeClient: asks whom the configuration of a cluster names, over HTTPS. Redirects are not
-// followed.
+// followed. Ask reuses connections; they belong to the caller's thread (net/client/http_pool.h).
 //
 // Owner: FaceContext. Threads: any; an answer comes on the thread of the executor that was given.
 // Limits: answers of kMostAnswerBytes; the caller's timeout.
@@ -15,8 +15,8 @@
 #include "absl/time/time.h"
 #include "kv/read_view.h"
 #include "net/client/http_client.h"
+#include "net/client/http_pool.h"
 #include "net/io/executor.h"
-#include "net/tls/memory_file.h"
 #include "net/tls/tls_policy.h"
 #include "server/kube/admission/webhook/callee.h"
 #include "server/kube/meta/https_url.h"
@@ -31,12 +31,13 @@ class CalleeClient {
   explicit CalleeClient(std::string certificate_file = {}, std::string key_file = {})
       : certificate_file_(std::move(certificate_file)), key_file_(std::move(key_file)) {}
 
-  // The error says why there is no answer. `view`: where a Service is looked up.
+  // Posts a review to a webhook. `view`: where a Service is looked up. A transport error reads as
+  // upstream's: Post "https://host/path?timeout=10s": context deadline exceeded.
   using Done = absl::AnyInvocable<void(absl::StatusOr<Json> answer)>;
   void Ask(const Callee& callee, absl::Duration timeout, const Json& question,
            const kv::ReadView& view, net::Executor& executor, Done done);
 
-  // Any request; without a target it goes where the callee is. Its timeout counts for all of it.
+  // Any request, on a new connection; without a target it goes where the callee is.
   using Answered = absl::AnyInvocable<void(const absl::StatusOr<net::HttpClientResponse>&)>;
   void Send(const Callee& callee, bool shows_certificate, net::HttpClientRequest request,
             const kv::ReadView& view, net::Executor& executor, Answered done);
@@ -51,16 +52,19 @@ class CalleeClient {
                                 net::Executor& executor);
 
  private:
-  struct Trust {
-    std::shared_ptr<net::MemoryFile> file;  // read by the policy
-    std::shared_ptr<net::TlsPolicy> policy;
+  struct Destination {
+    net::HttpOrigin origin;
+    std::string authority;  // the host and port that the callee knows itself by
+    std::string path;
   };
+  absl::StatusOr<Destination> Resolve(const Callee& callee, bool shows_certificate,
+                                      const kv::ReadView& view);
   absl::StatusOr<std::shared_ptr<net::TlsPolicy>> PolicyFor(const Callee& callee,
                                                             bool shows_certificate);
 
   const std::string certificate_file_, key_file_;
   std::mutex mutex_;  // guards the rest
-  std::map<std::string, Trust> trusts_;
+  std::map<std::string, std::shared_ptr<net::TlsPolicy>> policies_;
 };
 
 }  // namespace pintle::server::kube
