@@ -3,6 +3,7 @@
 
 import functools
 import json
+import subprocess
 import tempfile
 import threading
 
@@ -67,6 +68,24 @@ class ApiServices(ClusterTest):
         self.cluster.kubectl("create", "clusterrolebinding", "sees-metrics", "--clusterrole=sees-metrics", "--user=jane")
         self.cluster.kubectl("get", "--raw", GROUP + "/nodes", "--as=jane")
         self.assertEqual(self.users[-1][0], "jane")
+
+    def test_a_response_that_is_cut_off_is_an_error(self) -> None:
+        def send(raw: bytes, handler: object, _: object) -> None:
+            handler.wfile.write(b"HTTP/1.1 200 OK\r\n" + raw)  # type: ignore[attr-defined]
+            raise ConnectionAbortedError
+        subprocess.run([deploy.BINARY, "certs", f"--keyring={self.cluster.keyring(0)}", "--user=reader",
+                        "--group=system:masters", f"--out={self.folder}"], check=True, capture_output=True)
+        stem = f"{self.folder}/reader"
+        chunked = b"Transfer-Encoding: chunked\r\n\r\n4\r\npart\r\n"
+        for raw, is_whole in ((b"Content-Length: 4\r\n\r\npart", True), (b"Content-Length: 9\r\n\r\npart", False),
+                              (chunked + b"0\r\n\r\n", True), (chunked, False)):
+            self.server.pages[GROUP + "/pods"] = functools.partial(send, raw)
+            for protocol, cut_off in (("--http1.1", 18), ("--http2", 92)):  # curl's exit codes
+                with self.subTest(protocol, raw=raw):
+                    done = subprocess.run(["curl", "-sS", "--fail", protocol, "--cacert", stem + "-ca.crt", "--cert", stem + ".crt",
+                                           "--key", stem + ".key", self.cluster.api_url(0) + GROUP + "/pods"],
+                                          capture_output=True, timeout=60, check=False)
+                    self.assertEqual(done.returncode, 0 if is_whole else cut_off, done.stderr)
 
     def test_one_that_is_away_hurts_nobody_else(self) -> None:
         self.cluster.kubectl("wait", "--for=condition=Available", "apiservice/v1beta1.metrics.k8s.io", "--timeout=20s")

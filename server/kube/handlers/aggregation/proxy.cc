@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_replace.h"
+#include "net/io/guarded_executor.h"
 #include "server/kube/meta/text.h"
 
 namespace pintle::server::kube {
@@ -93,8 +94,7 @@ class PassedRequest : public std::enable_shared_from_this<PassedRequest> {
 
   void OnPiece(std::string_view piece) {
     if (ended_) return;
-    if (!exchange().Write(std::string(piece)) || exchange().unsent_bytes() > kMostHeld)
-      exchange().Finish();
+    if (!exchange().Write(std::string(piece)) || exchange().unsent_bytes() > kMostHeld) Abort();
   }
 
   void OnEnd(const absl::Status& status) {
@@ -102,7 +102,14 @@ class PassedRequest : public std::enable_shared_from_this<PassedRequest> {
     if (!started_)
       return Refuse(
           Unreachable(status.ok() ? "it answered nothing" : std::string(status.message())));
+    if (!status.ok()) return Abort();
     exchange().Finish();
+  }
+
+  // Finish would present the part that has arrived as the whole response.
+  void Abort() {
+    ended_ = true;
+    net::GuardedExecutor::AbortRequest(exchange().executor());
   }
 
   void Refuse(const StatusError& error) {
