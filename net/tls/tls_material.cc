@@ -9,16 +9,19 @@
 #include <cctype>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <utility>
 
+#include "base/line_ends.h"
 #include "base/status_macros.h"
 #include "net/io/concat.h"
+#include "net/tls/memory_file.h"
 
 namespace pintle::net {
 namespace {
 
-constexpr size_t kLargestCrlBytes = size_t{64} << 20;
+constexpr size_t kMaxTlsFileBytes = size_t{64} << 20;
 // What Go offers by default, but for what is broken.
 constexpr char kDefaultCiphers[] = "ECDHE+AESGCM:ECDHE+CHACHA20:ECDHE+AES:!aNULL:!eNULL";
 constexpr std::string_view kAlpnOffer = "\x02h2\x08http/1.1";
@@ -108,14 +111,33 @@ absl::Status CheckReadable(const std::string& path) {
   return Bad(Concat("open ", path, ": ", why));
 }
 
+// A PEM file for OpenSSL, which does not end a line at a lone CR and would skip such a block.
+class PemFile {
+ public:
+  explicit PemFile(const std::string& path) : path_(path) {
+    std::error_code error;  // also for a pipe, which can be read only once
+    const uintmax_t size = std::filesystem::file_size(path, error);
+    if (error || size > kMaxTlsFileBytes) return;
+    std::string text(size, '\0');
+    std::ifstream(path, std::ios::binary).read(text.data(), static_cast<std::streamsize>(size));
+    if (text.find('\r') != std::string::npos) copy_ = MemoryFile::Of(base::NormalizeLineEnds(text));
+  }
+
+  const char* path() const { return (copy_ == nullptr ? path_ : copy_->path()).c_str(); }
+
+ private:
+  const std::string path_;
+  std::shared_ptr<MemoryFile> copy_;
+};
+
 absl::Status UsePair(SSL_CTX* context, const std::string& cert_file, const std::string& key_file) {
   PINTLE_RETURN_IF_ERROR(CheckReadable(cert_file));
   PINTLE_RETURN_IF_ERROR(CheckReadable(key_file));
   ERR_clear_error();
-  if (SSL_CTX_use_certificate_chain_file(context, cert_file.c_str()) != 1) {
+  if (SSL_CTX_use_certificate_chain_file(context, PemFile(cert_file).path()) != 1) {
     return Bad(Concat(cert_file, ": not a certificate in PEM: ", TakeTlsError()));
   }
-  if (SSL_CTX_use_PrivateKey_file(context, key_file.c_str(), SSL_FILETYPE_PEM) != 1 ||
+  if (SSL_CTX_use_PrivateKey_file(context, PemFile(key_file).path(), SSL_FILETYPE_PEM) != 1 ||
       SSL_CTX_check_private_key(context) != 1) {
     return Bad(Concat(key_file, ": not the private key in PEM, without a password, of ", cert_file,
                       ": ", TakeTlsError()));
@@ -129,10 +151,11 @@ absl::Status UseAuthorities(SSL_CTX* context, const std::string& ca_file, bool t
   if (ca_file.empty()) return absl::OkStatus();  // TrustSystem, when it is needed
   PINTLE_RETURN_IF_ERROR(CheckReadable(ca_file));
   ERR_clear_error();
-  if (SSL_CTX_load_verify_file(context, ca_file.c_str()) != 1) {
+  const PemFile bundle(ca_file);
+  if (SSL_CTX_load_verify_file(context, bundle.path()) != 1) {
     return Bad(Concat(ca_file, ": no certificates of authorities in PEM: ", TakeTlsError()));
   }
-  if (tell_clients) SSL_CTX_set_client_CA_list(context, SSL_load_client_CA_file(ca_file.c_str()));
+  if (tell_clients) SSL_CTX_set_client_CA_list(context, SSL_load_client_CA_file(bundle.path()));
   return absl::OkStatus();
 }
 
@@ -149,13 +172,15 @@ absl::Status ReadRevoked(const std::string& path, std::set<std::string>& revoked
   PINTLE_RETURN_IF_ERROR(CheckReadable(path));
   std::ifstream file(path, std::ios::binary | std::ios::ate);
   const std::streamoff size = file.tellg();
-  if (size < 0 || static_cast<size_t>(size) > kLargestCrlBytes) {
+  if (size < 0 || static_cast<size_t>(size) > kMaxTlsFileBytes) {
     return Bad(Concat(path, ": not a file of at most 64 MiB"));
   }
   std::string bytes(static_cast<size_t>(size), '\0');
   file.seekg(0);
   file.read(bytes.data(), size);
   bytes.resize(static_cast<size_t>(file.gcount()));
+  const bool is_pem = bytes.find("-----BEGIN") != std::string::npos;
+  if (is_pem) bytes = base::NormalizeLineEnds(bytes);
   BIO* bio = BIO_new_mem_buf(bytes.data(), static_cast<int>(bytes.size()));
   size_t lists = 0;
   const auto take = [&](X509_CRL* list) {
@@ -168,7 +193,7 @@ absl::Status ReadRevoked(const std::string& path, std::set<std::string>& revoked
     X509_CRL_free(list);
     return true;
   };
-  if (bytes.find("-----BEGIN") != std::string::npos) {
+  if (is_pem) {
     while (take(PEM_read_bio_X509_CRL(bio, nullptr, nullptr, nullptr))) {
     }
   } else {

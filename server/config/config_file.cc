@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/advice.h"
+#include "base/line_ends.h"
 #include "base/status_macros.h"
 #include "server/config/flags.h"
 #include "yaml-cpp/yaml.h"
@@ -46,6 +47,20 @@ constexpr TlsKey kTlsKeys[] = {
 absl::Status Bad(const std::string& path, std::string_view what) {
   return absl::InvalidArgumentError(absl::StrCat(path, ": ", std::string(what)));
 }
+
+absl::Status WithPrefix(const std::string& prefix, const absl::Status& status) {
+  if (status.ok()) return status;
+  return base::WithAdvice(absl::Status(status.code(), absl::StrCat(prefix, status.message())),
+                          base::AdviceOf(status));
+}
+
+// "line 3: "
+std::string LinePrefix(const YAML::Mark& mark) {
+  return mark.is_null() ? std::string() : absl::StrCat("line ", mark.line + 1, ": ");
+}
+
+// A key with its value. Errors name the key's line: an empty value has none of its own.
+using YamlEntry = std::pair<YAML::Node, YAML::Node>;
 
 std::string Flatten(const YAML::Node& node) {
   if (!node.IsSequence()) return node.as<std::string>();
@@ -82,18 +97,23 @@ std::string_view SuggestedKey(std::string_view spelled) {
 
 // As etcd, which takes keys in any case, and passes over those that it does not know or that have
 // no value.
-absl::Status ApplyKey(Config& config, std::string_view name, const YAML::Node& node,
+absl::Status ApplyKey(Config& config, std::string_view name, const YamlEntry& entry,
                       const std::string& spelled) {
+  const auto& [key, node] = entry;
+  const std::string line = LinePrefix(key.Mark());
   const Flag* flag = FindFlag(name);
   if (flag == nullptr) {
-    std::string warning = absl::StrCat("--config-file: unknown key '", spelled, "' is ignored");
+    std::string warning =
+        absl::StrCat("--config-file: ", line, "unknown key '", spelled, "' is ignored");
     if (const std::string_view meant = SuggestedKey(spelled); !meant.empty())
       absl::StrAppend(&warning, "; did you mean ", std::string(meant), "?");
     config.warnings.push_back(std::move(warning));
     return absl::OkStatus();
   }
   if (node.IsNull()) return absl::OkStatus();
-  return SetFlag(config, *flag, FileValue(*flag, node), spelled);
+  if (node.IsMap())
+    return absl::InvalidArgumentError(absl::StrCat(line, spelled, ": want a value, not a map"));
+  return WithPrefix(line, SetFlag(config, *flag, FileValue(*flag, node), spelled));
 }
 
 // A key that holds a map of keys. `flag_of`: which flag a key inside is; empty: none.
@@ -101,11 +121,11 @@ template <typename FlagOf>
 absl::Status ApplyMap(Config& config, const std::string& name, const YAML::Node& map,
                       FlagOf flag_of) {
   if (map.IsNull()) return absl::OkStatus();
-  if (!map.IsMap()) return absl::InvalidArgumentError(name + ": not a map");
+  if (!map.IsMap())
+    return absl::InvalidArgumentError(LinePrefix(map.Mark()) + name + ": not a map");
   for (const auto& item : map) {
     const std::string key = absl::AsciiStrToLower(item.first.as<std::string>());
-    PINTLE_RETURN_IF_ERROR(
-        ApplyKey(config, flag_of(key), item.second, absl::StrCat(name, ": ", key)));
+    PINTLE_RETURN_IF_ERROR(ApplyKey(config, flag_of(key), item, absl::StrCat(name, ": ", key)));
   }
   return absl::OkStatus();
 }
@@ -128,7 +148,7 @@ absl::Status ApplyDiscovery(Config& config, const std::string& name, const YAML:
     const std::string key = absl::AsciiStrToLower(item.first.as<std::string>());
     PINTLE_RETURN_IF_ERROR(key == "client"
                                ? ApplyMap(config, name + ": client", item.second, flag_of)
-                               : ApplyKey(config, flag_of(key), item.second, name + ": " + key));
+                               : ApplyKey(config, flag_of(key), item, name + ": " + key));
   }
   return absl::OkStatus();
 }
@@ -138,32 +158,34 @@ bool IsLenient(std::string_view key) {
   return key == "socket-options" || key == "discovery-config";
 }
 
-absl::Status ApplyTopLevelKey(Config& config, const std::string& key, const YAML::Node& node) {
+absl::Status ApplyTopLevelKey(Config& config, const std::string& key, const YamlEntry& entry) {
+  const YAML::Node& node = entry.second;
   try {
     if (key == "client-transport-security" || key == "peer-transport-security")
       return ApplyTls(config, key, node);
     if (key == "socket-options")
       return ApplyMap(config, key, node, [](const auto& option) { return "socket-" + option; });
     if (key == "discovery-config") return ApplyDiscovery(config, key, node);
-    return ApplyKey(config, key, node, key);
+    return ApplyKey(config, key, entry, key);
   } catch (const YAML::Exception& error) {
-    return absl::InvalidArgumentError(error.what());
+    return absl::InvalidArgumentError(absl::StrCat(LinePrefix(error.mark), key, ": ", error.msg));
   }
 }
 
 absl::Status ApplyRoot(Config& config, const YAML::Node& root) {
   if (root.IsNull()) return absl::OkStatus();
   if (!root.IsMap()) {
-    return absl::InvalidArgumentError("not a YAML map of flag names and values");
+    return absl::InvalidArgumentError(LinePrefix(root.Mark()) +
+                                      "not a YAML map of flag names and values");
   }
   for (const auto& item : root) {
     const std::string key = absl::AsciiStrToLower(item.first.as<std::string>());
     if (!IsLenient(key)) {
-      PINTLE_RETURN_IF_ERROR(ApplyTopLevelKey(config, key, item.second));
+      PINTLE_RETURN_IF_ERROR(ApplyTopLevelKey(config, key, item));
       continue;
     }
     Config before = config;
-    if (const absl::Status status = ApplyTopLevelKey(config, key, item.second); !status.ok()) {
+    if (const absl::Status status = ApplyTopLevelKey(config, key, item); !status.ok()) {
       config = std::move(before);
       config.warnings.push_back(
           absl::StrCat("--config-file: key '", key, "' is ignored: ", status.message()));
@@ -177,12 +199,12 @@ absl::Status ApplyRoot(Config& config, const YAML::Node& root) {
 absl::Status ApplyConfigText(Config& config, const std::string& text, const std::string& path) {
   if (text.size() > kMostConfigFileBytes) return Bad(path, "larger than 1 MiB");
   try {
-    absl::Status status = ApplyRoot(config, YAML::Load(text));
-    if (status.ok()) return status;
-    return base::WithAdvice(absl::Status(status.code(), absl::StrCat(path, ": ", status.message())),
-                            base::AdviceOf(status));
+    // yaml-cpp does not end a line at a lone CR. Text with NULs is UTF-16, which it decodes itself.
+    const bool is_utf8 = text.find('\0') == std::string::npos;
+    const YAML::Node root = YAML::Load(is_utf8 ? base::NormalizeLineEnds(text) : text);
+    return WithPrefix(path + ": ", ApplyRoot(config, root));
   } catch (const YAML::Exception& error) {
-    return Bad(path, error.what());
+    return Bad(path, LinePrefix(error.mark) + error.msg);
   }
 }
 

@@ -14,6 +14,7 @@
 
 #include "absl/strings/escaping.h"
 #include "base/check.h"
+#include "base/line_ends.h"
 #include "base/status_macros.h"
 #include "net/tls/openssl_pointer.h"
 #include "server/crypto/bytes.h"
@@ -109,7 +110,8 @@ std::optional<PublicKey> Describe(EVP_PKEY* key, std::string id) {
     return std::nullopt;
   }
   made.jwk.update({{"use", "sig"}, {"kid", made.id}, {"alg", method}});
-  auto checks = Signatures::Make(method, {}, PemOf(key));
+  made.pem = PemOf(key);
+  auto checks = Signatures::Make(method, {}, made.pem);
   if (!checks.ok()) return std::nullopt;
   made.checks = *std::move(checks);
   return made;
@@ -186,7 +188,8 @@ Key EcKey(const json& jwk) {
 }  // namespace
 
 absl::StatusOr<std::vector<PublicKey>> ReadPublicKeys(std::string_view pem) {
-  const Bio bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  const std::string text = base::NormalizeLineEnds(pem);
+  const Bio bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
   std::vector<PublicKey> keys;
   char* name = nullptr;
   char* header = nullptr;

@@ -19,6 +19,7 @@ struct PublicKey {
   std::string id;                              // "kid": by default a hash of the key
   std::shared_ptr<const Signatures> checks{};  // its name() is the algorithm, "RS256"
   nlohmann::json jwk{};                        // as a set lists it
+  std::string pem{};                           // for other algorithms: an RSA key has six
 };
 
 // Every key in the text, in its order: public ones, certificates', and the public half of private

@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/line_ends.h"
 #include "base/status_macros.h"
 #include "net/tls/openssl_pointer.h"
 #include "server/crypto/bytes.h"
@@ -254,8 +255,9 @@ absl::StatusOr<std::unique_ptr<Signatures>> Signatures::Make(std::string_view na
   if (private_key.empty() && public_key.empty()) {
     return absl::InvalidArgumentError("priv-key and pub-key are missing");
   }
-  Key signing = private_key.empty() ? nullptr : ReadPrivateKey(private_key);
-  Key checking = public_key.empty() ? nullptr : ReadPublicKey(public_key);
+  Key signing =
+      private_key.empty() ? nullptr : ReadPrivateKey(base::NormalizeLineEnds(private_key));
+  Key checking = public_key.empty() ? nullptr : ReadPublicKey(base::NormalizeLineEnds(public_key));
   if (!private_key.empty() && (signing == nullptr || !IsOf(*signing, *method))) {
     return absl::InvalidArgumentError(absl::StrCat("priv-key is no key for ", std::string(name)));
   }

@@ -8,14 +8,17 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/line_ends.h"
 #include "base/status_macros.h"
 #include "net/io/listen.h"
 #include "server/config/api_urls.h"
 #include "server/config/default_host.h"
+#include "server/crypto/public_keys.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/member_certificates.h"
 #include "server/keyring/rotation.h"
 #include "server/kube/allocator/service_addresses.h"
+#include "server/kube/authentication/static_tokens.h"
 #include "server/logging/audit_file.h"
 #include "server/logging/logging.h"
 
@@ -37,6 +40,32 @@ absl::StatusOr<std::string> ReadFile(std::string_view flag, const std::string& p
                                                     file ? "too large" : std::strerror(errno)));
 }
 
+// Clients get it from a ConfigMap, and their PEM readers need line feeds.
+absl::StatusOr<std::string> ReadCaBundle(std::string_view flag, const std::string& path) {
+  PINTLE_ASSIGN_OR_RETURN(const std::string text, ReadFile(flag, path));
+  return base::NormalizeLineEnds(text);
+}
+
+// Key and token files are checked here, where an error can name them.
+absl::Status InFile(std::string_view flag, const std::string& path, const absl::Status& status) {
+  return {status.code(), absl::StrCat("--", std::string(flag), "=", path, ": ", status.message())};
+}
+
+absl::StatusOr<std::string> ReadKeyFile(std::string_view flag, const std::string& path) {
+  PINTLE_ASSIGN_OR_RETURN(std::string text, ReadFile(flag, path));
+  if (text.empty()) return text;
+  const absl::Status status = crypto::ReadPublicKeys(text).status();
+  if (!status.ok()) return InFile(flag, path, status);
+  return text;
+}
+
+absl::StatusOr<std::string> ReadTokenFile(const std::string& path) {
+  PINTLE_ASSIGN_OR_RETURN(std::string text, ReadFile("api-token-auth-file", path));
+  const absl::Status status = kube::StaticTokens::Parse(text).status();
+  if (!status.ok()) return InFile("api-token-auth-file", path, status);
+  return text;
+}
+
 absl::StatusOr<kube::ServiceAccountOptions> AccountsOf(const Config& config) {
   const ApiConfig& api = config.api;
   kube::ServiceAccountOptions options;
@@ -46,10 +75,10 @@ absl::StatusOr<kube::ServiceAccountOptions> AccountsOf(const Config& config) {
   if (api.service_account_max_token_expiration > absl::ZeroDuration()) {
     options.longest = api.service_account_max_token_expiration;
   }
-  PINTLE_ASSIGN_OR_RETURN(options.signing_key, ReadFile("api-service-account-signing-key-file",
-                                                        api.service_account_signing_key_file));
+  PINTLE_ASSIGN_OR_RETURN(options.signing_key, ReadKeyFile("api-service-account-signing-key-file",
+                                                           api.service_account_signing_key_file));
   for (const std::string& path : api.service_account_key_files) {
-    PINTLE_ASSIGN_OR_RETURN(std::string key, ReadFile("api-service-account-key-file", path));
+    PINTLE_ASSIGN_OR_RETURN(std::string key, ReadKeyFile("api-service-account-key-file", path));
     options.keys.push_back(std::move(key));
   }
   if (!config.keyring.empty()) {
@@ -114,14 +143,14 @@ absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
   }
   PINTLE_ASSIGN_OR_RETURN(options.authentication.service_accounts, AccountsOf(config));
   PINTLE_ASSIGN_OR_RETURN(options.authentication.static_tokens,
-                          ReadFile("api-token-auth-file", config.api.token_auth_file));
+                          ReadTokenFile(config.api.token_auth_file));
   options.proxy_client_cert_file = config.api.proxy_client_cert_file;
   options.proxy_client_key_file = config.api.proxy_client_key_file;
   PINTLE_ASSIGN_OR_RETURN(options.client_authorities,
-                          ReadFile("api-client-ca-file", config.api.tls.trusted_ca_file));
+                          ReadCaBundle("api-client-ca-file", config.api.tls.trusted_ca_file));
   PINTLE_ASSIGN_OR_RETURN(
       options.proxy_authorities,
-      ReadFile("api-requestheader-client-ca-file", config.api.requestheader_client_ca_file));
+      ReadCaBundle("api-requestheader-client-ca-file", config.api.requestheader_client_ca_file));
   options.proxy_allowed_names = nlohmann::json(config.api.requestheader_allowed_names).dump();
   options.enabled_admission_plugins = config.api.enabled_admission_plugins;
   options.disabled_admission_plugins = config.api.disabled_admission_plugins;

@@ -12,6 +12,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "base/advice.h"
+#include "base/line_ends.h"
 #include "base/status_macros.h"
 #include "net/tls/certificates.h"
 #include "net/tls/tls_self_signed.h"
@@ -99,8 +100,9 @@ absl::Status UseSelfSigned(const Config& config, std::string_view kind,
 void WarnOfTimes(const std::string& path) {
   std::ostringstream text;
   text << std::ifstream(path).rdbuf();
-  const absl::Time begins = net::BeginningOf(text.str());
-  const absl::Time ends = net::EndOf(text.str());
+  const std::string pem = base::NormalizeLineEnds(text.str());
+  const absl::Time begins = net::BeginningOf(pem);
+  const absl::Time ends = net::EndOf(pem);
   const bool is_over = ends < absl::Now() && ends > absl::InfinitePast();
   if (!is_over && begins <= absl::Now()) return;
   Log(spdlog::level::err, is_over ? "a certificate has expired" : "a certificate is not valid yet",

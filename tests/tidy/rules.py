@@ -49,7 +49,7 @@ MAY_INCLUDE = [
     ("server/logging/", ["base/", "net/", "server/config/", "server/logging/", "server/kube/audit/audit.h"]),
     ("server/startup/", ["base/", "kv/", "raft/", "net/", "server/config/", "server/logging/", "server/startup/",
                          "server/inspect/", "server/keyring/", "server/kube/", "server/replica/", "server/storage/",
-                         "server/takeover/"]),
+                         "server/takeover/", "server/crypto/public_keys.h"]),
     ("server/", ["base/", "kv/", "watch/", "raft/", "proto/", "net/", "server/", "client/controllers/"]),
     ("bench/micro/", ["base/", "raft/", "kv/", "watch/", "proto/", "net/", "server/", "bench/"]),
     ("bench/", ["base/", "proto/", "net/", "client/", "bench/"]),

@@ -7,6 +7,7 @@
 #include <set>
 #include <sstream>
 
+#include "base/line_ends.h"
 #include "net/http/http.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
@@ -234,7 +235,9 @@ Json ReadDocuments(const std::string& text, StrictProblems* problems) {
 }  // namespace
 
 Result<Json> ParseYaml(std::string_view body, StrictProblems* problems) {
-  KUBE_ASSIGN_OR_RETURN(const std::string text, YamlAsUtf8(body));
+  KUBE_ASSIGN_OR_RETURN(std::string text, YamlAsUtf8(body));
+  // YAML ends a line at a lone CR, but yaml-cpp does not.
+  if (Contains(text, "\r")) text = base::NormalizeLineEnds(text);
   // JSON is YAML, and read in a tenth of the time.
   if (Trim(text).starts_with('{')) {
     StrictProblems met;

@@ -200,7 +200,7 @@ Result<std::string> YamlAsUtf8(std::string_view text) {
           StrCat("line ", line, ": invalid UTF-8: is the text in another encoding?"));
     if (!IsYamlCharacter(code))
       return UnreadableText(StrCat("line ", line, ": control characters are not allowed"));
-    if (code == '\n') ++line;
+    if (code == '\n' || (code == '\r' && !rest.starts_with('\n'))) ++line;
   }
   return out;
 }

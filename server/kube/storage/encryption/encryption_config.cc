@@ -1,20 +1,68 @@
 // EncryptionConfiguration, from its text to rules. Whatever is not understood is refused: a field
 // that is passed over may be the one that was to encrypt something.
+#include <yaml-cpp/yaml.h>
+
 #include <algorithm>
 #include <initializer_list>
 #include <utility>
 
+#include "absl/strings/cord.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_split.h"
+#include "base/line_ends.h"
 #include "base/status_macros.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/request/media.h"
+#include "server/kube/request/yaml_text.h"
 #include "server/kube/storage/encryption/encryption.h"
 
 namespace pintle::server::kube {
 namespace {
 
-absl::Status Wrong(std::string_view where, std::string_view why) {
-  return absl::InvalidArgumentError(StrCat(where, ": ", why));
+constexpr char kFieldPathPayload[] = "pintle/field-path";
+constexpr char kTopLevel[] = "the file";
+
+// Notes the field that an error is about, "resources[0].providers", for WithLineOfField.
+absl::Status AtField(const std::string& path, absl::Status status) {
+  status.SetPayload(kFieldPathPayload, absl::Cord(path));
+  return status;
+}
+
+absl::Status Wrong(const std::string& where, std::string_view why) {
+  return AtField(where, absl::InvalidArgumentError(StrCat(where, ": ", why)));
+}
+
+// The line of the field, or of its nearest ancestor if it is missing. 0: not known.
+int LineOfField(const std::string& yaml, const std::string& path) {
+  int line = 0;
+  try {
+    YAML::Node node = YAML::Load(yaml);
+    for (const absl::string_view piece :
+         absl::StrSplit(path, absl::ByAnyChar(".[]"), absl::SkipEmpty())) {
+      const std::string step(piece);
+      if (step == kTopLevel) continue;
+      int index = 0;
+      const auto found = std::find_if(node.begin(), node.end(), [&](const auto& child) {
+        return (node.IsMap() ? child.first.Scalar() : std::to_string(index++)) == step;
+      });
+      if (found == node.end()) break;
+      const auto child = *found;
+      line = (node.IsMap() ? child.first.Mark() : child.Mark()).line + 1;
+      node.reset(node.IsMap() ? child.second : static_cast<const YAML::Node&>(child));
+    }
+  } catch (const YAML::Exception&) {
+    return 0;  // JSON that yaml-cpp does not read
+  }
+  return line;
+}
+
+absl::Status WithLineOfField(std::string_view text, const absl::Status& status) {
+  const auto path = status.GetPayload(kFieldPathPayload);
+  const Result<std::string> yaml = YamlAsUtf8(text);
+  if (!path || !yaml.ok()) return status;
+  const int line = LineOfField(base::NormalizeLineEnds(*yaml), std::string(*path));
+  if (line == 0) return status;
+  return {status.code(), StrCat("line ", line, ": ", std::string(status.message()))};
 }
 
 // `where` is an object with no other fields than these; a field without a value is as good as none.
@@ -23,7 +71,8 @@ absl::Status CheckFields(const std::string& where, Json& object,
   if (!object.is_object()) return Wrong(where, "is no object");
   for (auto it = object.begin(); it != object.end();) {
     if (std::find(known.begin(), known.end(), it.key()) == known.end())
-      return Wrong(where, StrCat("unknown field ", Quoted(it.key())));
+      return AtField(StrCat(where, ".", it.key()),
+                     Wrong(where, StrCat("unknown field ", Quoted(it.key()))));
     it = it->is_null() ? object.erase(it) : std::next(it);
   }
   return absl::OkStatus();
@@ -99,8 +148,8 @@ absl::StatusOr<ValueProvider> ProviderOf(const std::string& where, Json object) 
   const std::string inner = StrCat(where, ".", name);
   Json& settings = *object.begin();
   if (name == "kms")
-    return absl::UnimplementedError(
-        StrCat(inner, " is unimplemented: use secretbox, aescbc or aesgcm"));
+    return AtField(inner, absl::UnimplementedError(
+                              StrCat(inner, " is unimplemented: use secretbox, aescbc or aesgcm")));
   ValueProvider provider;
   if (name == "identity") {
     PINTLE_RETURN_IF_ERROR(CheckFields(inner, settings, {}));
@@ -178,18 +227,19 @@ absl::StatusOr<Json> ReadDocument(std::string_view text) {
     return absl::InvalidArgumentError(problems.yaml.empty() ? problems.messages.front()
                                                             : problems.yaml.front());
   if (!document->is_object() || !IsEncryptionConfiguration(*document))
-    return absl::InvalidArgumentError(
-        "want kind: EncryptionConfiguration and apiVersion: apiserver.config.k8s.io/v1");
-  PINTLE_RETURN_IF_ERROR(CheckFields("the file", *document, {"kind", "apiVersion", "resources"}));
+    return AtField(
+        TextOf(*document, "kind") == "EncryptionConfiguration" ? "apiVersion" : "kind",
+        absl::InvalidArgumentError(
+            "want kind: EncryptionConfiguration and apiVersion: apiserver.config.k8s.io/v1"));
+  PINTLE_RETURN_IF_ERROR(CheckFields(kTopLevel, *document, {"kind", "apiVersion", "resources"}));
   return *std::move(document);
 }
 
-}  // namespace
-
-absl::StatusOr<EncryptionRules> EncryptionRules::Parse(std::string_view text) {
+// Fills `by_kind`, which is EncryptionRules' own map.
+template <typename KeysByKind>
+absl::Status ReadEncryptionRules(std::string_view text, KeysByKind& by_kind) {
   PINTLE_ASSIGN_OR_RETURN(const Json document, ReadDocument(text));
-  PINTLE_ASSIGN_OR_RETURN(Json all, ListAt("the file", document, "resources"));
-  EncryptionRules rules;
+  PINTLE_ASSIGN_OR_RETURN(Json all, ListAt(kTopLevel, document, "resources"));
   for (size_t i = 0; i < all.size(); ++i) {
     const std::string where = StrCat("resources[", i, "]");
     PINTLE_RETURN_IF_ERROR(CheckFields(where, all[i], {"resources", "providers"}));
@@ -204,15 +254,24 @@ absl::StatusOr<EncryptionRules> EncryptionRules::Parse(std::string_view text) {
       providers.push_back(std::move(provider));
     }
     for (const GroupResource& kind : kinds) {
-      for (const auto& [earlier, keys] : rules.keys_) {
+      for (const auto& [earlier, keys] : by_kind) {
         if (Covers(earlier, kind))
           return Wrong(where, StrCat("resource ", Quoted(NameOf(kind)),
                                      " is masked by earlier rule ", Quoted(NameOf(earlier))));
       }
-      const auto [place, is_new] = rules.keys_.try_emplace(kind, providers);
+      const auto [place, is_new] = by_kind.try_emplace(kind, providers);
       if (!is_new) place->second.Append(providers);
     }
   }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<EncryptionRules> EncryptionRules::Parse(std::string_view text) {
+  EncryptionRules rules;
+  const absl::Status status = ReadEncryptionRules(text, rules.keys_);
+  if (!status.ok()) return WithLineOfField(text, status);
   return rules;
 }
 
