@@ -45,8 +45,8 @@ std::string Base64Url(std::string_view bytes) {
   return out;
 }
 
-std::optional<SignedToken> SignedToken::Parse(std::string_view text) {
-  if (text.size() > kMostBytes) return std::nullopt;
+std::optional<SignedToken> SignedToken::Parse(std::string_view text, size_t max_bytes) {
+  if (text.size() > max_bytes) return std::nullopt;
   const size_t first = text.find('.');
   const size_t last = text.rfind('.');
   if (first == std::string_view::npos || first == last) return std::nullopt;

@@ -24,7 +24,7 @@ struct SignedToken {
   std::string signature;
 
   // `text` outlives the result. Nothing: too long, or no such token.
-  static std::optional<SignedToken> Parse(std::string_view text);
+  static std::optional<SignedToken> Parse(std::string_view text, size_t max_bytes = kMostBytes);
   // Whether it says that it is signed in this way, and is.
   bool IsSignedBy(const Signatures& signatures) const;
   // By the claims exp and nbf, which may be absent; `leeway` is for clocks that differ.

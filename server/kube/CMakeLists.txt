@@ -48,6 +48,7 @@ pintle_library(pintle_server_kube
     apiextensions/definition_status.cc
     audit/audit.cc
     authentication/oidc.cc
+    authentication/provider_document.cc
     authentication/request_authenticator.cc
     authentication/service_account_tokens.cc
     authentication/static_tokens.cc

@@ -1,13 +1,16 @@
 #include "server/kube/authentication/oidc.h"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "base/status_macros.h"
+#include "server/crypto/public_keys.h"
 #include "server/kube/authentication/claims.h"
+#include "server/kube/authentication/provider_document.h"
 #include "server/kube/meta/https_url.h"
 #include "server/kube/meta/text.h"
-#include "server/kube/openapi/json_limits.h"
 #include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
@@ -16,7 +19,9 @@ namespace {
 constexpr absl::Duration kRefresh = absl::Hours(1);
 constexpr absl::Duration kAtMostEvery = absl::Seconds(10);  // for keys that are not known
 constexpr size_t kMostWaiting = 1000;
-constexpr size_t kMostAnswerBytes = size_t{1} << 20;
+constexpr size_t kMaxWaitingTokenBytes = size_t{32} << 20;
+constexpr std::string_view kOidcAlgorithms[] = {"RS256", "RS384", "RS512", "PS256", "PS384",
+                                                "PS512", "ES256", "ES384", "ES512"};
 constexpr absl::Duration kOidcLeeway = absl::Seconds(30);
 
 std::string WithoutSlash(std::string_view url) {
@@ -35,9 +40,9 @@ absl::StatusOr<std::unique_ptr<OidcTokens>> OidcTokens::Create(OidcOptions optio
   if (options.client_id.empty())
     return absl::InvalidArgumentError("an OpenID Connect issuer needs a client id");
   for (const std::string& algorithm : options.signing_algorithms) {
-    if ((algorithm.starts_with("RS") || algorithm.starts_with("ES")) && algorithm.size() == 5)
-      continue;
-    return absl::InvalidArgumentError(StrCat("no algorithm for OpenID Connect: ", algorithm));
+    if (std::ranges::count(kOidcAlgorithms, algorithm) > 0) continue;
+    return absl::InvalidArgumentError(StrCat("no algorithm for OpenID Connect: ", algorithm,
+                                             "; want RS, PS or ES with 256, 384 or 512"));
   }
   net::TlsOptions tls;
   tls.trusted_ca_file = options.ca_file;
@@ -77,39 +82,46 @@ Result<UserPtr> OidcTokens::UserOf(const crypto::SignedToken& token) const {
   return std::make_shared<const User>(std::move(user));
 }
 
-bool OidcTokens::IsSigned(const crypto::SignedToken& token) {
-  const std::string algorithm = StringAt(token.head, {"alg"});
-  const std::vector<std::string>& allowed = options_.signing_algorithms;
-  if (std::count(allowed.begin(), allowed.end(), algorithm) == 0) return false;
+std::shared_ptr<const OidcTokens::Verifiers> OidcTokens::verifiers() {
+  const std::lock_guard lock(mutex_);
+  return verifiers_;
+}
+
+bool OidcTokens::IsSigned(const crypto::SignedToken& token, const Verifiers& verifiers) {
   const std::string id = StringAt(token.head, {"kid"});
-  return std::any_of(keys_.begin(), keys_.end(), [&](const crypto::PublicKey& key) {
-    return (id.empty() || key.id == id) && token.IsSignedBy(*key.checks);
+  return std::ranges::any_of(verifiers, [&](const Verifier& verifier) {
+    return (id.empty() || verifier.key_id == id) && token.IsSignedBy(*verifier.signatures);
   });
 }
 
 void OidcTokens::Verify(std::string text, net::Executor& executor, Done done) {
-  const std::optional<crypto::SignedToken> token = crypto::SignedToken::Parse(text);
-  if (!token) return done(Unauthorized());
+  const std::optional<crypto::SignedToken> token = crypto::SignedToken::Parse(text, kMaxTokenBytes);
+  if (!token ||
+      std::ranges::count(options_.signing_algorithms, StringAt(token->head, {"alg"})) == 0)
+    return done(Unauthorized());
+  const std::shared_ptr<const Verifiers> tried = verifiers();
+  if (IsSigned(*token, *tried)) return done(UserOf(*token));
   std::unique_lock lock(mutex_);
-  if (IsSigned(*token)) {
+  if (verifiers_ != tried) {  // a fetch has ended meanwhile
     lock.unlock();
-    return done(UserOf(*token));
+    return Verify(std::move(text), executor, std::move(done));
   }
-  const bool under_way = !waiting_.empty();
   const bool may_fetch = keeper_ != nullptr && now_() - fetched_ > kAtMostEvery;
-  if ((!under_way && !may_fetch) || waiting_.size() >= kMostWaiting) {
+  const bool is_full =
+      waiting_.size() >= kMostWaiting || waiting_bytes_ + text.size() > kMaxWaitingTokenBytes;
+  if ((!fetching_ && !may_fetch) || is_full) {
     lock.unlock();
     return done(Unauthorized());
   }
-  waiting_.push_back({std::move(text), &executor, std::move(done)});
-  if (!under_way) keeper_->Post([this] { Fetch(); });
+  waiting_bytes_ += text.size();
+  waiting_.push_back({std::move(text), executor.Share(), std::move(done)});
+  if (!std::exchange(fetching_, true)) keeper_->Post([this] { Fetch(); });
 }
 
 void OidcTokens::KeepUp(net::Executor& executor) {
-  {
-    const std::lock_guard lock(mutex_);
-    keeper_ = &executor;
-  }
+  const std::lock_guard lock(mutex_);
+  keeper_ = &executor;
+  fetching_ = true;
   executor.Post([this] { Fetch(); });
 }
 
@@ -118,60 +130,67 @@ void OidcTokens::Fetch() {
     const std::lock_guard lock(mutex_);
     fetched_ = now_();
   }
-  timer_ = keeper_->After(kRefresh, [this] { Fetch(); });
-  const std::string issuer = WithoutSlash(options_.issuer_url);
-  Get(issuer + "/.well-known/openid-configuration", [this](const Json& about) {
-    // Whoever speaks for another issuer is not believed.
-    if (StringAt(about, {"issuer"}) != options_.issuer_url) return Finish();
-    Get(StringAt(about, {"jwks_uri"}), [this](const Json& set) {
-      std::vector<crypto::PublicKey> keys = crypto::ParseKeySet(set);
-      if (!keys.empty()) {
-        const std::lock_guard lock(mutex_);
-        keys_ = std::move(keys);
-      }
-      Finish();
-    });
+  const std::string url = WithoutSlash(options_.issuer_url) + "/.well-known/openid-configuration";
+  FetchProviderDocument(*keeper_, tls_, url, [this](const absl::StatusOr<Json>& discovery) {
+    if (!discovery.ok()) return Finish(discovery.status());
+    if (const std::string issuer = StringAt(*discovery, {"issuer"});
+        issuer != options_.issuer_url) {
+      return Finish(absl::FailedPreconditionError(
+          StrCat("its discovery document names another issuer: ", Quoted(issuer))));
+    }
+    const std::string keys_url = StringAt(*discovery, {"jwks_uri"});
+    FetchProviderDocument(*keeper_, tls_, keys_url,
+                          [this, keys_url](const absl::StatusOr<Json>& set) {
+                            Finish(set.ok() ? UseKeySet(keys_url, *set) : set.status());
+                          });
   });
 }
 
-void OidcTokens::Get(const std::string& url, absl::AnyInvocable<void(const Json&)> then) {
-  const std::optional<HttpsUrl> place = HttpsUrl::Parse(url);
-  if (!place) return Finish();
-  // What is called back from the old client goes on after it: it is let go later.
-  keeper_->Post([client = std::shared_ptr<net::HttpClient>(std::move(client_)),
-                 request = std::shared_ptr<net::HttpClient::Handle>(std::move(request_))] {});
-  client_ = std::make_unique<net::HttpClient>(
-      *keeper_, place->host, place->port,
-      net::HttpClientOptions{.max_body_bytes = kMostAnswerBytes, .tls = tls_});
-  net::HttpClientRequest request;
-  request.target = place->path;
-  request.timeout = absl::Seconds(10);
-  request_ = client_->Send(
-      std::move(request),
-      [this, then = std::move(then)](absl::StatusOr<net::HttpClientResponse> answer) mutable {
-        if (!answer.ok() || answer->status != 200) return Finish();
-        const Json document = ParseBoundedJson(answer->body);
-        if (!document.is_object()) return Finish();
-        then(document);
-      });
+// As upstream, the flag alone decides on the algorithms: a key's own "alg" does not narrow them.
+absl::Status OidcTokens::UseKeySet(const std::string& url, const Json& set) {
+  auto verifiers = std::make_shared<Verifiers>();
+  for (const crypto::PublicKey& key : crypto::ParseKeySet(set)) {
+    for (const std::string& algorithm : options_.signing_algorithms) {
+      auto signatures = crypto::Signatures::Make(algorithm, {}, key.pem);
+      if (signatures.ok()) verifiers->push_back({key.id, *std::move(signatures)});
+    }
+  }
+  if (verifiers->empty()) {
+    return absl::FailedPreconditionError(
+        StrCat(Quoted(url), " has no key for the algorithms of --api-oidc-signing-algs"));
+  }
+  const std::lock_guard lock(mutex_);
+  verifiers_ = std::move(verifiers);
+  return absl::OkStatus();
 }
 
-void OidcTokens::Finish() {
+void OidcTokens::Finish(const absl::Status& status) {
+  if (!status.ok() && status != last_fetch_) {
+    spdlog::error("cannot fetch the keys of the OIDC provider {}, retrying: {}",
+                  options_.issuer_url, std::string(status.message()));
+  } else if (status.ok() && !last_fetch_.ok()) {
+    spdlog::info("fetched the keys of the OIDC provider {}", options_.issuer_url);
+  }
+  last_fetch_ = status;
+  timer_ = keeper_->After(status.ok() ? kRefresh : kAtMostEvery, [this] {
+    std::unique_lock lock(mutex_);
+    if (std::exchange(fetching_, true)) return;
+    lock.unlock();
+    Fetch();
+  });
   std::vector<Waiting> waiting;
   {
     const std::lock_guard lock(mutex_);
+    fetching_ = false;
     waiting.swap(waiting_);
+    waiting_bytes_ = 0;
   }
   for (Waiting& each : waiting) {
     each.executor->Post(
-        [this, token = std::move(each.token), done = std::move(each.done)]() mutable {
-          const std::optional<crypto::SignedToken> parsed = crypto::SignedToken::Parse(token);
-          bool good = false;
-          {
-            const std::lock_guard lock(mutex_);
-            good = IsSigned(*parsed);
-          }
-          done(good ? UserOf(*parsed) : Result<UserPtr>(Unauthorized()));
+        [this, text = std::move(each.token), done = std::move(each.done)]() mutable {
+          const auto token = crypto::SignedToken::Parse(text, kMaxTokenBytes);
+          const bool is_signed = token && IsSigned(*token, *verifiers());
+          done(is_signed ? UserOf(*token) : Result<UserPtr>(Unauthorized()));
         });
   }
 }

@@ -74,7 +74,8 @@ void RequestAuthenticator::ReviewToken(const std::string& token, std::vector<std
   }
   if (UserPtr user = static_tokens_.Find(token); user != nullptr && !common.empty())
     return done(TokenOwner{std::move(user), std::move(common)});
-  const std::optional<crypto::SignedToken> parsed = crypto::SignedToken::Parse(token);
+  const std::optional<crypto::SignedToken> parsed = crypto::SignedToken::Parse(
+      token, providers_.empty() ? crypto::SignedToken::kMostBytes : OidcTokens::kMaxTokenBytes);
   if (!parsed) return done(Unauthorized());
   if (accounts_.Concerns(*parsed))
     return accounts_.Verify(token, std::move(audiences), executor, std::move(done));
