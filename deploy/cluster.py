@@ -235,9 +235,20 @@ class Cluster:
             self.make_certificates()
         self.members = [Process(f"m{i + 1}", self.folder, self.member_arguments(i) + list(extra))
                         for i in range(self.size)]
-        self.controllers = Process("controllers", self.folder, [
+        self.controllers = Process("controllers", self.folder, self.controllers_arguments())
+
+    def controllers_arguments(self):
+        return [
             BINARY, "controllers", "--server=" + ",".join(self.api_urls()), "--simulated-nodes=2",
-            *self.shown_by(CONTROLLER_MANAGER, "--certificate-authority", "--client-certificate", "--client-key")])
+            *self.shown_by(CONTROLLER_MANAGER, "--certificate-authority", "--client-certificate", "--client-key")]
+
+    def remember(self, **choices):
+        """Adds to layout.json, for the next deploy/up."""
+        self.layout.update(choices)
+        path = os.path.join(self.folder, "layout.json")
+        with open(path + ".new", "w", encoding="utf-8") as f:
+            json.dump(self.layout, f)
+        os.replace(path + ".new", path)
 
     def keyring(self, i):
         return os.path.join(self.folder, "certs", f"m{i + 1}.keyring")

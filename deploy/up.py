@@ -8,6 +8,7 @@ import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import BINARY, Cluster, ClusterError, ROOT, wait_for  # noqa: E402
+from upstream_controllers import UpstreamControllers, find_programs  # noqa: E402
 
 FOLDER = os.path.join(ROOT, "build", "cluster")
 EXAMPLE = os.path.join(ROOT, "deploy", "examples", "my-app.yaml")
@@ -15,6 +16,10 @@ EXAMPLE = os.path.join(ROOT, "deploy", "examples", "my-app.yaml")
 
 def ports(text):
     return [int(piece) for piece in text.split(",")]
+
+
+def callers_path(text):
+    return os.path.abspath(os.path.join(os.environ.get("PINTLE_CALLER_DIRECTORY", ""), text))
 
 
 def step(text):
@@ -34,16 +39,39 @@ class Ticker:
             self.last = (what, waited)
 
 
+def choose_controllers(cluster, arguments):
+    """The directory of upstream's programs; None for the embedded controllers. Without flags, the last run's choice."""
+    choice = arguments.controllers or cluster.layout.get("controllers", "embedded")
+    if choice == "embedded":
+        if arguments.programs:
+            raise ClusterError("--programs needs --controllers upstream")
+        cluster.remember(controllers=choice)
+        return None
+    named = arguments.programs or (None if arguments.controllers else cluster.layout.get("programs"))
+    programs = find_programs(named)
+    cluster.remember(controllers=choice, programs=programs if named else None)
+    return programs
+
+
 def start(arguments):
     ticker = Ticker()
     if not os.path.exists(os.path.join(FOLDER, "layout.json")) and arguments.members is None:
         arguments.members = 3
     cluster = Cluster(FOLDER, arguments.members, arguments.client_ports, arguments.peer_ports, arguments.api_ports,
                       secure=not arguments.insecure)
-    step(f"3/4 starting {cluster.size} member{'s' if cluster.size > 1 else ''}, the controllers and two simulated nodes")
+    programs = choose_controllers(cluster, arguments)
+    step(f"3/4 starting {cluster.size} member{'s' if cluster.size > 1 else ''}, "
+         f"{'upstream' if programs else 'the embedded'} controllers and two simulated nodes")
     cluster.start(progress=ticker)
-    if cluster.controllers.pid() is None:
-        cluster.controllers.start()
+    upstream = UpstreamControllers(cluster)
+    # Two sets of controllers would undo each other's work.
+    if programs:
+        cluster.controllers.stop()
+        upstream.start(programs, ticker)
+    else:
+        upstream.stop()
+        if cluster.controllers.pid() is None:
+            cluster.controllers.start()
     env = cluster.environment_file()
 
     def nodes_ready():
@@ -57,6 +85,8 @@ def start(arguments):
         wait_for("the pods of my-app to be Running",
                  lambda: wanted(cluster) and len(cluster.running_pods()) == wanted(cluster), 90, ticker)
         print(cluster.kubectl("get", "deployments,pods", "-o", "wide").stdout)
+    if programs:  # on existing data, the waits above pass without them
+        upstream.check_running()
     print_how_to(cluster, env)
 
 
@@ -99,6 +129,9 @@ def main():
     parser.add_argument("--insecure", action="store_true",
                         help="plain HTTP, and an API that serves everybody on this machine")
     parser.add_argument("--no-example", action="store_true", help="do not apply deploy/examples/my-app.yaml")
+    parser.add_argument("--controllers", choices=("embedded", "upstream"), help="default: embedded, or the last choice")
+    parser.add_argument("--programs", metavar="DIRECTORY", type=callers_path,
+                        help="where kube-controller-manager and kube-scheduler are")
     arguments = parser.parse_args()
     began = time.monotonic()
     try:

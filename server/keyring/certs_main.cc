@@ -40,6 +40,12 @@ constexpr char kAboutCerts[] =
     "  pintle certs --keyring m1.keyring --etcd-client backup    backup.crt, .key and -ca.crt\n"
     "  pintle certs --keyring m1.keyring --user jane --group dev    the same for the API\n"
     "\n"
+    "For upstream's kube-controller-manager and kube-scheduler, a kubeconfig each, and the CA "
+    "pair\n"
+    "that signs CertificateSigningRequests (docs/upstream-controllers.md):\n"
+    "\n"
+    "  pintle certs --keyring m1.keyring --upstream-controllers --out /etc/kubernetes\n"
+    "\n"
     "To lock out a lost machine, replace the CAs and keys in three steps, each followed by a\n"
     "rolling restart with the new keyrings (docs/key-rotation.md):\n"
     "\n"
@@ -80,6 +86,7 @@ struct Arguments {
   std::string keyring;
   std::string rotate;
   std::string etcd_client;
+  bool upstream_controllers = false;
   std::string user;
   std::vector<std::string> groups;
   int64_t days = 365;
@@ -211,9 +218,7 @@ void BeAdministratorByDefault(Arguments& arguments) {
   if (arguments.groups.empty()) arguments.groups = {"system:masters"};
 }
 
-absl::Status PrintKubeconfig(Arguments arguments) {
-  PINTLE_ASSIGN_OR_RETURN(const Keyring keyring, ReadKeyring(arguments.keyring));
-  BeAdministratorByDefault(arguments);
+absl::StatusOr<std::string> MakeKubeconfig(const Keyring& keyring, const Arguments& arguments) {
   std::map<std::string, std::string> servers;
   std::string first = keyring.member;
   for (const auto& [name, hosts] : keyring.members) servers[name] = ServerUrl(hosts.front());
@@ -230,9 +235,34 @@ absl::Status PrintKubeconfig(Arguments arguments) {
       const net::CertifiedKey pair,
       MakeClientCertificate(keyring.newest().kubernetes_authority, arguments.user, arguments.groups,
                             absl::Hours(24 * arguments.days), absl::Now()));
-  const std::string text = KubeconfigText(servers, first, arguments.user,
-                                          keyring.Bundle(&Secrets::kubernetes_authority), pair);
+  return KubeconfigText(servers, first, arguments.user,
+                        keyring.Bundle(&Secrets::kubernetes_authority), pair);
+}
+
+absl::Status PrintKubeconfig(Arguments arguments) {
+  PINTLE_ASSIGN_OR_RETURN(const Keyring keyring, ReadKeyring(arguments.keyring));
+  BeAdministratorByDefault(arguments);
+  PINTLE_ASSIGN_OR_RETURN(const std::string text, MakeKubeconfig(keyring, arguments));
   std::fputs(text.c_str(), stdout);
+  return absl::OkStatus();
+}
+
+absl::Status MakeUpstreamControllerFiles(Arguments arguments) {
+  PINTLE_ASSIGN_OR_RETURN(const Keyring keyring, ReadKeyring(arguments.keyring));
+  const std::string directory = arguments.folder + "/";
+  const net::CertifiedKey& signer = keyring.newest().kubernetes_authority;
+  std::map<std::string, std::string> files = {
+      {directory + "cluster-signing.crt", signer.certificate},
+      {directory + "cluster-signing.key", signer.key}};
+  for (const char* program : {"kube-controller-manager", "kube-scheduler"}) {
+    arguments.user = absl::StrCat("system:", program);  // the default RBAC policy binds these users
+    PINTLE_ASSIGN_OR_RETURN(files[absl::StrCat(directory, program, ".kubeconfig")],
+                            MakeKubeconfig(keyring, arguments));
+  }
+  PINTLE_RETURN_IF_ERROR(MakeFolder(arguments.folder));
+  // All or none: a key must not end up beside another keyring's certificate.
+  for (const auto& [path, text] : files) PINTLE_RETURN_IF_ERROR(CheckAbsent(path));
+  for (const auto& [path, text] : files) PINTLE_RETURN_IF_ERROR(WriteNew(path, text));
   return absl::OkStatus();
 }
 
@@ -323,8 +353,18 @@ int CertsMain(int argc, char** argv) {
       ->check(CLI::IsMember(RotationSteps()))
       ->needs("--keyring")
       ->excludes("--user", "--group", "--days", "--etcd-client");
+  app.add_flag("--upstream-controllers", arguments.upstream_controllers,
+               "write the files for kube-controller-manager and kube-scheduler")
+      ->needs("--keyring")
+      ->excludes("member", "--user", "--group", "--etcd-client", "--rotate");
+  app.add_option("--server", arguments.servers,
+                 "API URL in their kubeconfigs; default: the keyring's member, at port 6443")
+      ->expected(1)
+      ->needs("--upstream-controllers")
+      ->type_name("URL");
   app.get_formatter()->column_width(42);
   if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
+  if (arguments.upstream_controllers) return Finish(MakeUpstreamControllerFiles(arguments));
   const bool client = !arguments.etcd_client.empty() || !arguments.user.empty();
   if (client && !arguments.members.empty()) {
     return Finish(absl::InvalidArgumentError("members and a client are two different commands"));

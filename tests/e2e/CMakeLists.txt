@@ -13,6 +13,6 @@ file(GLOB names CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} test_*.py
 list(TRANSFORM names REPLACE "^test_(.*)\\.py$" "\\1")
 foreach(name ${names})
   add_test(NAME e2e_${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py)
-  set_tests_properties(e2e_${name} PROPERTIES TIMEOUT 600 LABELS e2e
+  set_tests_properties(e2e_${name} PROPERTIES TIMEOUT 600 LABELS e2e SKIP_RETURN_CODE 77
     ENVIRONMENT "PINTLE_BINARY=$<TARGET_FILE:pintle>;PYTHONDONTWRITEBYTECODE=1")
 endforeach()
