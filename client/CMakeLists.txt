@@ -2,17 +2,24 @@
 pintle_library(pintle_client
   SOURCES
     api_request.cc
+    cluster_config.cc
+    config_file.cc
+    connection.cc
+    controllers/framework/controller.cc
+    controllers/framework/plan.cc
+    controllers/framework/run_controllers.cc
     event_recorder.cc
     informer.cc
     json.cc
     kube_client.cc
     leader_election.cc
+    process.cc
     selectors.cc
     transport.cc
     work_queue.cc
   DEPS pintle_net absl::status absl::statusor absl::strings absl::time absl::any_invocable
     nlohmann_json::nlohmann_json
-  PRIVATE_DEPS spdlog::spdlog)
+  PRIVATE_DEPS spdlog::spdlog yaml-cpp)
 
 pintle_library(pintle_client_controllers
   SOURCES
@@ -29,10 +36,8 @@ pintle_library(pintle_client_controllers
     controllers/endpoints/endpoints.cc
     controllers/endpoints/endpoints_reconcile.cc
     controllers/endpoints/slices_reconcile.cc
-    controllers/framework/controller.cc
     controllers/framework/discovery.cc
     controllers/framework/ownership.cc
-    controllers/framework/plan.cc
     controllers/framework/pod_util.cc
     controllers/garbagecollector/garbage_collector.cc
     controllers/garbagecollector/garbage_reconcile.cc

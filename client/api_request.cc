@@ -236,6 +236,16 @@ ApiRequest PatchObject(const ResourceType& type, std::string_view name_space, st
   return request;
 }
 
+ApiRequest ApplyObject(const ResourceType& type, Json object, std::string_view field_manager,
+                       std::string_view subresource) {
+  ApiRequest request = UpdateSubresource(type, std::move(object), subresource);
+  request.method = "PATCH";
+  request.content_type = "application/apply-patch+yaml";
+  AddParameter(request.query, "fieldManager", field_manager);
+  AddParameter(request.query, "force", "true");
+  return request;
+}
+
 ApiRequest DeleteObject(const ResourceType& type, std::string_view name_space,
                         std::string_view name, const DeleteOptions& options) {
   ApiRequest request;

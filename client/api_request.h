@@ -111,6 +111,9 @@ ApiRequest UpdateObject(const ResourceType& type, Json object);
 ApiRequest UpdateSubresource(const ResourceType& type, Json object, std::string_view subresource);
 ApiRequest PatchObject(const ResourceType& type, std::string_view name_space, std::string_view name,
                        PatchType patch_type, Json patch, std::string_view subresource = {});
+// Server-side apply. It forces conflicts, as a controller should for the fields that it owns.
+ApiRequest ApplyObject(const ResourceType& type, Json object, std::string_view field_manager,
+                       std::string_view subresource = {});
 ApiRequest DeleteObject(const ResourceType& type, std::string_view name_space,
                         std::string_view name, const DeleteOptions& options);
 ApiRequest DeleteCollection(const ResourceType& type, std::string_view name_space,

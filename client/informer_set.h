@@ -17,11 +17,17 @@ class InformerSet {
   InformerSet(Loop& loop, KubeClient& client) : loop_(loop), client_(client) {}
 
   Informer& Of(const ResourceType& type) { return Find(full_, type, {}); }
+  // Only the objects in a namespace, or those that match selectors.
+  Informer& Filtered(const ResourceType& type, const InformerOptions& options) {
+    const std::string filter = "\n" + options.name_space + "\n" + options.label_selector + "\n" +
+                               options.field_selector + (options.metadata_only ? "\nmetadata" : "");
+    return Find(filtered_, type, options, filter);
+  }
   // Only the objects of that name, one in each namespace.
   Informer& Named(const ResourceType& type, const std::string& name) {
     InformerOptions options;
     options.field_selector = "metadata.name=" + name;
-    return Find(named_, type, options);
+    return Filtered(type, options);
   }
   // Metadata is enough: the whole-object informer if there is one already, else one of metadata
   // only.
@@ -37,13 +43,14 @@ class InformerSet {
     started_ = true;
     for (auto& [id, informer] : full_) informer->Start();
     for (auto& [id, informer] : metadata_) informer->Start();
-    for (auto& [id, informer] : named_) informer->Start();
+    for (auto& [id, informer] : filtered_) informer->Start();
   }
 
  private:
   using Map = std::map<std::string, std::unique_ptr<Informer>>;
-  Informer& Find(Map& map, const ResourceType& type, const InformerOptions& options) {
-    auto& slot = map[type.Id() + options.field_selector];
+  Informer& Find(Map& map, const ResourceType& type, const InformerOptions& options,
+                 const std::string& filter = {}) {
+    auto& slot = map[type.Id() + filter];
     if (slot == nullptr) {
       slot = std::make_unique<Informer>(loop_, client_, type, options);
       if (started_) slot->Start();
@@ -56,7 +63,7 @@ class InformerSet {
   bool started_ = false;
   Map full_;
   Map metadata_;
-  Map named_;
+  Map filtered_;
 };
 
 }  // namespace pintle::client

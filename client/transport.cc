@@ -5,10 +5,11 @@
 namespace pintle::client {
 
 HttpTransport::HttpTransport(net::Executor& executor, const std::vector<net::Endpoint>& endpoints,
-                             int max_connections) {
+                             int max_connections, const std::string& tls_server_name) {
   net::HttpClientOptions options;
   options.connect_timeout = absl::Seconds(2);
   options.max_connections = max_connections;
+  options.server_name = tls_server_name;
   for (const net::Endpoint& endpoint : endpoints) {
     options.tls = endpoint.tls;
     clients_.push_back(

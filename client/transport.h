@@ -33,7 +33,7 @@ class Transport {
 class HttpTransport final : public Transport {
  public:
   HttpTransport(net::Executor& executor, const std::vector<net::Endpoint>& endpoints,
-                int max_connections);
+                int max_connections, const std::string& tls_server_name = {});
   std::unique_ptr<Handle> Send(size_t endpoint, net::HttpClientRequest request,
                                net::HttpClient::Done done) override;
   std::unique_ptr<Handle> Stream(size_t endpoint, net::HttpClientRequest request,

@@ -44,7 +44,7 @@ target_link_libraries(pintle_asio PUBLIC OpenSSL::SSL Threads::Threads)
 set(LLHTTP_SOURCES /usr/share/llhttp CACHE PATH "Folder of llhttp.c, api.c and http.c")
 find_path(LLHTTP_INCLUDE llhttp.h PATHS /usr/share/include/llhttp NO_DEFAULT_PATH REQUIRED)
 add_library(pintle_llhttp STATIC ${LLHTTP_SOURCES}/llhttp.c ${LLHTTP_SOURCES}/api.c ${LLHTTP_SOURCES}/http.c)
-target_include_directories(pintle_llhttp SYSTEM PUBLIC ${LLHTTP_INCLUDE})
+target_include_directories(pintle_llhttp SYSTEM PUBLIC $<BUILD_INTERFACE:${LLHTTP_INCLUDE}>)
 
 if(PINTLE_TESTS)
   find_package(GTest REQUIRED CONFIG)

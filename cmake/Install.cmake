@@ -1,4 +1,5 @@
 # What an installed Pintle consists of: the one list, for `cmake --install` on any system and for deploy/package.
+# The C++ client library is a component of its own (InstallClient.cmake).
 install(TARGETS pintle RUNTIME DESTINATION bin)
 file(GLOB manual ${PROJECT_SOURCE_DIR}/docs/*.md)
 install(FILES LICENSE ${manual} DESTINATION share/doc/pintle)

@@ -1,14 +1,8 @@
 #include "client/controllers/controllers_main.h"
 
-#include <pthread.h>
-#include <signal.h>
-#include <unistd.h>
-
 #include <cstdio>
 #include <fstream>
-#include <future>
 #include <iterator>
-#include <random>
 #include <string>
 
 #include "CLI/CLI.hpp"
@@ -16,7 +10,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "client/controllers/manager.h"
-#include "net/server.h"
 #include "spdlog/sinks/stdout_sinks.h"
 #include "spdlog/spdlog.h"
 
@@ -134,49 +127,15 @@ std::string Validate(Flags& flags) {
   return {};
 }
 
-std::string Identity(std::mt19937_64& random) {
-  char host[256] = "localhost";
-  gethostname(host, sizeof(host) - 1);
-  return absl::StrCat(host, "_", getpid(), "_", absl::Hex(random(), absl::kZeroPad16));
-}
-
-void Run(const Flags& flags, sigset_t signals) {
-  net::IoThreads threads(1);
-  net::Executor& executor = threads.executor(0);
-  std::random_device device;
-  Loop loop{executor, [] { return absl::Now(); },
-            std::mt19937_64((uint64_t{device()} << 32) ^ device())};
+void Run(const Flags& flags) {
   ManagerOptions options = flags.manager;
-  options.election.identity = Identity(loop.random);
   options.client.user_agent = "pintle-controllers";
   options.simulated_nodes.version = kNodeVersion;
-
-  std::unique_ptr<HttpTransport> transport;
-  std::unique_ptr<EndpointSet> endpoints;
-  std::unique_ptr<Manager> manager;
-  executor.Post([&] {
-    constexpr int kMaxConnections = 128;
-    transport = std::make_unique<HttpTransport>(executor, flags.endpoints, kMaxConnections);
-    endpoints = std::make_unique<EndpointSet>(flags.endpoints.size());
-    manager = std::make_unique<Manager>(loop, *transport, *endpoints, std::move(options));
-    manager->Start();
-  });
-
-  int number = 0;
-  sigwait(&signals, &number);
-  spdlog::info("{}: giving the lease up and stopping", strsignal(number));
-  std::promise<void> stopped;
-  executor.Post([&] { manager->Stop([&] { stopped.set_value(); }); });
-  stopped.get_future().wait_for(std::chrono::seconds(5));
-  std::promise<void> destroyed;
-  executor.Post([&] {
-    manager.reset();
-    endpoints.reset();
-    transport.reset();
-    destroyed.set_value();
-  });
-  destroyed.get_future().wait_for(std::chrono::seconds(5));
-  threads.Stop();
+  RunUntilSignal({.endpoints = flags.endpoints},
+                 [&](Loop& loop, Transport& transport, EndpointSet& endpoints) {
+                   options.election.identity = UniqueIdentity(loop);
+                   return std::make_unique<Manager>(loop, transport, endpoints, options);
+                 });
 }
 
 }  // namespace
@@ -202,16 +161,9 @@ int ControllersMain(int argc, char** argv) {
   spdlog::set_level(spdlog::level::from_str(flags.log_level));
   spdlog::flush_on(spdlog::level::info);
 
-  // Blocked in every thread, so that sigwait below is the one to get them.
-  sigset_t signals;
-  sigemptyset(&signals);
-  sigaddset(&signals, SIGTERM);
-  sigaddset(&signals, SIGINT);
-  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-  signal(SIGPIPE, SIG_IGN);
   spdlog::info("controllers for {} API server(s), {} simulated node(s)", flags.endpoints.size(),
                flags.manager.simulated_nodes.count);
-  Run(flags, signals);
+  Run(flags);
   return 0;
 }
 

@@ -10,6 +10,7 @@
 #include "client/controllers/controller_set.h"
 #include "client/controllers/simulated/simulated_nodes.h"
 #include "client/leader_election.h"
+#include "client/process.h"
 
 namespace pintle::client::controllers {
 
@@ -20,14 +21,14 @@ struct ManagerOptions : ControllerSetOptions {
   SimulatedNodesOptions simulated_nodes;
 };
 
-class Manager {
+class Manager final : public Runnable {
  public:
   Manager(Loop& loop, Transport& transport, EndpointSet& endpoints, ManagerOptions options);
-  ~Manager();
+  ~Manager() override;
 
-  void Start();
+  void Start() override;
   // Stops acting at once and gives the lease up; `done` once.
-  void Stop(std::function<void()> done);
+  void Stop(std::function<void()> done) override;
   bool leading() const { return controllers_ != nullptr; }
   InformerSet& informers() { return informers_; }
 

@@ -1,0 +1,80 @@
+#include "client/process.h"
+
+#include <pthread.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <csignal>
+#include <cstring>
+#include <future>
+#include <random>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "net/server.h"
+#include "spdlog/spdlog.h"
+
+namespace pintle::client {
+namespace {
+
+constexpr int kMaxConnections = 128;
+constexpr std::chrono::seconds kStopTimeout{5};
+
+// What lives on the loop's thread, in the order of construction.
+struct Running {
+  Running(Loop& loop, const Connection& connection, const MakeRunnable& make)
+      : http(loop.executor, connection.endpoints, kMaxConnections, connection.tls_server_name),
+        transport(http, connection),
+        endpoints(connection.endpoints.size()),
+        runnable(make(loop, transport, endpoints)) {}
+
+  HttpTransport http;
+  AuthenticatingTransport transport;
+  EndpointSet endpoints;
+  std::unique_ptr<Runnable> runnable;
+};
+
+}  // namespace
+
+void RunUntilSignal(const Connection& connection, const MakeRunnable& make) {
+  // Blocked in every thread, so that sigwait below is the one to get them.
+  sigset_t signals;
+  sigemptyset(&signals);
+  sigaddset(&signals, SIGTERM);
+  sigaddset(&signals, SIGINT);
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  signal(SIGPIPE, SIG_IGN);
+
+  net::IoThreads threads(1);
+  net::Executor& executor = threads.executor(0);
+  std::random_device device;
+  Loop loop{executor, [] { return absl::Now(); },
+            std::mt19937_64((uint64_t{device()} << 32) ^ device())};
+  std::unique_ptr<Running> running;
+  executor.Post([&] {
+    running = std::make_unique<Running>(loop, connection, make);
+    running->runnable->Start();
+  });
+
+  int number = 0;
+  sigwait(&signals, &number);
+  spdlog::info("{}: giving the lease up and stopping", strsignal(number));
+  std::promise<void> stopped;
+  executor.Post([&] { running->runnable->Stop([&] { stopped.set_value(); }); });
+  stopped.get_future().wait_for(kStopTimeout);
+  std::promise<void> destroyed;
+  executor.Post([&] {
+    running.reset();
+    destroyed.set_value();
+  });
+  destroyed.get_future().wait_for(kStopTimeout);
+  threads.Stop();
+}
+
+std::string UniqueIdentity(Loop& loop) {
+  char host[256] = "localhost";
+  gethostname(host, sizeof(host) - 1);
+  return absl::StrCat(host, "_", getpid(), "_", absl::Hex(loop.random(), absl::kZeroPad16));
+}
+
+}  // namespace pintle::client

@@ -1,0 +1,18 @@
+# find_package(Pintle) defines the target Pintle::client. Its libraries are static, so their dependencies are found here.
+include(CMakeFindDependencyMacro)
+find_dependency(Threads)
+find_dependency(ZLIB)
+find_dependency(OpenSSL)
+find_dependency(absl CONFIG)
+find_dependency(nlohmann_json CONFIG)
+find_dependency(spdlog CONFIG)
+find_dependency(yaml-cpp CONFIG)
+find_dependency(PkgConfig)
+pkg_check_modules(NGHTTP2 QUIET IMPORTED_TARGET libnghttp2)
+if(NOT NGHTTP2_FOUND)
+  set(Pintle_FOUND FALSE)
+  set(Pintle_NOT_FOUND_MESSAGE "Pintle needs libnghttp2 (Debian: libnghttp2-dev)")
+  return()
+endif()
+
+include(${CMAKE_CURRENT_LIST_DIR}/PintleTargets.cmake)

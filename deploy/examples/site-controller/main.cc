@@ -1,0 +1,98 @@
+// A controller for the custom resource Site (manifests.yaml): each Site gets a Deployment, and its
+// status says how many replicas are ready. Run several; the one that holds the Lease acts.
+#include <pintle/run_controllers.h>
+
+#include <iostream>
+#include <string>
+
+namespace {
+
+using namespace pintle::client;
+using namespace pintle::client::controllers;
+
+constexpr char kName[] = "site-controller";
+const ResourceType kSites{
+    .group = "example.com", .version = "v1", .resource = "sites", .kind = "Site"};
+
+Json DeploymentFor(const Json& site) {
+  const Json labels = {{"example.com/site", Uid(site)}};
+  const Json container = {{"name", "web"}, {"image", Str(site, "spec.image")}};
+  Json deployment;
+  Set(deployment, "metadata.name", Name(site));
+  Set(deployment, "metadata.namespace", Namespace(site));
+  // The garbage collector deletes the Deployment with its Site.
+  Set(deployment, "metadata.ownerReferences",
+      Json::array({MakeControllerRef(kSites.ApiVersion(), kSites.kind, site)}));
+  Set(deployment, "spec.replicas", Int(site, "spec.replicas"));
+  Set(deployment, "spec.selector.matchLabels", labels);
+  Set(deployment, "spec.template.metadata.labels", labels);
+  Set(deployment, "spec.template.spec.containers", Json::array({container}));
+  return deployment;
+}
+
+// The decision is a pure function: a unit test passes objects in and reads the Plan.
+Plan Reconcile(const ObjectPtr& site, const ObjectPtr& deployment) {
+  Plan plan;
+  if (site == nullptr || Deleting(*site)) return plan;
+  if (deployment != nullptr && Str(ControllerRef(*deployment), "uid") != Uid(*site)) {
+    return plan;  // not ours; its deletion brings the key back
+  }
+  Action apply{.request = ApplyObject(Deployments(), DeploymentFor(*site), kName)};
+  apply.on_failure = EventNote{kSites, site, /*warning=*/true, "ApplyFailed", "Deployment: "};
+  plan.actions.push_back(std::move(apply));
+
+  const Json status = {
+      {"observedGeneration", Int(*site, "metadata.generation")},
+      {"readyReplicas", deployment == nullptr ? 0 : Int(*deployment, "status.readyReplicas")}};
+  if (status != At(*site, "status")) {
+    Json updated = *site;  // with its resourceVersion: if the cache is stale, this is retried
+    updated["status"] = status;
+    plan.actions.push_back({.request = UpdateSubresource(kSites, updated, "status")});
+  }
+  return plan;
+}
+
+class SiteController final : public Controller {
+ public:
+  explicit SiteController(Context context)
+      : Controller(context, kName, /*workers=*/4),
+        sites_(Read(context.informers.Of(kSites), Enqueue())),
+        deployments_(Read(context.informers.Of(Deployments()), Enqueue())) {}
+
+ private:
+  // A Site and its Deployment have the same key, "namespace/name".
+  InformerHandler Enqueue() {
+    return Each([this](const ObjectPtr& object) { queue().Add(KeyOf(*object)); });
+  }
+
+  Plan Sync(const std::string& key) override {
+    std::cerr << "reconciling " + key + "\n";
+    return Reconcile(sites_.Get(key), deployments_.Get(key));
+  }
+
+  void EnqueueAll() override {
+    for (const auto& [key, site] : sites_.objects()) queue().Add(key);
+  }
+
+  Informer& sites_;
+  Informer& deployments_;
+};
+
+absl::Status Run() {
+  const absl::StatusOr<ClusterConfig> config = LoadDefaultConfig();
+  if (!config.ok()) return config.status();
+  RunOptions options{.name = kName};
+  // A faster failover than the defaults of 15, 10 and 2 seconds.
+  options.election.lease_duration = absl::Seconds(5);
+  options.election.renew_deadline = absl::Seconds(4);
+  options.election.retry_period = absl::Milliseconds(500);
+  return RunControllers(*config, options, {Factory<SiteController>()});
+}
+
+}  // namespace
+
+int main() {
+  const absl::Status status = Run();
+  if (!status.ok()) std::cerr << kName << ": " << status.message() << '\n';
+  return status.ok() ? 0 : 1;
+}

@@ -1,0 +1,111 @@
+#!/usr/bin/env python3
+"""The installed C++ client library: deploy/examples/site-controller is built outside the checkout, and survives the kill of
+its leader."""
+
+import functools
+import glob
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
+from harness import ROOT, ClusterTest, deploy, main  # noqa: E402
+
+BUILD = os.environ.get("PINTLE_BUILD", os.path.join(ROOT, "build", "release"))
+EXAMPLE = os.path.join(ROOT, "deploy", "examples", "site-controller")
+
+
+def run(*command):
+    done = subprocess.run(command, capture_output=True, text=True)
+    assert done.returncode == 0, f"{command}:\n{done.stdout}{done.stderr}"
+
+
+class InstalledClient(ClusterTest):
+    members = 1
+    controllers = True
+    cluster_type = functools.partial(deploy.Cluster, secure=True)
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.prefix, source, build = (f"{cls.folder}/{name}" for name in ("prefix", "source", "build"))
+        run("cmake", "--install", BUILD, "--component", "client", "--prefix", cls.prefix + "-before-a-move")
+        os.rename(cls.prefix + "-before-a-move", cls.prefix)
+        shutil.copytree(EXAMPLE, source)
+        run("cmake", "-S", source, "-B", build, "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={cls.prefix}",
+            "-DCMAKE_CXX_FLAGS=-Wall -Werror")
+        run("cmake", "--build", build)
+        cls.program = f"{build}/site-controller"
+
+    def start_controller(self, name, kubeconfig):
+        process = deploy.Process(name, self.folder, [self.program])
+        self.addCleanup(process.stop)
+        process.start({"KUBECONFIG": kubeconfig})
+        return process
+
+    def service_account_kubeconfig(self):
+        request = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": {}}
+        response = self.cluster.kubectl("create", "--raw=/api/v1/namespaces/default/serviceaccounts/site-controller/token",
+                                        "-f", "-", stdin=json.dumps(request))
+        with open(f"{self.folder}/token", "w") as file:
+            file.write(json.loads(response.stdout)["status"]["token"])
+        cluster = {"server": self.cluster.api_url(0), "tls-server-name": "kubernetes.default.svc",
+                   "certificate-authority": f"certs/{deploy.CONTROLLER_MANAGER}-ca.crt"}
+        with open(f"{self.folder}/service-account.kubeconfig", "w") as file:
+            json.dump({"current-context": "a", "contexts": [{"name": "a", "context": {"cluster": "b", "user": "c"}}],
+                       "clusters": [{"name": "b", "cluster": cluster}], "users": [{"name": "c", "user": {"tokenFile": "token"}}]},
+                      file)
+        return file.name
+
+    def field(self, resource, path):
+        return self.cluster.kubectl("get", resource, f"--output=jsonpath={{{path}}}", check=False).stdout
+
+    def holder(self):
+        return self.field("lease/site-controller", ".spec.holderIdentity")
+
+    def wait_ready(self, replicas):
+        self.eventually(f"{replicas} ready replicas",
+                        lambda: self.field("site/blog", ".status.readyReplicas") == str(replicas), 90)
+
+    def test_a_standby_continues_after_the_leader_is_killed(self):
+        self.cluster.kubectl("apply", "-f", f"{EXAMPLE}/manifests.yaml")
+        self.cluster.kubectl("wait", "--for=condition=Established", "crd/sites.example.com")
+        leader = self.start_controller("with-certificate", self.cluster.kubeconfig())
+        self.cluster.kubectl("apply", "-f", f"{EXAMPLE}/site.yaml")
+        self.wait_ready(2)
+        self.assertIn(f"_{leader.pid()}_", self.holder())
+
+        standby = self.start_controller("with-token", self.service_account_kubeconfig())
+        leader.stop(signal.SIGKILL)
+        self.cluster.kubectl("patch", "site/blog", "--type=merge", "--patch", '{"spec": {"replicas": 3}}')
+        self.wait_ready(3)
+        self.assertIn(f"_{standby.pid()}_", self.holder())
+        self.assertRegex(standby.log_tail(1000), r"(?s)\A(?:(?!reconciling).)*leading as.*reconciling default/blog")
+
+        uid = self.field("deployment/blog", ".metadata.uid")
+        self.cluster.kubectl("delete", "deployment/blog", "--wait=false")
+        self.eventually("a new Deployment", lambda: self.field("deployment/blog", ".metadata.uid") not in ("", uid), 90)
+
+        standby.send(signal.SIGTERM)
+        self.assertEqual(standby.child.wait(60), 0)
+
+    def test_a_missing_kubeconfig_is_an_error(self):
+        done = subprocess.run([self.program], env={"KUBECONFIG": f"{self.folder}/missing"}, capture_output=True, text=True)
+        self.assertEqual(done.returncode, 1)
+        self.assertEqual(done.stderr, f"site-controller: KUBECONFIG: no such file: {self.folder}/missing\n")
+
+    def test_the_package_does_not_refer_to_the_checkout(self):
+        files = glob.glob(f"{self.prefix}/lib/cmake/Pintle/*") + glob.glob(f"{self.prefix}/include/**/*.h", recursive=True)
+        self.assertGreater(len(files), 10)
+        for path in files:
+            with open(path) as file:
+                self.assertNotRegex(file.read(), rf'{re.escape(ROOT)}/|#include "(base|client|net)/', path)
+
+
+if __name__ == "__main__":
+    main()
