@@ -74,8 +74,9 @@ absl::StatusOr<std::unique_ptr<kv::Backend>> OpenLeveldb(const std::string& fold
   return std::unique_ptr<kv::Backend>(std::move(backend));
 }
 
-void SetStorageOptions(const FileLimits& files, replica::MemberOptions& member) {
-  member.reserve = std::make_shared<storage::DiskReserve>(storage::MakePosixFileSystem(),
+void SetStorageOptions(const FileLimits& files, storage::Syncs syncs,
+                       replica::MemberOptions& member) {
+  member.reserve = std::make_shared<storage::DiskReserve>(storage::MakePosixFileSystem(syncs),
                                                           member.data_dir + "/member/reserve");
   member.open_backend = [reserve = member.reserve, limit = files.store](const std::string& folder) {
     return OpenLeveldb(folder, reserve->files(), limit);
@@ -172,11 +173,11 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(const Config& config,
   }
   member.retention.entries =
       static_cast<uint64_t>(std::max<int64_t>(config.snapshot_catchup_entries, 1));
-  SetStorageOptions(files, member);
+  if (config.unsafe_no_fsync) options.syncs = storage::Syncs::kNever;
+  SetStorageOptions(files, options.syncs, member);
   options.make_transport = [peers = std::move(peers)](net::EventLoop& loop) {
     return std::make_unique<replica::AsioPeerTransport>(loop, peers);
   };
-  if (config.unsafe_no_fsync) options.syncs = storage::Syncs::kNever;
   return options;
 }
 

@@ -30,14 +30,15 @@ constexpr size_t kMostFileBytes = size_t{16} << 20;
 absl::StatusOr<std::string> ReadFile(std::string_view flag, const std::string& path) {
   if (path.empty()) return std::string();
   std::ifstream file(path, std::ios::binary);
-  std::string text(kMostFileBytes, '\0');
-  if (file) {
-    file.read(text.data(), static_cast<std::streamsize>(text.size()));
-    text.resize(static_cast<size_t>(file.gcount()));
-    if (text.size() < kMostFileBytes) return text;
+  std::string text;
+  char chunk[4096];
+  while (text.size() < kMostFileBytes && file.read(chunk, sizeof chunk).gcount() > 0) {
+    text.append(chunk, static_cast<size_t>(file.gcount()));
   }
-  return absl::FailedPreconditionError(absl::StrCat("--", std::string(flag), "=", path, ": ",
-                                                    file ? "too large" : std::strerror(errno)));
+  if (file.is_open() && text.size() < kMostFileBytes) return text;
+  return absl::FailedPreconditionError(
+      absl::StrCat("--", std::string(flag), "=", path, ": ",
+                   file.is_open() ? "too large" : std::strerror(errno)));
 }
 
 // Clients get it from a ConfigMap, and their PEM readers need line feeds.
