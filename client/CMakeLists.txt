@@ -52,6 +52,7 @@ pintle_library(pintle_client_controllers
     controllers/scheduler/quantity.cc
     controllers/scheduler/scheduler.cc
     controllers/scheduler/scheduling.cc
+    controllers/simulated/pod_completion.cc
     controllers/simulated/simulated_nodes.cc
     controllers/simulated/simulated_objects.cc
   DEPS pintle_client

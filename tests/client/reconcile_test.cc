@@ -13,6 +13,7 @@
 #include "client/controllers/replicaset/replica_set_reconcile.h"
 #include "client/controllers/scheduler/quantity.h"
 #include "client/controllers/scheduler/scheduling.h"
+#include "client/controllers/simulated/pod_completion.h"
 #include "client/controllers/simulated/simulated_objects.h"
 #include "client/selectors.h"
 #include "gmock/gmock.h"
@@ -434,16 +435,16 @@ TEST(SimulatedNodes, PodsRunInNameOnlyAndKeepTheirTimes) {
   EXPECT_FALSE(NeedsRunning(pod));
 }
 
-TEST(SimulatedNodes, OnlyPodsOfJobsComeToAnEnd) {
+TEST(SimulatedNodes, PodsOfJobsFinishByDefault) {
   Json pod = PodOf("p", "n", false, 1);
   pod["spec"]["containers"] = J(R"([{"name":"c","image":"nginx:1"}])");
   pod["status"] = RunningStatus(pod, "10.200.0.1", "10.244.1.2", kNow);
   pod["metadata"]["ownerReferences"] = J(R"([{"kind":"ReplicaSet","uid":"u","controller":true}])");
-  EXPECT_FALSE(ComesToAnEnd(pod));
+  EXPECT_FALSE(CompletionOf(pod).finishes());
   pod["metadata"]["ownerReferences"][0]["kind"] = "Job";
-  EXPECT_TRUE(ComesToAnEnd(pod));
-  pod["status"].update(SucceededStatus(pod, kNow + absl::Seconds(1)));
-  EXPECT_FALSE(ComesToAnEnd(pod));
+  EXPECT_TRUE(CompletionOf(pod).finishes());
+  pod["status"].update(FinishedStatus(pod, 0, kNow + absl::Seconds(1)));
+  EXPECT_FALSE(CompletionOf(pod).finishes());
   EXPECT_FALSE(NeedsRunning(pod));
   EXPECT_FALSE(IsReady(pod));
   const Json& state = pod["status"]["containerStatuses"][0]["state"];

@@ -7,6 +7,7 @@
 #include "client/controllers/framework/indexes.h"
 #include "client/controllers/framework/pod_util.h"
 #include "client/controllers/nodelifecycle/node_health.h"
+#include "client/controllers/simulated/pod_completion.h"
 #include "client/controllers/simulated/simulated_objects.h"
 #include "spdlog/spdlog.h"
 
@@ -64,7 +65,9 @@ void SimulatedNodes::OnPod(const ObjectPtr& pod) {
   if (at == states_.end()) return;
   const std::string address(Str(*pod, "status.podIP"));
   if (!address.empty()) at->second.pod_by_address[address] = Uid(*pod);
-  if (Deleting(*pod) || NeedsRunning(*pod) || ComesToAnEnd(*pod)) queue().Add("pod " + KeyOf(*pod));
+  if (Deleting(*pod) || NeedsRunning(*pod) || CompletionOf(*pod).finishes()) {
+    queue().Add("pod " + KeyOf(*pod));
+  }
 }
 
 void SimulatedNodes::OnPodGone(const ObjectPtr& pod) {
@@ -187,21 +190,25 @@ void SimulatedNodes::SyncPod(const ObjectPtr& pod, State& state, Plan& plan) {
   action.tolerated = {404, 409, 422};  // gone, or another pod of that name by now
   if (starts) {
     action.on_success = EventNote{Pods(), pod, false, "Started", "Started containers (simulated)"};
+    if (const std::string warning = CompletionOf(*pod).warning; !warning.empty()) {
+      context().events.Record({Pods(), pod, true, "IgnoredAnnotation", warning});
+    }
   }
   plan.actions.push_back(std::move(action));
 }
 
 void SimulatedNodes::EndPod(const ObjectPtr& pod, Plan& plan) {
-  if (!ComesToAnEnd(*pod)) return;
+  const PodCompletion completion = CompletionOf(*pod);
+  if (!completion.finishes()) return;
   const absl::Time now = context().loop.now();
   const absl::Time end =
-      ParseTime(Str(*pod, "status.startTime")).value_or(absl::InfinitePast()) + kEndsAfter;
+      ParseTime(Str(*pod, "status.startTime")).value_or(absl::InfinitePast()) + completion.after;
   if (end > now) return plan.RequeueAfter(end - now);
   Action action;
-  action.request = PatchObject(
-      Pods(), Namespace(*pod), Name(*pod), PatchType::kStrategicMerge,
-      {{"metadata", {{"uid", std::string(Uid(*pod))}}}, {"status", SucceededStatus(*pod, now)}},
-      "status");
+  action.request = PatchObject(Pods(), Namespace(*pod), Name(*pod), PatchType::kStrategicMerge,
+                               {{"metadata", {{"uid", std::string(Uid(*pod))}}},
+                                {"status", FinishedStatus(*pod, completion.exit_code, now)}},
+                               "status");
   action.tolerated = {404, 409, 422};  // gone, or another pod of that name by now
   plan.actions.push_back(std::move(action));
 }

@@ -3,12 +3,12 @@
 //
 // Each registers a Node (annotation pintle.dev/simulated=true, nodeInfo saying so), renews its
 // Lease in kube-node-lease every 10 s and its status, and treats pods bound to it as a kubelet
-// would, without running anything: they become Running and ready at once with an address of the
-// node's range, and their messages say that no process is behind them. A Job's pods succeed after a
-// second. A pod that is being deleted goes after a short while (never longer than its grace
-// period). Pods found at start are taken over. A node that somebody deletes stays deleted until the
-// process starts anew, as a kubelet's does. Thread: the Loop's. Independent of leader election:
-// every process runs its own nodes.
+// would, without running anything: they become Running at once with an address of the
+// node's range, and their messages say that no process is behind them. They are ready when their
+// readiness gates pass, and may finish (pod_completion.h). A pod that is being deleted goes after a
+// short while (never longer than its grace period). Pods found at start are taken over. A node that
+// somebody deletes stays deleted until the process starts anew, as a kubelet's does. Thread: the
+// Loop's. Independent of leader election: every process runs its own nodes.
 #pragma once
 
 #include <map>

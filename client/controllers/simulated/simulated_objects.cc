@@ -2,8 +2,10 @@
 
 #include <cstdio>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "client/controllers/framework/pod_util.h"
 
 namespace pintle::client::controllers {
@@ -20,6 +22,10 @@ Json Condition(const Json& current, const char* type, const char* status, const 
       {"lastTransitionTime", same ? std::string(Str(before, "lastTransitionTime")) : Rfc3339(now)}};
   if (*reason != '\0') condition["reason"] = reason;
   if (!message.empty()) condition["message"] = std::string(message);
+  // Conditions are sent in a merge patch, where only a null removes a field.
+  for (const char* field : {"reason", "message"}) {
+    if (before.contains(field) && !condition.contains(field)) condition[field] = nullptr;
+  }
   return condition;
 }
 
@@ -35,10 +41,55 @@ const Json& ContainerStatus(const Json& pod, const char* list, std::string_view 
   return none;
 }
 
-Json RunningContainer(const Json& pod, const Json& container, absl::Time now) {
+bool IsSidecar(const Json& init_container) {
+  return Str(init_container, "restartPolicy") == "Always";
+}
+
+bool RunsItsImage(const Json& pod, const char* list, const Json& container) {
+  const Json& status = ContainerStatus(pod, list, Str(container, "name"));
+  return Str(status, "image") == Str(container, "image");
+}
+
+// Why the pod's readiness gates keep it from being ready, as a kubelet words it; empty if they
+// pass.
+std::string ClosedGates(const Json& pod) {
+  std::vector<std::string> reasons;
+  for (const Json& gate : Array(pod, "spec.readinessGates")) {
+    const std::string type(Str(gate, "conditionType"));
+    const Json& condition = FindCondition(At(pod, "status.conditions"), type);
+    if (condition.is_null()) {
+      reasons.push_back(absl::StrCat("corresponding condition of pod readiness gate \"", type,
+                                     "\" does not exist."));
+    } else if (Str(condition, "status") != "True") {
+      reasons.push_back(absl::StrCat("the status of pod readiness gate \"", type,
+                                     "\" is not \"True\", but ",
+                                     std::string(Str(condition, "status"))));
+    }
+  }
+  return absl::StrJoin(reasons, ", ");
+}
+
+// The statuses of `list`, with every running container terminated.
+Json TerminatedContainers(const Json& pod, const char* list, int exit_code, absl::Time now) {
+  Json statuses = Array(At(pod, "status"), list);
+  for (Json& status : statuses) {
+    if (At(status, "state.running").is_null()) continue;
+    status["ready"] = false;
+    status["started"] = false;
+    status["state"] = {{"terminated",
+                        {{"exitCode", exit_code},
+                         {"reason", exit_code == 0 ? "Completed" : "Error"},
+                         {"startedAt", std::string(Str(status, "state.running.startedAt"))},
+                         {"finishedAt", Rfc3339(now)},
+                         {"containerID", std::string(Str(status, "containerID"))}}}};
+  }
+  return statuses;
+}
+
+Json RunningContainer(const Json& pod, const char* list, const Json& container, absl::Time now) {
   const std::string name(Str(container, "name"));
   const std::string image(Str(container, "image"));
-  const Json& before = ContainerStatus(pod, "containerStatuses", name);
+  const Json& before = ContainerStatus(pod, list, name);
   const bool same = Str(before, "image") == image;
   std::string since(Str(before, "state.running.startedAt"));
   if (!same || since.empty()) since = Rfc3339(now);
@@ -140,41 +191,34 @@ Json SimulatedNodeStatus(const SimulatedNodeIdentity& identity, const Json& curr
 
 bool NeedsRunning(const Json& pod) {
   if (IsFinished(pod)) return false;
-  if (Str(pod, "status.phase") != "Running" || !IsReady(pod)) return true;
-  if (Str(pod, "status.podIP").empty()) return true;
+  if (Str(pod, "status.phase") != "Running" || Str(pod, "status.podIP").empty()) return true;
+  const std::string closed = ClosedGates(pod);
+  if (IsReady(pod) != closed.empty()) return true;
+  const Json& ready = FindCondition(At(pod, "status.conditions"), "Ready");
+  if (!closed.empty() && Str(ready, "message") != closed) return true;
   for (const Json& container : Array(pod, "spec.containers")) {
-    const Json& status = ContainerStatus(pod, "containerStatuses", Str(container, "name"));
-    if (Str(status, "image") != Str(container, "image")) return true;
+    if (!RunsItsImage(pod, "containerStatuses", container)) return true;
+  }
+  for (const Json& container : Array(pod, "spec.initContainers")) {
+    if (IsSidecar(container) && !RunsItsImage(pod, "initContainerStatuses", container)) return true;
   }
   return false;
 }
 
-bool ComesToAnEnd(const Json& pod) {
-  return !IsFinished(pod) && Str(ControllerRef(pod), "kind") == "Job";
-}
-
-Json SucceededStatus(const Json& pod, absl::Time now) {
+Json FinishedStatus(const Json& pod, int exit_code, absl::Time now) {
   const Json& conditions = At(pod, "status.conditions");
+  const char* reason = exit_code == 0 ? "PodCompleted" : "PodFailed";
   Json status{
-      {"phase", "Succeeded"}, {"conditions", Json::array()}, {"containerStatuses", Json::array()}};
-  for (const char* type : {"Initialized", "Ready", "ContainersReady", "PodScheduled"}) {
-    const bool ready = std::string_view(type).ends_with("Ready");
-    status["conditions"].push_back(Condition(conditions, type, ready ? "False" : "True",
-                                             ready ? "PodCompleted" : "",
-                                             *type == 'R' ? kSimulatedMessage : "", now));
-  }
-  for (const Json& container : Array(pod, "status.containerStatuses")) {
-    Json ended = container;
-    ended["ready"] = false;
-    ended["started"] = false;
-    ended["state"] = {{"terminated",
-                       {{"exitCode", 0},
-                        {"reason", "Completed"},
-                        {"startedAt", std::string(Str(container, "state.running.startedAt"))},
-                        {"finishedAt", Rfc3339(now)},
-                        {"containerID", std::string(Str(container, "containerID"))}}}};
-    status["containerStatuses"].push_back(std::move(ended));
-  }
+      {"phase", exit_code == 0 ? "Succeeded" : "Failed"},
+      {"conditions",
+       Json::array({Condition(conditions, "Initialized", "True", "", "", now),
+                    Condition(conditions, "Ready", "False", reason, kSimulatedMessage, now),
+                    Condition(conditions, "ContainersReady", "False", reason, "", now),
+                    Condition(conditions, "PodScheduled", "True", "", "", now)})},
+      {"containerStatuses", TerminatedContainers(pod, "containerStatuses", exit_code, now)}};
+  // Sidecars are stopped after the main containers and do not decide the outcome.
+  Json init_containers = TerminatedContainers(pod, "initContainerStatuses", 0, now);
+  if (!init_containers.empty()) status["initContainerStatuses"] = std::move(init_containers);
   return status;
 }
 
@@ -189,19 +233,24 @@ Json RunningStatus(const Json& pod, const std::string& node_address, const std::
               {"podIP", pod_address},
               {"podIPs", Json::array({{{"ip", pod_address}}})},
               {"startTime", started}};
-  status["conditions"] = Json::array();
-  for (const char* type : {"Initialized", "Ready", "ContainersReady", "PodScheduled"}) {
-    status["conditions"].push_back(
-        Condition(conditions, type, "True", "", *type == 'R' ? kSimulatedMessage : "", now));
-  }
+  const std::string closed = ClosedGates(pod);
+  status["conditions"] = Json::array(
+      {Condition(conditions, "Initialized", "True", "", "", now),
+       closed.empty()
+           ? Condition(conditions, "Ready", "True", "", kSimulatedMessage, now)
+           : Condition(conditions, "Ready", "False", "ReadinessGatesNotReady", closed, now),
+       Condition(conditions, "ContainersReady", "True", "", "", now),
+       Condition(conditions, "PodScheduled", "True", "", "", now)});
   Json containers = Json::array();
   for (const Json& container : Array(pod, "spec.containers")) {
-    containers.push_back(RunningContainer(pod, container, now));
+    containers.push_back(RunningContainer(pod, "containerStatuses", container, now));
   }
   status["containerStatuses"] = std::move(containers);
   Json init_containers = Json::array();
   for (const Json& container : Array(pod, "spec.initContainers")) {
-    init_containers.push_back(FinishedInitContainer(pod, container, now));
+    init_containers.push_back(IsSidecar(container)
+                                  ? RunningContainer(pod, "initContainerStatuses", container, now)
+                                  : FinishedInitContainer(pod, container, now));
   }
   if (!init_containers.empty()) status["initContainerStatuses"] = std::move(init_containers);
   return status;

@@ -29,10 +29,9 @@ std::string PodAddress(int index, int host);  // host: 2 … 254
 
 // Does the pod's status lack what a running pod has?
 bool NeedsRunning(const Json& pod);
-// Does what runs in it come to an end by itself? A Job's pods do, kEndsAfter after their start.
-inline constexpr absl::Duration kEndsAfter = absl::Seconds(1);
-bool ComesToAnEnd(const Json& pod);
-Json SucceededStatus(const Json& pod, absl::Time now);
+// Status patches. A running pod is ready once its readiness gates pass, and its sidecars run until
+// it finishes.
+Json FinishedStatus(const Json& pod, int exit_code, absl::Time now);
 Json RunningStatus(const Json& pod, const std::string& node_address, const std::string& pod_address,
                    absl::Time now);
 
