@@ -9,6 +9,7 @@ add_subdirectory(kube)
 add_subdirectory(admin)
 add_subdirectory(page)
 add_subdirectory(inspect)
+add_subdirectory(envtest)
 
 pintle_library(pintle_server_config
   SOURCES

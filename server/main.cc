@@ -18,6 +18,7 @@
 #include "client/controllers/controllers_main.h"
 #include "server/backup/snapshot_main.h"
 #include "server/config/config.h"
+#include "server/envtest/envtest_main.h"
 #include "server/inspect/inspect.h"
 #include "server/keyring/certs_main.h"
 #include "server/logging/logging.h"
@@ -111,13 +112,15 @@ int EndBySignal(int number, const sigset_t& signals) {
 }
 
 // Until a signal comes. Meanwhile, once, says that the member is ready.
-int WaitForSignal(const sigset_t& signals, Server& server, const Config& config) {
+int WaitForSignal(const sigset_t& signals, Server& server, const Config& config,
+                  const envtest::ServeHooks& hooks) {
   constexpr timespec kPoll = {.tv_sec = 0, .tv_nsec = 10'000'000};
   int number = -1;
   while (number < 0 && !server.Ready()) number = sigtimedwait(&signals, nullptr, &kPoll);
   if (number >= 0) return number;
   server.SayReady(config);
   NotifyServiceManager("READY=1");
+  if (hooks.on_ready) hooks.on_ready();
   sigwait(&signals, &number);
   return number;
 }
@@ -130,7 +133,7 @@ void SayClosing(std::string_view message, const Config& config) {
        {"advertise-client-urls", absl::StrJoin(config.advertise_client_urls, ",")}});
 }
 
-int Serve(const Config& config) {
+int Serve(const Config& config, const envtest::ServeHooks& hooks) {
   if (const absl::Status status = OpenLog(config); !status.ok()) {
     return Fail("failed to open the log", status);
   }
@@ -149,7 +152,8 @@ int Serve(const Config& config) {
       });
   if (number != 0) return EndBySignal(number, signals);
   if (!server.ok()) return Fail("failed to start", server.status());
-  number = WaitForSignal(signals, **server, config);
+  number = WaitForSignal(signals, **server, config, hooks);
+  if (hooks.on_stopping) hooks.on_stopping();
   NotifyServiceManager("STOPPING=1");
   const std::optional<int> end_code = end.ExitCode();
   if (!end_code) {
@@ -184,6 +188,7 @@ int Main(int argc, char** argv) {
   if (verb == "snapshot") {
     return backup::SnapshotMain(argc - 1, argv + 1);
   }
+  if (verb == "envtest") return envtest::EnvtestMain(argc - 1, argv + 1, Serve);
   std::vector<std::string> environment;
   for (char** entry = environ; *entry != nullptr; ++entry) environment.emplace_back(*entry);
   const absl::StatusOr<Invocation> invocation =
@@ -197,7 +202,7 @@ int Main(int argc, char** argv) {
       PrintVersion();
       return 0;
     case Invocation::Kind::kServe:
-      return Serve(invocation->config);
+      return Serve(invocation->config, {});
   }
   return kExitFailure;
 }

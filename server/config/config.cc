@@ -391,6 +391,7 @@ void PrintUsage(std::ostream& out) {
          "  pintle inspect         show what is in a member's files\n"
          "  pintle snapshot        save, look at and restore backups\n"
          "  pintle rollback        convert a stopped member's data directory to etcd's format\n"
+         "  pintle envtest         print a KUBEBUILDER_ASSETS directory for controller tests\n"
          "  pintle --version       say what this is, as etcd does\n"
          "\n"
          "A member alone:      pintle --data-dir /var/lib/pintle\n"

@@ -42,7 +42,7 @@ class ManualTest(unittest.TestCase):
         pages: dict[str, list[list[str]]] = {
             "pintle": [[]], "pintle-certs": [["certs"]], "pintle-kubeconfig": [["kubeconfig"]],
             "pintle-page": [["page"]], "pintle-rollback": [["rollback"]],
-            "pintle-controllers": [["controllers"]],
+            "pintle-controllers": [["controllers"]], "pintle-envtest": [["envtest"]],
             "pintle-inspect": [["inspect", verb] for verb in ("wal", "store", "snapshot")],
             "pintle-snapshot": [["snapshot", verb] for verb in ("save", "status", "restore")]}
         for page, commands in pages.items():
@@ -69,7 +69,8 @@ class ManualTest(unittest.TestCase):
                 self.assertLess(len(entry.names), 5, entry.names)
 
     def test_bash_completes(self) -> None:
-        self.assertEqual(self.complete(""), ["certs", "kubeconfig", "page", "controllers", "inspect", "snapshot", "rollback"])
+        self.assertEqual(self.complete(""), ["certs", "kubeconfig", "page", "controllers", "inspect", "snapshot", "rollback",
+                                             "envtest"])
         self.assertEqual(self.complete("snapshot", ""), ["save", "status", "restore"])
         self.assertEqual(self.complete("snapshot", "restore", "--data"), ["--data-dir"])
         self.assertEqual(self.complete("snapshot", "status", "--write-out", "t"), ["table"])

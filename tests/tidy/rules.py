@@ -45,6 +45,8 @@ MAY_INCLUDE = [
                       "server/version.h"]),
     ("server/inspect/", ["base/", "raft/types.h", "raft/entry.h", "kv/", "server/storage/", "server/backup/",
                          "server/inspect/", "server/config/parse_tool.h"]),
+    ("server/envtest/", ["base/", "net/tls/certificates.h", "server/config/", "server/envtest/", "server/version.h",
+                         "client/controllers/controller_choice.h"]),
     ("server/config/", ["base/", "net/", "server/config/", "server/keyring/", "server/kube/authentication/options.h"]),
     ("server/logging/", ["base/", "net/", "server/config/", "server/logging/", "server/kube/audit/audit.h"]),
     ("server/startup/", ["base/", "kv/", "raft/", "net/", "server/config/", "server/logging/", "server/startup/",

@@ -1,0 +1,17 @@
+// envtest's kube-apiserver: takes over the member of envtest's etcd (handover.h) and serves the
+// Kubernetes API from it, with the embedded controllers if PINTLE_ENVTEST_CONTROLLERS asks for
+// them.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "server/envtest/serve.h"
+
+namespace pintle::server::envtest {
+
+// Runs until SIGTERM or SIGINT, or until etcd exits. Returns the exit status.
+absl::StatusOr<int> RunApiServer(const std::vector<std::string>& arguments, ServeFunction serve);
+
+}  // namespace pintle::server::envtest

@@ -1,0 +1,93 @@
+#include "server/envtest/assets.h"
+
+#include <unistd.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <functional>
+#include <sstream>
+#include <system_error>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "base/status_macros.h"
+#include "server/config/config.h"
+#include "server/envtest/apiserver_flags.h"
+#include "server/envtest/files.h"
+
+namespace pintle::server::envtest {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr char kScriptHeader[] = "#!/bin/sh\n# Written by pintle envtest.\n";
+
+std::string Variable(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+absl::StatusOr<fs::path> DefaultDirectory(const std::string& binary) {
+  fs::path cache = Variable("XDG_CACHE_HOME");
+  if (!cache.is_absolute()) cache = fs::path(Variable("HOME")) / ".cache";
+  if (!cache.is_absolute()) {
+    return absl::FailedPreconditionError("neither XDG_CACHE_HOME nor HOME is set: use --dir");
+  }
+  return cache / "pintle" / absl::StrCat("envtest-", absl::Hex(std::hash<std::string>()(binary)));
+}
+
+std::string ShellQuoted(const std::string& text) {
+  return absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "'\\''"}}), "'");
+}
+
+absl::Status WriteScript(const fs::path& path, const std::string& binary,
+                         void (*print_help)(std::ostream&)) {
+  std::error_code error;
+  if (fs::exists(path, error) && !ReadSmallFile(path).value_or("").starts_with(kScriptHeader)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(path.string(), " is another program: choose another --dir"));
+  }
+  // envtest runs each program with --help first; the shell responds faster than the binary loads.
+  std::ostringstream help;
+  print_help(help);
+  return ReplaceFile(path,
+                     absl::StrCat(kScriptHeader, "if [ \"$*\" != --help ]; then\n  exec ",
+                                  ShellQuoted(binary), " envtest ", path.filename().string(),
+                                  " \"$@\"\nfi\nprintf %s ", ShellQuoted(help.str()), "\n"),
+                     0755);
+}
+
+// Best effort: few suites run kubectl.
+void LinkKubectl(const fs::path& link) {
+  std::error_code error;
+  if (fs::exists(link, error)) return;
+  for (const auto entry : absl::StrSplit(Variable("PATH"), ':', absl::SkipEmpty())) {
+    const fs::path kubectl = fs::absolute(fs::path(std::string(entry)) / "kubectl", error);
+    if (access(kubectl.c_str(), X_OK) != 0) continue;
+    if (!fs::exists(link, error)) fs::remove(link, error);  // a dangling link
+    fs::create_symlink(kubectl, link, error);
+    return;
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> WriteAssets(const std::string& directory) {
+  std::error_code error;
+  const std::string binary = fs::read_symlink("/proc/self/exe", error);
+  if (error) return absl::FailedPreconditionError("/proc/self/exe: " + error.message());
+  fs::path path = directory;
+  if (directory.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(path, DefaultDirectory(binary));
+  }
+  fs::create_directories(path, error);
+  if (error) return absl::FailedPreconditionError(path.string() + ": " + error.message());
+  PINTLE_RETURN_IF_ERROR(WriteScript(path / "etcd", binary, PrintHelp));
+  PINTLE_RETURN_IF_ERROR(WriteScript(path / "kube-apiserver", binary, PrintApiServerHelp));
+  LinkKubectl(path / "kubectl");
+  // go test runs each package in its own directory.
+  return fs::absolute(path, error).string();
+}
+
+}  // namespace pintle::server::envtest

@@ -1,0 +1,55 @@
+#include "server/envtest/envtest_main.h"
+
+#include <CLI/CLI.hpp>
+#include <iostream>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/config/parse_tool.h"
+#include "server/envtest/apiserver_program.h"
+#include "server/envtest/assets.h"
+#include "server/envtest/etcd_program.h"
+
+namespace pintle::server::envtest {
+namespace {
+
+constexpr char kDescription[] =
+    "Prints a directory with the programs etcd and kube-apiserver for controller-runtime's\n"
+    "envtest, both backed by this binary:\n"
+    "\n"
+    "    KUBEBUILDER_ASSETS=$(pintle envtest) go test ./...\n"
+    "\n"
+    "With the environment variable PINTLE_ENVTEST_CONTROLLERS=true the tests also get garbage\n"
+    "collection, namespace deletion, and Deployments that become ready on a simulated node.";
+
+int PrintAssetsDirectory(int argc, char** argv) {
+  CLI::App app(kDescription, "pintle envtest");
+  std::string directory;
+  app.add_option("--dir", directory,
+                 "Directory to fill (default: below $XDG_CACHE_HOME/pintle or ~/.cache/pintle)");
+  if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
+  const absl::StatusOr<std::string> written = WriteAssets(directory);
+  if (!written.ok()) {
+    std::cerr << "pintle envtest: " << written.status().message() << '\n';
+    return 1;
+  }
+  std::cout << *written << '\n';
+  return 0;
+}
+
+}  // namespace
+
+int EnvtestMain(int argc, char** argv, ServeFunction serve) {
+  const std::string_view program = argc > 1 ? argv[1] : "";
+  if (program != "etcd" && program != "kube-apiserver") return PrintAssetsDirectory(argc, argv);
+  const std::vector<std::string> arguments(argv + 2, argv + argc);
+  const absl::StatusOr<int> exit_status =
+      program == "etcd" ? RunEtcd(arguments, serve) : RunApiServer(arguments, serve);
+  if (exit_status.ok()) return *exit_status;
+  std::cerr << program << " (pintle envtest): " << exit_status.status().message() << '\n';
+  return absl::IsInvalidArgument(exit_status.status()) ? kExitUsage : 1;
+}
+
+}  // namespace pintle::server::envtest

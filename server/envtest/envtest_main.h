@@ -1,0 +1,14 @@
+// The command `pintle envtest`, and the two programs behind the directory that it prints:
+// `pintle envtest etcd` and `pintle envtest kube-apiserver` (docs/envtest.md).
+//
+// Main thread, before any other exists. Exit status: 0 done, 1 failed, 2 usage.
+#pragma once
+
+#include "server/envtest/serve.h"
+
+namespace pintle::server::envtest {
+
+// argv[0] is the command's name.
+int EnvtestMain(int argc, char** argv, ServeFunction serve);
+
+}  // namespace pintle::server::envtest

@@ -1,0 +1,47 @@
+#include "server/envtest/files.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <fstream>
+
+namespace pintle::server::envtest {
+
+absl::Status ErrnoError(const std::string& what) {
+  return absl::FailedPreconditionError(what + ": " + std::strerror(errno));
+}
+
+absl::StatusOr<std::string> ReadSmallFile(const std::string& path) {
+  constexpr size_t kMaxBytes = size_t{1} << 20;
+  std::ifstream file(path, std::ios::binary);
+  if (!file) return ErrnoError(path);
+  std::string content;
+  char chunk[4096];
+  while (file.read(chunk, sizeof chunk).gcount() > 0) {
+    content.append(chunk, static_cast<size_t>(file.gcount()));
+    if (content.size() > kMaxBytes) return absl::FailedPreconditionError(path + ": too large");
+  }
+  if (file.bad()) return ErrnoError(path);
+  return content;
+}
+
+absl::Status ReplaceFile(const std::string& path, std::string_view content, mode_t mode) {
+  std::string temporary = path + ".XXXXXX";
+  const int file = mkstemp(temporary.data());
+  if (file < 0) return ErrnoError(path);
+  const bool written =
+      write(file, content.data(), content.size()) == static_cast<ssize_t>(content.size()) &&
+      fchmod(file, mode) == 0;
+  if (close(file) == 0 && written && std::rename(temporary.c_str(), path.c_str()) == 0) {
+    return absl::OkStatus();
+  }
+  absl::Status error = ErrnoError(path);
+  unlink(temporary.c_str());
+  return error;
+}
+
+}  // namespace pintle::server::envtest
