@@ -23,7 +23,9 @@ struct Limit {
 };
 constexpr Limit kResponseBytes{uint64_t{1} << 20, 200};
 constexpr Limit kAllocatedBytes{uint64_t{64} << 20, 4000};  // in total, not at one time
-constexpr Limit kCpuMicros{2'000'000, 100};                 // under ASan, with coverage
+// Under ASan, with coverage. The first OpenAPI request builds every document, which takes up to 2
+// s.
+constexpr Limit kCpuMicros{6'000'000, 100};
 
 std::atomic<uint64_t> allocated_bytes{0};
 
