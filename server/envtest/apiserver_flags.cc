@@ -77,12 +77,10 @@ constexpr std::pair<std::string_view, std::string_view> kFixedFlags[] = {
     {"service-account-lookup", "true"},
     {"service-node-port-range", "30000-32767"}};
 
-constexpr std::string_view kAlwaysOnPlugins[] = {"DefaultTolerationSeconds",
-                                                 "MutatingAdmissionWebhook", "NamespaceLifecycle",
+constexpr std::string_view kAlwaysOnPlugins[] = {"MutatingAdmissionWebhook", "NamespaceLifecycle",
                                                  "ValidatingAdmissionWebhook"};
 // On by default upstream, and not implemented.
-constexpr std::string_view kMissingPlugins[] = {"ClusterTrustBundleAttest",
-                                                "PersistentVolumeClaimResize", "PodTopologyLabels"};
+constexpr std::string_view kMissingPlugins[] = {"ClusterTrustBundleAttest", "PodTopologyLabels"};
 
 bool IsIn(std::span<const std::string_view> names, std::string_view name) {
   return std::ranges::find(names, name) != names.end();

@@ -1,4 +1,5 @@
 # The façade: kinds (resources), their shapes and documents (openapi), and the machinery over both.
+add_subdirectory(formats)
 add_subdirectory(cel)
 add_subdirectory(resources)
 add_subdirectory(openapi)
@@ -14,7 +15,10 @@ pintle_library(pintle_server_kube
     admission/amounts.cc
     admission/announce_rule.cc
     admission/certificate_requests.cc
+    admission/claim_resize.cc
     admission/default_classes.cc
+    admission/default_tolerations.cc
+    admission/expression_input.cc
     admission/first_marks.cc
     admission/limit_ranger.cc
     admission/matched_version.cc
@@ -46,6 +50,7 @@ pintle_library(pintle_server_kube
     apiextensions/custom_kinds.cc
     apiextensions/definition_cleanup.cc
     apiextensions/definition_status.cc
+    apiextensions/name_retry.cc
     audit/audit.cc
     authentication/oidc.cc
     authentication/provider_document.cc
@@ -94,7 +99,6 @@ pintle_library(pintle_server_kube
     issuer_pages.cc
     kube_face.cc
     meta/field_selector.cc
-    meta/https_url.cc
     meta/json_patch.cc
     meta/label_selector.cc
     meta/object_meta.cc
@@ -106,6 +110,7 @@ pintle_library(pintle_server_kube
     registry/escalation.cc
     registry/object_body.cc
     registry/owners.cc
+    registry/param_access.cc
     registry/plan_create.cc
     registry/plan_delete.cc
     registry/plan_store.cc

@@ -101,9 +101,9 @@ class Limits(ClusterTest):
 
     def test_values_built_by_cel(self):
         rule = "self.replace('a', self).size() > 0"
-        texts = self.define("texts", {"type": "string", "maxLength": 5000, "x-kubernetes-validations": [{"rule": rule}]})
+        texts = self.define("texts", {"type": "string", "maxLength": 12000, "x-kubernetes-validations": [{"rule": rule}]})
         self.try_create(201, texts, spec="a" * 2000)
-        self.try_create(422, texts, spec="a" * 4097)
+        self.try_create(422, texts, spec="a" * 12000)
 
 
 if __name__ == "__main__":

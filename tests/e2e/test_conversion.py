@@ -127,6 +127,13 @@ class Conversion(ClusterTest):
         kubectl("patch", "validatingadmissionpolicy/doors", "--type=merge", "-p", '{"spec": {"failurePolicy": "Ignore"}}')
         kubectl("create", "secret", "generic", "ignored")
 
+    def test_the_storage_version_can_be_written_while_the_webhook_is_down(self) -> None:
+        self.cluster.kubectl("apply", "-f", "-", stdin=door("v1alpha1", "x", host="e", port=5))
+        self.hooks.pages["/convert"] = lambda _, review: {**review, "response": {}}
+        self.cluster.kubectl("patch", "doors.v1.example.com", "x", "--type=merge", "-p", '{"spec": {"address": "f:6"}}')
+        self.hooks.pages["/convert"] = convert
+        self.assertEqual(self.spec("v1alpha1", "x"), {"host": "f", "port": 6})
+
     def test_a_failure_says_whose_it_is(self) -> None:
         self.cluster.kubectl("apply", "-f", "-", stdin=door("v1", "x", address="e:5"))
         self.hooks.pages["/convert"] = lambda _, review: {**review, "response": {

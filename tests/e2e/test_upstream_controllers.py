@@ -14,7 +14,6 @@ from harness import ROOT, ClusterError, ClusterTest, deploy, main
 from upstream_controllers import PACKAGE, VERSION, UpstreamControllers, find_programs
 
 CHART = os.path.join(ROOT, "deploy", "examples", "chart")
-CRDS = False  # the chart's CRD needs server-side apply of CRDs
 
 
 @functools.cache
@@ -73,19 +72,17 @@ class Upstream(ClusterTest):
         self.eventually("the Service's endpoints", lambda: len(endpoints()) == replicas, 120)
         self.assertEqual(self.get("configmap", "shop-migration")["data"], {"image": image})
         self.assertTrue(self.may_list_services())
-        if CRDS:
-            self.eventually("the CRD's schema to apply",
-                            lambda: self.order_is_accepted("small") and self.order_is_accepted("medium") == has_medium)
+        self.eventually("the CRD's schema to apply",
+                        lambda: self.order_is_accepted("small") and self.order_is_accepted("medium") == has_medium)
 
     def test_helm_installs_upgrades_rolls_back_and_uninstalls(self):
         first, second = "registry.example/shop:1", "registry.example/shop:2"
-        crds = f"--set=crds={json.dumps(CRDS)}"
-        self.helm("install", "shop", CHART, "--create-namespace", crds)
+        self.helm("install", "shop", CHART, "--create-namespace")
         self.check_release(first, 2, has_medium=False)
         managers = self.get("deployment", "shop-web")["metadata"]["managedFields"]
         self.assertIn(("helm", "Apply"), [(entry["manager"], entry["operation"]) for entry in managers])
 
-        self.helm("upgrade", "shop", CHART, crds, f"--set=image={second},replicas=3,sizes={{small,medium,large}}")
+        self.helm("upgrade", "shop", CHART, f"--set=image={second},replicas=3,sizes={{small,medium,large}}")
         self.check_release(second, 3, has_medium=True)
 
         self.helm("rollback", "shop", "1")

@@ -146,7 +146,7 @@ class Webhooks(ClusterTest):
              "metadata": {"name": "bad"}, "webhooks": [{
                  "name": "bad.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None",
                  "clientConfig": {"url": self.hooks.url}, "matchConditions": [{"name": "a", "expression": "authorizer.x"}]}]}))
-        self.assertIn("undeclared reference to 'authorizer'", done.stderr)
+        self.assertIn("does not support field selection", done.stderr)
 
     def test_a_webhook_may_write_to_a_namespace_with_a_quota(self) -> None:
         called = []

@@ -11,6 +11,7 @@ pintle_test(kube_test
     admission/face_security_test.cc
     allocator/allocation_test.cc
     allocator/face_service_test.cc
+    apiextensions/face_crd_changes_test.cc
     apiextensions/face_custom_test.cc
     audit/face_audit_test.cc
     authentication/face_authentication_test.cc
@@ -26,6 +27,7 @@ pintle_test(kube_test
     handlers/face_read_test.cc
     handlers/face_watch_test.cc
     handlers/face_write_test.cc
+    handlers/face_updates_test.cc
     handlers/face_zero_values_test.cc
     handlers/write_pipeline_test.cc
     meta/patch_test.cc

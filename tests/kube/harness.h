@@ -160,6 +160,15 @@ class FaceTest : public ::testing::Test {
     EXPECT_EQ(exchange->status(), status) << method << " " << target << ": " << exchange->body();
     return exchange->json();
   }
+  // What the member's background thread would do.
+  void RunBackground() {
+    while (!member_.background.empty()) {
+      const std::function<void()> work = std::move(member_.background.front());
+      member_.background.pop_front();
+      work();
+      executor_.Run();
+    }
+  }
 
   Json Patch(int status, const std::string& target, const std::string& type, const Json& patch) {
     return Must(status, "PATCH", target, patch,

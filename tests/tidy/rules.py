@@ -32,8 +32,11 @@ MAY_INCLUDE = [
     ("server/etcd/", ["base/", "kv/", "watch/", "proto/", "net/", "server/replica/", "server/backup/", "server/crypto/",
                       "server/etcd/", "server/version.h"]),
     ("server/kube/openapi/", ["base/", "server/kube/openapi/", "server/kube/resources/", "server/version.h"]),
-    ("server/kube/cel/", ["base/", "server/kube/cel/", "server/kube/openapi/json_write.h", "server/kube/resources/quantity.h"]),
-    ("server/kube/resources/", ["base/", "server/kube/cel/", "server/kube/openapi/", "server/kube/resources/"]),
+    ("server/kube/formats/", ["base/", "server/kube/formats/", "server/kube/meta/text.h"]),
+    ("server/kube/cel/", ["base/", "server/kube/cel/", "server/kube/formats/", "server/kube/meta/text.h",
+                          "server/kube/openapi/json_", "server/kube/resources/quantity.h", "server/kube/resources/validation.h"]),
+    ("server/kube/resources/", ["base/", "server/kube/cel/", "server/kube/formats/", "server/kube/meta/text.h",
+                                "server/kube/openapi/", "server/kube/resources/"]),
     ("server/kube/custom/", ["base/", "server/kube/custom/", "server/kube/openapi/", "server/kube/resources/",
                              "server/kube/meta/text.h"]),
     ("server/kube/ownership/", ["base/", "server/kube/openapi/", "server/kube/ownership/", "server/kube/resources/"]),
@@ -66,11 +69,11 @@ LAYERS = {
     "client/controllers/": ["framework", "deployment", "replicaset", "disruption", "endpoints", "garbagecollector",
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],
     # After k8s.io/apiserver. MAY_INCLUDE has the rules between those of the first layer.
-    "server/kube/": [("resources", "openapi", "cel", "custom", "ownership", "meta"), "flowcontrol", "request", "storage",
+    "server/kube/": [("resources", "openapi", "formats", "cel", "custom", "ownership", "meta"), "flowcontrol", "request", "storage",
                      "response", "allocator", "apiextensions", "authentication", "authorization", "audit",
                      ("registry", "admission"), "handlers", "subresources", "controlplane", "."],
     "server/kube/resources/": [".", "pod", "core", "apps", "batch", "autoscaling", "networking", "storage", "scheduling",
-                               "auth", "apiserver"],
+                               "auth", "structural", "apiserver"],
 }
 WIRING = ("kv/store.cc",)  # puts the implementation behind the public API
 
@@ -229,6 +232,8 @@ def check_namespace(path, text):
         return []
     folder = "::".join(["pintle"] + path.split("/")[:-1])
     shared = [f"pintle::{part}" for part in SHARED_NAMESPACES if folder.startswith(f"pintle::{part}::")]
+    if folder.startswith("pintle::server::kube::cel::"):
+        shared.append("pintle::server::kube::cel")
     if folder in [f"pintle::server::{part}" for part in ("config", "logging", "startup")]:
         shared.append("pintle::server")
     top = re.findall(r"^namespace (pintle[\w:]*)", text, re.M)

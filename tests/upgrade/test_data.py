@@ -48,6 +48,10 @@ class DataTest(unittest.TestCase):
         # The order of fields is nobody's promise.
         then, now = ({**content, "objects": {path: json.loads(text) for path, text in content["objects"].items()}}
                      for content in (then, now))
+        # Releases left out the type of a custom resource in a list.
+        for listed in (*then["objects"].values(), *now["objects"].values()):
+            for item in listed.get("items", ()):
+                item.update({"apiVersion": listed["apiVersion"], "kind": listed["kind"].removesuffix("List")} | item)
         if now != then:
             self.fail(first_difference(then, now))
 

@@ -28,10 +28,12 @@ struct AdmissionStep {
 
 constexpr AdmissionStep<Json> kChanges[] = {
     {Plugin::kLimitRanger, "", "pods", SetDefaultLimits},
+    {Plugin::kServiceAccountName, "", "pods", NameDefaultAccount},
     {Plugin::kServiceAccount, "", "pods", SetPodAccount},
     {Plugin::kNodeRestriction, "", "", RestrictNode},
     {Plugin::kTaintNodesByCondition, "", "nodes", TaintNewNode},
     {Plugin::kPriority, "", "pods", SetPodPriority},
+    {Plugin::kDefaultTolerationSeconds, "", "pods", AddDefaultTolerations},
     {Plugin::kDefaultStorageClass, "", "persistentvolumeclaims", SetStorageClass},
     {Plugin::kStorageObjectInUseProtection, "", "persistentvolumeclaims", ProtectClaim},
     {Plugin::kStorageObjectInUseProtection, "", "persistentvolumes", ProtectVolume},
@@ -56,6 +58,7 @@ constexpr AdmissionStep<const Json> kChecks[] = {
     {Plugin::kPodSecurity, "batch", "cronjobs", CheckTemplateSecurity},
     {Plugin::kPodSecurity, "batch", "jobs", CheckTemplateSecurity},
     {Plugin::kPriority, "scheduling.k8s.io", "priorityclasses", CheckDefaultPriority},
+    {Plugin::kPersistentVolumeClaimResize, "", "persistentvolumeclaims", CheckClaimResize},
     {Plugin::kRuntimeClass, "", "pods", CheckRuntime},
     {Plugin::kCertificateApproval, "certificates.k8s.io", "certificatesigningrequests",
      CheckApproval, SubresourceHandler::kApproval},

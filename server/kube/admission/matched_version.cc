@@ -6,6 +6,7 @@
 #include "server/kube/ownership/managers.h"
 #include "server/kube/registry/owners.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -20,7 +21,7 @@ Result<Done> ConvertVersion(AdmissionRequest& request, const Resource& from, con
                             const std::string& api_version, Json& object) {
   if (!CarriesResource(request.context.info) || StringAt(object, {"apiVersion"}) == api_version)
     return Done{};
-  KUBE_RETURN_IF_ERROR(request.conversions.Convert(from, object, api_version));
+  if (from.crd != nullptr) return request.conversions.ConvertCustom(from, object, api_version);
   if (from.to_stored != nullptr) from.to_stored(object);
   if (to.from_stored != nullptr) to.from_stored(object);
   object["apiVersion"] = api_version;
@@ -39,8 +40,11 @@ Json WithParsedOwners(Json object) {
 std::vector<MatchedVersion> EquivalentVersions(const RequestInfo& info) {
   const Resource& own = *info.resource;
   std::vector<MatchedVersion> versions;
-  for (const std::string& version : own.custom_versions) {
-    if (version != own.version) versions.push_back({&own, version});
+  if (own.crd != nullptr) {
+    for (const auto& [api_version, shape] : own.crd->shapes) {
+      if (api_version != own.group_version())
+        versions.push_back({&own, api_version.substr(own.group.size() + 1)});
+    }
   }
   for (const Resource& row : AllResources()) {
     if (&row == &own || row.storage_prefix != own.storage_prefix) continue;
@@ -54,6 +58,9 @@ ExpectedType TypeIn(const RequestInfo& info, const MatchedVersion& matched) {
   if (!CarriesResource(info)) return BodyTypeOf(info);
   ExpectedType type = TypeOf(*matched.row, BuiltInSchema());
   type.version = matched.version;
+  if (matched.row->crd == nullptr) return type;
+  type.shape = matched.row->crd->Find(type.group_version());
+  type.definition = type.shape->merge_definition();
   return type;
 }
 
@@ -83,11 +90,9 @@ Result<Done> AcceptMutation(AdmissionRequest& request, const MatchedVersion& mat
   if (changed.is_structured())
     KUBE_RETURN_IF_ERROR(CheckListedObjects(*info.resource, changed, &request.object));
   const ExpectedType own_type = BodyTypeOf(info);
-  ExpectedType type = TypeIn(info, matched);
+  const ExpectedType type = TypeIn(info, matched);
   if (type.group_version() != own_type.group_version()) {
-    // Conversions rely on the types of fields. A custom resource is pruned in its own version
-    // below.
-    if (type.shape != nullptr) type = {type.group, type.version, type.kind};
+    // Conversions rely on the types of fields.
     KUBE_ASSIGN_OR_RETURN(changed, decode(type, std::move(changed)));
     KUBE_RETURN_IF_ERROR(
         ConvertVersion(request, *matched.row, *info.resource, own_type.group_version(), changed));

@@ -1,5 +1,6 @@
 #include "server/kube/admission/plugins.h"
 
+#include <algorithm>
 #include <optional>
 #include <string_view>
 
@@ -23,6 +24,8 @@ constexpr NamedPlugin kNamedPlugins[] = {
     {"TaintNodesByCondition", AdmissionPlugin::kTaintNodesByCondition, ByDefault::kOff},
     {"PodSecurity", AdmissionPlugin::kPodSecurity, ByDefault::kOn},
     {"Priority", AdmissionPlugin::kPriority, ByDefault::kOn},
+    {"DefaultTolerationSeconds", AdmissionPlugin::kDefaultTolerationSeconds, ByDefault::kOn},
+    {"PersistentVolumeClaimResize", AdmissionPlugin::kPersistentVolumeClaimResize, ByDefault::kOn},
     {"DefaultStorageClass", AdmissionPlugin::kDefaultStorageClass, ByDefault::kOn},
     {"StorageObjectInUseProtection", AdmissionPlugin::kStorageObjectInUseProtection,
      ByDefault::kOff},
@@ -63,6 +66,8 @@ absl::StatusOr<AdmissionPlugins> AdmissionPlugins::Create(const std::vector<std:
       plugins.on_[static_cast<size_t>(*plugin)] = on;
     }
   }
+  plugins.on_[static_cast<size_t>(AdmissionPlugin::kServiceAccountName)] =
+      std::ranges::find(disabled, "ServiceAccount") == disabled.end();
   return plugins;
 }
 

@@ -12,12 +12,15 @@ namespace pintle::server::kube {
 
 enum class AdmissionPlugin {
   kLimitRanger,
+  kServiceAccountName,  // the part of ServiceAccount that is also on without authorization
   kServiceAccount,
   kNodeRestriction,
   kTaintNodesByCondition,
   kPodSecurity,
   kPriority,
+  kDefaultTolerationSeconds,
   kDefaultStorageClass,
+  kPersistentVolumeClaimResize,
   kStorageObjectInUseProtection,
   kRuntimeClass,
   kCertificateApproval,

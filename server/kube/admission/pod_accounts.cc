@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/kube/admission/plugins.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/node_pods.h"
 #include "server/kube/meta/object_meta.h"
@@ -169,6 +170,19 @@ std::string AgainstMirror(const Json& pod) {
 }
 
 }  // namespace
+
+// Not for the mirror of a static pod: its node is not to get a token by it.
+Result<Done> NameDefaultAccount(AdmissionRequest& request, Json& pod) {
+  // Without the rest of the plug-in, upstream accepts an update that is the pod as it was created.
+  const bool applies = request.is_create() ||
+                       (!request.context.admission->Has(AdmissionPlugin::kServiceAccount) &&
+                        StringAt(*request.old, {"spec", "serviceAccountName"}) == kDefaultAccount);
+  if (applies && !IsMirror(pod) && StringAt(pod, {"spec", "serviceAccountName"}).empty()) {
+    pod["spec"]["serviceAccountName"] = kDefaultAccount;
+    pod["spec"]["serviceAccount"] = kDefaultAccount;
+  }
+  return Done{};
+}
 
 Result<Done> SetPodAccount(AdmissionRequest& request, Json& pod) {
   if (!request.is_create()) return Done{};

@@ -79,6 +79,12 @@ SecurityPolicies PoliciesOf(const Json& name_space) {
   read("enforce", policies.enforce);
   read("audit", policies.audit);
   read("warn", policies.warn);
+  // Without a level of its own, `warn` tells of what `enforce` will reject.
+  if (!labels.contains("pod-security.kubernetes.io/warn") && policies.errors.empty()) {
+    policies.warn.level = policies.enforce.level;
+    if (!labels.contains("pod-security.kubernetes.io/warn-version"))
+      policies.warn.minor = policies.enforce.minor;
+  }
   return policies;
 }
 

@@ -15,6 +15,12 @@ namespace {
 
 constexpr std::string_view kOfStorageClass = ".storageclass.storage.k8s.io/";
 
+constexpr std::string_view kOfDeviceClass = ".deviceclass.resource.k8s.io/devices";
+
+bool IsDeviceClaim(const Resource& resource) {
+  return resource.group == "resource.k8s.io" && resource.plural == "resourceclaims";
+}
+
 bool IsCoreKind(const Resource& resource, std::string_view plural) {
   return resource.group.empty() && resource.plural == plural;
 }
@@ -73,6 +79,22 @@ void AddClaimUsage(const Json& claim, Amounts& usage) {
   if (storage != requests.end()) add("requests.storage", storage->second);
 }
 
+// Of alternatives, each class counts with the most that one of them may get.
+void AddDeviceUsage(const Json& claim, Amounts& usage) {
+  constexpr int64_t kAllDevices = 32;  // the most that one claim is allocated
+  for (const Json& request : At(claim, {"spec", "devices", "requests"})) {
+    Json alternatives = At(request, {"firstAvailable"});
+    if (request.contains("exactly")) alternatives = Json::array({request["exactly"]});
+    std::map<std::string, int64_t> most;
+    for (const Json& each : alternatives) {
+      int64_t& count = most[StrCat(StringAt(each, {"deviceClassName"}), kOfDeviceClass)];
+      count = std::max(
+          count, At(each, {"allocationMode"}) == "All" ? kAllDevices : IntAt(each, {"count"}, 1));
+    }
+    for (const auto& [name, count] : most) usage[name] += Quantity::Whole(count);
+  }
+}
+
 bool MatchesNames(const Json& expression, const std::set<std::string>& names) {
   const std::string op = StringAt(expression, {"operator"});
   if (op == "Exists") return !names.empty();
@@ -128,11 +150,12 @@ bool IsCounted(const Resource& resource) {
 
 bool CountsObjectsOnly(const Resource& resource) {
   return !IsCoreKind(resource, "pods") && !IsCoreKind(resource, "services") &&
-         !IsCoreKind(resource, "persistentvolumeclaims");
+         !IsCoreKind(resource, "persistentvolumeclaims") && !IsDeviceClaim(resource);
 }
 
 bool MayUse(const Resource& resource, std::string_view name) {
   if (name.starts_with("count/")) return name.substr(6) == resource.qualified();
+  if (name.ends_with(kOfDeviceClass)) return IsDeviceClaim(resource);
   if (IsCoreKind(resource, "services")) return name.starts_with("services");
   const bool of_claims = name == "persistentvolumeclaims" || name == "requests.storage" ||
                          Contains(name, kOfStorageClass);
@@ -150,6 +173,8 @@ Amounts UsageOf(const Resource& resource, const Json& object) {
     AddServiceUsage(object, usage);
   } else if (IsCoreKind(resource, "persistentvolumeclaims")) {
     AddClaimUsage(object, usage);
+  } else if (IsDeviceClaim(resource)) {
+    AddDeviceUsage(object, usage);
   } else if (!IsCoreKind(resource, "pods")) {
     if (resource.group.empty()) usage[resource.plural] = Quantity::Whole(1);
   } else if (!HasEnded(object)) {

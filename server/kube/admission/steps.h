@@ -17,6 +17,7 @@ Result<Done> SetDefaultLimits(AdmissionRequest& request, Json& pod);
 Result<Done> CheckPodLimits(AdmissionRequest& request, const Json& pod);
 Result<Done> CheckClaimLimits(AdmissionRequest& request, const Json& claim);
 // pod_accounts.cc
+Result<Done> NameDefaultAccount(AdmissionRequest& request, Json& pod);
 Result<Done> SetPodAccount(AdmissionRequest& request, Json& pod);
 Result<Done> CheckPodSecrets(AdmissionRequest& request, const Json& pod);
 // node_restriction.cc
@@ -33,6 +34,10 @@ Result<Done> CheckRuntime(AdmissionRequest& request, const Json& pod);
 // default_classes.cc
 Result<Done> SetStorageClass(AdmissionRequest& request, Json& claim);
 Result<Done> SetIngressClass(AdmissionRequest& request, Json& ingress);
+// default_tolerations.cc
+Result<Done> AddDefaultTolerations(AdmissionRequest& request, Json& pod);
+// claim_resize.cc
+Result<Done> CheckClaimResize(AdmissionRequest& request, const Json& claim);
 // first_marks.cc
 Result<Done> ProtectClaim(AdmissionRequest& request, Json& claim);
 Result<Done> ProtectVolume(AdmissionRequest& request, Json& volume);

@@ -21,7 +21,7 @@ class Conversions {
  public:
   // The objects for one ConversionReview.
   struct Batch {
-    std::shared_ptr<const Json> client;  // the CRD's clientConfig
+    std::shared_ptr<const Json> webhook;  // the CRD's spec.conversion.webhook
     std::string api_version;
     std::vector<std::string> keys;  // in known_
     Json objects = Json::array();
@@ -30,11 +30,16 @@ class Conversions {
   // Does nothing for a resource without a conversion webhook. On failure `object` is unchanged.
   Result<Done> Convert(const Resource& resource, Json& object, const std::string& api_version);
 
+  // The same with or without a webhook, and pruned by the schema of that version.
+  Result<Done> ConvertCustom(const Resource& resource, Json& object,
+                             const std::string& api_version);
+
   bool has_pending() const { return !pending_.empty(); }
   // Fails after too many rounds.
   Result<std::vector<Batch>> TakePending();
   bool exhausted() const;
-  Result<Done> AddResponse(const Batch& batch, const std::string& uid, const Json& review);
+  // `question`: the ConversionReview that was sent.
+  Result<Done> AddResponse(const Batch& batch, const Json& question, const Json& review);
   // From now on Convert returns `error` for the objects of `batch`.
   void AddFailure(const Batch& batch, const StatusError& error);
 

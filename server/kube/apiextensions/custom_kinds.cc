@@ -6,9 +6,11 @@
 
 #include "server/kube/apiextensions/definition_cleanup.h"
 #include "server/kube/apiextensions/definition_status.h"
+#include "server/kube/apiextensions/name_retry.h"
 #include "server/kube/custom/custom_rows.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/structural/custom_shape.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
@@ -50,7 +52,10 @@ RegistryPtr CustomKinds::registry() {
       if (definition.second.is_ending) CleanUpDefinition(member_, definition.first);
     }
   }
-  if (std::exchange(changed_, false)) MakeRegistry();
+  if (std::exchange(changed_, false)) {
+    MakeRegistry();
+    OfferFreedNames();
+  }
   return registry_;
 }
 
@@ -59,9 +64,12 @@ void CustomKinds::Take(const kv::KeyValueView& pair) {
   const std::string name = StringAt(object, {"metadata", "name"});
   changed_ = true;
   Definition& definition = definitions_[name];
-  definition = {pair.create_revision, {}, !At(object, {"metadata", "deletionTimestamp"}).is_null()};
-  if (!IsEstablished(object)) return;
-  for (Resource& row : MakeCustomRows(object))
+  definition = {pair.create_revision,
+                {},
+                !At(object, {"metadata", "deletionTimestamp"}).is_null(),
+                !HasCondition(object, "NamesAccepted")};
+  if (!HasCondition(object, "Established")) return;
+  for (Resource& row : MakeCustomRows(object, std::string(pair.key), pair.mod_revision))
     definition.rows.push_back(std::make_shared<const Resource>(std::move(row)));
 }
 
@@ -80,9 +88,18 @@ void CustomKinds::MakeRegistry() {
   registry_ = std::make_shared<const Registry>(std::move(rows));
 }
 
+void CustomKinds::OfferFreedNames() {
+  std::vector<std::string> waiting;
+  for (const auto& [name, definition] : definitions_) {
+    if (definition.waits_for_names && !definition.is_ending) waiting.push_back(name);
+  }
+  if (!waiting.empty()) RetryNames(member_, registry_, std::move(waiting));
+}
+
 void CustomKinds::AfterWrite(const Resource& resource, const std::string& name) {
   if (IsDefinitionKind(resource)) return CleanUpDefinition(member_, name);
-  if (resource.ends) CleanUpDefinition(member_, resource.plural + "." + resource.group);
+  if (resource.crd != nullptr && resource.crd->is_terminating)
+    CleanUpDefinition(member_, resource.plural + "." + resource.group);
 }
 
 }  // namespace pintle::server::kube

@@ -34,11 +34,13 @@ class CustomKinds {
  private:
   void Take(const kv::KeyValueView& pair);
   void MakeRegistry();
+  void OfferFreedNames();
 
   struct Definition {
     int64_t create_revision = 0;  // the oldest has the names
     Registry::Resources rows;
     bool is_ending = false;
+    bool waits_for_names = false;
   };
 
   replica::LocalMember& member_;

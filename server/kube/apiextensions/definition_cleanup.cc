@@ -82,6 +82,8 @@ class DefinitionCleanup : public std::enable_shared_from_this<DefinitionCleanup>
       return;
     }
     MarkDeleted(object, absl::Now(), 0);
+    // Controllers that filter on the generation must see this.
+    object["metadata"]["generation"] = IntAt(object, {"metadata", "generation"}) + 1;
     txn.puts.push_back({std::string(pair.key), EncodeStored(object), pair.lease});
   }
 

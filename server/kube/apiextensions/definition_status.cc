@@ -1,6 +1,7 @@
 #include "server/kube/apiextensions/definition_status.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -13,38 +14,52 @@
 namespace pintle::server::kube {
 namespace {
 
+// What the other resources of its group are called, whatever their version.
+struct TakenNames {
+  std::set<Json> resources, kinds;
+};
+
+TakenNames NamesTakenFrom(const Registry& registry, const Json& definition) {
+  const std::string group = StringAt(definition, {"spec", "group"});
+  const std::string plural = StringAt(definition, {"spec", "names", "plural"});
+  TakenNames taken;
+  for (const Resource* row : registry.resources()) {
+    if (row->group != group || (row->shape != nullptr && row->plural == plural)) continue;
+    taken.resources.insert({Json(row->plural), Json(row->singular)});
+    for (const std::string& name : row->short_names) taken.resources.emplace(name);
+    taken.kinds.insert({Json(row->kind), Json(row->ListKind())});
+  }
+  return taken;
+}
+
 struct NameConflict {
   std::string reason;  // empty: none
   std::string message;
 };
 
-// Names are unique within a group, whatever the version.
-NameConflict FindConflict(const Registry& registry, const Json& definition) {
-  const Json& names = At(definition, {"spec", "names"});
-  const std::string group = StringAt(definition, {"spec", "group"});
-  const std::string plural = StringAt(names, {"plural"});
-  const auto taken = [&](const Json& name, const char* reason) -> NameConflict {
-    return {reason, StrCat(Quoted(name.get<std::string>()), " is already in use")};
-  };
-  for (const Resource* row : registry.resources()) {
-    if (row->group != group || (row->shape != nullptr && row->plural == plural)) continue;
-    const auto is_name = [&](const Json& name) {
-      return name.is_string() && (name == row->plural || name == row->singular ||
-                                  std::find(row->short_names.begin(), row->short_names.end(),
-                                            name) != row->short_names.end());
-    };
-    const auto is_kind = [&](const Json& name) {
-      return name.is_string() && (name == row->kind || name == row->ListKind());
-    };
-    if (is_name(At(names, {"plural"}))) return taken(At(names, {"plural"}), "PluralConflict");
-    if (is_name(At(names, {"singular"}))) return taken(At(names, {"singular"}), "SingularConflict");
-    for (const Json& name : At(names, {"shortNames"})) {
-      if (is_name(name)) return taken(name, "ShortNamesConflict");
+// Accepts each name that is free, and returns the last conflict.
+NameConflict AcceptNames(const TakenNames& taken, const Json& wanted, Json& accepted) {
+  constexpr std::pair<const char*, const char*> kNames[] = {
+      {"plural", "PluralConflict"},         {"singular", "SingularConflict"},
+      {"shortNames", "ShortNamesConflict"}, {"kind", "KindConflict"},
+      {"listKind", "ListKindConflict"},     {"categories", nullptr}};
+  NameConflict conflict;
+  if (!accepted.is_object()) accepted = {{"plural", ""}, {"kind", ""}};
+  for (const auto& [field, reason] : kNames) {
+    const Json& names = At(wanted, {field});  // a string iterates as itself
+    const std::set<Json>& others =
+        std::string_view(field).ends_with("ind") ? taken.kinds : taken.resources;
+    const auto clash = std::find_if(names.begin(), names.end(),
+                                    [&](const Json& name) { return others.contains(name); });
+    if (reason != nullptr && clash != names.end()) {
+      conflict = {reason, StrCat(Quoted(StringAt(*clash, {})), " is already in use")};
+    } else if (names.empty()) {
+      accepted.erase(field);
+    } else {
+      accepted[field] = names;
     }
-    if (is_kind(At(names, {"kind"}))) return taken(At(names, {"kind"}), "KindConflict");
-    if (is_kind(At(names, {"listKind"}))) return taken(At(names, {"listKind"}), "ListKindConflict");
   }
-  return {};
+  return conflict;
 }
 
 void RememberStoredVersion(Json& definition) {
@@ -60,24 +75,28 @@ void RememberStoredVersion(Json& definition) {
 
 }  // namespace
 
-bool IsEstablished(const Json& definition) {
+bool HasCondition(const Json& definition, std::string_view type) {
   for (const Json& condition : At(definition, {"status", "conditions"})) {
-    if (StringAt(condition, {"type"}) == "Established")
-      return StringAt(condition, {"status"}) == "True";
+    if (StringAt(condition, {"type"}) == type) return StringAt(condition, {"status"}) == "True";
   }
   return false;
 }
 
+void BeginDefinitionDeletion(Json& definition, absl::Time now) {
+  Json& finalizers = definition["metadata"]["finalizers"];
+  const Json cleanup = kDefinitionCleanup;
+  if (std::find(finalizers.begin(), finalizers.end(), cleanup) == finalizers.end())
+    finalizers.push_back(cleanup);
+  SetCondition(definition, "Terminating", true, "InstanceDeletionInProgress",
+               "CustomResource deletion is in progress", now);
+}
+
 void SettleDefinitionStatus(const Registry& registry, Json& definition, absl::Time now) {
-  const NameConflict conflict = FindConflict(registry, definition);
-  const bool free = conflict.reason.empty();
-  const bool established = IsEstablished(definition);
   Json& accepted = definition["status"]["acceptedNames"];
-  if (free) {
-    accepted = At(definition, {"spec", "names"});
-  } else if (!accepted.is_object()) {
-    accepted = {{"plural", ""}, {"kind", ""}};
-  }
+  const NameConflict conflict = AcceptNames(NamesTakenFrom(registry, definition),
+                                            At(definition, {"spec", "names"}), accepted);
+  const bool free = conflict.reason.empty();
+  const bool established = HasCondition(definition, "Established");
   SetCondition(definition, "NamesAccepted", free, free ? "NoConflicts" : conflict.reason,
                free ? "no conflicts found" : conflict.message, now);
   if (free) {

@@ -17,6 +17,9 @@ inline bool IsDefinitionKind(const Resource& resource) {
 // Sets acceptedNames, conditions and storedVersions, given the kinds that are served.
 void SettleDefinitionStatus(const Registry& registry, Json& definition, absl::Time now);
 
-bool IsEstablished(const Json& definition);
+// Adds the finalizer that keeps it until its objects are gone (definition_cleanup.h).
+void BeginDefinitionDeletion(Json& definition, absl::Time now);
+
+bool HasCondition(const Json& definition, std::string_view type);  // and it is true
 
 }  // namespace pintle::server::kube

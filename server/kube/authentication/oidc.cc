@@ -9,7 +9,7 @@
 #include "server/crypto/public_keys.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/authentication/provider_document.h"
-#include "server/kube/meta/https_url.h"
+#include "server/kube/formats/https_url.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/resources/row_parts.h"
 

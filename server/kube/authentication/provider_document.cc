@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "net/client/http_pool.h"
-#include "server/kube/meta/https_url.h"
+#include "server/kube/formats/https_url.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"

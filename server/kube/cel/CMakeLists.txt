@@ -1,10 +1,34 @@
 pintle_library(pintle_kube_cel
   SOURCES
+    budget.cc
+    checker.cc
+    comparison.cc
+    cost_estimate.cc
     evaluator.cc
-    functions.cc
-    optionals.cc
+    json_values.cc
+    lexer.cc
+    literal_checks.cc
     parser.cc
-    quantities.cc
-    texts.cc
-    tokens.cc
-  DEPS pintle_kube_json pintle_kube_quantity pintle_base nlohmann_json::nlohmann_json absl::status absl::statusor absl::strings absl::time PkgConfig::RE2)
+    program.cc
+    type.cc
+    unifier.cc
+    value.cc
+    library/authorizer.cc
+    library/conversions.cc
+    library/lists.cc
+    library/messages.cc
+    library/named_formats.cc
+    library/network.cc
+    library/operators.cc
+    library/optionals.cc
+    library/overload.cc
+    library/quantities.cc
+    library/regex.cc
+    library/semver.cc
+    library/string_format.cc
+    library/strings.cc
+    library/time.cc
+    library/urls.cc
+    utf8.cc
+  DEPS pintle_kube_formats pintle_kube_json pintle_kube_scalars pintle_kube_text pintle_base nlohmann_json::nlohmann_json
+       absl::function_ref absl::status absl::statusor absl::str_format absl::strings absl::time PkgConfig::RE2)

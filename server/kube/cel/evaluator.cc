@@ -1,296 +1,240 @@
-#include <array>
-#include <map>
+#include "server/kube/cel/evaluator.h"
+
+#include <algorithm>
 #include <utility>
 
-#include "base/status_macros.h"
-#include "server/kube/cel/expression.h"
-#include "server/kube/cel/functions.h"
+#include "absl/container/inlined_vector.h"
+#include "server/kube/cel/comparison.h"
+#include "server/kube/cel/library/lists.h"
+#include "server/kube/cel/library/messages.h"
+#include "server/kube/cel/library/overload.h"
+#include "server/kube/meta/text.h"
 
-namespace pintle::server::kube {
+namespace pintle::server::kube::cel {
 namespace {
 
-using Json = nlohmann::json;
-using Kind = CelNode::Kind;
-
-absl::Status NoSuchOverload() { return NoCelOverload(); }
-
-bool IsAbsent(const CelValue& value) {
-  return value.type == CelValue::Type::kOptional && value.json->empty();
-}
-
-// Roughly the memory that a copy takes; more than any budget if it is too deep to copy safely.
-int64_t CopyBytes(const Json& value, int depth = 0) {
-  constexpr int kMaxValueDepth = 200;
-  constexpr int64_t kNodeBytes = 48;
-  if (depth > kMaxValueDepth) return INT32_MAX;
-  int64_t bytes = kNodeBytes;
-  if (value.is_string()) bytes += std::ssize(value.get_ref<const std::string&>());
-  if (!value.is_structured()) return bytes;
-  for (auto it = value.begin(); it != value.end(); ++it)
-    bytes +=
-        CopyBytes(*it, depth + 1) + (value.is_object() ? kNodeBytes + std::ssize(it.key()) : 0);
-  return bytes;
-}
-
-class CelEvaluator {
+class Evaluator {
  public:
-  CelEvaluator(int64_t& budget, const CelExpression::Named* named)
-      : budget_(budget), named_(named) {}
+  Evaluator(std::span<Value> slots, Budget& budget) : slots_(slots), budget_(budget) {}
 
-  void Declare(std::string_view name, CelValue value) {
-    variables_.emplace_back(name, std::move(value));
-  }
-
-  CelResult Evaluate(const CelNode& node) {
-    if (--budget_ < 0) return CelCostExceeded();
-    // The parser limits nesting, but not chains (a + b + …) or variables that use each other.
-    constexpr int kMaxDepth = 1000;
-    if (depth_ == kMaxDepth) return absl::InvalidArgumentError("nested too deeply");
-    ++depth_;
-    CelResult value = EvaluateNode(node);
-    --depth_;
-    return value;
+  Value Run(const Node& node) {
+    if (!budget_.Step()) return Value::Borrowing(Kind::kError, "out of budget");
+    if (node.constant) return *node.constant;
+    switch (node.op) {
+      case Op::kIdentifier:
+        budget_.Charge(1);
+        return slots_[node.slot];
+      case Op::kSelect:
+      case Op::kOptionalSelect:
+      case Op::kHas:
+        return Select(node);
+      case Op::kAnd:
+      case Op::kOr:
+        return Logic(node);
+      case Op::kConditional: {
+        Value condition = Condition(node.children[0]);
+        return condition.is_error() ? condition : Run(node.children[condition.is_true() ? 1 : 2]);
+      }
+      case Op::kList:
+        return BuildList(node);
+      case Op::kMap:
+      case Op::kMessage:
+        return BuildEntries(node);
+      case Op::kMacro:
+        return RunMacro(node);
+      default:
+        return node.is_method && (node.name == "or" || node.name == "orValue") ? Alternative(node)
+                                                                               : Invoke(node);
+    }
   }
 
  private:
-  // Every value that is built costs by its size, so the budget also bounds memory.
-  absl::Status Charge(const Json& value) {
-    constexpr int64_t kBytesPerStep = 256;
-    budget_ -= CopyBytes(value) / kBytesPerStep;
-    return budget_ < 0 ? CelCostExceeded() : absl::OkStatus();
+  // A bool or an error, so whatever it has built is garbage.
+  Value Condition(const Node& node) {
+    const uint64_t mark = budget_.allocation_mark();
+    Value value = Run(node);
+    budget_.Release(mark);
+    return value.is(Kind::kBool) || value.is_error() ? value : Value::NoSuchOverload();
   }
 
-  CelResult Invoke(std::string_view function, CelArguments arguments) {
-    CelResult result = FindCelFunction(function, arguments.size())(arguments);
-    const bool is_new = result.ok() && result->json.use_count() == 1;  // no part of an argument
-    if (is_new) PINTLE_RETURN_IF_ERROR(Charge(**result));
+  // One decisive operand hides the errors of all others. Returns false once that has happened.
+  static bool Combine(bool decisive, Value operand, Value& result) {
+    const bool decides = !operand.is_error() && operand.is_true() == decisive;
+    if (decides || (operand.is_error() && !result.is_error())) result = std::move(operand);
+    return !decides;
+  }
+
+  Value Logic(const Node& node) {
+    const bool decisive = node.op == Op::kOr;
+    Value result = Value::Bool(!decisive);
+    for (const Node& operand : node.children) {
+      if (!Combine(decisive, Condition(operand), result)) break;
+    }
     return result;
   }
 
-  CelResult EvaluateNode(const CelNode& node) {
-    switch (node.kind) {
-      case Kind::kLiteral:
-        return CelValue::Borrow(node.value);
-      case Kind::kVariable:
-        return Variable(node.name);
-      case Kind::kField:
-        return Field(node);
-      case Kind::kHas:
-        return Has(node);
-      case Kind::kCall:
-        return Call(node);
-      case Kind::kList:
-      case Kind::kMap:
-        return Structure(node);
-      case Kind::kAnd:
-        return Decide(node, false);
-      case Kind::kOr:
-        return Decide(node, true);
-      case Kind::kChoose: {
-        PINTLE_ASSIGN_OR_RETURN(const bool yes, Truth(node.children[0]));
-        return Evaluate(node.children[yes ? 1 : 2]);
-      }
-      case Kind::kFold:
-        return Fold(node);
-      case Kind::kIfPresent:
-        break;  // Structure looks at it
+  Value Select(const Node& node) {
+    Value operand = Run(node.children[0]);
+    const bool is_optional = node.op == Op::kOptionalSelect || operand.is(Kind::kOptional);
+    if (operand.is(Kind::kOptional))
+      operand = operand.optional() == nullptr ? Value() : Value(*operand.optional());
+    if (operand.is_error()) return operand;
+    std::optional<Value> field;
+    if (operand.has_entries()) field = operand.Find(Value::Borrowing(Kind::kString, node.name));
+    if (field && field->is(Kind::kBytes)) budget_.Allocate(field->text().size());  // decoded anew
+    if (field && field->is_error()) return *field;
+    if (node.op == Op::kHas) return Value::Bool(field.has_value());
+    budget_.Charge(1);
+    if (is_optional) return field ? Value::Some(*field) : Value::None();
+    return field ? *field : Value::Error(StrCat("no such key: ", node.name));
+  }
+
+  // optional.or(other) and optional.orValue(value) evaluate their argument only if they need it.
+  Value Alternative(const Node& node) {
+    Value first = Run(node.children[0]);
+    if (!first.is(Kind::kOptional)) return first.is_error() ? first : Value::NoSuchOverload();
+    if (first.optional() == nullptr) return Run(node.children[1]);
+    return node.name == "or" ? first : *first.optional();
+  }
+
+  Value Invoke(const Node& node) {
+    absl::InlinedVector<Value, 3> arguments;
+    for (const Node& child : node.children) {
+      arguments.push_back(Run(child));
+      if (arguments.back().is_error()) return arguments.back();
     }
-    return NoSuchOverload();
+    const auto overload = std::ranges::find_if(
+        node.overloads, [&](const Overload* each) { return each->Accepts(arguments); });
+    if (overload == node.overloads.end())
+      return Value::Error(StrCat("no such overload: ", node.name));
+    // Upstream looks in a constant list at no cost.
+    const bool is_lookup = node.name == "@in" && node.children[1].constant;
+    if (!budget_.Charge(is_lookup ? 0 : (*overload)->ActualCost(arguments))) return {};
+    return (*overload)->function({arguments, budget_, node.pattern.get()});
   }
 
-  absl::StatusOr<bool> Truth(const CelNode& node) {
-    PINTLE_ASSIGN_OR_RETURN(const CelValue value, Evaluate(node));
-    if (!value.json->is_boolean()) return NoSuchOverload();
-    return value.json->get<bool>();
+  // Nothing: an empty optional that is marked with "?".
+  std::optional<Value> Entry(const Node& node) {
+    Value value = Run(node);
+    if (!node.is_optional || value.is_error()) return value;
+    if (!value.is(Kind::kOptional)) return Value::NoSuchOverload();
+    return value.optional() == nullptr ? std::nullopt : std::optional(*value.optional());
   }
 
-  CelResult Variable(const std::string& name) {
-    for (auto it = variables_.rbegin(); it != variables_.rend(); ++it) {
-      if (it->first == name) return it->second;
+  Value BuildList(const Node& node) {
+    Value::List items;
+    for (const Node& child : node.children) {
+      std::optional<Value> item = Entry(child);
+      if (item && item->is_error()) return *item;
+      if (item) items.push_back(*std::move(item));
     }
-    return absl::InvalidArgumentError("no such attribute: " + name);
+    budget_.Charge(kListCost);
+    budget_.Allocate(sizeof(Value) * items.size());
+    return Value::OfList(std::move(items));
   }
 
-  bool IsNamed(const CelNode& node) const {
-    const CelNode& whole = node.children[0];
-    return named_ != nullptr && whole.kind == Kind::kVariable && whole.name == "variables";
-  }
-
-  CelResult NamedValue(const std::string& name) {
-    constexpr size_t kMostWithin = 50;
-    const auto known = values_.find(name);
-    if (known != values_.end()) return known->second;
-    const auto found = named_->find(name);
-    if (found == named_->end() || found->second == nullptr)
-      return absl::InvalidArgumentError("no such key: " + name);
-    if (++within_ > kMostWithin) return absl::InvalidArgumentError("variables refer to each other");
-    CelResult value = Evaluate(found->second->root());
-    --within_;
-    return values_.emplace(name, std::move(value)).first->second;
-  }
-
-  CelResult Field(const CelNode& node) {
-    if (IsNamed(node)) return NamedValue(node.name);
-    PINTLE_ASSIGN_OR_RETURN(const CelValue object, Evaluate(node.children[0]));
-    // What is read of what may be absent may be absent, too.
-    if (object.type == CelValue::Type::kOptional) {
-      const std::array<CelValue, 2> both = {object, CelValue::Of(node.name)};
-      return Invoke("[?]", both);
-    }
-    if (!object.json->is_object()) return NoSuchOverload();
-    const auto found = object.json->find(node.name);
-    if (found == object.json->end()) return absl::InvalidArgumentError("no such key: " + node.name);
-    return CelValue{{object.json, &*found}, CelValue::Type::kJson};
-  }
-
-  CelResult Has(const CelNode& node) {
-    if (IsNamed(node)) return CelValue::Of(named_->contains(node.name));
-    PINTLE_ASSIGN_OR_RETURN(const CelValue object, Evaluate(node.children[0]));
-    if (!object.json->is_object()) return NoSuchOverload();
-    return CelValue::Of(object.json->contains(node.name));
-  }
-
-  CelResult Call(const CelNode& node) {
-    std::vector<CelValue> arguments;
-    for (const CelNode& child : node.children) {
-      PINTLE_ASSIGN_OR_RETURN(CelValue argument, Evaluate(child));
-      // What is compared or copied costs by its size.
-      budget_ -= static_cast<int64_t>(argument.json->size() / 8);
-      arguments.push_back(std::move(argument));
-    }
-    return Invoke(node.name, arguments);
-  }
-
-  CelResult Structure(const CelNode& node) {
-    Json made = node.kind == Kind::kList ? Json::array() : Json::object();
+  Value BuildEntries(const Node& node) {
+    Value::Entries entries;
     for (size_t i = 0; i < node.children.size(); ++i) {
-      const bool may_be_absent = node.children[i].kind == Kind::kIfPresent;
-      const CelNode& child = may_be_absent ? node.children[i].children[0] : node.children[i];
-      PINTLE_ASSIGN_OR_RETURN(const CelValue item, Evaluate(child));
-      if (node.kind == Kind::kList) {
-        PINTLE_RETURN_IF_ERROR(
-            Put(item, may_be_absent, [&](const Json& it) { made.push_back(it); }));
+      Value key = node.op == Op::kMap ? Run(node.children[i++])
+                                      : Value::Borrowing(Kind::kString, node.names[i]);
+      if (key.is_error()) return key;
+      std::optional<Value> value = Entry(node.children[i]);
+      if (value && value->is_error()) return *value;
+      if (value) entries.emplace_back(std::move(key), *std::move(value));
+    }
+    budget_.Charge(node.op == Op::kMap ? kMapCost : kMessageCost);
+    if (node.op == Op::kMessage) return node.message->Build(std::move(entries), budget_);
+    return MakeMap(std::move(entries), /*last_wins=*/true, budget_);
+  }
+
+  Value RunMacro(const Node& node) {
+    Value range = Run(node.children[0]);
+    if (range.is_error()) return range;
+    if (node.macro == Macro::kOptMap || node.macro == Macro::kOptFlatMap)
+      return MapOptional(node, range);
+    if (!range.is(Kind::kList) && !range.has_entries())
+      return Value::Error(StrCat("got '", range.type_name(), "', expected iterable type"));
+    if (node.macro == Macro::kAll || node.macro == Macro::kExists) return Quantify(node, range);
+    return Collect(node, range);
+  }
+
+  Value MapOptional(const Node& node, const Value& range) {
+    if (!range.is(Kind::kOptional)) return Value::NoSuchOverload();
+    if (range.optional() == nullptr) return range;
+    slots_[node.slot] = *range.optional();
+    Value result = Run(node.children[1]);
+    return node.macro == Macro::kOptMap ? Value::Some(std::move(result)) : result;
+  }
+
+  // Binds the macro's variables to each element, until `body` returns false.
+  void Iterate(const Node& node, const Value& range, uint64_t cost,
+               absl::FunctionRef<bool()> body) {
+    const bool has_two = node.names.size() == 2;
+    range.ForEach([&](const Value& key, const Value& value) {
+      slots_[node.slot] = has_two || range.has_entries() ? key : value;
+      if (has_two) slots_[node.slot + 1] = value;
+      if (value.is(Kind::kBytes)) budget_.Scan(value.text().size());
+      return budget_.Charge(cost) && body();
+    });
+  }
+
+  Value Quantify(const Node& node, const Value& range) {
+    const bool decisive = node.macro == Macro::kExists;
+    Value result = Value::Bool(!decisive);
+    Iterate(node, range, decisive ? 4 : 3,
+            [&] { return Combine(decisive, Condition(node.children[1]), result); });
+    return result;
+  }
+
+  // The macros that visit every element: first the pairs of variable and body, then the result.
+  Value Collect(const Node& node, const Value& range) {
+    const bool only_tests = node.macro == Macro::kFilter || node.macro == Macro::kExistsOne;
+    const Node* test = only_tests ? &node.children[1] : node.filter();
+    const bool builds_list = node.macro == Macro::kFilter || node.macro == Macro::kTransformList;
+    Value::Entries found;
+    Value last;
+    Iterate(node, range, 0, [&] {
+      last = test == nullptr ? Value::Bool(true) : Condition(*test);
+      if (!last.is_true()) return !last.is_error();
+      if (!only_tests) last = Run(node.children.back());
+      found.emplace_back(slots_[node.slot], last);
+      const Value& kept = found.back().first;
+      budget_.Allocate(sizeof(found[0]) + (kept.is(Kind::kBytes) ? kept.text().size() : 0));
+      return budget_.Charge(builds_list ? kListCost + 2 : 2) && !last.is_error();
+    });
+    return last.is_error() ? last : Gather(node.macro, std::move(found));
+  }
+
+  Value Gather(Macro macro, Value::Entries found) {
+    if (macro == Macro::kExistsOne) return Value::Bool(found.size() == 1);
+    if (macro == Macro::kSortBy) return SortedBySecond(std::move(found), budget_);
+    if (macro == Macro::kTransformMap) return MakeMap(std::move(found), false, budget_);
+    Value::List items;
+    Value::Entries entries;
+    for (auto& [variable, result] : found) {
+      if (macro != Macro::kTransformMapEntry) {
+        items.push_back(std::move(macro == Macro::kFilter ? variable : result));
         continue;
       }
-      if (!item.is_string()) return NoSuchOverload();
-      PINTLE_RETURN_IF_ERROR(Charge(*item));
-      PINTLE_ASSIGN_OR_RETURN(const CelValue value, Evaluate(node.children[++i]));
-      PINTLE_RETURN_IF_ERROR(Put(value, may_be_absent, [&](const Json& it) {
-        made[item.json->get_ref<const std::string&>()] = it;
-      }));
+      if (!result.has_entries()) return Value::NoSuchOverload();
+      result.ForEach([&](const Value& key, const Value& value) {
+        entries.emplace_back(key, value);
+        return budget_.Allocate(sizeof(entries[0]));
+      });
     }
-    return CelValue::Of(std::move(made));
+    if (macro == Macro::kTransformMapEntry) return MakeMap(std::move(entries), false, budget_);
+    return Value::OfList(std::move(items));
   }
 
-  template <typename Take>
-  absl::Status Put(const CelValue& value, bool may_be_absent, Take take) {
-    PINTLE_RETURN_IF_ERROR(Charge(*value));
-    if (!may_be_absent) {
-      take(*value);
-      return absl::OkStatus();
-    }
-    if (value.type != CelValue::Type::kOptional) return NoSuchOverload();
-    if (!IsAbsent(value)) take(value.json->front());
-    return absl::OkStatus();
-  }
-
-  // || and &&: one side that decides is enough, even if the other one is an error.
-  CelResult Decide(const CelNode& node, bool deciding) {
-    const absl::StatusOr<bool> left = Truth(node.children[0]);
-    if (left.ok() && *left == deciding) return CelValue::Of(deciding);
-    const absl::StatusOr<bool> right = Truth(node.children[1]);
-    if (right.ok() && *right == deciding) return CelValue::Of(deciding);
-    if (!left.ok()) return left.status();
-    if (!right.ok()) return right.status();
-    return CelValue::Of(!deciding);
-  }
-
-  // The items of a list, or the keys of a map.
-  static CelValue Item(const CelValue& whole, const Json::const_iterator& it) {
-    if (whole.json->is_object()) return CelValue::Of(it.key());
-    return {{whole.json, &*it}, CelValue::Type::kJson};
-  }
-
-  // optional.optMap(x, f(x)): nothing stays nothing.
-  CelResult MapOptional(const CelNode& node, const CelValue& whole) {
-    if (whole.type != CelValue::Type::kOptional) return NoSuchOverload();
-    if (IsAbsent(whole)) return whole;
-    Declare(node.variable, {{whole.json, &whole.json->front()}, CelValue::Type::kJson});
-    CelResult mapped = Evaluate(node.children[1]);
-    variables_.pop_back();
-    if (!mapped.ok() || node.name == "optFlatMap") return mapped;
-    PINTLE_RETURN_IF_ERROR(Charge(**mapped));
-    return CelValue::Of(Json::array({**mapped}), CelValue::Type::kOptional);
-  }
-
-  CelResult Fold(const CelNode& node) {
-    PINTLE_ASSIGN_OR_RETURN(const CelValue whole, Evaluate(node.children[0]));
-    if (node.name == "optMap" || node.name == "optFlatMap") return MapOptional(node, whole);
-    if (!whole.is_collection()) return NoSuchOverload();
-    const bool makes_list = node.name == "map" || node.name == "filter";
-    Json list = Json::array();
-    int64_t held = 0;
-    absl::Status error;
-    for (auto it = whole.json->begin(); it != whole.json->end(); ++it) {
-      const CelValue item = Item(whole, it);
-      Declare(node.variable, item);
-      const absl::Status step = makes_list ? Collect(node, item, list) : Count(node, held);
-      variables_.pop_back();
-      if (makes_list && !step.ok()) return step;
-      if (!step.ok()) error = step;
-      if (node.name == "exists" && held > 0) return CelValue::Of(true);
-      if (node.name == "all" && step.ok() && held == 0) return CelValue::Of(false);
-      if (node.name == "all") held = 0;
-    }
-    if (makes_list) return CelValue::Of(std::move(list));
-    if (!error.ok()) return error;
-    return CelValue::Of(node.name == "all" || (node.name == "exists_one" && held == 1));
-  }
-
-  absl::Status Count(const CelNode& node, int64_t& held) {
-    PINTLE_ASSIGN_OR_RETURN(const bool holds, Truth(node.children[1]));
-    if (holds) ++held;
-    return absl::OkStatus();
-  }
-
-  absl::Status Collect(const CelNode& node, const CelValue& item, Json& list) {
-    const bool has_filter = node.name == "filter" || node.children.size() == 3;
-    if (has_filter) {
-      PINTLE_ASSIGN_OR_RETURN(const bool holds, Truth(node.children[1]));
-      if (!holds) return absl::OkStatus();
-    }
-    if (node.name == "filter") {
-      list.push_back(*item);
-      return Charge(*item);
-    }
-    PINTLE_ASSIGN_OR_RETURN(const CelValue mapped, Evaluate(node.children.back()));
-    list.push_back(*mapped);
-    return Charge(*mapped);
-  }
-
-  int64_t& budget_;
-  int depth_ = 0;
-  const CelExpression::Named* const named_;  // may be null
-  std::map<std::string, CelResult> values_;  // of those
-  size_t within_ = 0;                        // how many are being evaluated
-  std::vector<std::pair<std::string_view, CelValue>> variables_;
+  const std::span<Value> slots_;
+  Budget& budget_;
 };
 
 }  // namespace
 
-absl::StatusOr<Json> CelExpression::Evaluate(const Json& self, const Json* old_self,
-                                             int64_t& budget) const {
-  Variables variables = {{"self", &self}};
-  if (old_self != nullptr) variables.emplace_back("oldSelf", old_self);
-  return EvaluateWith(variables, budget);
+Value Evaluate(const Node& root, std::span<Value> slots, Budget& budget) {
+  return Evaluator(slots, budget).Run(root);
 }
 
-absl::StatusOr<Json> CelExpression::EvaluateWith(const Variables& variables, int64_t& budget,
-                                                 const Named* named) const {
-  CelEvaluator evaluator(budget, named);
-  for (const auto& [name, value] : variables) evaluator.Declare(name, CelValue::Borrow(*value));
-  PINTLE_ASSIGN_OR_RETURN(const CelValue value, evaluator.Evaluate(root_));
-  return *value;
-}
-
-}  // namespace pintle::server::kube
+}  // namespace pintle::server::kube::cel

@@ -1,326 +1,320 @@
-// From words to a tree, by the grammar of the CEL language definition: ?:, then ||, &&, relations,
-// sums, products, signs, members, and what stands alone.
+#include "server/kube/cel/parser.h"
+
 #include <algorithm>
+#include <limits>
+#include <string>
 #include <utility>
 
-#include "base/status_macros.h"
-#include "server/kube/cel/expression.h"
-#include "server/kube/cel/functions.h"
-#include "server/kube/cel/tokens.h"
-#include "server/kube/openapi/json_write.h"
+#include "server/kube/meta/text.h"
 
-namespace pintle::server::kube {
+namespace pintle::server::kube::cel {
 namespace {
 
-using Kind = CelNode::Kind;
-using NodeOr = absl::StatusOr<CelNode>;
+// From the weakest to the strongest.
+struct BinaryOperator {
+  std::string_view symbol;
+  int precedence;
+};
+constexpr BinaryOperator kBinaryOperators[] = {{"||", 1}, {"&&", 2}, {"==", 3}, {"!=", 3}, {"<", 3},
+                                               {"<=", 3}, {">", 3},  {">=", 3}, {"in", 3}, {"+", 4},
+                                               {"-", 4},  {"*", 5},  {"/", 5},  {"%", 5}};
 
-constexpr size_t kMostPrecedence = 3;
-constexpr std::string_view kOperators[kMostPrecedence][7] = {
-    {"==", "!=", "<", "<=", ">", ">=", "in"}, {"+", "-"}, {"*", "/", "%"}};
+struct MacroForm {
+  std::string_view name;
+  size_t variables, expressions;
+  Macro macro;
+};
+constexpr MacroForm kMacroForms[] = {{"all", 1, 1, Macro::kAll},
+                                     {"all", 2, 1, Macro::kAll},
+                                     {"exists", 1, 1, Macro::kExists},
+                                     {"exists", 2, 1, Macro::kExists},
+                                     {"exists_one", 1, 1, Macro::kExistsOne},
+                                     {"exists_one", 2, 1, Macro::kExistsOne},
+                                     {"existsOne", 1, 1, Macro::kExistsOne},
+                                     {"existsOne", 2, 1, Macro::kExistsOne},
+                                     {"filter", 1, 1, Macro::kFilter},
+                                     {"map", 1, 1, Macro::kTransformList},
+                                     {"map", 1, 2, Macro::kTransformList},
+                                     {"transformList", 2, 1, Macro::kTransformList},
+                                     {"transformList", 2, 2, Macro::kTransformList},
+                                     {"transformMap", 2, 1, Macro::kTransformMap},
+                                     {"transformMap", 2, 2, Macro::kTransformMap},
+                                     {"transformMapEntry", 2, 1, Macro::kTransformMapEntry},
+                                     {"transformMapEntry", 2, 2, Macro::kTransformMapEntry},
+                                     {"sortBy", 1, 1, Macro::kSortBy},
+                                     {"optMap", 1, 1, Macro::kOptMap},
+                                     {"optFlatMap", 1, 1, Macro::kOptFlatMap}};
 
-CelNode MakeNode(Kind kind, std::string name = {}, std::vector<CelNode> children = {}) {
-  CelNode node;
-  node.kind = kind;
-  node.name = std::move(name);
-  node.children = std::move(children);
-  return node;
-}
-
-// Fields whose names are no names in CEL are written so: a-b is a__dash__b.
-std::string Unescape(std::string name) {
-  static constexpr std::pair<std::string_view, std::string_view> kEscapes[] = {
-      {"__underscores__", "__"}, {"__dot__", "."}, {"__dash__", "-"}, {"__slash__", "/"}};
-  for (const auto& escape : kEscapes) {
-    for (size_t at = 0; (at = name.find(escape.first, at)) != std::string::npos;
-         at += escape.second.size())
-      name.replace(at, escape.first.size(), escape.second);
-  }
-  // Words of the language: "__if__".
-  const bool is_word = name.size() > 4 && name.starts_with("__") && name.ends_with("__");
-  return is_word ? name.substr(2, name.size() - 4) : name;
-}
-
-class CelParser {
+// After an error it sees only the end of the input, so that every loop stops.
+class Parser {
  public:
-  explicit CelParser(std::vector<CelToken> tokens) : tokens_(std::move(tokens)) {}
+  explicit Parser(std::span<const Token> tokens) : tokens_(tokens) {}
 
-  NodeOr Parse() {
-    PINTLE_ASSIGN_OR_RETURN(CelNode node, Choice());
-    if (Now().kind != CelToken::Kind::kEnd) return Unexpected();
-    return node;
+  std::optional<CompileError> Run(Node& root) {
+    root = Expression();
+    if (Peek().sort != Token::Sort::kEnd) Unexpected();
+    return error_;
   }
 
  private:
-  const CelToken& Now() const { return tokens_[at_]; }
-  bool Is(std::string_view text) const {
-    return Now().kind != CelToken::Kind::kValue && Now().kind != CelToken::Kind::kEnd &&
-           Now().text == text;
-  }
-  bool Take(std::string_view text) {
-    if (!Is(text)) return false;
-    ++at_;
-    return true;
-  }
-  absl::Status Expect(std::string_view text) {
-    return Take(text) ? absl::OkStatus() : Unexpected();
-  }
-  absl::Status Unexpected() const {
-    const CelToken& token = Now();
-    const std::string seen = token.kind == CelToken::Kind::kEnd     ? "end of input"
-                             : token.kind == CelToken::Kind::kValue ? Dump(token.value)
-                                                                    : "'" + token.text + "'";
-    return absl::InvalidArgumentError("syntax error: unexpected " + seen);
-  }
-
-  NodeOr Choice() {
-    if (++depth_ > kMaxCelDepth) return absl::InvalidArgumentError("nested too deeply");
-    PINTLE_ASSIGN_OR_RETURN(CelNode condition, Either());
+  Node Expression() {
+    if (++nesting_ > kMaxExpressionDepth) Fail(Peek().offset, "max recursion depth exceeded");
+    Node node = Binary(1);
     if (Take("?")) {
-      PINTLE_ASSIGN_OR_RETURN(CelNode yes, Either());
-      PINTLE_RETURN_IF_ERROR(Expect(":"));
-      PINTLE_ASSIGN_OR_RETURN(CelNode no, Choice());
-      condition =
-          MakeNode(Kind::kChoose, "?:", {std::move(condition), std::move(yes), std::move(no)});
+      node = Wrap(Op::kConditional, std::move(node));
+      Adopt(node, Binary(1));
+      Expect(":");
+      Adopt(node, Expression());
     }
-    --depth_;
-    return condition;
+    --nesting_;
+    return node;
   }
 
-  NodeOr Either() {
-    PINTLE_ASSIGN_OR_RETURN(CelNode left, Both());
-    while (Take("||")) {
-      PINTLE_ASSIGN_OR_RETURN(CelNode right, Both());
-      left = MakeNode(Kind::kOr, "||", {std::move(left), std::move(right)});
-    }
-    return left;
-  }
-
-  NodeOr Both() {
-    PINTLE_ASSIGN_OR_RETURN(CelNode left, Binary(0));
-    while (Take("&&")) {
-      PINTLE_ASSIGN_OR_RETURN(CelNode right, Binary(0));
-      left = MakeNode(Kind::kAnd, "&&", {std::move(left), std::move(right)});
-    }
-    return left;
-  }
-
-  NodeOr Binary(size_t precedence) {
-    if (precedence == kMostPrecedence) return Sign();
-    PINTLE_ASSIGN_OR_RETURN(CelNode left, Binary(precedence + 1));
-    while (true) {
-      const auto& operators = kOperators[precedence];
-      const auto found =
-          std::find_if(std::begin(operators), std::end(operators),
-                       [&](std::string_view sign) { return !sign.empty() && Is(sign); });
-      if (found == std::end(operators)) return left;
+  Node Binary(int weakest) {
+    Node left = Unary();
+    for (;;) {
+      const auto* found = std::ranges::find(kBinaryOperators, Peek().text, &BinaryOperator::symbol);
+      if (found == std::end(kBinaryOperators) || found->precedence < weakest) return left;
       ++at_;
-      PINTLE_ASSIGN_OR_RETURN(CelNode right, Binary(precedence + 1));
-      left = MakeNode(Kind::kCall, std::string(*found), {std::move(left), std::move(right)});
+      const Op op = found->symbol == "||" ? Op::kOr : found->symbol == "&&" ? Op::kAnd : Op::kCall;
+      // A chain of && or || is one node, however long it is.
+      if (op == Op::kCall || left.op != op)
+        left = Wrap(op, std::move(left),
+                    found->symbol == "in" ? "@in" : StrCat("_", found->symbol, "_"));
+      Adopt(left, Binary(found->precedence + 1));
     }
   }
 
-  NodeOr Sign() {
-    for (const char* sign : {"!", "-"}) {
-      if (!Take(sign)) continue;
-      if (++depth_ > kMaxCelDepth) return absl::InvalidArgumentError("nested too deeply");
-      PINTLE_ASSIGN_OR_RETURN(CelNode operand, Sign());
-      --depth_;
-      return MakeNode(Kind::kCall, sign, {std::move(operand)});
-    }
-    return Members();
+  Node Unary() {
+    const std::string_view symbol = Peek().text;
+    const uint32_t offset = Peek().offset;
+    bool is_odd = false;
+    while ((symbol == "!" || symbol == "-") && !AtNegativeNumber() && Take(symbol))
+      is_odd = !is_odd;
+    Node node = Member();
+    if (!is_odd) return node;
+    node = Wrap(Op::kCall, std::move(node), StrCat(symbol, "_"));
+    node.offset = offset;
+    return node;
   }
 
-  NodeOr Members() {
-    PINTLE_ASSIGN_OR_RETURN(CelNode node, Alone());
-    while (true) {
+  Node Member() {
+    Node node = Primary();
+    for (;;) {
       if (Take("[")) {
-        const char* const name = Take("?") ? "[?]" : "[]";
-        PINTLE_ASSIGN_OR_RETURN(CelNode index, Choice());
-        PINTLE_RETURN_IF_ERROR(Expect("]"));
-        node = MakeNode(Kind::kCall, name, {std::move(node), std::move(index)});
-      } else if (Is("{") && IsTypeName(node)) {
-        PINTLE_ASSIGN_OR_RETURN(node, MapLiteral(/*of_type=*/true));
+        node = Wrap(Op::kCall, std::move(node), "_[_]");
+        if (Take("?")) node.name = "_[?_]";
+        Adopt(node, Expression());
+        Expect("]");
       } else if (Take(".")) {
-        const bool may_be_absent = Take("?");
-        if (Now().kind != CelToken::Kind::kName) return Unexpected();
-        std::string name = tokens_[at_++].text;
-        if (may_be_absent) {
-          CelNode key = MakeNode(Kind::kLiteral);
-          key.value = Unescape(std::move(name));
-          node = MakeNode(Kind::kCall, "[?]", {std::move(node), std::move(key)});
-          continue;
-        }
-        if (!Is("(")) {
-          node = MakeNode(Kind::kField, Unescape(std::move(name)), {std::move(node)});
-          continue;
-        }
-        PINTLE_ASSIGN_OR_RETURN(node, Method(std::move(node), std::move(name)));
+        node = Selection(std::move(node));
+      } else if (Peek().text == "{" && !QualifiedName(node).empty()) {
+        node = MessageLiteral(QualifiedName(node));
       } else {
         return node;
       }
     }
   }
 
-  // "Object", "Object.spec.template", "JSONPatch": what policies make.
-  static bool IsTypeName(const CelNode& node) {
-    if (node.kind == Kind::kField) return IsTypeName(node.children[0]);
-    return node.kind == Kind::kVariable && (node.name == "Object" || node.name == "JSONPatch");
-  }
-
-  static CelNode IfPresent(CelNode node) {
-    return MakeNode(Kind::kIfPresent, {}, {std::move(node)});
-  }
-
-  NodeOr Method(CelNode object, std::string name) {
-    const bool is_fold = name == "all" || name == "exists" || name == "exists_one" ||
-                         name == "existsOne" || name == "map" || name == "filter" ||
-                         name == "optMap" || name == "optFlatMap";
-    PINTLE_ASSIGN_OR_RETURN(std::vector<CelNode> arguments, List("(", ")"));
-    // optional.of(x), sets.contains(a, b): the name of a library, not a value.
-    const bool in_library = object.kind == Kind::kVariable &&
-                            FindCelFunction(object.name + "." + name, arguments.size()) != nullptr;
-    if (in_library) return Call(object.name + "." + name, std::move(arguments));
-    if (!is_fold) {
-      arguments.insert(arguments.begin(), std::move(object));
-      return Call(std::move(name), std::move(arguments));
-    }
-    const size_t most = name == "map" ? 3 : 2;
-    if (arguments.size() < 2 || arguments.size() > most) return Unsupported(name);
-    if (arguments[0].kind != Kind::kVariable) return Unexpected();
-    CelNode node = MakeNode(Kind::kFold, name == "existsOne" ? "exists_one" : name, {});
-    node.variable = arguments[0].name;
-    arguments[0] = std::move(object);
-    node.children = std::move(arguments);
+  Node Selection(Node operand) {
+    Node node = Wrap(Op::kSelect, std::move(operand));
+    if (Take("?")) node.op = Op::kOptionalSelect;
+    node.name = FieldName();
+    if (node.op != Op::kSelect || Peek().text != "(") return node;
+    node.is_method = true;
+    Arguments(node);
+    ExpandMacro(node);
     return node;
   }
 
-  NodeOr Call(std::string name, std::vector<CelNode> arguments) {
-    if (name == "has") {
-      if (arguments.size() != 1 || arguments[0].kind != Kind::kField)
-        return absl::InvalidArgumentError("invalid argument to has() macro");
-      arguments[0].kind = Kind::kHas;
-      return std::move(arguments[0]);
-    }
-    if (FindCelFunction(name, arguments.size()) == nullptr) return Unsupported(name);
-    return MakeNode(Kind::kCall, std::move(name), std::move(arguments));
-  }
-
-  static absl::Status Unsupported(const std::string& what) {
-    return absl::UnimplementedError(what + " is not supported");
-  }
-
-  absl::StatusOr<std::vector<CelNode>> List(std::string_view open, std::string_view close) {
-    std::vector<CelNode> items;
-    PINTLE_RETURN_IF_ERROR(Expect(open));
-    while (!Take(close)) {
-      const bool may_be_absent = open == "[" && Take("?");
-      PINTLE_ASSIGN_OR_RETURN(CelNode item, Choice());
-      items.push_back(may_be_absent ? IfPresent(std::move(item)) : std::move(item));
-      if (!Is(close)) PINTLE_RETURN_IF_ERROR(Expect(","));
-    }
-    return items;
-  }
-
-  NodeOr FieldName() {
-    if (Now().kind != CelToken::Kind::kName) return Unexpected();
-    CelNode key = MakeNode(Kind::kLiteral);
-    key.value = Unescape(tokens_[at_++].text);
-    return key;
-  }
-
-  // {key: value, ?key: value}. Of a type, its keys are the names of fields.
-  NodeOr MapLiteral(bool of_type) {
-    CelNode node = MakeNode(Kind::kMap);
-    PINTLE_RETURN_IF_ERROR(Expect("{"));
-    while (!Take("}")) {
-      const bool may_be_absent = Take("?");
-      PINTLE_ASSIGN_OR_RETURN(CelNode key, of_type ? FieldName() : Choice());
-      PINTLE_RETURN_IF_ERROR(Expect(":"));
-      PINTLE_ASSIGN_OR_RETURN(CelNode value, Choice());
-      node.children.push_back(may_be_absent ? IfPresent(std::move(key)) : std::move(key));
-      node.children.push_back(std::move(value));
-      if (!Is("}")) PINTLE_RETURN_IF_ERROR(Expect(","));
-    }
-    return node;
-  }
-
-  NodeOr Alone() {
-    const CelToken& token = Now();
-    if (token.kind == CelToken::Kind::kValue) {
-      CelNode node = MakeNode(Kind::kLiteral);
-      node.value = token.value;
-      ++at_;
-      return node;
-    }
-    if (Is("[")) {
-      PINTLE_ASSIGN_OR_RETURN(std::vector<CelNode> items, List("[", "]"));
-      return MakeNode(Kind::kList, {}, std::move(items));
-    }
-    if (Is("{")) return MapLiteral(/*of_type=*/false);
+  Node Primary() {
+    const Token& token = Peek();
+    if (AtNegativeNumber() || token.sort == Token::Sort::kLiteral ||
+        token.sort == Token::Sort::kInteger)
+      return Literal();
+    if (Take("true") || Take("false"))
+      return {.offset = token.offset, .constant = Value::Bool(token.text == "true")};
+    if (Take("null")) return {.offset = token.offset, .constant = Value()};
+    if (Take("[")) return ListLiteral();
+    if (Take("{")) return MapLiteral();
     if (Take("(")) {
-      PINTLE_ASSIGN_OR_RETURN(CelNode node, Choice());
-      PINTLE_RETURN_IF_ERROR(Expect(")"));
-      return node;
+      Node inner = Expression();
+      Expect(")");
+      return inner;
     }
-    if (token.kind != CelToken::Kind::kName) return Unexpected();
-    std::string name = token.text;
+    Take(".");  // the root of all names, which is the only scope of names here
+    Node node{.op = Op::kIdentifier, .offset = token.offset, .name = FieldName()};
+    if (IsReservedWord(node.name)) Fail(token.offset, StrCat("reserved identifier: ", node.name));
+    if (Peek().text != "(") return node;
+    Arguments(node);
+    if (node.name != "has" || node.children.size() != 1) return node;
+    Node selection = std::move(node.children[0]);
+    if (selection.op != Op::kSelect) Fail(selection.offset, "invalid argument to has() macro");
+    selection.op = Op::kHas;
+    return selection;
+  }
+
+  Node Literal() {
+    Node node{.offset = Peek().offset};
+    const bool is_negative = Take("-");
+    const Token& token = tokens_[at_++];
+    node.constant = token.value;
+    if (token.sort == Token::Sort::kInteger) {
+      const uint64_t magnitude = token.value.unsigned_integer();
+      if (magnitude > uint64_t{std::numeric_limits<int64_t>::max()} + (is_negative ? 1 : 0))
+        Fail(node.offset, "invalid int literal");
+      node.constant = Value::Int(static_cast<int64_t>(is_negative ? 0 - magnitude : magnitude));
+    } else if (is_negative) {
+      node.constant = Value::Double(-token.value.real());
+    }
+    return node;
+  }
+
+  // Calls `item` for each part of a list that may end with a comma.
+  template <typename Item>
+  void Sequence(std::string_view closer, Item item) {
+    if (!Take(",")) {
+      while (!error_ && Peek().text != closer) {
+        item(Take("?"));
+        if (!Take(",")) break;
+      }
+    }
+    Expect(closer);
+  }
+
+  void AdoptEntry(Node& container, bool is_optional) {
+    Adopt(container, Expression());
+    container.children.back().is_optional = is_optional;
+  }
+
+  Node ListLiteral() {
+    Node list{.op = Op::kList, .offset = PreviousOffset()};
+    Sequence("]", [&](bool is_optional) { AdoptEntry(list, is_optional); });
+    return list;
+  }
+
+  Node MapLiteral() {
+    Node map{.op = Op::kMap, .offset = PreviousOffset()};
+    Sequence("}", [&](bool is_optional) {
+      Adopt(map, Expression());
+      Expect(":");
+      AdoptEntry(map, is_optional);
+    });
+    return map;
+  }
+
+  Node MessageLiteral(std::string type_name) {
+    Node message{.op = Op::kMessage, .offset = Peek().offset, .name = std::move(type_name)};
+    Expect("{");
+    Sequence("}", [&](bool is_optional) {
+      message.names.push_back(FieldName());
+      Expect(":");
+      AdoptEntry(message, is_optional);
+    });
+    return message;
+  }
+
+  void Arguments(Node& call) {
+    call.op = Op::kCall;
+    call.offset = Peek().offset;
+    Expect("(");
+    if (Take(")")) return;
+    do {
+      Adopt(call, Expression());
+    } while (Take(","));
+    Expect(")");
+  }
+
+  void ExpandMacro(Node& call) {
+    const auto* form = std::ranges::find_if(kMacroForms, [&](const MacroForm& each) {
+      return each.name == call.name &&
+             1 + each.variables + each.expressions == call.children.size();
+    });
+    if (form == std::end(kMacroForms)) return;
+    call.op = Op::kMacro;
+    call.macro = form->macro;
+    for (size_t i = 0; i < form->variables; ++i) {
+      const Node& variable = call.children[1];
+      if (variable.op != Op::kIdentifier) Fail(variable.offset, "argument must be a simple name");
+      if (i == 1 && variable.name == call.names[0])
+        Fail(variable.offset, StrCat("duplicate variable name: ", variable.name));
+      if (variable.name == "__result__")
+        Fail(variable.offset, "iteration variable overwrites accumulator variable");
+      call.names.push_back(variable.name);
+      call.children.erase(call.children.begin() + 1);
+    }
+  }
+
+  std::string FieldName() {
+    const Token& token = Peek();
+    if (token.sort != Token::Sort::kWord || token.text == "in" || token.text == "null" ||
+        token.text == "true" || token.text == "false") {
+      Unexpected();
+      return {};
+    }
     ++at_;
-    for (const auto& constant : {std::pair<std::string_view, nlohmann::json>("true", true),
-                                 std::pair<std::string_view, nlohmann::json>("false", false),
-                                 std::pair<std::string_view, nlohmann::json>("null", nullptr)}) {
-      if (name != constant.first) continue;
-      CelNode node = MakeNode(Kind::kLiteral);
-      node.value = constant.second;
-      return node;
-    }
-    if (!Is("(")) return MakeNode(Kind::kVariable, std::move(name));
-    PINTLE_ASSIGN_OR_RETURN(std::vector<CelNode> arguments, List("(", ")"));
-    return Call(std::move(name), std::move(arguments));
+    return std::string(token.text);
   }
 
-  std::vector<CelToken> tokens_;
+  // A node for the token that was just taken.
+  Node Wrap(Op op, Node first_child, std::string name = {}) {
+    Node node{.op = op, .offset = PreviousOffset(), .name = std::move(name)};
+    Adopt(node, std::move(first_child));
+    return node;
+  }
+
+  void Adopt(Node& parent, Node child) {
+    parent.depth = std::max(parent.depth, child.depth + 1);
+    if (parent.depth > kMaxExpressionDepth) Fail(child.offset, "max recursion depth exceeded");
+    parent.children.push_back(std::move(child));
+  }
+
+  const Token& Peek() const { return error_ ? tokens_.back() : tokens_[at_]; }
+  uint32_t PreviousOffset() const { return tokens_[at_ - 1].offset; }
+
+  bool AtNegativeNumber() const {
+    if (Peek().text != "-") return false;
+    const Token& next = tokens_[at_ + 1];
+    return next.sort == Token::Sort::kInteger || next.value.is(Kind::kDouble);
+  }
+
+  bool Take(std::string_view text) {
+    if (Peek().text != text) return false;
+    ++at_;
+    return true;
+  }
+
+  void Expect(std::string_view text) {
+    if (!Take(text)) Unexpected(StrCat(" expecting '", text, "'"));
+  }
+
+  void Unexpected(std::string_view hint = {}) {
+    const std::string_view text = Peek().sort == Token::Sort::kEnd ? "<EOF>" : Peek().text;
+    Fail(Peek().offset, StrCat("Syntax error: mismatched input '", text, "'", hint));
+  }
+
+  void Fail(uint32_t offset, std::string message) {
+    if (!error_) error_ = {offset, std::move(message)};
+  }
+
+  const std::span<const Token> tokens_;
   size_t at_ = 0;
-  int depth_ = 0;
+  uint32_t nesting_ = 0;
+  std::optional<CompileError> error_;
 };
-
-// False: a variable that nobody sets.
-bool KnowsVariables(const CelNode& node, std::vector<std::string>& known, std::string& unknown) {
-  if (node.kind == Kind::kVariable) {
-    if (std::find(known.begin(), known.end(), node.name) != known.end()) return true;
-    unknown = node.name;
-    return false;
-  }
-  for (size_t i = 0; i < node.children.size(); ++i) {
-    const bool in_fold = node.kind == Kind::kFold && i > 0;
-    if (in_fold) known.push_back(node.variable);
-    const bool knows = KnowsVariables(node.children[i], known, unknown);
-    if (in_fold) known.pop_back();
-    if (!knows) return false;
-  }
-  return true;
-}
-
-bool Uses(const CelNode& node, std::string_view variable) {
-  return (node.kind == Kind::kVariable && node.name == variable) ||
-         std::any_of(node.children.begin(), node.children.end(),
-                     [&](const CelNode& child) { return Uses(child, variable); });
-}
 
 }  // namespace
 
-absl::StatusOr<std::shared_ptr<const CelExpression>> CelExpression::Parse(
-    std::string_view text, std::vector<std::string> variables) {
-  if (text.size() > kMaxCelText) return absl::InvalidArgumentError("the expression is too long");
-  PINTLE_ASSIGN_OR_RETURN(std::vector<CelToken> tokens, SplitCel(text));
-  PINTLE_ASSIGN_OR_RETURN(CelNode root, CelParser(std::move(tokens)).Parse());
-  std::string unknown;
-  if (!KnowsVariables(root, variables, unknown))
-    return absl::UnimplementedError("undeclared reference to '" + unknown + "'");
-  std::shared_ptr<CelExpression> expression(new CelExpression());
-  expression->uses_old_self_ = Uses(root, "oldSelf");
-  expression->root_ = std::move(root);
-  return std::shared_ptr<const CelExpression>(std::move(expression));
+std::optional<CompileError> Parse(std::span<const Token> tokens, Node& root) {
+  return Parser(tokens).Run(root);
 }
 
-}  // namespace pintle::server::kube
+std::string QualifiedName(const Node& node) {
+  if (node.op == Op::kIdentifier) return node.name;
+  if (node.op != Op::kSelect) return {};
+  std::string name = QualifiedName(node.children[0]);
+  if (!name.empty()) StrAppend(&name, ".", node.name);
+  return name;
+}
+
+}  // namespace pintle::server::kube::cel

@@ -2,8 +2,4 @@ pintle_library(pintle_kube_custom
   SOURCES
     custom_rows.cc
     json_path.cc
-    merge_definition.cc
-    rule_validation.cc
-    value_validation.cc
-    values.cc
   DEPS pintle_kube_openapi pintle_kube_resources pintle_kube_text nlohmann_json::nlohmann_json absl::time PkgConfig::RE2)

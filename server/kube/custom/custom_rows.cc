@@ -3,16 +3,21 @@
 #include <re2/re2.h>
 
 #include <algorithm>
+#include <cmath>
+#include <functional>
+#include <limits>
 #include <memory>
 #include <tuple>
 #include <utility>
 
 #include "server/kube/custom/json_path.h"
-#include "server/kube/custom/merge_definition.h"
-#include "server/kube/custom/values.h"
+#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_write.h"
-#include "server/kube/resources/apiserver/structural_schema.h"
+#include "server/kube/resources/field_error.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/structural/custom_shape.h"
+#include "server/kube/resources/structural/object_validation.h"
+#include "server/kube/resources/structural/values.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -37,6 +42,11 @@ std::string ReversedGroup(std::string group) {
   }
 }
 
+bool HasDefaultStatus(const CustomShape& shape) {
+  const StructuralSchema* status = shape.schema().FindProperty("status");
+  return status != nullptr && status->default_value != nullptr;
+}
+
 std::string CellText(const Json& value) {
   return value.is_string() ? value.get<std::string>() : Dump(value);
 }
@@ -47,16 +57,15 @@ struct CustomColumn {
 };
 
 Json CustomCell(const CustomColumn& column, const Json& object, absl::Time now) {
-  const std::vector<const Json*> found = column.path.Find(object);
-  if (found.empty() || found.front()->is_null()) return nullptr;
-  const Json& first = *found.front();
+  const Json& first = column.path.First(object);
+  if (first.is_null()) return nullptr;
   if (column.type == "date") return TimeSince(first, now);
+  if (column.type == "integer" && first.is_number_float() && std::abs(first.get<double>()) < 0x1p63)
+    return static_cast<int64_t>(first.get<double>());
   if (column.type == "integer" || column.type == "number")
     return first.is_number() ? first : Json();
   if (column.type == "boolean") return first.is_boolean() ? first : Json();
-  std::string text;
-  for (const Json* each : found) text += (text.empty() ? "" : " ") + CellText(*each);
-  return text;
+  return CellText(first);
 }
 
 void AddColumns(const Json& version, Resource& row) {
@@ -98,7 +107,10 @@ void AddSubresources(const Json& version, Resource& row) {
     std::vector<const char*> fixed = AllClientMetadata();
     fixed.insert(fixed.end(), {"generateName", "deletionGracePeriodSeconds"});
     row.subresources.push_back(StatusSubresource(std::move(fixed)));
-    row.prepare_for_create = [](Json& object, absl::Time) { object.erase("status"); };
+    row.prepare_for_create = [shape = row.shape](Json& object, absl::Time) {
+      object.erase("status");
+      if (HasDefaultStatus(*shape)) DefaultCustomValue(shape->schema(), object);
+    };
   }
   const Json& scale = At(subresources, {"scale"});
   std::optional<JsonPath> wanted = JsonPath::Parse(StringAt(scale, {"specReplicasPath"}));
@@ -120,26 +132,87 @@ void AddSubresources(const Json& version, Resource& row) {
   };
 }
 
-void AddShape(const Json& definition, const Json& version, Resource& row) {
-  const Json& schema = At(version, {"schema", "openAPIV3Schema"});
-  auto shape = std::make_shared<CustomShape>();
-  shape->schema = ParseStructuralSchema(schema);
-  shape->merge = MakeMergeDefinition(schema);
-  shape->openapi = Dump(schema);
-  row.shape = shape;
-  row.set_defaults = [shape](Json& object) { DefaultCustomValue(*shape->schema, object); };
-  row.validate = [shape](const Json& object, const Json* old, FieldErrors& errors) {
-    const size_t before = errors.size();
-    ValidateCustomObject(*shape->schema, object, errors);
-    if (errors.size() == before) ValidateCustomRules(*shape->schema, object, old, errors);
+// Versions with the same schema share one shape.
+std::shared_ptr<const CustomDefinition> ReadDefinition(const Json& object, std::string key,
+                                                       int64_t revision) {
+  auto crd = std::make_shared<CustomDefinition>(
+      CustomDefinition{.key = std::move(key),
+                       .revision = revision,
+                       .identity = StrCat(StringAt(object, {"metadata", "uid"}), "/",
+                                          std::hash<Json>()(At(object, {"spec"})),
+                                          Dump(At(object, {"status", "acceptedNames"}))),
+                       .is_terminating = !At(object, {"metadata", "deletionTimestamp"}).is_null()});
+  const Json* previous_schema = nullptr;
+  std::shared_ptr<const CustomShape> shape;
+  for (const Json& version : At(object, {"spec", "versions"})) {
+    const Json& schema = At(version, {"schema", "openAPIV3Schema"});
+    if (previous_schema == nullptr || schema != *previous_schema)
+      shape = std::make_shared<const CustomShape>(schema);
+    previous_schema = &schema;
+    const std::string api_version =
+        StrCat(StringAt(object, {"spec", "group"}), "/", StringAt(version, {"name"}));
+    crd->shapes[api_version] = shape;
+    if (At(version, {"storage"}) == true) crd->storage_api_version = api_version;
+  }
+  return crd;
+}
+
+void ValidateReplicas(const Json& count, const Json& old_count, const std::string& path,
+                      FieldErrors& errors) {
+  if (count.is_null() || count == old_count) return;
+  if (!count.is_number_integer() || count < 0)
+    return AddInvalid(errors, path, count, "should be a non-negative integer");
+  if (count > std::numeric_limits<int32_t>::max())
+    AddInvalid(errors, path, count, "should be less than or equal to 2147483647");
+}
+
+bool SameOutsideStatus(const Json& object, const Json& old) {
+  const auto is_in = [](const Json& part, const Json& whole) {
+    return std::ranges::all_of(part.get_ref<const Json::object_t&>(), [&](const auto& member) {
+      const auto& [name, value] = member;
+      return name == "status" || name == "metadata" ||
+             (whole.contains(name) && whole[name] == value);
+    });
   };
-  // What was written under an earlier schema gets the defaults that have come since.
-  const bool changed = IntAt(definition, {"metadata", "generation"}, 1) > 1;
-  if (changed && shape->openapi.find("\"default\":") != std::string::npos)
-    row.from_stored = row.set_defaults;
-  const std::string unsupported = FindUnsupportedRule(schema);
-  if (!unsupported.empty())
-    row.unobeyed = "a rule in x-kubernetes-validations was not evaluated: " + unsupported;
+  return is_in(object, old) && is_in(old, object);
+}
+
+// After AddSubresources.
+void AddValidation(const Json& version, Resource& row) {
+  row.set_defaults = [shape = row.shape](Json& object) {
+    DefaultCustomValue(shape->schema(), object);
+  };
+  row.validate = [shape = row.shape, has_status = row.has_status, scale = row.scale,
+                  paths = At(version, {"subresources", "scale"})](
+                     const Json& object, const Json* old, FieldErrors& errors) {
+    const bool only_status = has_status && old != nullptr && SameOutsideStatus(object, *old);
+    ValidateCustomObject(*shape, object, old, only_status, errors);
+    if (scale.wanted == nullptr) return;
+    for (const auto& [count, name] : {std::pair(&scale.wanted, "specReplicasPath"),
+                                      std::pair(&scale.present, "statusReplicasPath")})
+      ValidateReplicas((*count)(object), old == nullptr ? Json() : (*count)(*old),
+                       StringAt(paths, {name}), errors);
+  };
+}
+
+// A conversion webhook runs between these and the store, and its results are pruned there.
+void AddStorage(const Json& definition, Resource& row) {
+  const std::shared_ptr<const CustomDefinition>& crd = row.crd;
+  const bool has_webhook = row.converter != nullptr;
+  const bool has_other_schema = crd->Find(crd->storage_api_version) != row.shape.get();
+  if (row.group_version() != crd->storage_api_version)
+    row.stored_api_version = crd->storage_api_version;
+  if (has_other_schema && !has_webhook)
+    row.to_stored = [crd](Json& object) { crd->PruneFor(crd->storage_api_version, object); };
+  // With the one schema that it always had, stored bytes are served as they are. But earlier
+  // releases stored no default status.
+  if (IntAt(definition, {"metadata", "generation"}, 1) == 1 && !has_other_schema && !has_webhook &&
+      !HasDefaultStatus(*row.shape))
+    return;
+  row.from_stored = [crd, has_webhook, own = row.group_version()](Json& object) {
+    crd->Refresh(object);
+    if (!has_webhook && StringAt(object, {"apiVersion"}) != own) crd->PruneFor(own, object);
+  };
 }
 
 void AddDeprecation(const Json& version, Resource& row) {
@@ -168,10 +241,7 @@ Resource MakeCustomRow(const Json& definition, const Json& version) {
   row.has_generation = true;
   row.columns = NameAndAgeColumns();
   row.row = NameAndAgeCells;
-  if (!At(definition, {"metadata", "deletionTimestamp"}).is_null()) {
-    row.ends = true;
-    std::erase(row.verbs, "create");
-  }
+  row.unconditional_update = false;
   return row;
 }
 
@@ -189,28 +259,24 @@ std::tuple<int, int, int> VersionRank(const std::string& version) {
 
 }  // namespace
 
-std::vector<Resource> MakeCustomRows(const Json& definition) {
-  const Json& versions = At(definition, {"spec", "versions"});
-  std::string stored;
-  for (const Json& version : versions) {
-    if (At(version, {"storage"}) == true) stored = StringAt(version, {"name"});
-  }
+std::vector<Resource> MakeCustomRows(const Json& definition, std::string key, int64_t revision) {
+  const std::shared_ptr<const CustomDefinition> crd =
+      ReadDefinition(definition, std::move(key), revision);
   std::shared_ptr<const Json> converter;
   if (StringAt(definition, {"spec", "conversion", "strategy"}) == "Webhook")
-    converter = std::make_shared<const Json>(
-        At(definition, {"spec", "conversion", "webhook", "clientConfig"}));
+    converter = std::make_shared<const Json>(At(definition, {"spec", "conversion", "webhook"}));
   std::vector<Resource> rows;
-  for (const Json& version : versions) {
-    const std::string name = StringAt(version, {"name"});
+  for (const Json& version : At(definition, {"spec", "versions"})) {
     if (At(version, {"served"}) != true) continue;
     Resource row = MakeCustomRow(definition, version);
+    row.crd = crd;
+    row.shape = crd->shapes.at(row.group_version());
     row.converter = converter;
-    for (const Json& each : versions) row.custom_versions.push_back(StringAt(each, {"name"}));
-    if (name != stored) row.stored_api_version = row.group + "/" + stored;
-    AddShape(definition, version, row);
+    AddStorage(definition, row);
     AddColumns(version, row);
     AddSelectableFields(version, row);
     AddSubresources(version, row);
+    AddValidation(version, row);
     AddDeprecation(version, row);
     rows.push_back(std::move(row));
   }

@@ -8,7 +8,8 @@
 
 namespace pintle::server::kube {
 
-// `definition`: as stored, its names accepted. Costs some milliseconds for the largest.
-std::vector<Resource> MakeCustomRows(const Json& definition);
+// `definition`: as stored under `key` at `revision`, its names accepted. Costs some milliseconds
+// for the largest.
+std::vector<Resource> MakeCustomRows(const Json& definition, std::string key, int64_t revision);
 
 }  // namespace pintle::server::kube

@@ -1,8 +1,10 @@
 #include "server/kube/custom/json_path.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
 
@@ -44,37 +46,43 @@ const Json& Member(const Json& value, const std::string& name) {
 
 }  // namespace
 
-// `@.type=="Ready"`, `*`, `0`, `'a.b'`.
+// `@.type=="Ready"`, `@.port>80`, `@.name`.
+std::optional<JsonPath::Step> JsonPath::ParseFilter(std::string_view inner) {
+  if (!inner.starts_with('@')) return std::nullopt;
+  Step step{.kind = Step::Kind::kFilter};
+  const size_t at = std::min(inner.find_first_of("=!<>"), inner.size());
+  const size_t end = std::min(inner.find_first_not_of("=!<>", at), inner.size());
+  for (const std::string_view part : Split(Trim(inner.substr(1, at - 1)), '.')) {
+    if (!part.empty()) step.filter_path.emplace_back(part);
+  }
+  step.comparison = inner.substr(at, end - at);
+  if (step.comparison.empty()) return step;
+  const std::string_view wanted = Trim(inner.substr(end));
+  const std::optional<std::string> text = Unquote(wanted);
+  step.wanted = text ? Json(*text) : ParseBoundedJson(wanted);
+  return step.wanted.is_discarded() ? std::nullopt : std::optional(step);
+}
+
+// `?(…)`, `*`, `0`, `1:3`, `'a.b'`. Of a union such as `0,1` only the first counts: callers use the
+// first match.
 std::optional<JsonPath::Step> JsonPath::ParseBrackets(std::string_view inner) {
-  Step step;
-  if (inner == "*") {
-    step.kind = Step::Kind::kAll;
+  if (inner.starts_with("?(") && inner.ends_with(')'))
+    return ParseFilter(Trim(inner.substr(2, inner.size() - 3)));
+  inner = Trim(inner.substr(0, inner.find(',')));
+  if (inner == "*") return Step{.kind = Step::Kind::kAll};
+  if (const std::optional<std::string> name = Unquote(inner))
+    return Step{.name = absl::StrReplaceAll(*name, {{"\\.", "."}})};
+  Step step{.kind = Step::Kind::kSlice};
+  const size_t colon = inner.find(':');
+  const std::string_view first = inner.substr(0, colon);
+  if (!first.empty() && !ParseInteger(first, step.begin)) return std::nullopt;
+  step.begin = std::min<int64_t>(step.begin, INT32_MAX);
+  if (colon == std::string_view::npos) {
+    if (step.begin != -1) step.end = step.begin + 1;
     return step;
   }
-  if (std::optional<std::string> name = Unquote(inner)) {
-    step.name = *std::move(name);
-    return step;
-  }
-  if (ParseInteger(inner, step.index)) {
-    step.kind = Step::Kind::kIndex;
-    return step;
-  }
-  if (!inner.starts_with("?(") || !inner.ends_with(')')) return std::nullopt;
-  inner = Trim(inner.substr(2, inner.size() - 3));
-  const size_t equals = inner.find("==");
-  const size_t at = equals != std::string_view::npos ? equals : inner.find("!=");
-  if (at == std::string_view::npos || !inner.starts_with("@.")) return std::nullopt;
-  step.kind = Step::Kind::kFilter;
-  step.equal = equals != std::string_view::npos;
-  for (std::string_view part : Split(Trim(inner.substr(2, at - 2)), '.'))
-    step.filter_path.emplace_back(part);
-  const std::string_view wanted = Trim(inner.substr(at + 2));
-  if (std::optional<std::string> text = Unquote(wanted)) {
-    step.wanted = *std::move(text);
-  } else {
-    step.wanted = ParseBoundedJson(wanted);
-    if (step.wanted.is_discarded()) return std::nullopt;
-  }
+  const std::string_view second = inner.substr(colon + 1, inner.find(':', colon + 1) - colon - 1);
+  if (!second.empty() && !ParseInteger(second, step.end.emplace())) return std::nullopt;
   return step;
 }
 
@@ -96,6 +104,10 @@ std::optional<JsonPath> JsonPath::Parse(std::string_view text) {
     }
     if (text[0] != '.') return std::nullopt;
     text.remove_prefix(1);
+    if (text.starts_with('.')) {
+      path.steps_.push_back({.kind = Step::Kind::kDescend});
+      continue;
+    }
     Step step;
     size_t i = 0;
     for (; i < text.size() && text[i] != '.' && text[i] != '['; ++i) {
@@ -110,29 +122,36 @@ std::optional<JsonPath> JsonPath::Parse(std::string_view text) {
   return path;
 }
 
+bool JsonPath::Step::Accepts(const Json& item) const {
+  const Json* value = &item;
+  for (const std::string& part : filter_path) value = &Member(*value, part);
+  if (value->is_discarded()) return false;
+  if (comparison.empty()) return true;
+  if (*value == wanted) return comparison == "==" || comparison == "<=" || comparison == ">=";
+  if (comparison == "!=") return true;
+  const bool is_ordered =
+      value->is_number() ? wanted.is_number() : value->is_string() && wanted.is_string();
+  return is_ordered && comparison[0] == (*value < wanted ? '<' : '>');
+}
+
 void JsonPath::Follow(const Step& step, const Json& value, std::vector<const Json*>& found) {
-  switch (step.kind) {
-    case Step::Kind::kField:
-      if (const Json& field = Member(value, step.name); !field.is_discarded())
-        found.push_back(&field);
-      return;
-    case Step::Kind::kIndex: {
-      const int64_t size = static_cast<int64_t>(value.size());
-      const int64_t index = step.index < 0 ? size + step.index : step.index;
-      if (value.is_array() && index >= 0 && index < size)
-        found.push_back(&value[static_cast<size_t>(index)]);
-      return;
+  if (!value.is_structured() || found.size() >= kMostFound) return;
+  if (step.kind == Step::Kind::kField) {
+    if (const Json& field = Member(value, step.name); !field.is_discarded())
+      found.push_back(&field);
+  } else if (step.kind == Step::Kind::kSlice) {
+    const auto size = static_cast<int64_t>(value.is_array() ? value.size() : 0);
+    const auto place = [size](int64_t index) { return index < 0 ? size + index : index; };
+    const int64_t end = std::min(size, place(step.end.value_or(size)));
+    for (int64_t i = place(step.begin); i >= 0 && i < end; ++i)
+      found.push_back(&value[static_cast<size_t>(i)]);
+  } else if (step.kind == Step::Kind::kDescend) {
+    found.push_back(&value);
+    for (const Json& part : value) Follow(step, part, found);
+  } else {
+    for (const Json& item : value) {
+      if (step.Accepts(item)) found.push_back(&item);
     }
-    case Step::Kind::kAll:
-    case Step::Kind::kFilter:
-      break;
-  }
-  if (!value.is_structured()) return;
-  for (const Json& item : value) {
-    const Json* compared = &item;
-    for (const std::string& part : step.filter_path) compared = &Member(*compared, part);
-    if (step.kind == Step::Kind::kAll || (*compared == step.wanted) == step.equal)
-      found.push_back(&item);
   }
 }
 

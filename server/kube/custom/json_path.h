@@ -1,6 +1,6 @@
 // JsonPath: the small language of printer columns, selectable fields and /scale: `.spec.replicas`,
 // `.status.conditions[?(@.type=="Ready")].status`, `.spec.ports[*].port`, `.metadata.labels.a\.b`,
-// `.data['a.b']`. Immutable; any thread. Source: kubectl's JSONPath, without ranges and unions.
+// `.data['a.b']`, `.items[1:]`, `..name`. Immutable; any thread. Source: kubectl's JSONPath.
 #pragma once
 
 #include <optional>
@@ -26,15 +26,19 @@ class JsonPath {
 
  private:
   struct Step {
-    enum class Kind { kField, kIndex, kAll, kFilter };
+    enum class Kind { kField, kSlice, kAll, kDescend, kFilter };
     Kind kind = Kind::kField;
     std::string name;                      // kField
-    int64_t index = 0;                     // kIndex; negative: from the end
+    int64_t begin = 0;                     // kSlice; negative: from the end
+    std::optional<int64_t> end;            // kSlice; none: to the end
     std::vector<std::string> filter_path;  // kFilter: the field that is compared
-    bool equal = true;                     // kFilter: ==, or !=
+    std::string comparison;                // kFilter: "==", "<", …; empty: the field exists
     Json wanted;                           // kFilter
+
+    bool Accepts(const Json& item) const;
   };
 
+  static std::optional<Step> ParseFilter(std::string_view inner);
   static std::optional<Step> ParseBrackets(std::string_view inner);
   static void Follow(const Step& step, const Json& value, std::vector<const Json*>& found);
 

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "server/kube/meta/random.h"
+#include "server/kube/resources/apiserver/webhook_client.h"
+#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -42,18 +44,20 @@ void CallConversionWebhooks(const CallPtr& call, Conversions& conversions,
   round->unanswered = round->batches.size();
   round->next = std::move(next);
   for (const Conversions::Batch& batch : round->batches) {
-    const std::string uid = RandomUid();
-    const Json review = {
-        {"kind", "ConversionReview"},
-        {"apiVersion", "apiextensions.k8s.io/v1"},
-        {"request",
-         {{"uid", uid}, {"desiredAPIVersion", batch.api_version}, {"objects", batch.objects}}}};
+    const std::string version =
+        PreferredReviewVersion(At(*batch.webhook, {"conversionReviewVersions"}));
+    const Json question = {{"apiVersion", "apiextensions.k8s.io/" + version},
+                           {"request", {{"uid", RandomUid()}}}};
+    Json review = question;
+    review["kind"] = "ConversionReview";
+    review["request"]["desiredAPIVersion"] = batch.api_version;
+    review["request"]["objects"] = batch.objects;
     call->face.callees.Ask(
-        Callee::Of(*batch.client), kConversionTimeout, review, *call->face.member.view(),
-        call->reply.exchange->executor(),
-        [&conversions, round, &batch, uid](const absl::StatusOr<Json>& response) {
+        Callee::Of(At(*batch.webhook, {"clientConfig"})), kConversionTimeout, review,
+        *call->face.member.view(), call->reply.exchange->executor(),
+        [&conversions, round, &batch, question](const absl::StatusOr<Json>& response) {
           Result<Done> added = response.ok()
-                                   ? conversions.AddResponse(batch, uid, *response)
+                                   ? conversions.AddResponse(batch, question, *response)
                                    : ConversionFailed(batch.objects.front(),
                                                       std::string(response.status().message()));
           if (!added.ok()) {

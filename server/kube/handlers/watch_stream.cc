@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/meta/text.h"
+#include "server/kube/resources/structural/custom_shape.h"
 #include "server/kube/response/event_frame.h"
 #include "server/kube/response/list_body.h"
 #include "server/kube/response/object_text.h"
@@ -19,7 +20,7 @@ namespace {
 std::string NameOfForm(const Resource& resource, const ResponseForm& form) {
   return StrCat(resource.group_version(), "/", resource.kind, "/", static_cast<int>(form.encoding),
                 static_cast<int>(form.transform), static_cast<int>(form.include_object),
-                form.meta_version, "/");
+                form.meta_version, "/", resource.crd == nullptr ? 0 : resource.crd->revision);
 }
 
 // Of what a WebSocket's client offers: the one that upstream speaks, or else any but its token. A
@@ -93,6 +94,7 @@ void WatchStream::Start(ViewPtr view) {
   exchange.OnClose([self = shared_from_this()] {
     self->finished_ = true;
     self->subscription_.reset();
+    self->definition_changes_.reset();
     self->end_timer_.reset();
     self->bookmark_timer_.reset();
     self->leader_timer_.reset();
@@ -102,6 +104,10 @@ void WatchStream::Start(ViewPtr view) {
     if (auto self = weak.lock()) self->Pump();
   });
   StartTimers();
+  if (const auto& crd = call_->resource().crd)
+    definition_changes_ = SubscribeTo({
+        .range = {crd->key, ""},
+    });
   Begin(std::move(view));
 }
 
@@ -173,9 +179,34 @@ void WatchStream::Subscribe(int64_t from_revision) {
   options.start_revision = from_revision;
   options.prev_kv = true;  // a DELETED carries the last state; selectors need what was before
   last_revision_ = from_revision - 1;
+  subscription_ = SubscribeTo(std::move(options));
+}
+
+// The client then starts a new watch, which is served by the new schema.
+void WatchStream::CheckDefinition() {
+  if (definition_changes_ == nullptr || outdated_) return;
+  int64_t changed_at = 0;
+  for (watch::Batch batch{.more = true}; batch.more;) {
+    batch = definition_changes_->Next(kBatchBytes);
+    if (!batch.events.empty()) changed_at = batch.events.back().event->revision.main;
+    if (batch.compacted || !batch.error.ok()) break;
+  }
+  definition_revision_ = std::max(definition_revision_, changed_at);
+  // Events are published before the store shows them, and the registry follows the store.
+  const bool is_readable = call_->face.member.view()->revision() >= definition_revision_;
+  if (!is_readable) return PostPump();
+  if (std::exchange(checked_revision_, definition_revision_) == definition_revision_) return;
+  const Resource& own = call_->resource();
+  const RegistryPtr registry = call_->face.kinds.registry();
+  const Resource* current = registry->Find(own.group, own.version, own.plural);
+  outdated_ =
+      current == nullptr || current->crd == nullptr || current->crd->identity != own.crd->identity;
+}
+
+std::unique_ptr<watch::Subscription> WatchStream::SubscribeTo(watch::SubscribeOptions options) {
   int64_t revision = 0;
   net::Executor& executor = call_->reply.exchange->executor();
-  subscription_ = call_->face.member.hub().Subscribe(
+  return call_->face.member.hub().Subscribe(
       std::move(options),
       [weak = weak_from_this(), &executor] {
         executor.Post([weak] {
@@ -197,6 +228,7 @@ void WatchStream::PostPump() {
 
 void WatchStream::Pump() {
   if (finished_ || converting_ || full()) return;  // when full, OnDrain calls again
+  CheckDefinition();
   if (initial_revision_ == 0 || PumpInitial()) PumpEvents();
   Flush();
 }
@@ -308,6 +340,7 @@ void WatchStream::SendBatch(const watch::Batch& batch) {
   if (batch.compacted) return SendExpired(batch.compact_revision);
   if (!batch.error.ok()) return SendError(FromMember(batch.error, false));
   if (batch.more) return PostPump();
+  if (outdated_) return Finish();
   if (!batch.events.empty()) Rest();
 }
 
@@ -419,7 +452,9 @@ bool WatchStream::Matches(const kv::KeyValueView& pair) const {
 bool WatchStream::Matches(SharedEvent& shared, std::string_view state,
                           const kv::KeyValueView& pair) const {
   if (options_.selection.empty()) return true;
-  const std::string name = StrCat(call_->resource().group_version(), "/", state);
+  const Resource& resource = call_->resource();
+  const std::string name = StrCat(resource.group_version(), "/", state,
+                                  resource.crd == nullptr ? 0 : resource.crd->revision);
   const std::shared_ptr<const Json> object = shared.objects.Get(name, [&] {
     Result<Json> decoded = DecodeStored(call_->resource(), pair);
     return decoded.ok() ? *std::move(decoded) : Json();

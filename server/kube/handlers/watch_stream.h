@@ -41,6 +41,8 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void RestartBookmarks();
   void WatchLeader(bool had_leader);
   void Subscribe(int64_t from_revision);
+  std::unique_ptr<watch::Subscription> SubscribeTo(watch::SubscribeOptions options);
+  void CheckDefinition();
   void PostPump();
   void Pump();                                 // as much as the exchange takes
   bool PumpInitial();                          // true when the initial state is out
@@ -78,6 +80,9 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   std::unique_ptr<ObjectMessages> initial_messages_;  // null: it is told in JSON
   int64_t initial_slice_ = kFirstSlice;
   std::unique_ptr<watch::Subscription> subscription_;
+  std::unique_ptr<watch::Subscription> definition_changes_;  // of a custom resource
+  int64_t definition_revision_ = 0, checked_revision_ = -1;
+  bool outdated_ = false;  // its CRD has changed or gone: it ends after the events so far
   std::unique_ptr<net::Executor::Timer> end_timer_, bookmark_timer_, leader_timer_;
   std::unique_ptr<net::Executor::Timer> rest_timer_;  // while it rests
   bool woken_ = false;                                // meanwhile

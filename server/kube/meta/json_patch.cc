@@ -63,7 +63,12 @@ class JsonPatcher {
     if (value == operation.end()) return false;
     if (op == "add") return Add(*path, *value);
     Json* const target = Find(*path, path->size());
-    if (target == nullptr) return false;
+    // As upstream: an absent member of an object counts as null.
+    if (target == nullptr) {
+      const Json* const parent = Find(*path, path->size() - 1);
+      if (parent == nullptr || !parent->is_object()) return false;
+      return op == "replace" ? Add(*path, *value) : op == "test" && value->is_null();
+    }
     if (op != "replace") return op == "test" && *target == *value;
     *target = *value;
     return true;

@@ -19,10 +19,11 @@ constexpr size_t kMaxGeneratedBase = 58;  // with the suffix, a label's 63
 // Everything but metadata and status: what a generation counts changes of.
 bool DesiredStateChanged(const Resource& resource, const Json& object, const Json& old) {
   const auto changed = [&](const std::string& name) {
-    if (name == "metadata" || name == "status" || name == "kind" || name == "apiVersion")
-      return false;
+    if (name == "metadata" || name == "kind" || name == "apiVersion") return false;
+    if (name == "status" && (resource.has_status || resource.shape == nullptr)) return false;
     // In a custom object every value counts, empty ones too.
-    if (resource.shape != nullptr) return At(object, {name}) != At(old, {name});
+    if (resource.shape != nullptr)
+      return object.contains(name) != old.contains(name) || At(object, {name}) != At(old, {name});
     return !TypedFieldEqual(resource.definition, name, object, old);
   };
   for (const auto& [name, value] : object.items()) {
@@ -135,9 +136,10 @@ int64_t GracePeriod(const Json& object) {
 }
 
 bool NothingHoldsIt(const Json& object) {
-  // spec.finalizers exists in Namespace alone.
-  return At(object, {"metadata", "finalizers"}).empty() &&
-         At(object, {"spec", "finalizers"}).empty() && GracePeriod(object) == 0;
+  const bool is_namespace =
+      At(object, {"kind"}) == "Namespace" && At(object, {"apiVersion"}) == "v1";
+  if (is_namespace && !At(object, {"spec", "finalizers"}).empty()) return false;
+  return At(object, {"metadata", "finalizers"}).empty() && GracePeriod(object) == 0;
 }
 
 void MarkDeleted(Json& object, absl::Time when, int64_t grace_seconds) {

@@ -3,6 +3,33 @@
 #include "server/kube/meta/text.h"
 
 namespace pintle::server::kube {
+namespace {
+
+void RemoveNullMembers(Json& value) {
+  for (auto it = value.begin(); value.is_structured() && it != value.end();) {
+    RemoveNullMembers(*it);
+    it = value.is_object() && it->is_null() ? value.erase(it) : std::next(it);
+  }
+}
+
+// RFC 7386, except that upstream's library also removes the null members of objects in lists.
+void MergePatch(Json& value, const Json& patch) {
+  if (!value.is_object() || !patch.is_object()) {
+    const bool was_object = value.is_object();
+    value = patch;
+    if (!was_object) RemoveNullMembers(value);
+    return;
+  }
+  for (const auto& [name, member] : patch.items()) {
+    if (member.is_null()) {
+      value.erase(name);
+    } else {
+      MergePatch(value[name], member);
+    }
+  }
+}
+
+}  // namespace
 
 StatusError PatchTooLarge(std::string_view why) {
   StatusError error;
@@ -26,7 +53,7 @@ Result<Json> ApplyPatch(PatchType type, Json document, const Json& patch,
   if (type == PatchType::kJson) return ApplyJsonPatch(std::move(document), patch);
   if (!patch.is_object()) return BadRequest("Invalid JSON Patch");
   if (type == PatchType::kMerge) {
-    document.merge_patch(patch);
+    MergePatch(document, patch);
     return document;
   }
   return StrategicMerge(std::move(document), patch, definition);

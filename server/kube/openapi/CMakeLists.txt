@@ -25,13 +25,12 @@ pintle_library(pintle_kube_json
   SOURCES json_limits.cc json_write.cc
   DEPS nlohmann_json::nlohmann_json)
 pintle_library(pintle_kube_schema
-  SOURCES message_table.cc schema.cc schema_parser.cc ${CMAKE_CURRENT_BINARY_DIR}/definition_texts.cc
-  DEPS pintle_base nlohmann_json::nlohmann_json absl::status absl::statusor)
+  SOURCES decode.cc message_table.cc scalars.cc schema.cc schema_parser.cc ${CMAKE_CURRENT_BINARY_DIR}/definition_texts.cc
+  DEPS pintle_base pintle_kube_json pintle_kube_scalars nlohmann_json::nlohmann_json absl::status absl::statusor absl::time)
 
 pintle_library(pintle_kube_openapi
   SOURCES
     custom_schema_json.cc
-    decode.cc
     document.cc
     json_scan.cc
     json_text.cc
@@ -39,7 +38,6 @@ pintle_library(pintle_kube_openapi
     protobuf_decode.cc
     protobuf_document.cc
     protobuf_encode.cc
-    scalars.cc
     schema_json.cc
     transcoder.cc
     wire_text.cc

@@ -3,26 +3,35 @@
 
 #include "base/bounded_json.h"
 #include "server/kube/openapi/schema_json.h"
-#include "server/kube/resources/apiserver/structural_schema.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {
 namespace {
+
+bool KeepsUnknownFields(const Json& schema) {
+  return At(schema, {"x-kubernetes-preserve-unknown-fields"}) == true;
+}
 
 // Swagger 2.0 has no word for what newer schemas say, and old kubectls refuse what they would then
 // take for unknown fields: such parts are left open.
 void LimitToSwagger2(Json& schema) {
   if (!schema.is_object()) return;
-  for (const char* name : {"allOf", "anyOf", "oneOf", "not", "x-kubernetes-validations"})
-    schema.erase(name);
-  const bool is_open = schema.value("x-kubernetes-preserve-unknown-fields", false) ||
-                       schema.value("x-kubernetes-int-or-string", false) ||
-                       schema.value("nullable", false);
-  if (is_open) {
-    for (const char* name : {"type", "properties", "items", "additionalProperties", "nullable"})
-      schema.erase(name);
-    return;
+  for (const char* name : {"allOf", "anyOf", "oneOf", "not"}) schema.erase(name);
+  const auto is_nullable = [](const Json& part) { return At(part, {"nullable"}) == true; };
+  if (is_nullable(schema) || KeepsUnknownFields(schema)) {
+    if (is_nullable(schema) || At(schema, {"type"}) == "object") schema.erase("type");
+    for (const char* name : {"properties", "items", "nullable"}) schema.erase(name);
   }
-  schema.erase("nullable");
+  if (At(schema, {"type"}) == "array" && !schema.contains("items")) schema.erase("type");
+  if (const auto required = schema.find("required");
+      required != schema.end() && required->is_array()) {
+    std::erase_if(required->get_ref<Json::array_t&>(), [&](const Json& name) {
+      return is_nullable(At(schema, {"properties", StringAt(name, {})})) ||
+             is_nullable(At(schema, {"additionalProperties"}));
+    });
+    if (required->empty()) schema.erase(required);
+  }
   if (const auto properties = schema.find("properties"); properties != schema.end()) {
     for (Json& property : *properties) LimitToSwagger2(property);
   }
@@ -42,13 +51,32 @@ void AddTypeFields(Json& schema, std::string_view metadata, Dialect dialect) {
   properties["metadata"] = SchemaReference(metadata, dialect);
 }
 
+void DescribeEmbeddedResources(Json& schema, Dialect dialect) {
+  if (!schema.is_object()) return;
+  if (const auto properties = schema.find("properties"); properties != schema.end()) {
+    for (Json& property : *properties) DescribeEmbeddedResources(property, dialect);
+  }
+  for (const char* name : {"items", "additionalProperties"}) {
+    if (const auto part = schema.find(name); part != schema.end())
+      DescribeEmbeddedResources(*part, dialect);
+  }
+  const bool is_left_open = dialect == Dialect::kSwagger2 && KeepsUnknownFields(schema);
+  if (At(schema, {"x-kubernetes-embedded-resource"}) == true && !is_left_open)
+    AddTypeFields(schema, kObjectMeta, dialect);
+}
+
 }  // namespace
 
 void AddCustomSchemas(const Resource& resource, Dialect dialect, Json& schemas) {
-  Json object = base::ParseJson(resource.shape->openapi);
+  Json object = base::ParseJson(resource.shape->open_api());
   if (!object.is_object()) object = {{"type", "object"}};
-  if (dialect == Dialect::kSwagger2) LimitToSwagger2(object);
-  AddTypeFields(object, kObjectMeta, dialect);
+  if (dialect == Dialect::kSwagger2 && KeepsUnknownFields(object)) {
+    object = {{"type", "object"}};  // with any properties, clients would reject all others
+  } else {
+    if (dialect == Dialect::kSwagger2) LimitToSwagger2(object);
+    DescribeEmbeddedResources(object, dialect);
+    AddTypeFields(object, kObjectMeta, dialect);
+  }
   const auto kind = [&](const std::string& name) {
     return Json::array(
         {{{"group", resource.group}, {"version", resource.version}, {"kind", name}}});

@@ -280,9 +280,11 @@ absl::Status Decoder::Scalar(const Definition& owner, const Field& field, Json& 
 }  // namespace
 
 bool CountsAsAbsent(const Field& field, const Json& value) {
-  const bool can_be = field.shape == FieldShape::kSingle && !field.keeps_zero &&
-                      field.number.depth() > 0 && field.kind != FieldKind::kObject &&
-                      field.kind != FieldKind::kRaw;
+  // An empty managedFields clears the list.
+  if (field.shape != FieldShape::kSingle)
+    return value.empty() && !field.required && field.name != "managedFields";
+  const bool can_be = !field.keeps_zero && field.number.depth() > 0 &&
+                      field.kind != FieldKind::kObject && field.kind != FieldKind::kRaw;
   if (!can_be) return false;
   if (value.is_string()) return value.get_ref<const std::string&>().empty();
   return value == 0 || value == false;

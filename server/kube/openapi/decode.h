@@ -2,10 +2,10 @@
 //
 // Purpose: the strictness of a typed API server without its types. Unknown fields are cut out and
 // reported, wrong types are refused in Kubernetes' words, values with several spellings get the
-// canonical one (quantities, times). Null means absent and is cut out, and so is a
-// zero ("", 0, false) where a Go type could not tell the two apart: defaults apply to either. Raw
-// parts (managedFields, ControllerRevision.data) are kept as they came. Threads: any; works in
-// place; recursion is bounded by the depth limit.
+// canonical one (quantities, times). Null means absent and is cut out, and so is an
+// empty list or map, or a zero ("", 0, false), where a Go type could not tell the two apart:
+// defaults apply to either. Raw parts (managedFields, ControllerRevision.data) are kept as they
+// came. Threads: any; works in place; recursion is bounded by the depth limit.
 #pragma once
 
 #include <nlohmann/json.hpp>

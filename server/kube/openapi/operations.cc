@@ -135,9 +135,12 @@ void Writer::AddPathParameters(Json& path, bool with_name) const {
 
 void Writer::WriteBody(Json& operation, const Shape& shape) const {
   const bool patch = std::string_view(shape.method) == "patch";
-  static const std::vector<std::string>& patch_types = *new std::vector<std::string>{
-      "application/json-patch+json", "application/merge-patch+json",
-      "application/strategic-merge-patch+json", "application/apply-patch+yaml"};
+  std::vector<std::string> patch_types = {"application/json-patch+json",
+                                          "application/merge-patch+json",
+                                          "application/apply-patch+yaml"};
+  // kubectl apply chooses its kind of patch by this list.
+  if (resource_.crd == nullptr)
+    patch_types.insert(patch_types.begin() + 2, "application/strategic-merge-patch+json");
   if (dialect_ == Dialect::kSwagger2) {
     operation["consumes"] = patch ? Json(patch_types) : Json::array({"*/*"});
     if (shape.body.empty()) return;

@@ -71,6 +71,9 @@ struct Field {
   FieldNumber number;
   bool keeps_zero = false;  // in protobuf: a zero that is there was meant
   std::string description;
+  // Of a custom resource: every value is kept as it is, null and empty ones too.
+  bool is_custom = false;
+  std::shared_ptr<const Field> element{};  // of its list or map, which may be one again
 
   bool merges() const { return patch_strategy.starts_with("merge"); }
   bool retains_keys() const { return patch_strategy.ends_with("retainKeys"); }
@@ -85,8 +88,8 @@ struct Definition {
   // In JSON just one of the fields stands for the whole, without its name, which says what it is:
   // "object", "array" or "boolean".
   bool either = false;
-  // Names only what is out of the ordinary (custom/merge_definition.h); other fields are as they
-  // would be without a definition.
+  // Of a custom resource: it may have further fields, which are as they would be without a
+  // definition.
   bool partial = false;
   std::string description;
   std::vector<Field> fields;              // sorted by name: SortFields

@@ -32,6 +32,7 @@ class Claims {
       }
       const ValueType member = type.Member(name);
       const Field* const field = member.element ? nullptr : member.field;
+      if (there && IsImpliedZero(value, field)) continue;
       const bool always = field != nullptr && IsAlwaysThere(*field);
       const bool present = IsPresent(value, field);
       // Metadata is nobody's, whatever is in it.
@@ -45,6 +46,13 @@ class Claims {
   void Value(std::string_view element, const Json& value, const ValueType& type, bool there,
              const FieldSet* untracked = nullptr) {
     if (there && value.empty()) return;
+    if (!there && type.StructureOf(value) == Structure::kMembers) {
+      if (const std::vector<const Field*> implied = ImpliedMembers(value, type); !implied.empty()) {
+        Json whole = value;
+        for (const Field* field : implied) whole[field->name] = nullptr;
+        return Value(element, whole, type, there, untracked);
+      }
+    }
     const size_t begin = out_.size();
     if (out_.back() != '{') out_ += ',';
     AppendJsonString(element, out_);
@@ -76,7 +84,7 @@ class Claims {
     return !there;
   }
 
-  // False when an item cannot be told from the others. Of items with the same key the first counts.
+  // False when an item has no key. Items that share one are owned without their members.
   bool Items(const Json& list, const ValueType& type) {
     const std::optional<std::vector<std::string>> elements = ItemElements(type, list);
     if (!elements) return false;
@@ -85,10 +93,11 @@ class Claims {
     for (size_t i = 0; i < list.size(); ++i) items.emplace_back((*elements)[i], &list[i]);
     std::stable_sort(items.begin(), items.end(),
                      [](const auto& a, const auto& b) { return a.first < b.first; });
-    const auto end = std::unique(items.begin(), items.end(),
-                                 [](const auto& a, const auto& b) { return a.first == b.first; });
-    for (auto item = items.begin(); item != end; ++item)
-      Value(item->first, *item->second, type.Item(), false);
+    for (size_t i = 0; i < items.size(); ++i) {
+      if (i > 0 && items[i - 1].first == items[i].first) continue;
+      const bool repeats = i + 1 < items.size() && items[i + 1].first == items[i].first;
+      Value(items[i].first, repeats ? kNothing : *items[i].second, type.Item(), false);
+    }
     return true;
   }
 

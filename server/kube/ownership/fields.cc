@@ -1,6 +1,7 @@
 #include "server/kube/ownership/fields.h"
 
-#include <unordered_map>
+#include <algorithm>
+#include <map>
 #include <utility>
 
 namespace pintle::server::kube::ownership {
@@ -57,7 +58,9 @@ Json ClaimsOf(const Json& value, const ValueType& type) {
 struct Versions {
   const Json* before = nullptr;
   const Json* after = nullptr;
-  const Json& any() const { return after != nullptr ? *after : *before; }
+  const Json& any() const {
+    return before == nullptr || (after != nullptr && !after->is_null()) ? *after : *before;
+  }
 };
 
 class Comparison {
@@ -73,9 +76,13 @@ class Comparison {
     const bool both = value.before != nullptr && value.after != nullptr;
     const bool empty = (value.before == nullptr || value.before->empty()) &&
                        (value.after == nullptr || value.after->empty());
-    // Null, [] and {} of something that is there are one and the same.
-    if (both && empty) return Nodes();
-    if (empty || structure == Structure::kLeaf ||
+    // In a built-in object null, [] and {} of something that is there are one and the same.
+    if (both && empty && type.field != nullptr && !type.field->is_custom) return Nodes();
+    if (both && !empty && value.before->is_object() != value.after->is_object())
+      return ChangeOfType(value, type);
+    const bool has_implied = !both && structure == Structure::kMembers && !applied_ &&
+                             !ImpliedMembers(value.any(), type).empty();
+    if ((empty && !has_implied) || structure == Structure::kLeaf ||
         (both && value.before->type() != value.after->type() && !value.before->is_null() &&
          !value.after->is_null()))
       return Leaf(value);
@@ -98,6 +105,17 @@ class Comparison {
     } else if (value.before == nullptr || *value.before != *value.after) {
       nodes.set = Json::object();
     }
+    return nodes;
+  }
+
+  // From an object to something else, or back: its members come or go too.
+  Nodes ChangeOfType(const Versions& value, const ValueType& type) {
+    const bool was_object = value.before->is_object();
+    const Json& object = was_object ? *value.before : *value.after;
+    if (object.empty() || type.StructureOf(object) != Structure::kMembers) return Leaf(value);
+    Nodes nodes;
+    Members(value, type, nodes);
+    if (!(was_object ? value.after : value.before)->is_null()) MarkNode(nodes.set);
     return nodes;
   }
 
@@ -129,23 +147,44 @@ class Comparison {
       const ValueType member = type.Member(name);
       const Field* field = member.element ? nullptr : member.field;
       if (before != nullptr && after != nullptr && *before == *after) return;
+      if (before == nullptr && value.before != nullptr && after != nullptr &&
+          IsImpliedZero(*after, field))
+        return;
       before = Present(before, field);
       if (!applied_) after = Present(after, field);
       if (before == nullptr) before = Missing(value.before, field);
       if (after == nullptr) after = Missing(value.after, field);
       if (before != nullptr || after != nullptr) Child({before, after}, member, "f:" + name, nodes);
     };
-    if (value.after != nullptr) {
+    if (value.after != nullptr && value.after->is_object()) {
       for (const auto& [name, after] : value.after->items())
         visit(name, FindMember(value.before, name), &after);
     }
-    if (value.before == nullptr) return;
+    // With an object, the members that are always there come or go too.
+    if (value.after == nullptr || (value.before == nullptr && !applied_)) {
+      for (const Field* field : ImpliedMembers(value.any(), type))
+        visit(field->name, nullptr, nullptr);
+    }
+    if (value.before == nullptr || !value.before->is_object()) return;
     for (const auto& [name, before] : value.before->items()) {
       if (FindMember(value.after, name) == nullptr) visit(name, &before, nullptr);
     }
   }
 
-  // False when an item cannot be told from the others. Of items with the same key the first counts.
+  // Items that share a key are owned as one, without their members.
+  void Duplicates(const std::vector<const Json*>& before, const std::vector<const Json*>& after,
+                  const ValueType& type, const std::string& element, Nodes& nodes) {
+    const auto equal = [](const Json* a, const Json* b) { return *a == *b; };
+    if (std::ranges::equal(before, after, equal)) return;
+    Nodes below;
+    if (before.size() == 1) below = Compare({before[0], nullptr}, type);
+    if (after.size() == 1) below = Compare({nullptr, after[0]}, type);
+    (after.size() > 1 ? below.set : below.removed) = Json::object();
+    Attach(nodes.set, element, std::move(below.set));
+    Attach(nodes.removed, element, std::move(below.removed));
+  }
+
+  // False when an item has no key.
   bool Items(const Versions& value, const ValueType& type, Nodes& nodes) {
     static const Json kNone = Json::array();
     const Json& before = value.before == nullptr ? kNone : *value.before;
@@ -153,19 +192,17 @@ class Comparison {
     const auto old_elements = ItemElements(type, before);
     const auto new_elements = ItemElements(type, after);
     if (!old_elements || !new_elements) return false;
-    std::unordered_map<std::string_view, Versions> items;
+    std::map<std::string, std::pair<std::vector<const Json*>, std::vector<const Json*>>> items;
     for (size_t i = 0; i < before.size(); ++i)
-      items.try_emplace((*old_elements)[i], Versions{&before[i], nullptr});
-    for (size_t i = 0; i < after.size(); ++i) {
-      Versions& item = items[(*new_elements)[i]];
-      if (item.after == nullptr) item.after = &after[i];
-    }
-    for (const auto* elements : {&*old_elements, &*new_elements}) {
-      for (const std::string& element : *elements) {
-        const auto item = items.find(element);
-        if (item == items.end()) continue;
-        Child(item->second, type.Item(), element, nodes);
-        items.erase(item);
+      items[(*old_elements)[i]].first.push_back(&before[i]);
+    for (size_t i = 0; i < after.size(); ++i) items[(*new_elements)[i]].second.push_back(&after[i]);
+    for (const auto& [element, item] : items) {
+      const auto& [was, is] = item;
+      if (was.size() > 1 || is.size() > 1) {
+        Duplicates(was, is, type.Item(), element, nodes);
+      } else {
+        Child({was.empty() ? nullptr : was[0], is.empty() ? nullptr : is[0]}, type.Item(), element,
+              nodes);
       }
     }
     return true;
@@ -196,8 +233,8 @@ const FieldSet& UntrackedFields() {
 }
 
 bool IsPresent(const Json& value, const Field* field) {
+  if (field == nullptr || field->is_custom) return true;
   if (value.is_null()) return false;
-  if (field == nullptr) return true;
   if (field->shape != FieldShape::kSingle) return !value.empty();
   if (field->keeps_zero) return true;
   if (value.is_string()) return !value.get_ref<const std::string&>().empty();
@@ -207,6 +244,23 @@ bool IsPresent(const Json& value, const Field* field) {
 
 bool IsAlwaysThere(const Field& field) {
   return field.default_value.is_object() || (field.shape != FieldShape::kSingle && field.required);
+}
+
+bool IsImpliedZero(const Json& value, const Field* field) {
+  if (field == nullptr || !field->required || field->shape != FieldShape::kSingle) return false;
+  return value.is_string() ? value.get_ref<const std::string&>().empty()
+                           : value == 0 || value == false;
+}
+
+std::vector<const Field*> ImpliedMembers(const Json& object, const ValueType& type) {
+  std::vector<const Field*> implied;
+  const bool is_map =
+      type.field != nullptr && !type.element && type.field->shape == FieldShape::kMap;
+  if (type.definition == nullptr || is_map || !object.is_object()) return implied;
+  for (const Field& field : type.definition->fields) {
+    if (IsAlwaysThere(field) && !object.contains(field.name)) implied.push_back(&field);
+  }
+  return implied;
 }
 
 FieldSet FieldsOf(const Json& object, const Definition* definition) {

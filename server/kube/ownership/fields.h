@@ -3,6 +3,8 @@
 // Source: structured-merge-diff v4, typed.ToFieldSet and typed.Compare.
 #pragma once
 
+#include <vector>
+
 #include "server/kube/ownership/field_set.h"
 #include "server/kube/ownership/value_type.h"
 
@@ -19,6 +21,10 @@ FieldSet FieldsOf(const Json& object, const Definition* definition);
 bool IsPresent(const Json& value, const Field* field);
 // A member that upstream's objects always have, if only empty.
 bool IsAlwaysThere(const Field& field);
+// Those of them that `object` leaves out.
+std::vector<const Field*> ImpliedMembers(const Json& object, const ValueType& type);
+// The zero of a required scalar, which upstream's objects have before anybody sets it.
+bool IsImpliedZero(const Json& value, const Field* field);
 
 struct FieldChanges {
   FieldSet set = Json::object();  // new, or of another value

@@ -37,39 +37,66 @@ bool IsEntryOf(const Json& entry, const Write& write, std::string_view operation
          (operation == kApply || StringAt(entry, {"apiVersion"}) == write.api_version);
 }
 
+Form FormOf(const Write& write, const std::string& api_version) {
+  return write.form_of == nullptr || api_version == write.api_version ? Form()
+                                                                      : write.form_of(api_version);
+}
+
+// Versions of the same form as the write's count as that one.
+VersionedSet EmptySetIn(const Write& write, const std::string& api_version) {
+  const Definition* other = FormOf(write, api_version).definition;
+  return other == nullptr ? VersionedSet{write.api_version, write.definition}
+                          : VersionedSet{api_version, other};
+}
+
+// A CRD may have lost a version, or made a field atomic, since the entries were written.
+void FitToSchema(Json& managed, const Write& write) {
+  if (!write.is_custom) return;
+  std::erase_if(managed.get_ref<Json::array_t&>(), [&](const Json& entry) {
+    return !FormOf(write, StringAt(entry, {"apiVersion"})).exists;
+  });
+  for (Json& entry : managed)
+    CollapseAtomic(entry["fieldsV1"],
+                   {EmptySetIn(write, StringAt(entry, {"apiVersion"})).definition});
+}
+
 // The changes of one write, as entries of each version see them.
 class ChangesInVersions {
  public:
   ChangesInVersions(const Json& before, const Json& after, const Write& write, bool applied)
       : before_(before), after_(after), write_(write), applied_(applied) {
-    own_ = Between(before, after, write.definition);
+    own_ = ChangesBetween(before, after, write.definition, applied);
+    if (write.is_custom) whole_ = own_;
+    KeepWithinReach(own_);
   }
 
   FieldChanges& own() { return own_; }
   const FieldChanges& In(const std::string& api_version) {
-    if (!write_.turn || api_version == write_.api_version) return own_;
+    const Definition* definition = FormOf(write_, api_version).definition;
+    if (definition == nullptr)
+      return write_.is_custom && api_version != write_.api_version ? whole_ : own_;
     const auto known = others_.find(api_version);
     if (known != others_.end()) return known->second;
-    const Definition* definition = write_.definition;
     Json before = before_, after = after_;
-    if (!write_.turn(after, api_version, definition)) return others_[api_version] = own_;
-    if (!before.empty()) write_.turn(before, api_version, definition);
-    return others_[api_version] = Between(before, after, definition);
+    write_.convert(after, write_.api_version, api_version);
+    if (!before.empty()) write_.convert(before, write_.api_version, api_version);
+    FieldChanges& changes = others_[api_version] =
+        ChangesBetween(before, after, definition, applied_);
+    if (!write_.is_custom) KeepWithinReach(changes);
+    return changes;
   }
 
  private:
-  FieldChanges Between(const Json& before, const Json& after, const Definition* definition) const {
-    FieldChanges changes = ChangesBetween(before, after, definition, applied_);
+  void KeepWithinReach(FieldChanges& changes) const {
     RemoveBranches(changes.set, write_.out_of_reach);
     RemoveBranches(changes.removed, write_.out_of_reach);
-    return changes;
   }
 
   const Json& before_;
   const Json& after_;
   const Write& write_;
   const bool applied_;
-  FieldChanges own_;
+  FieldChanges own_, whole_;
   std::map<std::string, FieldChanges, std::less<>> others_;
 };
 
@@ -158,7 +185,8 @@ FieldSet AppliedByClient(const Json& object, const Write& write) {
   if (write.manager != "kubectl" || text.empty()) return Json::object();
   absl::StatusOr<Json> last = ParseJsonBody(text, nullptr);
   if (!last.ok() || StringAt(*last, {"apiVersion"}) != write.api_version) return Json::object();
-  if (write.definition != nullptr && !DecodeObject(*write.definition, *last, nullptr).ok())
+  if (write.definition != nullptr && !write.is_custom &&
+      !DecodeObject(*write.definition, *last, nullptr).ok())
     return Json::object();
   FieldSet fields = FieldsOf(*last, write.definition);
   const FieldChanges since = ChangesBetween(*last, object, write.definition);
@@ -186,11 +214,25 @@ std::vector<Conflict> FindConflicts(const Json& managed, const Json& object,
   return conflicts;
 }
 
+// All that is owned once `applied` is the writer's.
+std::vector<VersionedSet> OwnedByVersion(const Json& others, const FieldSet& applied,
+                                         const Write& write) {
+  std::vector<VersionedSet> sets = {{write.api_version, write.definition, applied}};
+  for (const Json& entry : others) {
+    VersionedSet empty = EmptySetIn(write, StringAt(entry, {"apiVersion"}));
+    auto set = std::ranges::find(sets, empty.api_version, &VersionedSet::api_version);
+    if (set == sets.end()) set = sets.insert(set, std::move(empty));
+    Add(set->fields, At(entry, {"fieldsV1"}));
+  }
+  return sets;
+}
+
 }  // namespace
 
 void RecordUpdate(Json& managed, const Json& before, const Json& after, const Write& write) {
   if (!CanBeRead(managed)) managed = Json::array();
   if (managed.empty() && !before.empty()) return;
+  FitToSchema(managed, write);
   ChangesInVersions changes(before, after, write, /*applied=*/false);
   TakeFromAll(managed, changes);
   AddUpdate(managed, write, write.manager, std::move(changes.own().set));
@@ -205,28 +247,20 @@ std::vector<Conflict> Apply(Json& object, Json& managed, const Json& applied, co
     RemoveBranches(all, write.out_of_reach);
     AddUpdate(owners, write, "before-first-apply", std::move(all));
   }
+  FitToSchema(owners, write);
   FieldSet fields = FieldsOf(applied, write.definition);
   RemoveBranches(fields, write.out_of_reach);
 
-  Json last;
-  FieldSet kept = fields;
-  for (auto entry = owners.begin(); entry != owners.end();) {
-    if (IsEntryOf(*entry, write, kApply)) {
-      last = std::move(*entry);
-      entry = owners.erase(entry);
-    } else {
-      Add(kept, At(*entry++, {"fieldsV1"}));
-    }
-  }
   Json merged = object;
   Merge(merged, applied, write.definition);
-  // What was applied in another form of the object stays: its paths mean nothing here.
-  const Definition* definition = write.definition;
-  Json probe = Json::object();
-  const std::string last_version = StringAt(last, {"apiVersion"});
-  const bool same_form = !write.turn || last_version == write.api_version ||
-                         !write.turn(probe, last_version, definition);
-  if (!last.is_null() && same_form) Prune(merged, At(last, {"fieldsV1"}), kept, write.definition);
+  const auto own = std::find_if(owners.begin(), owners.end(),
+                                [&](const Json& entry) { return IsEntryOf(entry, write, kApply); });
+  if (own != owners.end()) {
+    VersionedSet last = EmptySetIn(write, StringAt(*own, {"apiVersion"}));
+    last.fields = std::move((*own)["fieldsV1"]);
+    owners.erase(own);
+    Prune(merged, write.api_version, last, OwnedByVersion(owners, fields, write), write.convert);
+  }
 
   ChangesInVersions changes(object, merged, write, /*applied=*/true);
   if (!force) {
@@ -236,7 +270,6 @@ std::vector<Conflict> Apply(Json& object, Json& managed, const Json& applied, co
   TakeFromAll(owners, changes);
   if (!fields.empty()) owners.push_back(NewEntry(write, write.manager, kApply, std::move(fields)));
   SortEntries(owners);
-  DropNulls(merged);
   object = std::move(merged);
   managed = std::move(owners);
   return {};

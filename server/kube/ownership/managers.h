@@ -14,10 +14,17 @@
 
 #include "server/kube/ownership/field_set.h"
 #include "server/kube/ownership/fields.h"
+#include "server/kube/ownership/merge.h"
 
 namespace pintle::server::kube::ownership {
 
 inline constexpr size_t kMostUpdaters = 10;  // older ones become one: "ancient-changes"
+
+// Of an object in another version than the write's.
+struct Form {
+  bool exists = true;                      // else its managers are dropped
+  const Definition* definition = nullptr;  // null: the same form as the write's
+};
 
 // Who writes, and what.
 struct Write {
@@ -27,10 +34,11 @@ struct Write {
   std::string time;         // RFC 3339
   const Definition* definition = nullptr;
   FieldSet out_of_reach = Json::object();  // branches that this write cannot change
-  // Entries of another version of the API see the object in that version. Turns it, and says of
-  // which definition it is now; false where both have the same form. Empty: there is one form.
-  std::function<bool(Json& object, std::string_view api_version, const Definition*& definition)>
-      turn;
+  // Its schema may have changed, and `out_of_reach` holds only for entries of `api_version`.
+  bool is_custom = false;
+  // Entries of another version see the object in that version. Empty: all have the same form.
+  std::function<Form(std::string_view api_version)> form_of;
+  ConvertObject convert;
 };
 
 // What a create (`before` is an empty object), an update or a patch does to `managed`: the fields

@@ -1,5 +1,6 @@
 #include "server/kube/ownership/merge.h"
 
+#include <algorithm>
 #include <set>
 #include <unordered_map>
 #include <unordered_set>
@@ -12,15 +13,33 @@ namespace {
 
 constexpr size_t kMostProblems = 100;
 
+// Null: the value is of the right type.
+const char* ExpectedInstead(const Json& value, const ValueType& type) {
+  if (type.field == nullptr) return nullptr;
+  const FieldShape shape = type.element ? FieldShape::kSingle : type.field->shape;
+  const FieldKind kind = type.field->kind;
+  if (shape == FieldShape::kList) return value.is_array() ? nullptr : "list";
+  if (shape == FieldShape::kMap || kind == FieldKind::kObject)
+    return value.is_object() ? nullptr : "map";
+  if (kind == FieldKind::kInteger || kind == FieldKind::kNumber)
+    return value.is_number() ? nullptr : "numeric (int or float)";
+  if (kind == FieldKind::kBoolean) return value.is_boolean() ? nullptr : "boolean";
+  return kind != FieldKind::kString || value.is_string() ? nullptr : "string";
+}
+
 class ProblemFinder {
  public:
   std::vector<std::string> problems;
 
   void Visit(const Json& value, const ValueType& type, const std::string& path) {
     if (problems.size() >= kMostProblems) return;
+    if (value.is_null() || (type.definition != nullptr && type.definition->either)) return;
+    if (const char* expected = ExpectedInstead(value, type)) {
+      problems.push_back(path + ": expected " + expected + ", got " + value.type_name());
+      return;
+    }
     const Field* whole = type.element ? nullptr : type.field;
-    if (value.is_array() && whole != nullptr && whole->shape == FieldShape::kList)
-      return Items(value, type, path);
+    if (whole != nullptr && whole->shape == FieldShape::kList) return Items(value, type, path);
     const bool map = whole != nullptr && whole->shape == FieldShape::kMap;
     if (!value.is_object() || (type.definition == nullptr && !map)) return;
     for (const auto& [name, member] : value.items()) {
@@ -113,6 +132,8 @@ class ListMerge {
 };
 
 void MergeValue(Json& value, const Json& applied, const ValueType& type) {
+  // A null says nothing about the members or items that are there.
+  if (applied.is_null() && !value.empty() && type.StructureOf(value) != Structure::kLeaf) return;
   const Structure structure = type.StructureOf(applied);
   if (structure == Structure::kMembers && value.is_object() && applied.is_object()) {
     for (const auto& [name, member] : applied.items()) {
@@ -179,6 +200,10 @@ bool RemoveFrom(Json& value, const FieldSet& gone, const ValueType& type) {
   return !value.empty();
 }
 
+FieldSet PathsOf(const Json& object, const Definition* definition) {
+  return WithNamedParents(FieldsOf(object, definition), definition);
+}
+
 FieldSet Minus(FieldSet set, const FieldSet& gone) {
   Remove(set, gone);
   return set;
@@ -192,38 +217,58 @@ std::vector<std::string> ProblemsOf(const Json& applied, const Definition* defin
   return std::move(finder.problems);
 }
 
-void DropNulls(Json& value) {
-  if (value.is_array()) {
-    for (Json& item : value) DropNulls(item);
-  }
-  if (!value.is_object()) return;
-  for (auto member = value.begin(); member != value.end();) {
-    DropNulls(*member);
-    member = member->is_null() ? value.erase(member) : std::next(member);
-  }
-}
-
 void Merge(Json& object, const Json& applied, const Definition* definition) {
   MergeValue(object, applied, {definition, nullptr, false});
 }
 
-void Prune(Json& object, const FieldSet& last, const FieldSet& kept, const Definition* definition) {
+void Prune(Json& object, const std::string& api_version, const VersionedSet& last,
+           std::vector<VersionedSet> kept, const ConvertObject& convert) {
+  const auto in_last_version = [&](const VersionedSet& each) {
+    return each.api_version == last.api_version;
+  };
+  std::stable_partition(kept.begin(), kept.end(), in_last_version);
   // Mostly what was applied is applied again.
-  if (Minus(last, kept).empty()) return;
-  const ValueType type{definition, nullptr, false};
-  const FieldSet had = WithNamedParents(FieldsOf(object, definition), definition);
-  const FieldSet mine = WithNamedParents(last, definition);
-  const FieldSet owned = WithNamedParents(kept, definition);
+  if (in_last_version(kept.front()) && Minus(last.fields, kept.front().fields).empty()) return;
+  std::string version = api_version;
+  Json pruned;
+  const auto convert_to = [&](const std::string& wanted) {
+    if (wanted == version) return;
+    convert(object, version, wanted);
+    if (!pruned.is_null()) convert(pruned, version, wanted);
+    version = wanted;
+  };
   // First without all that was applied last; what anybody owns is put back, and then what nobody
   // ever owned, as long as its item or object is there still.
-  Json without = object;
-  RemoveFrom(without, mine, type);
-  FieldSet stays = WithNamedParents(FieldsOf(without, definition), definition);
-  Add(stays, owned);
-  without = object;
-  RemoveFrom(without, Minus(had, stays), type);
-  const FieldSet left = WithNamedParents(FieldsOf(without, definition), definition);
-  RemoveFrom(object, Common(Minus(had, left), mine), type);
+  const FieldSet mine = WithNamedParents(last.fields, last.definition);
+  const Json whole = object;
+  convert_to(last.api_version);
+  const Json in_last = object;
+  pruned = object;
+  RemoveFrom(pruned, mine, {last.definition});
+  for (const VersionedSet& owned : kept) {
+    convert_to(owned.api_version);
+    FieldSet stays = PathsOf(pruned, owned.definition);
+    Add(stays, WithNamedParents(owned.fields, owned.definition));
+    pruned = object;
+    RemoveFrom(pruned, Minus(PathsOf(object, owned.definition), stays), {owned.definition});
+  }
+  convert_to(last.api_version);
+  const FieldSet gone =
+      Common(Minus(PathsOf(in_last, last.definition), PathsOf(pruned, last.definition)), mine);
+  object = gone.empty() ? whole : in_last;
+  if (gone.empty()) return;
+  RemoveFrom(object, gone, {last.definition});
+  if (last.api_version != api_version) convert(object, last.api_version, api_version);
+}
+
+void CollapseAtomic(FieldSet& set, const ValueType& type) {
+  for (auto child = set.begin(); child != set.end(); ++child) {
+    if (child.key() == "." || child->empty()) continue;
+    const ValueType below = type.Below(child.key());
+    if (below.field != nullptr && below.StructureOf(nullptr) == Structure::kLeaf)
+      *child = Json::object();
+    if (below.field != nullptr) CollapseAtomic(*child, below);
+  }
 }
 
 }  // namespace pintle::server::kube::ownership

@@ -4,6 +4,7 @@
 // Source: structured-merge-diff v4, typed.Merge, typed.RemoveItems and merge.Updater.prune.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -12,17 +13,28 @@
 
 namespace pintle::server::kube::ownership {
 
-// What keeps `applied`, not decoded yet, from being merged by its schema, each with its path:
-// `.spec.bogus: field not declared in schema`. Wrong types are the decoder's to find.
+// What keeps `applied` from being merged by its schema, each with its path:
+// `.spec.bogus: field not declared in schema`.
 std::vector<std::string> ProblemsOf(const Json& applied, const Definition* definition);
 
 // Scalars and leaves are replaced, lists with keys merged in the order that was applied.
 void Merge(Json& object, const Json& applied, const Definition* definition);
 
-// Takes out of `object` what is in `last`, unless `kept` has it too. An item goes with all that is
-// in it; an object within an object stays for what others have there, if only as a null, which
-// DropNulls takes away once the changes are known.
-void Prune(Json& object, const FieldSet& last, const FieldSet& kept, const Definition* definition);
-void DropNulls(Json& value);
+struct VersionedSet {
+  std::string api_version;
+  const Definition* definition = nullptr;
+  FieldSet fields = Json::object();
+};
+using ConvertObject =
+    std::function<void(Json& object, const std::string& from, const std::string& to)>;
+
+// Takes out of `object`, which is of `api_version`, what is in `last`, unless one of `kept` has it
+// too. An item goes with all that is in it; an object within an object stays for what others have
+// there, if only as a null.
+void Prune(Json& object, const std::string& api_version, const VersionedSet& last,
+           std::vector<VersionedSet> kept, const ConvertObject& convert);
+
+// After a change of a CRD: who owns a part of what has become atomic owns all of it.
+void CollapseAtomic(FieldSet& set, const ValueType& type);
 
 }  // namespace pintle::server::kube::ownership

@@ -34,15 +34,16 @@ std::optional<std::string> KeyedElement(const ValueType& list, const Json& item,
     const Field* field = list.definition == nullptr ? nullptr : list.definition->FindField(*key);
     const Json absent = found == item.end() ? DefaultKey(field) : Json();
     const Json& value = found == item.end() ? absent : *found;
-    if (value.is_null())
-      return Refuse(problem, "associative list with keys has an element that omits key field \"" +
-                                 *key + "\" (and doesn't have default value)");
+    if (value.is_null() && found == item.end()) continue;
     element.append(element.size() > 3 ? ",\"" : "\"")
         .append(*key)
         .append("\":")
         .append(Dump(value));
   }
-  return element + "}";
+  if (element.size() > 3) return element + "}";
+  return Refuse(problem, "associative list with keys has an element that omits all key fields " +
+                             Dump(list.field->list_map_keys) +
+                             " (and doesn't have default values for any key fields)");
 }
 
 }  // namespace
@@ -50,6 +51,12 @@ std::optional<std::string> KeyedElement(const ValueType& list, const Json& item,
 Structure ValueType::StructureOf(const Json& value) const {
   if (field == nullptr && definition == nullptr)
     return value.is_object() ? Structure::kMembers : Structure::kLeaf;
+  const Structure declared = DeclaredStructure();
+  const bool fits = declared == Structure::kItems ? value.is_array() : value.is_object();
+  return fits || value.is_null() ? declared : Structure::kLeaf;
+}
+
+Structure ValueType::DeclaredStructure() const {
   if (field != nullptr && !element) {
     if (field->shape == FieldShape::kList) {
       const bool keyed = field->list_type == "map" && !field->list_map_keys.empty();
@@ -59,7 +66,8 @@ Structure ValueType::StructureOf(const Json& value) const {
     if (field->shape == FieldShape::kMap) return Structure::kMembers;
     if (field->map_type == "granular") return Structure::kMembers;
   }
-  if (definition == nullptr || definition->map_type == "atomic") return Structure::kLeaf;
+  if (definition == nullptr || definition->either || definition->map_type == "atomic")
+    return Structure::kLeaf;
   return Structure::kMembers;
 }
 
@@ -67,13 +75,18 @@ ValueType ValueType::Member(const std::string& name) const {
   if (field != nullptr && !element && field->shape == FieldShape::kMap) return Item();
   const Field* member = definition == nullptr ? nullptr : definition->FindField(name);
   if (member == nullptr) return {};
-  if (member->kind == FieldKind::kObject && member->definition == nullptr) return {};
   return {member->definition, member, false};
+}
+
+ValueType ValueType::Item() const {
+  if (field != nullptr && field->element != nullptr)
+    return {definition, field->element.get(), false};
+  return {definition, field, true};
 }
 
 bool ValueType::Names(const std::string& name) const {
   if (field != nullptr && !element && field->shape == FieldShape::kMap) return false;
-  return definition != nullptr && !definition->partial && definition->FindField(name) != nullptr;
+  return definition != nullptr && definition->FindField(name) != nullptr;
 }
 
 ValueType ValueType::Below(const std::string& path_element) const {

@@ -29,12 +29,15 @@ struct ValueType {
   // `value` decides where there is no schema.
   Structure StructureOf(const Json& value) const;
   ValueType Member(const std::string& name) const;
-  ValueType Item() const { return {definition, field, true}; }
+  ValueType Item() const;
   // True for what the schema names: such a member exists with its object, an entry of a map is
   // somebody's.
   bool Names(const std::string& name) const;
   // The type below a path element of a set.
   ValueType Below(const std::string& element) const;
+
+ private:
+  Structure DeclaredStructure() const;
 };
 
 // The path element of an item of a kItems list: `k:{"containerPort":80,"protocol":"TCP"}`, `v:"x"`.

@@ -1,9 +1,9 @@
 #include "server/kube/registry/object_body.h"
 
-#include "server/kube/custom/values.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -56,9 +56,9 @@ Result<Done> DecodeCustom(const ExpectedType& type, Json& body, StrictProblems& 
       return CannotBeHandled(type, std::string(status.message()));
     body["metadata"] = outer.value("metadata", Json::object());
   }
-  std::vector<std::string> unknown;
-  PruneCustomObject(*type.shape->schema, body, &unknown);
-  for (const std::string& path : unknown) AddUnknownField(problems, path);
+  const PruneReport report = PruneCustomObject(type.shape->schema(), body, type.nulls);
+  if (!report.error.empty()) return CannotBeHandled(type, report.error);
+  for (const std::string& path : report.unknown) AddUnknownField(problems, path);
   // managedFields mirror each field this much deeper, and the stored object must stay readable.
   constexpr int kManagedFieldsDepth = 6;
   for (const auto& [name, value] : body.items()) {
@@ -79,8 +79,8 @@ size_t CountListedObjects(const Json& value) {
 }  // namespace
 
 ExpectedType TypeOf(const Resource& resource, const Schema& schema) {
-  const Definition* definition =
-      resource.shape == nullptr ? schema.Find(resource.definition) : resource.shape->merge.get();
+  const Definition* definition = resource.shape == nullptr ? schema.Find(resource.definition)
+                                                           : resource.shape->merge_definition();
   return {resource.group, resource.version, resource.kind, definition, resource.shape.get()};
 }
 

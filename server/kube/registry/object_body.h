@@ -9,6 +9,7 @@
 #include "server/kube/request/media.h"
 #include "server/kube/request/request.h"
 #include "server/kube/request/write_options.h"
+#include "server/kube/resources/structural/values.h"
 
 namespace pintle::server::kube {
 
@@ -18,6 +19,7 @@ struct ExpectedType {
   const Definition* definition = nullptr;  // null: kept as it is
   // Of custom resources: how they are read; the definition says how they are merged, no more.
   const CustomShape* shape = nullptr;
+  Nulls nulls = Nulls::kPrune;
   std::string group_version() const { return group.empty() ? version : group + "/" + version; }
 };
 ExpectedType TypeOf(const Resource& resource, const Schema& schema);

@@ -3,11 +3,13 @@
 #include <utility>
 
 #include "server/kube/meta/text.h"
+#include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/openapi/scalars.h"
 #include "server/kube/ownership/creator.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -20,16 +22,30 @@ const Resource* RowOfVersion(const Resource& resource, std::string_view api_vers
   return FindResource(api_version.substr(0, slash), api_version.substr(slash + 1), resource.plural);
 }
 
-// Kinds whose versions differ are turned by way of their stored form.
-bool TurnForOwners(const Resource& resource, Json& object, std::string_view api_version,
-                   const Definition*& definition) {
+ownership::Form FormOfVersion(const Resource& resource, std::string_view api_version) {
+  if (resource.crd != nullptr) {
+    const CustomShape* shape = resource.crd->Find(api_version);
+    if (shape == nullptr) return {.exists = false};
+    if (shape == resource.shape.get() && resource.converter == nullptr) return {};
+    return {.definition = shape->merge_definition()};
+  }
   const Resource* other = RowOfVersion(resource, api_version);
-  if (other == nullptr || other->storage_prefix != resource.storage_prefix) return false;
-  if (resource.to_stored == nullptr && other->from_stored == nullptr) return false;
-  if (resource.to_stored != nullptr) resource.to_stored(object);
-  if (other->from_stored != nullptr) other->from_stored(object);
-  definition = BuiltInSchema().Find(other->definition);
-  return true;
+  if (other == nullptr || other->storage_prefix != resource.storage_prefix ||
+      (resource.to_stored == nullptr && other->from_stored == nullptr))
+    return {};
+  return {.definition = BuiltInSchema().Find(other->definition)};
+}
+
+// By way of the stored form. `object` may be a partial one, and not decoded yet.
+Result<Done> ConvertBuiltIn(const Resource& from, const Resource& to, Json& object) {
+  if (const absl::Status decoded =
+          DecodeObject(*BuiltInSchema().Find(from.definition), object, nullptr);
+      !decoded.ok())
+    return BadRequest(std::string(decoded.message()));
+  if (from.to_stored != nullptr) from.to_stored(object);
+  if (to.from_stored != nullptr) to.from_stored(object);
+  object["apiVersion"] = to.group_version();
+  return Done{};
 }
 
 // What an update cannot change (plan_update.cc) it does not own either.
@@ -44,6 +60,8 @@ ownership::FieldSet OutOfReach(const PlanContext& context, UpdateScope scope) {
   for (const char* name : {"spec", "status"}) {
     if (name != open) fields[StrCat("f:", name)] = Json::object();
   }
+  // Upstream lets a status write own a custom resource's metadata, though it cannot change it.
+  if (resource.crd != nullptr) return fields;
   for (const char* name : context.info.subresource->fixed_metadata)
     fields["f:metadata"][StrCat("f:", name)] = Json::object();
   return fields;
@@ -51,20 +69,31 @@ ownership::FieldSet OutOfReach(const PlanContext& context, UpdateScope scope) {
 
 }  // namespace
 
-ownership::Write OwnedWrite(const PlanContext& context) {
+OwnedWrite::OwnedWrite(AdmissionRequest& request) {
+  const PlanContext& context = request.context;
   const Resource& resource = *context.info.resource;
-  ownership::Write write;
-  write.manager = context.info.options.field_manager;
-  write.api_version = resource.group_version();
-  write.subresource = context.info.subresource_name();
-  write.time = Rfc3339Seconds(context.now);
-  write.definition = context.definition;
-  write.out_of_reach = OutOfReach(context, context.info.scope());
-  write.turn = [&resource](Json& turned, std::string_view api_version,
-                           const Definition*& definition) {
-    return TurnForOwners(resource, turned, api_version, definition);
+  write_.manager = context.info.options.field_manager;
+  write_.api_version = resource.group_version();
+  write_.subresource = context.info.subresource_name();
+  write_.time = Rfc3339Seconds(context.now);
+  write_.definition = context.definition;
+  write_.is_custom = resource.crd != nullptr;
+  write_.out_of_reach = OutOfReach(context, context.info.scope());
+  write_.form_of = [&resource](std::string_view api_version) {
+    return FormOfVersion(resource, api_version);
   };
-  return write;
+  write_.convert = [this, &request, &resource](Json& object, const std::string& from,
+                                               const std::string& to) {
+    if (!converted_.ok()) return;
+    if (resource.crd == nullptr) {
+      converted_ =
+          ConvertBuiltIn(*RowOfVersion(resource, from), *RowOfVersion(resource, to), object);
+    } else if (resource.converter != nullptr) {
+      converted_ = request.conversions.Convert(resource, object, to);
+    } else {
+      object["apiVersion"] = to;  // not pruned: the way back would lose what only `from` has
+    }
+  };
 }
 
 void OwnNewObject(const PlanContext& context, Json& object) {
@@ -89,15 +118,31 @@ void PutOwners(Json& object, Json owners) {
   if (!owners.empty()) object["metadata"]["managedFields"] = std::move(owners);
 }
 
-Json OwnersAfterUpdate(const PlanContext& context, const Json& before, const Json& after,
-                       const Json& owners, const Json& sent) {
-  // Through other parts the list cannot be set.
-  const bool counts = context.info.subresource == nullptr;
-  if (counts && ownership::ClearsOwners(sent)) return Json();
-  const bool replaces = counts && !sent.empty() && sent != owners && ownership::CanBeRead(sent);
-  Json next = replaces ? sent : owners;
-  ownership::RecordUpdate(next, before, after, OwnedWrite(context));
-  return next;
+Result<Done> RecordOwners(WriteAttempt& attempt, Json& object) {
+  Json& old = attempt.stored->object;
+  Json sent = TakeOwners(object);
+  // Through a subresource the list cannot be set.
+  const bool counts = attempt.context.info.subresource == nullptr;
+  if (counts && ownership::ClearsOwners(sent)) return Done{};
+  Json stored = TakeOwners(old);
+  Json owners =
+      counts && (sent == stored || ownership::CanBeRead(sent)) ? std::move(sent) : Json(stored);
+  OwnedWrite owned(attempt);
+  const Json before = attempt.context.info.resource->converter != nullptr ? owners : Json();
+  ownership::RecordUpdate(owners, old, object, owned.write());
+  Result<Done> result = owned.conversion_result();
+  // A webhook that is down must not block writes that need no conversion themselves, such as the
+  // removal of a finalizer. The managers of other versions are then taken to see this one.
+  if (!result.ok() && !before.is_null() && !attempt.conversions.has_pending()) {
+    ownership::Write unconverted = owned.write();
+    unconverted.form_of = nullptr;
+    owners = before;
+    ownership::RecordUpdate(owners, old, object, unconverted);
+    result = Done{};
+  }
+  PutOwners(old, std::move(stored));
+  PutOwners(object, std::move(owners));
+  return result;
 }
 
 void ValidateSentOwners(const Json& sent, FieldErrors& errors) {

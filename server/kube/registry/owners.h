@@ -5,12 +5,25 @@
 #include <vector>
 
 #include "server/kube/ownership/managers.h"
-#include "server/kube/registry/plan_context.h"
+#include "server/kube/registry/plans.h"
 
 namespace pintle::server::kube {
 
-// What ownership has to know of a write: its manager, and what it cannot reach.
-ownership::Write OwnedWrite(const PlanContext& context);
+// What ownership has to know of a write: its manager, what it cannot reach, and other versions.
+class OwnedWrite {
+ public:
+  explicit OwnedWrite(AdmissionRequest& request);
+  OwnedWrite(const OwnedWrite&) = delete;
+  OwnedWrite& operator=(const OwnedWrite&) = delete;
+
+  const ownership::Write& write() const { return write_; }
+  // After write() was used. An error may only mean that a conversion is pending.
+  const Result<Done>& conversion_result() const { return converted_; }
+
+ private:
+  ownership::Write write_;
+  Result<Done> converted_ = Done{};
+};
 
 // A new object's fields are its writer's, whatever the client says. Called before the server fills
 // in what it decides (addresses, ids): that is nobody's.
@@ -20,10 +33,10 @@ void OwnNewObject(const PlanContext& context, Json& object);
 Json TakeOwners(Json& object);
 void PutOwners(Json& object, Json owners);
 
-// The list after an update from `before` to `after`. `sent` is what the client's object had:
-// managers other than those stored count, [{}] clears the list, nothing leaves it as it is.
-Json OwnersAfterUpdate(const PlanContext& context, const Json& before, const Json& after,
-                       const Json& owners, const Json& sent);
+// Sets the managedFields of `object`, which is to replace attempt.stored. It comes before
+// admission, whose changes are nobody's. Managers that the client sent count, and [{}] clears the
+// list.
+Result<Done> RecordOwners(WriteAttempt& attempt, Json& object);
 
 // Entries that a client may not send.
 void ValidateSentOwners(const Json& sent, FieldErrors& errors);

@@ -4,6 +4,7 @@
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/escalation.h"
 #include "server/kube/registry/object_body.h"
+#include "server/kube/registry/param_access.h"
 #include "server/kube/registry/plans.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
@@ -34,6 +35,7 @@ Result<Done> PrepareCreate(WriteAttempt& attempt, Json& object) {
   const Resource& resource = *context.info.resource;
   KUBE_RETURN_IF_ERROR(CheckPlace(context.info, object));
   KUBE_RETURN_IF_ERROR(CheckGrant(context, object, nullptr));
+  KUBE_RETURN_IF_ERROR(CheckParamAccess(context, attempt.view, object, nullptr));
   const bool generated = Name(object).empty();
   PrepareMetaForCreate(resource, object, context.now);
   // A generated name is settled first: a kind may write name and uid into other fields.

@@ -69,17 +69,16 @@ int64_t GraceOf(const DeleteInput& input, const Json& object) {
 // First deletion: sets the deletion fields. True when it may be removed at once.
 bool BeginDeletion(const DeleteInput& input, Json& object) {
   const int64_t grace = GraceOf(input, object);
-  ApplyPropagation(input, object);
+  const bool is_crd = IsDefinitionKind(*input.context.info.resource);
+  if (!is_crd) ApplyPropagation(input, object);
   if (IsNamespace(*input.context.info.resource)) object["status"]["phase"] = "Terminating";
-  if (IsDefinitionKind(*input.context.info.resource))
-    SetCondition(object, "Terminating", true, "InstanceDeletionInProgress",
-                 "CustomResource deletion is in progress", input.context.now);
+  if (is_crd) BeginDefinitionDeletion(object, input.context.now);
   MarkDeleted(object, input.context.now + absl::Seconds(grace), grace);
   // These two have strategies of their own, which know of no grace.
-  if (IsNamespace(*input.context.info.resource) || IsDefinitionKind(*input.context.info.resource))
+  if (IsNamespace(*input.context.info.resource) || is_crd)
     object["metadata"].erase("deletionGracePeriodSeconds");
   const int64_t generation = IntAt(object, {"metadata", "generation"});
-  if (generation > 0) object["metadata"]["generation"] = generation + 1;
+  if (generation > 0 && !is_crd) object["metadata"]["generation"] = generation + 1;
   return NothingHoldsIt(object);
 }
 

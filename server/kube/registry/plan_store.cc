@@ -7,6 +7,8 @@
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/registry/plans.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -38,6 +40,30 @@ Result<std::string> Encode(WriteAttempt& attempt) {
   return EncodeStored(converted);
 }
 
+bool IsOutdated(const CustomDefinition& crd, std::string_view value) {
+  const Json stored = ParseStored(value);
+  if (StringAt(stored, {"apiVersion"}) != crd.storage_api_version) return true;
+  Json refreshed = stored;
+  crd.Refresh(refreshed);
+  return refreshed != stored;
+}
+
+// An object that slipped in behind the cleanup of its CRD would return with the next CRD of that
+// name.
+Result<Done> GuardDefinition(WriteAttempt& attempt) {
+  const Resource& resource = *attempt.context.info.resource;
+  const CustomDefinition& crd = *resource.crd;
+  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found, ReadPair(attempt.view, crd.key));
+  kv::KeyValueView pair;
+  if (found == nullptr || !kv::ParseKeyValue(*found, pair)) return UnknownResource();
+  if (pair.mod_revision == crd.revision ? crd.is_terminating
+                                        : IsBeingDeleted(ParseStored(pair.value)))
+    return Forbidden(resource, Name(attempt.plan.object),
+                     "create not allowed while custom resource definition is terminating");
+  attempt.plan.txn.guards.push_back({crd.key, pair.mod_revision});
+  return Done{};
+}
+
 int64_t StoredRevision(const WriteAttempt& attempt) {
   if (attempt.stored) return attempt.stored->mod_revision;
   return attempt.unreadable ? attempt.unreadable->mod_revision : 0;
@@ -53,6 +79,8 @@ Result<Done> PlanPut(WriteAttempt& attempt, const kv::ReadView& quota_view) {
   KUBE_RETURN_IF_ERROR(ChargeQuotas(context, quota_view, old, &object, txn));
   std::string key = StorageKey(*context.info.resource, {context.info.name_space, Name(object)});
   const int64_t revision = StoredRevision(attempt);
+  if (revision == 0 && context.info.resource->crd != nullptr)
+    KUBE_RETURN_IF_ERROR(GuardDefinition(attempt));
   if (revision == 0) KUBE_RETURN_IF_ERROR(CheckNameIsFree(attempt, key));
   txn.guards.push_back({key, revision});
   txn.puts.push_back({std::move(key), std::move(value), context.lease});
@@ -89,6 +117,8 @@ Result<Done> ReadStored(WriteAttempt& attempt) {
     attempt.unreadable = {pair.mod_revision, std::move(object).error()};
     return Done{};
   }
+  attempt.stored_is_outdated = resource.crd != nullptr && resource.from_stored != nullptr &&
+                               IsOutdated(*resource.crd, pair.value);
   // A value that was put through the etcd port may lack it; the key decides.
   if (resource.namespaced) (*object)["metadata"]["namespace"] = info.name_space;
   KUBE_RETURN_IF_ERROR(attempt.conversions.Convert(resource, *object, resource.group_version()));

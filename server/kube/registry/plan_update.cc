@@ -8,6 +8,7 @@
 #include "server/kube/registry/escalation.h"
 #include "server/kube/registry/object_body.h"
 #include "server/kube/registry/owners.h"
+#include "server/kube/registry/param_access.h"
 #include "server/kube/registry/plans.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/row_parts.h"
@@ -75,7 +76,7 @@ void DropOldComplaints(const Resource& resource, const Json& old, FieldErrors& e
   if (errors.empty() || errors.full()) return;  // an omitted error may be a new one
   FieldErrors before;
   ValidateObjectMeta(old, resource, before);
-  resource.validate(old, nullptr, before);
+  if (resource.shape == nullptr) resource.validate(old, nullptr, before);
   for (const FieldError& error : std::exchange(errors, {})) {
     const bool is_old = std::any_of(before.begin(), before.end(), [&](const FieldError& each) {
       return each.field == error.field && each.message == error.message;
@@ -84,29 +85,17 @@ void DropOldComplaints(const Resource& resource, const Json& old, FieldErrors& e
   }
 }
 
-// A stricter schema can give a custom object more errors than DropOldComplaints can compare. Its
-// finalizers must remain removable.
-void ValidateContent(const Resource& resource, const Json& object, const Json& old,
-                     FieldErrors& errors) {
-  FieldErrors found;
-  resource.validate(object, &old, found);
-  if (found.full() && resource.shape != nullptr) {
-    Json with_old_metadata = object;
-    with_old_metadata["metadata"] = At(old, {"metadata"});
-    if (with_old_metadata == old) return;
-  }
-  errors.Append(found);
-}
-
 Result<Done> ValidateUpdate(const RequestInfo& info, Json& object, const Json& old,
                             FieldErrors errors) {
   const Resource& resource = *info.resource;
   PrepareMetaForUpdate(resource, object, old, info.scope() == UpdateScope::kMain, errors);
   ValidateObjectMeta(object, resource, errors);
-  ValidateContent(resource, object, old, errors);
+  if (resource.shape == nullptr) resource.validate(object, &old, errors);
   if (info.subresource != nullptr && info.subresource->validate != nullptr)
     info.subresource->validate(object, old, errors);
   DropOldComplaints(resource, old, errors);
+  // A custom resource is excused value by value instead, and only where it is unchanged.
+  if (resource.shape != nullptr) resource.validate(object, &old, errors);
   if (!errors.empty()) return Invalid(resource, info.name, errors);
   return Done{};
 }
@@ -125,6 +114,7 @@ Result<Done> PrepareUpdate(WriteAttempt& attempt, Json& object, UpdateKind kind)
   KUBE_RETURN_IF_ERROR(CheckPlace(info, object));
   KUBE_RETURN_IF_ERROR(CheckUid(info, kind, object, old));
   KUBE_RETURN_IF_ERROR(CheckGrant(context, object, &old));
+  KUBE_RETURN_IF_ERROR(CheckParamAccess(context, attempt.view, object, &old));
   KUBE_RETURN_IF_ERROR(CheckResourceVersion(info, kind, object, stored));
   KeepOutsideScope(info, context.now, object, old);
   FieldErrors errors;
@@ -132,10 +122,8 @@ Result<Done> PrepareUpdate(WriteAttempt& attempt, Json& object, UpdateKind kind)
   KUBE_RETURN_IF_ERROR(ValidateUpdate(info, object, old, std::move(errors)));
 
   const bool is_main = info.scope() == UpdateScope::kMain;
-  if (IsDefinitionKind(resource) && is_main && !IsBeingDeleted(old))
+  if (IsDefinitionKind(resource) && !IsBeingDeleted(old))
     SettleDefinitionStatus(*context.registry, object, context.now);
-  if (kind != UpdateKind::kApply)
-    owners = OwnersAfterUpdate(context, old, object, old_owners, owners);
   const bool finalized = IsBeingDeleted(object) && NothingHoldsIt(object);
   if (ServiceAddresses::Concerns(resource) && is_main && !finalized)
     KUBE_RETURN_IF_ERROR(context.addresses->Allocate(attempt.view, object, &old, attempt.plan.txn));
@@ -144,7 +132,8 @@ Result<Done> PrepareUpdate(WriteAttempt& attempt, Json& object, UpdateKind kind)
   // What changes nothing writes nothing, and no watcher hears of it: controllers come to rest. The
   // times of managers alone are nothing.
   const bool unchanged = object == old && ownership::SameOwners(owners, old_owners);
-  if (!unchanged || IsStale(attempt.view, StorageKey(resource, {info.name_space, info.name})))
+  if (!unchanged || attempt.stored_is_outdated ||
+      IsStale(attempt.view, StorageKey(resource, {info.name_space, info.name})))
     attempt.effect = finalized ? WriteAttempt::Effect::kRemove : WriteAttempt::Effect::kPut;
   PutOwners(object, unchanged ? Json(old_owners) : std::move(owners));
   PutOwners(stored.object, std::move(old_owners));

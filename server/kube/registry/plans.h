@@ -15,6 +15,9 @@ struct WriteAttempt : AdmissionRequest {
       : AdmissionRequest{plan_context, read_view} {}
 
   std::optional<Stored> stored;  // the object that the request names
+  // It is in another version than writes are stored in, or was pruned or defaulted when it was
+  // read.
+  bool stored_is_outdated = false;
   // Set instead of `stored` for an admission rule that cannot be read. It may be replaced or
   // deleted, as it blocks other writes.
   struct Unreadable {
@@ -35,7 +38,8 @@ Result<Done> RequireStored(const WriteAttempt& attempt);
 // These set what the server decides, validate `object` and choose the effect. Inputs are decoded,
 // defaulted and mutated already.
 Result<Done> PrepareCreate(WriteAttempt& attempt, Json& object);
-enum class UpdateKind { kPut, kPatch, kApply };  // an apply has set metadata.managedFields
+enum class UpdateKind { kPut, kPatch, kApply };
+// metadata.managedFields is up to date (owners.h).
 Result<Done> PrepareUpdate(WriteAttempt& attempt, Json& object, UpdateKind kind);
 
 Result<Done> CheckPreconditions(const WriteAttempt& attempt, const DeleteOptions& options);

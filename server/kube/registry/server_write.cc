@@ -34,6 +34,7 @@ Result<WritePlan> ServerWrite::Update(const std::function<Result<Json>(const Jso
   KUBE_RETURN_IF_ERROR(ReadStored(attempt));
   KUBE_RETURN_IF_ERROR(RequireStored(attempt));
   KUBE_ASSIGN_OR_RETURN(attempt.plan.object, change(attempt.stored->object));
+  KUBE_RETURN_IF_ERROR(RecordOwners(attempt, attempt.plan.object));
   KUBE_RETURN_IF_ERROR(PrepareUpdate(attempt, attempt.plan.object, UpdateKind::kPatch));
   KUBE_RETURN_IF_ERROR(PlanStore(attempt, view));
   return std::move(attempt.plan);

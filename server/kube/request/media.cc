@@ -37,12 +37,14 @@ struct Offer {
   bool watch = false;
   bool text_only = false;  // a WebSocket's messages are texts here
   bool protobuf = true;    // whole objects; metadata can always be had
+  bool table = true;
 
   explicit Offer(const net::HttpRequest& request, const RequestInfo& info)
       : watch(info.verb == Verb::kWatch),
         text_only(watch && net::OffersWebSocket(request)),
         protobuf(FindProtobufKind(BuiltInSchema(), info.resource->group_version(),
-                                  info.resource->kind) != nullptr) {}
+                                  info.resource->kind) != nullptr),
+        table(!info.resource->is_review) {}
 
   StatusError Refusal() const {
     std::string offered(kOffered);
@@ -76,6 +78,7 @@ bool SetTransform(const MediaClause& clause, ResponseForm& form) {
 bool Serves(const MediaClause& clause, const Offer& offer, ResponseForm& form) {
   const std::optional<Encoding> encoding = EncodingOf(clause.type);
   if (!encoding || !SetTransform(clause, form)) return false;
+  if (form.transform == Transform::kTable && !offer.table) return false;
   form.encoding = *encoding;
   if (form.encoding == Encoding::kYaml) return !offer.watch;  // nothing would part two events
   if (form.encoding == Encoding::kJson) return true;

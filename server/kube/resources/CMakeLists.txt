@@ -1,16 +1,18 @@
-pintle_library(pintle_kube_quantity SOURCES quantity.cc DEPS absl::int128 absl::statusor absl::strings)
+# What CEL and the decoder need, which this directory uses in turn.
+pintle_library(pintle_kube_scalars SOURCES names.cc quantity.cc
+  DEPS nlohmann_json::nlohmann_json absl::int128 absl::statusor absl::strings absl::time)
 
 pintle_library(pintle_kube_resources
   SOURCES
     age.cc
+    apiserver/admission_expressions.cc
     apiserver/admission_policies.cc
     apiserver/admission_rules.cc
     apiserver/api_service.cc
     apiserver/custom_resource_definition.cc
     apiserver/flow_control.cc
     apiserver/lease.cc
-    apiserver/structural_schema.cc
-    apiserver/structural_validation.cc
+    apiserver/webhook_client.cc
     apiserver/webhook_configurations.cc
     apps/controller_revision.cc
     apps/daemon_set.cc
@@ -45,7 +47,6 @@ pintle_library(pintle_kube_resources
     core/service_network.cc
     core/service_validation.cc
     field_error.cc
-    names.cc
     networking/endpoint_slice.cc
     networking/ingress.cc
     networking/network_policy.cc
@@ -83,7 +84,19 @@ pintle_library(pintle_kube_resources
     storage/storage_class.cc
     storage/volume_attachment.cc
     storage/volume_claim.cc
+    structural/correlation.cc
+    structural/custom_shape.cc
+    structural/field_path.cc
+    structural/merge_definition.cc
+    structural/object_validation.cc
+    structural/rule_checks.cc
+    structural/rule_validation.cc
+    structural/rules.cc
+    structural/schema.cc
+    structural/schema_validation.cc
+    structural/value_validation.cc
+    structural/values.cc
     table.cc
     typed_equal.cc
     validation.cc
-  DEPS pintle_kube_cel pintle_kube_json pintle_kube_schema pintle_kube_quantity nlohmann_json::nlohmann_json absl::flat_hash_map absl::status absl::statusor absl::strings absl::time PkgConfig::RE2)
+  DEPS pintle_kube_cel pintle_kube_json pintle_kube_schema pintle_kube_scalars nlohmann_json::nlohmann_json absl::flat_hash_map absl::status absl::statusor absl::strings absl::time PkgConfig::RE2)

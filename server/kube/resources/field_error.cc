@@ -89,7 +89,7 @@ void AddNotFound(FieldErrors& errors, std::string field, const Json& value) {
 
 void AddTooLong(FieldErrors& errors, std::string field, int max_bytes) {
   Add(errors, FieldError::Type::kTooLong, std::move(field),
-      "Too long: must have at most " + std::to_string(max_bytes) + " bytes");
+      "Too long: may not be more than " + std::to_string(max_bytes) + " bytes");
 }
 
 void AddTooMany(FieldErrors& errors, std::string field, size_t items, size_t most) {

@@ -161,6 +161,11 @@ Quantity Quantity::Whole(int64_t count) {
 
 double Quantity::AsDouble() const { return static_cast<double>(nanos_) / kNano; }
 
+std::optional<int64_t> Quantity::AsInteger() const {
+  if (!is_whole() || nanos_ >= LargestNanos() || nanos_ <= -LargestNanos()) return std::nullopt;
+  return static_cast<int64_t>(nanos_ / kNano);
+}
+
 Quantity& Quantity::operator+=(const Quantity& more) {
   if (is_zero()) format_ = more.format_;
   nanos_ += more.nanos_;

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -24,6 +25,7 @@ class Quantity {
   std::string Canonical() const;
   void RoundUpToMilli();
   double AsDouble() const;
+  std::optional<int64_t> AsInteger() const;  // nothing: it has a fraction, or was cut
 
   // The text of a sum is in the family of whatever was there first.
   Quantity& operator+=(const Quantity& more);

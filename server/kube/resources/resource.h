@@ -71,7 +71,8 @@ struct Subresource {
 // How names are checked: as RFC 1123 and RFC 1035 have them, or as one segment of a path.
 enum class NameRule { kDns1123Subdomain, kDns1123Label, kDns1035Label, kPathSegment };
 
-struct CustomShape;  // structural_schema.h
+class CustomShape;  // structural/custom_shape.h
+struct CustomDefinition;
 
 // How /scale reads and writes an object; without functions: spec.replicas, status.replicas and
 // spec.selector.
@@ -102,15 +103,14 @@ struct Resource {
   // row that says how they are stored; empty: this one. The functions turn what the two forms do
   // not share; none: apiVersion is all.
   std::string stored_api_version;
-  // Of custom resources whose versions a webhook turns into each other: its clientConfig.
+  // Of custom resources whose versions a webhook turns into each other: spec.conversion.webhook.
   std::shared_ptr<const Json> converter;
-  std::vector<std::string> custom_versions;  // all versions of the CRD, served or not
   std::function<void(Json& object)> from_stored;
   std::function<void(Json& object)> to_stored;
   NameRule name_rule = NameRule::kDns1123Subdomain;
   // Of custom resources: their shape, for which the built-in schema has no definition.
   std::shared_ptr<const CustomShape> shape;
-  bool ends = false;        // a custom resource whose definition is being deleted
+  std::shared_ptr<const CustomDefinition> crd;
   std::string deprecation;  // said with every answer, when the version is deprecated
   ScalePaths scale;
 

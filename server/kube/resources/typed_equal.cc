@@ -17,8 +17,9 @@ bool ElementsEqual(const Field& field, const Json& left, const Json& right) {
     const bool is_pointer = field.keeps_zero && !field.required;
     return is_pointer ? left == right : SemanticEqual(left, right);
   }
-  if (field.definition->short_name == "LabelSelector" && left.is_null() != right.is_null())
-    return false;
+  const bool is_pointer = field.default_value.is_null() &&
+                          (!field.required || field.definition->short_name == "LabelSelector");
+  if (is_pointer && left.is_null() != right.is_null()) return false;
   return StructsEqual(*field.definition, left, right);
 }
 

@@ -148,6 +148,20 @@ void ValidateObjectMeta(const Json& object, const Resource& row, FieldErrors& er
   ValidateFinalizers(At(metadata, {"finalizers"}), row, errors);
 }
 
+void ValidateEmbeddedMeta(const Json& object, const std::string& path, FieldErrors& errors) {
+  static const Resource& any_kind =
+      *new Resource{.group = "apiextensions.k8s.io", .name_rule = NameRule::kPathSegment};
+  Json named = {{"metadata", At(object, {"metadata"})}};
+  SetDefault(named["metadata"], "name", "unnamed");
+  FieldErrors found;
+  ValidateObjectMeta(named, any_kind, found);
+  if (const std::string name_space = StringAt(named, {"metadata", "namespace"});
+      !name_space.empty())
+    AddComplaints(found, "metadata.namespace", name_space, CheckDns1123Label(name_space));
+  for (const FieldError& error : found)
+    errors.Add({error.type, path + "." + error.field, error.message});
+}
+
 void ValidateLabelSelector(const Json& selector, const std::string& field, FieldErrors& errors) {
   ValidateLabels(At(selector, {"matchLabels"}), field + ".matchLabels", errors);
   const Json& expressions = At(selector, {"matchExpressions"});

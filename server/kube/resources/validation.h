@@ -43,6 +43,9 @@ void ValidateFinalizerOwner(const std::string& name, const std::string& field, F
 // decoding.
 void ValidateObjectMeta(const Json& object, const Resource& row, FieldErrors& errors);
 
+// The same for an embedded resource at `path`, whose name is optional.
+void ValidateEmbeddedMeta(const Json& object, const std::string& path, FieldErrors& errors);
+
 // A LabelSelector's operators, keys and values.
 void ValidateLabelSelector(const Json& selector, const std::string& field, FieldErrors& errors);
 bool IsEmptySelector(const Json& selector);

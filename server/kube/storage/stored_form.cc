@@ -155,6 +155,7 @@ void AppendObject(const Resource& resource, std::string_view stored, int64_t rev
 
 void AppendListItem(const Resource& resource, std::string_view stored, int64_t revision,
                     std::string& out) {
+  if (resource.shape != nullptr) return AppendObject(resource, stored, revision, out);
   const std::string_view rest = StoredCut(resource).Rest(stored);
   if (rest.empty()) {
     Json object = ParseForeign(resource, stored);

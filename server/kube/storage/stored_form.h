@@ -51,7 +51,7 @@ Result<Json> DecodeStored(const Resource& resource, const kv::KeyValueView& pair
 void AppendObject(const Resource& resource, std::string_view stored, int64_t revision,
                   std::string& out);
 void AppendListItem(const Resource& resource, std::string_view stored, int64_t revision,
-                    std::string& out);  // without kind and apiVersion
+                    std::string& out);  // with kind and apiVersion only if it is custom
 // What such an item begins with. Behind it stands, as it is stored, the rest that StoredCut finds.
 void AppendListItemHead(int64_t revision, std::string& out);
 

@@ -6,6 +6,7 @@
 #include "server/kube/handlers/write/change.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/text.h"
+#include "server/kube/registry/owners.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
@@ -97,7 +98,7 @@ class ScaleOperation final : public WriteOperation {
     attempt.operation = Operation::kUpdate;
     attempt.old = &old_scale_;
     if (change_.kind == UpdateKind::kApply) {
-      KUBE_ASSIGN_OR_RETURN(attempt.plan.object, ApplyTo(change_.applied, attempt.context, stored));
+      KUBE_ASSIGN_OR_RETURN(attempt.plan.object, ApplyTo(change_.applied, attempt, stored));
       attempt.object = ScaleOf(*info.resource, attempt.plan.object);
     } else {
       attempt.plan.object = stored;
@@ -114,6 +115,7 @@ class ScaleOperation final : public WriteOperation {
     // The resourceVersion of a Scale is optional even where its parent's is not.
     const bool unconditional = StringAt(parent, {"metadata", "resourceVersion"}).empty();
     if (unconditional) SetResourceVersion(parent, attempt.stored->mod_revision);
+    if (change_.kind != UpdateKind::kApply) KUBE_RETURN_IF_ERROR(RecordOwners(attempt, parent));
     KUBE_RETURN_IF_ERROR(PrepareUpdate(attempt, parent, change_.kind));
     attempt.object = ScaleOf(*info.resource, parent);
     return Done{};

@@ -114,7 +114,7 @@ TEST_F(PoliciesTest, SomeOnlyWarnAndAreNoted) {
       "named",
       {{"validations", Json::array({{{"expression", "object.metadata.name.startsWith('a')"}}})},
        {"auditAnnotations",
-        Json::array({{{"key", "name"}, {"valueExpression", "object.metadata.name"}}})}},
+        Json::array({{{"key", "name"}, {"valueExpression", "string(object.metadata.name)"}}})}},
       {{"validationActions", {"Warn", "Audit"}}});
   const auto exchange = Do("POST", kMaps, ConfigMap("b"));
   EXPECT_EQ(exchange->status(), 201);
@@ -181,11 +181,10 @@ TEST_F(PoliciesTest, WhatCannotBeEvaluatedIsRefusedAtOnce) {
                    {"validations", Json::array({{{"expression", expression}}})}}}})
         .value("message", "");
   };
-  EXPECT_THAT(refusal("authorizer.path('/').check('get').allowed()"),
-              HasSubstr("spec.validations[0].expression: Invalid value: "));
-  EXPECT_THAT(refusal("authorizer.path('/')"), HasSubstr("path is not supported"));
+  EXPECT_THAT(refusal("object.immutable"), HasSubstr("must evaluate to bool but got dyn"));
+  EXPECT_THAT(refusal("authorizer.route('/')"), HasSubstr("undeclared reference to 'route'"));
   EXPECT_THAT(refusal("params.x"), HasSubstr("undeclared reference to 'params'"));
-  EXPECT_THAT(refusal("1 +"), HasSubstr("compilation failed: syntax error"));
+  EXPECT_THAT(refusal("1 +"), HasSubstr("compilation failed: ERROR: <input>:1:4: Syntax error"));
 }
 
 TEST_F(PoliciesTest, ObjectsAreChanged) {

@@ -37,6 +37,30 @@ TEST_F(EscalationTest, ARoleGivesWhatItsWriterHas) {
   Must(200, "PUT", roles_ + "/a", Role("a", Rule({"list"}, {""}, {"pods"})), As("jane"));
 }
 
+TEST_F(EscalationTest, APolicyGetsOnlyParamsThatItsWriterMayRead) {
+  const std::string group = "/apis/admissionregistration.k8s.io/v1/";
+  Allow("jane", "", Json::array({Rule({"create"}, {"admissionregistration.k8s.io"}, {"*"})}));
+  const Json policy = Json::parse(R"({"metadata":{"name":"p"},"spec":{
+      "paramKind":{"apiVersion":"v1","kind":"Pod"},"validations":[{"expression":"true"}],
+      "matchConstraints":{"resourceRules":[{"apiGroups":["apps"],"apiVersions":["v1"],
+                          "operations":["CREATE"],"resources":["deployments"]}]}}})");
+  const auto bind = [&](int status, const char* name_space) {
+    const Json params = {
+        {"name", "a"}, {"namespace", name_space}, {"parameterNotFoundAction", "Allow"}};
+    Must(status, "POST", group + "validatingadmissionpolicybindings?dryRun=All",
+         {{"metadata", {{"name", "b"}}},
+          {"spec", {{"policyName", "p"}, {"validationActions", {"Deny"}}, {"paramRef", params}}}},
+         As("jane"));
+  };
+  bind(422, "default");  // the policy could yet name any kind
+  EXPECT_THAT(Must(422, "POST", group + "validatingadmissionpolicies", policy, As("jane"))
+                  .value("message", ""),
+              HasSubstr("permission on all objects of the referenced paramKind"));
+  Must(201, "POST", group + "validatingadmissionpolicies", policy, Admin());
+  bind(201, "default");
+  bind(422, "kube-system");
+}
+
 TEST_F(EscalationTest, WhoMayEscalateGivesAnything) {
   Allow("root", "default",
         Json::array({Rule({"create", "escalate"}, {"rbac.authorization.k8s.io"}, {"roles"})}));

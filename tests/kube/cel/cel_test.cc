@@ -1,208 +1,165 @@
-// Expressions of validation rules: a table of texts and what they are.
+// CEL: agreement with what kube-apiserver does, and limits.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/kube/cel/expression.h"
-#include "server/kube/cel/functions.h"
+#include <fstream>
+#include <functional>
 
-namespace pintle::server::kube {
+#include "server/kube/cel/library/overload.h"
+#include "server/kube/cel/program.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/resources/structural/object_validation.h"
+#include "server/kube/resources/structural/schema_validation.h"
+
+namespace pintle::server::kube::cel {
 namespace {
 
-using Json = nlohmann::json;
+using ::testing::HasSubstr;
 
-const Json& Self() {
-  static const Json& self = *new Json(Json::parse(R"({
-    "n":3,"f":1.5,"s":"Hello","on":true,"list":[1,2,3],"names":["a","b"],"empty":[],
-    "map":{"k":"v","x-y":1},"ports":[{"name":"http","port":80},{"name":"tls","port":443}],
-    "ttl":"90s","if":7})"));
-  return self;
+// As tests/oracle/expressions.py names it.
+std::string OutcomeOfRule(const std::string& expression) {
+  static const Json& subject = *new Json(Json::parse(std::ifstream("tests/oracle/cel_self.json")));
+  Json schema = subject["schema"];
+  schema["x-kubernetes-validations"] = {{{"rule", expression}, {"message", "is false"}}};
+  schema = {{"type", "object"}, {"properties", {{"spec", schema}}}};
+  FieldErrors errors;
+  CompileBudget budget;
+  ValidateStructuralSchema(schema, false, "", budget, errors);
+  if (!errors.empty())
+    return errors.front().type == FieldError::Type::kForbidden ? "costly" : "invalid";
+  ValidateCustomObject(CustomShape(schema), {{"spec", subject["value"]}}, nullptr, false, errors);
+  if (errors.empty()) return "true";
+  return errors.front().message == R"(Invalid value: "object": is false)" ? "false" : "error";
 }
 
-// The value as JSON, or the error.
-std::string Value(const char* text, const Json* old = nullptr) {
-  const auto parsed = CelExpression::Parse(text);
-  if (!parsed.ok()) return std::string(parsed.status().message());
-  int64_t budget = 10'000;
-  const absl::StatusOr<Json> value = (*parsed)->Evaluate(Self(), old, budget);
-  return value.ok() ? value->dump() : std::string(value.status().message());
+// "true", or the error.
+std::string Evaluated(const std::string& text) {
+  CompileBudget compile_budget;
+  const absl::StatusOr<ProgramPtr> program = Program::Compile(text, {}, compile_budget);
+  if (!program.ok()) return std::string(program.status().message().substr(0, 200));
+  Budget budget(kObjectCostLimit);
+  const Value value = (*program)->Evaluate({}, budget);
+  return value.is_error() ? std::string(value.text()) : value.is_true() ? "true" : "other";
 }
 
-TEST(CelExpression, HasTheValueThatTheLanguageSays) {
-  const struct {
-    const char* text;
-    const char* value;
-  } cases[] = {
-      {"self.n + 2 * 3", "9"},
-      {"(self.n + 2) * 3", "15"},
-      {"-self.n - -1", "-2"},
-      {"7 / 2", "3"},
-      {"7 % 4", "3"},
-      {"self.f * 2.0", "3.0"},
-      {"self.n >= 3 && self.n < 4", "true"},
-      {"self.n == 3.0", "true"},
-      {"!self.on || self.s == 'Hello'", "true"},
-      {"self.on ? 'yes' : 'no'", "\"yes\""},
-      {"self.s + ' ' + \"World\"", "\"Hello World\""},
-      {R"(r'a\d' + '\x41\u00e4\n')", R"("a\\dAä\n")"},
-      {"self.list[1]", "2"},
-      {"self.map['k']", "\"v\""},
-      {"self.map.x__dash__y", "1"},
-      {"self.__if__", "7"},
-      {"'k' in self.map && 2 in self.list && !(5 in [1, 2])", "true"},
-      {"has(self.n) && !has(self.nothing)", "true"},
-      {"size(self.list) == 3 && self.s.size() == 5", "true"},
-      {"self.list.all(x, x > 0)", "true"},
-      {"self.empty.all(x, false)", "true"},
-      {"self.list.exists(x, x == 2)", "true"},
-      {"self.list.exists_one(x, x > 2)", "true"},
-      {"self.ports.filter(p, p.port > 100).map(p, p.name)", "[\"tls\"]"},
-      {"self.list.map(x, x > 1, x * 10)", "[20,30]"},
-      {"self.map.all(key, key != 'z')", "true"},
-      {"self.ports.all(p, self.ports.exists_one(q, q.name == p.name))", "true"},
-      {"self.s.matches('^[A-Z]') && self.s.startsWith('He') && self.s.endsWith('lo')", "true"},
-      {"self.s.lowerAscii().replace('l', 'L')", "\"heLLo\""},
-      {"'a,b'.split(',') == self.names", "true"},
-      {"self.names.join('-')", "\"a-b\""},
-      {"self.s.substring(1, 3)", "\"el\""},
-      {"self.list.isSorted() && self.list.sum() == 6 && self.list.max() == 3", "true"},
-      {"duration(self.ttl) > duration('1m')", "true"},
-      {"timestamp('2026-01-02T00:00:00Z') - timestamp('2026-01-01T00:00:00Z') == duration('24h')",
-       "true"},
-      {"int('12') + int(2.9)", "14"},
-      {"{'a': 1}.a", "1"},
-      {"self.?nothing.?deeper.orValue(5)", "5"},
-      {"self.?map.k.orValue('none')", "\"v\""},
-      {"self.list[?9].hasValue() || self.list[?0].value() == 1", "true"},
-      {"self.?nothing.or(self.?n).value()", "3"},
-      {"self.?n.optMap(x, x * 2).orValue(0)", "6"},
-      {"[1, ?self.?nothing, ?self.?n]", "[1,3]"},
-      {"{'a': 1, ?'b': self.?nothing, ?'c': optional.of(2)}", "{\"a\":1,\"c\":2}"},
-      {"optional.ofNonZeroValue('').hasValue() || optional.none().hasValue()", "false"},
-      {"Object{spec: Object.spec{replicas: self.n, ?paused: self.?nothing}}",
-       "{\"spec\":{\"replicas\":3}}"},
-      {"[JSONPatch{op: 'add', path: '/a/' + jsonpatch.escapeKey('b/c~'), value: 1}]",
-       "[{\"op\":\"add\",\"path\":\"/a/b~1c~0\",\"value\":1}]"},
-      {"quantity('1Gi').isGreaterThan(quantity('1000M')) && !isQuantity('1 apple')", "true"},
-      {"quantity('0.5') == quantity('500m') && quantity('1').add(2).compareTo(quantity('3')) == 0",
-       "true"},
-      {"quantity('2k').asInteger() + quantity('5').sub(quantity('6')).sign()", "1999"},
-      {"quantity('1500m').isInteger() ? 0.0 : quantity('1500m').asApproximateFloat()", "1.5"},
-      {"sets.contains(self.list, [3, 1]) && !sets.intersects(self.list, [9])", "true"},
-      {"sets.equivalent([1, 1, 2], [2, 1])", "true"},
-      {"'%s has %d of %.2f%%: %s'.format([self.s, self.n, self.f, self.list])",
-       "\"Hello has 3 of 1.50%: [1, 2, 3]\""},
-      {"'a1b22'.find('[0-9]+') + '-' + 'a1b22'.findAll('[0-9]+').join('+')", "\"1-1+22\""},
-      {"self.nothing == 1 || true", "true"},
-      {"false && self.nothing", "false"},
-  };
-  for (const auto& test : cases) EXPECT_EQ(Value(test.text), test.value) << test.text;
+std::string Repeated(std::string_view text, int times) {
+  std::string all;
+  for (int i = 0; i < times; ++i) all += text;
+  return all;
 }
 
-TEST(CelExpression, SaysWhatIsWrong) {
-  const struct {
-    const char* text;
-    const char* error;
-  } cases[] = {
-      {"self.nothing", "no such key: nothing"},
-      {"self.list[9]", "index out of bounds: 9"},
-      {"self.s + 1", "no such overload"},
-      {"1 / 0", "division by zero"},
-      {"9223372036854775807 + 1", "return error for overflow"},
-      {"self.n +", "syntax error: unexpected end of input"},
-      {"self.n )", "syntax error: unexpected ')'"},
-      {"'open", "syntax error: unterminated string"},
-      {"ip('1.2.3.4')", "ip is not supported"},
-      {"other.n == 1", "undeclared reference to 'other'"},
-      {"optional.none().value()", "optional.none() dereference"},
-      {"quantity('x')",
-       "quantities must match the regular expression "
-       "'^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"},
-  };
-  for (const auto& test : cases) EXPECT_EQ(Value(test.text), test.error) << test.text;
+TEST(CelRules, AgreeWithUpstream) {
+  std::ifstream file("tests/oracle/cel_expressions.txt");
+  std::string expected;
+  int count = 0;
+  for (std::string line; std::getline(file, line);) {
+    if (line.starts_with('[') && line.find(' ') == std::string::npos) {
+      expected = line.substr(1, line.size() - 2);
+    } else if (!line.starts_with('#')) {
+      EXPECT_EQ(OutcomeOfRule(line), expected) << line;
+      ++count;
+    }
+  }
+  EXPECT_GT(count, 50);
 }
 
-TEST(CelExpression, SeesWhatWasThereBefore) {
-  const Json old = {{"n", 2}};
-  EXPECT_EQ(Value("self.n > oldSelf.n", &old), "true");
-  EXPECT_TRUE((*CelExpression::Parse("self == oldSelf"))->uses_old_self());
-  EXPECT_FALSE((*CelExpression::Parse("self.oldSelf == 1"))->uses_old_self());
+TEST(CelProgram, PointsToTheMistake) {
+  EXPECT_EQ(Evaluated("true &&\n 'é' + 1"),
+            "ERROR: <input>:2:6: found no matching overload for '_+_' applied to '(string, int)'\n"
+            " |  'é' + 1\n | .....^");
 }
 
-TEST(CelExpression, EvaluatesWhatHasANameWhenItIsAskedFor) {
-  const std::vector<std::string> known = {"self", "variables"};
-  const CelExpression::Named named = {
-      {"limit", *CelExpression::Parse("quantity('1Gi')", known)},
-      {"twice", *CelExpression::Parse("variables.limit.add(variables.limit)", known)},
-      {"broken", *CelExpression::Parse("self.nothing", known)},
-      {"itself", *CelExpression::Parse("variables.itself", known)}};
-  const auto value = [&](const char* text) {
-    int64_t budget = 1000;
-    const absl::StatusOr<Json> made =
-        (*CelExpression::Parse(text, known))->EvaluateWith({{"self", &Self()}}, budget, &named);
-    return made.ok() ? made->dump() : std::string(made.status().message());
-  };
-  EXPECT_EQ(value("variables.twice == quantity('2Gi') && !has(variables.none)"), "true");
-  EXPECT_EQ(value("true || variables.broken"), "true");
-  EXPECT_EQ(value("variables.broken"), "no such key: nothing");
-  EXPECT_EQ(value("variables.itself"), "variables refer to each other");
+TEST(CelProgram, LimitsWhatItCompiles) {
+  for (const std::string& deep :
+       {Repeated("(", 300) + "1" + Repeated(")", 300), Repeated("[", 30'000),
+        "1" + Repeated("+1", 300), "{}" + Repeated(".a", 300)})
+    EXPECT_THAT(Evaluated(deep), HasSubstr("max recursion depth exceeded"));
+  EXPECT_EQ(Evaluated("true" + Repeated("&&true", 10'000)), "true");
+  EXPECT_THAT(Evaluated(Repeated(" ", Program::kMaxCodePoints) + "1"), HasSubstr("exceeds limit"));
+  EXPECT_THAT(Evaluated("[1]" + Repeated(".map(x, {x: x})", 60)), HasSubstr("too complex"));
+  CompileBudget few_tokens{.tokens = 3}, few_patterns{.regex_instructions = 1};
+  EXPECT_FALSE(Program::Compile("1 + 2 + 3", {}, few_tokens).ok());
+  EXPECT_FALSE(Program::Compile("''.matches('a') || ''.matches('b')", {}, few_patterns).ok());
 }
 
-TEST(CelExpression, HasLimits) {
-  EXPECT_THAT(Value("[1,2,3,4,5,6,7,8,9].all(a, [1,2,3,4,5,6,7,8,9].all(b, "
-                    "[1,2,3,4,5,6,7,8,9].all(c, [1,2,3,4,5,6,7,8,9].all(d, a+b+c+d > 0))))"),
-              ::testing::HasSubstr("cost budget"));
-  EXPECT_EQ(Value((std::string(200, '(') + "1" + std::string(200, ')')).c_str()),
-            "nested too deeply");
-  EXPECT_EQ(Value((std::string(200, '!') + "true").c_str()), "nested too deeply");
-  EXPECT_EQ(Value(std::string(kMaxCelText + 1, ' ').c_str()), "the expression is too long");
-}
-
-TEST(CelExpression, CannotBuildValuesWithoutBound) {
+TEST(CelProgram, CannotBuildValuesWithoutBound) {
   for (const char* step :
-       {"x + x", "[x, x]", "{'a': x, 'b': x}", "x.replace('a', x)", "x.findAll('a').join(x)",
-        "'%s%s'.format([x, x])", "[[[[[[[[x]]]]]]]]"}) {
-    std::string text = "['aaaaaaaa']";
-    for (int i = 0; i < 30; ++i) text += std::string(".map(x, ") + step + ")";
-    EXPECT_THAT(Value(text.c_str()), ::testing::HasSubstr("cost budget")) << step;
+       {"x + x", "x.replace('a', x)", "x.findAll('a').join(x)", "'%s%s'.format([x, x])"})
+    EXPECT_THAT(Evaluated("['aaaaaaaa']" + Repeated(std::string(".map(x, ") + step + ")", 30)),
+                HasSubstr("cost"))
+        << step;
+  EXPECT_THAT(Evaluated("[[1]]" + Repeated(".map(x, x + x)", 30)), HasSubstr("cost budget"));
+  EXPECT_THAT(Evaluated("[dyn(1)]" + Repeated(".map(x, dyn([[[[[[[[x]]]]]]]]))", 30)),
+              HasSubstr("too deeply"));
+  // Cheap to build, since the halves are shared, but not to print.
+  EXPECT_THAT(
+      Evaluated("'%s'.format([dyn(1)]" +
+                Repeated(".map(x, dyn(['" + Repeated("a", 1000) + "', x, x].map(y, y)))", 60) +
+                ")"),
+      HasSubstr("cost budget"));
+}
+
+TEST(CelProgram, StopsAtTheCostOfOneExpression) {
+  const std::string hundred = "[0" + Repeated(",1", 99) + "]";
+  const std::string pairs = hundred + ".all(a, " + hundred + ".all(b, ";
+  EXPECT_EQ(Evaluated(pairs + "a + b >= 0))"), "true");
+  EXPECT_EQ(Evaluated(pairs + hundred + ".all(c, a + b + c >= 0))) || true"),
+            "operation cancelled: actual cost limit exceeded");
+}
+
+TEST(CelProgram, RunsMoreWhenStored) {
+  for (const char* text : {"[1, 'a'].size() == 2", "quantity('-1').sign() == -1",
+                           "[3, 1, 3].distinct().sort() == [1, 3]",
+                           "[[1], [2, 3]].flatten().reverse().slice(0, 1) == [3]",
+                           "lists.range(3).sortBy(x, -x) == [2, 1, 0]"}) {
+    CompileBudget compile_budget;
+    EXPECT_FALSE(Program::Compile(text, {}, compile_budget).ok()) << text;
+    const absl::StatusOr<ProgramPtr> stored =
+        Program::Compile(text, {.is_stored = true}, compile_budget);
+    ASSERT_TRUE(stored.ok()) << stored.status();
+    Budget budget(kObjectCostLimit);
+    EXPECT_TRUE((*stored)->Evaluate({}, budget).is_true()) << text;
   }
 }
 
-TEST(CelExpression, RejectsArgumentsOfTheWrongType) {
-  for (const char* text :
-       {"int(quantity('1Gi'))", "uint(optional.of(1))", "int(optional.none())",
-        "string(quantity('1'))", "quantity('10') < quantity('9')", "size(optional.of(1))",
-        "1 in optional.of(1)", "optional.of(1).all(x, true)", "optional.of(1).max()",
-        "duration('1s') * 2", "duration('1s') + 1e300", "'abc'.substring(1, 'x')", "['a'].join(1)",
-        "isQuantity(1)", "{quantity('1'): 1}", "sets.contains(optional.of(1), [1])",
-        "[1][?duration('0s')]"})
-    EXPECT_EQ(Value(text), "no such overload") << text;
-  for (const char* text :
-       {"int(1e300)", "int(0.0 / 0.0)", "duration('2000000h') + duration('2000000h')"})
-    EXPECT_THAT(Value(text), ::testing::HasSubstr("overflow")) << text;
-  EXPECT_EQ(Value("self.?list[1].value()"), "2");
-}
-
-TEST(CelExpression, NoFunctionThrowsOnAnyCombinationOfTypes) {
-  using enum CelValue::Type;
-  std::vector<CelValue> values = {CelValue::Of("\xff"),
-                                  CelValue::Of(INT64_MIN, kDuration),
-                                  CelValue::Of(INT64_MAX, kTimestamp),
-                                  CelValue::Of("1Gi", kQuantity),
-                                  CelValue::Of(Json::array(), kOptional),
-                                  CelValue::Of(Json::array({1}), kOptional)};
-  for (const Json& each : Json::parse(R"([null,true,0,-1,1e300,"","%s%d",[],[1,"a",{}],{"a":1}])"))
-    values.push_back(CelValue::Of(each));
-  for (const std::span<const CelKnownFunction> library :
-       {CelCoreFunctions(), CelQuantityFunctions(), CelOptionalFunctions(),
-        CelMoreTextFunctions()}) {
-    for (const CelKnownFunction& known : library) {
-      std::vector<CelValue> arguments;
+// Under the sanitizers this finds what a function assumes of its arguments without checking.
+TEST(CelLibrary, TakesExtremeArguments) {
+  const Json documents = Json::parse(
+      R"([[], [1, "a", {}], ["a", 1], [1.5, null], {"a": 1}, "", "%s%.1", "é", "1Gi", "::/0"])");
+  std::vector<Value> values = {Value(),
+                               Value::Bool(true),
+                               Value::Int(-1),
+                               Value::Int(INT64_MIN),
+                               Value::Int(INT64_MAX),
+                               Value::Uint(UINT64_MAX),
+                               Value::Double(1e300),
+                               Value::Double(NAN),
+                               Value::Duration(INT64_MIN),
+                               Value::Bytes("\xff"),
+                               Value::Timestamp(absl::UnixEpoch()),
+                               Value::None(),
+                               Value::Some(Value::Int(1))};
+  for (const Json& each : documents) values.push_back(Value::OfJson(each, nullptr));
+  int calls = 0;
+  for (const std::string_view name :
+       Split("_+_ _-_ _*_ _/_ _%_ -_ _<_ _==_ _[_] _[?_] @in size int uint double string timestamp "
+             "duration charAt substring indexOf lastIndexOf replace split join format findAll trim "
+             "sum max isSorted sort slice flatten getHours url ip cidr semver quantity "
+             "optional.ofNonZeroValue unwrapOpt sets.equivalent",
+             ' ')) {
+    for (const Overload& overload : FindOverloads(name)) {
+      std::vector<Value> arguments;
       const std::function<void()> extend = [&] {
-        if (arguments.size() >= known.least) {
-          EXPECT_NO_THROW(known.function(arguments).IgnoreError()) << known.name;
+        if (arguments.size() == overload.parameters.size()) {
+          Budget budget(kObjectCostLimit);
+          if (!overload.Accepts(arguments)) return;
+          EXPECT_NO_THROW(overload.function({arguments, budget, nullptr})) << name;
+          ++calls;
+          return;
         }
-        if (arguments.size() == known.most) return;
-        for (const CelValue& value : values) {
+        const Kind wanted = overload.parameters[arguments.size()]->kind;
+        for (const Value& value : values) {
+          if (wanted < Kind::kList && !value.is(wanted)) continue;
           arguments.push_back(value);
           extend();
           arguments.pop_back();
@@ -211,7 +168,8 @@ TEST(CelExpression, NoFunctionThrowsOnAnyCombinationOfTypes) {
       extend();
     }
   }
+  EXPECT_GT(calls, 1000);
 }
 
 }  // namespace
-}  // namespace pintle::server::kube
+}  // namespace pintle::server::kube::cel

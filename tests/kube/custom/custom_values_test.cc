@@ -3,7 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "server/kube/custom/json_path.h"
-#include "server/kube/custom/values.h"
+#include "server/kube/resources/structural/object_validation.h"
+#include "server/kube/resources/structural/schema_validation.h"
+#include "server/kube/resources/structural/values.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -21,13 +23,17 @@ std::vector<std::string> Texts(const FieldErrors& errors) {
 
 std::vector<std::string> Complaints(const char* schema, const char* value) {
   FieldErrors errors;
-  ValidateCustomObject(*ParseStructuralSchema(Parsed(schema)), Parsed(value), errors);
+  const CustomShape shape(Parsed(schema));
+  Json object = Parsed(value);
+  PruneCustomObject(shape.schema(), object);
+  ValidateCustomObject(shape, object, nullptr, false, errors);
   return Texts(errors);
 }
 
 std::vector<std::string> StructureOf(const char* schema) {
   FieldErrors errors;
-  ValidateStructuralSchema(Parsed(schema), "s", errors);
+  cel::CompileBudget budget;
+  ValidateStructuralSchema(Parsed(schema), false, "s", budget, errors);
   return Texts(errors);
 }
 
@@ -44,7 +50,7 @@ TEST(CustomValues, AreRefusedInKubernetesWords) {
       {R"({"type":"integer","maximum":10})", "11",
        "a: Invalid value: 11: a in body should be less than or equal to 10"},
       {R"({"type":"number","maximum":1,"exclusiveMaximum":true})", "1.0",
-       "a: Invalid value: 1.0: a in body should be less than 1"},
+       "a: Invalid value: 1: a in body should be less than 1"},
       {R"({"type":"integer","multipleOf":5})", "7",
        "a: Invalid value: 7: a in body should be a multiple of 5"},
       {R"({"type":"string","pattern":"^[a-z]+$"})", R"("A1")",
@@ -53,7 +59,8 @@ TEST(CustomValues, AreRefusedInKubernetesWords) {
        R"(a: Unsupported value: "up": supported values: "on", "off")"},
       {R"({"type":"string","minLength":3})", R"("äö")",
        R"(a: Invalid value: "äö": a in body should be at least 3 chars long)"},
-      {R"({"type":"string","maxLength":2})", R"("abc")", "a: Too long: must have at most 2 bytes"},
+      {R"({"type":"string","maxLength":2})", R"("abc")",
+       "a: Too long: may not be more than 2 bytes"},
       {R"({"type":"string","format":"date-time"})", R"("soon")",
        R"(a: Invalid value: "soon": a in body must be of type date-time: "soon")"},
       {R"({"type":"array","items":{"type":"string"},"maxItems":1})", R"(["x","y"])",
@@ -62,10 +69,15 @@ TEST(CustomValues, AreRefusedInKubernetesWords) {
        "a: Invalid value: 0: a in body should have at least 1 items"},
       {R"({"type":"array","items":{"type":"string"}})", R"(["x",1])",
        R"(a[1]: Invalid value: "integer": a[1] in body must be of type string: "integer")"},
+      {R"({"type":"array","items":{"type":"string"},"x-kubernetes-list-type":"set"})",
+       R"(["x","y","x"])", R"(a[2]: Duplicate value: "x")"},
+      {R"({"type":"object","x-kubernetes-embedded-resource":true})", R"({"apiVersion":"v1"})",
+       "a.kind: Required value"},
       {R"({"type":"object","required":["b"]})", "{}", "a.b: Required value"},
       {R"({"x-kubernetes-int-or-string":true})", "true",
        R"(a: Invalid value: "boolean": a in body must be of type integer,string: "boolean")"},
-      {R"({"type":"object","oneOf":[{"required":["b"]},{"required":["c"]}]})", R"({"b":1,"c":1})",
+      {R"({"type":"object","additionalProperties":true,"oneOf":[{"required":["b"]},{"required":["c"]}]})",
+       R"({"b":1,"c":1})",
        R"(<nil>: Invalid value: "": "a" must validate one and only one schema (oneOf). Found 2 valid alternatives)"},
       {R"({"type":"string","not":{"enum":["x"]}})", R"("x")",
        R"(<nil>: Invalid value: "": "a" must not validate the schema (not))"},
@@ -88,7 +100,7 @@ TEST(CustomValues, ThatFitAreTaken) {
 }
 
 TEST(CustomValues, UnknownFieldsAreCutAndTold) {
-  const StructuralSchemaPtr schema = ParseStructuralSchema(
+  const CustomShape shape(
       Parsed(R"({"type":"object","properties":{"spec":{"type":"object","properties":{
         "list":{"type":"array","items":{"type":"object","properties":{"a":{"type":"integer"}}}},
         "free":{"type":"object","x-kubernetes-preserve-unknown-fields":true,
@@ -98,31 +110,31 @@ TEST(CustomValues, UnknownFieldsAreCutAndTold) {
   Json object = Parsed(R"({"kind":"K","metadata":{"name":"n"},"other":1,
     "spec":{"list":[{"a":1,"b":2}],"free":{"x":{"y":1},"known":{"z":1}},"map":{"k":{"gone":1}},
             "pod":{"kind":"Pod","metadata":{"labels":{}},"status":{}}}})");
-  std::vector<std::string> unknown;
-  PruneCustomObject(*schema, object, &unknown);
+  const std::vector<std::string> unknown = PruneCustomObject(shape.schema(), object).unknown;
   EXPECT_THAT(unknown, ElementsAre("other", "spec.free.known.z", "spec.list[0].b",
                                    "spec.map.k.gone", "spec.pod.status"));
   EXPECT_EQ(object, Parsed(R"({"kind":"K","metadata":{"name":"n"},
     "spec":{"list":[{"a":1}],"free":{"x":{"y":1},"known":{}},"map":{"k":{}},
-            "pod":{"kind":"Pod","metadata":{"labels":{}}}}})"));
+            "pod":{"kind":"Pod","metadata":{}}}})"));
 }
 
 TEST(CustomValues, GetDefaultsWhereNothingIs) {
-  const StructuralSchemaPtr schema = ParseStructuralSchema(
+  const CustomShape shape(
       Parsed(R"({"type":"object","properties":{"spec":{"type":"object","default":{},"properties":{
         "replicas":{"type":"integer","default":1},"kept":{"type":"string","nullable":true,"default":"x"},
         "gone":{"type":"string"},"list":{"type":"array","items":{"type":"object","properties":{
           "protocol":{"type":"string","default":"TCP"}}}}}}}})"));
   Json nothing = Json::object();
-  DefaultCustomValue(*schema, nothing);
+  DefaultCustomValue(shape.schema(), nothing);
   EXPECT_EQ(nothing, Parsed(R"({"spec":{"replicas":1,"kept":"x"}})"));
   Json some = Parsed(
       R"({"spec":{"replicas":null,"kept":null,"gone":null,"list":[{},{"protocol":"UDP"}]}})");
-  DefaultCustomValue(*schema, some);
+  PruneCustomObject(shape.schema(), some);
+  DefaultCustomValue(shape.schema(), some);
   const Json filled = some;
   EXPECT_EQ(some, Parsed(R"({"spec":{"replicas":1,"kept":null,
     "list":[{"protocol":"TCP"},{"protocol":"UDP"}]}})"));
-  DefaultCustomValue(*schema, some);
+  DefaultCustomValue(shape.schema(), some);
   EXPECT_EQ(some, filled);
 }
 
@@ -173,6 +185,15 @@ TEST(JsonPaths, LeadToValues) {
                {R"(.status.conditions[?(@.type=="Ready")].status)", R"(["True"])"},
                {R"(.status.conditions[?(@.type != 'Ready')].status)", R"(["False"])"},
                {".spec.ports[?(@.port==80)].port", "[80]"},
+               {".spec.ports[?(@.port>80)].port", "[443]"},
+               {".spec.ports[?(@.port<=80)].port", "[80]"},
+               {".spec.ports[?(@.port)].port", "[80,443]"},
+               {R"(.spec.ports[?(@.name!="a")])", "[]"},
+               {".spec.ports[0:2].port", "[80,443]"},
+               {".spec.ports[-1:].port", "[443]"},
+               {".spec.ports[].port", "[80]"},
+               {".spec..port", "[80,443]"},
+               {R"(.spec['a\.b'])", R"(["dot"])"},
                {".nothing.there", "[]"}};
   for (const auto& test : cases) {
     const std::optional<JsonPath> path = JsonPath::Parse(test.path);
@@ -181,7 +202,7 @@ TEST(JsonPaths, LeadToValues) {
     for (const Json* each : path->Find(object)) found.push_back(*each);
     EXPECT_EQ(found, Parsed(test.found)) << test.path;
   }
-  for (const char* wrong : {"spec", ".a[", ".a[?(x)]", ".a..b", ".a[b]"})
+  for (const char* wrong : {"spec", ".a[", ".a[?(x)]", ".a[1:x]", ".a[b]"})
     EXPECT_FALSE(JsonPath::Parse(wrong).has_value()) << wrong;
 }
 

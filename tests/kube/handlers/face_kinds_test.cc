@@ -48,7 +48,7 @@ TEST_F(FaceTest, AutoscalersKeepWhatTheirFirstVersionCannotSay) {
   const std::string old = "/apis/autoscaling/v1/namespaces/default/horizontalpodautoscalers";
   const std::string now = "/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers";
   Must(201, "POST", now, Json::parse(R"({"metadata":{"name":"a"},"spec":{"maxReplicas":3,
-      "scaleTargetRef":{"kind":"Deployment","name":"d"},"metrics":[{"type":"Pods","pods":{
+      "scaleTargetRef":{"apiVersion":"apps/v1","kind":"Deployment","name":"d"},"metrics":[{"type":"Pods","pods":{
       "metric":{"name":"hits"},"target":{"type":"AverageValue","averageValue":"10"}}}]}})"));
   Json seen = Must(200, "GET", old + "/a");
   seen["status"]["currentReplicas"] = 2;

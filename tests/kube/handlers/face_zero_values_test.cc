@@ -92,7 +92,7 @@ TEST_F(ZeroValuesTest, CountsThatAVersionAlwaysSaysAreThere) {
   const Json autoscaler =
       Must(201, "POST", "/apis/autoscaling/v1/namespaces/default/horizontalpodautoscalers",
            Json::parse(R"({"metadata":{"name":"a"},"spec":{"maxReplicas":3,
-      "scaleTargetRef":{"kind":"Deployment","name":"d"}}})"));
+      "scaleTargetRef":{"apiVersion":"apps/v1","kind":"Deployment","name":"d"}}})"));
   EXPECT_EQ(autoscaler["status"], Json::parse(R"({"currentReplicas":0,"desiredReplicas":0})"));
 }
 

@@ -346,12 +346,12 @@ TEST(Managers, EntriesOfAnotherVersionSeeTheObjectInThatVersion) {
                             "fieldsType": "FieldsV1", "fieldsV1": {"f:target": {}, "f:most": {}}}])");
   Write write = ByManager("new", nullptr, "x/v2");
   // What v2 calls "metric" is the "target" of v1.
-  write.turn = [](Json& object, std::string_view version, const Definition*& definition) {
-    EXPECT_EQ(version, "x/v1");
-    definition = nullptr;
+  const Definition open{.partial = true};
+  write.form_of = [&](std::string_view) { return Form{.definition = &open}; };
+  write.convert = [](Json& object, const std::string& /*from*/, const std::string& to) {
+    EXPECT_EQ(to, "x/v1");
     object["target"] = object["metric"];
     object.erase("metric");
-    return true;
   };
   RecordUpdate(managed, Parse(R"({"metric": 1, "most": 1})"), Parse(R"({"metric": 2, "most": 1})"),
                write);
@@ -389,7 +389,7 @@ TEST_F(ApplyTest, AMapThatOthersOwnStaysTheirs) {
                                "fieldsType": "FieldsV1", "fieldsV1": {"f:metadata": {"f:labels": {}}}})"));
   DoApply("one", R"({"data": {"x": "1"}})");
   EXPECT_EQ(Summary(managed_)["two Update"], Parse(R"({"f:metadata": {"f:labels": {}}})"));
-  EXPECT_FALSE(object_["metadata"].contains("labels"));
+  EXPECT_TRUE(object_["metadata"]["labels"].empty());
 }
 
 TEST_F(ApplyTest, OnlyAChangeMakesAManagerOrItsTimeNew) {

@@ -53,11 +53,11 @@ TEST(Webhooks, AreChecked) {
       {R"({"clientConfig":{"service":null,"url":"http://u@/p?q"}})",
        {"webhooks[0].clientConfig.url: Invalid value: \"http\": 'https' is the only allowed URL "
         "scheme; desired format: https://host[/path]",
-        "webhooks[0].clientConfig.url: Invalid value: \"q\": query parameters are not permitted in "
-        "the URL",
         "webhooks[0].clientConfig.url: Invalid value: \"\": host must be specified; desired "
         "format: https://host[/path]",
         "webhooks[0].clientConfig.url: Invalid value: \"u\": user information is not permitted in "
+        "the URL",
+        "webhooks[0].clientConfig.url: Invalid value: \"q\": query parameters are not permitted in "
         "the URL"}},
       {R"({"clientConfig":{"service":{"path":"a//b"}}})",
        {"webhooks[0].clientConfig.service.path: Invalid value: \"a//b\": must start with a '/'",

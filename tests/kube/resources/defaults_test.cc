@@ -33,12 +33,7 @@ TEST(Defaults, OfThePod) {
               "terminationMessagePath":"/dev/termination-log","terminationMessagePolicy":"File"}],
              "dnsPolicy":"ClusterFirst","enableServiceLinks":true,"restartPolicy":"Always",
              "schedulerName":"default-scheduler","securityContext":{},
-             "serviceAccount":"default","serviceAccountName":"default",
-             "terminationGracePeriodSeconds":30,"tolerations":[
-              {"key":"node.kubernetes.io/not-ready","operator":"Exists","effect":"NoExecute",
-               "tolerationSeconds":300},
-              {"key":"node.kubernetes.io/unreachable","operator":"Exists","effect":"NoExecute",
-               "tolerationSeconds":300}]},"status":{}})"});
+             "terminationGracePeriodSeconds":30},"status":{}})"});
 }
 
 TEST(Defaults, OfWhatContainersShare) {
@@ -87,7 +82,6 @@ TEST(Defaults, OfProbesVolumesAndEnvironment) {
   EXPECT_EQ(container["env"][0]["valueFrom"]["fieldRef"]["apiVersion"], "v1");
   EXPECT_EQ(container["ports"][0]["hostPort"], 80);
   EXPECT_EQ(spec["serviceAccountName"], "robot");
-  EXPECT_EQ(spec["tolerations"].size(), 1U) << "one toleration for everything is enough";
   EXPECT_EQ(spec["volumes"][0]["emptyDir"], Json::object());
   EXPECT_EQ(spec["volumes"][1]["secret"]["defaultMode"], 420);
   EXPECT_EQ(spec["volumes"][2]["configMap"]["defaultMode"], 256);

@@ -23,10 +23,11 @@ TEST(DisruptionBudgets, AreCheckedAndPrinted) {
 }
 
 constexpr const char* kAutoscaler =
-    R"({"spec":{"maxReplicas":5,"scaleTargetRef":{"kind":"Deployment","name":"web"}}})";
+    R"({"spec":{"maxReplicas":5,"scaleTargetRef":{"apiVersion":"apps/v1","kind":"Deployment","name":"web"}}})";
 
 TEST(Autoscalers, WatchTheCpuWhenNothingElseIsSaid) {
-  ExpectDefaults("HorizontalPodAutoscaler", kAutoscaler, R"({"status":{},"spec":{"minReplicas":1,
+  ExpectDefaults("HorizontalPodAutoscaler", kAutoscaler,
+                 R"({"status":{"desiredReplicas":0},"spec":{"minReplicas":1,
       "metrics":[{"type":"Resource","resource":{"name":"cpu",
                   "target":{"type":"Utilization","averageUtilization":80}}}]}})");
   const Json object = Arrive("HorizontalPodAutoscaler", R"({"spec":{"behavior":{"scaleDown":
@@ -46,7 +47,8 @@ TEST(Autoscalers, AreChecked) {
        {R"({"spec":{"minReplicas":6}})",
         {"spec.maxReplicas: Invalid value: 5: must be greater than or equal to `minReplicas`"}},
        {R"({"spec":{"scaleTargetRef":null}})",
-        {"spec.scaleTargetRef.kind: Required value", "spec.scaleTargetRef.name: Required value"}},
+        {"spec.scaleTargetRef.kind: Required value", "spec.scaleTargetRef.name: Required value",
+         R"(spec.scaleTargetRef.apiVersion: Invalid value: "": apiVersion must specify API group)"}},
        {R"({"spec":{"metrics":[{"type":"Pods"}]}})",
         {"spec.metrics[0].pods: Required value: must populate information for the given metric "
          "source"}},
@@ -66,7 +68,7 @@ TEST(Autoscalers, AreChecked) {
 
 TEST(Autoscalers, PrintTheirMetrics) {
   EXPECT_EQ(CellsOf("HorizontalPodAutoscaler", R"({"spec":{"minReplicas":1,"maxReplicas":5,
-                       "scaleTargetRef":{"kind":"Deployment","name":"web"},"metrics":[
+                       "scaleTargetRef":{"apiVersion":"apps/v1","kind":"Deployment","name":"web"},"metrics":[
                        {"type":"Resource","resource":{"name":"cpu","target":{"averageUtilization":80}}},
                        {"type":"Pods","pods":{"target":{"averageValue":"10"}}},
                        {"type":"External","external":{"target":{"value":"3"}}}]},

@@ -53,7 +53,8 @@ TEST(Update, OfPods) {
 }
 
 TEST(Update, OfPodsMayAddTolerations) {
-  const Json old = Arrive("Pod", R"({"spec":{"containers":[{"name":"c","image":"i:1"}]}})");
+  const Json old = Arrive("Pod", R"({"spec":{"containers":[{"name":"c","image":"i:1"}],
+      "tolerations":[{"operator":"Exists","effect":"NoExecute","tolerationSeconds":300}]}})");
   Json more = old;
   more["spec"]["tolerations"].push_back({{"key", "a"}, {"operator", "Exists"}});
   EXPECT_EQ(Problems("Pod", more, &old), Texts{});
@@ -156,7 +157,7 @@ TEST(Update, OfNodes) {
       {{R"({"spec":{"unschedulable":true,"taints":[{"key":"a","effect":"NoSchedule"}]}})", {}},
        {R"({"spec":{"providerID":"p"}})", {}},
        {R"({"spec":{"podCIDR":"10.2.0.0/24","podCIDRs":["10.1.0.0/24"]}})",
-        {"spec.podCIDR: Forbidden: node updates may not change podCIDR except from \"\" to "
+        {"spec.podCIDRs: Forbidden: node updates may not change podCIDR except from \"\" to "
          "valid"}},
        {R"({"spec":{"podCIDR":"10.2.0.0/24","podCIDRs":["10.2.0.0/24"]}})",
         {"spec.podCIDRs: Forbidden: node updates may not change podCIDR except from \"\" to "

@@ -352,7 +352,7 @@ TEST(Validation, OfOtherKinds) {
 TEST(Validation, BoundsConfigMapsAndSecrets) {
   Json map;
   map["data"]["a"] = std::string(1024 * 1024 + 1, 'x');
-  EXPECT_EQ(Problems("ConfigMap", map), Texts{"[]: Too long: must have at most 1048576 bytes"});
+  EXPECT_EQ(Problems("ConfigMap", map), Texts{"[]: Too long: may not be more than 1048576 bytes"});
   map["data"]["a"] = std::string(1024 * 1024, 'x');
   EXPECT_EQ(Problems("ConfigMap", map), Texts{});
 }

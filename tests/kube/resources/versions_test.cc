@@ -52,11 +52,11 @@ TEST(Versions, ShareObjectsAndNameTheStoredForm) {
 TEST(Autoscalers, HaveOneTargetInVersion1AndTheRestInAnnotations) {
   const Resource& row = RowAt("autoscaling", "v1", "horizontalpodautoscalers");
   const Json plain = StoredFrom(row, R"({"spec":{"maxReplicas":4,
-      "scaleTargetRef":{"kind":"Deployment","name":"d"}}})");
+      "scaleTargetRef":{"apiVersion":"apps/v1","kind":"Deployment","name":"d"}}})");
   EXPECT_EQ(plain["spec"]["metrics"], Json::parse(R"([{"type":"Resource","resource":{"name":"cpu",
       "target":{"type":"Utilization","averageUtilization":80}}}])"));
   EXPECT_EQ(ReadAs(row, plain)["spec"], Json::parse(R"({"maxReplicas":4,"minReplicas":1,
-      "targetCPUUtilizationPercentage":80,"scaleTargetRef":{"kind":"Deployment","name":"d"}})"));
+      "targetCPUUtilizationPercentage":80,"scaleTargetRef":{"apiVersion":"apps/v1","kind":"Deployment","name":"d"}})"));
 
   const Json rich = Json::parse(R"({"metadata":{"name":"n"},"spec":{"maxReplicas":4,"minReplicas":1,
       "behavior":{"scaleDown":{"policies":[{"type":"Pods","value":1,"periodSeconds":15}]}},

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/kube/resources/apiserver/admission_rules.h"
 #include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
@@ -17,28 +16,31 @@ AdmissionPolicy AdmissionPolicy::Of(const Json& object) {
   policy.reinvokes = StringAt(spec, {"reinvocationPolicy"}) == "IfNeeded";
   policy.param_version = StringAt(spec, {"paramKind", "apiVersion"});
   policy.param_kind = StringAt(spec, {"paramKind", "kind"});
-  const std::vector<std::string> known = VariablesOfPolicy(spec);
-  const auto read = [&](const Json& parent, const char* name) {
-    Expression expression{StringAt(parent, {name}), nullptr};
-    if (auto code = CelExpression::Parse(expression.text, known); code.ok())
-      expression.code = *std::move(code);
-    return expression;
+  AdmissionCompiler compiler(spec, /*is_stored=*/true);
+  const auto read = [&](const Json& parent, const char* name, ExpressionUse use) {
+    return compiler.Compile(StringAt(parent, {name}), use);
   };
+  for (const Json& each : At(spec, {"variables"})) {
+    const std::string variable = StringAt(each, {"name"});
+    policy.variables[variable] = compiler.AddVariable(variable, StringAt(each, {"expression"}));
+  }
   for (const Json& each : At(spec, {"matchConditions"}))
-    policy.conditions.push_back(read(each, "expression"));
-  for (const Json& each : At(spec, {"variables"}))
-    policy.variables[StringAt(each, {"name"})] = read(each, "expression").code;
+    policy.conditions.push_back(read(each, "expression", ExpressionUse::kCondition));
   for (const Json& each : At(spec, {"validations"})) {
-    policy.checks.push_back({read(each, "expression"), StringAt(each, {"message"}),
-                             read(each, "messageExpression"), StringAt(each, {"reason"})});
+    policy.checks.push_back(
+        {read(each, "expression", ExpressionUse::kValidation), StringAt(each, {"message"}),
+         read(each, "messageExpression", ExpressionUse::kMessage), StringAt(each, {"reason"})});
   }
   for (const Json& each : At(spec, {"mutations"})) {
     const bool is_patch = StringAt(each, {"patchType"}) == "JSONPatch";
     policy.changes.push_back(
-        {is_patch, read(At(each, {is_patch ? "jsonPatch" : "applyConfiguration"}), "expression")});
+        {is_patch,
+         read(At(each, {is_patch ? "jsonPatch" : "applyConfiguration"}), "expression",
+              is_patch ? ExpressionUse::kJsonPatch : ExpressionUse::kApplyConfiguration)});
   }
   for (const Json& each : At(spec, {"auditAnnotations"}))
-    policy.notes.push_back({StringAt(each, {"key"}), read(each, "valueExpression")});
+    policy.notes.push_back(
+        {StringAt(each, {"key"}), read(each, "valueExpression", ExpressionUse::kAuditValue)});
   return policy;
 }
 

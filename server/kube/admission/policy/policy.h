@@ -7,17 +7,14 @@
 #include <string>
 #include <vector>
 
+#include "server/kube/admission/expression_input.h"
 #include "server/kube/admission/webhook/write_matcher.h"
-#include "server/kube/cel/expression.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
 
 struct AdmissionPolicy {
-  struct Expression {
-    std::string text;                           // empty: there is none
-    std::shared_ptr<const CelExpression> code;  // null: stored before anybody looked at it
-  };
+  using Expression = AdmissionExpression;
   struct Check {
     Expression expression;
     std::string message;
@@ -39,7 +36,7 @@ struct AdmissionPolicy {
   bool reinvokes = false;                 // reinvocationPolicy: IfNeeded
   std::string param_version, param_kind;  // "v1", "ConfigMap"; empty: it has none
   std::vector<Expression> conditions;
-  CelExpression::Named variables;
+  PolicyVariables variables;
   std::vector<Check> checks;
   std::vector<Change> changes;
   std::vector<Note> notes;  // for the audit log

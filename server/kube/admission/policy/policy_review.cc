@@ -6,9 +6,11 @@
 #include "base/bounded_json.h"
 #include "base/status_macros.h"
 #include "server/kube/admission/webhook/admission_review.h"
+#include "server/kube/cel/json_values.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/patch.h"
 #include "server/kube/meta/text.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/ownership/merge.h"
 #include "server/kube/registry/object_body.h"
 #include "server/kube/request/registry.h"
@@ -19,10 +21,8 @@
 namespace pintle::server::kube {
 namespace {
 
-constexpr int64_t kPolicyBudget = 1'000'000;  // steps, for each binding, over all its parameters
+constexpr size_t kMaxPolicyMessageBytes = 5 << 10;
 constexpr size_t kMostNoteBytes = 10 << 10;
-
-using Expression = AdmissionPolicy::Expression;
 
 std::string OnOneLine(std::string_view text) {
   std::string line(Trim(text));
@@ -36,9 +36,10 @@ class PolicyReview {
 
   Result<Done> Check(const BoundPolicy& bound) {
     return ForEachParam(bound, [&]() -> Result<Done> {
+      ExpressionInput input = InputFor(bound);
       for (const AdmissionPolicy::Check& check : bound.policy->checks)
-        KUBE_RETURN_IF_ERROR(Apply(bound, check, request_.warnings));
-      return TakeNotes(bound);
+        KUBE_RETURN_IF_ERROR(Apply(bound, check, input));
+      return TakeNotes(bound, input);
     });
   }
 
@@ -46,7 +47,7 @@ class PolicyReview {
     if (!request_.reinvocation.ShouldInvoke(bound.binding.get())) return Done{};
     return ForEachParam(bound, [&]() -> Result<Done> {
       for (const AdmissionPolicy::Change& change : bound.policy->changes) {
-        Result<Done> changed = Mutate(*bound.policy, change);
+        Result<Done> changed = Mutate(bound, change);
         if (request_.conversions.has_pending()) return changed;
         if (!changed.ok()) KUBE_RETURN_IF_ERROR(Fail(bound, changed.error().message));
       }
@@ -66,7 +67,8 @@ class PolicyReview {
     KUBE_RETURN_IF_ERROR(ShowVersion(*matched));
     KUBE_RETURN_IF_ERROR(DecodeNamespace(request_));
     KUBE_ASSIGN_OR_RETURN(const std::vector<Json> params, FindParams(bound));
-    budget_ = kPolicyBudget;
+    // Upstream has a budget for each parameter. Here they share one, as their number has no limit.
+    budget_ = cel::Budget(cel::kObjectCostLimit);
     for (const Json& each : params) {
       params_ = &each;
       KUBE_ASSIGN_OR_RETURN(const bool wanted, MeetsConditions(bound));
@@ -94,8 +96,8 @@ class PolicyReview {
   }
 
   Result<std::vector<Json>> FindParams(const BoundPolicy& bound) {
-    if (bound.policy->param_kind.empty()) return std::vector<Json>(1);
     const Json& wanted = bound.binding->params;
+    if (bound.policy->param_kind.empty()) return std::vector<Json>(1);
     const std::string name = StringAt(wanted, {"name"});
     const Resource* kind = KindOfParams(*bound.policy);
     if (kind == nullptr) {
@@ -104,6 +106,7 @@ class PolicyReview {
                         bound.policy->param_version, ", Kind=", bound.policy->param_kind, "'")));
       return std::vector<Json>();
     }
+    if (wanted.is_null()) return std::vector<Json>(1);
     std::string name_space = StringAt(wanted, {"namespace"});
     if (name_space.empty() && kind->namespaced) name_space = context_.info.name_space;
     std::vector<Json> params;
@@ -111,7 +114,7 @@ class PolicyReview {
       KUBE_ASSIGN_OR_RETURN(std::optional<Stored> found,
                             ReadObject(request_.view, *kind, {name_space, name}));
       if (found) params.push_back(std::move(found->object));
-    } else if (!wanted.is_null()) {
+    } else {
       KUBE_ASSIGN_OR_RETURN(std::vector<Stored> all,
                             ReadRange(request_.view, *kind, CollectionRange(*kind, name_space)));
       for (Stored& each : all) {
@@ -135,56 +138,48 @@ class PolicyReview {
     return params;
   }
 
-  absl::StatusOr<Json> Evaluate(const AdmissionPolicy& policy, const Expression& expression) {
-    if (expression.code == nullptr)
-      return absl::InvalidArgumentError("the expression cannot be compiled");
-    return expression.code->EvaluateWith({{"object", &objects_.object},
-                                          {"oldObject", &objects_.old},
-                                          {"request", &attributes_},
-                                          {"namespaceObject", &request_.namespace_object},
-                                          {"params", params_}},
-                                         budget_, &policy.variables);
+  ExpressionInput InputFor(const BoundPolicy& bound) {
+    return {request_, objects_, attributes_, *params_, bound.policy->variables, budget_};
   }
 
-  // All of them true. One that is false decides, even beside one that fails.
   Result<bool> MeetsConditions(const BoundPolicy& bound) {
-    std::string failure;
-    for (const Expression& each : bound.policy->conditions) {
-      const absl::StatusOr<Json> holds = Evaluate(*bound.policy, each);
-      if (holds.ok() && *holds == false) return false;
-      if (!holds.ok()) failure = FailedText(each, holds.status());
-    }
-    if (failure.empty()) return true;
-    KUBE_RETURN_IF_ERROR(Fail(bound, failure));
+    if (bound.policy->conditions.empty()) return true;
+    const cel::Value holds = InputFor(bound).AllHold(bound.policy->conditions);
+    if (!holds.is_error() || !bound.policy->is_required) return holds.is_true();
+    const std::string why(holds.text());
+    KUBE_RETURN_IF_ERROR(bound.policy->changes.empty() ? TakeActions(bound, 0, why, "")
+                                                       : Fail(bound, why));
     return false;
   }
 
-  static std::string FailedText(const Expression& expression, const absl::Status& status) {
-    return StrCat("expression '", OnOneLine(expression.text),
-                  "' resulted in error: ", std::string(status.message()));
-  }
-
   Result<Done> Apply(const BoundPolicy& bound, const AdmissionPolicy::Check& check,
-                     std::vector<std::string>& warnings) {
-    const absl::StatusOr<Json> holds = Evaluate(*bound.policy, check.expression);
-    if (holds.ok() && *holds == true) return Done{};
-    if (!holds.ok() && !bound.policy->is_required) return Done{};
-    const std::string why =
-        holds.ok() ? MessageOf(*bound.policy, check) : FailedText(check.expression, holds.status());
-    const PolicyBinding& binding = *bound.binding;
-    if (binding.audits) NoteFailure(bound, check, why);
-    if (binding.warns)
-      warnings.push_back(StrCat("Validation failed for ValidatingAdmissionPolicy '",
-                                bound.policy->name, "' with binding '", binding.name, "': ", why));
-    if (!binding.denies) return Done{};
-    return Denied(bound, why, check.reason);
+                     ExpressionInput& input) {
+    const cel::Value holds = input.Evaluate(check.expression);
+    if (holds.is_true() || (holds.is_error() && !bound.policy->is_required)) return Done{};
+    const auto index = static_cast<size_t>(&check - bound.policy->checks.data());
+    if (holds.is_error()) return TakeActions(bound, index, std::string(holds.text()), "");
+    return TakeActions(bound, index, MessageOf(check, input), check.reason);
   }
 
-  std::string MessageOf(const AdmissionPolicy& policy, const AdmissionPolicy::Check& check) {
+  // The binding's validationActions.
+  Result<Done> TakeActions(const BoundPolicy& bound, size_t index, const std::string& why,
+                           const std::string& reason) {
+    const PolicyBinding& binding = *bound.binding;
+    if (binding.audits) NoteFailure(bound, index, why);
+    if (binding.warns)
+      request_.warnings.push_back(StrCat("Validation failed for ValidatingAdmissionPolicy '",
+                                         bound.policy->name, "' with binding '", binding.name,
+                                         "': ", OnOneLine(why)));
+    if (!binding.denies) return Done{};
+    return Denied(bound, why, reason);
+  }
+
+  static std::string MessageOf(const AdmissionPolicy::Check& check, ExpressionInput& input) {
     if (!check.message_expression.text.empty()) {
-      const absl::StatusOr<Json> made = Evaluate(policy, check.message_expression);
-      const std::string text = made.ok() && made->is_string() ? made->get<std::string>() : "";
-      if (!Trim(text).empty() && !Contains(text, "\n")) return std::string(Trim(text));
+      const cel::Value made = input.Evaluate(check.message_expression);
+      const std::string_view text = made.is(cel::Kind::kString) ? Trim(made.text()) : "";
+      if (!text.empty() && text.size() <= kMaxPolicyMessageBytes && !Contains(text, "\n"))
+        return std::string(text);
     }
     if (!check.message.empty()) return check.message;
     return StrCat("failed expression: ", OnOneLine(check.expression.text));
@@ -213,13 +208,11 @@ class PolicyReview {
     return Fail(bound, StrCat("failed to configure binding: ", why));
   }
 
-  void NoteFailure(const BoundPolicy& bound, const AdmissionPolicy::Check& check,
-                   const std::string& why) {
+  void NoteFailure(const BoundPolicy& bound, size_t index, const std::string& why) {
     if (context_.audit_notes == nullptr) return;
     std::string& note =
         (*context_.audit_notes)["validation.policy.admission.k8s.io/validation_failure"];
     Json all = note.empty() ? Json::array() : base::ParseJson(note);
-    const auto index = &check - bound.policy->checks.data();
     all.push_back({{"message", why},
                    {"policy", bound.policy->name},
                    {"binding", bound.binding->name},
@@ -228,28 +221,36 @@ class PolicyReview {
     if (std::string text = Dump(all); text.size() <= kMostNoteBytes) note = std::move(text);
   }
 
-  Result<Done> TakeNotes(const BoundPolicy& bound) {
+  Result<Done> TakeNotes(const BoundPolicy& bound, ExpressionInput& input) {
     for (const AdmissionPolicy::Note& each : bound.policy->notes) {
-      const absl::StatusOr<Json> value = Evaluate(*bound.policy, each.value);
-      if (!value.ok()) {
-        KUBE_RETURN_IF_ERROR(Fail(bound, FailedText(each.value, value.status())));
-      } else if (value->is_string() && !value->empty() && context_.audit_notes != nullptr) {
+      const cel::Value value = input.Evaluate(each.value);
+      if (value.is_error()) KUBE_RETURN_IF_ERROR(Fail(bound, value.text()));
+      const std::string_view text = value.is(cel::Kind::kString) ? Trim(value.text()) : "";
+      if (!text.empty() && context_.audit_notes != nullptr)
         (*context_.audit_notes)[StrCat(bound.policy->name, "/", each.key)] =
-            value->get<std::string>().substr(0, kMostNoteBytes);
-      }
+            text.substr(0, kMostNoteBytes);
     }
     return Done{};
   }
 
-  Result<Done> Mutate(const AdmissionPolicy& policy, const AdmissionPolicy::Change& change) {
-    const absl::StatusOr<Json> value = Evaluate(policy, change.expression);
-    if (!value.ok()) return BadRequest(FailedText(change.expression, value.status()));
+  Result<Json> EvaluateToJson(const BoundPolicy& bound, const AdmissionExpression& expression) {
+    ExpressionInput input = InputFor(bound);
+    const cel::Value value = input.Evaluate(expression);
+    if (value.is_error()) return BadRequest(std::string(value.text()));
+    std::optional<Json> json = cel::ToJson(value, budget_);
+    if (!json || MeasureJson(*json).depth > kMaxJsonDepth)
+      return BadRequest("the expression's result has no JSON form");
+    return *std::move(json);
+  }
+
+  Result<Done> Mutate(const BoundPolicy& bound, const AdmissionPolicy::Change& change) {
+    KUBE_ASSIGN_OR_RETURN(const Json value, EvaluateToJson(bound, change.expression));
     Json object = objects_.object;
     if (change.is_patch) {
-      KUBE_ASSIGN_OR_RETURN(object, ApplyPatch(PatchType::kJson, object, *value, nullptr));
+      KUBE_ASSIGN_OR_RETURN(object, ApplyPatch(PatchType::kJson, object, value, nullptr));
     } else {
-      if (!value->is_object()) return BadRequest("the expression made no Object");
-      ownership::Merge(object, *value, TypeIn(context_.info, matched_).definition);
+      if (!value.is_object()) return BadRequest("the expression made no Object");
+      ownership::Merge(object, value, TypeIn(context_.info, matched_).definition);
     }
     if (object == objects_.object) return Done{};
     KUBE_RETURN_IF_ERROR(AcceptMutation(request_, matched_, std::move(object)));
@@ -263,7 +264,7 @@ class PolicyReview {
   VersionedObjects objects_;
   Json attributes_;               // the variable `request`
   const Json* params_ = nullptr;  // the present ones
-  int64_t budget_ = 0;
+  cel::Budget budget_{0};
 };
 
 }  // namespace

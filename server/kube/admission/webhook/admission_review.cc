@@ -65,12 +65,13 @@ Json RequestOf(const AdmissionRequest& request, const MatchedVersion& matched) {
   return said;
 }
 
-Json ReviewOf(Json request, const VersionedObjects& objects, const std::string& uid) {
+Json ReviewOf(const Webhook& hook, Json request, const VersionedObjects& objects,
+              const std::string& uid) {
   request["uid"] = uid;
   request["object"] = objects.object;
   request["oldObject"] = objects.old;
   return {{"kind", "AdmissionReview"},
-          {"apiVersion", "admission.k8s.io/v1"},
+          {"apiVersion", "admission.k8s.io/" + hook.review_version},
           {"request", std::move(request)}};
 }
 
@@ -78,7 +79,8 @@ std::variant<Verdict, StatusError, BrokenAnswer> VerdictOf(const Webhook& hook, 
                                                            const std::string& uid) {
   const Json& response = At(answer, {"response"});
   if (!response.is_object()) return BrokenAnswer{"webhook response is absent"};
-  if (StringAt(response, {"uid"}) != uid)
+  const bool is_strict = hook.review_version == "v1";  // v1beta1 needs neither uid nor patchType
+  if (is_strict && StringAt(response, {"uid"}) != uid)
     return BrokenAnswer{StrCat("expected response.uid=", Quoted(uid))};
   Verdict verdict;
   for (const Json& warning : At(response, {"warnings"})) {
@@ -88,10 +90,12 @@ std::variant<Verdict, StatusError, BrokenAnswer> VerdictOf(const Webhook& hook, 
   const std::string patch = StringAt(response, {"patch"});
   if (patch.empty()) return verdict;
   std::string text;
-  if (StringAt(response, {"patchType"}) != "JSONPatch" || !absl::Base64Unescape(patch, &text))
+  if ((is_strict && StringAt(response, {"patchType"}) != "JSONPatch") ||
+      !absl::Base64Unescape(patch, &text))
     return BrokenAnswer{"webhook returned a patch that is no JSONPatch"};
   verdict.patch = ParseBoundedJson(text);
-  if (!verdict.patch.is_array()) return BrokenAnswer{"webhook returned a patch that is no list"};
+  if (!verdict.patch.is_array() && !verdict.patch.is_null())
+    return BrokenAnswer{"webhook returned a patch that is no list"};
   return verdict;
 }
 

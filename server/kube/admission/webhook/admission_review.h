@@ -15,7 +15,8 @@ namespace pintle::server::kube {
 // What is said of a write beside its objects: user, operation, names.
 Json RequestOf(const AdmissionRequest& request, const MatchedVersion& matched);
 // The same as a question, objects included.
-Json ReviewOf(Json request, const VersionedObjects& objects, const std::string& uid);
+Json ReviewOf(const Webhook& hook, Json request, const VersionedObjects& objects,
+              const std::string& uid);
 
 struct Verdict {
   Json patch;  // operations of a JSON patch; null: none

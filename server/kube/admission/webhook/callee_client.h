@@ -19,7 +19,7 @@
 #include "net/io/executor.h"
 #include "net/tls/tls_policy.h"
 #include "server/kube/admission/webhook/callee.h"
-#include "server/kube/meta/https_url.h"
+#include "server/kube/formats/https_url.h"
 
 namespace pintle::server::kube {
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "server/kube/resources/apiserver/webhook_client.h"
 #include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
@@ -19,22 +20,9 @@ Callee Callee::Of(const Json& client) {
   return callee;
 }
 
-absl::StatusOr<bool> Webhook::MeetsConditions(const VersionedObjects& objects,
-                                              const Json& request) const {
-  constexpr int64_t kSteps = 100'000;
-  absl::StatusOr<bool> outcome = true;
-  for (const auto& condition : conditions) {
-    int64_t budget = kSteps;
-    const absl::StatusOr<Json> holds = condition->EvaluateWith(
-        {{"object", &objects.object}, {"oldObject", &objects.old}, {"request", &request}}, budget);
-    if (holds.ok() && *holds == false) return false;
-    if (!holds.ok()) outcome = holds.status();
-  }
-  return outcome;
-}
-
 std::vector<Webhook> WebhooksOf(const Json& configuration) {
   std::vector<Webhook> hooks;
+  AdmissionCompiler compiler(nullptr, /*is_stored=*/true);
   for (const Json& each : At(configuration, {"webhooks"})) {
     Webhook hook;
     hook.name = StringAt(each, {"name"});
@@ -43,11 +31,10 @@ std::vector<Webhook> WebhooksOf(const Json& configuration) {
     hook.is_required = StringAt(each, {"failurePolicy"}) != "Ignore";
     hook.again = StringAt(each, {"reinvocationPolicy"}) == "IfNeeded";
     hook.matcher = WriteMatcher::OfWebhook(each);
-    for (const Json& condition : At(each, {"matchConditions"})) {
-      auto parsed = CelExpression::Parse(StringAt(condition, {"expression"}),
-                                         {"object", "oldObject", "request"});
-      if (parsed.ok()) hook.conditions.push_back(*std::move(parsed));
-    }
+    hook.review_version = PreferredReviewVersion(At(each, {"admissionReviewVersions"}));
+    for (const Json& condition : At(each, {"matchConditions"}))
+      hook.conditions.push_back(
+          compiler.Compile(StringAt(condition, {"expression"}), ExpressionUse::kCondition));
     hooks.push_back(std::move(hook));
   }
   return hooks;

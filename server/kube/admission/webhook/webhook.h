@@ -9,7 +9,7 @@
 #include "absl/time/time.h"
 #include "server/kube/admission/webhook/callee.h"
 #include "server/kube/admission/webhook/write_matcher.h"
-#include "server/kube/cel/expression.h"
+#include "server/kube/resources/apiserver/admission_expressions.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
@@ -21,11 +21,8 @@ struct Webhook {
   bool is_required = true;  // failurePolicy: Fail
   bool again = false;       // reinvocationPolicy: IfNeeded
   WriteMatcher matcher;
-  std::vector<std::shared_ptr<const CelExpression>> conditions;  // matchConditions
-
-  // Whether all its conditions hold. One that is false decides, even beside one that fails.
-  // `request`: what is said of the write beside its objects (admission_review.h).
-  absl::StatusOr<bool> MeetsConditions(const VersionedObjects& objects, const Json& request) const;
+  std::vector<AdmissionExpression> conditions;  // matchConditions
+  std::string review_version = "v1";
 };
 
 // Those of one configuration, in its order.

@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "server/kube/admission/expression_input.h"
 #include "server/kube/admission/webhook/admission_review.h"
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/meta/patch.h"
@@ -34,12 +35,17 @@ Result<std::optional<Invocation>> InvocationOf(const Webhook& hook, AdmissionReq
   if (!matched) return none;
   KUBE_ASSIGN_OR_RETURN(VersionedObjects objects, ObjectsIn(request, *matched));
   Json attributes = RequestOf(request, *matched);
-  const absl::StatusOr<bool> holds = hook.MeetsConditions(objects, attributes);
-  if (!holds.ok() && hook.is_required)
-    return Forbidden(*request.context.info.resource, request.name(),
-                     StrCat("a match condition of webhook ", Quoted(hook.name),
-                            " resulted in error: ", std::string(holds.status().message())));
-  if (!holds.value_or(false)) return none;
+  if (!hook.conditions.empty()) {
+    cel::Budget budget(cel::kMatchConditionCostLimit);
+    const Json no_params;
+    const PolicyVariables no_variables;
+    const cel::Value holds =
+        ExpressionInput(request, objects, attributes, no_params, no_variables, budget)
+            .AllHold(hook.conditions);
+    if (holds.is_error() && hook.is_required)
+      return Forbidden(*request.context.info.resource, request.name(), holds.text());
+    if (!holds.is_true()) return none;
+  }
   return std::optional(Invocation{&hook, *matched, std::move(objects), std::move(attributes)});
 }
 
@@ -66,7 +72,7 @@ void Invoke(const Call& call, const Invocation& invocation, AdmissionRequest& re
   const Webhook& hook = *invocation.hook;
   const std::string uid = RandomUid();
   call.face.callees.Ask(
-      hook.callee, hook.timeout, ReviewOf(invocation.attributes, invocation.objects, uid),
+      hook.callee, hook.timeout, ReviewOf(hook, invocation.attributes, invocation.objects, uid),
       request.view, call.reply.exchange->executor(),
       [&hook, &request, uid, done = std::move(done)](const absl::StatusOr<Json>& response) mutable {
         done(PatchIn(hook, response, uid, request));

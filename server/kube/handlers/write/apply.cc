@@ -106,22 +106,34 @@ Result<AppliedConfiguration> ReadApplied(Call& call) {
   AppliedConfiguration applied;
   applied.force = options.force;
   if (options.field_manager == "kubectl") applied.text = TextOf(document);
-  KUBE_ASSIGN_OR_RETURN(applied.document,
-                        DecodeAs(type, std::move(document), options.field_validation,
-                                 std::move(problems), call.reply.warnings));
+  // Only a copy is decoded: false, 0, "" and null are applied like any other value.
+  KUBE_RETURN_IF_ERROR(
+      DecodeAs(type, document, options.field_validation, std::move(problems), call.reply.warnings));
+  document["kind"] = type.kind;
+  MakeObject(document, "metadata");
+  applied.document = std::move(document);
   return applied;
 }
 
-Result<Json> ApplyTo(const AppliedConfiguration& applied, const PlanContext& context,
-                     const Json& old) {
+Result<Json> ApplyTo(const AppliedConfiguration& applied, WriteAttempt& attempt, const Json& old) {
+  const Resource& resource = *attempt.context.info.resource;
   Json object = old;
   Json owners = old.empty() ? Json() : TakeOwners(object);
+  OwnedWrite owned(attempt);
   const std::vector<ownership::Conflict> conflicts =
-      ownership::Apply(object, owners, applied.document, OwnedWrite(context), applied.force);
+      ownership::Apply(object, owners, applied.document, owned.write(), applied.force);
+  KUBE_RETURN_IF_ERROR(owned.conversion_result());
   if (!conflicts.empty()) return ApplyConflict(conflicts);
+  KUBE_RETURN_IF_ERROR(CheckListedObjects(resource, object, &old));
+  std::vector<std::string> no_warnings;
+  ExpectedType type = TypeOf(resource, BuiltInSchema());
+  type.nulls = Nulls::kKeep;
+  KUBE_ASSIGN_OR_RETURN(
+      object, DecodeAs(type, std::move(object), FieldValidation::kIgnore, {}, no_warnings));
+  if (resource.has_status && At(object, {"status"}).is_null() && !old.contains("status"))
+    object.erase("status");
   if (!applied.text.empty()) KeepLastApplied(object, applied.text);
-  KUBE_RETURN_IF_ERROR(CheckListedObjects(*context.info.resource, object, &old));
-  context.info.resource->set_defaults(object);
+  resource.set_defaults(object);
   PutOwners(object, std::move(owners));
   return object;
 }

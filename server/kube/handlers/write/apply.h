@@ -8,12 +8,12 @@
 
 #include "server/kube/handlers/call.h"
 #include "server/kube/registry/object_body.h"
-#include "server/kube/registry/plan_context.h"
+#include "server/kube/registry/plans.h"
 
 namespace pintle::server::kube {
 
 struct AppliedConfiguration {
-  Json document;     // decoded
+  Json document;     // as it was sent
   std::string text;  // as JSON, for those who read kubectl's annotation
   bool force = false;
 };
@@ -24,7 +24,6 @@ Result<AppliedConfiguration> ReadApplied(Call& call);
 
 // `old` with the configuration applied, metadata.managedFields included; an empty `old` is a
 // create. 409 names every field that others own and have another value for.
-Result<Json> ApplyTo(const AppliedConfiguration& applied, const PlanContext& context,
-                     const Json& old);
+Result<Json> ApplyTo(const AppliedConfiguration& applied, WriteAttempt& attempt, const Json& old);
 
 }  // namespace pintle::server::kube

@@ -15,7 +15,8 @@ Result<Json> DecodeNewObject(const Call& call, std::vector<std::string>& warning
   KUBE_RETURN_IF_ERROR(CheckListedObjects(call.resource(), object, nullptr));
   call.resource().set_defaults(object);
   KUBE_RETURN_IF_ERROR(CheckPlace(call.info, object));
-  if (!StringAt(object, {"metadata", "resourceVersion"}).empty())
+  const std::string version = StringAt(object, {"metadata", "resourceVersion"});
+  if (!version.empty() && version != "0" && !call.info.options.dry_run)
     return BadRequest("resourceVersion should not be set on objects to be created");
   return object;
 }

@@ -8,8 +8,7 @@ namespace pintle::server::kube {
 
 void WriteOperation::Respond(const CallPtr& call, WritePlan plan) {
   const Resource& resource = call->resource();
-  // What is not obeyed is told when it is made; a rule that was not looked at, every time.
-  const bool tells = plan.http_status == 201 || resource.shape != nullptr;
+  const bool tells = plan.http_status == 201;
   const bool obeys =
       resource.group == "rbac.authorization.k8s.io" && call->face.authorizer != nullptr;
   if (tells && !obeys && !resource.unobeyed.empty() && call->info.verb != Verb::kDelete)

@@ -62,13 +62,13 @@ class UpdateOperation final : public WriteOperation {
   Result<Done> SetObject(WriteAttempt& attempt, const Json& old) const {
     const RequestInfo& info = attempt.context.info;
     if (change_.kind == UpdateKind::kApply) {
-      KUBE_ASSIGN_OR_RETURN(attempt.object, ApplyTo(change_.applied, attempt.context, old));
+      KUBE_ASSIGN_OR_RETURN(attempt.object, ApplyTo(change_.applied, attempt, old));
       return CheckPlace(info, attempt.object);
     }
     KUBE_ASSIGN_OR_RETURN(attempt.object, change_.Of(info, old, attempt.warnings));
     KUBE_RETURN_IF_ERROR(CheckListedObjects(*info.resource, attempt.object, &old));
     info.resource->set_defaults(attempt.object);
-    return Done{};
+    return attempt.is_create() ? Done{} : RecordOwners(attempt, attempt.object);
   }
 
   const Change change_;

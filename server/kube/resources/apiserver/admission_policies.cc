@@ -42,8 +42,13 @@ void ValidateParamKind(const Json& kind, const std::string& field, FieldErrors& 
              "may have mixed case, but should otherwise match: " + absl::StrJoin(complaints, ","));
 }
 
+bool IsIdentifier(const std::string& name) {
+  return !absl::ascii_isdigit(name[0]) && !cel::IsReservedWord(name) &&
+         std::ranges::all_of(name, [](char c) { return absl::ascii_isalnum(c) || c == '_'; });
+}
+
 // What policies of both kinds have.
-void ValidatePolicy(const Json& spec, FieldErrors& errors) {
+void ValidatePolicy(const Json& spec, AdmissionCompiler& compiler, FieldErrors& errors) {
   ValidateFailurePolicy(spec, "spec", errors);
   ValidateParamKind(At(spec, {"paramKind"}), "spec.paramKind", errors);
   const Json& constraints = At(spec, {"matchConstraints"});
@@ -55,31 +60,34 @@ void ValidatePolicy(const Json& spec, FieldErrors& errors) {
       AddRequired(errors, "spec.matchConstraints.resourceRules");
     }
   }
-  const std::vector<std::string> known = VariablesOfPolicy(spec);
-  ValidateMatchConditions(At(spec, {"matchConditions"}), known, "spec.matchConditions", errors);
+  ValidateMatchConditions(At(spec, {"matchConditions"}), compiler, "spec.matchConditions", errors);
   const Json& variables = At(spec, {"variables"});
   std::set<std::string> names;
   for (size_t i = 0; i < variables.size(); ++i) {
     const std::string at = Indexed("spec.variables", i);
     const std::string name = StringAt(variables[i], {"name"});
     if (name.empty()) AddRequired(errors, at + ".name", "name is not specified");
+    if (!name.empty() && !IsIdentifier(name))
+      AddInvalid(errors, at + ".name", name, "name is not a valid CEL identifier");
     if (!names.insert(name).second) AddDuplicate(errors, at + ".name", name);
     const std::string expression = StringAt(variables[i], {"expression"});
     if (IsBlank(expression)) {
       AddRequired(errors, at + ".expression", "expression is not specified");
     }
-    ValidateExpression(expression, known, at + ".expression", errors);
+    ValidateCompiled(compiler.AddVariable(name, expression), at + ".expression", errors);
   }
 }
 
-void ValidateCheck(const Json& check, const std::vector<std::string>& known,
-                   const std::string& field, FieldErrors& errors) {
+void ValidateCheck(const Json& check, AdmissionCompiler& compiler, const std::string& field,
+                   FieldErrors& errors) {
   if (IsBlank(StringAt(check, {"expression"}))) {
     AddRequired(errors, field + ".expression", "expression is not specified");
   }
-  ValidateExpression(StringAt(check, {"expression"}), known, field + ".expression", errors);
+  ValidateCompiled(compiler.Compile(StringAt(check, {"expression"}), ExpressionUse::kValidation),
+                   field + ".expression", errors);
   const std::string expression = StringAt(check, {"messageExpression"});
-  ValidateExpression(expression, known, field + ".messageExpression", errors);
+  ValidateCompiled(compiler.Compile(expression, ExpressionUse::kMessage),
+                   field + ".messageExpression", errors);
   if (!expression.empty() && IsBlank(expression)) {
     AddInvalid(errors, field + ".messageExpression", expression, "must be non-empty if specified");
   }
@@ -92,7 +100,7 @@ void ValidateCheck(const Json& check, const std::vector<std::string>& known,
   ValidateOneOf(check, "reason", field, {"Forbidden", "Invalid", "RequestEntityTooLarge"}, errors);
 }
 
-void ValidateAuditAnnotations(const Json& notes, const std::vector<std::string>& known,
+void ValidateAuditAnnotations(const Json& notes, AdmissionCompiler& compiler,
                               const std::string& policy, FieldErrors& errors) {
   constexpr size_t kMostNotes = 20;
   constexpr size_t kMostBytes = 5 * 1024;
@@ -112,15 +120,16 @@ void ValidateAuditAnnotations(const Json& notes, const std::vector<std::string>&
     } else if (value.size() > kMostBytes) {
       AddRequired(errors, at + ".valueExpression", "must not exceed 5120 bytes in length");
     }
-    ValidateExpression(value, known, at + ".valueExpression", errors);
+    ValidateCompiled(compiler.Compile(value, ExpressionUse::kAuditValue), at + ".valueExpression",
+                     errors);
     if (!keys.insert(key).second) AddDuplicate(errors, at + ".key", key);
   }
 }
 
 void ValidateValidatingPolicy(const Json& object, const Json*, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
-  ValidatePolicy(spec, errors);
-  const std::vector<std::string> known = VariablesOfPolicy(spec);
+  AdmissionCompiler compiler(spec, /*is_stored=*/false);
+  ValidatePolicy(spec, compiler, errors);
   const Json& checks = At(spec, {"validations"});
   const Json& notes = At(spec, {"auditAnnotations"});
   if (checks.empty() && notes.empty()) {
@@ -129,13 +138,13 @@ void ValidateValidatingPolicy(const Json& object, const Json*, FieldErrors& erro
     }
   }
   for (size_t i = 0; i < checks.size(); ++i) {
-    ValidateCheck(checks[i], known, Indexed("spec.validations", i), errors);
+    ValidateCheck(checks[i], compiler, Indexed("spec.validations", i), errors);
   }
-  ValidateAuditAnnotations(notes, known, StringAt(object, {"metadata", "name"}), errors);
+  ValidateAuditAnnotations(notes, compiler, StringAt(object, {"metadata", "name"}), errors);
 }
 
-void ValidateMutation(const Json& mutation, const std::vector<std::string>& known,
-                      const std::string& field, FieldErrors& errors) {
+void ValidateMutation(const Json& mutation, AdmissionCompiler& compiler, const std::string& field,
+                      FieldErrors& errors) {
   const std::string type = StringAt(mutation, {"patchType"});
   if (type.empty()) return AddRequired(errors, field + ".patchType");
   if (type != "ApplyConfiguration" && type != "JSONPatch") {
@@ -149,8 +158,10 @@ void ValidateMutation(const Json& mutation, const std::vector<std::string>& know
   } else if (IsBlank(StringAt(mutation, {part, "expression"}))) {
     AddRequired(errors, field + "." + part + ".expression");
   }
-  ValidateExpression(StringAt(mutation, {part, "expression"}), known,
-                     field + "." + part + ".expression", errors);
+  ValidateCompiled(
+      compiler.Compile(StringAt(mutation, {part, "expression"}),
+                       is_patch ? ExpressionUse::kJsonPatch : ExpressionUse::kApplyConfiguration),
+      field + "." + part + ".expression", errors);
   if (!At(mutation, {other}).is_null()) {
     AddInvalid(errors, field + "." + other, "{" + std::string(other) + "}",
                "must not be specified when patchType is " + type);
@@ -159,13 +170,14 @@ void ValidateMutation(const Json& mutation, const std::vector<std::string>& know
 
 void ValidateMutatingPolicy(const Json& object, const Json*, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
-  ValidatePolicy(spec, errors);
+  AdmissionCompiler compiler(spec, /*is_stored=*/false);
+  ValidatePolicy(spec, compiler, errors);
   const Json& mutations = At(spec, {"mutations"});
   if (mutations.empty()) {
     AddRequired(errors, "spec.mutations", "mutations must contain at least one item");
   }
   for (size_t i = 0; i < mutations.size(); ++i) {
-    ValidateMutation(mutations[i], VariablesOfPolicy(spec), Indexed("spec.mutations", i), errors);
+    ValidateMutation(mutations[i], compiler, Indexed("spec.mutations", i), errors);
   }
   if (StringAt(spec, {"reinvocationPolicy"}).empty()) {
     AddRequired(errors, "spec.reinvocationPolicy");

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "server/kube/cel/expression.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
@@ -105,21 +104,7 @@ void ValidateAdmissionRule(const Json& rule, const std::string& field, FieldErro
   ValidateOneOf(rule, "scope", field, {"*", "Cluster", "Namespaced"}, errors);
 }
 
-void ValidateExpression(const std::string& text, const std::vector<std::string>& variables,
-                        const std::string& field, FieldErrors& errors) {
-  const absl::Status parsed = CelExpression::Parse(text, variables).status();
-  if (IsBlank(text) || parsed.ok()) return;
-  AddInvalid(errors, field, text, "compilation failed: " + std::string(parsed.message()));
-}
-
-std::vector<std::string> VariablesOfPolicy(const Json& spec) {
-  std::vector<std::string> variables = {"object", "oldObject", "request", "namespaceObject",
-                                        "variables"};
-  if (!At(spec, {"paramKind"}).is_null()) variables.emplace_back("params");
-  return variables;
-}
-
-void ValidateMatchConditions(const Json& conditions, const std::vector<std::string>& variables,
+void ValidateMatchConditions(const Json& conditions, AdmissionCompiler& compiler,
                              const std::string& field, FieldErrors& errors) {
   constexpr size_t kMost = 64;
   if (conditions.size() > kMost) AddTooMany(errors, field, conditions.size(), kMost);
@@ -128,7 +113,8 @@ void ValidateMatchConditions(const Json& conditions, const std::vector<std::stri
     const std::string at = Indexed(field, i);
     const std::string expression = StringAt(conditions[i], {"expression"});
     if (IsBlank(expression)) AddRequired(errors, at + ".expression");
-    ValidateExpression(expression, variables, at + ".expression", errors);
+    ValidateCompiled(compiler.Compile(expression, ExpressionUse::kCondition), at + ".expression",
+                     errors);
     const std::string name = StringAt(conditions[i], {"name"});
     if (name.empty()) {
       AddRequired(errors, at + ".name");

@@ -1,11 +1,12 @@
 // What webhooks and admission policies have in common: which requests they are for.
-// Source: kube-apiserver 1.33, pkg/apis/admissionregistration/validation; that an expression has
-// the right types is not checked. Pure; any thread.
+// Source: kube-apiserver 1.33, pkg/apis/admissionregistration/validation.
+// Pure; any thread.
 #pragma once
 
 #include <string>
 #include <vector>
 
+#include "server/kube/resources/apiserver/admission_expressions.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
@@ -13,14 +14,8 @@ namespace pintle::server::kube {
 void SetRuleDefaults(Json& owner, const char* name);  // of the rules in the list owner[name]
 void ValidateAdmissionRule(const Json& rule, const std::string& field, FieldErrors& errors);
 bool IsBlank(const std::string& text);
-// `variables`: those that the expressions may use.
-void ValidateMatchConditions(const Json& conditions, const std::vector<std::string>& variables,
+void ValidateMatchConditions(const Json& conditions, AdmissionCompiler& compiler,
                              const std::string& field, FieldErrors& errors);
-// One expression in CEL, when there is a text.
-void ValidateExpression(const std::string& text, const std::vector<std::string>& variables,
-                        const std::string& field, FieldErrors& errors);
-// Those of the expressions in a policy's spec.
-std::vector<std::string> VariablesOfPolicy(const Json& spec);
 // MatchResources, as policies and their bindings have them.
 void SetMatchDefaults(Json& match);
 void ValidateMatchResources(const Json& match, const std::string& field, FieldErrors& errors);

@@ -1,18 +1,22 @@
 // CustomResourceDefinition: what its own fields must be. Whether its names are free, and what its
-// status says of that, is settled where the others can be seen (custom/definition_names.h).
+// status says of that, is settled where the others can be seen (apiextensions/definition_status.h).
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
-#include "server/kube/resources/apiserver/structural_schema.h"
+#include "server/kube/formats/url.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/resources/apiserver/webhook_client.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/structural/field_path.h"
+#include "server/kube/resources/structural/schema_validation.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
 
-constexpr const char* kCleanupFinalizer = "customresourcecleanup.apiextensions.k8s.io";
+constexpr size_t kMaxSelectableFields = 8;
 
 std::string JoinComplaints(const Complaints& complaints) {
   std::string text;
@@ -55,24 +59,97 @@ void ValidateGroup(const Json& object, FieldErrors& errors) {
   if (group.find('.') == std::string::npos)
     return AddInvalid(errors, "spec.group", group, "should be a domain with at least one dot");
   const std::string_view approved = "api-approved.kubernetes.io";
-  const bool is_protected = group.ends_with(".k8s.io") || group.ends_with(".kubernetes.io");
-  if (is_protected && At(object, {"metadata", "annotations", approved}).is_null())
-    AddRequired(
-        errors, "metadata.annotations[api-approved.kubernetes.io]",
-        "protected groups must have approval annotation \"api-approved.kubernetes.io\", see "
-        "https://github.com/kubernetes/enhancements/pull/1111");
+  const std::string at = Keyed("metadata.annotations", approved);
+  const std::string approval = StringAt(object, {"metadata", "annotations", approved});
+  const std::string see = ", see https://github.com/kubernetes/enhancements/pull/1111";
+  if (!("." + group).ends_with(".k8s.io") && !("." + group).ends_with(".kubernetes.io")) return;
+  if (approval.empty())
+    return AddRequired(
+        errors, at,
+        StrCat("protected groups must have approval annotation \"", approved, "\"", see));
+  const absl::StatusOr<Url> url = Url::Parse(approval);
+  if (!approval.starts_with("unapproved") &&
+      (!url.ok() || url->scheme.empty() || url->host.empty()))
+    AddInvalid(errors, at, approval,
+               StrCat("protected groups must have approval annotation \"", approved,
+                      "\" with either a URL or a reason starting with \"unapproved\"", see));
+}
+
+void ValidateSelectableFields(const Json& fields, const StructuralSchema& schema,
+                              const std::string& at, FieldErrors& errors) {
+  std::set<std::string> seen;
+  for (size_t i = 0; i < fields.size(); ++i) {
+    const std::string text = StringAt(fields[i], {"jsonPath"}), here = Indexed(at, i) + ".jsonPath";
+    const absl::StatusOr<FieldPath> path = ResolveFieldPath(schema, text);
+    if (text.empty()) {
+      AddRequired(errors, here);
+    } else if (!path.ok() || Contains(text, "[")) {
+      AddInvalid(errors, here, text,
+                 "is an invalid path: " + std::string(path.ok() ? "array notation is not allowed"
+                                                                : path.status().message()));
+    } else if (text.starts_with(".metadata.")) {
+      AddInvalid(errors, here, text, "must not point to fields in metadata");
+    } else if (const std::string_view type = path->schema->type_name();
+               type != "string" && type != "boolean" && type != "integer") {
+      AddInvalid(errors, here, text,
+                 "must point to a field of type string, boolean or integer. Enum string fields and "
+                 "strings with formats are allowed.");
+    } else if (!seen.insert(text).second) {
+      AddDuplicate(errors, here, text);
+    }
+  }
+  if (seen.size() > kMaxSelectableFields) AddTooMany(errors, at, seen.size(), kMaxSelectableFields);
+}
+
+// Compiling is slow, so what an update leaves as it is, or versions share, is not checked again.
+void ValidateSchemas(const Json& versions, const Json* old, FieldErrors& errors) {
+  const auto inputs = [](const Json& version) {
+    return std::tie(At(version, {"schema"}), At(version, {"subresources", "status"}),
+                    At(version, {"selectableFields"}));
+  };
+  const bool all_alike = std::ranges::all_of(
+      versions, [&](const Json& each) { return inputs(each) == inputs(versions[0]); });
+  const Json& old_versions =
+      old == nullptr ? At(versions, {"none"}) : At(*old, {"spec", "versions"});
+  cel::CompileBudget budget;
+  for (size_t i = 0; i < versions.size() && (i == 0 || !all_alike); ++i) {
+    const Json& version = versions[i];
+    if (i < old_versions.size() && inputs(old_versions[i]) == inputs(version)) continue;
+    const std::string at = Indexed("spec.versions", i);
+    const Json& schema = At(version, {"schema", "openAPIV3Schema"});
+    if (schema.is_null()) {
+      AddRequired(errors, at + ".schema.openAPIV3Schema", "schemas are required");
+      continue;
+    }
+    const StructuralSchemaPtr parsed = ValidateStructuralSchema(
+        schema, At(version, {"subresources"}).contains("status"),
+        all_alike ? "spec.validation.openAPIV3Schema" : at + ".schema.openAPIV3Schema", budget,
+        errors);
+    if (parsed != nullptr)
+      ValidateSelectableFields(At(version, {"selectableFields"}), *parsed,
+                               (all_alike ? "spec" : at) + ".selectableFields", errors);
+  }
+}
+
+void ValidateDeprecation(const Json& version, const std::string& at, FieldErrors& errors) {
+  const Json& warning = At(version, {"deprecationWarning"});
+  if (!warning.is_string()) return;
+  const auto& text = warning.get_ref<const std::string&>();
+  const char* problem = At(version, {"deprecated"}) != true
+                            ? "can only be set for deprecated versions"
+                        : text.size() > 256 ? "must be <= 256 characters long"
+                        : text.empty()      ? "must not be an empty string"
+                        : std::ranges::any_of(text, absl::ascii_iscntrl)
+                            ? "must only contain printable UTF-8 characters"
+                            : nullptr;
+  if (problem != nullptr) AddInvalid(errors, at + ".deprecationWarning", warning, problem);
 }
 
 void ValidateVersion(const Json& version, const std::string& at, FieldErrors& errors) {
   const std::string name = StringAt(version, {"name"});
   const Complaints complaints = CheckDns1035Label(name);
   if (!complaints.empty()) AddInvalid(errors, at + ".name", name, JoinComplaints(complaints));
-  const Json& schema = At(version, {"schema", "openAPIV3Schema"});
-  if (schema.is_null()) {
-    AddRequired(errors, at + ".schema.openAPIV3Schema", "schemas are required");
-  } else {
-    ValidateStructuralSchema(schema, at + ".schema.openAPIV3Schema", errors);
-  }
+  ValidateDeprecation(version, at, errors);
   const Json& columns = At(version, {"additionalPrinterColumns"});
   for (size_t i = 0; i < columns.size(); ++i) {
     const std::string column = Indexed(at + ".additionalPrinterColumns", i);
@@ -81,9 +158,19 @@ void ValidateVersion(const Json& version, const std::string& at, FieldErrors& er
     }
     ValidateOneOf(columns[i], "type", column, {"boolean", "date", "integer", "number", "string"},
                   errors);
+    ValidateOneOf(columns[i], "format", column,
+                  {"byte", "date", "date-time", "double", "float", "int32", "int64", "password"},
+                  errors);
+    if (const std::string path = StringAt(columns[i], {"jsonPath"});
+        !path.empty() && path[0] != '.')
+      AddInvalid(errors, column + ".jsonPath", path, "must be a simple json path starting with .");
   }
   const Json& scale = At(version, {"subresources", "scale"});
   if (scale.is_null()) return;
+  const std::string selector = StringAt(scale, {"labelSelectorPath"});
+  if (!selector.empty() && !selector.starts_with(".spec.") && !selector.starts_with(".status."))
+    AddInvalid(errors, at + ".subresources.scale.labelSelectorPath", selector,
+               "should be a json path under either .spec or .status");
   for (const auto& [field, prefix] :
        {std::pair("specReplicasPath", ".spec."), std::pair("statusReplicasPath", ".status.")}) {
     const std::string path = StringAt(scale, {field});
@@ -118,25 +205,50 @@ void ValidateVersions(const Json& spec, FieldErrors& errors) {
 void ValidateConversion(const Json& spec, FieldErrors& errors) {
   const Json& conversion = At(spec, {"conversion"});
   ValidateOneOf(conversion, "strategy", "spec.conversion", {"None", "Webhook"}, errors);
-  if (StringAt(conversion, {"strategy"}) == "Webhook" &&
-      At(conversion, {"webhook", "clientConfig"}).is_null())
-    AddRequired(errors, "spec.conversion.webhook.clientConfig",
-                "required when strategy is set to Webhook");
+  const Json& client = At(conversion, {"webhook", "clientConfig"});
+  const Json& versions = At(conversion, {"webhook", "conversionReviewVersions"});
+  const std::string client_at = "spec.conversion.webhookClientConfig",
+                    versions_at = "spec.conversion.conversionReviewVersions";
+  if (StringAt(conversion, {"strategy"}) != "Webhook") {
+    constexpr const char* kUnwanted = "should not be set when strategy is not set to Webhook";
+    if (!client.is_null()) AddForbidden(errors, client_at, kUnwanted);
+    if (!versions.empty()) AddForbidden(errors, versions_at, kUnwanted);
+    return;
+  }
+  if (client.is_null()) AddRequired(errors, client_at, "required when strategy is set to Webhook");
+  if (!client.is_null()) ValidateHookClient(client, client_at, errors);
+  ValidateReviewVersions(versions, versions_at, errors);
+}
+
+bool HasTrueCondition(const Json& object, std::string_view type) {
+  return std::ranges::any_of(At(object, {"status", "conditions"}), [&](const Json& condition) {
+    return StringAt(condition, {"type"}) == type && At(condition, {"status"}) == "True";
+  });
 }
 
 void ValidateDefinitionUpdate(const Json& object, const Json& old, FieldErrors& errors) {
-  for (const char* name : {"group", "scope"})
-    ValidateImmutable(At(object, {"spec", name}), At(old, {"spec", name}),
-                      std::string("spec.") + name, errors);
-  for (const char* name : {"plural", "kind"})
-    ValidateImmutable(At(object, {"spec", "names", name}), At(old, {"spec", "names", name}),
-                      std::string("spec.names.") + name, errors);
+  const Json &spec = At(object, {"spec"}), &old_spec = At(old, {"spec"});
+  ValidateImmutable(At(spec, {"group"}), At(old_spec, {"group"}), "spec.group", errors);
+  ValidateImmutable(At(spec, {"names", "plural"}), At(old_spec, {"names", "plural"}),
+                    "spec.names.plural", errors);
+  if (HasTrueCondition(old, "Established")) {
+    ValidateImmutable(At(spec, {"scope"}), At(old_spec, {"scope"}), "spec.scope", errors);
+    ValidateImmutable(At(spec, {"names", "kind"}), At(old_spec, {"names", "kind"}),
+                      "spec.names.kind", errors);
+  }
+  ValidateDefinitionNames(At(object, {"status", "acceptedNames"}), "status.acceptedNames", errors);
   const Json& stored = At(object, {"status", "storedVersions"});
-  const std::set<std::string> versions = ValuesOf(At(object, {"spec", "versions"}), "name");
+  const std::set<std::string> versions = ValuesOf(At(spec, {"versions"}), "name");
   for (size_t i = 0; i < stored.size(); ++i) {
-    if (!versions.contains(StringAt(stored[i], {})))
-      AddInvalid(errors, Indexed("status.storedVersions", i), stored[i],
-                 "must appear in spec.versions");
+    const std::string name = StringAt(stored[i], {});
+    if (!versions.contains(name))
+      AddInvalid(
+          errors, Indexed("status.storedVersions", i), name,
+          StrCat(
+              "missing from spec.versions; ", name,
+              " was previously a storage version, and must remain in spec.versions until a storage "
+              "migration ensures no data remains persisted in ",
+              name, " and removes ", name, " from status.storedVersions"));
   }
 }
 
@@ -151,13 +263,15 @@ void ValidateCustomDefinition(const Json& object, const Json* old, FieldErrors& 
   ValidateOneOf(spec, "scope", "spec", {"Cluster", "Namespaced"}, errors);
   if (At(spec, {"preserveUnknownFields"}) == true)
     AddInvalid(errors, "spec.preserveUnknownFields", true,
-               "must be false in order to use defaults in the schema");
+               "cannot set to true, set x-kubernetes-preserve-unknown-fields to true in "
+               "spec.versions[*].schema instead");
   for (const char* required : {"plural", "singular", "kind", "listKind"}) {
     if (StringAt(names, {required}).empty())
       AddRequired(errors, std::string("spec.names.") + required);
   }
   ValidateDefinitionNames(names, "spec.names", errors);
   ValidateVersions(spec, errors);
+  ValidateSchemas(At(spec, {"versions"}), old, errors);
   ValidateConversion(spec, errors);
   if (old != nullptr) ValidateDefinitionUpdate(object, *old, errors);
 }
@@ -170,7 +284,13 @@ void SetDefinitionDefaults(Json& object) {
     SetDefault(names, "singular", absl::AsciiStrToLower(kind));
     SetDefault(names, "listKind", kind + "List");
   }
-  SetDefault(MakeObject(spec, "conversion"), "strategy", "None");
+  Json& conversion = MakeObject(spec, "conversion");
+  SetDefault(conversion, "strategy", "None");
+  if (At(conversion, {"webhook", "clientConfig"}).contains("service"))
+    SetDefault(conversion["webhook"]["clientConfig"]["service"], "port", 443);
+  ForEach(spec, "versions", [](Json& version) {
+    for (const char* name : {"served", "storage"}) SetDefault(version, name, false);
+  });
 }
 
 }  // namespace
@@ -184,16 +304,8 @@ Resource CustomResourceDefinitionRow() {
   row.short_names = {"crd", "crds"};
   row.categories = {"api-extensions"};
   row.has_generation = true;
+  row.unconditional_update = false;
   GiveStatus(row, Json::object(), {"labels", "annotations", "ownerReferences"});
-  const auto give_status = row.prepare_for_create;
-  // Its objects go first; who removes them takes the finalizer off (custom/definition_cleanup.h).
-  row.prepare_for_create = [give_status](Json& object, absl::Time now) {
-    give_status(object, now);
-    Json& finalizers = object["metadata"]["finalizers"];
-    if (!finalizers.is_array()) finalizers = Json::array();
-    if (std::find(finalizers.begin(), finalizers.end(), kCleanupFinalizer) == finalizers.end())
-      finalizers.push_back(kCleanupFinalizer);
-  };
   row.set_defaults = SetDefinitionDefaults;
   row.validate = ValidateCustomDefinition;
   PrintCreationTime(row);

@@ -120,6 +120,9 @@ Resource DaemonSetRow() {
   row.categories = {"all"};
   row.verbs = AllVerbs();
   row.subresources = {StatusSubresource()};
+  row.subresources.back().keep = [](Json& object, const Json& old, absl::Time) {
+    CountTemplates(object, old);
+  };
   row.storage_prefix = "/registry/daemonsets";
   row.definition = "io.k8s.api.apps.v1.DaemonSet";
   row.has_status = true;

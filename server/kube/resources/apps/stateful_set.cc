@@ -31,6 +31,7 @@ void SetStatefulSetDefaults(Json& object) {
   if (claims != spec.end() && claims->is_array()) {
     for (Json& claim : *claims) SetClaimDefaults(claim);
   }
+  if (spec.contains("ordinals")) SetDefault(spec["ordinals"], "start", 0);
   Json& status = MakeObject(object, "status");
   SetDefault(status, "replicas", 0);
   SetDefault(status, "availableReplicas", 0);
@@ -133,7 +134,12 @@ void ValidateStatefulSet(const Json& object, const Json* old, FieldErrors& error
   ValidateClaims(spec, errors);
   if (old != nullptr) ValidateSpecUpdate(spec, At(*old, {"spec"}), errors);
   ValidateStatusCounts(object, {"replicas"},
-                       {"readyReplicas", "currentReplicas", "updatedReplicas"}, errors);
+                       {"readyReplicas", "currentReplicas", "updatedReplicas", "availableReplicas"},
+                       errors);
+  const Json& status = At(object, {"status"});
+  if (IntAt(status, {"availableReplicas"}) > IntAt(status, {"readyReplicas"}))
+    AddInvalid(errors, "status.availableReplicas", status["availableReplicas"],
+               "cannot be greater than status.readyReplicas");
 }
 
 std::vector<Column> StatefulSetColumns() {

@@ -233,6 +233,9 @@ Resource CertificateSigningRequestRow() {
     object["spec"] = At(old, {"spec"});
   };
   row.validate = ValidateSigningRequest;
+  row.field_labels = {{"spec.signerName", [](const Json& object) {
+                         return StringAt(object, {"spec", "signerName"});
+                       }}};
   row.columns = {NameColumn(),
                  AgeColumn(),
                  TextColumn("SignerName", "Who is to sign it."),

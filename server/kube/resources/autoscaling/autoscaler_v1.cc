@@ -211,6 +211,8 @@ void AutoscalerToStored(Json& autoscaler) {
   if (current.empty() && used.is_number()) {
     current = Json::array({CpuMetric("current", {{"averageUtilization", used}})});
   }
+  if (At(autoscaler, {"status", "currentReplicas"}) == 0)
+    autoscaler["status"].erase("currentReplicas");
   if (!used.is_null()) autoscaler["status"].erase("currentCPUUtilizationPercentage");
   if (!current.empty()) MakeObject(autoscaler, "status")["currentMetrics"] = std::move(current);
   if (!conditions.empty()) MakeObject(autoscaler, "status")["conditions"] = std::move(conditions);

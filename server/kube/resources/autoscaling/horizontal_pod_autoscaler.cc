@@ -36,7 +36,8 @@ void SetAutoscalerDefaults(Json& object) {
     SetScalingRules(MakeObject(*behavior, "scaleDown"),
                     Json::array({ScalingPolicy("Percent", 100)}));
   }
-  MakeObject(object, "status");
+  Json& status = MakeObject(object, "status");
+  SetDefault(status, "desiredReplicas", 0);
 }
 
 void ValidateScalingRules(const Json& rules, const std::string& field, FieldErrors& errors) {
@@ -81,6 +82,11 @@ void ValidateAutoscaler(const Json& object, const Json*, FieldErrors& errors) {
     AddInvalid(errors, "spec.maxReplicas", most, "must be greater than or equal to `minReplicas`");
   }
   ValidateObjectReference(At(spec, {"scaleTargetRef"}), "spec.scaleTargetRef", errors);
+  if (const std::string version = StringAt(spec, {"scaleTargetRef", "apiVersion"});
+      version.find('/') == std::string::npos &&
+      At(spec, {"scaleTargetRef", "kind"}) != "ReplicationController")
+    AddInvalid(errors, "spec.scaleTargetRef.apiVersion", version,
+               "apiVersion must specify API group");
   const Json& metrics = At(spec, {"metrics"});
   for (size_t i = 0; i < metrics.size(); ++i) {
     ValidateMetric(metrics[i], Indexed("spec.metrics", i), errors);

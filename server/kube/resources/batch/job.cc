@@ -7,6 +7,7 @@
 #include "server/kube/resources/batch/job_spec.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
+#include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
@@ -101,7 +102,7 @@ void ValidateJobTemplateUpdate(const Json& object, const Json& old, FieldErrors&
     for (const char* name : {"nodeSelector", "tolerations", "schedulingGates"}) {
       allowed["spec"][name] = At(wanted, {"spec", name});
     }
-    allowed["spec"]["affinity"]["nodeAffinity"] = At(wanted, {"spec", "affinity", "nodeAffinity"});
+    AllowNodeAffinity(At(wanted, {"spec"}), allowed["spec"]);
   }
   if (!TypedEqual("core.v1.PodTemplateSpec", wanted, allowed))
     AddInvalid(errors, "spec.template", wanted, "field is immutable");

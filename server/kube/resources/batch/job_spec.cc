@@ -96,7 +96,9 @@ void SetJobSpecDefaults(Json& spec) {
   const auto policy = spec.find("podFailurePolicy");
   if (policy == spec.end() || !policy->is_object()) return;
   ForEach(*policy, "rules", [](Json& rule) {
-    ForEach(rule, "onPodConditions", [](Json& pattern) { SetDefault(pattern, "status", "True"); });
+    ForEach(rule, "onPodConditions", [](Json& pattern) {
+      if (StringAt(pattern, {"status"}).empty()) pattern["status"] = "True";
+    });
   });
 }
 

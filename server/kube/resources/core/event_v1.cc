@@ -59,7 +59,7 @@ void ValidateNewEvent(const Json& event, FieldErrors& errors) {
 
 // Only the series goes on.
 void ValidateChangedEvent(const Json& event, const Json& old, FieldErrors& errors) {
-  if (!SemanticEqual(At(event, {"series"}), At(old, {"series"}))) ValidateSeries(event, errors);
+  if (At(event, {"series"}) != At(old, {"series"})) ValidateSeries(event, errors);
   for (const EventMember& member : kEventMembers) {
     const bool is_reporter = std::string_view(member.newer) == "reportingController";
     ValidateImmutable(At(event, {member.newer}), At(old, {member.newer}),
@@ -67,7 +67,7 @@ void ValidateChangedEvent(const Json& event, const Json& old, FieldErrors& error
   }
   for (const char* name :
        {"reason", "type", "eventTime", "action", "related", "reportingInstance"}) {
-    ValidateImmutable(At(event, {name}), At(old, {name}), name, errors);
+    ValidateImmutableField("events.v1.Event", name, event, old, "", errors);
   }
 }
 

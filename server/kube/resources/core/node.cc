@@ -13,7 +13,7 @@ void SetNodeDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
   const std::string cidr = StringAt(spec, {"podCIDR"});
   const Json& cidrs = At(spec, {"podCIDRs"});
-  if (!cidr.empty() && cidrs.empty()) {
+  if (!cidr.empty() && (cidrs.empty() || cidrs[0] != cidr)) {
     spec["podCIDRs"] = Json::array({cidr});
   } else if (cidr.empty() && !cidrs.empty()) {
     spec["podCIDR"] = cidrs[0];

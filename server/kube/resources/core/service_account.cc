@@ -4,6 +4,13 @@
 namespace pintle::server::kube {
 namespace {
 
+void KeepSecretNames(Json& account) {
+  ForEach(account, "secrets", [](Json& secret) {
+    std::erase_if(secret.get_ref<Json::object_t&>(),
+                  [](auto& each) { return each.first != "name"; });
+  });
+}
+
 std::vector<Json> ServiceAccountCells(const Json& object, absl::Time now) {
   return {StringAt(object, {"metadata", "name"}), At(object, {"secrets"}).size(),
           ObjectAge(object, now)};
@@ -28,6 +35,8 @@ Resource ServiceAccountRow() {
   row.answers_deleted = true;
   row.storage_prefix = "/registry/serviceaccounts";
   row.definition = "io.k8s.api.core.v1.ServiceAccount";
+  row.prepare_for_create = [](Json& object, absl::Time) { KeepSecretNames(object); };
+  row.prepare_for_update = [](Json& object, const Json&) { KeepSecretNames(object); };
   row.columns = {
       NameColumn(), {"Secrets", "string", "", "How many secrets belong to it.", 0}, AgeColumn()};
   row.row = ServiceAccountCells;

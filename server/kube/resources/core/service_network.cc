@@ -149,7 +149,11 @@ void SetServiceDefaults(Json& service) {
   }
   const std::string ip = ServiceClusterIp(service);
   if (!ip.empty() && At(spec, {"clusterIPs"}).empty()) spec["clusterIPs"] = Json::array({ip});
-  SetDefault(MakeObject(service, "status"), "loadBalancer", Json::object());
+  Json& balancer = MakeObject(MakeObject(service, "status"), "loadBalancer");
+  if (ServiceType(service) != "LoadBalancer") return;
+  ForEach(balancer, "ingress", [](Json& ingress) {
+    if (!StringAt(ingress, {"ip"}).empty()) SetDefault(ingress, "ipMode", "VIP");
+  });
 }
 
 void CarryOverServiceNetwork(Json& service, const Json& old) {

@@ -243,6 +243,9 @@ void ValidateLoadBalancerStatus(const Json& service, FieldErrors& errors) {
     const std::string ip = StringAt(ingress[i], {"ip"});
     const std::string host = StringAt(ingress[i], {"hostname"});
     if (!ip.empty()) ValidateIpAddress(ip, at + ".ip", errors);
+    if (ip.empty() && ingress[i].contains("ipMode"))
+      AddForbidden(errors, at + ".ipMode", "may not be specified when `ip` is not set");
+    ValidateOneOf(ingress[i], "ipMode", at, {"Proxy", "VIP"}, errors);
     if (!host.empty()) {
       AddComplaints(errors, at + ".hostname", host, CheckDns1123Subdomain(host));
       if (IsIpAddress(host)) {

@@ -14,14 +14,7 @@ constexpr const char* kAppArmorAnnotation = "container.apparmor.security.beta.ku
 void SetPodDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
   SetPodSpecDefaults(spec);
-  // The mirror of a static pod has no account: its node is not to get one by it.
-  const bool has_none = StringAt(spec, {"serviceAccountName"}).empty() &&
-                        !At(object, {"metadata", "annotations", kMirrorAnnotation}).is_null();
   SetPodOnlyDefaults(spec);
-  if (has_none) {
-    spec.erase("serviceAccountName");
-    spec.erase("serviceAccount");
-  }
   MakeObject(object, "status");
 }
 
@@ -147,6 +140,10 @@ Resource PodRow() {
       {"log", "", "", "", {"get"}, kLog},
       {"portforward", "", "v1", "PodPortForwardOptions", {"create", "get"}, kPortForward},
       StatusSubresource({"ownerReferences", "deletionTimestamp"})};
+  row.subresources.back().keep = [](Json& pod, const Json& old, absl::Time) {
+    if (const Json& before = At(old, {"status", "qosClass"}); !before.is_null())
+      SetDefault(MakeObject(pod, "status"), "qosClass", before);
+  };
   row.answers_deleted = true;
   row.storage_prefix = "/registry/pods";
   row.definition = "io.k8s.api.core.v1.Pod";

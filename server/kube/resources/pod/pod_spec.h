@@ -33,4 +33,7 @@ void ValidatePodSpecUpdate(const Json& spec, const Json& old_spec, FieldErrors& 
 std::string ContainerNames(const Json& pod_spec);
 std::string ContainerImages(const Json& pod_spec);
 
+// For the check of an update: makes `allowed` agree with `spec` in its node affinity.
+void AllowNodeAffinity(const Json& spec, Json& allowed);
+
 }  // namespace pintle::server::kube

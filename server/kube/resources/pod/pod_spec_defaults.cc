@@ -107,20 +107,6 @@ void SetVolumeDefaults(Json& volume) {
   });
 }
 
-void AddToleration(Json& spec, const char* key) {
-  Json& tolerations = spec["tolerations"];
-  if (!tolerations.is_array()) tolerations = Json::array();
-  for (const Json& toleration : tolerations) {
-    const std::string tolerated = StringAt(toleration, {"key"});
-    const std::string effect = StringAt(toleration, {"effect"});
-    if ((tolerated == key || tolerated.empty()) && (effect == "NoExecute" || effect.empty())) {
-      return;
-    }
-  }
-  tolerations.push_back(
-      {{"key", key}, {"operator", "Exists"}, {"effect", "NoExecute"}, {"tolerationSeconds", 300}});
-}
-
 // On the host's network a port is the host's.
 void SetHostPorts(Json& container) {
   ForEach(container, "ports", [](Json& port) {
@@ -179,12 +165,6 @@ void SetPodOnlyDefaults(Json& spec) {
   }
   SetPodResourceDefaults(spec);
   if (IntAt(spec, {"terminationGracePeriodSeconds"}) < 0) spec["terminationGracePeriodSeconds"] = 1;
-  if (StringAt(spec, {"serviceAccountName"}).empty()) {
-    spec["serviceAccountName"] = "default";
-    spec["serviceAccount"] = "default";
-  }
-  AddToleration(spec, "node.kubernetes.io/not-ready");
-  AddToleration(spec, "node.kubernetes.io/unreachable");
 }
 
 void SetPodTemplateDefaults(Json& owner_spec) {

@@ -86,7 +86,6 @@ void AllowNarrowing(const Json& spec, Json& allowed, FieldErrors& errors) {
   }
   allowed["nodeSelector"] = selector;
   const Json& affinity = At(spec, {"affinity", "nodeAffinity"});
-  if (affinity.is_null() && At(allowed, {"affinity", "nodeAffinity"}).is_null()) return;
   static constexpr const char* kTerms = "requiredDuringSchedulingIgnoredDuringExecution";
   if (!OnlyNarrowsTerms(At(affinity, {kTerms, "nodeSelectorTerms"}),
                         At(allowed, {"affinity", "nodeAffinity", kTerms, "nodeSelectorTerms"}))) {
@@ -94,10 +93,18 @@ void AllowNarrowing(const Json& spec, Json& allowed, FieldErrors& errors) {
                At(affinity, {kTerms, "nodeSelectorTerms"}),
                "no additions/deletions to non-empty NodeSelectorTerms list are allowed");
   }
-  MakeObject(allowed, "affinity")["nodeAffinity"] = affinity;
+  AllowNodeAffinity(spec, allowed);
 }
 
 }  // namespace
+
+void AllowNodeAffinity(const Json& spec, Json& allowed) {
+  const Json& wanted = At(spec, {"affinity"});
+  for (const char* other : {"podAffinity", "podAntiAffinity"}) {
+    if (!TypedFieldEqual("core.v1.Affinity", other, wanted, At(allowed, {"affinity"}))) return;
+  }
+  allowed["affinity"] = wanted;
+}
 
 void ValidatePodSpecUpdate(const Json& spec, const Json& old_spec, FieldErrors& errors) {
   for (const char* list : {"containers", "initContainers"}) {

@@ -26,14 +26,14 @@ bool IsAccessMode(const Json& mode) {
 void ValidateAccessModes(const Json& modes, const std::string& field, std::string_view when_empty,
                          FieldErrors& errors) {
   if (modes.empty()) return AddRequired(errors, field, when_empty);
-  bool alone = false;
+  bool alone = false, others = false;
   for (const Json& mode : modes) {
-    alone = alone || mode == "ReadWriteOncePod";
+    (mode == "ReadWriteOncePod" ? alone : others) = true;
     if (IsAccessMode(mode)) continue;
     AddNotSupported(errors, field, mode,
                     {"ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"});
   }
-  if (alone && modes.size() > 1) {
+  if (alone && others) {
     AddForbidden(errors, field, "may not use ReadWriteOncePod with other access modes");
   }
 }

@@ -60,10 +60,14 @@ Resource PodDisruptionBudgetRow() {
   row.short_names = {"pdb"};
   row.has_generation = true;
   row.unconditional_update = false;
-  GiveStatus(row, {{"currentHealthy", 0},
-                   {"desiredHealthy", 0},
-                   {"disruptionsAllowed", 0},
-                   {"expectedPods", 0}});
+  const Json counts = {
+      {"currentHealthy", 0}, {"desiredHealthy", 0}, {"disruptionsAllowed", 0}, {"expectedPods", 0}};
+  GiveStatus(row, counts);
+  row.set_defaults = [counts](Json& object) {
+    MakeObject(object, "spec");
+    for (const auto& [name, zero] : counts.items())
+      SetDefault(MakeObject(object, "status"), name.c_str(), zero);
+  };
   row.validate = ValidateDisruptionBudget;
   row.columns = {NameColumn(),
                  TextColumn("Min Available", "How many pods must stay."),

@@ -65,6 +65,10 @@ Resource VolumeAttachmentRow() {
   row.unobeyed = "Pintle stores volume attachments; what attaches volumes is their driver";
   row.answers_deleted = true;
   GiveStatus(row, {{"attached", false}}, AllClientMetadata());
+  row.set_defaults = [](Json& object) {
+    MakeObject(object, "spec");
+    SetDefault(MakeObject(object, "status"), "attached", false);
+  };
   row.validate = ValidateAttachment;
   row.columns = {NameColumn(),
                  TextColumn("Attacher", "The driver that does it."),

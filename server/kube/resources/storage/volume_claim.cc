@@ -148,6 +148,9 @@ Resource PersistentVolumeClaimRow() {
     object["status"] = {{"phase", "Pending"}};
     SettleDataSource(object["spec"]);
   };
+  row.prepare_for_update = [](Json& object, const Json& old) {
+    if (At(old, {"spec", "dataSource"}).is_null()) SettleDataSource(object["spec"]);
+  };
   row.validate = ValidatePersistentVolumeClaim;
   row.columns = {NameColumn(),
                  TextColumn("Status", "Where it is in its life."),

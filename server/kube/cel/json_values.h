@@ -1,0 +1,16 @@
+// Values as JSON. The other direction is Value::OfJson. Pure; any thread.
+#pragma once
+
+#include <nlohmann/json.hpp>
+#include <optional>
+
+#include "server/kube/cel/budget.h"
+#include "server/kube/cel/value.h"
+
+namespace pintle::server::kube::cel {
+
+// Bytes become base64, times and durations strings. Nothing: it has no JSON form, or the budget
+// ran out.
+std::optional<nlohmann::json> ToJson(const Value& value, Budget& budget);
+
+}  // namespace pintle::server::kube::cel

@@ -1,0 +1,21 @@
+// From tokens to a syntax tree. Pure; any thread. Source: the grammar in the CEL language
+// definition.
+#pragma once
+
+#include <optional>
+#include <span>
+
+#include "server/kube/cel/ast.h"
+#include "server/kube/cel/lexer.h"
+
+namespace pintle::server::kube::cel {
+
+// Of the tree, and so of every recursion over it.
+inline constexpr uint32_t kMaxExpressionDepth = 250;
+
+std::optional<CompileError> Parse(std::span<const Token> tokens, Node& root);
+
+// "a.b.c" for a chain of selections on an identifier; else empty.
+std::string QualifiedName(const Node& node);
+
+}  // namespace pintle::server::kube::cel

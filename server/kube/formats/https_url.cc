@@ -1,0 +1,21 @@
+#include "server/kube/formats/https_url.h"
+
+#include "server/kube/formats/url.h"
+#include "server/kube/meta/text.h"
+
+namespace pintle::server::kube {
+
+std::optional<HttpsUrl> HttpsUrl::Parse(std::string_view text) {
+  const absl::StatusOr<Url> url = Url::Parse(text);
+  if (!url.ok() || url->scheme != "https" || url->hostname().empty() || url->user_info)
+    return std::nullopt;
+  int64_t port = 443;
+  if (!url->port().empty() && (!ParseInteger(url->port(), port) || port < 1 || port > 65535))
+    return std::nullopt;
+  return HttpsUrl{.host = std::string(url->hostname()),
+                  .port = static_cast<uint16_t>(port),
+                  .path = StrCat(url->path.empty() ? "/" : url->path, url->query.empty() ? "" : "?",
+                                 url->query)};
+}
+
+}  // namespace pintle::server::kube

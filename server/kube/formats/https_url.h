@@ -1,0 +1,20 @@
+// The address and request target of an https URL that the server calls. A value; any thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace pintle::server::kube {
+
+struct HttpsUrl {
+  std::string host;  // without brackets
+  uint16_t port = 443;
+  std::string path = "/";  // escaped, with the query
+
+  // Fails for another scheme, a missing host, a bad port or user information.
+  static std::optional<HttpsUrl> Parse(std::string_view text);
+};
+
+}  // namespace pintle::server::kube

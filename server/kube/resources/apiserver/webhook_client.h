@@ -1,0 +1,17 @@
+// What admission and conversion webhooks have in common: where they are, and what they speak.
+// Pure; any thread.
+#pragma once
+
+#include <string>
+
+#include "server/kube/resources/resource.h"
+
+namespace pintle::server::kube {
+
+void ValidateHookClient(const Json& client, const std::string& field, FieldErrors& errors);
+void ValidateReviewVersions(const Json& versions, const std::string& field, FieldErrors& errors);
+
+// The first of `versions` that is "v1" or "v1beta1".
+std::string PreferredReviewVersion(const Json& versions);
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,46 @@
+#include "server/kube/resources/structural/custom_shape.h"
+
+#include "server/kube/openapi/json_write.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/structural/merge_definition.h"
+#include "server/kube/resources/structural/rules.h"
+#include "server/kube/resources/structural/values.h"
+
+namespace pintle::server::kube {
+
+CustomShape::CustomShape(const Json& open_api_schema) : open_api_(Dump(open_api_schema)) {
+  cel::CompileBudget budget;
+  schema_ = ParseStructuralSchema(open_api_schema, budget);
+}
+
+const Definition* CustomShape::merge_definition() const {
+  std::call_once(has_merge_definition_,
+                 [this] { merge_definition_ = MakeMergeDefinition(*schema_); });
+  return merge_definition_.get();
+}
+
+const RuleSet& CustomShape::rules() const {
+  std::call_once(has_rules_, [this] {
+    cel::CompileBudget budget;
+    rules_ = std::make_shared<const RuleSet>(*schema_, /*is_stored=*/true, budget);
+  });
+  return *rules_;
+}
+
+const CustomShape* CustomDefinition::Find(std::string_view api_version) const {
+  const auto found = shapes.find(api_version);
+  return found == shapes.end() ? nullptr : found->second.get();
+}
+
+void CustomDefinition::PruneFor(std::string_view api_version, Json& object) const {
+  if (const CustomShape* shape = Find(api_version)) PruneCustomObject(shape->schema(), object);
+}
+
+void CustomDefinition::Refresh(Json& object) const {
+  const CustomShape* shape = Find(StringAt(object, {"apiVersion"}));
+  if (shape == nullptr) return;
+  PruneCustomObject(shape->schema(), object);
+  DefaultCustomValue(shape->schema(), object);
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,131 @@
+#include "server/kube/resources/structural/object_validation.h"
+
+#include <algorithm>
+#include <map>
+
+#include "server/kube/meta/text.h"
+#include "server/kube/openapi/json_limits.h"
+#include "server/kube/openapi/json_write.h"
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/structural/values.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// Calls `visit(schema, value, correlation, path)` for each item or member that has a schema.
+template <typename Visit>
+void ForEachPart(const StructuralSchema& schema, const Json& value, const Correlation& correlation,
+                 const std::string& path, Visit visit) {
+  for (size_t i = 0; value.is_array() && schema.items != nullptr && i < value.size(); ++i) {
+    if (value[i].is_structured())
+      visit(*schema.items, value[i], correlation.Item(i), Indexed(path, i));
+  }
+  for (auto it = value.begin(); value.is_object() && it != value.end(); ++it) {
+    const StructuralSchema* member = schema.FindMember(it.key());
+    if (member == nullptr || !it->is_structured()) continue;
+    visit(*member, *it, correlation.Member(it.key()),
+          member == schema.additional.get() ? Keyed(path, it.key()) : ChildPath(path, it.key()));
+  }
+}
+
+void FindDuplicates(const StructuralSchema& schema, const Json& value, const std::string& path,
+                    FieldErrors& errors) {
+  if (value.is_array() && schema.list_type != StructuralSchema::ListType::kAtomic) {
+    const bool is_set = schema.list_type == StructuralSchema::ListType::kSet;
+    std::map<std::string, int> seen;
+    for (size_t i = 0; i < value.size(); ++i) {
+      std::string identity = Dump(is_set ? value[i] : KeysOfItem(schema, value[i]));
+      if (++seen[identity] == 2)
+        errors.Add(
+            {FieldError::Type::kDuplicate, Indexed(path, i), "Duplicate value: " + identity});
+    }
+  }
+  ForEachPart(schema, value, {}, path,
+              [&](auto& part, auto& inner, auto&& /*correlation*/, auto&& at) {
+                FindDuplicates(part, inner, at, errors);
+              });
+}
+
+void ValidateEmbedded(const Json& object, const std::string& path, FieldErrors& errors) {
+  for (const char* name : {"apiVersion", "kind"}) {
+    const Json& value = At(object, {name});
+    if (value.is_null()) AddRequired(errors, ChildPath(path, name));
+    if (value == "") AddInvalid(errors, ChildPath(path, name), value, "must not be empty");
+  }
+  const std::string version = StringAt(object, {"apiVersion"}), kind = StringAt(object, {"kind"});
+  if (std::ranges::count(version, '/') > 1)
+    AddInvalid(errors, ChildPath(path, "apiVersion"), version,
+               "unexpected GroupVersion string: " + version);
+  if (const Complaints complaints = CheckDns1035Label(Lower(kind));
+      !kind.empty() && !complaints.empty())
+    AddInvalid(errors, ChildPath(path, "kind"), kind,
+               "may have mixed case, but should otherwise match: " + Join(complaints, ","));
+  if (At(object, {"metadata"}).is_object()) ValidateEmbeddedMeta(object, path, errors);
+}
+
+// With these, rules would only add confusing errors.
+bool BlocksRules(const FieldError& error) {
+  using enum FieldError::Type;
+  return error.type == kNotSupported || error.type == kRequired || error.type == kTooLong ||
+         error.type == kTooMany || error.type == kTypeInvalid;
+}
+
+bool DiffersOnlyInMetadata(const Json& object, const Json& old) {
+  return object.size() == old.size() &&
+         std::ranges::all_of(object.get_ref<const Json::object_t&>(), [&](auto& member) {
+           return member.first == "metadata" || member.second == At(old, {member.first});
+         });
+}
+
+}  // namespace
+
+void ValidateEmbeddedResources(const StructuralSchema& schema, const Json& value,
+                               const Correlation& correlation, const std::string& path,
+                               FieldErrors& errors) {
+  // Earlier releases stored them unchecked.
+  const bool is_old =
+      correlation.old() != nullptr && schema.embedded_resource && *correlation.old() == value;
+  if (schema.embedded_resource && value.is_object() && !path.empty() && !is_old)
+    ValidateEmbedded(value, path, errors);
+  ForEachPart(schema, value, correlation, path,
+              [&](auto& part, auto& inner, auto&& inner_correlation, auto&& at) {
+                ValidateEmbeddedResources(part, inner, inner_correlation, at, errors);
+              });
+}
+
+void ValidateCustomObject(const CustomShape& shape, const Json& object, const Json* old,
+                          bool only_status, FieldErrors& errors) {
+  // Whatever the schema has become, the finalizers of a deleted object can be removed.
+  if (old != nullptr && At(*old, {"metadata"}).contains("deletionTimestamp") &&
+      DiffersOnlyInMetadata(object, *old))
+    return;
+  if (MeasureJson(object).bytes > kMaxCustomObjectBytes)
+    return AddTooLong(errors, "<nil>", kMaxCustomObjectBytes);
+  const StructuralSchema& schema = shape.schema();
+  const Correlation correlation(schema, object, old);
+  FieldErrors found;
+  if (!only_status) {
+    ValidateValues(schema, object, correlation, "", found);
+  } else if (const StructuralSchema* status = schema.FindProperty("status");
+             status != nullptr && object.contains("status")) {
+    ValidateValues(*status, object["status"], correlation.Member("status"), "status", found);
+  }
+  ValidateEmbeddedResources(schema, object, correlation, "", found);
+  FieldErrors duplicates, old_duplicates;
+  FindDuplicates(schema, object, "", duplicates);
+  if (old != nullptr && !duplicates.empty()) FindDuplicates(schema, *old, "", old_duplicates);
+  if (old_duplicates.empty()) found.Append(duplicates);
+  errors.Append(found);
+  if (!schema.has_expressions) return;
+  if (std::ranges::any_of(found, BlocksRules))
+    return AddInvalid(errors, "<nil>", nullptr,
+                      "some validation rules were not checked because the object was invalid; "
+                      "correct the existing "
+                      "errors to complete validation");
+  cel::Budget budget(cel::kObjectCostLimit);
+  ValidateRules(shape.rules(), schema, object, correlation, "", budget, errors);
+}
+
+}  // namespace pintle::server::kube

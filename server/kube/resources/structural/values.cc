@@ -1,0 +1,149 @@
+#include "server/kube/resources/structural/values.h"
+
+#include <cmath>
+#include <limits>
+#include <utility>
+
+#include "server/kube/meta/text.h"
+#include "server/kube/openapi/decode.h"
+#include "server/kube/openapi/json_limits.h"
+#include "server/kube/resources/row_parts.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// Go has int64 and float64, and prints a whole float without a fraction.
+void CanonicalizeNumber(Json& number) {
+  if (number.is_number_unsigned() && number.get<uint64_t>() > std::numeric_limits<int64_t>::max()) {
+    number = number.get<double>();
+  } else if (number.is_number_float()) {
+    const double real = number.get<double>();
+    if (std::trunc(real) == real && std::abs(real) < 0x1p63) number = static_cast<int64_t>(real);
+  }
+}
+
+class Pruner {
+ public:
+  explicit Pruner(Nulls nulls) : nulls_(nulls) {}
+
+  // `schema` null: none. `keeps`: fields without a schema stay.
+  void Visit(const StructuralSchema* schema, bool keeps, Json& value) {
+    keeps = keeps || (schema != nullptr && schema->keeps_unknown_fields);
+    if (value.is_object()) return VisitMembers(schema, keeps, /*is_root=*/false, value);
+    if (!value.is_array()) return CanonicalizeNumber(value);
+    const size_t length = path_.size();
+    for (size_t i = 0; i < value.size(); ++i) {
+      StrAppend(&path_, "[", i, "]");
+      Visit(schema == nullptr ? nullptr : schema->items.get(), keeps, value[i]);
+      path_.resize(length);
+    }
+  }
+
+  void VisitMembers(const StructuralSchema* schema, bool keeps, bool is_root, Json& object) {
+    const bool is_resource = is_root || (schema != nullptr && schema->embedded_resource);
+    const size_t length = path_.size();
+    for (auto it = object.begin(); it != object.end();) {
+      StrAppend(&path_, length == 0 ? "" : ".", it.key());
+      const bool stays = is_resource && IsResourceField(it.key())
+                             ? is_root || DecodeEmbedded(it.key(), *it)
+                             : VisitMember(schema, keeps, it.key(), *it);
+      it = stays ? std::next(it) : object.erase(it);
+      path_.resize(length);
+    }
+  }
+
+  PruneReport TakeReport() { return std::move(report_); }
+
+ private:
+  // These two return whether the member stays.
+  bool VisitMember(const StructuralSchema* parent, bool keeps, const std::string& name,
+                   Json& value) {
+    const StructuralSchema* schema = parent == nullptr ? nullptr : parent->FindMember(name);
+    if (schema == nullptr && !keeps && (parent == nullptr || !parent->any_additional)) {
+      NoteUnknown(path_);
+      return false;
+    }
+    if (schema != nullptr && value.is_null())
+      return schema->nullable || schema->default_value != nullptr ||
+             (nulls_ == Nulls::kKeep &&
+              (schema->type != StructuralSchema::Type::kAny || schema->int_or_string));
+    Visit(schema, schema == nullptr && (keeps || parent->any_additional), value);
+    return true;
+  }
+
+  bool DecodeEmbedded(const std::string& name, Json& value) {
+    if (name != "metadata") {
+      if (!value.is_string() && !value.is_null()) NoteError("must be a string");
+      return !value.is_null();
+    }
+    if (value.is_null()) return false;
+    static const Definition& metadata =
+        *BuiltInSchema().Find("io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta");
+    StrictProblems problems;
+    const absl::Status decoded = DecodeObject(metadata, value, &problems);
+    if (!decoded.ok()) NoteError(std::string(decoded.message()));
+    for (const std::string& message : problems.messages) {  // unknown field "x"
+      const size_t quote = message.find('"');
+      NoteUnknown(StrCat(path_, ".", message.substr(quote + 1, message.size() - quote - 2)));
+    }
+    for (const char* part :
+         {"labels", "annotations", "ownerReferences", "finalizers", "managedFields"}) {
+      if (value.is_object() && At(value, {part}).empty()) value.erase(part);
+    }
+    return true;
+  }
+
+  void NoteUnknown(const std::string& path) {
+    if (report_.unknown.size() < kMaxStrictProblems) report_.unknown.push_back(path);
+  }
+  void NoteError(const std::string& why) {
+    if (report_.error.empty()) report_.error = StrCat(path_, ": Invalid value: ", why);
+  }
+
+  const Nulls nulls_;
+  std::string path_;
+  PruneReport report_;
+};
+
+void FillDefaults(const StructuralSchema& schema, Json& value, size_t& added_bytes) {
+  if (added_bytes > kMaxCustomObjectBytes) return;
+  if (value.is_null() && !schema.nullable && schema.default_value != nullptr) {
+    added_bytes += MeasureJson(*schema.default_value).bytes;
+    value = *schema.default_value;
+  }
+  if (value.is_array() && schema.items != nullptr) {
+    for (Json& item : value) FillDefaults(*schema.items, item, added_bytes);
+  }
+  if (!value.is_object()) return;
+  for (const auto& [name, property] : schema.properties) {
+    if (property->default_value == nullptr || value.contains(name)) continue;
+    added_bytes += name.size() + MeasureJson(*property->default_value).bytes;
+    value[name] = *property->default_value;
+  }
+  for (auto it = value.begin(); it != value.end(); ++it) {
+    if (const StructuralSchema* member = schema.FindMember(it.key()))
+      FillDefaults(*member, *it, added_bytes);
+  }
+}
+
+}  // namespace
+
+PruneReport PruneCustomObject(const StructuralSchema& schema, Json& object, Nulls nulls) {
+  Pruner pruner(nulls);
+  if (object.is_object())
+    pruner.VisitMembers(&schema, schema.keeps_unknown_fields, /*is_root=*/true, object);
+  return pruner.TakeReport();
+}
+
+PruneReport PruneCustomValue(const StructuralSchema& schema, Json& value) {
+  Pruner pruner(Nulls::kPrune);
+  pruner.Visit(&schema, /*keeps=*/false, value);
+  return pruner.TakeReport();
+}
+
+void DefaultCustomValue(const StructuralSchema& schema, Json& value) {
+  size_t added_bytes = 0;
+  FillDefaults(schema, value, added_bytes);
+}
+
+}  // namespace pintle::server::kube
