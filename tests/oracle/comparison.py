@@ -33,7 +33,9 @@ def leaves(value, path=""):
                 yield from leaves(each, f"{path}.{key}")
     elif isinstance(value, list):
         for index, each in enumerate(value):
-            yield from leaves(each or json.dumps(each), f"{path}[{index}]")
+            yield from list(leaves(each, f"{path}[{index}]")) or [(f"{path}[{index}]", "EMPTY")]
+    elif isinstance(value, str) and ".annotations.autoscaling.alpha." in path:
+        yield from leaves(json.loads(value), path.replace(".alpha.", "."))
     elif isinstance(value, str):
         yield path, next((stand_in for pattern, stand_in in OWN_VALUES if pattern.match(value)), value)
     elif value is not None:

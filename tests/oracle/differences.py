@@ -1,5 +1,17 @@
 """The known differences from kube-apiserver 1.34, each with its reason. Any other fails the run."""
 
+import re
+
+# Pintle keeps these fields, as newer releases do (or, for configSource, older ones). 1.34 drops them, so they are not generated.
+DROPPED_BY_UPSTREAM = {
+    "LeaseSpec": ("strategy", "preferredHolder"), "Lifecycle": ("stopSignal",), "ContainerStatus": ("stopSignal",),
+    "PodStatus": ("extendedResourceClaimStatus",),
+    "TypedObjectReference": ("namespace",), "NodeStatus": ("config",),
+    "PodSpec": ("hostnameOverride",), "Container": ("restartPolicyRules",), "EphemeralContainer": ("restartPolicyRules",),
+    "RollingUpdateStatefulSetStrategy": ("maxUnavailable",), "VolumeError": ("errorCode",), "NodeSpec": ("configSource",),
+    "ReplicaSetStatus": ("terminatingReplicas",), "DeploymentStatus": ("terminatingReplicas",), "HPAScalingRules": ("tolerance",),
+}
+
 
 def statuses(difference):
     return (difference.upstream, difference.pintle) if difference.aspect == "status" else (0, 0)
@@ -9,14 +21,8 @@ def both_reject(difference):
     return min(statuses(difference)) >= 400
 
 
-def applies_a_zero(case, _):
-    return case.verb == "apply" and any(value in (0, "", False, {}, []) for _, value in case.edits + (case.before or []))
-
-
 # The reason, and whether it explains a difference of a case.
 KNOWN = {
-    "Not done yet: server-side apply drops zeros and empty values of fields that are no pointers upstream.":
-        applies_a_zero,
     "The node authorizer rejects a node's write to an object that is not its own. Upstream leaves that to admission.":
         lambda case, difference: case.user.endswith("node") and both_reject(difference) and difference.pintle == 403,
     "The role system:node is that of newer releases: it covers Events in events.k8s.io, as it does in v1.":
@@ -47,3 +53,68 @@ KNOWN = {
 
 def reason_for(case, difference):
     return next((reason for reason, explains in KNOWN.items() if explains(case, difference)), None)
+
+
+# The same for a write of a sequence.
+KNOWN_IN_SEQUENCES = {
+    "An apply with a mistyped value is rejected for that first. Upstream may find the object absent or invalid first.":
+        lambda write, difference: both_reject(difference) and "failed to create typed patch" in difference.message,
+    "Upstream makes the creator of a DaemonSet the owner of an annotation that the server writes.":
+        lambda write, difference: write.verb == "create" and "daemonset.template.generation" in str(difference.upstream),
+    "An empty list or map is no change. Upstream counts it in a NetworkPolicy, immutable data and currentMetrics.":
+        lambda write, difference: re.search(r"\[\]|\{\}|None", str(write.body)) and (
+            write.kind == "NetworkPolicy" and (difference.path == ".metadata.generation" or difference.aspect == "owners")
+            or statuses(difference) == (422, 200) and "field is immutable when" in difference.message
+            or difference.upstream == ["/f:status/f:currentMetrics"]),
+    "Upstream bug: it drops all managedFields, or fails every apply, once an update has a value that does not fit the schema.":
+        lambda write, difference: re.search("failed to create (typed live object|manager for)", difference.message) or (
+            difference.aspect == "managers" and write.kind in ("Thing", "ServiceAccount")),
+    "Upstream bug: fields of an autoscaler that were applied in one version cannot be given up in the other.":
+        lambda write, difference: write.kind == "HorizontalPodAutoscaler" and write.verb in ("apply", "force")
+        and write.crosses_versions and difference.aspect != "owners",
+    "With managers in two versions, upstream's apply can empty an object or remove a field that another manager owns.":
+        lambda write, difference: write.kind == "Thing" and write.verb in ("apply", "force") and write.crosses_versions and (
+            difference.aspect == "content" or difference.aspect in ("stored", "owners") and not difference.upstream
+            or 'Invalid value: "null"' in difference.message),
+    "The annotations of autoscaling/v1 leave out a currentAverageValue of 0.":
+        lambda write, difference: "current-metrics" in difference.path and difference.pintle is None,
+    "Pintle validates less of some rarely written fields, mostly in the status that Kubernetes' own controllers write.":
+        lambda write, difference: (write.is_drawn or (write.kind, write.subresource) == ("Job", "status"))
+        and statuses(difference)[0] in (403, 422) and statuses(difference)[1] in (200, 201, 403),
+    "Upstream does not validate the restartPolicy of an ordinary container.":
+        lambda write, difference: "containers[0].restartPolicy: Unsupported" in difference.message,
+    "Upstream keeps an observedGeneration that a write to a pod's status leaves out.":
+        lambda write, difference: write.kind == "Pod" and difference.path.endswith(".observedGeneration"),
+    "A null in a field without a type is pruned at once. Upstream first counts it, as a property and as a change.":
+        lambda write, difference: write.kind == "Thing" and write.verb in ("apply", "force") and (
+            difference.path == ".metadata.generation" and difference.upstream > difference.pintle
+            or statuses(difference)[0] == 422 and "Too many" in difference.message
+            or statuses(difference)[1] == 422 and "at least 1 properties" in difference.message),
+    "An unchanged spec is excused even if it has preserved unknown fields. Upstream never finds those unchanged.":
+        lambda write, difference: statuses(difference) == (422, 200) and write.changes_no_spec,
+    "Upstream bug: a write to the status of an absent Service creates it.":
+        lambda write, difference: write.kind == "Service" and write.subresource and statuses(difference)[1] == 404,
+    "Who sends an empty serviceName owns it. Upstream's StatefulSets have one from the start.":
+        lambda write, difference: difference.pintle == ["/f:spec/f:serviceName"],
+    "With a conversion webhook, upstream also forgets who owns the labels or annotations once the last one is gone.":
+        lambda write, difference: write.kind == "Widget" and difference.upstream == []
+        and difference.pintle in (["/f:metadata/f:labels"], ["/f:metadata/f:annotations"]),
+    "Upstream rejects a duplicate node port with 500.":
+        lambda write, difference: statuses(difference) == (500, 422) and "duplicate nodePort" in difference.message,
+    "Pintle keeps the empty name of an allocatedResourcesStatus.":
+        lambda write, difference: ".allocatedResourcesStatus" in difference.path and difference.pintle == "",
+    "Upstream prints a zero for some fields that nobody has set.":
+        lambda write, difference: write.is_drawn and difference.aspect == "stored" and (
+            (difference.upstream, difference.pintle) == (None, "EMPTY") or difference.pintle is None
+            and difference.upstream in ("", 0) and (
+                repr(difference.path.rpartition(".")[2]) not in str(write.body)
+                or re.search("runtimeHandlers|modifyVolumeStatus", difference.path))),
+    "Upstream bug: an apply that gives up all the metadata it owned fails with 500 if the CRD has a conversion webhook.":
+        lambda write, difference: statuses(difference)[0] == 500 and re.search("prune.*conversion webhook", difference.message),
+}
+
+
+def reason_in_sequence(write, difference):
+    if difference.aspect == "definition":
+        return None
+    return next((reason for reason, explains in KNOWN_IN_SEQUENCES.items() if explains(write, difference)), None)
