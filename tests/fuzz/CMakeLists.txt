@@ -25,6 +25,7 @@ function(pintle_fuzzer name)
 endfunction()
 
 pintle_fuzzer(grpc_frame SOURCES grpc_frame.cc DEPS pintle_net pintle_base)
+pintle_fuzzer(cel SOURCES cel.cc DEPS pintle_kube_resources)
 pintle_fuzzer(credentials SOURCES credentials.cc DEPS pintle_server_kube pintle_server_command_codec pintle_server_crypto pintle_net OpenSSL::Crypto)
 pintle_fuzzer(etcd_wal SOURCES etcd_wal.cc DEPS pintle_server_takeover)
 pintle_fuzzer(config_file SOURCES config_file.cc DEPS pintle_server_config)
