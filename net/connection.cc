@@ -144,10 +144,11 @@ void Connection::Flush() {
   flush_requested_ = false;
   if (closed_) return;
   if (aborting_) return CloseNow();
-  if (writing_ || lingering_) return;
+  if (lingering_) return;
   int round = 0;
-  while (round < kRounds && FlushOnce()) ++round;
-  if (closed_ || writing_) return;
+  while (!writing_ && round < kRounds && FlushOnce()) ++round;
+  // A peer that is blocked in a write of its own reads only after we have.
+  if (closed_ || writing_) return StartRead();
   if (round == kRounds) {
     RequestFlush();
   } else if (session_->done()) {

@@ -12,14 +12,28 @@ namespace {
 
 constexpr size_t kMaxHeaderBytes = size_t{64} << 10;
 
+// A target that came from a client must not end the request line.
+std::string SafeTarget(std::string_view target) {
+  if (target.empty()) return "/";
+  std::string safe;
+  for (const char& c : target) {
+    if (c > ' ' && c < 0x7f) {
+      safe += c;
+    } else {
+      safe += PercentEncode({&c, 1});
+    }
+  }
+  return safe;
+}
+
 std::string SerializeHead(const HttpClientRequest& request, const std::string& authority) {
-  std::string head =
-      Concat(request.method, " ", std::string_view(request.target.empty() ? "/" : request.target),
-             " HTTP/1.1\r\n");
+  std::string head = Concat(request.method, " ", SafeTarget(request.target), " HTTP/1.1\r\n");
   if (!request.headers.Has("host")) head += Concat("Host: ", authority, "\r\n");
   for (const auto& [name, value] : request.headers.fields()) {
     if (!IsSessionHeader(name)) head += Concat(name, ": ", SafeHeaderValue(value), "\r\n");
   }
+  if (!request.upgrade.empty())
+    head += Concat("Connection: Upgrade\r\nUpgrade: ", SafeHeaderValue(request.upgrade), "\r\n");
   const bool takes_body =
       request.method != "GET" && request.method != "HEAD" && request.method != "DELETE";
   if (takes_body || !request.body.empty()) {
@@ -73,6 +87,7 @@ Http1ClientSession::Http1ClientSession(SessionHost& host, Owner& owner, size_t m
 
 void Http1ClientSession::Begin(std::shared_ptr<HttpClientCall> call, const std::string& authority) {
   call_ = std::move(call);
+  call_->session = this;
   ++call_->attempts;
   complete_ = in_body_ = answer_begun_ = false;
   header_bytes_ = 0;
@@ -84,9 +99,26 @@ void Http1ClientSession::Begin(std::shared_ptr<HttpClientCall> call, const std::
 
 void Http1ClientSession::Forget() {
   owner_ = nullptr;
-  call_ = nullptr;
+  TakeCall();
   unsent_.Clear();
   over_ = true;
+}
+
+std::shared_ptr<HttpClientCall> Http1ClientSession::TakeCall() {
+  reading_paused_ = false;
+  if (call_ != nullptr) call_->session = nullptr;
+  return std::exchange(call_, nullptr);
+}
+
+void Http1ClientSession::SetReadingPaused(bool paused) {
+  reading_paused_ = paused;
+  if (!paused) host_.RequestFlush();  // the host checks WantsRead after a flush
+}
+
+void Http1ClientSession::Write(std::string bytes) {
+  if (!switched_ || over_) return;
+  unsent_.Append(std::move(bytes));
+  host_.RequestFlush();
 }
 
 int Http1ClientSession::OnField(std::string_view piece) {
@@ -115,7 +147,8 @@ int Http1ClientSession::OnValueComplete() {
 int Http1ClientSession::OnHeadersComplete() {
   if (call_ == nullptr) return -1;
   const std::shared_ptr<HttpClientCall> call = call_;
-  if (parser_.status_code < 200) {  // an interim answer: the real one follows
+  switched_ = parser_.status_code == 101 && !call->request.upgrade.empty();
+  if (parser_.status_code < 200 && !switched_) {  // an interim answer: the real one follows
     call->response.headers = Headers();
     return 0;
   }
@@ -126,6 +159,7 @@ int Http1ClientSession::OnHeadersComplete() {
     if (call->callbacks.on_head)
       call->callbacks.on_head(call->response.status, call->response.headers);
   }
+  if (switched_) return 2;  // llhttp stops with HPE_PAUSED_UPGRADE
   return call->request.method == "HEAD" ? 1 : 0;
 }
 
@@ -159,8 +193,11 @@ void Http1ClientSession::Receive(std::string_view bytes) {
     over_ = true;
     return;
   }
+  if (switched_) return ReceiveSwitched(bytes);
   answer_begun_ = true;
   const llhttp_errno_t error = llhttp_execute(&parser_, bytes.data(), bytes.size());
+  if (switched_ && error == HPE_PAUSED_UPGRADE)
+    return ReceiveSwitched(bytes.substr(llhttp_get_error_pos(&parser_) - bytes.data()));
   if (complete_) {
     const char* end =
         error == HPE_PAUSED ? llhttp_get_error_pos(&parser_) : bytes.data() + bytes.size();
@@ -174,8 +211,14 @@ void Http1ClientSession::Receive(std::string_view bytes) {
       Concat("malformed HTTP response: ", std::string_view(llhttp_errno_name(error)))));
 }
 
+void Http1ClientSession::ReceiveSwitched(std::string_view bytes) {
+  const std::shared_ptr<HttpClientCall> call = call_;
+  if (call != nullptr && !call->ended && !bytes.empty() && call->callbacks.on_piece)
+    call->callbacks.on_piece(bytes);
+}
+
 void Http1ClientSession::Complete() {
-  const std::shared_ptr<HttpClientCall> call = std::exchange(call_, nullptr);
+  const std::shared_ptr<HttpClientCall> call = TakeCall();
   if (!keep_alive_) {
     over_ = true;
   } else {
@@ -193,13 +236,14 @@ void Http1ClientSession::Fail(absl::Status status) {
   over_ = true;
   unsent_.Clear();
   host_.RequestFlush();
-  const std::shared_ptr<HttpClientCall> call = std::exchange(call_, nullptr);
+  const std::shared_ptr<HttpClientCall> call = TakeCall();
   if (call == nullptr) return;
   call->End(std::move(status));
   call->callbacks = {};
 }
 
 void Http1ClientSession::ReceiveEnd() {
+  if (switched_) return Fail(absl::OkStatus());  // the regular end
   if (call_ != nullptr && answer_begun_) {
     llhttp_finish(&parser_);  // completes an answer that the connection's end delimits
     if (complete_) return Complete();
@@ -209,7 +253,10 @@ void Http1ClientSession::ReceiveEnd() {
 }
 
 void Http1ClientSession::Produce(std::string& out, size_t limit_bytes) {
-  unsent_.Take(out, limit_bytes);
+  const bool took = unsent_.Take(out, limit_bytes) > 0;
+  if (!switched_ || !took || !unsent_.empty()) return;
+  const std::shared_ptr<HttpClientCall> call = call_;
+  if (call != nullptr && !call->ended && call->callbacks.on_drain) call->callbacks.on_drain();
 }
 
 void Http1ClientSession::Broken(std::string_view why) {
@@ -220,7 +267,7 @@ void Http1ClientSession::Closed() {
   over_ = true;
   if (call_ == nullptr) return;
   if (answer_begun_ || owner_ == nullptr) return Fail(absl::UnavailableError("unexpected EOF"));
-  owner_->OnUnanswered(std::exchange(call_, nullptr), reused_);
+  owner_->OnUnanswered(TakeCall(), reused_);
 }
 
 }  // namespace pintle::net

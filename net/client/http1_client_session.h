@@ -16,6 +16,8 @@
 
 namespace pintle::net {
 
+class Http1ClientSession;
+
 // One request, from the moment the caller asked for it until it is answered, failed or let go.
 struct HttpClientCall : std::enable_shared_from_this<HttpClientCall> {
   HttpClientRequest request;
@@ -24,6 +26,7 @@ struct HttpClientCall : std::enable_shared_from_this<HttpClientCall> {
   bool streaming = false;
   HttpClientResponse response;
   std::unique_ptr<Executor::Timer> timer;
+  Http1ClientSession* session = nullptr;  // while one carries it
   bool ended = false;
   int attempts = 0;
 
@@ -48,14 +51,20 @@ class Http1ClientSession final : public Session {
   };
 
   Http1ClientSession(SessionHost& host, Owner& owner, size_t max_body_bytes);
+  ~Http1ClientSession() override { TakeCall(); }
+  Http1ClientSession(const Http1ClientSession&) = delete;
+  Http1ClientSession& operator=(const Http1ClientSession&) = delete;
 
   void Begin(std::shared_ptr<HttpClientCall> call, const std::string& authority);
   void Forget();  // the owner is gone or the call was let go: tell nobody, and close
+  void SetReadingPaused(bool paused);
+  void Write(std::string bytes);  // dropped unless the protocol has been switched
+  size_t unsent_bytes() const { return unsent_.size(); }
 
   void Receive(std::string_view bytes) override;
   void ReceiveEnd() override;
   void Produce(std::string& out, size_t limit_bytes) override;
-  bool WantsRead() const override { return true; }
+  bool WantsRead() const override { return !reading_paused_; }
   bool done() const override { return over_ && unsent_.empty(); }
   void Shutdown() override { over_ = true; }
   void Broken(std::string_view why) override;
@@ -72,6 +81,8 @@ class Http1ClientSession final : public Session {
   int OnMessageComplete();
   void Fail(absl::Status status);
   void Complete();
+  void ReceiveSwitched(std::string_view bytes);
+  std::shared_ptr<HttpClientCall> TakeCall();
 
   SessionHost& host_;
   Owner* owner_;
@@ -87,6 +98,8 @@ class Http1ClientSession final : public Session {
   bool reused_ = false;
   bool keep_alive_ = false;
   bool complete_ = false;
+  bool switched_ = false;  // by a 101
+  bool reading_paused_ = false;
   absl::Status error_;  // of the answer, found while parsing
   bool over_ = false;
 };

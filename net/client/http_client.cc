@@ -77,12 +77,24 @@ struct HttpClient::Impl : std::enable_shared_from_this<HttpClient::Impl>,
 
 namespace {
 
-class CallHandle final : public HttpClient::Handle {
+class CallHandle final : public HttpClient::StreamHandle {
  public:
-  explicit CallHandle(absl::AnyInvocable<void()> let_go) : let_go_(std::move(let_go)) {}
+  CallHandle(HttpClientCall& call, absl::AnyInvocable<void()> let_go)
+      : call_(call), let_go_(std::move(let_go)) {}
   ~CallHandle() override { let_go_(); }
 
+  void SetReadingPaused(bool paused) override {
+    if (call_.session != nullptr) call_.session->SetReadingPaused(paused);
+  }
+  void Write(std::string bytes) override {
+    if (call_.session != nullptr) call_.session->Write(std::move(bytes));
+  }
+  size_t unsent_bytes() const override {
+    return call_.session == nullptr ? 0 : call_.session->unsent_bytes();
+  }
+
  private:
+  HttpClientCall& call_;  // kept by let_go_
   absl::AnyInvocable<void()> let_go_;
 };
 
@@ -268,18 +280,19 @@ std::unique_ptr<HttpClient::Handle> HttpClient::Send(HttpClientRequest request, 
   const std::shared_ptr<HttpClientCall> call = MakeCall(std::move(request));
   call->done = InvokedBy(impl_->executor, std::move(done));
   impl_->Launch(call);
-  return std::make_unique<CallHandle>([impl = impl_, call] { impl->LetGo(call); });
+  return std::make_unique<CallHandle>(*call, [impl = impl_, call] { impl->LetGo(call); });
 }
 
-std::unique_ptr<HttpClient::Handle> HttpClient::Stream(HttpClientRequest request,
-                                                       StreamCallbacks callbacks) {
+std::unique_ptr<HttpClient::StreamHandle> HttpClient::Stream(HttpClientRequest request,
+                                                             StreamCallbacks callbacks) {
   const std::shared_ptr<HttpClientCall> call = MakeCall(std::move(request));
   call->callbacks = {.on_head = InvokedBy(impl_->executor, std::move(callbacks.on_head)),
                      .on_piece = InvokedBy(impl_->executor, std::move(callbacks.on_piece)),
-                     .on_end = InvokedBy(impl_->executor, std::move(callbacks.on_end))};
+                     .on_end = InvokedBy(impl_->executor, std::move(callbacks.on_end)),
+                     .on_drain = InvokedBy(impl_->executor, std::move(callbacks.on_drain))};
   call->streaming = true;
   impl_->Launch(call);
-  return std::make_unique<CallHandle>([impl = impl_, call] { impl->LetGo(call); });
+  return std::make_unique<CallHandle>(*call, [impl = impl_, call] { impl->LetGo(call); });
 }
 
 }  // namespace pintle::net

@@ -34,6 +34,7 @@ struct HttpClientRequest {
   std::string target;  // path and query, percent-encoded
   Headers headers;     // Host and Content-Length are filled in
   std::string body;
+  std::string upgrade{};  // Stream only: the protocol to switch to
   absl::Duration timeout =
       absl::Seconds(30);  // until the answer is whole; for Stream: until its head
 };
@@ -60,14 +61,23 @@ class HttpClient {
   [[nodiscard]] std::unique_ptr<Handle> Send(HttpClientRequest request, Done done);
 
   // An endless answer: head first, then pieces as they come, then on_end (OK: finished by the
-  // server).
+  // server). After a 101 the pieces are the connection's bytes.
   struct StreamCallbacks {
     absl::AnyInvocable<void(int status, const Headers&)> on_head;
     absl::AnyInvocable<void(std::string_view piece)> on_piece;
     absl::AnyInvocable<void(absl::Status)> on_end;
+    absl::AnyInvocable<void()> on_drain{};  // all that Write took is on its way
   };
-  [[nodiscard]] std::unique_ptr<Handle> Stream(HttpClientRequest request,
-                                               StreamCallbacks callbacks);
+  class StreamHandle : public Handle {
+   public:
+    // What was already read is still delivered.
+    virtual void SetReadingPaused(bool paused) = 0;
+    // After a 101. The caller bounds unsent_bytes.
+    virtual void Write(std::string bytes) = 0;
+    virtual size_t unsent_bytes() const = 0;
+  };
+  [[nodiscard]] std::unique_ptr<StreamHandle> Stream(HttpClientRequest request,
+                                                     StreamCallbacks callbacks);
 
  private:
   struct Impl;

@@ -97,10 +97,20 @@ class HttpExchange : public Room {
   // each Write is one text message, Finish closes, and `on_message` gets what the client sends,
   // until OnClose. False: that cannot be done here, and the request is still to be answered.
   virtual bool Upgrade(Headers headers, absl::AnyInvocable<void(std::string)> on_message);
-  // Stops or resumes reading from a WebSocket. Messages that were already read are still delivered.
+  // After Upgrade: each Write is a binary message.
+  virtual void UseBinaryMessages() {}
+  // Sends 101 for `protocol`, instead of Respond or Start, and leaves the connection to the
+  // handler: Write sends bytes as they are, `on_bytes` gets the client's, and Finish closes.
+  // False: that cannot be done here (HTTP/2), and the request is still to be answered.
+  virtual bool SwitchProtocols(std::string_view protocol, const Headers& headers,
+                               absl::AnyInvocable<void(std::string)> on_bytes);
+  // Stops or resumes reading after Upgrade or SwitchProtocols. What was already read is still
+  // delivered.
   virtual void SetReadingPaused(bool /*paused*/) {}
 };
 
+// The protocol that the client asks to switch to; empty: none.
+std::string_view RequestedUpgrade(const HttpRequest& request);
 // Whether the client asks for a WebSocket there (RFC 6455; HTTP/1.1 only).
 bool OffersWebSocket(const HttpRequest& request);
 

@@ -25,11 +25,11 @@ Http1Exchange::Http1Exchange(Http1Session& session, Executor& executor, const Ht
       session_(&session),
       description_(request.method + " " + request.path),
       head_only_(request.method == "HEAD"),
-      http_1_0_(http_1_0) {}
+      framing_(http_1_0 ? Framing::kNone : Framing::kChunks) {}
 
 void Http1Exchange::Fail() {
   if (session_ == nullptr) return;
-  if (on_message_) return session_->EndWebSocket(kWebSocketInternalError);
+  if (framing_ == Framing::kWebSocket) return session_->EndWebSocket(kWebSocketInternalError);
   if (started_) {  // without its last chunk the client knows that the response is incomplete
     session_->keep_alive_ = false;
     return session_->ExchangeDone();
@@ -54,19 +54,20 @@ void Http1Exchange::Start(int status, Headers headers) {
   assert(OnThread());
   if (session_ == nullptr || started_) return;
   started_ = true;
-  if (http_1_0_) session_->keep_alive_ = false;  // the end of the connection ends the answer
-  session_->SendHead(status, headers, http_1_0_ ? "" : "Transfer-Encoding: chunked\r\n");
+  const bool chunked = framing_ == Framing::kChunks;
+  if (!chunked) session_->keep_alive_ = false;  // the end of the connection ends the answer
+  session_->SendHead(status, headers, chunked ? "Transfer-Encoding: chunked\r\n" : "");
 }
 
 bool Http1Exchange::Write(std::string chunk) {
   assert(OnThread());
   if (session_ == nullptr || !started_) return false;
   if (head_only_ || chunk.empty()) return true;  // an empty chunk would mean the end
-  if (on_message_) {
-    session_->Queue(WebSocketFrame(WebSocketOpcode::kText, chunk));
+  if (framing_ == Framing::kWebSocket) {
+    session_->Queue(WebSocketFrame(opcode_, chunk));
     return true;
   }
-  if (http_1_0_) {
+  if (framing_ == Framing::kNone) {
     session_->Queue(std::move(chunk));
     return true;
   }
@@ -77,19 +78,20 @@ bool Http1Exchange::Write(std::string chunk) {
 }
 
 bool Http1Exchange::WritePieces(ByteQueue chunk) {
-  if (session_ == nullptr || !started_ || head_only_ || chunk.empty() || on_message_)
+  if (session_ == nullptr || !started_ || head_only_ || chunk.empty() ||
+      framing_ != Framing::kChunks)
     return HttpExchange::WritePieces(std::move(chunk));
-  if (!http_1_0_) session_->Queue(ChunkHead(chunk.size()));
+  session_->Queue(ChunkHead(chunk.size()));
   session_->Queue(std::move(chunk));
-  if (!http_1_0_) session_->Queue("\r\n");
+  session_->Queue("\r\n");
   return true;
 }
 
 void Http1Exchange::Finish() {
   assert(OnThread());
   if (session_ == nullptr || !started_) return;
-  if (on_message_) return session_->EndWebSocket(kWebSocketNormalClosure);
-  if (!head_only_ && !http_1_0_) session_->Queue("0\r\n\r\n");
+  if (framing_ == Framing::kWebSocket) return session_->EndWebSocket(kWebSocketNormalClosure);
+  if (!head_only_ && framing_ == Framing::kChunks) session_->Queue("0\r\n\r\n");
   session_->ExchangeDone();
 }
 
@@ -97,13 +99,24 @@ bool Http1Exchange::Upgrade(Headers headers, absl::AnyInvocable<void(std::string
   assert(OnThread());
   if (session_ == nullptr || started_ || !session_->BeginWebSocket(headers)) return false;
   started_ = true;
+  framing_ = Framing::kWebSocket;
   on_message_ = std::move(on_message);
+  return true;
+}
+
+bool Http1Exchange::SwitchProtocols(std::string_view protocol, const Headers& headers,
+                                    absl::AnyInvocable<void(std::string)> on_bytes) {
+  assert(OnThread());
+  if (session_ == nullptr || started_ || !session_->BeginTunnel(protocol, headers)) return false;
+  started_ = true;
+  framing_ = Framing::kNone;
+  on_message_ = std::move(on_bytes);
   return true;
 }
 
 void Http1Exchange::SetReadingPaused(bool paused) {
   if (session_ == nullptr || !on_message_) return;
-  session_->websocket_paused_ = paused;
+  session_->reading_paused_ = paused;
   if (!paused) session_->host_.RequestFlush();  // the host checks WantsRead after a flush
 }
 

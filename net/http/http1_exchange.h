@@ -22,6 +22,9 @@ class Http1Exchange final : public HttpExchange, public GuardedExecutor {
   bool WritePieces(ByteQueue chunk) override;
   void Finish() override;
   bool Upgrade(Headers headers, absl::AnyInvocable<void(std::string)> on_message) override;
+  void UseBinaryMessages() override { opcode_ = WebSocketOpcode::kBinary; }
+  bool SwitchProtocols(std::string_view protocol, const Headers& headers,
+                       absl::AnyInvocable<void(std::string)> on_bytes) override;
   void SetReadingPaused(bool paused) override;
   size_t unsent_bytes() const override {
     return session_ == nullptr ? 0 : session_->unsent_.size();
@@ -38,19 +41,22 @@ class Http1Exchange final : public HttpExchange, public GuardedExecutor {
   bool started() const { return started_; }
   void Drained();
   void LookAgain();                    // whether there is room now
-  void Received(std::string message);  // by a WebSocket
+  void Received(std::string message);  // after an upgrade
   void Detach();                       // answered, or the client is gone: OnClose runs
 
  private:
+  enum class Framing { kChunks, kNone, kWebSocket };  // of what Write sends
+
   std::string Describe() const override { return description_; }
   void Fail() override;
 
   Http1Session* session_;  // null once detached
   const std::string description_;
   const bool head_only_;
-  const bool http_1_0_;
   bool started_ = false;
-  absl::AnyInvocable<void(std::string)> on_message_;  // set: it is a WebSocket
+  Framing framing_;
+  WebSocketOpcode opcode_ = WebSocketOpcode::kText;
+  absl::AnyInvocable<void(std::string)> on_message_;  // set after an upgrade
   absl::AnyInvocable<void()> on_drain_;
   absl::AnyInvocable<void()> on_room_;
   size_t wanted_bytes_ = 0;  // of on_room_

@@ -195,7 +195,11 @@ int Http1Session::OnBody(std::string_view piece) {
 int Http1Session::OnMessageComplete() {
   phase_ = Phase::kIdle;
   received_bytes_ += request_.body.size();
-  keep_alive_ = llhttp_should_keep_alive(&parser_) != 0 && !shutdown_;
+  // What follows a rejected upgrade may be in the other protocol. A client that offers h2c expects
+  // to be ignored.
+  const std::string_view upgrade = RequestedUpgrade(request_);
+  keep_alive_ = llhttp_should_keep_alive(&parser_) != 0 && !shutdown_ &&
+                (upgrade.empty() || upgrade == "h2c");
   return HPE_PAUSED;
 }
 
@@ -206,6 +210,8 @@ bool Http1Session::CanParse() const {
 void Http1Session::Parse(std::string_view bytes) {
   while (!bytes.empty()) {
     if (websocket_ != nullptr) return ReadWebSocket(bytes);
+    if (tunnel_ && exchange_ != nullptr)
+      return std::shared_ptr(exchange_)->Received(std::string(bytes));
     if (!CanParse()) {
       if (!closing_) stash_.append(bytes);
       return;
@@ -221,7 +227,7 @@ void Http1Session::Parse(std::string_view bytes) {
 }
 
 void Http1Session::ParseStash() {
-  if (stash_.empty() || (websocket_ == nullptr && !CanParse())) return;
+  if (stash_.empty() || (websocket_ == nullptr && !tunnel_ && !CanParse())) return;
   const std::string bytes = std::exchange(stash_, std::string());
   Parse(bytes);
 }
@@ -334,7 +340,7 @@ void Http1Session::AfterSending() {
 }
 
 bool Http1Session::WantsRead() const {
-  if (websocket_paused_) return false;
+  if (reading_paused_) return false;
   if (websocket_ != nullptr) return !closing_ && unsent_.size() < kMaxUnsentToParse;
   return !closing_ && stash_.size() < kMaxStashBytes && (exchange_ != nullptr || CanParse());
 }
@@ -426,6 +432,16 @@ bool Http1Session::BeginWebSocket(const Headers& headers) {
   return true;
 }
 
+bool Http1Session::BeginTunnel(std::string_view protocol, const Headers& headers) {
+  if (http_1_0_ || shutdown_) return false;
+  keep_alive_ = true;  // keeps "Connection: close" out of the head
+  SendHead(101, headers,
+           Concat("Upgrade: ", SafeHeaderValue(protocol), "\r\nConnection: Upgrade\r\n"));
+  keep_alive_ = false;
+  tunnel_ = true;
+  return true;
+}
+
 void Http1Session::EndWebSocket(uint16_t code) {
   Queue(WebSocketCloseFrame(code));
   keep_alive_ = false;
@@ -457,6 +473,7 @@ void Http1Session::ReadWebSocket(std::string_view bytes) {
 
 void Http1Session::ExchangeDone() {
   if (!keep_alive_) closing_ = true;
+  reading_paused_ = false;
   const std::shared_ptr<Http1Exchange> exchange = std::move(exchange_);
   exchange_ = nullptr;
   exchange->Detach();

@@ -105,6 +105,7 @@ class Http1Session final : public Session {
   void Queued();
   void ExchangeDone();
   bool BeginWebSocket(const Headers& headers);  // false: not offered, or not as it should be
+  bool BeginTunnel(std::string_view protocol, const Headers& headers);
   void EndWebSocket(uint16_t code);
   void ReadWebSocket(std::string_view bytes);
 
@@ -126,7 +127,8 @@ class Http1Session final : public Session {
   std::string stash_;                        // pipelined behind it
   std::optional<std::string> accept_;        // its answer to a WebSocket's offer
   std::unique_ptr<WebSocketReader> websocket_;
-  bool websocket_paused_ = false;
+  bool tunnel_ = false;  // after a 101 that leaves the bytes to the handler
+  bool reading_paused_ = false;
   ByteQueue unsent_;
   size_t sent_bytes_ = 0;      // since the last Report
   size_t received_bytes_ = 0;  // of whole bodies, likewise

@@ -123,9 +123,18 @@ bool HttpExchange::WritePieces(ByteQueue chunk) {
 
 bool HttpExchange::Upgrade(Headers, absl::AnyInvocable<void(std::string)>) { return false; }
 
+bool HttpExchange::SwitchProtocols(std::string_view, const Headers&,
+                                   absl::AnyInvocable<void(std::string)>) {
+  return false;
+}
+
+std::string_view RequestedUpgrade(const HttpRequest& request) {
+  if (!HasToken(request.headers.Get("connection"), "upgrade")) return {};
+  return request.headers.Get("upgrade");
+}
+
 bool OffersWebSocket(const HttpRequest& request) {
-  return request.method == "GET" && HasToken(request.headers.Get("connection"), "upgrade") &&
-         HasToken(request.headers.Get("upgrade"), "websocket");
+  return request.method == "GET" && HasToken(RequestedUpgrade(request), "websocket");
 }
 
 bool IsGrpcContentType(std::string_view content_type) {

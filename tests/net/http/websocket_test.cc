@@ -169,9 +169,11 @@ TEST_F(WebSocketSessionTest, AClientThatVanishesIsNoticed) {
 }
 
 TEST_F(WebSocketSessionTest, OnlyAGoodOfferIsTaken) {
-  EXPECT_THAT(Exchange(Offer("/", "8")), EndsWith("plain"));
   EXPECT_THAT(Exchange("GET / HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\n\r\n"),
               EndsWith("plain"));
+  EXPECT_FALSE(session_.done());
+  EXPECT_THAT(Exchange(Offer("/", "8")), EndsWith("plain"));
+  EXPECT_TRUE(session_.done()) << "what follows a rejected upgrade is not read as HTTP";
   EXPECT_EQ(socket_, nullptr);
 }
 
