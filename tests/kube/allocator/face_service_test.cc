@@ -92,5 +92,13 @@ TEST_F(FaceTest, DeleteAnswersWithTheObjectWhereUpstreamDoes) {
   EXPECT_EQ(gone["metadata"]["uid"], service["metadata"]["uid"]);
 }
 
+TEST_F(FaceTest, NobodyManagesTheClusterIpsThatFollowFromClusterIp) {
+  const Json made = Must(201, "POST", kServices, Service("s", {{"clusterIP", "None"}}));
+  EXPECT_EQ(made["spec"]["clusterIPs"], Json::array({"None"}));
+  const Json& owned = made["metadata"]["managedFields"][0]["fieldsV1"]["f:spec"];
+  EXPECT_TRUE(owned.contains("f:clusterIP"));
+  EXPECT_FALSE(owned.contains("f:clusterIPs"));
+}
+
 }  // namespace
 }  // namespace pintle::server::kube::testing

@@ -159,7 +159,7 @@ TEST(Defaults, OfTheServices) {
              "status":{"loadBalancer":{}}})"});
   CheckDefaults({"Service",
                  R"({"spec":{"type":"NodePort","clusterIP":"None","sessionAffinity":"ClientIP"}})",
-                 R"({"spec":{"type":"NodePort","clusterIP":"None","clusterIPs":["None"],
+                 R"({"spec":{"type":"NodePort","clusterIP":"None",
              "externalTrafficPolicy":"Cluster","internalTrafficPolicy":"Cluster",
              "sessionAffinity":"ClientIP",
              "sessionAffinityConfig":{"clientIP":{"timeoutSeconds":10800}}},

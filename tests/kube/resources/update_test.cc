@@ -96,17 +96,20 @@ TEST(Update, KeepsSelectors) {
 }
 
 TEST(Update, OfServices) {
-  CheckUpdates("Service", R"({"spec":{"clusterIP":"10.96.0.7","ports":[{"port":80}]}})",
-               {{R"({"spec":{"clusterIP":null,"clusterIPs":null}})", {}},
-                {R"({"spec":{"type":"NodePort"}})", {}},
-                {R"({"spec":{"type":"ExternalName","externalName":"example.com"}})", {}},
-                {R"({"spec":{"clusterIP":"10.96.3.3"}})",
-                 {"spec.clusterIPs[0]: Invalid value: []string{\"10.96.3.3\"}: may not change once "
-                  "set"}}});
+  CheckUpdates(
+      "Service",
+      R"({"spec":{"clusterIP":"10.96.0.7","clusterIPs":["10.96.0.7"],"ports":[{"port":80}]}})",
+      {{R"({"spec":{"clusterIP":null,"clusterIPs":null}})", {}},
+       {R"({"spec":{"type":"NodePort"}})", {}},
+       {R"({"spec":{"type":"ExternalName","externalName":"example.com"}})", {}},
+       {R"({"spec":{"clusterIP":"10.96.3.3"}})",
+        {"spec.clusterIPs[0]: Invalid value: []string{\"10.96.3.3\"}: may not change once "
+         "set"}}});
 }
 
 TEST(Update, OfServicesCarriesOverWhatIsAllocated) {
   const Json old = Arrive("Service", R"({"spec":{"type":"NodePort","clusterIP":"10.96.0.7",
+    "clusterIPs":["10.96.0.7"],
     "ports":[{"name":"a","port":80,"nodePort":30080},{"name":"b","port":81,"nodePort":30081}]}})");
   Json sent = Arrive("Service", R"({"spec":{"type":"NodePort",
     "ports":[{"name":"b","port":81},{"name":"c","port":82}]}})");

@@ -277,7 +277,8 @@ TEST(Validation, OfServices) {
         "more than one IP for each IP family"}},
   };
   for (const auto& test : kCases) {
-    const Json service = Arrive("Service", R"({"spec":)" + std::string(test.spec) + "}");
+    Json service = Arrive("Service", R"({"spec":)" + std::string(test.spec) + "}");
+    Row("Service").prepare_for_create(service, absl::UnixEpoch());
     EXPECT_EQ(Problems("Service", service), test.problems) << test.spec;
   }
 }

@@ -75,6 +75,7 @@ Resource ServiceRow() {
   row.answers_deleted = true;
   row.set_defaults = SetServiceDefaults;
   row.prepare_for_create = [](Json& object, absl::Time) {
+    FillClusterIps(object);
     object["status"] = {{"loadBalancer", Json::object()}};
   };
   row.prepare_for_update = CarryOverServiceNetwork;

@@ -147,8 +147,6 @@ void SetServiceDefaults(Json& service) {
   } else {
     spec.erase("internalTrafficPolicy");
   }
-  const std::string ip = ServiceClusterIp(service);
-  if (!ip.empty() && At(spec, {"clusterIPs"}).empty()) spec["clusterIPs"] = Json::array({ip});
   Json& balancer = MakeObject(MakeObject(service, "status"), "loadBalancer");
   if (ServiceType(service) != "LoadBalancer") return;
   ForEach(balancer, "ingress", [](Json& ingress) {
@@ -156,8 +154,14 @@ void SetServiceDefaults(Json& service) {
   });
 }
 
+void FillClusterIps(Json& service) {
+  Json& spec = MakeObject(service, "spec");
+  const std::string ip = ServiceClusterIp(service);
+  if (!ip.empty() && At(spec, {"clusterIPs"}).empty()) spec["clusterIPs"] = Json::array({ip});
+}
+
 void CarryOverServiceNetwork(Json& service, const Json& old) {
-  MakeObject(service, "spec");
+  FillClusterIps(service);
   CarryOverAllocated(service, old);
   DropWhatTheTypeHasNot(service, old);
 }

@@ -20,6 +20,8 @@ bool NeedsHealthCheckPort(const Json& service);
 bool IsExternallyAccessible(const Json& service);
 
 void SetServiceDefaults(Json& service);
+// From clusterIP. This is no default: the writer does not become its manager.
+void FillClusterIps(Json& service);
 void CarryOverServiceNetwork(Json& service, const Json& old);
 void ValidateService(const Json& service, const Json* old, FieldErrors& errors);
 
