@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/kube/admission/steps.h"
 #include "server/kube/authorization/default_policy.h"
 #include "server/kube/authorization/policy_rule.h"
 #include "server/kube/handlers/call.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/server_write.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/storage/read_range.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -80,6 +80,7 @@ StoreTxn PolicyKeeper::PlanDefaults(const kv::ReadView& view) {
   const std::vector<PolicyObject>& policy = DefaultPolicy();
   StoreTxn txn;
   well_at_.resize(policy.size());
+  written_.resize(policy.size());
   for (size_t i = 0; i < policy.size(); ++i) {
     const PolicyObject& each = policy[i];
     const Result<kv::EncodedKeyValue> found =
@@ -88,9 +89,15 @@ StoreTxn PolicyKeeper::PlanDefaults(const kv::ReadView& view) {
     if (!found.ok()) continue;
     if (*found != nullptr && kv::ParseKeyValue(**found, pair) && pair.mod_revision == well_at_[i])
       continue;
+    // What was just written need not be decoded to be found complete.
+    if (*found != nullptr && pair.value == std::exchange(written_[i], {}) && !pair.value.empty()) {
+      well_at_[i] = pair.mod_revision;
+      continue;
+    }
     Result<WritePlan> plan = PlanMending(face_, each, view);
     if (!plan.ok()) continue;  // its namespace comes first
     if (plan->txn.empty()) well_at_[i] = pair.mod_revision;
+    if (!plan->txn.puts.empty()) written_[i] = plan->txn.puts.back().value;
     txn.Add(std::move(plan->txn));
   }
   return txn;
@@ -114,7 +121,7 @@ StoreTxn PolicyKeeper::PlanGathered(const kv::ReadView& view) {
   const State state = StateOfRoles(view);
   if (state == gathered_at_) return txn;
   const Result<std::vector<Stored>> roles =
-      ReadRange(view, ClusterRoles(), CollectionRange(ClusterRoles(), ""));
+      ReadWithWord(view, ClusterRoles(), CollectionRange(ClusterRoles(), ""), "aggregationRule");
   if (!roles.ok()) return txn;
   for (const Stored& role : *roles) {
     if (At(role.object, {"aggregationRule", "clusterRoleSelectors"}).empty()) continue;

@@ -37,9 +37,10 @@ class PolicyKeeper {
   static State StateOfRoles(const kv::ReadView& view);
 
   FaceContext& face_;
-  std::mutex mutex_;              // guards what follows
-  std::vector<int64_t> well_at_;  // revisions at which the default objects were found well
-  State gathered_at_;             // and the roles that are made of others
+  std::mutex mutex_;                  // guards what follows
+  std::vector<int64_t> well_at_;      // revisions at which the default objects were found well
+  std::vector<std::string> written_;  // likewise: the last planned value, until it is seen stored
+  State gathered_at_;                 // and the roles that are made of others
 };
 
 }  // namespace pintle::server::kube
