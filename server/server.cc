@@ -74,6 +74,17 @@ absl::StatusOr<std::unique_ptr<kv::Backend>> OpenLeveldb(const std::string& fold
   return std::unique_ptr<kv::Backend>(std::move(backend));
 }
 
+std::shared_ptr<net::ConnectionBound> BoundConnections(const FileLimits& files) {
+  return std::make_shared<net::ConnectionBound>(files.connections, [files](int open, int most) {
+    Log(spdlog::level::warn,
+        open > most ? "rejected a connection: there are too many"
+                    : "80% of the connections that may be open are",
+        {{"open", open},
+         {"limit", most},
+         {"file-descriptor-limit", static_cast<int64_t>(files.all)}});
+  });
+}
+
 void SetStorageOptions(const FileLimits& files, storage::Syncs syncs,
                        replica::MemberOptions& member) {
   member.reserve = std::make_shared<storage::DiskReserve>(storage::MakePosixFileSystem(syncs),
@@ -282,8 +293,9 @@ struct Server::Impl {
   std::unique_ptr<net::Executor::Timer> encryption_timer;  // on the first thread of the API
   std::unique_ptr<net::IoThreads> io;
   std::unique_ptr<net::IoThreads> api_io;
-  std::unique_ptr<net::IoThreads> api_workers;  // for heavy writes
-  std::unique_ptr<page::Overview> overview;     // asks the other members on the first I/O thread
+  std::shared_ptr<net::ConnectionBound> connections;  // of clients, and to what they proxy to
+  std::unique_ptr<net::IoThreads> api_workers;        // for heavy writes
+  std::unique_ptr<page::Overview> overview;  // asks the other members on the first I/O thread
   std::unique_ptr<page::ClientPages> client_pages;
   std::unique_ptr<page::ApiPages> api_pages;
   std::unique_ptr<net::Server> clients;
@@ -298,7 +310,7 @@ struct Server::Impl {
   admin::MetricsSources Sources(const Config& config);
   absl::Status StartFaces(const Config& config);
   void MakePage(const Config& config);
-  absl::Status StartListeners(const Config& config, const FileLimits& files);
+  absl::Status StartListeners(const Config& config);
   void RenewCertificates(const Config& config);
   void WatchEncryptionFile();
 };
@@ -359,6 +371,7 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   if (config.api_listen_urls.empty()) return absl::OkStatus();
   PINTLE_ASSIGN_OR_RETURN(kube::KubeOptions kube_options, KubeOptionsOf(config));
   if (encryption_file != nullptr) kube_options.encryption = encryption_file->encryption();
+  kube_options.connections = connections;
   api_workers = std::make_unique<net::IoThreads>(kApiWorkers);
   for (int i = 0; i < kApiWorkers; ++i) kube_options.workers.push_back(&api_workers->executor(i));
   PINTLE_ASSIGN_OR_RETURN(kube_face,
@@ -366,17 +379,9 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   return absl::OkStatus();
 }
 
-absl::Status Server::Impl::StartListeners(const Config& config, const FileLimits& files) {
+absl::Status Server::Impl::StartListeners(const Config& config) {
   net::ServerOptions options;
-  options.connections =
-      std::make_shared<net::ConnectionBound>(files.connections, [files](int open, int most) {
-        Log(spdlog::level::warn,
-            open > most ? "rejected a connection: there are too many"
-                        : "80% of the connections that may be open are",
-            {{"open", open},
-             {"limit", most},
-             {"file-descriptor-limit", static_cast<int64_t>(files.all)}});
-      });
+  options.connections = connections;
   options.max_grpc_message_bytes =
       static_cast<size_t>(config.max_request_bytes) + etcd::kMessageAllowance;
   options.max_concurrent_streams = config.max_concurrent_streams == 0
@@ -481,8 +486,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   impl.tls = std::move(tls);
   impl.encryption_file = std::move(encryption);
   PINTLE_ASSIGN_OR_RETURN(impl.node, replica::ReplicaNode::Start(options));
+  impl.connections = BoundConnections(files);
   PINTLE_RETURN_IF_ERROR(impl.StartFaces(config));
-  PINTLE_RETURN_IF_ERROR(impl.StartListeners(config, files));
+  PINTLE_RETURN_IF_ERROR(impl.StartListeners(config));
   impl.io->executor(0).Post([&impl, config] { impl.RenewCertificates(config); });
   for (const Url& url : config.listen_peer_urls) {
     Log(spdlog::level::info, "serving peer traffic", {{"address", Addresses({url})}});

@@ -24,9 +24,14 @@ struct ApiConfig {
   std::string requestheader_client_ca_file;
   std::vector<std::string> requestheader_allowed_names;
 
+  std::string kubelet_client_certificate, kubelet_client_key, kubelet_certificate_authority;
+  std::vector<std::string> kubelet_preferred_address_types;  // empty: the default
+
   std::string authorization_mode;  // empty: RBAC as soon as anything says who users are
   bool anonymous_auth = true;
   std::string token_auth_file;
+  bool enable_bootstrap_token_auth = true;
+  bool service_account_extend_token_expiration = true;
   std::vector<std::string> service_account_issuers;
   std::vector<std::string> service_account_key_files;
   std::string service_account_signing_key_file;

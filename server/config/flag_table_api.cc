@@ -75,6 +75,9 @@ std::vector<Flag> AccessFlags() {
        Truth(Api(&ApiConfig::anonymous_auth))},
       {"api-token-auth-file", "", "Tokens of users: lines of token,user,uid,\"group1,group2\".",
        false, Text(Api(&ApiConfig::token_auth_file))},
+      {"api-enable-bootstrap-token-auth", "true",
+       "Accept the bootstrap tokens in kube-system's Secrets, which kubeadm join uses.", true,
+       Truth(Api(&ApiConfig::enable_bootstrap_token_auth))},
       {"api-enable-admission-plugins", "",
        "Admission plug-ins to use besides those that are on by default, comma separated.", false,
        List(Api(&ApiConfig::enabled_admission_plugins))},
@@ -103,9 +106,40 @@ std::vector<Flag> TokenFlags() {
        GoDuration(Api(&ApiConfig::service_account_max_token_expiration)),
        {},
        true},
+      {"api-service-account-extend-token-expiration", "true",
+       "Keep the token that is mounted into a pod valid for up to a year, while the pod exists.",
+       true, Truth(Api(&ApiConfig::service_account_extend_token_expiration))},
       {"api-audiences", "",
        "Audiences of tokens that mean this API, comma separated; default: the issuer.", false,
        List(Api(&ApiConfig::audiences))},
+  };
+}
+
+absl::Status SetKubeletAddressTypes(Config& config, std::string_view value) {
+  config.api.kubelet_preferred_address_types = SplitList(value);
+  for (const std::string& type : config.api.kubelet_preferred_address_types) {
+    if (type != "InternalIP" && type != "ExternalIP" && type != "Hostname" &&
+        type != "InternalDNS" && type != "ExternalDNS") {
+      return absl::InvalidArgumentError(
+          "want InternalIP, ExternalIP, Hostname, InternalDNS or ExternalDNS");
+    }
+  }
+  return absl::OkStatus();
+}
+
+std::vector<Flag> KubeletFlags() {
+  return {
+      {"api-kubelet-client-certificate", "",
+       "Client certificate for kubelets (logs, exec), in PEM; default: issued from --keyring.",
+       false, Text(Api(&ApiConfig::kubelet_client_certificate))},
+      {"api-kubelet-client-key", "", "Its private key.", false,
+       Text(Api(&ApiConfig::kubelet_client_key))},
+      {"api-kubelet-certificate-authority", "",
+       "CA of the kubelets' serving certificates, in PEM; default: they are not verified.", false,
+       Text(Api(&ApiConfig::kubelet_certificate_authority))},
+      {"api-kubelet-preferred-address-types", "InternalIP,ExternalIP,Hostname",
+       "Types of node address to reach a kubelet at, in order of preference.", false,
+       SetKubeletAddressTypes},
   };
 }
 
@@ -197,8 +231,8 @@ std::vector<Flag> OidcFlags() {
 
 std::vector<Flag> ApiFlags() {
   std::vector<Flag> all;
-  for (std::vector<Flag> rows : {AccessFlags(), TokenFlags(), OidcFlags(), RetentionFlags(),
-                                 EncryptionFlags(), AuditFlags()}) {
+  for (std::vector<Flag> rows : {AccessFlags(), TokenFlags(), OidcFlags(), KubeletFlags(),
+                                 RetentionFlags(), EncryptionFlags(), AuditFlags()}) {
     for (Flag& row : rows) all.push_back(std::move(row));
   }
   return all;

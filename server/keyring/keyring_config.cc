@@ -77,6 +77,10 @@ void UseKeyringCertificates(Config& config) {
   UsePair(config.peer_tls, folder + "/etcd");
   UsePair(config.api.tls, folder + "/kubernetes");
   ApiConfig& api = config.api;
+  if (api.kubelet_client_certificate.empty()) {
+    api.kubelet_client_certificate = folder + "/kubelet-client.crt";
+    api.kubelet_client_key = folder + "/kubelet-client.key";
+  }
   if (!api.proxy_client_cert_file.empty()) return;
   api.proxy_client_cert_file = folder + "/front-proxy.crt";
   api.proxy_client_key_file = folder + "/front-proxy.key";

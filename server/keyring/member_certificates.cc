@@ -79,6 +79,10 @@ absl::Status KeepMemberCertificates(const Keyring& keyring, const std::string& f
   if (!service_address.empty()) hosts.push_back(service_address);
   PINTLE_RETURN_IF_ERROR(KeepPair(folder, {"kubernetes", "kube-apiserver", hosts}, keyring,
                                   &Secrets::kubernetes_authority, now));
+  // The default policy binds this user to system:kubelet-api-admin.
+  PINTLE_RETURN_IF_ERROR(KeepPair(folder,
+                                  {"kubelet-client", "system:kube-apiserver-kubelet-client", {}},
+                                  keyring, &Secrets::kubernetes_authority, now));
   return KeepPair(folder, {"front-proxy", kProxyCommonName, {}}, keyring,
                   &Secrets::kubernetes_authority, now);
 }

@@ -52,6 +52,7 @@ pintle_library(pintle_server_kube
     apiextensions/definition_status.cc
     apiextensions/name_retry.cc
     audit/audit.cc
+    authentication/bootstrap_tokens.cc
     authentication/oidc.cc
     authentication/provider_document.cc
     authentication/request_authenticator.cc
@@ -82,10 +83,15 @@ pintle_library(pintle_server_kube
     handlers/list.cc
     handlers/list_options.cc
     handlers/made_objects.cc
+    handlers/proxy/forwarding.cc
+    handlers/proxy/links.cc
+    handlers/proxy/node_clients.cc
+    handlers/proxy/relay.cc
     handlers/read_collection.cc
     handlers/reads.cc
     handlers/reviews.cc
     handlers/token_reviews.cc
+    handlers/unreconciled.cc
     handlers/watch_stream.cc
     handlers/write/admission_webhooks.cc
     handlers/write/apply.cc
@@ -120,6 +126,8 @@ pintle_library(pintle_server_kube
     request/media.cc
     request/registry.cc
     request/request.cc
+    request/url_path.cc
+    request/websocket.cc
     request/write_options.cc
     request/yaml.cc
     request/yaml_text.cc
@@ -142,9 +150,13 @@ pintle_library(pintle_server_kube
     storage/store_txn.cc
     storage/stored_form.cc
     storage/write_plan.cc
+    subresources/backends.cc
     subresources/binding.cc
+    subresources/connect.cc
     subresources/eviction.cc
-    subresources/pod_connections.cc
+    subresources/pod_log.cc
+    subresources/pod_streams.cc
+    subresources/proxy.cc
     subresources/scale.cc
     subresources/token_request.cc
   DEPS pintle_kube_custom pintle_kube_openapi pintle_kube_ownership pintle_kube_resources pintle_kube_text pintle_kv pintle_server_crypto

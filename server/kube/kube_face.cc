@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "server/kube/admission/quota_count.h"
 #include "server/kube/authentication/request_authenticator.h"
+#include "server/kube/authorization/default_policy.h"
 #include "server/kube/authorization/rbac_authorizer.h"
 #include "server/kube/controlplane/availability.h"
 #include "server/kube/controlplane/bootstrap.h"
@@ -18,6 +19,7 @@
 #include "server/kube/meta/status_error.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/meta_pages.h"
+#include "server/kube/request/websocket.h"
 #include "server/kube/routes.h"
 #include "server/kube/storage/encryption/open_member.h"
 #include "server/replica/errors.h"
@@ -62,7 +64,7 @@ StatusError UnderRepair() {
 class KubeFace::Impl {
  public:
   Impl(replica::LocalMember& member, const KubeOptions& options, ServiceAddresses addresses,
-       AdmissionPlugins admission)
+       AdmissionPlugins admission, NodeClients nodes)
       : open_member_(options.encryption == nullptr ? nullptr
                                                    : MakeOpenMember(member, options.encryption)),
         member_(open_member_ == nullptr ? member : *open_member_),
@@ -76,7 +78,8 @@ class KubeFace::Impl {
               WebhookSet(member_),
               CalleeClient(options.proxy_client_cert_file, options.proxy_client_key_file),
               PolicySet(member_),
-              RemoteApis(member_)},
+              RemoteApis(member_),
+              std::move(nodes)},
         bootstrap_(face_),
         quotas_(member_, face_.kinds),
         availability_(face_),
@@ -109,8 +112,9 @@ class KubeFace::Impl {
       face_.authorizer = std::make_unique<RbacAuthorizer>(face_.member);
     face_.authenticator = std::move(authenticator);
     if (face_.authenticator != nullptr || !options.enabled) return absl::OkStatus();
-    PINTLE_ASSIGN_OR_RETURN(face_.authenticator, RequestAuthenticator::Create(
-                                                     options, *face_.tokens, face_.options.now));
+    PINTLE_ASSIGN_OR_RETURN(
+        face_.authenticator,
+        RequestAuthenticator::Create(options, *face_.tokens, face_.member, face_.options.now));
     return absl::OkStatus();
   }
 
@@ -163,6 +167,10 @@ class KubeFace::Impl {
   }
 
   void HandleFor(UserPtr user, const AskedPtr& asked) {
+    if (IsCrossSiteWebSocket(asked->request, face_.authenticator != nullptr))
+      return asked->reply.SendError({.code = 403,
+                                     .reason = "Forbidden",
+                                     .message = "WebSockets are for pages of this machine only"});
     ApiPath path;
     const bool is_resource = SplitApiPath(asked->request.path, path);
     if (const std::shared_ptr<const RemoteApi> api = face_.apis.Find(asked->request.path)) {
@@ -195,7 +203,10 @@ class KubeFace::Impl {
     if (!face_.member.store_usable()) return reply.SendError(UnderRepair());
     info->user = std::move(user);
     Attributes wanted = AttributesOf(*info);
-    if (asked->audit != nullptr) asked->audit->wanted = wanted;
+    if (asked->audit != nullptr) {
+      asked->audit->wanted = wanted;
+      asked->audit->relayed = IsRelayed(info->handler());
+    }
     auto call = std::make_shared<Call>(Call{face_, std::move(registry), std::move(asked->request),
                                             *std::move(info), *std::move(form), reply});
     call->reply.pretty = call->form.pretty;
@@ -278,7 +289,9 @@ absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(
                           AdmissionPlugins::Create(options.enabled_admission_plugins,
                                                    options.disabled_admission_plugins,
                                                    options.authorization == Authorization::kRbac));
-  auto impl = std::make_unique<Impl>(member, std::move(options), *std::move(addresses), admission);
+  PINTLE_ASSIGN_OR_RETURN(NodeClients nodes, NodeClients::Create(options.kubelet));
+  auto impl = std::make_unique<Impl>(member, std::move(options), *std::move(addresses), admission,
+                                     std::move(nodes));
   PINTLE_RETURN_IF_ERROR(impl->SetUpAccess(std::move(authenticator)));
   return std::unique_ptr<KubeFace>(new KubeFace(std::move(impl)));
 }
@@ -296,6 +309,11 @@ void KubeFace::DropQueuedRequests() { impl_->DropQueuedRequests(); }
 
 uint64_t KubeFace::unreadable_guard_rejections() const {
   return impl_->unreadable_guard_rejections();
+}
+
+void KubeFace::Preload() {
+  BuiltInSchema();
+  DefaultPolicy();
 }
 
 net::LargeBodyAnswer KubeFace::AnswerToLargeBody() {

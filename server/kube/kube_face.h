@@ -47,6 +47,9 @@ class KubeFace : public net::HttpHandler {
   // For net::ServerOptions: a Status that names the limit.
   static net::LargeBodyAnswer AnswerToLargeBody();
 
+  // Builds the process-wide tables that Create needs, so that another thread can do it earlier.
+  static void Preload();
+
  private:
   class Impl;
   explicit KubeFace(std::unique_ptr<Impl> impl);

@@ -8,8 +8,9 @@ namespace pintle::server::kube {
 namespace {
 
 struct SubresourceRoute {
-  void (*get)(CallPtr call);  // null: a GET goes through the pipeline, too (a WebSocket upgrade)
-  MakeOperation write;        // for every other verb that the subresource lists
+  void (*get)(CallPtr call) = nullptr;
+  MakeOperation write = nullptr;            // for every other verb that the subresource lists
+  void (*connect)(CallPtr call) = nullptr;  // instead of both
 };
 
 SubresourceRoute RouteOf(SubresourceHandler handler) {
@@ -18,28 +19,34 @@ SubresourceRoute RouteOf(SubresourceHandler handler) {
     case kStatus:
     case kApproval:
     case kFinalize:
+    case kEphemeralContainers:
+    case kResize:
       return {HandleGet, MakeUpdate};
     case kScale:
       return {HandleScaleGet, MakeScale};
     case kBinding:
-      return {nullptr, MakeBinding};
+      return {.write = MakeBinding};
     case kEviction:
-      return {nullptr, MakeEviction};
+      return {.write = MakeEviction};
     case kToken:
-      return {nullptr, MakeTokenRequest};
+      return {.write = MakeTokenRequest};
     case kLog:
-      return {HandlePodLog, nullptr};
+      return {.get = HandlePodLog};
     case kExec:
+    case kAttach:
     case kPortForward:
-      return {nullptr, MakePodConnection};
+      return {.connect = HandlePodStream};
+    case kProxy:
+      return {.connect = HandleProxy};
     case kNone:
       break;
   }
-  return {nullptr, nullptr};
+  return {};
 }
 
 void DispatchSubresource(const CallPtr& call) {
   const SubresourceRoute route = RouteOf(call->info.handler());
+  if (route.connect != nullptr) return route.connect(call);
   if (call->info.verb == Verb::kGet && route.get != nullptr) return route.get(call);
   if (route.write == nullptr) return call->reply.SendError(UnknownResource());
   HandleWrite(call, route.write);
@@ -50,7 +57,7 @@ void DispatchSubresource(const CallPtr& call) {
 void Dispatch(const CallPtr& call) {
   if (call->resource().is_review) return HandleReview(call);
   if (call->resource().make_all != nullptr) return HandleMade(call);
-  if (call->info.subresource != nullptr) return DispatchSubresource(call);
+  if (call->info.handler() != SubresourceHandler::kNone) return DispatchSubresource(call);
   switch (call->info.verb) {
     case Verb::kGet:
       return HandleGet(call);
@@ -58,6 +65,7 @@ void Dispatch(const CallPtr& call) {
       return HandleList(call);
     case Verb::kWatch:
       call->turn.reset();
+      call->presence = call->face.upstream_controllers.NoteWatch(call->request);
       return HandleWatch(call);
     case Verb::kCreate:
       return HandleWrite(call, MakeCreate);
@@ -68,6 +76,8 @@ void Dispatch(const CallPtr& call) {
       return HandleWrite(call, MakeDelete);
     case Verb::kDeleteCollection:
       return HandleDeleteCollection(call);
+    case Verb::kNone:
+      return call->reply.SendError(MethodNotAllowed());
   }
 }
 

@@ -72,6 +72,7 @@ absl::StatusOr<kube::ServiceAccountOptions> AccountsOf(const Config& config) {
   kube::ServiceAccountOptions options;
   if (!api.service_account_issuers.empty()) options.issuers = api.service_account_issuers;
   options.audiences = api.audiences;
+  options.extends_pod_tokens = api.service_account_extend_token_expiration;
   options.key_set_uri = api.service_account_jwks_uri;
   if (api.service_account_max_token_expiration > absl::ZeroDuration()) {
     options.longest = api.service_account_max_token_expiration;
@@ -86,7 +87,18 @@ absl::StatusOr<kube::ServiceAccountOptions> AccountsOf(const Config& config) {
     PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring own, keyring::ReadKeyring(config.keyring));
     for (const keyring::Secrets* secrets : own.trusted()) {
       options.sealing_keys.push_back(secrets->sealing_key);
+      options.secret_token_keys.push_back(secrets->kubernetes_authority.certificate);
     }
+  }
+  return options;
+}
+
+kube::KubeletOptions KubeletOptionsOf(const ApiConfig& api) {
+  kube::KubeletOptions options{.client_cert_file = api.kubelet_client_certificate,
+                               .client_key_file = api.kubelet_client_key,
+                               .ca_file = api.kubelet_certificate_authority};
+  if (!api.kubelet_preferred_address_types.empty()) {
+    options.address_types = api.kubelet_preferred_address_types;
   }
   return options;
 }
@@ -138,6 +150,8 @@ absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
   options.event_ttl = config.api.event_ttl;
   options.authentication.enabled = KnowsUsers(config);
   options.authentication.anonymous = config.api.anonymous_auth;
+  options.authentication.bootstrap_tokens = config.api.enable_bootstrap_token_auth;
+  options.kubelet = KubeletOptionsOf(config.api);
   const std::string& mode = config.api.authorization_mode;
   if (mode.empty() ? KnowsUsers(config) : mode != "AlwaysAllow") {
     options.authorization = kube::Authorization::kRbac;

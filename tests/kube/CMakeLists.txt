@@ -41,4 +41,6 @@ pintle_test(kube_test
     request/yaml_test.cc
     storage/encryption_test.cc
     subresources/face_eviction_test.cc
+    subresources/pod_changes_test.cc
+    subresources/proxy_test.cc
   DEPS pintle_server_kube pintle_kube_ownership pintle_server_command_codec pintle_watch pintle_kv pintle_net)

@@ -28,6 +28,7 @@ struct AdmissionStep {
 
 constexpr AdmissionStep<Json> kChanges[] = {
     {Plugin::kLimitRanger, "", "pods", SetDefaultLimits},
+    {Plugin::kLimitRanger, "", "pods", SetDefaultLimits, SubresourceHandler::kResize},
     {Plugin::kServiceAccountName, "", "pods", NameDefaultAccount},
     {Plugin::kServiceAccount, "", "pods", SetPodAccount},
     {Plugin::kNodeRestriction, "", "", RestrictNode},
@@ -44,11 +45,15 @@ constexpr AdmissionStep<Json> kChanges[] = {
 
 constexpr AdmissionStep<const Json> kChecks[] = {
     {Plugin::kLimitRanger, "", "pods", CheckPodLimits},
+    {Plugin::kLimitRanger, "", "pods", CheckPodLimits, SubresourceHandler::kResize},
     {Plugin::kLimitRanger, "", "persistentvolumeclaims", CheckClaimLimits},
     {Plugin::kLimitRanger, "", "limitranges", AnnounceRule},
     {Plugin::kServiceAccount, "", "pods", CheckPodSecrets},
+    {Plugin::kServiceAccount, "", "pods", CheckEphemeralSecrets,
+     SubresourceHandler::kEphemeralContainers},
     {Plugin::kPodSecurity, "", "namespaces", CheckNamespaceSecurity},
     {Plugin::kPodSecurity, "", "pods", CheckPodSecurity},
+    {Plugin::kPodSecurity, "", "pods", CheckPodSecurity, SubresourceHandler::kEphemeralContainers},
     {Plugin::kPodSecurity, "", "podtemplates", CheckTemplateSecurity},
     {Plugin::kPodSecurity, "", "replicationcontrollers", CheckTemplateSecurity},
     {Plugin::kPodSecurity, "apps", "daemonsets", CheckTemplateSecurity},

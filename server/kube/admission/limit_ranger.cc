@@ -18,6 +18,10 @@ namespace {
 
 constexpr const char* kLimitRangerNote = "kubernetes.io/limit-ranger";
 
+bool MaySetResources(const AdmissionRequest& request) {
+  return request.is_create() || request.context.info.handler() == SubresourceHandler::kResize;
+}
+
 Result<Done> KnowLimitRanges(AdmissionRequest& request) {
   static const Resource* const row = FindResource("", "v1", "limitranges");
   if (request.limit_ranges) return Done{};
@@ -166,7 +170,7 @@ Result<Done> CheckLimitRanges(AdmissionRequest& request, const Json& object, Che
 }  // namespace
 
 Result<Done> SetDefaultLimits(AdmissionRequest& request, Json& pod) {
-  if (!request.is_create()) return Done{};
+  if (!MaySetResources(request)) return Done{};
   KUBE_RETURN_IF_ERROR(KnowLimitRanges(request));
   for (const Stored& each : *request.limit_ranges) {
     std::vector<std::string> notes;
@@ -183,7 +187,7 @@ Result<Done> SetDefaultLimits(AdmissionRequest& request, Json& pod) {
 }
 
 Result<Done> CheckPodLimits(AdmissionRequest& request, const Json& pod) {
-  if (!request.is_create()) return Done{};  // what containers ask for stays as it is
+  if (!MaySetResources(request)) return Done{};
   return CheckLimitRanges(request, pod, [&](const Json& limit, std::vector<std::string>& problems) {
     CheckPodLimit(limit, At(pod, {"spec"}), problems);
   });

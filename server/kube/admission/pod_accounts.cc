@@ -204,4 +204,12 @@ Result<Done> CheckPodSecrets(AdmissionRequest& request, const Json& pod) {
   return RefusedByAdmission(request, pod, why);
 }
 
+Result<Done> CheckEphemeralSecrets(AdmissionRequest& request, const Json& pod) {
+  KUBE_ASSIGN_OR_RETURN(const Json account, FindAccount(request, pod));
+  const std::string why =
+      AgainstSecrets(account, {{"ephemeralContainers", At(pod, {"spec", "ephemeralContainers"})}});
+  if (why.empty()) return Done{};
+  return RefusedByAdmission(request, pod, why);
+}
+
 }  // namespace pintle::server::kube

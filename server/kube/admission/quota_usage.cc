@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -46,6 +47,34 @@ void AddPodUsage(const Amounts& requests, const Amounts& limits, Amounts& usage)
       for (std::string& known : QuotaNamesOf(name, is_limit)) usage[std::move(known)] = amount;
     }
   }
+}
+
+// A container that was resized down keeps its resources until the kubelet reports the new ones.
+// nullopt: the spec has the larger amounts.
+std::optional<Json> SpecDuringResize(const Json& pod) {
+  std::optional<Json> spec;
+  if (IntAt(pod, {"metadata", "generation"}) <= 1) return spec;  // never resized
+  for (const auto& [list, statuses] : {std::pair("containers", "containerStatuses"),
+                                       std::pair("initContainers", "initContainerStatuses")}) {
+    std::map<std::string, const Json*> reported;
+    for (const Json& status : At(pod, {"status", statuses}))
+      reported[StringAt(status, {"name"})] = &At(status, {"resources"});
+    const Json& containers = At(pod, {"spec", list});
+    for (size_t i = 0; i < containers.size() && !reported.empty(); ++i) {
+      const auto actual = reported.find(StringAt(containers[i], {"name"}));
+      if (actual == reported.end()) continue;
+      for (const char* kind : {"requests", "limits"}) {
+        const Amounts wanted = ReadAmounts(At(containers[i], {"resources", kind}));
+        for (const auto& [name, amount] : ReadAmounts(At(*actual->second, {kind}))) {
+          if (wanted.contains(name) && wanted.at(name) < amount) {
+            if (!spec) spec = pod["spec"];
+            (*spec)[list][i]["resources"][kind][name] = amount.Canonical();
+          }
+        }
+      }
+    }
+  }
+  return spec;
 }
 
 void AddServiceUsage(const Json& service, Amounts& usage) {
@@ -178,7 +207,8 @@ Amounts UsageOf(const Resource& resource, const Json& object) {
   } else if (!IsCoreKind(resource, "pods")) {
     if (resource.group.empty()) usage[resource.plural] = Quantity::Whole(1);
   } else if (!HasEnded(object)) {
-    const Json& spec = At(object, {"spec"});
+    const std::optional<Json> resizing = SpecDuringResize(object);
+    const Json& spec = resizing ? *resizing : At(object, {"spec"});
     usage["pods"] = Quantity::Whole(1);
     AddPodUsage(PodAmountsWithOverhead(spec, "requests"), PodAmountsWithOverhead(spec, "limits"),
                 usage);
@@ -189,8 +219,11 @@ Amounts UsageOf(const Resource& resource, const Json& object) {
 bool MayChangeUsage(const Resource& resource, const Json& old, const Json& object) {
   if (CountsObjectsOnly(resource)) return false;
   if (!IsCoreKind(resource, "pods")) return At(old, {"spec"}) != At(object, {"spec"});
-  return HasEnded(old) != HasEnded(object) || At(old, {"spec", "activeDeadlineSeconds"}) !=
-                                                  At(object, {"spec", "activeDeadlineSeconds"});
+  if (HasEnded(old) != HasEnded(object) ||
+      At(old, {"spec", "activeDeadlineSeconds"}) != At(object, {"spec", "activeDeadlineSeconds"}))
+    return true;
+  return IntAt(object, {"metadata", "generation"}) > 1 &&
+         UsageOf(resource, old) != UsageOf(resource, object);
 }
 
 bool InScope(const Json& quota, const Resource& resource, const Json& object) {

@@ -104,7 +104,9 @@ Result<bool> ChargeQuota(const Charge& charge, Json& quota) {
   }
   std::erase_if(
       grown, [](const auto& each) { return each.second.is_negative() || each.second.is_zero(); });
-  if (charge.next != nullptr)
+  // What a kubelet reports is so, whether it fits or not.
+  const bool is_report = charge.is_pod() && charge.context.info.scope() == UpdateScope::kStatus;
+  if (charge.next != nullptr && !is_report)
     KUBE_RETURN_IF_ERROR(CheckRoom(charge, Name(quota), grown, ReadAmounts(hard), known));
   status["used"] = WriteAmounts(used);
   return true;

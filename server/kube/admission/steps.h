@@ -20,6 +20,7 @@ Result<Done> CheckClaimLimits(AdmissionRequest& request, const Json& claim);
 Result<Done> NameDefaultAccount(AdmissionRequest& request, Json& pod);
 Result<Done> SetPodAccount(AdmissionRequest& request, Json& pod);
 Result<Done> CheckPodSecrets(AdmissionRequest& request, const Json& pod);
+Result<Done> CheckEphemeralSecrets(AdmissionRequest& request, const Json& pod);
 // node_restriction.cc
 Result<Done> RestrictNode(AdmissionRequest& request, Json& object);
 // certificate_requests.cc

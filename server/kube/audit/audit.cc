@@ -67,8 +67,13 @@ class AuditedExchange final : public net::HttpExchange {
   // The 500 after an exception is sent underneath this wrapper. "Panic" is upstream's stage for it.
   ~AuditedExchange() override {
     net::Executor& request = inner_->executor();
-    if (!request.failed()) return;
-    request.Invoke([this] { sink_->Write(AuditLine(*record_, "Panic", 500, now_())); });
+    if (request.failed()) {
+      request.Invoke([this] { sink_->Write(AuditLine(*record_, "Panic", 500, now_())); });
+    } else if (record_->relayed && stream_status_ != 0) {
+      request.Invoke([this] {
+        sink_->Write(AuditLine(*record_, "ResponseComplete", stream_status_, now_()));
+      });
+    }
   }
 
   void Respond(int status, net::Headers headers, std::string body) override {
@@ -76,7 +81,7 @@ class AuditedExchange final : public net::HttpExchange {
     inner_->Respond(status, std::move(headers), std::move(body));
   }
   void Start(int status, net::Headers headers) override {
-    Note("ResponseStarted", status, headers);
+    Note("ResponseStarted", stream_status_ = status, headers);
     inner_->Start(status, std::move(headers));
   }
   bool Write(std::string chunk) override { return inner_->Write(std::move(chunk)); }
@@ -92,14 +97,29 @@ class AuditedExchange final : public net::HttpExchange {
   }
   net::Executor& executor() override { return inner_->executor(); }
   bool Upgrade(net::Headers headers, absl::AnyInvocable<void(std::string)> on_message) override {
-    return inner_->Upgrade(std::move(headers), std::move(on_message));
+    headers.Add("audit-id", record_->id);
+    return NoteUpgrade(inner_->Upgrade(std::move(headers), std::move(on_message)));
   }
+  bool SwitchProtocols(std::string_view protocol, const net::Headers& headers,
+                       absl::AnyInvocable<void(std::string)> on_bytes) override {
+    net::Headers with_id = headers;
+    with_id.Add("audit-id", record_->id);
+    return NoteUpgrade(inner_->SwitchProtocols(protocol, with_id, std::move(on_bytes)));
+  }
+  void UseBinaryMessages() override { inner_->UseBinaryMessages(); }
+  void SetReadingPaused(bool paused) override { inner_->SetReadingPaused(paused); }
   bool HasRoom(size_t answer_bytes) const override { return inner_->HasRoom(answer_bytes); }
   void OnRoom(size_t answer_bytes, absl::AnyInvocable<void()> work) override {
     inner_->OnRoom(answer_bytes, std::move(work));
   }
 
  private:
+  bool NoteUpgrade(bool upgraded) {
+    net::Headers sent;
+    if (upgraded) Note("ResponseStarted", stream_status_ = 101, sent);
+    return upgraded;
+  }
+
   void Note(std::string_view stage, int status, net::Headers& headers) {
     headers.Add("audit-id", record_->id);
     if (IsWorthALine(*record_, status)) sink_->Write(AuditLine(*record_, stage, status, now_()));
@@ -109,12 +129,13 @@ class AuditedExchange final : public net::HttpExchange {
   const std::shared_ptr<AuditRecord> record_;
   const std::shared_ptr<AuditSink> sink_;
   const std::function<absl::Time()> now_;
+  int stream_status_ = 0;  // 0: the response is no stream
 };
 
 }  // namespace
 
 bool IsWorthALine(const AuditRecord& record, int status) {
-  if (status == 401 || status == 403) return true;
+  if (status == 401 || status == 403 || record.relayed) return true;
   const Attributes& wanted = record.wanted;
   if (wanted.resource.empty()) return false;
   if (wanted.resource == "leases" || wanted.resource == "events") return false;

@@ -35,6 +35,7 @@ struct AuditRecord {
   UserPtr impersonated;  // as whom it was done; null: as oneself
   Attributes wanted;     // empty when the request got no further
   AuditNotes notes;
+  bool relayed = false;  // to a kubelet or a pod: logged when it starts and when it ends
 };
 
 bool IsWorthALine(const AuditRecord& record, int status);

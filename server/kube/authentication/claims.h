@@ -4,8 +4,10 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "server/kube/meta/user.h"
 #include "server/kube/resources/resource.h"
+#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 
@@ -27,6 +29,12 @@ inline Json UserInfoOf(const User& user) {
   if (!user.groups.empty()) info["groups"] = user.groups;
   if (!user.extra.empty()) info["extra"] = user.extra;
   return info;
+}
+
+// Decoded; empty if the Secret lacks it.
+inline std::string SecretValue(const Json& secret, std::string_view key) {
+  std::string value;
+  return absl::Base64Unescape(StringAt(secret, {"data", key}), &value) ? value : "";
 }
 
 }  // namespace pintle::server::kube

@@ -21,6 +21,9 @@ struct ServiceAccountOptions {
   // only who has the sealing key can read them (crypto/sealed.h). Each sealing key has its own
   // signing keys: those of the first sign, and all verify.
   std::vector<std::string> sealing_keys{};
+  // PEM; accepted only for the tokens that kube-controller-manager writes into Secrets.
+  std::vector<std::string> secret_token_keys{};
+  bool extends_pod_tokens = true;  // to a year, for programs that read theirs only once
   absl::Duration longest = absl::Hours(24 * 365);
   std::string key_set_uri{};  // where others find the keys; empty: at this façade
 };
@@ -42,6 +45,7 @@ struct AuthenticationOptions {
   bool enabled = false;         // false: nobody is asked who they are
   bool anonymous = true;        // who shows nothing is system:anonymous
   std::string static_tokens{};  // lines of token,user,uid,"group1,group2"
+  bool bootstrap_tokens = true;
   ServiceAccountOptions service_accounts{};
   std::vector<OidcOptions> oidc{};
 };

@@ -2,15 +2,26 @@
 
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "base/status_macros.h"
 #include "server/crypto/signed_token.h"
+#include "server/kube/authentication/bootstrap_tokens.h"
 #include "server/kube/meta/text.h"
+#include "server/kube/request/websocket.h"
 
 namespace pintle::server::kube {
 namespace {
 
 // Empty: there is none. As upstream, other schemes are not looked at.
 std::string BearerToken(const net::HttpRequest& request) {
+  if (!request.headers.Has("authorization") && net::OffersWebSocket(request)) {
+    for (const std::string_view protocol : OfferedSubprotocols(request)) {
+      if (!protocol.starts_with(kTokenSubprotocol)) continue;
+      const std::string encoded(protocol.substr(kTokenSubprotocol.size()));
+      std::string token;
+      return absl::WebSafeBase64Unescape(encoded, &token) ? token : encoded;  // 401, not anonymous
+    }
+  }
   const std::string_view header = Trim(request.headers.Get("authorization"));
   const size_t space = header.find(' ');
   if (space == std::string_view::npos || Lower(header.substr(0, space)) != "bearer") return {};
@@ -21,10 +32,11 @@ std::string BearerToken(const net::HttpRequest& request) {
 
 absl::StatusOr<std::unique_ptr<RequestAuthenticator>> RequestAuthenticator::Create(
     const AuthenticationOptions& options, ServiceAccountTokens& accounts,
-    std::function<absl::Time()> now) {
+    replica::LocalMember& member, std::function<absl::Time()> now) {
   PINTLE_ASSIGN_OR_RETURN(StaticTokens tokens, StaticTokens::Parse(options.static_tokens));
   std::unique_ptr<RequestAuthenticator> made(
-      new RequestAuthenticator(std::move(tokens), accounts, now));
+      new RequestAuthenticator(std::move(tokens), accounts, member, now));
+  made->bootstrap_tokens_ = options.bootstrap_tokens;
   for (const OidcOptions& provider : options.oidc) {
     PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<OidcTokens> tokens_of_others,
                             OidcTokens::Create(provider, now));
@@ -63,6 +75,23 @@ void RequestAuthenticator::Authenticate(const net::HttpRequest& request, net::Ex
   });
 }
 
+// These are rare, so each is checked against a linearizable view: a deleted one fails at once.
+void RequestAuthenticator::ReviewBootstrapToken(std::string token,
+                                                std::vector<std::string> audiences,
+                                                net::Executor& executor, TokenDone done) {
+  member_.LinearizableRead([this, home = executor.Share(), token = std::move(token),
+                            audiences = std::move(audiences),
+                            done = std::move(done)](const auto& view) mutable {
+    home->Post([this, token = std::move(token), audiences = std::move(audiences),
+                done = std::move(done), view]() mutable {
+      if (!view.ok()) return done(FromMember(view.status(), false));
+      UserPtr user = BootstrapUser(token, **view, now_());
+      if (user == nullptr) return done(Unauthorized());
+      done(TokenOwner{std::move(user), std::move(audiences)});
+    });
+  });
+}
+
 void RequestAuthenticator::ReviewToken(const std::string& token, std::vector<std::string> audiences,
                                        net::Executor& executor, TokenDone done) {
   const std::vector<std::string> own = accounts_.own_audiences();
@@ -74,6 +103,8 @@ void RequestAuthenticator::ReviewToken(const std::string& token, std::vector<std
   }
   if (UserPtr user = static_tokens_.Find(token); user != nullptr && !common.empty())
     return done(TokenOwner{std::move(user), std::move(common)});
+  if (bootstrap_tokens_ && LooksLikeBootstrapToken(token) && !common.empty())
+    return ReviewBootstrapToken(token, std::move(common), executor, std::move(done));
   const std::optional<crypto::SignedToken> parsed = crypto::SignedToken::Parse(
       token, providers_.empty() ? crypto::SignedToken::kMostBytes : OidcTokens::kMaxTokenBytes);
   if (!parsed) return done(Unauthorized());

@@ -1,5 +1,5 @@
 // RequestAuthenticator: the Authenticator of a façade: client certificates, the tokens of a file,
-// of service accounts and of identity providers, in this order.
+// bootstrap tokens, those of service accounts and of identity providers, in this order.
 #pragma once
 
 #include <memory>
@@ -17,10 +17,10 @@ namespace pintle::server::kube {
 
 class RequestAuthenticator final : public Authenticator {
  public:
-  // `accounts` outlives this. INVALID_ARGUMENT: an option that cannot be read.
+  // `accounts` and `member` outlive this. INVALID_ARGUMENT: an option that cannot be read.
   static absl::StatusOr<std::unique_ptr<RequestAuthenticator>> Create(
       const AuthenticationOptions& options, ServiceAccountTokens& accounts,
-      std::function<absl::Time()> now);
+      replica::LocalMember& member, std::function<absl::Time()> now);
 
   void Authenticate(const net::HttpRequest& request, net::Executor& executor, Done done) override;
   void ReviewToken(const std::string& token, std::vector<std::string> audiences,
@@ -29,14 +29,21 @@ class RequestAuthenticator final : public Authenticator {
 
  private:
   RequestAuthenticator(StaticTokens tokens, ServiceAccountTokens& accounts,
-                       std::function<absl::Time()> now)
-      : static_tokens_(std::move(tokens)), accounts_(accounts), now_(std::move(now)) {}
+                       replica::LocalMember& member, std::function<absl::Time()> now)
+      : static_tokens_(std::move(tokens)),
+        accounts_(accounts),
+        member_(member),
+        now_(std::move(now)) {}
 
   Result<UserPtr> UserOfCertificate(const net::ClientCertificate& certificate) const;
+  void ReviewBootstrapToken(std::string token, std::vector<std::string> audiences,
+                            net::Executor& executor, TokenDone done);
 
   const StaticTokens static_tokens_;
   ServiceAccountTokens& accounts_;
+  replica::LocalMember& member_;
   const std::function<absl::Time()> now_;
+  bool bootstrap_tokens_ = false;
   std::vector<std::unique_ptr<OidcTokens>> providers_;
 };
 

@@ -20,6 +20,7 @@ constexpr absl::Duration kLeeway = absl::Minutes(1);  // for clocks that differ
 // Who is being deleted may finish what it does.
 constexpr absl::Duration kAfterDeletion = absl::Minutes(1);
 constexpr char kPrivateClaim[] = "kubernetes.io";
+constexpr char kSecretTokenIssuer[] = "kubernetes/serviceaccount";
 constexpr char kSubject[] = "system:serviceaccount:";
 
 struct BoundKind {
@@ -54,6 +55,13 @@ bool IsRight(const Json& object, const std::string& uid, absl::Time now) {
   return !deleted || now < *deleted + kAfterDeletion;
 }
 
+// kube-controller-manager sets the label on tokens that have long been unused.
+bool HoldsToken(const Json& secret, const std::string& digest) {
+  return !IsBeingDeleted(secret) && crypto::Sha256(SecretValue(secret, "token")) == digest &&
+         StringAt(secret, {"metadata", "labels", "kubernetes.io/legacy-token-invalid-since"})
+             .empty();
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<ServiceAccountTokens>> ServiceAccountTokens::Create(
@@ -61,8 +69,13 @@ absl::StatusOr<std::unique_ptr<ServiceAccountTokens>> ServiceAccountTokens::Crea
   if (options.issuers.empty() || options.issuers.front().empty())
     return absl::InvalidArgumentError("service accounts' tokens need an issuer");
   PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<TokenKeys> keys, TokenKeys::Create(options, member));
-  return std::unique_ptr<ServiceAccountTokens>(
+  std::unique_ptr<ServiceAccountTokens> made(
       new ServiceAccountTokens(std::move(options), std::move(keys), member, std::move(now)));
+  for (const std::string& pem : made->options_.secret_token_keys) {
+    PINTLE_ASSIGN_OR_RETURN(const std::vector<crypto::PublicKey> more, crypto::ReadPublicKeys(pem));
+    made->secret_token_keys_.insert(made->secret_token_keys_.end(), more.begin(), more.end());
+  }
+  return made;
 }
 
 std::vector<std::string> ServiceAccountTokens::own_audiences() const {
@@ -72,7 +85,8 @@ std::vector<std::string> ServiceAccountTokens::own_audiences() const {
 
 bool ServiceAccountTokens::Concerns(const crypto::SignedToken& token) const {
   const std::string issuer = StringAt(token.claims, {"iss"});
-  return std::count(options_.issuers.begin(), options_.issuers.end(), issuer) > 0;
+  return issuer == kSecretTokenIssuer ||
+         std::count(options_.issuers.begin(), options_.issuers.end(), issuer) > 0;
 }
 
 void ServiceAccountTokens::Verify(std::string token, std::vector<std::string> audiences,
@@ -134,7 +148,13 @@ void ServiceAccountTokens::Remember(const std::string& digest, Checked checked) 
 Result<ServiceAccountTokens::Checked> ServiceAccountTokens::Check(const std::string& text) const {
   const std::optional<crypto::SignedToken> token = crypto::SignedToken::Parse(text);
   const absl::Time now = now_();
-  if (!token || !Concerns(*token) || !token->IsGoodAt(now, kLeeway)) return Unauthorized();
+  if (!token || !token->IsGoodAt(now, kLeeway)) return Unauthorized();
+  // An operator may have chosen that issuer for bound tokens, too.
+  if (StringAt(token->claims, {"iss"}) == kSecretTokenIssuer &&
+      !token->claims.contains(kPrivateClaim))
+    return CheckSecretToken(*token, text);
+  if (std::ranges::count(options_.issuers, StringAt(token->claims, {"iss"})) == 0)
+    return Unauthorized();
   const std::shared_ptr<const TokenKeySet> keys = keys_->Current(now);
   const std::string id = StringAt(token->head, {"kid"});
   const bool is_signed =
@@ -168,6 +188,36 @@ Result<ServiceAccountTokens::Checked> ServiceAccountTokens::Check(const std::str
   return checked;
 }
 
+// Such a token has no expiry and no audience. It is valid while its Secret holds it.
+Result<ServiceAccountTokens::Checked> ServiceAccountTokens::CheckSecretToken(
+    const crypto::SignedToken& token, const std::string& text) const {
+  const auto has_signed = [&](const crypto::PublicKey& key) {
+    return token.IsSignedBy(*key.checks);
+  };
+  if (std::ranges::none_of(secret_token_keys_, has_signed) &&
+      std::ranges::none_of(keys_->Current(now_())->checking, has_signed))
+    return Unauthorized();
+  const auto claim = [&](const char* name) {
+    return StringAt(token.claims, {StrCat("kubernetes.io/serviceaccount/", name)});
+  };
+  const std::string name_space = claim("namespace");
+  const std::string account = claim("service-account.name");
+  const std::string uid = claim("service-account.uid");
+  const std::string subject = StringAt(token.claims, {"sub"});
+  if (uid.empty() || subject != StrCat(kSubject, name_space, ":", account)) return Unauthorized();
+  const auto key = [&](const char* plural, const std::string& name) {
+    return StorageKey(*FindResource("", "v1", plural), {name_space, name});
+  };
+  return Checked{
+      .user = UserOf({{"sub", subject}, {kPrivateClaim, {{"serviceaccount", {{"uid", uid}}}}}},
+                     name_space),
+      .audiences = own_audiences(),
+      .ends = absl::InfiniteFuture(),
+      .needed = {
+          {.key = key("serviceaccounts", account), .uid = uid},
+          {.key = key("secrets", claim("secret.name")), .token_digest = crypto::Sha256(text)}}};
+}
+
 bool ServiceAccountTokens::AreThere(std::vector<Needed>& needed) const {
   const std::shared_ptr<const kv::ReadView> view = member_.view();
   for (Needed& each : needed) {
@@ -176,7 +226,9 @@ bool ServiceAccountTokens::AreThere(std::vector<Needed>& needed) const {
     if (!pair.ok() || *pair == nullptr || !kv::ParseKeyValue(**pair, parsed)) return false;
     if (parsed.mod_revision == each.mod_revision) continue;
     const Json object = ParseStored(parsed.value);
-    if (!IsRight(object, each.uid, now_())) return false;
+    if (each.token_digest.empty() ? !IsRight(object, each.uid, now_())
+                                  : !HoldsToken(object, each.token_digest))
+      return false;
     // One that is going is looked at each time: its minute passes without a write.
     each.mod_revision = IsBeingDeleted(object) ? 0 : parsed.mod_revision;
   }
@@ -190,12 +242,14 @@ absl::StatusOr<IssuedToken> IssueToken(const TokenKeySet& keys, const std::strin
   Json own = {{"namespace", wish.name_space},
               {"serviceaccount", {{"name", wish.account}, {"uid", wish.account_uid}}}};
   if (!wish.bound.is_null()) own.update(wish.bound);
+  const bool is_extended = wish.extended > wish.lifetime;
+  if (is_extended) own["warnafter"] = absl::ToUnixSeconds(token.ends);
   const Json claims = {{"iss", issuer},
                        {"sub", StrCat(kSubject, wish.name_space, ":", wish.account)},
                        {"aud", wish.audiences},
                        {"iat", absl::ToUnixSeconds(now)},
                        {"nbf", absl::ToUnixSeconds(now)},
-                       {"exp", absl::ToUnixSeconds(token.ends)},
+                       {"exp", absl::ToUnixSeconds(is_extended ? now + wish.extended : token.ends)},
                        {"jti", RandomUid()},
                        {kPrivateClaim, std::move(own)}};
   PINTLE_ASSIGN_OR_RETURN(token.text, crypto::SignToken(*keys.signing, keys.signing_id, claims));

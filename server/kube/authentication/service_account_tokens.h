@@ -44,7 +44,8 @@ class ServiceAccountTokens {
   struct Needed {
     std::string key;  // in the store
     std::string uid;
-    int64_t mod_revision = 0;  // at which it was the right one
+    int64_t mod_revision = 0;    // at which it was the right one
+    std::string token_digest{};  // set: instead of the uid, it is a Secret that holds this token
   };
   struct Checked {
     UserPtr user;
@@ -64,11 +65,13 @@ class ServiceAccountTokens {
   Result<Authenticator::TokenOwner> VerifyNow(const std::string& token,
                                               const std::vector<std::string>& audiences);
   Result<Checked> Check(const std::string& token) const;
+  Result<Checked> CheckSecretToken(const crypto::SignedToken& token, const std::string& text) const;
   bool AreThere(std::vector<Needed>& needed) const;
   void Remember(const std::string& token, Checked checked);
 
   const ServiceAccountOptions options_;
   const std::unique_ptr<TokenKeys> keys_;
+  std::vector<crypto::PublicKey> secret_token_keys_;
   replica::LocalMember& member_;
   const std::function<absl::Time()> now_;
   std::mutex mutex_;  // guards the rest
@@ -81,6 +84,8 @@ struct TokenWish {
   std::vector<std::string> audiences;
   absl::Duration lifetime;
   Json bound = nullptr;  // {"pod": {"name": …, "uid": …}, "node": …}
+  // Nonzero: the token is valid for this long, though its holder is told `lifetime`.
+  absl::Duration extended = absl::ZeroDuration();
 };
 struct IssuedToken {
   std::string text;

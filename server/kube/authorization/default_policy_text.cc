@@ -116,6 +116,7 @@ system:kubelet-api-admin
   proxy core nodes
   * core nodes/proxy,nodes/metrics,nodes/stats,nodes/log
   * core nodes/pods,nodes/healthz,nodes/configz
+  to user:system:kube-apiserver-kubelet-client as pintle:kubelet-client
 system:heapster
   read core events,pods,nodes,namespaces
   read extensions deployments

@@ -43,7 +43,12 @@ Decision NodeAuthorizer::Authorize(const std::string& node, const Attributes& wa
   const PolicyRules& rules = RulesOfNodes();
   const bool may_any = std::any_of(rules.begin(), rules.end(),
                                    [&](const PolicyRule& rule) { return Allows(rule, wanted); });
-  if (!may_any) return {};
+  // Drivers on the node manage its slices; the role system:node does not list that.
+  const bool is_slice =
+      wanted.group == "resource.k8s.io" && wanted.resource == "resourceslices" &&
+      wanted.subresource.empty() &&
+      IsOneOf(wanted.verb, {"create", "get", "list", "watch", "update", "patch", "delete"});
+  if (!may_any && !is_slice) return {};
   const std::string& kind = wanted.resource;
   // What there is on creation is looked at as it is written (admission/node_restriction.cc).
   const bool creates = wanted.verb == "create" && wanted.subresource.empty();

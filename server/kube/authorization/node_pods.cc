@@ -86,6 +86,11 @@ class UsesOfPod {
   std::vector<std::string> used_;
 };
 
+// Only an ephemeral container can add a Secret or ConfigMap to a pod that exists.
+bool MayUseMore(std::string_view stored) {
+  return !stored.starts_with('{') || Contains(stored, "\"ephemeralContainers\"");
+}
+
 }  // namespace
 
 std::vector<std::string> SecretsOfPersistentVolume(const Json& spec,
@@ -133,7 +138,7 @@ void NodePods::Take(const kv::KeyValueView& pair) {
   const std::string key(pair.key);
   const auto known = pods_.find(key);
   if (known != pods_.end() && !known->second.node.empty() &&
-      known->second.create_revision == pair.create_revision)
+      known->second.create_revision == pair.create_revision && !MayUseMore(pair.value))
     return;
   Remove(key);
   std::string node = NodeOfPod(pair.value);

@@ -24,6 +24,8 @@
 #include "server/kube/flowcontrol/turns.h"
 #include "server/kube/handlers/aggregation/remote_apis.h"
 #include "server/kube/handlers/options.h"
+#include "server/kube/handlers/proxy/node_clients.h"
+#include "server/kube/handlers/unreconciled.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/schema.h"
 #include "server/kube/request/media.h"
@@ -48,6 +50,8 @@ struct FaceContext {
   CalleeClient callees;
   PolicySet policies;
   RemoteApis apis;
+  const NodeClients nodes;
+  UpstreamControllers upstream_controllers{};
   SharedEvents events{};
   kv::ValueCache messages{size_t{32} << 20};  // object_messages.h
   Turns large_reads{2};                       // how many whole collections are documents at a time
@@ -74,6 +78,7 @@ struct Call {
   Reply reply;
   Turns::TurnPtr turn{};                 // until it is answered, or its answer is a stream
   std::shared_ptr<AuditRecord> audit{};  // null: nobody wants to know
+  std::shared_ptr<void> presence{};      // UpstreamControllers::NoteWatch
 
   const Resource& resource() const { return *info.resource; }
   absl::Time now() const { return face.options.now(); }

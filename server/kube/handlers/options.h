@@ -8,6 +8,7 @@
 
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "net/io/connection_bound.h"
 #include "net/io/executor.h"
 #include "server/kube/audit/audit.h"
 #include "server/kube/authentication/options.h"
@@ -23,6 +24,12 @@ enum class Authorization { kAlwaysAllow, kRbac };
 struct CompactionOptions {
   absl::Duration interval = absl::Minutes(5);  // 0: off
   bool is_explicit = false;  // set by the operator: other clients' keys are no obstacle
+};
+
+struct KubeletOptions {
+  std::string client_cert_file{}, client_key_file{};  // empty: none is presented
+  std::string ca_file{};                              // empty: kubelets are not verified
+  std::vector<std::string> address_types = {"InternalIP", "ExternalIP", "Hostname"};
 };
 
 struct KubeOptions {
@@ -52,6 +59,10 @@ struct KubeOptions {
   // By what they know it: the authority of that certificate, and the names that it may have, as
   // JSON. With the authority of this API's own users, in PEM.
   std::string proxy_authorities{}, proxy_allowed_names = "[]", client_authorities{};
+  KubeletOptions kubelet{};
+  // Shared with the listeners, so that proxied connections cannot use up the store's file
+  // descriptors. Null: no limit.
+  std::shared_ptr<net::ConnectionBound> connections{};
   std::shared_ptr<const Encryption> encryption{};  // of what is stored; null: none
   // Event loops for heavy writes; they stop before the API server is destroyed. None: every
   // request stays on its I/O thread.

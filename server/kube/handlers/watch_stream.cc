@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/meta/text.h"
+#include "server/kube/request/websocket.h"
 #include "server/kube/resources/structural/custom_shape.h"
 #include "server/kube/response/event_frame.h"
 #include "server/kube/response/list_body.h"
@@ -27,24 +28,11 @@ std::string NameOfForm(const Resource& resource, const ResponseForm& form) {
 // browser hangs up when it offered something and none is taken.
 std::string_view SubprotocolOf(const net::HttpRequest& request) {
   std::string_view chosen;
-  for (const std::string_view each : Split(request.headers.Get("sec-websocket-protocol"), ',')) {
-    const std::string_view name = Trim(each);
+  for (const std::string_view name : OfferedSubprotocols(request)) {
     if (name == "base64.binary.k8s.io") return name;
-    if (chosen.empty() && !name.starts_with("base64url.bearer.authorization.k8s.io."))
-      chosen = name;
+    if (chosen.empty() && !name.starts_with(kTokenSubprotocol)) chosen = name;
   }
   return chosen;
-}
-
-// A page of any web site can open a WebSocket to this machine and read what comes; browsers leave
-// it to the server to ask where the page is from. Whoever is no browser says nothing.
-bool IsForeignPage(const net::HttpRequest& request) {
-  std::string_view origin = request.headers.Get("origin");
-  if (origin.empty()) return false;
-  origin.remove_prefix(std::min(origin.size(), origin.find("://") + 3));
-  const std::string_view host =
-      origin.substr(0, origin.starts_with('[') ? origin.find(']') + 1 : origin.find(':'));
-  return host != "localhost" && host != "127.0.0.1" && host != "[::1]";
 }
 
 // An empty list in the client's own form, from which it builds the list that it was sent in events.
@@ -73,11 +61,6 @@ bool WatchStream::Open() {
     const std::string_view stream = encoding == Encoding::kProtobuf ? ";stream=watch" : "";
     exchange.Start(200, call_->reply.MakeHeaders(StrCat(ContentTypeOf(encoding), stream)));
     return true;
-  }
-  if (IsForeignPage(call_->request)) {
-    call_->reply.SendError(Forbidden(call_->resource(), call_->info.name,
-                                     "WebSockets are for pages of this machine only"));
-    return false;
   }
   net::Headers headers;
   if (const std::string_view protocol = SubprotocolOf(call_->request); !protocol.empty())

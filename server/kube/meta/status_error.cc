@@ -178,6 +178,10 @@ StatusError InternalError(std::string message) {
   return error;
 }
 
+StatusError ServiceUnavailable(std::string message) {
+  return {.code = 503, .reason = "ServiceUnavailable", .message = std::move(message)};
+}
+
 StatusError UnreadableGuard(std::string_view what, std::string_view why) {
   StatusError error =
       InternalError(StrCat("admission cannot read ", what, " (", why,

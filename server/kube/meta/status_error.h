@@ -46,9 +46,10 @@ StatusError Forbidden(const Resource& resource, std::string_view name,
 StatusError Invalid(const Resource& resource, std::string_view name, const FieldErrors& errors);
 // For kinds that are no row: "CreateOptions.meta.k8s.io", "Scale.autoscaling".
 StatusError InvalidKind(std::string_view group, std::string_view kind, std::string_view name,
-                        const FieldErrors& errors);  // 422
-StatusError TooManyRequests(std::string message);    // 429, with Retry-After
-StatusError InternalError(std::string message);      // 500
+                        const FieldErrors& errors);   // 422
+StatusError TooManyRequests(std::string message);     // 429, with Retry-After
+StatusError InternalError(std::string message);       // 500
+StatusError ServiceUnavailable(std::string message);  // 503
 // A webhook, policy, quota or limit range cannot be read, so a write that it may cover is rejected.
 StatusError UnreadableGuard(std::string_view what, std::string_view why);  // 500
 // A resourceVersion that this cluster has not reached: reflectors know the cause and relist.

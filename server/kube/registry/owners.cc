@@ -56,6 +56,7 @@ ownership::FieldSet OutOfReach(const PlanContext& context, UpdateScope scope) {
     if (resource.has_status) fields["f:status"] = Json::object();
     return fields;
   }
+  if (scope == UpdateScope::kPart) return fields;  // upstream records all that was sent
   const std::string open = scope == UpdateScope::kStatus ? "status" : "spec";
   for (const char* name : {"spec", "status"}) {
     if (name != open) fields[StrCat("f:", name)] = Json::object();

@@ -135,7 +135,7 @@ Result<Done> RequireStored(const WriteAttempt& attempt) {
 Result<Done> PlanStore(WriteAttempt& attempt, const kv::ReadView& quota_view) {
   if (attempt.effect == WriteAttempt::Effect::kPut) return PlanPut(attempt, quota_view);
   if (attempt.effect == WriteAttempt::Effect::kRemove) return PlanRemoval(attempt, quota_view);
-  attempt.plan.txn = {};
+  if (attempt.effect == WriteAttempt::Effect::kNone) attempt.plan.txn = {};
   return Done{};
 }
 

@@ -61,6 +61,7 @@ void KeepOutsideScope(const RequestInfo& info, absl::Time now, Json& object, con
     if (resource.has_status) Keep(object, old, "status");
     return resource.prepare_for_update(object, old);
   }
+  if (info.scope() == UpdateScope::kPart) return info.subresource->keep(object, old, now);
   Json kept = old;
   Keep(kept, object, info.scope() == UpdateScope::kStatus ? "status" : "spec");
   kept["metadata"] = std::move(object["metadata"]);
@@ -88,9 +89,11 @@ void DropOldComplaints(const Resource& resource, const Json& old, FieldErrors& e
 Result<Done> ValidateUpdate(const RequestInfo& info, Json& object, const Json& old,
                             FieldErrors errors) {
   const Resource& resource = *info.resource;
-  PrepareMetaForUpdate(resource, object, old, info.scope() == UpdateScope::kMain, errors);
+  const bool is_part = info.scope() == UpdateScope::kPart;
+  PrepareMetaForUpdate(resource, object, old, is_part || info.scope() == UpdateScope::kMain,
+                       errors);
   ValidateObjectMeta(object, resource, errors);
-  if (resource.shape == nullptr) resource.validate(object, &old, errors);
+  if (resource.shape == nullptr && !is_part) resource.validate(object, &old, errors);
   if (info.subresource != nullptr && info.subresource->validate != nullptr)
     info.subresource->validate(object, old, errors);
   DropOldComplaints(resource, old, errors);

@@ -26,7 +26,8 @@ struct WriteAttempt : AdmissionRequest {
   };
   std::optional<Unreadable> unreadable;
 
-  enum class Effect { kNone, kPut, kRemove };
+  // kPlanned: the operation has filled in plan.txn itself, with a write that no quota counts.
+  enum class Effect { kNone, kPut, kRemove, kPlanned };
   Effect effect = Effect::kNone;  // kPut stores plan.object
 };
 

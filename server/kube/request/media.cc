@@ -151,6 +151,8 @@ Result<ResponseForm> NegotiateForm(const net::HttpRequest& request, const Reques
     found = Serves(clauses[i], offer, served);
     if (found) form = std::move(served);
   }
+  // Accept is then meant for the backend; only errors are ours to encode.
+  if (!found && IsRelayed(info.handler())) return form;
   if (!found) return offer.Refusal();
   if (form.transform == Transform::kTable) {
     KUBE_ASSIGN_OR_RETURN(form.include_object, FindIncludeObject(info.query));

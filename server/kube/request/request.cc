@@ -55,8 +55,29 @@ Result<Place> FindPlace(std::vector<std::string> segments) {
   return place;
 }
 
+// What follows "[namespaces/<ns>/]<resource>/<name>/proxy" is the backend's to interpret.
+std::string_view ProxyPathOf(std::string_view path) {
+  if (path.starts_with("watch/")) return {};
+  size_t at = 0;
+  for (int slashes = path.starts_with("namespaces/") ? 4 : 2; slashes > 0; --slashes) {
+    at = path.find('/', at);
+    if (at++ == std::string_view::npos) return {};
+  }
+  constexpr std::string_view kProxy = "proxy/";
+  return path.substr(at).starts_with(kProxy) ? path.substr(at + kProxy.size() - 1) : "";
+}
+
 Result<Verb> FindVerb(const net::HttpRequest& request, const RequestInfo& info, bool watch_alias) {
   const bool collection = info.name.empty();
+  const bool is_proxy = info.handler() == SubresourceHandler::kProxy;
+  // A WebSocket begins with a GET, which must not let a reader run commands, also not by asking the
+  // kubelet through the node's proxy.
+  const bool may_run_commands =
+      IsPodStream(info.handler()) ||
+      (is_proxy && !info.resource->namespaced && !net::RequestedUpgrade(request).empty());
+  if (may_run_commands && request.method == "GET" && !watch_alias) return Verb::kCreate;
+  if (is_proxy && request.method == "HEAD") return may_run_commands ? Verb::kCreate : Verb::kGet;
+  if (is_proxy && request.method == "OPTIONS") return Verb::kNone;
   if (request.method == "GET") {
     if (watch_alias) return Verb::kWatch;
     if (!collection) return Verb::kGet;
@@ -89,6 +110,8 @@ std::string_view VerbName(Verb verb) {
       return "delete";
     case Verb::kDeleteCollection:
       return "deletecollection";
+    case Verb::kNone:
+      break;
   }
   return "";
 }
@@ -146,6 +169,8 @@ Result<std::optional<int64_t>> QueryParameters::Integer(std::string_view name) c
 Result<RequestInfo> ParseResourceRequest(const Registry& registry, std::string_view group,
                                          std::string_view version, std::string_view resource_path,
                                          const net::HttpRequest& request) {
+  const std::string_view proxy_path = ProxyPathOf(resource_path);
+  resource_path.remove_suffix(proxy_path.size());
   KUBE_ASSIGN_OR_RETURN(std::vector<std::string> segments, Segments(resource_path));
   const bool watch_alias = segments.size() > 1 && segments[0] == "watch";
   if (watch_alias) segments.erase(segments.begin());
@@ -163,13 +188,15 @@ Result<RequestInfo> ParseResourceRequest(const Registry& registry, std::string_v
     info.subresource = info.resource->FindSubresource(place.subresource);
     if (info.subresource == nullptr) return UnknownResource();
   }
+  if (!proxy_path.empty() && info.handler() != SubresourceHandler::kProxy) return UnknownResource();
+  info.proxy_path = proxy_path;
   const bool scoped = !info.resource->namespaced || place.in_namespace;
   if (!scoped && !info.name.empty()) return UnknownResource();
   KUBE_ASSIGN_OR_RETURN(info.verb, FindVerb(request, info, watch_alias));
   if (!scoped && info.verb != Verb::kList && info.verb != Verb::kWatch) return MethodNotAllowed();
   const std::vector<std::string>& verbs =
       info.subresource != nullptr ? info.subresource->verbs : info.resource->verbs;
-  if (!Lists(verbs, VerbName(info.verb))) return MethodNotAllowed();
+  if (info.verb != Verb::kNone && !Lists(verbs, VerbName(info.verb))) return MethodNotAllowed();
   return info;
 }
 

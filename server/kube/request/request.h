@@ -20,7 +20,18 @@
 
 namespace pintle::server::kube {
 
-enum class Verb { kGet, kList, kWatch, kCreate, kUpdate, kPatch, kDelete, kDeleteCollection };
+// kNone: OPTIONS through a proxy, which only the verb "*" allows.
+enum class Verb {
+  kGet,
+  kList,
+  kWatch,
+  kCreate,
+  kUpdate,
+  kPatch,
+  kDelete,
+  kDeleteCollection,
+  kNone
+};
 std::string_view VerbName(Verb verb);  // "get", "deletecollection"
 
 // Query parameters, decoded, in the order sent.
@@ -47,12 +58,13 @@ struct RequestInfo {
   const Subresource* subresource = nullptr;  // null: the resource itself
   std::string name_space;                    // empty: cluster scope, or all namespaces
   std::string name;                          // empty: the collection
+  std::string proxy_path;                    // what follows ".../proxy", still percent-encoded
   QueryParameters query;
   UserPtr user;          // null: the server itself
   WriteOptions options;  // of a write, once it is authorized
 
   SubresourceHandler handler() const {
-    return subresource == nullptr ? SubresourceHandler::kNone : subresource->handler;
+    return subresource == nullptr ? resource->handler : subresource->handler;
   }
   UpdateScope scope() const {
     return subresource == nullptr ? UpdateScope::kMain : subresource->scope;

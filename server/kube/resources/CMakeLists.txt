@@ -32,6 +32,7 @@ pintle_library(pintle_kube_resources
     batch/job.cc
     batch/job_policies.cc
     batch/job_spec.cc
+    core/binding.cc
     core/component_status.cc
     core/config_map.cc
     core/endpoints.cc
@@ -59,8 +60,10 @@ pintle_library(pintle_kube_resources
     pod/container_resources.cc
     pod/container_restart.cc
     pod/container_validation.cc
+    pod/ephemeral_containers.cc
     pod/pod.cc
     pod/pod_affinity.cc
+    pod/pod_resize.cc
     pod/pod_resources.cc
     pod/pod_row.cc
     pod/pod_spec_defaults.cc

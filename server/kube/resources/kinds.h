@@ -46,6 +46,7 @@ Resource NetworkPolicyRow();
 Resource NodeRow();
 Resource PersistentVolumeRow();
 Resource PersistentVolumeClaimRow();
+Resource BindingRow();
 Resource PodRow();
 Resource PodDisruptionBudgetRow();
 Resource PodTemplateRow();

@@ -36,6 +36,7 @@ enum class UpdateScope {
   kMain,      // all but the status, where the resource has a status subresource
   kStatus,    // the status and the metadata
   kFinalize,  // the spec and the metadata
+  kPart,      // what Subresource::keep lets through; Subresource::validate replaces the resource's
 };
 
 // Selects the code that serves a subresource (routes.cc). Admission plug-ins match on it, too.
@@ -49,9 +50,24 @@ enum class SubresourceHandler {
   kEviction,
   kToken,
   kLog,
-  kExec,  // also attach
+  kExec,
+  kAttach,
   kPortForward,
+  kProxy,
+  kEphemeralContainers,
+  kResize,
 };
+
+// Opens a stream into a container.
+constexpr bool IsPodStream(SubresourceHandler handler) {
+  using enum SubresourceHandler;
+  return handler == kExec || handler == kAttach || handler == kPortForward;
+}
+// The response comes from a kubelet or a pod.
+constexpr bool IsRelayed(SubresourceHandler handler) {
+  using enum SubresourceHandler;
+  return IsPodStream(handler) || handler == kLog || handler == kProxy;
+}
 
 struct Subresource {
   std::string name;  // "status", "approval", "scale", "binding", "finalize"
@@ -67,6 +83,9 @@ struct Subresource {
   std::function<void(const nlohmann::json& object, const nlohmann::json& old, FieldErrors& errors)>
       validate{};
 };
+
+// Who acts on objects of a kind in an upstream cluster.
+enum class Reconciler { kApiServer, kControllerManager /* or the scheduler */, kAddOn };
 
 // How names are checked: as RFC 1123 and RFC 1035 have them, or as one segment of a path.
 enum class NameRule { kDns1123Subdomain, kDns1123Label, kDns1035Label, kPathSegment };
@@ -127,7 +146,8 @@ struct Resource {
   bool create_on_update = false;     // PUT of an absent object creates it
   // What is stored, but not acted on here, in a sentence; a create answers with it as a warning.
   std::string unobeyed;
-  bool expires = false;  // stored with a lease of KubeOptions::event_ttl
+  Reconciler reconciler = Reconciler::kAddOn;  // of such a kind
+  bool expires = false;                        // stored with a lease of KubeOptions::event_ttl
 
   // Fills in what the user left out. Called on create, update and patch, after decoding.
   std::function<void(Json& object)> set_defaults = [](Json&) {};
@@ -141,6 +161,8 @@ struct Resource {
   std::function<void(const Json& object, const Json* old, FieldErrors& errors)> validate =
       [](const Json&, const Json*, FieldErrors&) {};
 
+  // For a kind that is not stored, but is another way to a subresource (bindings).
+  SubresourceHandler handler = SubresourceHandler::kNone;
   // A question that POST answers; nothing is stored.
   bool is_review = false;
   // Kinds whose objects are made for each answer and never stored; their verbs are get and list.

@@ -39,6 +39,15 @@ Subresource ScaleSubresource() {
           SubresourceHandler::kScale};
 }
 
+Subresource ProxySubresource(std::string options_kind) {
+  return {"proxy",
+          "",
+          "v1",
+          std::move(options_kind),
+          {"create", "delete", "get", "patch", "update"},
+          SubresourceHandler::kProxy};
+}
+
 Resource PlainRow(std::string group, const std::string& package, std::string kind,
                   std::string plural) {
   Resource row;

@@ -20,6 +20,7 @@ Subresource StatusSubresource(std::vector<const char*> fixed_metadata = {});
 // For a status subresource that changes nothing but the status.
 std::vector<const char*> AllClientMetadata();
 Subresource ScaleSubresource();
+Subresource ProxySubresource(std::string options_kind);
 
 // What most rows have: the kind "Job" of `package` "io.k8s.api.batch.v1", with all verbs, stored
 // under its plural; Name and Age are its columns.

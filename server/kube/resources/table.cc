@@ -10,6 +10,7 @@ namespace {
 // earlier. Older versions come last, so that clients without a preference get the newest.
 std::vector<Resource> MakeTable() {
   std::vector<Resource> rows;
+  rows.push_back(BindingRow());
   rows.push_back(ComponentStatusRow());
   rows.push_back(ConfigMapRow());
   rows.push_back(EndpointsRow());

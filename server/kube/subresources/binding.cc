@@ -1,4 +1,5 @@
-// pods/binding: a scheduler's word on where a pod runs. Once only: whoever comes second is refused.
+// pods/binding and bindings: a scheduler's word on where a pod runs. Once only: whoever comes
+// second is refused.
 #include <utility>
 
 #include "server/kube/meta/object_meta.h"
@@ -13,7 +14,8 @@ namespace pintle::server::kube {
 namespace {
 
 Result<Done> CheckBinding(const RequestInfo& info, const Json& binding) {
-  if (!Name(binding).empty() && Name(binding) != info.name)
+  if (info.name.empty() && Name(binding).empty()) return BadRequest("Name parameter required.");
+  if (!info.name.empty() && !Name(binding).empty() && Name(binding) != info.name)
     return BadRequest("name in URL does not match name in Binding object");
   FieldErrors errors;
   const std::string kind = StringAt(binding, {"target", "kind"});
@@ -48,10 +50,14 @@ void SetScheduled(Json& pod, absl::Time now) {
 
 Result<Done> PlanBinding(WriteAttempt& attempt) {
   const PlanContext& context = attempt.context;
-  const Resource& pods = *context.info.resource;
-  const std::string& name = context.info.name;
+  const Resource& pods = *FindResource("", "v1", "pods");
   const Json& binding = attempt.object;
-  KUBE_RETURN_IF_ERROR(RequireStored(attempt));
+  const ObjectKey key{context.info.name_space, attempt.name()};
+  const std::string& name = key.name;
+  if (context.info.subresource == nullptr) {  // the URL did not name the pod
+    KUBE_ASSIGN_OR_RETURN(attempt.stored, ReadObject(attempt.view, pods, key));
+  }
+  if (!attempt.stored) return NotFound(pods, name);
   Json& pod = attempt.plan.object = attempt.stored->object;
   const std::string uid = Uid(binding);
   if (!uid.empty() && uid != Uid(pod))
@@ -69,10 +75,12 @@ Result<Done> PlanBinding(WriteAttempt& attempt) {
     return BindingConflict(pods, name,
                            StrCat("pod ", name, " has non-empty .spec.schedulingGates"));
   pod["spec"]["nodeName"] = StringAt(binding, {"target", "name"});
-  for (const auto& [key, value] : At(binding, {"metadata", "annotations"}).items())
-    pod["metadata"]["annotations"][key] = value;
+  for (const auto& [annotation, value] : At(binding, {"metadata", "annotations"}).items())
+    pod["metadata"]["annotations"][annotation] = value;
   SetScheduled(pod, context.now);
-  attempt.effect = WriteAttempt::Effect::kPut;
+  attempt.plan.txn.guards.push_back({StorageKey(pods, key), attempt.stored->mod_revision});
+  attempt.plan.txn.puts.push_back({StorageKey(pods, key), EncodeStored(pods, pod), kv::LeaseId()});
+  attempt.effect = WriteAttempt::Effect::kPlanned;
   return Done{};
 }
 

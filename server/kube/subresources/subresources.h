@@ -10,9 +10,10 @@ Result<OperationPtr> MakeScale(Call& call);
 Result<OperationPtr> MakeBinding(Call& call);
 Result<OperationPtr> MakeEviction(Call& call);
 Result<OperationPtr> MakeTokenRequest(Call& call);
-Result<OperationPtr> MakePodConnection(Call& call);  // exec, attach, portforward
 
 void HandleScaleGet(CallPtr call);
 void HandlePodLog(CallPtr call);
+void HandlePodStream(CallPtr call);  // exec, attach, portforward
+void HandleProxy(CallPtr call);      // of pods, services and nodes
 
 }  // namespace pintle::server::kube

@@ -74,6 +74,17 @@ Result<Json> BoundClaims(const Call& call, const Json& reference, const kv::Read
   return claims;
 }
 
+// The token that admission mounts into every pod, known by its odd lifetime. Older programs read it
+// only once. It still ends with the pod.
+bool IsExtended(const TokenWish& wish, const ServiceAccountTokens& tokens) {
+  const std::vector<std::string> own = tokens.own_audiences();
+  return tokens.options().extends_pod_tokens && wish.bound.contains("pod") &&
+         wish.lifetime == absl::Seconds(3607) &&
+         std::ranges::all_of(wish.audiences, [&](const std::string& audience) {
+           return std::ranges::count(own, audience) > 0;
+         });
+}
+
 Result<Json> Issue(const Call& call, Json request, const kv::ReadView& view) {
   const Json& spec = At(request, {"spec"});
   ServiceAccountTokens& tokens = *call.face.tokens;
@@ -90,6 +101,8 @@ Result<Json> Issue(const Call& call, Json request, const kv::ReadView& view) {
   KUBE_ASSIGN_OR_RETURN(wish.bound, BoundClaims(call, At(spec, {"boundObjectRef"}), view));
   wish.lifetime = std::min(absl::Seconds(IntAt(spec, {"expirationSeconds"}, kDefault)),
                            tokens.options().longest);
+  if (IsExtended(wish, tokens))
+    wish.extended = std::min(absl::Hours(24 * 365), tokens.options().longest);
   const absl::StatusOr<IssuedToken> token = IssueToken(*keys, tokens.issuer(), wish, call.now());
   if (!token.ok()) return InternalError(std::string(token.status().message()));
   request["spec"]["audiences"] = wish.audiences;

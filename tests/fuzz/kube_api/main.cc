@@ -24,6 +24,7 @@ class Server {
     if (!content.empty()) member_.loop.Apply(content);
     KubeOptions options;
     options.watch_rest = absl::ZeroDuration();
+    options.connections = std::make_shared<net::ConnectionBound>(0);  // no kubelet or pod is dialed
     options.now = [] { return absl::FromUnixSeconds(1'700'000'000); };
     face_ = *KubeFace::Create(member_, std::move(options));
   }

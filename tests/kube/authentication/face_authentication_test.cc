@@ -127,6 +127,98 @@ TEST_F(AuthenticationTest, ServiceAccountsGetTokens) {
   Must(405, "GET", path);
 }
 
+TEST_F(AuthenticationTest, TheTokenOfEveryPodOutlivesItsHour) {
+  MakeAccount("bob");
+  Json pod = Pod("p");
+  pod["spec"]["serviceAccountName"] = "bob";
+  Must(201, "POST", kPods, pod);
+  const Json bound = {{"apiVersion", "v1"}, {"kind", "Pod"}, {"name", "p"}};
+  const Json mounted = {{"expirationSeconds", 3607}, {"boundObjectRef", bound}};
+  const Json made =
+      Must(201, "POST", std::string(kDefault) + "serviceaccounts/bob/token", {{"spec", mounted}});
+  EXPECT_EQ(made["status"]["expirationTimestamp"], "2023-11-14T23:13:27Z") << "when to renew it";
+  const std::string other =
+      TokenFor("bob", {{"expirationSeconds", 3600}, {"boundObjectRef", bound}});
+  const std::string unbound = TokenFor("bob", {{"expirationSeconds", 3607}});
+  Restart(
+      [](AuthenticationOptions& options) { options.service_accounts.extends_pod_tokens = false; });
+  const std::string strict = TokenFor("bob", mounted);
+  now_ += absl::Hours(24 * 30);
+  EXPECT_EQ(Who(Bearer(made["status"]["token"])), "system:serviceaccount:default:bob");
+  for (const std::string& token : {other, unbound, strict}) EXPECT_EQ(Who(Bearer(token)), "401");
+  Must(200, "DELETE", std::string(kPods) + "/p");
+  EXPECT_EQ(Who(Bearer(made["status"]["token"])), "401");
+}
+
+TEST_F(AuthenticationTest, ATokenInASecretIsValidWhileItIsThere) {
+  const std::string key = crypto::NewRsaKey();
+  Restart(
+      [&](AuthenticationOptions& options) { options.service_accounts.secret_token_keys = {key}; });
+  MakeAccount("ci");
+  const std::string claim = "kubernetes.io/serviceaccount/";
+  const Json claims = {
+      {"iss", "kubernetes/serviceaccount"},
+      {"sub", "system:serviceaccount:default:ci"},
+      {claim + "namespace", "default"},
+      {claim + "secret.name", "s"},
+      {claim + "service-account.name", "ci"},
+      {claim + "service-account.uid",
+       Must(200, "GET", std::string(kDefault) + "serviceaccounts/ci")["metadata"]["uid"]}};
+  const auto sign = [](const std::string& pem, const Json& what) {
+    return *crypto::SignToken(**crypto::Signatures::Make("RS256", pem, {}), "", what);
+  };
+  const std::string token = sign(key, claims);
+  const std::string secret = std::string(kDefault) + "secrets/s";
+  const auto store = [&](const std::string& value) {
+    Patch(200, secret, "merge", {{"stringData", {{"token", value}}}});
+  };
+  EXPECT_EQ(Who(Bearer(token)), "401");
+  Must(201, "POST", std::string(kDefault) + "secrets", {{"metadata", {{"name", "s"}}}});
+  store(token);
+  EXPECT_EQ(Who(Bearer(token)), "system:serviceaccount:default:ci");
+  const std::string forged = sign(crypto::NewRsaKey(), claims);
+  store(forged);
+  EXPECT_EQ(Who(Bearer(forged)), "401");
+  EXPECT_EQ(Who(Bearer(token)), "401") << "it was replaced";
+  store(token);
+  Must(200, "DELETE", std::string(kDefault) + "serviceaccounts/ci");
+  MakeAccount("ci");
+  EXPECT_EQ(Who(Bearer(token)), "401") << "another account of that name";
+}
+
+TEST_F(AuthenticationTest, BootstrapTokensAreSecretsOfKubeSystem) {
+  const std::string secrets = "/api/v1/namespaces/kube-system/secrets";
+  const HeaderList token = Bearer("abcdef.0123456789abcdef");
+  const Json data = {{"token-id", "abcdef"},
+                     {"token-secret", "0123456789abcdef"},
+                     {"usage-bootstrap-authentication", "true"},
+                     {"expiration", "2023-11-15T00:00:00Z"},
+                     {"auth-extra-groups", "system:bootstrappers:a"}};
+  EXPECT_EQ(Who(token), "401");
+  Must(201, "POST", secrets,
+       {{"metadata", {{"name", "bootstrap-token-abcdef"}}},
+        {"type", "bootstrap.kubernetes.io/token"},
+        {"stringData", data}});
+  const Json user = Must(201, "POST", kWhoAmI, Json::object(), token)["status"]["userInfo"];
+  EXPECT_EQ(user["username"], "system:bootstrap:abcdef");
+  EXPECT_EQ(user["groups"], Json::array({"system:bootstrappers", "system:bootstrappers:a",
+                                         "system:authenticated"}));
+  EXPECT_EQ(Who(Bearer("abcdef.0123456789abcdee")), "401");
+  for (const auto& [key, value] : HeaderList{{"token-id", "abcdeg"},
+                                             {"usage-bootstrap-authentication", "false"},
+                                             {"expiration", "2023-11-14T00:00:00Z"},
+                                             {"expiration", "soon"},
+                                             {"auth-extra-groups", "system:masters"},
+                                             {"auth-extra-groups", "system:bootstrappers:"}}) {
+    Patch(200, secrets + "/bootstrap-token-abcdef", "merge", {{"stringData", {{key, value}}}});
+    EXPECT_EQ(Who(token), "401") << key << "=" << value;
+    Patch(200, secrets + "/bootstrap-token-abcdef", "merge", {{"stringData", data}});
+  }
+  EXPECT_EQ(Who(token), "system:bootstrap:abcdef");
+  Restart([](AuthenticationOptions& options) { options.bootstrap_tokens = false; });
+  EXPECT_EQ(Who(token), "401");
+}
+
 TEST_F(AuthenticationTest, ATokenEndsWithItsAccountAndWhatItIsBoundTo) {
   MakeAccount("bob");
   Json pod = Pod("p");

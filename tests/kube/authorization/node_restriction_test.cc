@@ -89,7 +89,7 @@ TEST_F(NodeRestrictionTest, PodsOfOthersAreOutOfReachByEveryDoor) {
             "unexpected pod subresource \"binding\", only 'status' and 'eviction' are allowed");
   for (const char* door : {"/ephemeralcontainers", "/resize"}) {
     const auto answer = Do("PATCH", own_ + door, running, Merging());
-    EXPECT_EQ(answer->status(), 404) << door;
+    EXPECT_EQ(answer->status(), 403) << door;
   }
   Must(200, "GET", other_, nullptr, Admin());
 }

@@ -58,6 +58,31 @@ TEST_F(NodeTest, SeesWhatItsPodsUse) {
   Must(403, "GET", std::string(kDefault) + "secrets/env", nullptr, Node("n1"));
 }
 
+TEST_F(NodeTest, SeesWhatAnEphemeralContainerAdds) {
+  const std::string secret = std::string(kDefault) + "secrets/debug";
+  Must(403, "GET", secret, nullptr, Node("n1"));
+  Json pod = Must(200, "GET", std::string(kPods) + "/p", nullptr, Admin());
+  pod["spec"]["ephemeralContainers"] =
+      Json::parse(R"([{"name":"e","image":"i","envFrom":[{"secretRef":{"name":"debug"}}]}])");
+  Must(200, "PUT", std::string(kPods) + "/p/ephemeralcontainers", pod, Admin());
+  OnlyItsNode("GET", secret);
+}
+
+TEST_F(NodeTest, ManagesItsOwnResourceSlices) {
+  const std::string slices = "/apis/resource.k8s.io/v1/resourceslices";
+  const Json slice =
+      Json::parse(R"({"metadata":{"name":"s"},"spec":{"nodeName":"n1","driver":"d.example",
+      "pool":{"name":"p","generation":1,"resourceSliceCount":1}}})");
+  Must(403, "POST", slices, slice, Node("n2"));
+  const Json created = Must(201, "POST", slices, slice, Node("n1"));
+  Must(403, "PUT", slices + "/s", created, Node("n2"));
+  Must(200, "PUT", slices + "/s", created, Node("n1"));
+  Must(403, "GET", slices, nullptr, Node("n1"));
+  OnlyItsNode("GET", slices + "?fieldSelector=spec.nodeName%3Dn1");
+  Must(403, "DELETE", slices + "/s", nullptr, Node("n2"));
+  Must(200, "DELETE", slices + "/s", nullptr, Node("n1"));
+}
+
 TEST_F(NodeTest, SeesTheVolumesOfItsClaims) {
   const Json reference = {{"name", "driver"}, {"namespace", "kube-system"}};
   member_.loop.Put("/registry/persistentvolumes/v",

@@ -444,7 +444,8 @@ TEST_F(FaceTest, WarnsOfWhatIsOnlyStored) {
   auto created = Do("POST", jobs, job);
   ASSERT_EQ(created->status(), 201) << created->body();
   EXPECT_EQ(created->headers().Get("warning"),
-            "299 - \"Pintle stores jobs, but its controllers do not run them\"");
+            "299 - \"Pintle stores jobs, but its controllers do not run them; run upstream's "
+            "controllers instead (docs/upstream-controllers.md)\"");
   // The labels of its pods have the name and uid that it was given.
   const Json object = created->json();
   const Json& labels = object["spec"]["template"]["metadata"]["labels"];
@@ -467,6 +468,30 @@ TEST_F(FaceTest, ScalesReplicationControllers) {
   EXPECT_EQ(scale["status"]["selector"], "app=r");
   Patch(200, all + "/r/scale", "merge", {{"spec", {{"replicas", 5}}}});
   EXPECT_EQ(Must(200, "GET", all + "/r")["spec"]["replicas"], 5);
+}
+
+TEST_F(FaceTest, NoWarningAboutControllersWhileUpstreamsRun) {
+  const auto warns = [&] {
+    Json set = Deployment("s");
+    set["kind"] = "StatefulSet";
+    const auto created =
+        Do("POST", "/apis/apps/v1/namespaces/default/statefulsets?dryRun=All", set);
+    EXPECT_EQ(created->status(), 201) << created->body();
+    return created->headers().Has("warning");
+  };
+  EXPECT_TRUE(warns());
+  Must(201, "POST", "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases",
+       {{"metadata", {{"name", "kube-controller-manager"}}},
+        {"spec", {{"leaseDurationSeconds", 15}, {"renewTime", "2023-11-14T22:13:20.000000Z"}}}});
+  EXPECT_FALSE(warns());
+  now_ += absl::Minutes(2);
+  EXPECT_TRUE(warns());
+  const auto watch =
+      Watch("/api/v1/pods?watch=1", {{"user-agent", "kube-controller-manager/v1.34.3"}});
+  EXPECT_FALSE(warns());
+  watch->Close();
+  executor_.Run();
+  EXPECT_TRUE(warns());
 }
 
 }  // namespace

@@ -87,7 +87,8 @@ class WritePipelineTest : public FaceTest {
                  row.namespaced ? "/namespaces/default/" : "/", row.plural);
       const std::string url = collection + "/x";
       ExpectRejection("POST", collection, "application/json", object, message);
-      ExpectRejection("DELETE", url, "application/json", nullptr, message);
+      if (row.handler == SubresourceHandler::kNone)
+        ExpectRejection("DELETE", url, "application/json", nullptr, message);
       if (std::ranges::count(row.verbs, "deletecollection") > 0)
         ExpectRejection("DELETE", collection, "application/json", nullptr, message);
       ExpectUpdatesRejected(url, row.verbs, object, message);
@@ -96,7 +97,12 @@ class WritePipelineTest : public FaceTest {
         const Json body = sub.kind.empty() ? object : Minimal(version, sub.kind);
         if (std::ranges::count(sub.verbs, "create") > 0)
           ExpectRejection("POST", url + "/" + sub.name, "application/json", body, message);
-        ExpectUpdatesRejected(url + "/" + sub.name, sub.verbs, body, message);
+        if (sub.handler != SubresourceHandler::kProxy) {
+          ExpectUpdatesRejected(url + "/" + sub.name, sub.verbs, body, message);
+          continue;
+        }
+        for (const char* method : {"GET", "HEAD", "OPTIONS", "PUT", "PATCH", "DELETE"})
+          ExpectRejection(method, url + "/proxy/a", "application/json", nullptr, message);
       }
       member_.loop.Delete(key);
     }

@@ -63,7 +63,7 @@ TEST(OpenApiV2, TellsHowEachKindIsPatched) {
     const std::string path =
         base + (row.namespaced ? "namespaces/{namespace}/" : "") + row.plural + "/{name}";
     ASSERT_TRUE(document["paths"].contains(path)) << path;
-    if (row.make_all != nullptr || row.is_review)
+    if (row.make_all != nullptr || row.is_review || row.kind == "Binding")
       continue;  // nothing is stored that could be patched
     const Json& patch = document["paths"][path]["patch"];
     const Json kind = {{"group", row.group}, {"version", row.version}, {"kind", row.kind}};

@@ -162,11 +162,11 @@ TEST(Table, TellsWhatIsNotObeyed) {
     if (row.unobeyed.empty() && !row.is_review) silent.insert(row.kind);
   }
   EXPECT_EQ(silent, (std::set<std::string>{"APIService",
+                                           "Binding",
                                            "ComponentStatus",
                                            "ConfigMap",
                                            "ControllerRevision",
                                            "CustomResourceDefinition",
-                                           "DaemonSet",
                                            "Deployment",
                                            "EndpointSlice",
                                            "Endpoints",
@@ -186,7 +186,6 @@ TEST(Table, TellsWhatIsNotObeyed) {
                                            "Secret",
                                            "Service",
                                            "ServiceAccount",
-                                           "StatefulSet",
                                            "ValidatingAdmissionPolicy",
                                            "ValidatingAdmissionPolicyBinding",
                                            "ValidatingWebhookConfiguration"}));

@@ -188,7 +188,7 @@ TEST_F(EvictionTest, SimulatedPodsSayThatNothingIsBehindThem) {
   const auto ask = [&](int status, const char* method, const char* what) {
     return Must(status, method, StrCatPods("a", what)).value("message", std::string());
   };
-  EXPECT_THAT(ask(501, "GET", "/log?container=c"), HasSubstr("Pintle does not connect to nodes"));
+  EXPECT_EQ(ask(404, "GET", "/log?container=c"), "nodes \"n\" not found");
   Must(201, "POST", "/api/v1/nodes",
        {{"metadata", {{"name", "n"}, {"annotations", {{"pintle.dev/simulated", "true"}}}}}});
   EXPECT_EQ(ask(400, "GET", "/log"),
@@ -196,6 +196,7 @@ TEST_F(EvictionTest, SimulatedPodsSayThatNothingIsBehindThem) {
   EXPECT_THAT(ask(400, "POST", "/exec?command=ls"), HasSubstr("nothing can be run in pod \"a\""));
   EXPECT_THAT(ask(400, "GET", "/attach"), HasSubstr("simulated"));
   EXPECT_THAT(ask(400, "POST", "/portforward"), HasSubstr("no port of pod \"a\" is open"));
+  EXPECT_THAT(ask(400, "GET", "/proxy/"), HasSubstr("simulated"));
   Must(404, "GET", StrCatPods("b", "/log"));
   Must(201, "POST", kPods, Pod("nowhere"));
   EXPECT_EQ(Do("GET", StrCatPods("nowhere", "/log"))->body(), "");

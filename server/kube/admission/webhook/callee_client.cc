@@ -2,12 +2,12 @@
 
 #include <utility>
 
-#include "absl/strings/str_replace.h"
 #include "base/status_macros.h"
 #include "net/tls/memory_file.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
+#include "server/kube/request/url_path.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/storage/stored_form.h"
 
@@ -53,31 +53,12 @@ std::string AuthorityOf(const CalledPlace& place, bool is_service) {
   return StrCat(host, ":", int{place.url.port});
 }
 
-// As client-go: the path is decoded, cleaned like a file's (so "//check/" is "/check") and encoded
-// again, and the webhook is told how long it has.
+// As client-go: the path is cleaned, and the webhook is told how long it has.
 absl::StatusOr<std::string> WebhookTarget(std::string_view written, absl::Duration timeout) {
   written = written.substr(0, written.find_first_of("?#"));
-  std::string decoded, path;
-  if (!net::PercentDecode(written, /*plus_is_space=*/false, decoded))
-    return absl::InvalidArgumentError(StrCat("invalid URL escape in ", Quoted(written)));
-  for (const std::string_view segment : Split(decoded, '/')) {
-    if (segment == "..") {
-      if (!path.empty()) path.erase(path.rfind('/'));
-    } else if (!segment.empty() && segment != ".") {
-      StrAppend(&path, "/", net::PercentEncode(segment));
-    }
-  }
-  absl::StrReplaceAll({{"%24", "$"},
-                       {"%26", "&"},
-                       {"%2B", "+"},
-                       {"%2C", ","},
-                       {"%3A", ":"},
-                       {"%3B", ";"},
-                       {"%3D", "="},
-                       {"%40", "@"}},
-                      &path);
-  if (path.empty()) path = "/";
-  return StrCat(path, "?timeout=", absl::ToInt64Seconds(absl::Ceil(timeout, absl::Seconds(1))),
+  const std::optional<std::string> path = CleanUrlPath(written);
+  if (!path) return absl::InvalidArgumentError(StrCat("invalid URL escape in ", Quoted(written)));
+  return StrCat(*path, "?timeout=", absl::ToInt64Seconds(absl::Ceil(timeout, absl::Seconds(1))),
                 "s");
 }
 
@@ -141,22 +122,6 @@ absl::StatusOr<CalleeClient::Destination> CalleeClient::Resolve(const Callee& ca
                                 .max_body_bytes = kMostAnswerBytes},
                      .authority = AuthorityOf(place, is_service),
                      .path = place.url.path};
-}
-
-absl::StatusOr<CalleeClient::Reached> CalleeClient::Reach(const Callee& callee,
-                                                          absl::Duration timeout,
-                                                          bool shows_certificate,
-                                                          const kv::ReadView& view,
-                                                          net::Executor& executor) {
-  PINTLE_ASSIGN_OR_RETURN(const Destination to, Resolve(callee, shows_certificate, view));
-  return Reached{std::make_unique<net::HttpClient>(
-                     executor, to.origin.host, to.origin.port,
-                     net::HttpClientOptions{.connect_timeout = timeout,
-                                            .max_body_bytes = to.origin.max_body_bytes,
-                                            .max_connections = 1,
-                                            .tls = to.origin.tls,
-                                            .server_name = to.origin.server_name}),
-                 to.path};
 }
 
 void CalleeClient::Send(const Callee& callee, bool shows_certificate,

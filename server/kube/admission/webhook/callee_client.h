@@ -27,7 +27,7 @@ class CalleeClient {
  public:
   static constexpr size_t kMostAnswerBytes = size_t{64} << 20;
 
-  // What is shown to those that Reach is told to show it to: two files, or none.
+  // What is shown to those that Resolve is told to show it to: two files, or none.
   explicit CalleeClient(std::string certificate_file = {}, std::string key_file = {})
       : certificate_file_(std::move(certificate_file)), key_file_(std::move(key_file)) {}
 
@@ -42,16 +42,7 @@ class CalleeClient {
   void Send(const Callee& callee, bool shows_certificate, net::HttpClientRequest request,
             const kv::ReadView& view, net::Executor& executor, Answered done);
 
-  // For whoever takes the answer as it comes.
-  struct Reached {
-    std::unique_ptr<net::HttpClient> client;
-    std::string path;
-  };
-  absl::StatusOr<Reached> Reach(const Callee& callee, absl::Duration timeout,
-                                bool shows_certificate, const kv::ReadView& view,
-                                net::Executor& executor);
-
- private:
+  // For callers that make the connection themselves.
   struct Destination {
     net::HttpOrigin origin;
     std::string authority;  // the host and port that the callee knows itself by
@@ -59,6 +50,8 @@ class CalleeClient {
   };
   absl::StatusOr<Destination> Resolve(const Callee& callee, bool shows_certificate,
                                       const kv::ReadView& view);
+
+ private:
   absl::StatusOr<std::shared_ptr<net::TlsPolicy>> PolicyFor(const Callee& callee,
                                                             bool shows_certificate);
 

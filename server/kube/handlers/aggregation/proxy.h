@@ -1,8 +1,8 @@
 // Proxy: a request for another server's part of the API, passed on in the name of who asks.
 //
 // That server believes the headers X-Remote-* of whoever shows this member's certificate for it,
-// and decides itself, by asking back. Answers are passed on as they come, watches too. Thread: the
-// exchange's. Limits: kMostHeld bytes that the client has not taken; then it is broken off.
+// and decides itself, by asking back. Answers are passed on as they come, watches and upgrades too
+// (proxy/relay.h). Thread: the exchange's.
 #pragma once
 
 #include "server/kube/handlers/aggregation/remote_apis.h"

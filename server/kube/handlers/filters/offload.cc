@@ -68,6 +68,7 @@ bool CanExpand(const net::HttpRequest& request) {
 
 bool IsHeavyWrite(const Call& call) {
   const RequestInfo& info = call.info;
+  if (IsRelayed(info.handler())) return false;
   if (info.verb != Verb::kCreate && info.verb != Verb::kUpdate && info.verb != Verb::kPatch &&
       info.verb != Verb::kDelete)
     return false;

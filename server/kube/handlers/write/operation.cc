@@ -11,8 +11,11 @@ void WriteOperation::Respond(const CallPtr& call, WritePlan plan) {
   const bool tells = plan.http_status == 201;
   const bool obeys =
       resource.group == "rbac.authorization.k8s.io" && call->face.authorizer != nullptr;
-  if (tells && !obeys && !resource.unobeyed.empty() && call->info.verb != Verb::kDelete)
-    call->reply.warnings.push_back(resource.unobeyed);
+  if (tells && !obeys && !resource.unobeyed.empty() && call->info.verb != Verb::kDelete) {
+    std::string warning = UnreconciledWarning(resource, call->face.upstream_controllers,
+                                              *call->face.member.view(), call->now());
+    if (!warning.empty()) call->reply.warnings.push_back(std::move(warning));
+  }
   if (plan.object.value("kind", "") == "Status" && plan.object.value("apiVersion", "") == "v1")
     return call->reply.Send(plan.http_status, plan.object);
   // What was stored is answered as it stands: the object is the last thing that a plan puts.

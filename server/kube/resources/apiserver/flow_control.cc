@@ -288,6 +288,7 @@ Resource FlowControlRow(const char* kind, const char* plural) {
   row.namespaced = false;
   row.has_generation = true;
   row.unobeyed = "Pintle stores flow schemas and priority levels, but does not queue by them";
+  row.reconciler = Reconciler::kApiServer;
   GiveStatus(row, Json::object(), AllClientMetadata());
   return row;
 }

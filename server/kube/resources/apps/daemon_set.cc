@@ -137,6 +137,8 @@ Resource DaemonSetRow() {
   row.validate = ValidateDaemonSet;
   row.columns = DaemonSetColumns();
   row.row = DaemonSetCells;
+  row.unobeyed = "Pintle stores DaemonSets, but its controllers do not run them";
+  row.reconciler = Reconciler::kControllerManager;
   return row;
 }
 

@@ -52,6 +52,7 @@ Resource ReplicationControllerRow() {
   row.has_generation = true;
   row.orphans_dependents = true;
   row.unobeyed = "Pintle stores replication controllers, but makes pods for Deployments only";
+  row.reconciler = Reconciler::kControllerManager;
   GiveStatus(row, {{"replicas", 0}});
   row.set_defaults = SetReplicationControllerDefaults;
   row.validate = ValidateReplicationController;

@@ -183,6 +183,8 @@ Resource StatefulSetRow() {
   row.validate = ValidateStatefulSet;
   row.columns = StatefulSetColumns();
   row.row = StatefulSetCells;
+  row.unobeyed = "Pintle stores StatefulSets, but its controllers do not run them";
+  row.reconciler = Reconciler::kControllerManager;
   return row;
 }
 

@@ -223,6 +223,7 @@ Resource CertificateSigningRequestRow() {
   row.has_status = true;
   row.subresources = {ApprovalPart(), SignerPart()};
   row.unobeyed = "Pintle stores requests for certificates, but its controllers sign none";
+  row.reconciler = Reconciler::kControllerManager;
   // Who asks is the server's to say (admission/certificate_requests.cc).
   row.prepare_for_create = [](Json& object, absl::Time) {
     Json& spec = MakeObject(object, "spec");

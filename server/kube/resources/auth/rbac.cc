@@ -147,6 +147,7 @@ Resource RbacRow(const char* kind, const char* plural, bool namespaced) {
   row.name_rule = NameRule::kPathSegment;
   row.create_on_update = true;
   row.unobeyed = "Pintle stores roles and their bindings, but does not check requests by them";
+  row.reconciler = Reconciler::kApiServer;
   return row;
 }
 

@@ -121,6 +121,7 @@ Resource HorizontalPodAutoscalerRow() {
   row.short_names = {"hpa"};
   row.categories = {"all"};
   row.unobeyed = "Pintle stores autoscalers, but its controllers do not scale anything by them";
+  row.reconciler = Reconciler::kControllerManager;
   GiveStatus(row, {{"currentMetrics", nullptr}, {"desiredReplicas", 0}});
   row.set_defaults = SetAutoscalerDefaults;
   row.validate = ValidateAutoscaler;

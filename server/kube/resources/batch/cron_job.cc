@@ -116,6 +116,7 @@ Resource CronJobRow() {
   row.categories = {"all"};
   row.has_generation = true;
   row.unobeyed = "Pintle stores cron jobs, but its controllers do not run them";
+  row.reconciler = Reconciler::kControllerManager;
   GiveStatus(row);
   row.set_defaults = SetCronJobDefaults;
   row.validate = ValidateCronJob;

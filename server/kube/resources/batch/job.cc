@@ -191,6 +191,7 @@ Resource JobRow() {
   row.categories = {"all"};
   row.has_generation = true;
   row.unobeyed = "Pintle stores jobs, but its controllers do not run them";
+  row.reconciler = Reconciler::kControllerManager;
   GiveStatus(row);
   row.set_defaults = SetJobDefaults;
   row.prepare_for_create = PrepareJob;

@@ -169,7 +169,7 @@ Resource NodeRow() {
   row.short_names = {"no"};
   row.namespaced = false;
   row.verbs = AllVerbs();
-  row.subresources = {StatusSubresource()};
+  row.subresources = {ProxySubresource("NodeProxyOptions"), StatusSubresource()};
   row.storage_prefix = "/registry/minions";
   row.definition = "io.k8s.api.core.v1.Node";
   row.has_status = true;

@@ -66,7 +66,7 @@ Resource ServiceRow() {
   row.short_names = {"svc"};
   row.categories = {"all"};
   row.verbs = AllVerbs();
-  row.subresources = {StatusSubresource()};
+  row.subresources = {ProxySubresource("ServiceProxyOptions"), StatusSubresource()};
   row.storage_prefix = "/registry/services/specs";
   row.definition = "io.k8s.api.core.v1.Service";
   row.name_rule = NameRule::kDns1035Label;

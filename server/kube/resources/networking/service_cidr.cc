@@ -106,6 +106,7 @@ Resource AddressRow(const char* kind, const char* plural) {
   row.unobeyed =
       "Pintle stores addresses and their ranges, but takes those of Services from the range it was "
       "started with";
+  row.reconciler = Reconciler::kApiServer;
   return row;
 }
 

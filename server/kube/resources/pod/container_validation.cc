@@ -124,6 +124,32 @@ void ValidateInitContainer(const Json& container, const std::string& field, PodC
   }
 }
 
+// `targets`: the names of the pod's other containers.
+void ValidateEphemeralContainer(const Json& container, const std::string& field,
+                                const std::set<std::string>& targets, PodContext& pod,
+                                FieldErrors& errors) {
+  ValidateContainer(container, field, pod, errors);
+  const std::string target = StringAt(container, {"targetContainerName"});
+  if (!target.empty() && !targets.contains(target))
+    AddNotFound(errors, field + ".targetContainerName", target);
+  const auto forbid = [&](const std::string& at) {
+    AddForbidden(errors, at, "cannot be set for an Ephemeral Container");
+  };
+  for (const char* name : {"ports", "resources", "resizePolicy", "restartPolicyRules"}) {
+    if (!SemanticEqual(At(container, {name}), Json())) forbid(field + "." + name);
+  }
+  for (const char* name : {"livenessProbe", "readinessProbe", "startupProbe", "lifecycle"}) {
+    if (!At(container, {name}).is_null()) forbid(field + "." + name);
+  }
+  const Json& mounts = At(container, {"volumeMounts"});
+  for (size_t i = 0; i < mounts.size(); ++i) {
+    for (const char* name : {"subPath", "subPathExpr"}) {
+      if (!StringAt(mounts[i], {name}).empty())
+        forbid(Indexed(field + ".volumeMounts", i) + "." + name);
+    }
+  }
+}
+
 }  // namespace
 
 void ValidateContainers(const Json& spec, const std::string& field, PodContext& pod,
@@ -143,6 +169,13 @@ void ValidateContainers(const Json& spec, const std::string& field, PodContext& 
   const Json& init_containers = At(spec, {"initContainers"});
   for (size_t i = 0; i < init_containers.size(); ++i) {
     ValidateInitContainer(init_containers[i], Indexed(field + ".initContainers", i), pod, errors);
+  }
+  const Json& ephemeral = At(spec, {"ephemeralContainers"});
+  if (ephemeral.empty()) return;
+  const std::set<std::string> targets = pod.container_names;
+  for (size_t i = 0; i < ephemeral.size(); ++i) {
+    ValidateEphemeralContainer(ephemeral[i], Indexed(field + ".ephemeralContainers", i), targets,
+                               pod, errors);
   }
 }
 

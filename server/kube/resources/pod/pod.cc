@@ -8,7 +8,6 @@
 namespace pintle::server::kube {
 namespace {
 
-constexpr const char* kMirrorAnnotation = "kubernetes.io/config.mirror";
 constexpr const char* kAppArmorAnnotation = "container.apparmor.security.beta.kubernetes.io/";
 
 void SetPodDefaults(Json& object) {
@@ -133,12 +132,15 @@ Resource PodRow() {
   row.verbs = AllVerbs();
   using enum SubresourceHandler;
   row.subresources = {
-      {"attach", "", "v1", "PodAttachOptions", {"create", "get"}, kExec},
+      {"attach", "", "v1", "PodAttachOptions", {"create", "get"}, kAttach},
       {"binding", "", "v1", "Binding", {"create"}, kBinding},
+      EphemeralContainersSubresource(),
       {"eviction", "policy", "v1", "Eviction", {"create"}, kEviction},
       {"exec", "", "v1", "PodExecOptions", {"create", "get"}, kExec},
       {"log", "", "", "", {"get"}, kLog},
       {"portforward", "", "v1", "PodPortForwardOptions", {"create", "get"}, kPortForward},
+      ProxySubresource("PodProxyOptions"),
+      ResizeSubresource(),
       StatusSubresource({"ownerReferences", "deletionTimestamp"})};
   row.subresources.back().keep = [](Json& pod, const Json& old, absl::Time) {
     if (const Json& before = At(old, {"status", "qosClass"}); !before.is_null())

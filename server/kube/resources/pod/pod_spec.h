@@ -9,6 +9,8 @@
 
 namespace pintle::server::kube {
 
+inline constexpr const char* kMirrorAnnotation = "kubernetes.io/config.mirror";
+
 // What a template's and a pod's spec have in common.
 void SetPodSpecDefaults(Json& spec);
 // Pods only: service links, requests out of limits, and what admission adds on a stock cluster
@@ -28,6 +30,9 @@ void ValidatePodTemplate(const Json& pod_template, const std::string& field, Fie
 // always.
 void ValidateOwnedTemplate(const Json& owner_spec, std::string_view owner, FieldErrors& errors);
 void ValidatePodSpecUpdate(const Json& spec, const Json& old_spec, FieldErrors& errors);
+
+Subresource EphemeralContainersSubresource();  // ephemeral_containers.cc
+Subresource ResizeSubresource();               // pod_resize.cc
 
 // Names and images joined by commas, for wide tables.
 std::string ContainerNames(const Json& pod_spec);

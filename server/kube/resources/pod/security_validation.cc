@@ -122,7 +122,7 @@ void ForbidMembers(const Json& part, std::initializer_list<const char*> names,
 
 template <typename Visit>
 void VisitSecurityContexts(const Json& spec, const std::string& field, Visit visit) {
-  for (const char* list : {"containers", "initContainers"}) {
+  for (const char* list : {"containers", "initContainers", "ephemeralContainers"}) {
     const Json& containers = At(spec, {list});
     for (size_t i = 0; i < containers.size(); ++i) {
       visit(At(containers[i], {"securityContext"}),

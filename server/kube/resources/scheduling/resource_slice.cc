@@ -123,6 +123,7 @@ Resource ResourceSliceRow() {
   row.namespaced = false;
   row.has_generation = true;
   row.unobeyed = "Pintle stores what devices there are, but its scheduler gives none to pods";
+  row.reconciler = Reconciler::kControllerManager;
   row.answers_deleted = true;
   row.validate = ValidateResourceSlice;
   row.columns = {NameColumn(), TextColumn("Node", "The node that has the devices."),

@@ -147,6 +147,7 @@ Resource PersistentVolumeRow() {
   row.short_names = {"pv"};
   row.namespaced = false;
   row.unobeyed = "Pintle stores volumes, but its controllers do not bind claims to them";
+  row.reconciler = Reconciler::kControllerManager;
   row.answers_deleted = true;
   GiveStatus(row);
   row.prepare_for_create = [](Json& object, absl::Time now) {

@@ -141,6 +141,7 @@ Resource PersistentVolumeClaimRow() {
       PlainRow("", "io.k8s.api.core.v1", "PersistentVolumeClaim", "persistentvolumeclaims");
   row.short_names = {"pvc"};
   row.unobeyed = "Pintle stores claims, but its controllers do not bind them to volumes";
+  row.reconciler = Reconciler::kControllerManager;
   row.answers_deleted = true;
   GiveStatus(row);
   row.set_defaults = SetPersistentVolumeClaimDefaults;

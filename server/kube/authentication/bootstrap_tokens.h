@@ -1,0 +1,18 @@
+// Bootstrap tokens, "abcdef.0123456789abcdef": what a machine presents to join the cluster. Each is
+// the Secret kube-system/bootstrap-token-<id>. Pure; any thread.
+#pragma once
+
+#include <string_view>
+
+#include "absl/time/time.h"
+#include "kv/read_view.h"
+#include "server/kube/meta/user.h"
+
+namespace pintle::server::kube {
+
+bool LooksLikeBootstrapToken(std::string_view token);
+
+// Null: the token is not valid.
+UserPtr BootstrapUser(std::string_view token, const kv::ReadView& view, absl::Time now);
+
+}  // namespace pintle::server::kube

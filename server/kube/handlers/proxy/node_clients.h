@@ -1,0 +1,37 @@
+// NodeClients: how this member reaches kubelets and pods.
+//
+// Owner: FaceContext. Threads: any.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "net/client/http_pool.h"
+#include "server/kube/handlers/options.h"
+#include "server/kube/meta/status_error.h"
+
+namespace pintle::server::kube {
+
+class NodeClients {
+ public:
+  // Reads the files.
+  static absl::StatusOr<NodeClients> Create(const KubeletOptions& options);
+
+  // Presents the member's client certificate. `skip_verify`: also if a CA is configured.
+  Result<net::HttpOrigin> Kubelet(const Json& node, bool skip_verify = false) const;
+
+  // For whatever else the proxies lead to. It presents no certificate, and verifies none, as there
+  // is no CA for pods.
+  const std::shared_ptr<net::TlsPolicy>& anonymous_tls() const { return anonymous_; }
+
+ private:
+  std::vector<std::string> address_types_;
+  std::shared_ptr<net::TlsPolicy> kubelet_, unverified_kubelet_, anonymous_;
+};
+
+// Set by `pintle controllers --simulated-nodes`.
+bool IsSimulatedNode(const Json& node);
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,224 @@
+#include "server/kube/handlers/proxy/relay.h"
+
+#include <atomic>
+#include <utility>
+
+#include "net/io/guarded_executor.h"
+#include "server/kube/handlers/proxy/forwarding.h"
+#include "server/kube/meta/text.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr size_t kRelayWindowBytes = size_t{64} << 10;  // unsent, in each direction
+constexpr size_t kMaxRelayHeldBytes = size_t{128} << 20;
+constexpr absl::Duration kRelayConnectTimeout = absl::Seconds(10);
+constexpr absl::Duration kRelayFlushTimeout = absl::Seconds(10);
+
+// One relay's share of the request bodies and collected responses of the whole process. Their
+// backends can belong to users, and take as long as they like.
+class HeldBytes {
+ public:
+  HeldBytes() = default;
+  ~HeldBytes() { Release(); }
+  HeldBytes(const HeldBytes&) = delete;
+  HeldBytes& operator=(const HeldBytes&) = delete;
+
+  // False: over the limit.
+  bool Add(size_t bytes) {
+    own_ += bytes;
+    return (Total() += bytes) <= kMaxRelayHeldBytes || bytes == 0;
+  }
+  void Release() { Total() -= std::exchange(own_, 0); }
+
+ private:
+  static std::atomic<size_t>& Total() {
+    static std::atomic<size_t> total = 0;
+    return total;
+  }
+
+  size_t own_ = 0;
+};
+
+// Kept alive by the exchange's OnClose.
+class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
+ public:
+  // Takes over one connection of `bound`, which may be null.
+  RelayedRequest(Reply reply, std::unique_ptr<RelayPolicy> policy,
+                 std::shared_ptr<net::ConnectionBound> bound)
+      : reply_(std::move(reply)), policy_(std::move(policy)), bound_(std::move(bound)) {}
+  ~RelayedRequest() {
+    if (bound_ != nullptr) bound_->Give();
+  }
+  RelayedRequest(const RelayedRequest&) = delete;
+  RelayedRequest& operator=(const RelayedRequest&) = delete;
+
+  void Start(const net::HttpOrigin& backend, net::HttpClientRequest request) {
+    if (!request_bytes_.Add(request.body.size()))
+      return reply_.SendError(TooManyRequests("Too many requests, please try again later."));
+    client_ = std::make_unique<net::HttpClient>(
+        exchange().executor(), backend.host, backend.port,
+        net::HttpClientOptions{.connect_timeout = kRelayConnectTimeout,
+                               .max_connections = 1,
+                               .tls = backend.tls,
+                               .server_name = backend.server_name});
+    stream_ =
+        client_->Stream(std::move(request), {.on_head = Weak(&RelayedRequest::OnHead),
+                                             .on_piece = Weak(&RelayedRequest::OnPiece),
+                                             .on_end = Weak(&RelayedRequest::OnEnd),
+                                             .on_drain = Weak(&RelayedRequest::OnBackendDrain)});
+    exchange().OnDrain(Weak(&RelayedRequest::OnClientDrain));
+    exchange().OnClose([self = shared_from_this()] { self->OnClientClose(); });
+  }
+
+ private:
+  enum class State { kWaiting, kCollecting, kStreaming, kEnded };
+
+  template <typename... Arguments>
+  absl::AnyInvocable<void(Arguments...)> Weak(void (RelayedRequest::*method)(Arguments...)) {
+    return [weak = weak_from_this(), method](Arguments... arguments) {
+      if (const auto self = weak.lock()) (*self.*method)(std::forward<Arguments>(arguments)...);
+    };
+  }
+
+  net::HttpExchange& exchange() const { return *reply_.exchange; }
+
+  // --- From the backend
+
+  void OnHead(int status, const net::Headers& headers) {
+    if (state_ == State::kEnded) return;
+    status_ = status;
+    headers_ = headers;
+    const Result<RelayPolicy::Body> body = policy_->OnHead(status, headers_);
+    if (!body.ok()) return Fail(body.error());
+    if (status == 101) return SwitchProtocols(headers.Get("upgrade"));
+    state_ = State::kCollecting;
+    // Chunked framing is not allowed for a status that has no body.
+    if (*body == RelayPolicy::Body::kStream && status != 204 && status != 304) StartStreaming();
+  }
+
+  void SwitchProtocols(std::string_view protocol) {
+    if (!exchange().SwitchProtocols(protocol, headers_, Weak(&RelayedRequest::OnClientBytes)))
+      return Fail(BadRequest("this connection cannot be upgraded"));
+    state_ = State::kStreaming;
+  }
+
+  void StartStreaming() {
+    state_ = State::kStreaming;
+    collected_bytes_.Release();
+    if (!policy_->Start(reply_, status_, std::move(headers_))) state_ = State::kEnded;
+    if (!collected_.empty()) OnPiece(std::exchange(collected_, {}));
+  }
+
+  void OnPiece(std::string_view piece) {
+    if (state_ == State::kCollecting) {
+      collected_ += piece;
+      if (!collected_bytes_.Add(piece.size()) ||
+          collected_.size() > RelayPolicy::kMaxCollectedBytes)
+        StartStreaming();
+    } else if (state_ == State::kStreaming && exchange().Write(policy_->Encode(piece)) &&
+               !exchange().WantsMore(kRelayWindowBytes)) {
+      stream_->SetReadingPaused(true);
+    }
+  }
+
+  void OnEnd(absl::Status status) {  // NOLINT(*-value-param): the callback's signature
+    const State state = std::exchange(state_, State::kEnded);
+    if (state == State::kEnded) return Release();
+    if (state == State::kStreaming) {
+      // Finish would present the part that has arrived as the whole response.
+      if (!status.ok()) return net::GuardedExecutor::AbortRequest(exchange().executor());
+      return exchange().Finish();
+    }
+    if (!status.ok()) return Fail(policy_->Unreachable(std::string(status.message())));
+    policy_->Respond(reply_, status_, std::move(headers_), std::move(collected_));
+  }
+
+  void OnBackendDrain() {
+    if (state_ == State::kEnded) return Release();
+    exchange().SetReadingPaused(false);
+  }
+
+  // --- From the client
+
+  void OnClientBytes(std::string bytes) {
+    if (state_ == State::kEnded) return;
+    stream_->Write(std::move(bytes));
+    if (stream_->unsent_bytes() >= kRelayWindowBytes) exchange().SetReadingPaused(true);
+  }
+
+  void OnClientDrain() {
+    if (stream_ != nullptr) stream_->SetReadingPaused(false);
+  }
+
+  // The backend still gets what the client sent before it closed.
+  void OnClientClose() {
+    state_ = State::kEnded;
+    if (stream_ == nullptr || stream_->unsent_bytes() == 0) return Release();
+    stream_->SetReadingPaused(false);
+    flush_timer_ = exchange().executor().After(kRelayFlushTimeout,
+                                               [self = shared_from_this()] { self->Release(); });
+  }
+
+  void Fail(const StatusError& error) {
+    state_ = State::kEnded;
+    reply_.SendError(error);
+    Release();
+  }
+
+  // Later: this may run inside a callback of what it destroys.
+  void Release() {
+    exchange().executor().Post([self = shared_from_this()] {
+      self->flush_timer_.reset();
+      self->stream_.reset();
+      self->client_.reset();
+    });
+  }
+
+  const Reply reply_;
+  const std::unique_ptr<RelayPolicy> policy_;
+  const std::shared_ptr<net::ConnectionBound> bound_;
+  std::unique_ptr<net::HttpClient> client_;
+  std::unique_ptr<net::HttpClient::StreamHandle> stream_;
+  std::unique_ptr<net::Executor::Timer> flush_timer_;
+  State state_ = State::kWaiting;
+  int status_ = 0;
+  net::Headers headers_;
+  std::string collected_;
+  HeldBytes request_bytes_, collected_bytes_;
+};
+
+}  // namespace
+
+StatusError RelayPolicy::Unreachable(std::string_view why) const {
+  return ServiceUnavailable(StrCat("error trying to reach service: ", why));
+}
+
+Result<RelayPolicy::Body> RelayPolicy::OnHead(int /*status*/, net::Headers& headers) {
+  headers = ForwardedHeaders(headers, Cookies::kDrop);
+  return Body::kStream;
+}
+
+bool RelayPolicy::Start(const Reply& reply, int status, net::Headers headers) {
+  reply.exchange->Start(status, std::move(headers));
+  return true;
+}
+
+void RelayPolicy::Respond(const Reply& reply, int status, net::Headers headers, std::string body) {
+  reply.exchange->Respond(status, std::move(headers), std::move(body));
+}
+
+void Relay(const FaceContext& face, const Reply& reply, const net::HttpOrigin& backend,
+           net::HttpClientRequest request, std::unique_ptr<RelayPolicy> policy) {
+  const std::shared_ptr<net::ConnectionBound>& bound = face.options.connections;
+  if (bound != nullptr && !bound->Take())
+    return reply.SendError(TooManyRequests("Too many connections, please try again later."));
+  std::make_shared<RelayedRequest>(reply, std::move(policy), bound)
+      ->Start(backend, std::move(request));
+}
+
+bool IsRedirect(int status, const net::Headers& headers) {
+  return status >= 300 && status < 400 && headers.Has("location");
+}
+
+}  // namespace pintle::server::kube

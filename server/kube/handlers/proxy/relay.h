@@ -1,0 +1,45 @@
+// Relay: sends a request to another server and copies its response to the client. After a 101 it
+// copies bytes both ways without reading them, so SPDY and WebSocket need no code here.
+//
+// Each relay has a connection of its own, closed when the response ends: a client never gets to
+// send a second request with this member's identity. The slower side pauses the faster one.
+// Thread: the exchange's. Limits: the connection counts against the member's connection limit.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "net/client/http_client.h"
+#include "net/client/http_pool.h"
+#include "server/kube/handlers/call.h"
+
+namespace pintle::server::kube {
+
+// What differs between backends. The defaults pass the response on unchanged.
+class RelayPolicy {
+ public:
+  // A larger body is streamed after all.
+  static constexpr size_t kMaxCollectedBytes = size_t{4} << 20;
+  enum class Body { kStream, kCollect };
+
+  virtual ~RelayPolicy() = default;
+
+  // For a backend that gave no response.
+  virtual StatusError Unreachable(std::string_view why) const;
+  // `headers` are the backend's, to be filtered or changed. An error is sent instead.
+  virtual Result<Body> OnHead(int status, net::Headers& headers);
+
+  // kStream. Start returns false if it has sent an error instead.
+  virtual bool Start(const Reply& reply, int status, net::Headers headers);
+  virtual std::string Encode(std::string_view piece) const { return std::string(piece); }
+  // kCollect.
+  virtual void Respond(const Reply& reply, int status, net::Headers headers, std::string body);
+};
+
+void Relay(const FaceContext& face, const Reply& reply, const net::HttpOrigin& backend,
+           net::HttpClientRequest request, std::unique_ptr<RelayPolicy> policy);
+
+bool IsRedirect(int status, const net::Headers& headers);
+
+}  // namespace pintle::server::kube

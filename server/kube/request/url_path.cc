@@ -1,0 +1,31 @@
+#include "server/kube/request/url_path.h"
+
+#include "absl/strings/str_replace.h"
+#include "net/http/http.h"
+#include "server/kube/meta/text.h"
+
+namespace pintle::server::kube {
+
+std::optional<std::string> CleanUrlPath(std::string_view path) {
+  std::string decoded, clean;
+  if (!net::PercentDecode(path, /*plus_is_space=*/false, decoded)) return std::nullopt;
+  for (const std::string_view segment : Split(decoded, '/')) {
+    if (segment == "..") {
+      if (!clean.empty()) clean.erase(clean.rfind('/'));
+    } else if (!segment.empty() && segment != ".") {
+      StrAppend(&clean, "/", net::PercentEncode(segment));
+    }
+  }
+  absl::StrReplaceAll({{"%24", "$"},
+                       {"%26", "&"},
+                       {"%2B", "+"},
+                       {"%2C", ","},
+                       {"%3A", ":"},
+                       {"%3B", ";"},
+                       {"%3D", "="},
+                       {"%40", "@"}},
+                      &clean);
+  return clean.empty() ? "/" : clean;
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,53 @@
+// pods/ephemeralcontainers: debug containers are added to a running pod, and never changed.
+#include <map>
+#include <string>
+#include <utility>
+
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
+
+namespace pintle::server::kube {
+namespace {
+
+void KeepAllButEphemeralContainers(Json& pod, const Json& old, absl::Time /*now*/) {
+  Json containers = At(pod, {"spec", "ephemeralContainers"});
+  pod = old;
+  if (containers.empty()) {
+    MakeObject(pod, "spec").erase("ephemeralContainers");
+  } else {
+    MakeObject(pod, "spec")["ephemeralContainers"] = std::move(containers);
+  }
+}
+
+void ValidateEphemeralContainersUpdate(const Json& pod, const Json& old, FieldErrors& errors) {
+  ValidatePodSpec(At(pod, {"spec"}), "spec", /*is_template=*/false, errors);
+  if (!At(old, {"metadata", "annotations", kMirrorAnnotation}).is_null())
+    return AddForbidden(errors, "[]", "static pods do not support ephemeral containers");
+  std::map<std::string, const Json*> by_name;
+  for (const Json& container : At(pod, {"spec", "ephemeralContainers"}))
+    by_name[StringAt(container, {"name"})] = &container;
+  for (const Json& before : At(old, {"spec", "ephemeralContainers"})) {
+    const std::string name = StringAt(before, {"name"});
+    const auto now = by_name.find(name);
+    if (now != by_name.end() && TypedEqual("core.v1.EphemeralContainer", *now->second, before))
+      continue;
+    AddForbidden(errors, "spec.ephemeralContainers",
+                 "existing ephemeral containers \"" + name + "\" may not be " +
+                     (now == by_name.end() ? "removed" : "changed"));
+  }
+}
+
+}  // namespace
+
+Subresource EphemeralContainersSubresource() {
+  return {.name = "ephemeralcontainers",
+          .verbs = {"get", "patch", "update"},
+          .handler = SubresourceHandler::kEphemeralContainers,
+          .scope = UpdateScope::kPart,
+          .keep = KeepAllButEphemeralContainers,
+          .validate = ValidateEphemeralContainersUpdate};
+}
+
+}  // namespace pintle::server::kube

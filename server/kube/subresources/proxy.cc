@@ -1,0 +1,93 @@
+// pods/proxy, services/proxy and nodes/proxy: any HTTP request, sent on to a port in the cluster.
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "server/kube/handlers/proxy/forwarding.h"
+#include "server/kube/handlers/proxy/links.h"
+#include "server/kube/handlers/proxy/relay.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/request/url_path.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/subresources/backends.h"
+#include "server/kube/subresources/connect.h"
+#include "server/kube/subresources/subresources.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// Keeps a browser that follows links and redirects inside the proxy.
+class ApplicationPolicy final : public RelayPolicy {
+ public:
+  explicit ApplicationPolicy(ProxyBase base) : base_(std::move(base)) {}
+
+  Result<Body> OnHead(int /*status*/, net::Headers& headers) override {
+    const net::Headers forwarded = ForwardedHeaders(headers, Cookies::kKeep);
+    headers = {};
+    for (const auto& [name, value] : forwarded.fields())
+      headers.Add(name, name == "location" ? RewriteUrl(value, base_) : value);
+    const bool is_html = Lower(headers.Get("content-type")).starts_with("text/html");
+    return is_html && !headers.Has("content-encoding") ? Body::kCollect : Body::kStream;
+  }
+
+  void Respond(const Reply& reply, int status, net::Headers headers, std::string body) override {
+    RelayPolicy::Respond(reply, status, std::move(headers), RewriteHtml(body, base_));
+  }
+
+ private:
+  const ProxyBase base_;
+};
+
+net::HttpClientRequest ProxiedRequest(const net::HttpRequest& from) {
+  net::HttpClientRequest request = ForwardedRequest(from, Cookies::kKeep);
+  const bool wants_html = Contains(from.headers.Get("accept"), "text/html");
+  const net::Headers forwarded = std::exchange(request.headers, {});
+  for (const auto& [name, value] : forwarded.fields()) {
+    // Links cannot be rewritten in a compressed page.
+    if (name != "accept-encoding" || !wants_html) request.headers.Add(name, value);
+  }
+  if (from.headers.Has("host")) request.headers.Add("host", std::string(from.headers.Get("host")));
+  request.headers.Add("x-forwarded-uri", from.path);
+  request.timeout = absl::InfiniteDuration();  // long polls; it ends when the client leaves
+  return request;
+}
+
+Result<Done> OpenProxy(const Call& call, const Json& options, const kv::ReadView& view) {
+  const net::HttpRequest& from = call.request;
+  KUBE_ASSIGN_OR_RETURN(const net::HttpOrigin backend,
+                        ProxyBackend(call.info, call.face.nodes, view));
+  const std::string query = from.query.empty() ? "" : "?" + from.query;
+  const std::string prefix = from.path.substr(0, from.path.size() - call.info.proxy_path.size());
+  net::HttpClientRequest request = ProxiedRequest(from);
+  // Relative links in the page need the trailing slash.
+  if (call.info.proxy_path.empty() && request.upgrade.empty() && call.info.verb == Verb::kGet) {
+    net::Headers headers;
+    headers.Add("location", StrCat(prefix, "/", query));
+    call.reply.exchange->Respond(301, std::move(headers), "");
+    return Done{};
+  }
+  const std::string path = StringAt(options, {"path"});
+  const std::string clean = CleanUrlPath(net::PercentEncode(path)).value_or("/");
+  request.target = StrCat(clean, path.ends_with('/') && clean != "/" ? "/" : "", query);
+  ProxyBase base{prefix,
+                 {backend.host, StrCat(backend.host, ":", backend.port),
+                  std::string(from.headers.Get("host"))}};
+  Relay(call.face, call.reply, backend, std::move(request),
+        std::make_unique<ApplicationPolicy>(std::move(base)));
+  return Done{};
+}
+
+}  // namespace
+
+void HandleProxy(CallPtr call) {  // NOLINT(*-value-param): the route's signature
+  // Admission sees the path that the backend will get, not another spelling of it.
+  const std::string& written = call->info.proxy_path;
+  const std::optional<std::string> clean = CleanUrlPath(written);
+  std::string path;
+  if (!clean || !net::PercentDecode(*clean, /*plus_is_space=*/false, path))
+    return call->reply.SendError(BadRequest(StrCat("invalid URL escape in ", Quoted(written))));
+  if (written.ends_with('/') && path != "/") path += '/';
+  Connect(call, written.empty() ? Json::object() : Json{{"path", path}}, OpenProxy);
+}
+
+}  // namespace pintle::server::kube
