@@ -68,12 +68,13 @@ KNOWN_IN_SEQUENCES = {
             or difference.upstream == ["/f:status/f:currentMetrics"]),
     "Upstream bug: it drops all managedFields, or fails every apply, once an update has a value that does not fit the schema.":
         lambda write, difference: re.search("failed to create (typed live object|manager for)", difference.message) or (
-            difference.aspect == "managers" and write.kind in ("Thing", "ServiceAccount")),
+            difference.aspect == "managers" and write.kind in ("Thing", "ServiceAccount", "HorizontalPodAutoscaler")),
     "Upstream bug: fields of an autoscaler that were applied in one version cannot be given up in the other.":
         lambda write, difference: write.kind == "HorizontalPodAutoscaler" and write.verb in ("apply", "force")
         and write.crosses_versions and difference.aspect != "owners",
     "With managers in two versions, upstream's apply can empty an object or remove a field that another manager owns.":
-        lambda write, difference: write.kind == "Thing" and write.verb in ("apply", "force") and write.crosses_versions and (
+        lambda write, difference: write.kind in ("Thing", "Widget") and write.verb in ("apply", "force")
+        and write.crosses_versions and (
             difference.aspect == "content" or difference.aspect in ("stored", "owners") and not difference.upstream
             or 'Invalid value: "null"' in difference.message),
     "The annotations of autoscaling/v1 leave out a currentAverageValue of 0.":

@@ -10,7 +10,7 @@ NAMESPACES = {"plain": {}, "hooked": {"hooked": "yes", ENFORCE: "baseline"}, "re
 GROUPS = ["", "apps", "batch", "autoscaling", "policy", "networking.k8s.io", "events.k8s.io", "storage.k8s.io", "example.com",
           "rbac.authorization.k8s.io", "certificates.k8s.io", "coordination.k8s.io", "discovery.k8s.io"]
 WRITES = ["create", "update", "patch", "delete", "deletecollection"]
-SUBRESOURCES = ["*/status", "*/scale", "*/eviction", "*/binding", "*/token", "*/approval", "*/finalize"]
+SUBRESOURCES = ["*/status", "*/scale", "*/eviction", "*/binding", "*/token", "*/approval", "*/finalize", "*/resize"]
 # Each user's verbs and resources, in all groups.
 ROLES = {"writer": (["get", *WRITES], ["*"]), "creator": (["create"], ["*"]), "updater": (["update", "patch"], ["*"]),
          "subresources": (WRITES, SUBRESOURCES), "reader": (["get", "list", "watch"], ["*"]),

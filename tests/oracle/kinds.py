@@ -93,6 +93,12 @@ KINDS = [
         "metadata.annotations.container~apparmor~security~beta~kubernetes~io/c": ["unconfined"],
         "status.phase": ["Running", "Failed"], "status.conditions": [condition("Ready")],
     }, ("status", "eviction", "binding"), weight=8),
+    Kind("v1", "Pod", "pods", {"spec": {**POD_SPEC, "containers": [{**CONTAINER, "resources": {"requests": {"cpu": "2"}}}]}}, {
+        "spec.containers.0.resources.requests.cpu": ["1", "200000", None], "spec.containers.0.image": ["image:2"],
+        "spec.containers.0.resources.limits.memory": ["1Gi", "3Gi"],
+        "spec.ephemeralContainers": [[{**CONTAINER, "name": "e", **more}] for more in (
+            {}, {}, {"name": "c"}, {"securityContext": {"privileged": True}}, {"targetContainerName": "absent"})],
+    }, ("resize", "ephemeralcontainers") * 2, weight=4),
     Kind("v1", "ConfigMap", "configmaps", {"data": {"a": "1"}},
          {"data.a": ["2", "", None], "data.b": [""], "immutable": BOOLEANS}),
     Kind("v1", "Secret", "secrets", {"data": {"a": "MQ=="}}, {

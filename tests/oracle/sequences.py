@@ -172,11 +172,12 @@ def compare_write(pair, write, is_custom):
     return found
 
 
-def run_writes(pair, writes, is_custom, report):
+def run_writes(pair, writes, is_custom, report, paths_so_far):
     """The number of writes that were sent. After a difference the two objects have diverged, so the rest is left out."""
     sent = []
     for write in writes:
-        write.crosses_versions = any(each.path != write.path for each in sent)
+        paths_so_far.add(write.path)
+        write.crosses_versions = len(paths_so_far) > 1
         sent.append(write)
         if found := compare_write(pair, write, is_custom):
             report(sent, found)
@@ -188,8 +189,9 @@ def run(seed, number, pair, report):
     """Calls report(writes so far, differences), and returns the number of writes."""
     chance, name = random.Random(f"{seed}/sequence/{number}"), f"s{number}"
     if number % 10:
-        return run_writes(pair, built_in_writes(chance, pair[0], name, 12), False, report)[0]
+        return run_writes(pair, built_in_writes(chance, pair[0], name, 12), False, report, set())[0]
     definition, total, alike = Definition(chance, name), 0, [f"o{i}" for i in range(8)]
+    paths_of = {thing: set() for thing in alike}
     for _ in range(2):
         responses = [definition.install(server) for server in pair]
         if found := comparison.compare_statuses("definition", *responses):
@@ -198,7 +200,7 @@ def run(seed, number, pair, report):
             break
         for thing in list(alike):
             count, same = run_writes(pair, definition.writes(chance, thing, 8), True,
-                                     lambda sent, found: report([definition.schemas, *sent], found))
+                                     lambda sent, found: report([definition.schemas, *sent], found), paths_of[thing])
             total += count
             if not same:
                 alike.remove(thing)
