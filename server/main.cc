@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -21,6 +22,8 @@
 #include "server/envtest/envtest_main.h"
 #include "server/inspect/inspect.h"
 #include "server/keyring/certs_main.h"
+#include "server/keyring/join_main.h"
+#include "server/kube/kube_face.h"
 #include "server/logging/logging.h"
 #include "server/server.h"
 #include "server/startup/notify.h"
@@ -170,10 +173,24 @@ int Serve(const Config& config, const envtest::ServeHooks& hooks) {
   return EndBySignal(number, signals);
 }
 
+// Test suites wait for every start, so the API's tables are built while the store opens.
+int Envtest(int argc, char** argv) {
+  std::jthread preload;
+  if (argc > 1 && std::string_view(argv[1]) == "kube-apiserver") {
+    sigset_t all, before;
+    sigfillset(&all);
+    pthread_sigmask(SIG_BLOCK, &all, &before);  // signals are for the main thread
+    preload = std::jthread(kube::KubeFace::Preload);
+    pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  }
+  return envtest::EnvtestMain(argc, argv, Serve);
+}
+
 int Main(int argc, char** argv) {
   const std::string_view verb = argc > 1 ? argv[1] : "";
   const bool tool = verb == "controllers" || verb == "inspect" || verb == "snapshot" ||
-                    verb == "certs" || verb == "kubeconfig" || verb == "page" || verb == "rollback";
+                    verb == "certs" || verb == "kubeconfig" || verb == "page" ||
+                    verb == "rollback" || verb == "join-command";
   OpenEarlyLog(tool ? LogReader::kPerson : LogReader::kMachine);
   if (verb == "controllers") {
     return client::controllers::ControllersMain(argc - 1, argv + 1);
@@ -181,6 +198,7 @@ int Main(int argc, char** argv) {
   if (verb == "certs") return keyring::CertsMain(argc - 1, argv + 1);
   if (verb == "kubeconfig") return keyring::KubeconfigMain(argc - 1, argv + 1);
   if (verb == "page") return keyring::PageMain(argc - 1, argv + 1);
+  if (verb == "join-command") return keyring::JoinCommandMain(argc - 1, argv + 1);
   if (verb == "rollback") return takeover::RollbackMain(argc - 1, argv + 1);
   if (verb == "inspect") {
     return inspect::InspectMain(argc - 1, argv + 1);
@@ -188,7 +206,7 @@ int Main(int argc, char** argv) {
   if (verb == "snapshot") {
     return backup::SnapshotMain(argc - 1, argv + 1);
   }
-  if (verb == "envtest") return envtest::EnvtestMain(argc - 1, argv + 1, Serve);
+  if (verb == "envtest") return Envtest(argc - 1, argv + 1);
   std::vector<std::string> environment;
   for (char** entry = environ; *entry != nullptr; ++entry) environment.emplace_back(*entry);
   const absl::StatusOr<Invocation> invocation =

@@ -385,6 +385,7 @@ void PrintUsage(std::ostream& out) {
          "  pintle certs           make what members and users show each other, before the first "
          "start\n"
          "  pintle kubeconfig      print what kubectl needs\n"
+         "  pintle join-command    print the kubeadm command that joins a node\n"
          "  pintle page            print a link that signs a browser in\n"
          "  pintle controllers     run the controllers against a cluster's API (--help for its "
          "flags)\n"

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
-#include <future>
 #include <map>
 #include <memory>
 #include <string>
@@ -15,12 +14,9 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
-#include "net/client/endpoint.h"
-#include "net/client/http_client.h"
-#include "net/server.h"
-#include "net/tls/memory_file.h"
 #include "net/tls/private_file.h"
 #include "server/config/parse_tool.h"
+#include "server/keyring/api_session.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/rotation.h"
 
@@ -185,11 +181,6 @@ absl::Status MakeClientFiles(const Arguments& arguments) {
   return WriteNew(stem + "-ca.crt", keyring.Bundle(authority));
 }
 
-std::string ServerUrl(const std::string& host) {
-  const bool v6 = host.find(':') != std::string::npos;
-  return absl::StrCat("https://", v6 ? "[" : "", host, v6 ? "]" : "", ":6443");
-}
-
 std::string KubeconfigText(const std::map<std::string, std::string>& servers,
                            const std::string& first, const std::string& user,
                            const std::string& authority, const net::CertifiedKey& pair) {
@@ -221,7 +212,7 @@ void BeAdministratorByDefault(Arguments& arguments) {
 absl::StatusOr<std::string> MakeKubeconfig(const Keyring& keyring, const Arguments& arguments) {
   std::map<std::string, std::string> servers;
   std::string first = keyring.member;
-  for (const auto& [name, hosts] : keyring.members) servers[name] = ServerUrl(hosts.front());
+  for (const auto& [name, hosts] : keyring.members) servers[name] = DefaultApiUrl(hosts.front());
   if (!arguments.servers.empty()) {
     servers.clear();
     for (const std::string& url : arguments.servers) {
@@ -266,51 +257,17 @@ absl::Status MakeUpstreamControllerFiles(Arguments arguments) {
   return absl::OkStatus();
 }
 
-// One request with a certificate that is on no disk.
-absl::StatusOr<net::HttpClientResponse> Post(const std::string& url, const std::string& path,
-                                             const std::string& authority,
-                                             const net::CertifiedKey& pair) {
-  const auto believed = net::MemoryFile::Of(authority);
-  const auto certificate = net::MemoryFile::Of(pair.certificate);
-  const auto key = net::MemoryFile::Of(pair.key);
-  if (believed == nullptr || certificate == nullptr || key == nullptr) {
-    return absl::ResourceExhaustedError("out of memory");
-  }
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<net::Endpoint> endpoints,
-                          net::ParseEndpoints(url, {.ca_file = believed->path(),
-                                                    .cert_file = certificate->path(),
-                                                    .key_file = key->path()}));
-  const net::Endpoint& server = endpoints.front();
-  net::IoThreads threads(1);
-  std::unique_ptr<net::HttpClient> client;
-  std::unique_ptr<net::HttpClient::Handle> request;
-  std::promise<absl::StatusOr<net::HttpClientResponse>> answer;
-  threads.executor(0).Post([&] {
-    client = std::make_unique<net::HttpClient>(threads.executor(0), server.host, server.port,
-                                               net::HttpClientOptions{.tls = server.tls});
-    request = client->Send({.method = "POST", .target = path, .timeout = absl::Seconds(10)},
-                           [&answer](absl::StatusOr<net::HttpClientResponse> got) {
-                             answer.set_value(std::move(got));
-                           });
-  });
-  absl::StatusOr<net::HttpClientResponse> got = answer.get_future().get();
-  threads.Stop();
-  return got;
-}
-
 absl::Status PrintPageLink(Arguments arguments) {
   PINTLE_ASSIGN_OR_RETURN(const Keyring keyring, ReadKeyring(arguments.keyring));
   BeAdministratorByDefault(arguments);
-  const std::string url =
-      arguments.servers.empty() ? ServerUrl(keyring.hosts().front()) : arguments.servers.front();
+  const std::string url = arguments.servers.empty() ? DefaultApiUrl(keyring.hosts().front())
+                                                    : arguments.servers.front();
   // No longer than the browser is signed in.
   PINTLE_ASSIGN_OR_RETURN(
-      const net::CertifiedKey pair,
-      MakeClientCertificate(keyring.newest().kubernetes_authority, arguments.user, arguments.groups,
-                            absl::Hours(8), absl::Now()));
-  PINTLE_ASSIGN_OR_RETURN(
-      const net::HttpClientResponse answer,
-      Post(url, "/page/links", keyring.Bundle(&Secrets::kubernetes_authority), pair));
+      const std::unique_ptr<ApiSession> api,
+      ApiSession::Open(keyring, url, arguments.user, arguments.groups, absl::Hours(8)));
+  PINTLE_ASSIGN_OR_RETURN(const net::HttpClientResponse answer,
+                          api->Send({.method = "POST", .target = "/page/links"}));
   if (answer.status != 200) {
     return absl::UnavailableError(absl::StrCat(url, " answers ", answer.status, ": ", answer.body));
   }

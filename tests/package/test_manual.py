@@ -41,7 +41,7 @@ class ManualTest(unittest.TestCase):
     def test_pages_have_every_flag_and_render(self) -> None:
         pages: dict[str, list[list[str]]] = {
             "pintle": [[]], "pintle-certs": [["certs"]], "pintle-kubeconfig": [["kubeconfig"]],
-            "pintle-page": [["page"]], "pintle-rollback": [["rollback"]],
+            "pintle-join-command": [["join-command"]], "pintle-page": [["page"]], "pintle-rollback": [["rollback"]],
             "pintle-controllers": [["controllers"]], "pintle-envtest": [["envtest"]],
             "pintle-inspect": [["inspect", verb] for verb in ("wal", "store", "snapshot")],
             "pintle-snapshot": [["snapshot", verb] for verb in ("save", "status", "restore")]}
@@ -69,7 +69,7 @@ class ManualTest(unittest.TestCase):
                 self.assertLess(len(entry.names), 5, entry.names)
 
     def test_bash_completes(self) -> None:
-        self.assertEqual(self.complete(""), ["certs", "kubeconfig", "page", "controllers", "inspect", "snapshot", "rollback",
+        self.assertEqual(self.complete(""), ["certs", "kubeconfig", "join-command", "page", "controllers", "inspect", "snapshot", "rollback",
                                              "envtest"])
         self.assertEqual(self.complete("snapshot", ""), ["save", "status", "restore"])
         self.assertEqual(self.complete("snapshot", "restore", "--data"), ["--data-dir"])

@@ -1,0 +1,183 @@
+#include "server/keyring/join_main.h"
+
+#include <arpa/inet.h>
+
+#include <CLI/CLI.hpp>
+#include <array>
+#include <cstdio>
+#include <memory>
+#include <optional>
+#include <random>
+#include <string>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "base/bounded_json.h"
+#include "base/status_macros.h"
+#include "server/config/parse_tool.h"
+#include "server/keyring/api_session.h"
+#include "server/keyring/join_objects.h"
+
+namespace pintle::server::keyring {
+namespace {
+
+constexpr char kAboutJoin[] =
+    "Prints the command that joins a machine to the cluster as a node:\n"
+    "\n"
+    "  pintle join-command --keyring m1.keyring --server https://api.example.com:6443\n"
+    "\n"
+    "It creates a bootstrap token and, unless they exist, the ConfigMaps and roles that kubeadm\n"
+    "reads. Upstream's kube-controller-manager must run, to sign the node's certificate\n"
+    "(docs/nodes.md).\n"
+    "\n"
+    "Exit status: 0 done, 1 failed, 2 usage.";
+
+struct JoinArguments {
+  std::string keyring, server, pod_cidr, cluster_dns;
+  std::string ttl = "24h";
+};
+
+std::string RandomTokenPart(size_t length) {
+  constexpr std::string_view kAlphabet = "0123456789abcdefghijklmnopqrstuvwxyz";
+  std::random_device source("/dev/urandom");
+  std::uniform_int_distribution<size_t> index(0, kAlphabet.size() - 1);
+  std::string part(length, ' ');
+  for (char& c : part) c = kAlphabet[index(source)];
+  return part;
+}
+
+bool IsIpAddress(const std::string& text) {
+  in6_addr ignored{};
+  return inet_pton(AF_INET, text.c_str(), &ignored) == 1 ||
+         inet_pton(AF_INET6, text.c_str(), &ignored) == 1;
+}
+
+bool IsCidr(const std::string& text) {
+  const size_t slash = text.find('/');
+  uint32_t bits = 0;
+  return slash != std::string::npos && IsIpAddress(text.substr(0, slash)) &&
+         absl::SimpleAtoi(text.substr(slash + 1), &bits) &&
+         bits <= (text.find(':') < slash ? 128U : 32U);
+}
+
+absl::StatusOr<JoinSettings> SettingsOf(const JoinArguments& arguments, const Keyring& keyring) {
+  absl::Duration ttl;
+  if (!absl::ParseDuration(arguments.ttl, &ttl) || ttl <= absl::ZeroDuration() ||
+      ttl > absl::Hours(24 * 365)) {
+    return absl::InvalidArgumentError("--ttl must be a positive duration of at most 8760h");
+  }
+  if (!arguments.pod_cidr.empty() && !IsCidr(arguments.pod_cidr)) {
+    return absl::InvalidArgumentError("--pod-cidr must be a range such as 10.244.0.0/16");
+  }
+  if (!arguments.cluster_dns.empty() && !IsIpAddress(arguments.cluster_dns)) {
+    return absl::InvalidArgumentError("--cluster-dns must be an IP address");
+  }
+  std::string server =
+      arguments.server.empty() ? DefaultApiUrl(keyring.hosts().front()) : arguments.server;
+  if (server.ends_with('/')) server.pop_back();
+  if (!server.starts_with("https://") || server.find(',') != std::string::npos) {
+    return absl::InvalidArgumentError("--server must be one URL, https://HOST:PORT");
+  }
+  return JoinSettings{.server = server,
+                      .ca_bundle = keyring.Bundle(&Secrets::kubernetes_authority),
+                      .pod_cidr = arguments.pod_cidr,
+                      .cluster_dns = arguments.cluster_dns,
+                      .token_id = RandomTokenPart(6),
+                      .token_secret = RandomTokenPart(16),
+                      .expiration = absl::Now() + ttl};
+}
+
+absl::Status Rejected(const std::string& path, const net::HttpClientResponse& response) {
+  return absl::UnavailableError(
+      absl::StrCat(path, ": status ", response.status, ": ", response.body));
+}
+
+// By convention the tenth address of the service range, whose first is the API's.
+absl::StatusOr<std::string> DefaultClusterDns(ApiSession& api) {
+  const std::string path = "/api/v1/namespaces/default/services/kubernetes";
+  PINTLE_ASSIGN_OR_RETURN(const net::HttpClientResponse response, api.Send({.target = path}));
+  const nlohmann::json service = base::ParseJson(response.body);
+  if (response.status != 200 || !service.is_object()) return Rejected(path, response);
+  const std::string first = service.value(nlohmann::json::json_pointer("/spec/clusterIP"), "");
+  in_addr address{};
+  if (inet_pton(AF_INET, first.c_str(), &address) != 1) {
+    return absl::InvalidArgumentError("--cluster-dns is needed: the service range is not IPv4");
+  }
+  address.s_addr = htonl(ntohl(address.s_addr) + 9);
+  std::array<char, INET_ADDRSTRLEN> text{};
+  return std::string(inet_ntop(AF_INET, &address, text.data(), text.size()));
+}
+
+// False: it existed, and was left alone.
+absl::StatusOr<bool> WriteJoinObject(ApiSession& api, const JoinObject& wanted) {
+  const auto send = [&](const char* method, const std::string& path, const char* type) {
+    net::HttpClientRequest request{
+        .method = method, .target = path + "?fieldManager=pintle", .body = wanted.object.dump()};
+    request.headers.Add("content-type", type);
+    return api.Send(std::move(request));
+  };
+  PINTLE_ASSIGN_OR_RETURN(net::HttpClientResponse response,
+                          send("POST", wanted.collection, "application/json"));
+  if (response.status == 409) {
+    if (!wanted.merges) return false;
+    const std::string name = wanted.object["metadata"]["name"];
+    PINTLE_ASSIGN_OR_RETURN(
+        response, send("PATCH", wanted.collection + "/" + name, "application/merge-patch+json"));
+  }
+  if (response.status >= 300) return Rejected(wanted.collection, response);
+  return true;
+}
+
+absl::Status PrintJoinCommand(const JoinArguments& arguments) {
+  PINTLE_ASSIGN_OR_RETURN(const Keyring keyring, ReadKeyring(arguments.keyring));
+  PINTLE_ASSIGN_OR_RETURN(JoinSettings settings, SettingsOf(arguments, keyring));
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<ApiSession> api,
+                          ApiSession::Open(keyring, settings.server, "kubernetes-admin",
+                                           {"system:masters"}, absl::Hours(1)));
+  if (settings.cluster_dns.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(settings.cluster_dns, DefaultClusterDns(*api));
+  }
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<JoinObject> objects, JoinObjects(settings));
+  for (const JoinObject& each : objects) {
+    PINTLE_ASSIGN_OR_RETURN(const bool written, WriteJoinObject(*api, each));
+    const std::string name = each.object["metadata"]["name"];
+    const bool ignores_flag = (name == "kubelet-config" && !arguments.cluster_dns.empty()) ||
+                              (name == "kubeadm-config" && !arguments.pod_cidr.empty());
+    if (!written && ignores_flag) {
+      std::fprintf(stderr,
+                   "pintle: warning: the ConfigMap kube-system/%s exists and was not changed\n",
+                   name.c_str());
+    }
+  }
+  PINTLE_ASSIGN_OR_RETURN(const std::string line, JoinCommandLine(settings));
+  std::puts(line.c_str());
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+int JoinCommandMain(int argc, char** argv) {
+  CLI::App app(kAboutJoin, "pintle join-command");
+  JoinArguments arguments;
+  app.add_option("--keyring", arguments.keyring, "a member's keyring")->required();
+  app.add_option("--server", arguments.server,
+                 "the API as nodes reach it; default: the keyring's member")
+      ->type_name("URL");
+  app.add_option("--pod-cidr", arguments.pod_cidr,
+                 "the pod network, for network plugins that read kubeadm-config")
+      ->type_name("CIDR");
+  app.add_option("--cluster-dns", arguments.cluster_dns,
+                 "the pods' DNS server; default: the service range's tenth address")
+      ->type_name("IP");
+  app.add_option("--ttl", arguments.ttl, "how long the token is valid")->capture_default_str();
+  app.get_formatter()->column_width(30);
+  if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
+  const absl::Status done = PrintJoinCommand(arguments);
+  if (done.ok()) return 0;
+  std::fprintf(stderr, "pintle: %s\n", std::string(done.message()).c_str());
+  return absl::IsInvalidArgument(done) ? kExitUsage : 1;
+}
+
+}  // namespace pintle::server::keyring
