@@ -21,6 +21,7 @@ import urllib.request
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 BINARY = os.environ.get("PINTLE_BINARY", os.path.join(ROOT, "build", "release", "pintle"))
 KUBECTL = os.path.join(ROOT, "build", "tools", "kubernetes-client", "usr", "bin", "kubectl")
+FOLDER = os.environ.get("PINTLE_CLUSTER", os.path.join(ROOT, "build", "cluster"))  # of deploy/up
 
 
 # As whom etcdctl and the controllers come.

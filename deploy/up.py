@@ -7,15 +7,29 @@ import sys
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import BINARY, Cluster, ClusterError, ROOT, wait_for  # noqa: E402
+from cluster import BINARY, FOLDER, Cluster, ClusterError, ROOT, wait_for  # noqa: E402
+from nodes import load_balancer, network, requirements  # noqa: E402
+from nodes.node_cluster import NodeCluster, node_count, set_node_count  # noqa: E402
 from upstream_controllers import UpstreamControllers, find_programs  # noqa: E402
 
-FOLDER = os.path.join(ROOT, "build", "cluster")
 EXAMPLE = os.path.join(ROOT, "deploy", "examples", "my-app.yaml")
+SIMULATED = """
+  The nodes are simulated: pods are shown as Running, but no container runs.
+  deploy/up --nodes 2    replaces them with real nodes (as root; docs/nodes.md)"""
+REAL = f"""
+  deploy/node import IMAGE.tar        (puts a file of `docker save` on the nodes; localhost/busybox:1 is there)
+  deploy/node --help                  (a shell on a node, a power cut)
+  kubectl, the nodes and the controllers reach the members through haproxy, at {load_balancer.URL}"""
 
 
 def ports(text):
     return [int(piece) for piece in text.split(",")]
+
+
+def number_of_nodes(text):
+    if not text.isdecimal() or not 1 <= int(text) <= network.MAX_NODES:
+        raise argparse.ArgumentTypeError(f"{text!r} is not a number from 1 to {network.MAX_NODES}")
+    return int(text)
 
 
 def callers_path(text):
@@ -53,12 +67,44 @@ def choose_controllers(cluster, arguments):
     return programs
 
 
-def start(arguments):
-    ticker = Ticker()
+def open_cluster(arguments):
     if not os.path.exists(os.path.join(FOLDER, "layout.json")) and arguments.members is None:
         arguments.members = 3
-    cluster = Cluster(FOLDER, arguments.members, arguments.client_ports, arguments.peer_ports, arguments.api_ports,
-                      secure=not arguments.insecure)
+    return Cluster(FOLDER, arguments.members, arguments.client_ports, arguments.peer_ports, arguments.api_ports,
+                   secure=not arguments.insecure)
+
+
+def start_with_real_nodes(arguments, count):
+    if arguments.insecure or arguments.controllers == "embedded":
+        raise ClusterError("real nodes need TLS and upstream's controllers, so not --insecure or --controllers embedded"
+                           + ("" if arguments.nodes else "; deploy/down --wipe forgets the cluster that has them"))
+    requirements.check_machine()
+    if not node_count(FOLDER):
+        network.check_host_routes()  # before a working cluster is converted
+    members = open_cluster(arguments)
+    named = arguments.programs or (None if arguments.controllers else members.layout.get("programs"))
+    tools = requirements.find_tools(named)
+    set_node_count(members, count)
+    members.remember(programs=named)
+    step(f"3/4 starting {members.size} member{'s' if members.size > 1 else ''}, a load balancer, upstream's controllers, "
+         f"{count} node{'s' if count > 1 else ''} and CoreDNS")
+    cluster = NodeCluster(FOLDER, Ticker())
+    cluster.start(tools, arguments.egress)
+    if not arguments.no_example:
+        step("4/4 kubectl apply -f deploy/examples/my-app-on-nodes.yaml")
+        url, response = cluster.deploy_example()
+        print(f"{cluster.kubectl('get', 'pods', '-o', 'wide')}\n$ curl {url}\n{response}", end="")
+    print_how_to(cluster.members, cluster.members.environment_file())
+    print(REAL)
+
+
+def start(arguments):
+    if count := arguments.nodes or node_count(FOLDER):
+        return start_with_real_nodes(arguments, count)
+    if arguments.egress:
+        raise ClusterError("--egress needs --nodes")
+    ticker = Ticker()
+    cluster = open_cluster(arguments)
     programs = choose_controllers(cluster, arguments)
     step(f"3/4 starting {cluster.size} member{'s' if cluster.size > 1 else ''}, "
          f"{'upstream' if programs else 'the embedded'} controllers and two simulated nodes")
@@ -88,6 +134,7 @@ def start(arguments):
     if programs:  # on existing data, the waits above pass without them
         upstream.check_running()
     print_how_to(cluster, env)
+    print(SIMULATED)
 
 
 def wanted(cluster):
@@ -131,7 +178,9 @@ def main():
     parser.add_argument("--no-example", action="store_true", help="do not apply deploy/examples/my-app.yaml")
     parser.add_argument("--controllers", choices=("embedded", "upstream"), help="default: embedded, or the last choice")
     parser.add_argument("--programs", metavar="DIRECTORY", type=callers_path,
-                        help="where kube-controller-manager and kube-scheduler are")
+                        help="where kube-controller-manager and kube-scheduler are; with --nodes also kubelet and kube-proxy")
+    parser.add_argument("--nodes", type=number_of_nodes, metavar="N", help="real nodes in namespaces; needs root")
+    parser.add_argument("--egress", action="store_true", help="give the real nodes a route to the outside")
     arguments = parser.parse_args()
     began = time.monotonic()
     try:
