@@ -16,3 +16,5 @@ foreach(name ${names})
   set_tests_properties(e2e_${name} PROPERTIES TIMEOUT 600 LABELS e2e SKIP_RETURN_CODE 77
     ENVIRONMENT "PINTLE_BINARY=$<TARGET_FILE:pintle>;PYTHONDONTWRITEBYTECODE=1")
 endforeach()
+# Kubelets and their containers keep more than a core busy.
+set_tests_properties(e2e_nodes PROPERTIES PROCESSORS 2 TIMEOUT 900)
