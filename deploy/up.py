@@ -78,7 +78,7 @@ def start_with_real_nodes(arguments, count):
     if arguments.insecure or arguments.controllers == "embedded":
         raise ClusterError("real nodes need TLS and upstream's controllers, so not --insecure or --controllers embedded"
                            + ("" if arguments.nodes else "; deploy/down --wipe forgets the cluster that has them"))
-    requirements.check_machine()
+    requirements.check_machine(FOLDER)
     if not node_count(FOLDER):
         network.check_host_routes()  # before a working cluster is converted
     members = open_cluster(arguments)

@@ -14,7 +14,7 @@ from .commands import run
 from .machine import ENVIRONMENT, Machine
 from .requirements import Tools
 
-PAUSE = "localhost/pause:1"
+PAUSE = "localhost/pause:3.10.1"  # the tag that kubeadm 1.34 looks for
 Files = Mapping[str, Path | str]  # by path in the image: a file to copy, or the target of a symbolic link
 
 

@@ -6,21 +6,24 @@ from cluster import ROOT
 
 from .commands import Progress, retry
 from .machine import Machine
-from .network import GATEWAY, HOST
+from .network import GATEWAY
 
 URL = f"https://{GATEWAY}:6443"
 EXAMPLE = Path(ROOT, "deploy", "examples", "haproxy.cfg")
 
 
-def configuration(ports: list[int]) -> str:
+def configuration(addresses: list[str]) -> str:
     kept = [line for line in EXAMPLE.read_text().splitlines() if not line.lstrip().startswith("server ")]
-    servers = [f"    server m{number} {HOST}:{port}" for number, port in enumerate(ports, 1)]
+    servers = [f"    server m{number} {address}" for number, address in enumerate(addresses, 1)]
     return "\n".join([*kept, *servers, ""])
 
 
-def start(gateway: Machine, ports: list[int], progress: Progress) -> None:
-    gateway.write("/etc/haproxy/haproxy.cfg", configuration(ports))
+def start(gateway: Machine, addresses: list[str]) -> None:
+    gateway.write("/etc/haproxy/haproxy.cfg", configuration(addresses))
     # Without a limit it sizes its tables by the limit of open files, which can be a billion.
     gateway.start_daemon("haproxy", "-db", "-n", "2000", "-f", "/etc/haproxy/haproxy.cfg")
+
+
+def wait_ready(gateway: Machine, progress: Progress) -> None:
     retry("the load balancer", lambda: gateway.run("curl", "-fsSk", "--max-time", "5", f"{URL}/readyz"), progress,
           check=lambda: gateway.check_daemon("haproxy"))

@@ -32,6 +32,7 @@ KUBELET_IN_NAMESPACES = {
     "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration",
     "cgroupDriver": "cgroupfs", "failCgroupV1": False, "failSwapOn": False, "protectKernelDefaults": True, "oomScoreAdj": 0,
     "maxOpenFiles": resource.getrlimit(resource.RLIMIT_NOFILE)[1],
+    "volumePluginDir": "/var/lib/kubelet/volume-plugins",  # the default is in /usr, which is read-only
     "imageGCHighThresholdPercent": 100,  # a deleted image could not be pulled again
     "evictionHard": {"memory.available": "100Mi", "nodefs.available": "100Mi"},
     "nodeLeaseDurationSeconds": 12}  # renewed every 3 s, for control_plane.py's short grace period
@@ -41,8 +42,8 @@ PROXY_IN_NAMESPACES = {
 
 
 class Node(Machine):
-    def __init__(self, parent: Path, number: int) -> None:
-        super().__init__(parent, f"node{number}")
+    def __init__(self, parent: Path, number: int, name: str | None = None) -> None:
+        super().__init__(parent, name or f"node{number}")
         self.number = number
         self.address = node_address(number)
 

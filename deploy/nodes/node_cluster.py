@@ -13,7 +13,7 @@ from upstream_controllers import UpstreamControllers
 from . import images, load_balancer
 from .commands import Progress, retry, run
 from .control_plane import Controllers, Members, bypass_proxy
-from .network import DNS, SERVICES, Network
+from .network import DNS, HOST, SERVICES, Network
 from .node import KUBELET_KUBECONFIG, Node
 from .requirements import Tools
 
@@ -65,7 +65,8 @@ class NodeCluster:
         else:
             self.network.stop_egress()
         self.members.start(self.progress)
-        load_balancer.start(self.network.gateway, self.members.layout["api"], self.progress)
+        load_balancer.start(self.network.gateway, [f"{HOST}:{port}" for port in self.members.layout["api"]])
+        load_balancer.wait_ready(self.network.gateway, self.progress)
         self.remove_other_nodes()
         self.controllers.start(tools.kubernetes, self.progress)
         self.kubectl("apply", "-f", str(COREDNS))

@@ -4,11 +4,13 @@ import os
 import shutil
 import subprocess
 from dataclasses import dataclass
+from pathlib import Path
 
 from cluster import ROOT, ClusterError
 from upstream_controllers import PROGRAMS, find_programs
 
 from . import cgroups
+from .commands import run
 
 PACKAGES = ("base-files bash busybox-static catatonit containerd containernetworking-plugins coreutils curl dash grep haproxy "
             "iproute2 iptables mount runc sed slirp4netns util-linux").split()
@@ -27,8 +29,14 @@ def require_root() -> None:
         raise ClusterError("real nodes need root, for namespaces and cgroups: run this in a root shell (sudo -s)")
 
 
-def check_machine() -> None:
+def check_machine(directory: str) -> None:
+    """`directory`: where the nodes' disks will be."""
     require_root()
+    if os.uname().machine != "x86_64":
+        raise ClusterError(f"real nodes need amd64, and this machine is {os.uname().machine}")
+    existing = next(path for path in (Path(directory), *Path(directory).parents) if path.exists())
+    if run(["stat", "--file-system", "--format=%T", str(existing)]).strip() == "overlayfs":
+        raise ClusterError(f"containerd cannot store images in {directory}, which is on overlayfs: mount a volume there")
     probe = subprocess.run("unshare --uts --ipc --net --pid --cgroup --fork --mount-proc true".split(),
                            capture_output=True, text=True)
     if probe.returncode != 0:

@@ -37,7 +37,7 @@ def tools():
 def main(before=None, **packages):
     """Fetches everything while there is a network, then runs the tests. `before` may fetch or build more."""
     try:
-        requirements.check_machine()
+        requirements.check_machine(tempfile.gettempdir())
     except ClusterError as error:
         print(f"cannot run here: {error}", file=sys.stderr)
         sys.exit(1 if os.environ.get("PINTLE_REQUIRE_CONDA") else 77)
