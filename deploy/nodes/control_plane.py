@@ -17,11 +17,11 @@ HOSTS = f"127.0.0.1,{HOST},{GATEWAY}"
 
 
 def bypass_proxy() -> str | None:
-    """Go programs exempt only loopback from HTTPS_PROXY. Adds the load balancer to NO_PROXY if needed, and returns that."""
+    """If HTTPS_PROXY is set, adds the members and the load balancer to NO_PROXY, and returns that."""
     if not (os.environ.get("HTTPS_PROXY") or os.environ.get("https_proxy")):
         return None
     exempt = (os.environ.get("NO_PROXY") or os.environ.get("no_proxy") or "localhost").split(",")
-    os.environ["NO_PROXY"] = ",".join(dict.fromkeys([*exempt, GATEWAY]))
+    os.environ["NO_PROXY"] = os.environ["no_proxy"] = ",".join(dict.fromkeys([*exempt, "127.0.0.1", GATEWAY]))
     return os.environ["NO_PROXY"]
 
 

@@ -2,6 +2,7 @@
 
 import json
 import resource
+import shutil
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -55,6 +56,7 @@ class Node(Machine):
             network.connect(self, self.number)
             self.write("/etc/containerd/config.toml", CONTAINERD)
             self.write("/etc/cni/template", json.dumps(CNI))
+            shutil.rmtree(self.path("/etc/cni/net.d"), ignore_errors=True)  # the Node may have another pod CIDR by now
             self.start_daemon("containerd")
         retry(f"containerd on {self.name}", lambda: self.run("ctr", "version"), check=lambda: self.check_daemon("containerd"))
 
@@ -75,6 +77,8 @@ class Node(Machine):
                           f"--node-ip={self.address}")
 
     def start_proxy(self) -> None:
+        if self.daemon_pid("kube-proxy"):
+            return  # it exits when its configuration file is written
         self.write(PROXY_CONFIG, json.dumps({
             **PROXY_IN_NAMESPACES, "mode": "iptables", "clusterCIDR": PODS,
             "clientConnection": {"kubeconfig": PROXY_KUBECONFIG}}, indent=1))

@@ -2,6 +2,7 @@
 
 import json
 import re
+import shutil
 import tempfile
 import time
 from pathlib import Path
@@ -80,6 +81,7 @@ class NodeCluster:
         for node in self.nodes_on_disk():
             if node.name not in wanted:
                 node.stop()
+                shutil.rmtree(node.directory)
         for name in (item["metadata"]["name"] for item in self.get("/api/v1/nodes")["items"]):
             if name not in wanted and re.fullmatch(r"(simulated-node-|node)\d+", name):
                 self.kubectl("delete", "node", name)
