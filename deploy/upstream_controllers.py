@@ -48,7 +48,8 @@ class UpstreamControllers:
             flags.append(f"--flex-volume-plugin-dir={self.credentials}/volume-plugins")  # only root can create the default
         if program == MANAGER and secure:
             flags += ["--use-service-account-credentials", f"--cluster-signing-cert-file={self.credentials}/cluster-signing.crt",
-                      f"--cluster-signing-key-file={self.credentials}/cluster-signing.key"]
+                      f"--cluster-signing-key-file={self.credentials}/cluster-signing.key",
+                      f"--service-account-private-key-file={self.credentials}/cluster-signing.key"]
         return flags
 
     def write_credentials(self) -> None:

@@ -32,7 +32,8 @@ class Members(Cluster):
         listen = f"--api-listen-url={self.api_url(i)}"
         arguments = [f"{listen},https://{HOST}:{self.layout['api'][i]}" if argument == listen else argument
                      for argument in super().member_arguments(i)]
-        return [*arguments, f"--api-advertise-address={HOST}"]
+        return [*arguments, f"--api-advertise-address={HOST}",
+                "--api-enable-admission-plugins=TaintNodesByCondition,StorageObjectInUseProtection"]  # upstream's defaults
 
     def add_addresses(self) -> None:
         """Reissues the keyrings, so that the members' certificates also name the load balancer and the host's link."""
@@ -74,6 +75,6 @@ class Controllers(UpstreamControllers):
     def flags(self, program: str) -> list[str]:
         flags = super().flags(program)
         if program == MANAGER:
-            flags += ["--allocate-node-cidrs", f"--cluster-cidr={PODS}", "--controllers=*,bootstrapsigner,tokencleaner",
+            flags += ["--allocate-node-cidrs", f"--cluster-cidr={PODS}", "--controllers=*,tokencleaner",
                       "--node-monitor-grace-period=20s", "--node-monitor-period=2s"]
         return flags
