@@ -82,10 +82,20 @@ class NodeCluster:
             if node.name not in wanted:
                 node.stop()
                 shutil.rmtree(node.directory)
-        for name in (item["metadata"]["name"] for item in self.get("/api/v1/nodes")["items"]):
+        names = [item["metadata"]["name"] for item in self.get("/api/v1/nodes")["items"]]
+        if "simulated-node-1" in names:
+            self.remove_simulated_example()
+        for name in names:
             if name not in wanted and re.fullmatch(r"(simulated-node-|node)\d+", name):
                 self.kubectl("delete", "node", name)
                 self.kubectl("delete", "pods", "--all-namespaces", f"--field-selector=spec.nodeName={name}", "--force")
+
+    def remove_simulated_example(self) -> None:
+        """Real nodes would try to pull its image."""
+        image = "jsonpath={.spec.template.spec.containers[0].image}"
+        if self.kubectl("get", "deployment", "my-app", "--ignore-not-found", "-o", image) == "nginx:1.25":
+            self.kubectl("delete", "deployment", "my-app")
+            self.kubectl("delete", "replicasets", "--selector=app=my-app")
 
     def issue_credentials(self, node: Node) -> None:
         node.set_credentials(self.members.ca(),
