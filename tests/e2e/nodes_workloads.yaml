@@ -9,6 +9,13 @@ kind: Secret
 metadata: {name: password}
 stringData: {password: sesame}
 ---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: token
+  annotations: {kubernetes.io/service-account.name: default}
+type: kubernetes.io/service-account-token
+---
 # Serves its volumes, and prints a line each second.
 apiVersion: v1
 kind: Pod
@@ -32,6 +39,16 @@ spec:
     command: [sh, -c, 'mkdir /state/crashed 2>/dev/null && { echo crashing; exit 3; }; exec sleep 3600']
     volumeMounts: [{name: state, mountPath: /state}]
   volumes: [{name: state, emptyDir: {}}]
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: echo}
+spec:
+  containers:
+  - name: main
+    image: localhost/busybox:1
+    command: [sh, -c, 'while read -r line; do echo "got $line"; done']
+    stdin: true
 ---
 # Its image is the test's own. Each pod reports what the Service answered under its DNS name.
 apiVersion: batch/v1

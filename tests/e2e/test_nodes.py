@@ -4,6 +4,7 @@
 The tests share one cluster and run in the order of their names: those that break things come last.
 Exit status 77: skipped, as this needs root, namespaces, cgroups, and micromamba or conda."""
 
+import base64
 import http.server
 import os
 import re
@@ -14,7 +15,8 @@ from pathlib import Path
 
 import machines
 from harness import ROOT, ClusterError
-from nodes import images, network
+from nodes import images, load_balancer, network
+from nodes_stream_cases import StreamCases, python_client
 from real_nodes import NodesTest, http_get, is_ready, main, tools
 
 HOST_SETTINGS = ("vm/overcommit_memory", "vm/panic_on_oom", "kernel/panic", "kernel/panic_on_oops", "kernel/hostname",
@@ -59,7 +61,7 @@ class Requests(threading.Thread):
                 self.errors.append(str(error))
 
 
-class Nodes(NodesTest):
+class Nodes(StreamCases, NodesTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -76,6 +78,7 @@ class Nodes(NodesTest):
         shell = (f". {self.folder}/env; export HOME={self.folder}; etcdctl put greeting hello; "
                  "kubectl get nodes -o name; kubectl --context m2 get --raw /readyz")
         self.assertEqual(output("bash", "-ec", shell).split(), ["OK", "node/node1", "node/node2", "ok"])
+        self.assertEqual(self.get("events?fieldSelector=reason=Pulling")["items"], [])
         self.assertEqual(self.deploy("node", "run", "node2", "uname", "-n"), "node2\n")
 
     def test_1_bad_input_is_explained(self):
@@ -93,6 +96,9 @@ class Nodes(NodesTest):
         with self.assertRaisesRegex(ClusterError, "routes 10.* to pintle0: run deploy/down"):
             network.check_host_routes()
 
+    def daemons(self):
+        return [node.daemon_pid(name) for node in self.nodes.nodes for name in ("containerd", "kubelet", "kube-proxy")]
+
     def test_1_nodes_have_a_route_outside_only_with_egress(self):
         outside = http.server.HTTPServer((f"{machines.NETWORK}254", 0), http.server.BaseHTTPRequestHandler)
         threading.Thread(target=outside.serve_forever, daemon=True).start()
@@ -100,10 +106,12 @@ class Nodes(NodesTest):
         self.addCleanup(outside.shutdown)
         curl = ("curl", "-s", "--max-time", "30", "http://%s:%d" % outside.server_address)
         self.deploy("node", "run", "node1", *curl, status=7)
+        daemons = self.daemons()
         self.deploy("up.py", "--egress", "--no-example")
         self.assertIn("Unsupported method", self.deploy("node", "run", "node1", *curl))
         self.deploy("up.py", "--no-example")
         self.deploy("node", "run", "node1", *curl, status=7)
+        self.assertEqual(self.daemons(), daemons, "deploy/up restarted what was running")
 
     def test_2_configmaps_and_secrets_are_mounted(self):
         address = self.ready_pod("files")["status"]["podIP"]
@@ -137,6 +145,19 @@ class Nodes(NodesTest):
         self.assertEqual(http_get(new["status"]["podIP"], "/starts", 8080), "db-1\ndb-1\n")
         lookup = ("busybox", "nslookup", "-type=a", "db-1.db.default.svc.cluster.local", network.DNS)
         self.eventually("DNS to name the new pod", lambda: f"{new['status']['podIP']}\n" in self.nodes.nodes[0].run(*lookup))
+
+    def test_2_token_secret_is_filled_and_accepted_until_it_is_deleted(self):
+        data = self.eventually("a token", lambda: self.get("secrets/token").get("data"))
+        ca = Path(self.folder, "token-ca.crt")
+        ca.write_bytes(base64.b64decode(data["ca.crt"]))
+
+        def response():
+            return self.cluster.kubectl(f"--kubeconfig={os.devnull}", f"--server={load_balancer.URL}",
+                                        f"--certificate-authority={ca}", f"--token={base64.b64decode(data['token']).decode()}",
+                                        "get", "--raw", "/api/v1/secrets", check=False).stderr
+        self.eventually("the token to be accepted", lambda: '"system:serviceaccount:default:default" cannot list' in response())
+        self.kubectl("delete", "secret", "token")
+        self.eventually("the token to be rejected", lambda: "must be logged in" in response())
 
     def rolled_out(self, image, requests):
         pods = [pod for pod in self.pods("my-app") if "deletionTimestamp" not in pod["metadata"]]
@@ -227,4 +248,4 @@ class Nodes(NodesTest):
 
 
 if __name__ == "__main__":
-    main()
+    main(python_client)
