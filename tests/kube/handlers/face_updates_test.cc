@@ -47,5 +47,22 @@ TEST_F(FaceTest, AClaimGrowsOnlyIfItsClassAllowsIt) {
   Patch(200, claims + "/c", "merge", larger);
 }
 
+TEST_F(FaceTest, AnUpdateKeepsWhatItsWriterNeedNotKnow) {
+  const std::string claims = std::string(kDefault) + "persistentvolumeclaims";
+  const Json claim = Must(201, "POST", claims, Json::parse(R"({"metadata":{"name":"c"},"spec":{
+      "accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1Gi"}},
+      "dataSourceRef":{"apiGroup":"g","kind":"K","name":"a"}}})"));
+  for (const char* name : {"dataSource", "dataSourceRef"})
+    EXPECT_EQ(Patch(200, claims + "/c", "merge", {{"spec", {{name, nullptr}}}})["spec"],
+              claim["spec"]);
+  const std::string sets = "/apis/apps/v1/namespaces/default/statefulsets";
+  Json set = Deployment("s");
+  set["kind"] = "StatefulSet";
+  EXPECT_EQ(Must(201, "POST", sets, set)["spec"]["serviceName"], "");
+  const Json replaced = Must(200, "PUT", sets + "/s", set);
+  EXPECT_EQ(replaced["spec"]["serviceName"], "");
+  EXPECT_EQ(replaced["metadata"]["generation"], 1);
+}
+
 }  // namespace
 }  // namespace pintle::server::kube::testing

@@ -179,6 +179,10 @@ Resource StatefulSetRow() {
   row.set_defaults = SetStatefulSetDefaults;
   row.prepare_for_create = [](Json& object, absl::Time) {
     object["status"] = {{"replicas", 0}, {"availableReplicas", 0}};
+    SetDefault(object["spec"], "serviceName", "");  // always present; older clients require it
+  };
+  row.prepare_for_update = [](Json& object, const Json& old) {
+    if (At(old, {"spec", "serviceName"}) == "") SetDefault(object["spec"], "serviceName", "");
   };
   row.validate = ValidateStatefulSet;
   row.columns = StatefulSetColumns();

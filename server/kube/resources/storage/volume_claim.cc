@@ -59,6 +59,16 @@ void SettleDataSource(Json& spec) {
   }
 }
 
+// A writer that knows only one of the two names does not remove the other.
+void SettleDataSourceUpdate(Json& claim, const Json& old) {
+  Json& spec = claim["spec"];
+  if (At(old, {"spec", "dataSource"}).is_null()) return SettleDataSource(spec);
+  if (At(old, {"spec", "dataSourceRef"}).is_null()) return;
+  if (Json old_way = At(spec, {"dataSource"}); !old_way.is_null())
+    SetDefault(spec, "dataSourceRef", std::move(old_way));
+  SettleDataSource(spec);
+}
+
 void SetPersistentVolumeClaimDefaults(Json& object) {
   SetDefault(MakeObject(object, "spec"), "volumeMode", "Filesystem");
   SetDefault(MakeObject(object, "status"), "phase", "Pending");
@@ -149,9 +159,7 @@ Resource PersistentVolumeClaimRow() {
     object["status"] = {{"phase", "Pending"}};
     SettleDataSource(object["spec"]);
   };
-  row.prepare_for_update = [](Json& object, const Json& old) {
-    if (At(old, {"spec", "dataSource"}).is_null()) SettleDataSource(object["spec"]);
-  };
+  row.prepare_for_update = SettleDataSourceUpdate;
   row.validate = ValidatePersistentVolumeClaim;
   row.columns = {NameColumn(),
                  TextColumn("Status", "Where it is in its life."),
