@@ -160,7 +160,7 @@ int Http1ClientSession::OnHeadersComplete() {
       call->callbacks.on_head(call->response.status, call->response.headers);
   }
   if (switched_) return 2;  // llhttp stops with HPE_PAUSED_UPGRADE
-  return call->request.method == "HEAD" ? 1 : 0;
+  return call->request.method == "HEAD" || StatusForbidsBody(parser_.status_code) ? 1 : 0;
 }
 
 int Http1ClientSession::OnBody(std::string_view piece) {

@@ -75,7 +75,7 @@ class HttpExchange : public Room {
   // Start/Write/Finish.
   virtual void Respond(int status, Headers headers, std::string body) = 0;
 
-  // A streamed answer (chunked in HTTP/1.1, DATA frames in HTTP/2): each Write is flushed.
+  // A streamed answer, chunked unless `headers` give a content-length: each Write is flushed.
   virtual void Start(int status, Headers headers) = 0;
   virtual bool Write(std::string chunk) = 0;  // false: the client is gone
   // The same, of pieces that need not be joined.

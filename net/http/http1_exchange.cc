@@ -54,6 +54,11 @@ void Http1Exchange::Start(int status, Headers headers) {
   assert(OnThread());
   if (session_ == nullptr || started_) return;
   started_ = true;
+  if (const std::string_view length = headers.Get("content-length"); !length.empty()) {
+    framing_ = Framing::kNone;
+    return session_->SendHead(status, headers,
+                              Concat("Content-Length: ", SafeHeaderValue(length), "\r\n"));
+  }
   const bool chunked = framing_ == Framing::kChunks;
   if (!chunked) session_->keep_alive_ = false;  // the end of the connection ends the answer
   session_->SendHead(status, headers, chunked ? "Transfer-Encoding: chunked\r\n" : "");

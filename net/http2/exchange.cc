@@ -92,7 +92,7 @@ void Http2Exchange::Start(int status, Headers headers) {
   assert(executor_.OnThread());
   if (ended_ || stream_ == nullptr) return;
   ended_ = head_only_;
-  SendHead(status, headers, std::string(), head_only_);
+  SendHead(status, headers, SafeHeaderValue(headers.Get("content-length")), head_only_);
 }
 
 bool Http2Exchange::Write(std::string chunk) {

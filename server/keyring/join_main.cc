@@ -48,18 +48,16 @@ std::string RandomTokenPart(size_t length) {
   return part;
 }
 
-bool IsIpAddress(const std::string& text) {
-  in6_addr ignored{};
-  return inet_pton(AF_INET, text.c_str(), &ignored) == 1 ||
-         inet_pton(AF_INET6, text.c_str(), &ignored) == 1;
+bool IsIpv4Address(const std::string& text) {
+  in_addr ignored{};
+  return inet_pton(AF_INET, text.c_str(), &ignored) == 1;
 }
 
 bool IsCidr(const std::string& text) {
   const size_t slash = text.find('/');
   uint32_t bits = 0;
-  return slash != std::string::npos && IsIpAddress(text.substr(0, slash)) &&
-         absl::SimpleAtoi(text.substr(slash + 1), &bits) &&
-         bits <= (text.find(':') < slash ? 128U : 32U);
+  return slash != std::string::npos && IsIpv4Address(text.substr(0, slash)) &&
+         absl::SimpleAtoi(text.substr(slash + 1), &bits) && bits <= 32;
 }
 
 absl::StatusOr<JoinSettings> SettingsOf(const JoinArguments& arguments, const Keyring& keyring) {
@@ -69,15 +67,15 @@ absl::StatusOr<JoinSettings> SettingsOf(const JoinArguments& arguments, const Ke
     return absl::InvalidArgumentError("--ttl must be a positive duration of at most 8760h");
   }
   if (!arguments.pod_cidr.empty() && !IsCidr(arguments.pod_cidr)) {
-    return absl::InvalidArgumentError("--pod-cidr must be a range such as 10.244.0.0/16");
+    return absl::InvalidArgumentError("--pod-cidr must be an IPv4 range such as 10.244.0.0/16");
   }
-  if (!arguments.cluster_dns.empty() && !IsIpAddress(arguments.cluster_dns)) {
-    return absl::InvalidArgumentError("--cluster-dns must be an IP address");
+  if (!arguments.cluster_dns.empty() && !IsIpv4Address(arguments.cluster_dns)) {
+    return absl::InvalidArgumentError("--cluster-dns must be an IPv4 address");
   }
   std::string server =
       arguments.server.empty() ? DefaultApiUrl(keyring.hosts().front()) : arguments.server;
   if (server.ends_with('/')) server.pop_back();
-  if (!server.starts_with("https://") || server.find(',') != std::string::npos) {
+  if (!server.starts_with("https://") || server.find_first_of(",/?", 8) != std::string::npos) {
     return absl::InvalidArgumentError("--server must be one URL, https://HOST:PORT");
   }
   return JoinSettings{.server = server,

@@ -171,6 +171,28 @@ class NodeConnections(unittest.TestCase):
         self.assertEqual(client.file.read(5), b"early")
         return client, kubelet
 
+    def wait_for_audit(self, marker, expected):
+        def stages():
+            with open(self.audit, encoding="utf-8") as file:
+                lines = [json.loads(line) for line in file if marker in line and line.endswith("\n")]
+            return [(each["stage"], each["responseStatus"]["code"]) for each in lines]
+
+        deploy.wait_for(f"the audit lines {expected}", lambda: stages() == expected)
+
+    def test_a_request_is_audited_though_its_client_leaves_first(self):
+        client = self.ask("POST", PODS + "a/exec?command=abandoned", SPDY)
+        self.accept(self.kubelet)
+        client.close()
+        self.wait_for_audit("abandoned", [("ResponseComplete", 503)])
+
+    @unittest.skipUnless(ISOLATED, "needs root, for a network namespace")
+    def test_lengths_pass_through_a_proxy(self):
+        for method, status, body, length in (("GET", 200, b"four", "4"), ("HEAD", 200, b"", "4"), ("GET", 304, b"", None)):
+            client = self.ask(method, PODS + "a/proxy/", {"Connection": "close"})
+            self.accept(self.app).send(b"HTTP/1.1 %d X\r\nContent-Length: 4\r\n\r\n%s" % (status, body))
+            self.assertIn(str(status), client.read_head().line)
+            self.assertEqual((client.headers["Content-Length"], client.file.read()), (length, body))
+
     def test_logs_arrive_as_they_are_written(self):
         client = self.ask("GET", PODS + "a/log?follow=1&tailLines=3&junk=1", {"Accept": "application/json"})
         kubelet = self.accept(self.kubelet)
@@ -231,16 +253,7 @@ class NodeConnections(unittest.TestCase):
         kubelet.send(b"last")
         kubelet.close()
         self.assertEqual(client.file.read(), b"last")
-
-        def stages():
-            with open(self.audit, encoding="utf-8") as file:
-                return [
-                    (each["stage"], each["responseStatus"]["code"])
-                    for each in map(json.loads, file)
-                    if "audited" in each["requestURI"]
-                ] == [("ResponseStarted", 101), ("ResponseComplete", 101)]
-
-        deploy.wait_for("two audit lines", stages)
+        self.wait_for_audit("audited", [("ResponseStarted", 101), ("ResponseComplete", 101)])
         client, kubelet = self.open_tunnel()
         client.send(b"last")
         client.close()

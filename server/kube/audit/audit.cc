@@ -69,14 +69,16 @@ class AuditedExchange final : public net::HttpExchange {
     net::Executor& request = inner_->executor();
     if (request.failed()) {
       request.Invoke([this] { sink_->Write(AuditLine(*record_, "Panic", 500, now_())); });
-    } else if (record_->relayed && stream_status_ != 0) {
-      request.Invoke([this] {
-        sink_->Write(AuditLine(*record_, "ResponseComplete", stream_status_, now_()));
-      });
+    } else if (record_->relayed && !complete_) {
+      // Without a status the client left first, though the backend may have acted.
+      const int status = stream_status_ == 0 ? 503 : stream_status_;
+      request.Invoke(
+          [&] { sink_->Write(AuditLine(*record_, "ResponseComplete", status, now_())); });
     }
   }
 
   void Respond(int status, net::Headers headers, std::string body) override {
+    complete_ = true;
     Note("ResponseComplete", status, headers);
     inner_->Respond(status, std::move(headers), std::move(body));
   }
@@ -129,6 +131,7 @@ class AuditedExchange final : public net::HttpExchange {
   const std::shared_ptr<AuditRecord> record_;
   const std::shared_ptr<AuditSink> sink_;
   const std::function<absl::Time()> now_;
+  bool complete_ = false;
   int stream_status_ = 0;  // 0: the response is no stream
 };
 

@@ -19,15 +19,19 @@ namespace {
 // Keeps a browser that follows links and redirects inside the proxy.
 class ApplicationPolicy final : public RelayPolicy {
  public:
-  explicit ApplicationPolicy(ProxyBase base) : base_(std::move(base)) {}
+  ApplicationPolicy(ProxyBase base, bool head_only)
+      : base_(std::move(base)), head_only_(head_only) {}
 
   Result<Body> OnHead(int /*status*/, net::Headers& headers) override {
     const net::Headers forwarded = ForwardedHeaders(headers, Cookies::kKeep);
+    const std::string length(headers.Has("transfer-encoding") ? "" : headers.Get("content-length"));
     headers = {};
     for (const auto& [name, value] : forwarded.fields())
       headers.Add(name, name == "location" ? RewriteUrl(value, base_) : value);
     const bool is_html = Lower(headers.Get("content-type")).starts_with("text/html");
-    return is_html && !headers.Has("content-encoding") ? Body::kCollect : Body::kStream;
+    const bool rewrites = is_html && !headers.Has("content-encoding");
+    if (!rewrites && !length.empty()) headers.Add("content-length", length);
+    return rewrites && !head_only_ ? Body::kCollect : Body::kStream;
   }
 
   void Respond(const Reply& reply, int status, net::Headers headers, std::string body) override {
@@ -36,6 +40,7 @@ class ApplicationPolicy final : public RelayPolicy {
 
  private:
   const ProxyBase base_;
+  const bool head_only_;
 };
 
 net::HttpClientRequest ProxiedRequest(const net::HttpRequest& from) {
@@ -73,7 +78,7 @@ Result<Done> OpenProxy(const Call& call, const Json& options, const kv::ReadView
                  {backend.host, StrCat(backend.host, ":", backend.port),
                   std::string(from.headers.Get("host"))}};
   Relay(call.face, call.reply, backend, std::move(request),
-        std::make_unique<ApplicationPolicy>(std::move(base)));
+        std::make_unique<ApplicationPolicy>(std::move(base), from.method == "HEAD"));
   return Done{};
 }
 

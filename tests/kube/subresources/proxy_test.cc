@@ -36,6 +36,8 @@ TEST(Proxy, ForwardsNoCredentials) {
   for (const char* name : {"authorization", "proxy-authorization", "impersonate-user",
                            "x-remote-user", "x-forwarded-for"})
     headers.Add(name, "secret");
+  headers.Add("connection", "close, X-Hop");
+  headers.Add("x-hop", "1");
   headers.Add("cookie", "a=1; __Host-pintle-7=secret");
   headers.Add("cookie", "pintle-7=secret; b=2");
   headers.Add("set-cookie", "pintle-7=other");

@@ -1,6 +1,7 @@
 #include "server/kube/handlers/proxy/forwarding.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -45,7 +46,11 @@ net::Headers ForwardedHeaders(const net::Headers& headers, Cookies cookies) {
   const auto add_unless_empty = [&](const std::string& name, std::string value) {
     if (!value.empty()) forwarded.Add(name, std::move(value));
   };
+  std::set<std::string> hop_by_hop;
+  for (const std::string_view name : Split(headers.Get("connection"), ','))
+    hop_by_hop.insert(Lower(Trim(name)));
   for (const auto& [name, value] : headers.fields()) {
+    if (hop_by_hop.contains(name)) continue;
     if (name == "cookie") {
       if (cookies == Cookies::kKeep) cookie_lines.push_back(value);
     } else if (name == "set-cookie") {
