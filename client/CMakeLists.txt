@@ -55,5 +55,5 @@ pintle_library(pintle_client_controllers
     controllers/simulated/pod_completion.cc
     controllers/simulated/simulated_nodes.cc
     controllers/simulated/simulated_objects.cc
-  DEPS pintle_client
+  DEPS pintle_client absl::int128
   PRIVATE_DEPS spdlog::spdlog CLI11::CLI11)

@@ -32,6 +32,9 @@ Json DeleteBody(const DeleteOptions& options) {
   Json body{{"kind", "DeleteOptions"}, {"apiVersion", "v1"}};
   if (options.grace_period_seconds) body["gracePeriodSeconds"] = *options.grace_period_seconds;
   if (!options.uid.empty()) body["preconditions"] = Json{{"uid", options.uid}};
+  if (!options.resource_version.empty()) {
+    body["preconditions"]["resourceVersion"] = options.resource_version;
+  }
   if (!options.propagation_policy.empty()) body["propagationPolicy"] = options.propagation_policy;
   return body;
 }
@@ -113,6 +116,24 @@ const ResourceType& StatefulSets() {
 const ResourceType& ReplicationControllers() {
   static const ResourceType& type =
       *Make("", "replicationcontrollers", "ReplicationController", true);
+  return type;
+}
+const ResourceType& PersistentVolumeClaims() {
+  static const ResourceType& type =
+      *Make("", "persistentvolumeclaims", "PersistentVolumeClaim", true);
+  return type;
+}
+const ResourceType& PersistentVolumes() {
+  static const ResourceType& type = *Make("", "persistentvolumes", "PersistentVolume", false);
+  return type;
+}
+const ResourceType& StorageClasses() {
+  static const ResourceType& type =
+      *Make("storage.k8s.io", "storageclasses", "StorageClass", false);
+  return type;
+}
+const ResourceType& CsiNodes() {
+  static const ResourceType& type = *Make("storage.k8s.io", "csinodes", "CSINode", false);
   return type;
 }
 

@@ -42,6 +42,10 @@ const ResourceType& EndpointSlices();
 const ResourceType& DisruptionBudgets();
 const ResourceType& StatefulSets();
 const ResourceType& ReplicationControllers();
+const ResourceType& PersistentVolumeClaims();
+const ResourceType& PersistentVolumes();
+const ResourceType& StorageClasses();
+const ResourceType& CsiNodes();
 
 struct ApiRequest {
   std::string method = "GET";
@@ -83,6 +87,7 @@ struct DeleteOptions {
   std::optional<int64_t> grace_period_seconds;
   std::string uid;                 // precondition, when not empty
   std::string propagation_policy;  // "Background", "Foreground", "Orphan", or server's choice
+  std::string resource_version{};  // precondition, when not empty
 };
 
 struct ListOptions {

@@ -1,6 +1,7 @@
 #include "client/process.h"
 
 #include <pthread.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -17,7 +18,9 @@
 namespace pintle::client {
 namespace {
 
-constexpr int kMaxConnections = 128;
+// Each watch holds a connection, and the garbage collector watches every CRD. Requests need far
+// fewer, because workers and the rate limit bound them.
+constexpr int kMaxConnections = 8192;
 constexpr std::chrono::seconds kStopTimeout{5};
 
 // What lives on the loop's thread, in the order of construction.
@@ -34,6 +37,14 @@ struct Running {
   std::unique_ptr<Runnable> runnable;
 };
 
+// The usual soft limit of 1024 is too low for a connection per watch.
+void RaiseOpenFileLimit() {
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  limit.rlim_cur = limit.rlim_max;
+  setrlimit(RLIMIT_NOFILE, &limit);
+}
+
 }  // namespace
 
 void RunUntilSignal(const Connection& connection, const MakeRunnable& make) {
@@ -44,6 +55,7 @@ void RunUntilSignal(const Connection& connection, const MakeRunnable& make) {
   sigaddset(&signals, SIGINT);
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   signal(SIGPIPE, SIG_IGN);
+  RaiseOpenFileLimit();
 
   net::IoThreads threads(1);
   net::Executor& executor = threads.executor(0);

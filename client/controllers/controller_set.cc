@@ -21,13 +21,19 @@ ControllerSet::ControllerSet(Loop& loop, Transport& transport, EndpointSet& endp
   event_client_ = std::make_unique<KubeClient>(loop, transport, endpoints, options.client);
   events_ = std::make_unique<EventRecorder>(loop, *event_client_, "pintle-controllers");
   scheduler_events_ = std::make_unique<EventRecorder>(loop, *event_client_, "default-scheduler");
+  // Sweeping a namespace takes a request for each resource. kube-controller-manager raises the
+  // limit likewise.
+  KubeClientOptions sweeping = options.client;
+  sweeping.qps *= 20;
+  namespace_client_ = std::make_unique<KubeClient>(loop, transport, endpoints, sweeping);
   const Context context{loop, *client_, *events_, informers};
   const Context scheduling{loop, *client_, *scheduler_events_, informers};
   controllers_.push_back(std::make_unique<DeploymentController>(context));
   controllers_.push_back(std::make_unique<ReplicaSetController>(context));
   controllers_.push_back(std::make_unique<Scheduler>(scheduling));
   controllers_.push_back(std::make_unique<EndpointsController>(context));
-  controllers_.push_back(std::make_unique<NamespaceController>(context));
+  controllers_.push_back(std::make_unique<NamespaceController>(
+      Context{loop, *namespace_client_, *events_, informers}));
   controllers_.push_back(std::make_unique<NamespaceDefaults>(context, options.root_certificates));
   controllers_.push_back(std::make_unique<DisruptionController>(context));
   controllers_.push_back(std::make_unique<NodeLifecycle>(context, options.node_lifecycle));

@@ -36,6 +36,7 @@ class ControllerSet {
   std::unique_ptr<EventRecorder> events_;
   std::unique_ptr<EventRecorder> scheduler_events_;
   std::unique_ptr<KubeClient> event_client_;
+  std::unique_ptr<KubeClient> namespace_client_;
   std::unique_ptr<KubeClient> client_;
 };
 

@@ -14,12 +14,14 @@ constexpr absl::Duration kLatency = absl::Milliseconds(1);
 
 net::HttpClientResponse Reply(int code, const Json& body) { return {code, {}, Dump(body)}; }
 
-net::HttpClientResponse Failure(int code, const std::string& reason, const std::string& message) {
+net::HttpClientResponse Failure(int code, const std::string& reason, const std::string& message,
+                                const Json& details = Json::object()) {
   return Reply(code, {{"kind", "Status"},
                       {"apiVersion", "v1"},
                       {"status", "Failure"},
                       {"reason", reason},
                       {"message", message},
+                      {"details", details},
                       {"code", code}});
 }
 
@@ -57,6 +59,12 @@ Json MergeList(const Json& current, const Json& patch, const char* merge_key) {
 }
 
 }  // namespace
+
+const ResourceType& Crds() {
+  static const auto& type = *new ResourceType{
+      "apiextensions.k8s.io", "v1", "customresourcedefinitions", "CustomResourceDefinition", false};
+  return type;
+}
 
 Json StrategicMerge(const Json& current, const Json& patch) {
   if (!patch.is_object()) return patch;
@@ -99,7 +107,12 @@ FakeApiServer::FakeApiServer(net::Executor& executor, std::function<absl::Time()
             EndpointSlices(),
             DisruptionBudgets(),
             StatefulSets(),
-            ReplicationControllers()};
+            ReplicationControllers(),
+            PersistentVolumeClaims(),
+            PersistentVolumes(),
+            StorageClasses(),
+            CsiNodes(),
+            Crds()};
   for (const char* name : {"default", "kube-system", "kube-node-lease"}) {
     Do(CreateObject(Namespaces(), {{"metadata", {{"name", name}}}}));
   }
@@ -259,7 +272,9 @@ std::optional<FakeApiServer::Target> FakeApiServer::Parse(const std::string& tex
   }
   if (path.size() <= at) return std::nullopt;
   for (const ResourceType& type : types_) {
-    if (type.group == group && type.resource == path[at]) target.type = type;
+    if (type.group == group && type.version == path[group.empty() ? 1 : 2] &&
+        type.resource == path[at])
+      target.type = type;
   }
   if (target.type.resource.empty()) return std::nullopt;
   if (path.size() > at + 1) target.name = path[at + 1];
@@ -268,29 +283,25 @@ std::optional<FakeApiServer::Target> FakeApiServer::Parse(const std::string& tex
 }
 
 net::HttpClientResponse FakeApiServer::Discovery(const std::string& path) const {
-  if (path == "/apis") {
-    Json groups = Json::array();
-    std::map<std::string, std::string> versions;
-    for (const ResourceType& type : types_) versions[type.group] = type.version;
-    versions.erase("");
-    for (const auto& [name, version] : versions) {
-      groups.push_back({{"name", name}, {"preferredVersion", {{"version", version}}}});
-    }
-    return Reply(200, {{"groups", std::move(groups)}});
-  }
-  Json resources = Json::array();
+  if (path != "/api" && path != "/apis") return Failure(404, "NotFound", "not found");
+  std::map<std::string, std::map<std::string, Json>> resources;  // by group and version
   for (const ResourceType& type : types_) {
-    const std::string base = type.group.empty() ? "/api/v1" : "/apis/" + type.ApiVersion();
-    if (base != path) continue;
+    if (type.group.empty() != (path == "/api")) continue;
     Json verbs = {"create", "delete", "get", "list", "patch", "update", "watch"};
     if (type.resource != "services") verbs.push_back("deletecollection");
-    resources.push_back({{"name", type.resource},
-                         {"kind", type.kind},
-                         {"namespaced", type.namespaced},
-                         {"verbs", std::move(verbs)}});
+    resources[type.group][type.version].push_back(
+        {{"resource", type.resource},
+         {"responseKind", {{"kind", type.kind}}},
+         {"scope", type.namespaced ? "Namespaced" : "Cluster"},
+         {"verbs", std::move(verbs)}});
   }
-  if (resources.empty()) return Failure(404, "NotFound", "not found");
-  return Reply(200, {{"resources", std::move(resources)}});
+  Json groups = Json::array();
+  for (const auto& [name, versions] : resources) {
+    Json& group = groups.emplace_back(Json{{"metadata", {{"name", name}}}});
+    for (const auto& [version, list] : versions)
+      group["versions"].push_back({{"version", version}, {"resources", list}});
+  }
+  return Reply(200, {{"kind", "APIGroupDiscoveryList"}, {"items", std::move(groups)}});
 }
 
 net::HttpClientResponse FakeApiServer::Serve(const net::HttpClientRequest& request) {
@@ -315,7 +326,8 @@ net::HttpClientResponse FakeApiServer::Answer(const Target& target, const Json& 
                                               int code) const {
   if (!object.is_null()) return Reply(code, object);
   return Failure(404, "NotFound",
-                 absl::StrCat(target.type.Id(), " \"", target.name, "\" not found"));
+                 absl::StrCat(target.type.Id(), " \"", target.name, "\" not found"),
+                 {{"name", target.name}});
 }
 
 ApiReply FakeApiServer::Do(const ApiRequest& request) {
@@ -451,6 +463,8 @@ net::HttpClientResponse FakeApiServer::Patch(const Target& target, const std::st
   Json after = before;
   if (type == "application/merge-patch+json") {
     after.merge_patch(patch);
+  } else if (target.type.group.ends_with(".example")) {
+    return Failure(415, "UnsupportedMediaType", "custom resources take no strategic merge patch");
   } else {
     after = StrategicMerge(before, patch);
   }
@@ -491,6 +505,10 @@ net::HttpClientResponse FakeApiServer::Delete(const Target& target, const Json& 
   if (object.is_null()) return Answer(target, object, 200);
   const std::string_view uid = Str(options, "preconditions.uid");
   if (!uid.empty() && uid != Uid(object)) return Failure(409, "Conflict", "another uid");
+  const Json& version = At(options, "preconditions.resourceVersion");
+  if (!version.is_null() && version != At(object, "metadata.resourceVersion")) {
+    return Failure(409, "Conflict", "the object has been modified");
+  }
   Json& metadata = object["metadata"];
   const std::string_view policy = Str(options, "propagationPolicy");
   if (!Deleting(object) && (policy == "Foreground" || policy == "Orphan")) {

@@ -9,6 +9,7 @@
 // history can be compacted.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
@@ -58,6 +59,9 @@ class FakeApiServer final : public Transport {
   // As definitions of custom resources do. What there is of a kind that goes is forgotten.
   void AddKind(const ResourceType& type) { types_.push_back(type); }
   void RemoveKind(const ResourceType& type);
+  void ServeVersion(const ResourceType& type, const std::string& version) {  // in place of its own
+    std::ranges::find(types_, type)->version = version;
+  }
   std::function<void()> on_change;  // after each change, before anyone is told
 
   size_t streams() const { return streams_.size(); }
@@ -128,6 +132,8 @@ class FakeApiServer final : public Transport {
   bool refuse_streams_ = false;
   std::string held_;
 };
+
+const ResourceType& Crds();  // stored only: AddKind serves a kind
 
 // A strategic merge of the lists that controllers patch: conditions by type, ownerReferences by uid
 // ($patch: delete).

@@ -1,6 +1,7 @@
 #include "client/controllers/framework/discovery.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -9,72 +10,63 @@
 namespace pintle::client::controllers {
 namespace {
 
-struct State {
+struct Discovered {
   std::vector<ApiResource> resources;
-  size_t outstanding = 0;
-  std::vector<std::string> failures;  // "metrics.k8s.io/v1beta1: no member answered"
-  DiscoveryDone done;
-
-  void Finished() {
-    if (--outstanding > 0) return;
-    std::sort(failures.begin(), failures.end());
-    done(failures.empty() ? ""
-                          : absl::StrCat("unable to retrieve the complete list of server APIs: ",
-                                         absl::StrJoin(failures, ", ")),
-         std::move(resources));
-  }
+  std::vector<std::string> failures;  // "metrics.k8s.io/v1beta1: stale GroupVersion discovery"
 };
 
-ApiRequest Get(std::string path) {
+ApiRequest DiscoveryRequest(std::string path) {
   ApiRequest request;
   request.path = std::move(path);
+  request.accept = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
   return request;
 }
 
-void TakeResources(State& state, const std::string& group, const std::string& version,
-                   const Json& list) {
-  for (const Json& entry : Array(list, "resources")) {
-    const std::string name(Str(entry, "name"));
-    if (name.empty() || name.find('/') != std::string::npos) continue;
-    ApiResource resource;
-    resource.type = {group, version, name, std::string(Str(entry, "kind")),
-                     Bool(entry, "namespaced")};
-    for (const Json& verb : Array(entry, "verbs")) {
-      if (verb.is_string()) resource.verbs.push_back(verb.get<std::string>());
+// Versions are listed by preference. CRDs of one group need not share any version.
+void ReadGroup(const Json& group, Discovered& out) {
+  std::set<std::string_view> seen;
+  for (const Json& version : Array(group, "versions")) {
+    ResourceType type{.group = std::string(Name(group)),
+                      .version = std::string(Str(version, "version"))};
+    if (Str(version, "freshness") == "Stale") {
+      out.failures.push_back(type.ApiVersion() + ": stale GroupVersion discovery");
+      continue;
     }
-    state.resources.push_back(std::move(resource));
+    for (const Json& entry : Array(version, "resources")) {
+      type.resource = Str(entry, "resource");
+      type.kind = Str(entry, "responseKind.kind");
+      type.namespaced = Str(entry, "scope") == "Namespaced";
+      if (type.kind.empty() || !seen.insert(Str(entry, "resource")).second) continue;
+      ApiResource& resource = out.resources.emplace_back(ApiResource{.type = type});
+      for (const Json& verb : Array(entry, "verbs")) {
+        if (verb.is_string()) resource.verbs.push_back(verb.get<std::string>());
+      }
+    }
   }
 }
 
-void ReadGroup(KubeClient& client, const std::shared_ptr<State>& state, const std::string& group,
-               const std::string& version) {
-  ++state->outstanding;
-  client.Send(Get(group.empty() ? "/api/" + version : absl::StrCat("/apis/", group, "/", version)),
-              [state, group, version](ApiReply reply) {
-                if (reply.ok()) {
-                  TakeResources(*state, group, version, reply.body);
-                } else {
-                  state->failures.push_back(
-                      absl::StrCat(group, group.empty() ? "" : "/", version, ": ", reply.message));
-                }
-                state->Finished();
-              });
+void ReadGroups(const char* path, const ApiReply& reply, Discovered& out) {
+  if (Str(reply.body, "kind") != "APIGroupDiscoveryList") {
+    out.failures.push_back(
+        absl::StrCat(path, ": ", reply.ok() ? "no aggregated discovery" : reply.message));
+  }
+  for (const Json& group : Array(reply.body, "items")) ReadGroup(group, out);
 }
 
 }  // namespace
 
 void Discover(KubeClient& client, DiscoveryDone done) {
-  auto state = std::make_shared<State>();
-  state->done = std::move(done);
-  state->outstanding = 1;
-  ReadGroup(client, state, "", "v1");
-  client.Send(Get("/apis"), [&client, state](ApiReply reply) {
-    if (!reply.ok()) state->failures.push_back(absl::StrCat("/apis: ", reply.message));
-    for (const Json& group : Array(reply.body, "groups")) {
-      const std::string version(Str(group, "preferredVersion.version"));
-      ReadGroup(client, state, std::string(Str(group, "name")), version);
-    }
-    state->Finished();
+  client.Send(DiscoveryRequest("/api"), [&client, done = std::move(done)](ApiReply core) {
+    client.Send(DiscoveryRequest("/apis"), [done, core = std::move(core)](const ApiReply& groups) {
+      Discovered found;
+      ReadGroups("/api", core, found);
+      ReadGroups("/apis", groups, found);
+      std::sort(found.failures.begin(), found.failures.end());
+      const std::string failures = absl::StrJoin(found.failures, ", ");
+      done(failures.empty() ? ""
+                            : "unable to retrieve the complete list of server APIs: " + failures,
+           std::move(found.resources));
+    });
   });
 }
 

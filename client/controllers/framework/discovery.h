@@ -23,8 +23,10 @@ struct ApiResource {
   }
 };
 
-// The preferred version of each group; subresources left out. `failure` names the groups that could
-// not be read and why: the result is then what there is, and must not be taken for everything.
+// Each resource once, in the most preferred version that serves it; subresources left out. Takes
+// two requests, however many groups there are (aggregated discovery). `failure` names the groups
+// that could not be read and why: the result is then what there is, and must not be taken for
+// everything.
 using DiscoveryDone = std::function<void(std::string failure, std::vector<ApiResource> resources)>;
 void Discover(KubeClient& client, DiscoveryDone done);
 

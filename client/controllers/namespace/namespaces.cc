@@ -39,7 +39,8 @@ struct NamespaceController::Job {
 };
 
 NamespaceController::NamespaceController(Context context)
-    : Controller(context, "namespace", 4), namespaces_(context.informers.Of(Namespaces())) {
+    : Controller(context, "namespace", 4),
+      namespaces_(context.informers.Of(Namespaces())) {
   Read(namespaces_, Each([this](const ObjectPtr& object) {
          if (Waiting(*object)) queue().AddAfter(KeyOf(*object), kBeforeSweep);
        }));
@@ -72,6 +73,16 @@ void NamespaceController::SyncAsync(const std::string& key, SyncDone done) {
 void NamespaceController::NextResource(std::shared_ptr<Job> job) {
   if (job->next == job->resources.size()) return Finish(std::move(job));
   const ApiResource& resource = job->resources[job->next++];
+  ApiRequest request = ListObjects(resource.type, {.name_space = job->name, .limit = 1});
+  request.accept = kMetadataAccept;
+  context().client.Send(std::move(request), [this, job, &resource](const ApiReply& reply) {
+    const bool empty = reply.ok() && Array(reply.body, "items").empty() &&
+                       Str(reply.body, "metadata.continue").empty();
+    empty ? NextResource(job) : DeleteAll(job, resource);
+  });
+}
+
+void NamespaceController::DeleteAll(const std::shared_ptr<Job>& job, const ApiResource& resource) {
   if (resource.Allows("deletecollection")) {
     ApiRequest request =
         DeleteCollection(resource.type, job->name, {.propagation_policy = "Background"});
