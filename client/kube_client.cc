@@ -47,9 +47,6 @@ KubeClient::~KubeClient() = default;
 void KubeClient::Send(ApiRequest request, Done done) {
   const uint64_t id = next_id_++;
   auto call = std::make_unique<Call>();
-  const absl::Duration timeout =
-      request.timeout > absl::ZeroDuration() ? request.timeout : options_.request_timeout;
-  call->deadline = loop_.now() + timeout;
   call->request = std::move(request);
   call->done = std::move(done);
   calls_.emplace(id, std::move(call));
@@ -78,6 +75,11 @@ void KubeClient::Admit() {
     const uint64_t id = waiting_.front();
     waiting_.pop_front();
     if (limited) tokens_ -= 1;
+    // Time spent here must not count: a request that expired in the queue would fail a healthy
+    // member.
+    Call& call = *calls_.at(id);
+    const absl::Duration timeout = call.request.timeout;
+    call.deadline = now + (timeout > absl::ZeroDuration() ? timeout : options_.request_timeout);
     std::weak_ptr<bool> alive = alive_;
     loop_.executor.Post([this, alive, id] {
       if (!alive.expired()) Attempt(id);

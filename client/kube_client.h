@@ -28,7 +28,7 @@ namespace pintle::client {
 struct KubeClientOptions {
   double qps = 50;  // sustained requests per second; 0 or less: no limit
   int burst = 100;
-  absl::Duration request_timeout = absl::Seconds(30);
+  absl::Duration request_timeout = absl::Seconds(30);  // from when the rate limit admits it
   absl::Duration attempt_timeout = absl::Seconds(10);
   size_t max_waiting = 10000;
   std::string user_agent = "pintle";
@@ -51,6 +51,7 @@ class KubeClient {
 
   EndpointSet& endpoints() { return endpoints_; }
   size_t in_flight() const { return calls_.size(); }
+  size_t throttled() const { return waiting_.size(); }  // requests that wait for the rate limit
 
  private:
   struct Call;

@@ -23,6 +23,11 @@ void WorkQueue::Ready() {
   });
 }
 
+void WorkQueue::Push(const std::string& key) {
+  queue_.emplace(priority_ ? priority_(key) : 0, key);
+  Ready();
+}
+
 void WorkQueue::Add(const std::string& key) {
   if (dirty_.contains(key)) return;
   if (dirty_.size() >= options_.max_keys) {
@@ -30,9 +35,7 @@ void WorkQueue::Add(const std::string& key) {
     return;
   }
   dirty_.insert(key);
-  if (processing_.contains(key)) return;
-  queue_.push_back(key);
-  Ready();
+  if (!processing_.contains(key)) Push(key);
 }
 
 void WorkQueue::AddAfter(const std::string& key, absl::Duration delay) {
@@ -69,8 +72,7 @@ int WorkQueue::failures(const std::string& key) const {
 
 std::optional<std::string> WorkQueue::Get() {
   if (queue_.empty()) return std::nullopt;
-  std::string key = std::move(queue_.front());
-  queue_.pop_front();
+  std::string key = std::move(queue_.extract(queue_.begin()).mapped());
   dirty_.erase(key);
   processing_.insert(key);
   if (overflowed_ && dirty_.size() <= options_.max_keys / 2) {
@@ -82,9 +84,7 @@ std::optional<std::string> WorkQueue::Get() {
 
 void WorkQueue::Done(const std::string& key) {
   processing_.erase(key);
-  if (!dirty_.contains(key)) return;
-  queue_.push_back(key);
-  Ready();
+  if (dirty_.contains(key)) Push(key);
 }
 
 void WorkQueue::ArmTimer() {

@@ -5,10 +5,11 @@
 // (client-go's figures); Forget ends the count. Bound: beyond max_keys a new key is not stored but
 // `overflowed` is remembered; when the queue has drained to half, on_overflow is called, and the
 // owner adds again everything its caches hold. So nothing is lost and memory is bounded. Thread:
-// the Loop's. on_ready is posted, never called from within Add.
+// the Loop's. on_ready is posted, never called from within Add. Keys come in the order in which
+// they were added, unless SetPriority ranks them.
 #pragma once
 
-#include <deque>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -34,6 +35,10 @@ class WorkQueue {
   WorkQueue(Loop& loop, WorkQueueOptions options, std::function<void()> on_ready,
             std::function<void()> on_overflow);
 
+  // Keys of a higher priority come first. It is asked for whenever a key is queued.
+  using Priority = std::function<int64_t(const std::string& key)>;
+  void SetPriority(Priority priority) { priority_ = std::move(priority); }
+
   void Add(const std::string& key);
   void AddAfter(const std::string& key, absl::Duration delay);  // the earliest of several counts
   void AddRateLimited(const std::string& key);
@@ -47,6 +52,7 @@ class WorkQueue {
   size_t delayed() const { return delayed_.size(); }
 
  private:
+  void Push(const std::string& key);
   void Ready();
   void ArmTimer();
   void OnTimer();
@@ -56,7 +62,8 @@ class WorkQueue {
   std::function<void()> on_ready_;
   std::function<void()> on_overflow_;
 
-  std::deque<std::string> queue_;
+  Priority priority_;
+  std::multimap<int64_t, std::string, std::greater<>> queue_;  // FIFO within a priority
   std::unordered_set<std::string> dirty_;
   std::unordered_set<std::string> processing_;
   std::unordered_map<std::string, int> failures_;

@@ -11,7 +11,7 @@
 namespace pintle::client::controllers {
 
 DeploymentController::DeploymentController(Context context)
-    : Controller(context, "deployment", 8),
+    : Controller(context, "deployment", kManyWorkers),
       deployments_(context.informers.Of(Deployments())),
       sets_(context.informers.Of(ReplicaSets())),
       pods_(context.informers.Of(Pods())) {

@@ -7,7 +7,7 @@
 namespace pintle::client::controllers {
 
 DisruptionController::DisruptionController(Context context)
-    : Controller(context, "disruption", 4),
+    : Controller(context, "disruption", kManyWorkers),
       budgets_(context.informers.Of(DisruptionBudgets())),
       pods_(context.informers.Of(Pods())),
       deployments_(context.informers.Of(Deployments())),

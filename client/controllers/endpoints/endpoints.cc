@@ -24,7 +24,7 @@ bool Selects(const Json& service) {
 }  // namespace
 
 EndpointsController::EndpointsController(Context context)
-    : Controller(context, "endpoint", 8),
+    : Controller(context, "endpoint", kManyWorkers),
       services_(context.informers.Of(Services())),
       pods_(context.informers.Of(Pods())),
       nodes_(context.informers.Of(Nodes())),

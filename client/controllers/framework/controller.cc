@@ -48,9 +48,12 @@ void Controller::WaitForCaches() {
 }
 
 void Controller::Work() {
-  // Keys that finish at once must not starve the other controllers. Finished() posts the rest.
+  // Keys that finish at once must not starve the other controllers. Nor must slow ones delay the
+  // Lease.
   constexpr int kMaxKeysPerCall = 256;
-  for (int keys = 0; keys < kMaxKeysPerCall && started_ && busy_ < workers_; ++keys) {
+  const absl::Time until = context_.loop.now() + absl::Milliseconds(10);
+  for (int keys = 0; started_ && busy_ < workers_; ++keys) {
+    if (keys == kMaxKeysPerCall || context_.loop.now() > until) return WorkLater();
     std::optional<std::string> key = queue_.Get();
     if (!key) return;
     ++busy_;
@@ -82,7 +85,11 @@ void Controller::Finished(const std::string& key, const PlanResult& result,
     queue_.Forget(key);
     if (requeue_after != absl::InfiniteDuration()) queue_.AddAfter(key, requeue_after);
   }
-  // Through the loop, so that many keys with nothing to do cannot nest.
+  WorkLater();
+}
+
+// Through the loop, so that many keys with nothing to do cannot nest.
+void Controller::WorkLater() {
   if (work_posted_ || queue_.size() == 0) return;
   work_posted_ = true;
   std::weak_ptr<bool> alive = alive_;

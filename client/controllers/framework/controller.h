@@ -27,6 +27,10 @@ struct Context {
 
 class Controller {
  public:
+  // A worker is a key in progress, not a thread. With this many, keys that are large or stuck
+  // behind a slow webhook do not keep the others waiting.
+  static constexpr int kManyWorkers = 64;
+
   Controller(Context context, std::string name, int workers);
   virtual ~Controller();
   Controller(const Controller&) = delete;
@@ -57,6 +61,7 @@ class Controller {
  private:
   void WaitForCaches();
   void Work();
+  void WorkLater();
   void Finished(const std::string& key, const PlanResult& result, absl::Duration requeue_after);
 
   Context context_;

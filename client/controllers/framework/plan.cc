@@ -18,12 +18,13 @@ class Runner : public std::enable_shared_from_this<Runner> {
       : client_(client),
         events_(events),
         parallel_(plan.parallel),
+        independent_(plan.independent),
         waiting_(std::make_move_iterator(plan.actions.begin()),
                  std::make_move_iterator(plan.actions.end())),
         done_(std::move(done)) {}
 
   void Continue() {
-    while (result_.ok && in_flight_ < window_ && !waiting_.empty()) {
+    while ((result_.ok || independent_) && in_flight_ < Window() && !waiting_.empty()) {
       Action action = std::move(waiting_.front());
       waiting_.pop_front();
       Start(std::move(action));
@@ -40,6 +41,12 @@ class Runner : public std::enable_shared_from_this<Runner> {
 
  private:
   static constexpr size_t kMaxWindow = 32;
+  static constexpr size_t kBusyClientRequests = 64;
+
+  size_t Window() const {
+    const bool busy = client_.throttled() > 0 || client_.in_flight() >= kBusyClientRequests;
+    return busy ? 1 : window_;
+  }
 
   void Start(Action action) {
     ++in_flight_;
@@ -95,6 +102,7 @@ class Runner : public std::enable_shared_from_this<Runner> {
   KubeClient& client_;
   EventRecorder& events_;
   const bool parallel_;
+  const bool independent_;
   std::deque<Action> waiting_;
   absl::AnyInvocable<void(PlanResult)> done_;
   std::map<std::string, std::string> versions_;  // by uid

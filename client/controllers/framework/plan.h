@@ -2,9 +2,10 @@
 //
 // A controller's Reconcile is a pure function from a view of the world to a Plan; tests read the
 // plan, RunPlan sends it. Actions run in order, or, in a parallel plan, several at a time with a
-// slow start (1, 2, 4, … as successes come in). After a failure that is not tolerated nothing
-// further is sent. An update of an object that an earlier action of the same plan has written goes
-// out with the resourceVersion that write returned.
+// slow start (1, 2, 4, … as successes come in). A plan keeps to one request while the client is
+// busy, so that plans share it evenly. After a failure that is not tolerated nothing further is
+// sent, unless the actions are `independent`. An update of an object that an earlier action of the
+// same plan has written goes out with the resourceVersion that write returned.
 #pragma once
 
 #include <functional>
@@ -37,6 +38,7 @@ struct Plan {
   std::vector<Action> actions;
   absl::Duration requeue_after = absl::InfiniteDuration();
   bool parallel = false;
+  bool independent = false;  // the plan still fails with its first failure, after trying the rest
 
   void RequeueAfter(absl::Duration delay) {
     if (delay < requeue_after) requeue_after = delay;

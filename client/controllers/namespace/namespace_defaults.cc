@@ -13,7 +13,7 @@ constexpr const char* kDescription =
 }  // namespace
 
 NamespaceDefaults::NamespaceDefaults(Context context, std::string root_certificates)
-    : Controller(context, "namespacedefaults", 4),
+    : Controller(context, "namespacedefaults", kManyWorkers),
       root_certificates_(std::move(root_certificates)),
       namespaces_(context.informers.Of(Namespaces())),
       accounts_(context.informers.Named(ServiceAccounts(), kAccount)),

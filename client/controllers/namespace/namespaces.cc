@@ -39,7 +39,7 @@ struct NamespaceController::Job {
 };
 
 NamespaceController::NamespaceController(Context context)
-    : Controller(context, "namespace", 4),
+    : Controller(context, "namespace", kManyWorkers),
       namespaces_(context.informers.Of(Namespaces())) {
   Read(namespaces_, Each([this](const ObjectPtr& object) {
          if (Waiting(*object)) queue().AddAfter(KeyOf(*object), kBeforeSweep);
@@ -101,6 +101,7 @@ void NamespaceController::DeleteEach(std::shared_ptr<Job> job, const ApiResource
   if (!listed.ok()) job->Failed(resource.type, listed.message);
   Plan plan;
   plan.parallel = true;
+  plan.independent = true;
   for (const Json& object : Array(listed.body, "items")) {
     Action action;
     action.request =

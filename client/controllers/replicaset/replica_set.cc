@@ -27,7 +27,7 @@ EventNote Note(const ObjectPtr& set, std::string reason, std::string message, bo
 }  // namespace
 
 ReplicaSetController::ReplicaSetController(Context context)
-    : Controller(context, "replicaset", 8),
+    : Controller(context, "replicaset", kManyWorkers),
       sets_(context.informers.Of(ReplicaSets())),
       pods_(context.informers.Of(Pods())) {
   sets_.AddIndex(kByOwner, OwnerUids);
