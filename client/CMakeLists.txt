@@ -39,6 +39,7 @@ pintle_library(pintle_client_controllers
     controllers/framework/discovery.cc
     controllers/framework/ownership.cc
     controllers/framework/pod_util.cc
+    controllers/framework/taints.cc
     controllers/garbagecollector/garbage_collector.cc
     controllers/garbagecollector/garbage_reconcile.cc
     controllers/manager.cc
@@ -49,9 +50,16 @@ pintle_library(pintle_client_controllers
     controllers/nodelifecycle/node_lifecycle.cc
     controllers/replicaset/replica_set.cc
     controllers/replicaset/replica_set_reconcile.cc
+    controllers/scheduler/cluster_state.cc
+    controllers/scheduler/host_ports.cc
+    controllers/scheduler/matching.cc
+    controllers/scheduler/pod_affinity.cc
+    controllers/scheduler/pod_requests.cc
     controllers/scheduler/quantity.cc
     controllers/scheduler/scheduler.cc
     controllers/scheduler/scheduling.cc
+    controllers/scheduler/topology_spread.cc
+    controllers/scheduler/volumes.cc
     controllers/simulated/pod_completion.cc
     controllers/simulated/simulated_nodes.cc
     controllers/simulated/simulated_objects.cc

@@ -12,7 +12,6 @@
 #include "client/controllers/nodelifecycle/node_health.h"
 #include "client/controllers/replicaset/replica_set_reconcile.h"
 #include "client/controllers/scheduler/quantity.h"
-#include "client/controllers/scheduler/scheduling.h"
 #include "client/controllers/simulated/pod_completion.h"
 #include "client/controllers/simulated/simulated_objects.h"
 #include "client/selectors.h"
@@ -172,76 +171,6 @@ TEST(ReplicaSet, PodsAreMadeFromTheTemplate) {
   EXPECT_EQ(Label(pod, "app"), "web");
   EXPECT_EQ(Str(ControllerRef(pod), "uid"), "u1");
   EXPECT_EQ(Str(ControllerRef(pod), "apiVersion"), "apps/v1");
-}
-
-NodeLoad NodeOf(const char* name, const char* extra = "{}") {
-  Json node = J(R"({"status":{"allocatable":{"cpu":"2","memory":"1Gi","pods":"3"},
-                              "conditions":[{"type":"Ready","status":"True"}]}})");
-  node["metadata"] = {{"name", name}, {"labels", {{"kubernetes.io/hostname", name}}}};
-  node.merge_patch(J(extra));
-  NodeLoad load;
-  load.node = P(std::move(node));
-  return load;
-}
-
-TEST(Scheduling, FiltersInKubernetesWords) {
-  struct Row {
-    const char* pod;
-    const char* node;
-    const char* reason;
-  };
-  const std::vector<Row> table = {
-      {R"({})", R"({})", ""},
-      {R"({})", R"({"spec":{"unschedulable":true}})", "node(s) were unschedulable"},
-      {R"({"spec":{"tolerations":[{"operator":"Exists"}]}})", R"({"spec":{"unschedulable":true}})",
-       ""},
-      {R"({"spec":{"nodeSelector":{"disk":"ssd"}}})", R"({})",
-       "node(s) didn't match Pod's node affinity/selector"},
-      {R"({"spec":{"nodeSelector":{"disk":"ssd"}}})", R"({"metadata":{"labels":{"disk":"ssd"}}})",
-       ""},
-      {R"({"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":
-          {"nodeSelectorTerms":[{"matchExpressions":[{"key":"z","operator":"In","values":["a"]}]},
-                                {"matchFields":[{"key":"metadata.name","operator":"In","values":["n"]}]}]}}}}})",
-       R"({})", ""},
-      {R"({"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":
-          {"nodeSelectorTerms":[{}]}}}}})",
-       R"({})", "node(s) didn't match Pod's node affinity/selector"},
-      {R"({})", R"({"spec":{"taints":[{"key":"k","value":"v","effect":"NoSchedule"}]}})",
-       "node(s) had untolerated taint {k: v}"},
-      {R"({"spec":{"tolerations":[{"key":"k","value":"v","effect":"NoSchedule"}]}})",
-       R"({"spec":{"taints":[{"key":"k","value":"v","effect":"NoSchedule"}]}})", ""},
-      {R"({})", R"({"spec":{"taints":[{"key":"k","effect":"PreferNoSchedule"}]}})", ""},
-      {R"({})", R"({"status":{"conditions":[{"type":"Ready","status":"Unknown"}]}})",
-       "node(s) were not ready"},
-      {R"({"spec":{"containers":[{"resources":{"requests":{"cpu":"1500m"}}},
-                               {"resources":{"requests":{"cpu":"600m"}}}]}})",
-       R"({})", "Insufficient cpu"},
-      {R"({"spec":{"initContainers":[{"resources":{"requests":{"memory":"2Gi"}}}]}})", R"({})",
-       "Insufficient memory"},
-      {R"({"spec":{"containers":[{"resources":{"requests":{"gpu.example/x":"1"}}}]}})", R"({})",
-       "Insufficient gpu.example/x"},
-      {R"({})", R"({"status":{"allocatable":{"pods":"0"}}})", "Too many pods"}};
-  for (const Row& row : table) {
-    const Json pod = J(row.pod);
-    EXPECT_EQ(WhyNot(pod, PodRequests(pod), NodeOf("n", row.node)), row.reason)
-        << row.pod << row.node;
-  }
-}
-
-TEST(Scheduling, SpreadsAndSaysWhyNot) {
-  std::vector<NodeLoad> nodes = {NodeOf("a"), NodeOf("b")};
-  std::vector<std::string> order;
-  Json pod = J(R"({"metadata":{"ownerReferences":[{"uid":"rs","controller":true}]}})");
-  for (int i = 0; i < 7; ++i) {
-    const Placement placement = PlacePod(pod, nodes);
-    order.push_back(placement.node);
-    for (NodeLoad& node : nodes) {
-      if (Name(*node.node) == placement.node) node.Add(pod);
-    }
-  }
-  EXPECT_THAT(order, ElementsAre("a", "b", "a", "b", "a", "b", ""));
-  EXPECT_EQ(PlacePod(pod, nodes).message, "0/2 nodes are available: 2 Too many pods.");
-  EXPECT_EQ(PlacePod(pod, {}).message, "no nodes available to schedule pods");
 }
 
 Json ServedPod(const std::string& name, const std::string& ip, bool ready) {

@@ -33,6 +33,10 @@ int64_t RestartCount(const Json& pod) {
   return most;
 }
 
+bool IsSidecar(const Json& init_container) {
+  return Str(init_container, "restartPolicy") == "Always";
+}
+
 bool Tolerates(const Json& toleration, const Json& taint) {
   const std::string_view effect = Str(toleration, "effect");
   if (!effect.empty() && effect != Str(taint, "effect")) return false;

@@ -16,6 +16,8 @@ absl::Time ReadySince(const Json& pod);
 bool IsAvailable(const Json& pod, absl::Duration min_ready, absl::Time now);
 int64_t RestartCount(const Json& pod);  // of the container that restarted most
 
+bool IsSidecar(const Json& init_container);
+
 // Does a list of tolerations tolerate the taint? (Scheduler and eviction alike.)
 bool Tolerates(const Json& toleration, const Json& taint);
 

@@ -9,13 +9,12 @@
 
 #include "absl/time/time.h"
 #include "client/controllers/framework/plan.h"
+#include "client/controllers/framework/taints.h"
 
 namespace pintle::client::controllers {
 
 // Where a node renews its Lease.
 inline constexpr const char* kNodeLeaseNamespace = "kube-node-lease";
-inline constexpr std::string_view kTaintUnreachable = "node.kubernetes.io/unreachable";
-inline constexpr std::string_view kTaintNotReady = "node.kubernetes.io/not-ready";
 
 // The conditions of a node that has not been heard of: Ready and its kin become Unknown. Nothing if
 // they are already.

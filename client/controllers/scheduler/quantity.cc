@@ -1,5 +1,6 @@
 #include "client/controllers/scheduler/quantity.h"
 
+#include <algorithm>
 #include <cmath>
 
 #include "absl/strings/numbers.h"
@@ -30,7 +31,7 @@ std::optional<double> Multiplier(std::string_view suffix) {
 
 }  // namespace
 
-std::optional<int64_t> ParseQuantity(std::string_view text) {
+std::optional<Amount> ParseQuantity(std::string_view text) {
   const size_t end = text.find_first_not_of("+-.0123456789");
   const std::string_view number = text.substr(0, end);
   const std::string_view suffix =
@@ -42,12 +43,12 @@ std::optional<int64_t> ParseQuantity(std::string_view text) {
   const std::optional<double> factor = Multiplier(suffix);
   if (!factor) return std::nullopt;
   const double thousandths = std::ceil(value * *factor * 1000 - 1e-6);
-  if (thousandths > 9e18 || thousandths < -9e18) return std::nullopt;
-  return static_cast<int64_t>(thousandths);
+  if (std::isnan(thousandths)) return std::nullopt;
+  return Amount(std::clamp(thousandths, -1e30, 1e30));  // so that sums cannot overflow
 }
 
-int64_t QuantityOf(const Json& value) {
-  if (value.is_number()) return static_cast<int64_t>(value.get<double>() * 1000);
+Amount QuantityOf(const Json& value) {
+  if (value.is_number()) return ParseQuantity(value.dump()).value_or(0);
   const auto* text = value.get_ptr<const std::string*>();
   return text == nullptr ? 0 : ParseQuantity(*text).value_or(0);
 }

@@ -1,19 +1,23 @@
 #include "client/controllers/scheduler/scheduler.h"
 
+#include <tuple>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "client/controllers/framework/pod_util.h"
+#include "client/controllers/framework/taints.h"
+#include "client/controllers/scheduler/scheduling.h"
 
 namespace pintle::client::controllers {
 namespace {
 
 constexpr absl::Duration kRetryUnschedulable = absl::Minutes(1);
+constexpr absl::Duration kRetryAfterChange = absl::Milliseconds(100);
+constexpr absl::Duration kMaxBindBackoff = absl::Seconds(10);
 
 // Everything of a node that scheduling looks at; heartbeats leave it as it is.
 Json Schedulability(const Json& node) {
-  return Json::array({At(node, "spec.unschedulable"), At(node, "spec.taints"),
-                      At(node, "metadata.labels"), At(node, "status.allocatable"), IsReady(node)});
+  return Json::array({StateTaintKeys(node), At(node, "spec.taints"), At(node, "metadata.labels"),
+                      At(node, "status.allocatable"), IsReady(node)});
 }
 
 bool IsPending(const Json& pod) {
@@ -23,39 +27,76 @@ bool IsPending(const Json& pod) {
          (scheduler.empty() || scheduler == "default-scheduler");
 }
 
+ApiRequest BindingRequest(const Json& pod, const std::string& node) {
+  ApiRequest request;
+  request.method = "POST";
+  request.path = ObjectPath(Pods(), Namespace(pod), Name(pod), "binding");
+  request.body = {
+      {"apiVersion", "v1"},
+      {"kind", "Binding"},
+      {"metadata", {{"name", Name(pod)}, {"namespace", Namespace(pod)}, {"uid", Uid(pod)}}},
+      {"target", {{"apiVersion", "v1"}, {"kind", "Node"}, {"name", node}}}};
+  return request;
+}
+
+Action MarkUnschedulable(const Json& pod, const std::string& message, absl::Time now) {
+  Json condition{{"type", "PodScheduled"},
+                 {"status", "False"},
+                 {"reason", "Unschedulable"},
+                 {"message", message},
+                 {"lastProbeTime", nullptr}};
+  if (Str(FindCondition(At(pod, "status.conditions"), "PodScheduled"), "status") != "False") {
+    condition["lastTransitionTime"] = Rfc3339(now);
+  }
+  // The resourceVersion keeps the condition off a pod that has been bound meanwhile.
+  return {.request = PatchObject(
+              Pods(), Namespace(pod), Name(pod), PatchType::kStrategicMerge,
+              {{"metadata", {{"resourceVersion", Str(pod, "metadata.resourceVersion")}}},
+               {"status", {{"conditions", Json::array({std::move(condition)})}}}},
+              "status"),
+          .tolerated = {404}};
+}
+
 }  // namespace
 
-// One worker: each decision must see the one before.
+Scheduler::Rank::Rank(const Json& pod)
+    : negated_priority(-Int(pod, "spec.priority")), created(CreationTime(pod)), key(KeyOf(pod)) {}
+
+bool Scheduler::Rank::operator<(const Rank& other) const {
+  return std::tie(negated_priority, created, key) <
+         std::tie(other.negated_priority, other.created, other.key);
+}
+
 Scheduler::Scheduler(Context context)
-    : Controller(context, "scheduler", 1),
+    : Controller(context, "scheduler", kManyWorkers),
       pods_(context.informers.Of(Pods())),
-      nodes_(context.informers.Of(Nodes())) {
-  InformerHandler pods;
-  pods.on_add = [this](const ObjectPtr& pod) {
-    if (!Counted(*pod)) loads_valid_ = false;
-    OnPod(pod);
-  };
-  pods.on_update = [this](const ObjectPtr& before, const ObjectPtr& pod) {
-    const bool moved = Str(*before, "spec.nodeName") != Str(*pod, "spec.nodeName");
-    const bool finished = !IsFinished(*before) && IsFinished(*pod);
-    if (finished || (moved && !Counted(*pod))) loads_valid_ = false;
-    OnPod(pod);
-    if (finished) RetryUnschedulable();
-  };
-  pods.on_delete = [this](const ObjectPtr& pod) { OnPodGone(pod); };
-  Read(pods_, std::move(pods));
+      cluster_([this](const ResourceType& type, const std::string& key) {
+        return lookups_.at(type.resource)->Get(key);
+      }) {
+  queue().SetPriority([this](const std::string& key) {
+    const ObjectPtr pod = pods_.Get(key);
+    return pod == nullptr ? 0 : Int(*pod, "spec.priority");
+  });
+  Read(pods_,
+       {.on_add = [this](const ObjectPtr& pod) { OnPod(nullptr, pod); },
+        .on_update = [this](const ObjectPtr& before, const ObjectPtr& pod) { OnPod(before, pod); },
+        .on_delete = [this](const ObjectPtr& pod) { OnPodGone(*pod); }});
   InformerHandler nodes;
-  nodes.on_add = [this](const ObjectPtr&) {
-    loads_valid_ = false;
-    RetryUnschedulable();
-  };
   nodes.on_update = [this](const ObjectPtr& before, const ObjectPtr& node) {
-    if (Schedulability(*before) == Schedulability(*node)) return;
-    loads_valid_ = false;
-    RetryUnschedulable();
+    cluster_.SetNode(node);
+    if (before == nullptr || Schedulability(*before) != Schedulability(*node)) OnClusterChanged();
   };
-  nodes.on_delete = [this](const ObjectPtr&) { loads_valid_ = false; };
-  Read(nodes_, std::move(nodes));
+  nodes.on_add = [update = nodes.on_update](const ObjectPtr& node) { update(nullptr, node); };
+  nodes.on_delete = [this](const ObjectPtr& node) {
+    cluster_.RemoveNode(KeyOf(*node));
+    OnClusterChanged();
+  };
+  Read(context.informers.Of(Nodes()), std::move(nodes));
+  for (const ResourceType* type : {&Namespaces(), &PersistentVolumeClaims(), &PersistentVolumes(),
+                                   &StorageClasses(), &CsiNodes()}) {
+    lookups_[type->resource] =
+        &Read(context.informers.Of(*type), Each([this](const ObjectPtr&) { OnClusterChanged(); }));
+  }
 }
 
 void Scheduler::EnqueueAll() {
@@ -64,130 +105,141 @@ void Scheduler::EnqueueAll() {
   }
 }
 
-void Scheduler::OnPod(const ObjectPtr& pod) {
+void Scheduler::OnPod(const ObjectPtr& before, const ObjectPtr& pod) {
   const std::string key = KeyOf(*pod);
+  const std::string node(Str(*pod, "spec.nodeName"));
   if (IsPending(*pod)) {
-    if (!assumed_.contains(key) && !unschedulable_.contains(key)) queue().Add(key);
+    // Not for a new status: that is the echo of our own write.
+    if (before == nullptr || At(*before, "spec") != At(*pod, "spec") ||
+        At(*before, "metadata.labels") != At(*pod, "metadata.labels")) {
+      queue().Add(key);
+    }
+  } else if (node.empty() || IsFinished(*pod)) {
+    OnPodGone(*pod);
+  } else {
+    in_doubt_.erase(key);
+    if (before != nullptr && IsPending(*before)) parked_.erase(Rank(*pod));
+    if (cluster_.SetPod(pod, node)) OnClusterChanged();
+  }
+}
+
+void Scheduler::OnPodGone(const Json& pod) {
+  in_doubt_.erase(KeyOf(pod));
+  parked_.erase(Rank(pod));
+  if (cluster_.RemovePod(KeyOf(pod))) OnClusterChanged();
+}
+
+void Scheduler::OnClusterChanged() {
+  ++changes_;
+  if (parked_.empty() || std::exchange(retry_due_, true)) return;
+  // The more there are, the less often: retries must not take all of the CPU in a busy cluster.
+  const absl::Duration delay = kRetryAfterChange + absl::Milliseconds(parked_.size());
+  retry_timer_ = context().loop.After(delay, [this] { RetryParked(); });
+}
+
+void Scheduler::RetryParked() {
+  if (queued() > 0) {
+    retry_timer_ = context().loop.After(kRetryAfterChange, [this] { RetryParked(); });
     return;
   }
-  assumed_.erase(key);
-  unschedulable_.erase(key);
-}
-
-void Scheduler::OnPodGone(const ObjectPtr& pod) {
-  const std::string key = KeyOf(*pod);
-  loads_valid_ = false;
-  assumed_.erase(key);
-  unschedulable_.erase(key);
-  if (!Str(*pod, "spec.nodeName").empty()) RetryUnschedulable();
-}
-
-// Takes no place, or takes the one that our own decision has counted already.
-bool Scheduler::Counted(const Json& pod) const {
-  const std::string_view node = Str(pod, "spec.nodeName");
-  if (node.empty() || IsFinished(pod)) return true;
-  const auto assumed = assumed_.find(KeyOf(pod));
-  return assumed != assumed_.end() && assumed->second == node;
-}
-
-void Scheduler::Assume(const std::string& key, const Json& pod, const std::string& node) {
-  assumed_[key] = node;
-  for (NodeLoad& load : loads_) {
-    if (Name(*load.node) == node) load.Add(pod);
+  retry_due_ = false;
+  for (const auto& [rank, parked] : parked_) {
+    if (parked.tried_at_change != changes_) queue().Add(rank.key);
   }
 }
 
-void Scheduler::RetryUnschedulable() {
-  for (const std::string& key : unschedulable_) queue().AddAfter(key, absl::Milliseconds(100));
-}
-
-const std::vector<NodeLoad>& Scheduler::Loads() {
-  if (loads_valid_) return loads_;
-  std::map<std::string, NodeLoad> by_name;
-  for (const auto& [name, node] : nodes_.objects()) by_name[name].node = node;
-  for (const auto& [key, pod] : pods_.objects()) {
-    if (IsFinished(*pod)) continue;
-    std::string node(Str(*pod, "spec.nodeName"));
-    if (node.empty()) {
-      const auto assumed = assumed_.find(key);
-      if (assumed != assumed_.end()) node = assumed->second;
-    }
-    const auto at = by_name.find(node);
-    if (at != by_name.end()) at->second.Add(*pod);
+const std::string* Scheduler::ParkedPodWithPrecedence(const Json& pod,
+                                                      const std::string& node) const {
+  for (const auto& [rank, parked] : parked_) {
+    if (-rank.negated_priority <= Int(pod, "spec.priority")) break;
+    if (parked.tried_at_change == changes_) continue;
+    if (FitsOn(*pods_.Get(rank.key), cluster_.node(node), cluster_)) return &rank.key;
   }
-  loads_.clear();
-  for (auto& [name, load] : by_name) loads_.push_back(std::move(load));
-  loads_valid_ = true;
-  return loads_;
+  return nullptr;
 }
 
-Plan Scheduler::Sync(const std::string& key) {
-  Plan plan;
+bool Scheduler::StillPending(const Json& pod) const {
+  const ObjectPtr cached = pods_.Get(KeyOf(pod));
+  return cached != nullptr && Uid(*cached) == Uid(pod) && IsPending(*cached);
+}
+
+void Scheduler::SyncAsync(const std::string& key, SyncDone done) {
   const ObjectPtr pod = pods_.Get(key);
-  if (pod == nullptr || !IsPending(*pod) || assumed_.contains(key)) return plan;
-  const Placement placement = PlacePod(*pod, Loads());
+  if (pod == nullptr || !IsPending(*pod)) return done({}, absl::InfiniteDuration());
+  if (in_doubt_.contains(key))
+    return ResolveBinding(pod, {.ok = false, .quiet = true}, std::move(done));
+  if (cluster_.NodeOfPod(key) != nullptr) return done({}, absl::InfiniteDuration());
+  const Placement placement = PlacePod(*pod, cluster_);
   if (placement.node.empty()) {
-    unschedulable_.insert(key);
-    Refuse(plan, pod, placement.message);
-    plan.RequeueAfter(kRetryUnschedulable);
-    return plan;
+    return RunPlan(context().client, context().events, Park(pod, placement.message),
+                   [done = std::move(done)](PlanResult result) mutable {
+                     done(std::move(result), kRetryUnschedulable);
+                   });
   }
-  unschedulable_.erase(key);
-  Assume(key, *pod, placement.node);
-  plan.actions.push_back(Bind(pod, placement.node));
+  if (const std::string* first = ParkedPodWithPrecedence(*pod, placement.node)) {
+    queue().Add(*first);
+    return done({}, kRetryAfterChange);
+  }
+  parked_.erase(Rank(*pod));
+  Bind(pod, placement.node, std::move(done));
+}
+
+Plan Scheduler::Park(const ObjectPtr& pod, const std::string& message) {
+  const absl::Time now = context().loop.now();
+  Parked& parked = parked_[Rank(*pod)];
+  parked.tried_at_change = changes_;
+  const Json& current = FindCondition(At(*pod, "status.conditions"), "PodScheduled");
+  const EventNote note{Pods(), pod, true, "FailedScheduling", message};
+  Plan plan;
+  if (Str(current, "reason") != "Unschedulable" || Str(current, "message") != message) {
+    plan.actions.push_back(MarkUnschedulable(*pod, message, now));
+    plan.actions.back().on_success = note;
+    parked.last_event = now;
+  } else if (now - parked.last_event >= kRetryUnschedulable) {
+    context().events.Record(note);
+    parked.last_event = now;
+  }
   return plan;
 }
 
-Action Scheduler::Bind(const ObjectPtr& pod, const std::string& node) {
-  const std::string key = KeyOf(*pod);
-  Action action;
-  action.request.method = "POST";
-  action.request.path = ObjectPath(Pods(), Namespace(*pod), Name(*pod), "binding");
-  action.request.body = {{"apiVersion", "v1"},
-                         {"kind", "Binding"},
-                         {"metadata",
-                          {{"name", std::string(Name(*pod))},
-                           {"namespace", std::string(Namespace(*pod))},
-                           {"uid", std::string(Uid(*pod))}}},
-                         {"target", {{"apiVersion", "v1"}, {"kind", "Node"}, {"name", node}}}};
-  action.tolerated = {404, 409};  // gone, or bound already: the cache will say which
-  action.on_failure = EventNote{Pods(), pod, true, "FailedScheduling", "binding rejected: "};
-  action.after = [this, pod, key, node](const ApiReply& reply) {
+void Scheduler::Bind(const ObjectPtr& pod, const std::string& node, SyncDone done) {
+  cluster_.SetPod(pod, node);
+  OnClusterChanged();  // it may be what a pod's affinity or spread waits for
+  context().client.Send(BindingRequest(*pod, node), [this, pod, node, done = std::move(done)](
+                                                        const ApiReply& reply) mutable {
     if (reply.ok()) {
-      return context().events.Record({Pods(), pod, false, "Scheduled",
-                                      absl::StrCat("Successfully assigned ", key, " to ", node)});
+      context().events.Record({Pods(), pod, false, "Scheduled",
+                               "Successfully assigned " + KeyOf(*pod) + " to " + node});
+      return done({}, absl::InfiniteDuration());
     }
-    // Whatever was meant by the refusal, the cache decides; if it still shows a pending pod then,
-    // it is tried again.
-    assumed_.erase(key);
-    loads_valid_ = false;
-    queue().AddAfter(key, absl::Seconds(1));
-  };
-  return action;
+    const bool stale = reply.NotFound() || reply.Conflict();
+    if (!stale)
+      context().events.Record(
+          {Pods(), pod, true, "FailedScheduling", "binding rejected: " + reply.message});
+    ResolveBinding(pod, {.ok = false, .quiet = stale, .error = reply.message}, std::move(done));
+  });
 }
 
-void Scheduler::Refuse(Plan& plan, const ObjectPtr& pod, const std::string& message) {
-  const Json& current = FindCondition(At(*pod, "status.conditions"), "PodScheduled");
-  const EventNote note{Pods(), pod, true, "FailedScheduling", message};
-  if (Str(current, "reason") == "Unschedulable" && Str(current, "message") == message) {
-    context().events.Record(note);
-    return;
-  }
-  Json condition{{"type", "PodScheduled"},
-                 {"status", "False"},
-                 {"reason", "Unschedulable"},
-                 {"message", message},
-                 {"lastProbeTime", nullptr}};
-  if (Str(current, "status") != "False") {
-    condition["lastTransitionTime"] = Rfc3339(context().loop.now());
-  }
-  Action action;
-  action.request =
-      PatchObject(Pods(), Namespace(*pod), Name(*pod), PatchType::kStrategicMerge,
-                  {{"status", {{"conditions", Json::array({std::move(condition)})}}}}, "status");
-  action.tolerated = {404, 409};
-  action.on_success = note;
-  plan.actions.push_back(std::move(action));
+// A binding without a good response may still have been applied. The pod keeps its place until the
+// server says that it is unbound, or the place could be given out twice.
+void Scheduler::ResolveBinding(const ObjectPtr& pod, PlanResult failure, SyncDone done) {
+  context().client.Send(GetObject(Pods(), Namespace(*pod), Name(*pod)),
+                        [this, pod, failure = std::move(failure),
+                         done = std::move(done)](const ApiReply& reply) mutable {
+                          if (!StillPending(*pod)) return done({}, absl::InfiniteDuration());
+                          const std::string key = KeyOf(*pod);
+                          if (!reply.ok()) {
+                            in_doubt_.insert(key);
+                          } else {
+                            in_doubt_.erase(key);
+                            const std::string node(Str(reply.body, "spec.nodeName"));
+                            if (node.empty() ? cluster_.RemovePod(key) : cluster_.SetPod(pod, node))
+                              OnClusterChanged();
+                            if (!node.empty()) return done({}, absl::InfiniteDuration());
+                          }
+                          queue().AddAfter(key, kMaxBindBackoff);
+                          done(std::move(failure), absl::InfiniteDuration());
+                        });
 }
 
 }  // namespace pintle::client::controllers

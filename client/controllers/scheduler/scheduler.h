@@ -1,18 +1,18 @@
-// Scheduler: binds pending pods of schedulerName default-scheduler to nodes. Decisions are in
-// scheduling.h.
+// Scheduler: binds pending pods of schedulerName default-scheduler to nodes, highest priority
+// first. Decisions are in scheduling.h. It never preempts.
 //
-// A pod that fits nowhere gets the condition PodScheduled=False (Unschedulable) and an Event; it is
-// tried again when a node changes in a way that matters, when a pod frees its place, and every
-// minute.
+// A pod that fits nowhere gets the condition PodScheduled=False (Unschedulable) and an Event, and
+// is parked. Parked pods are retried after a change that may help, once the queue is empty, so that
+// they cannot keep other pods waiting; and every minute. Before a pod is bound, parked pods of a
+// higher priority are offered its node.
 #pragma once
 
 #include <map>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "client/controllers/framework/controller.h"
-#include "client/controllers/scheduler/scheduling.h"
+#include "client/controllers/scheduler/cluster_state.h"
 
 namespace pintle::client::controllers {
 
@@ -21,28 +21,43 @@ class Scheduler final : public Controller {
   explicit Scheduler(Context context);
 
  protected:
-  Plan Sync(const std::string& key) override;
+  void SyncAsync(const std::string& key, SyncDone done) override;
   void EnqueueAll() override;
 
  private:
-  void OnPod(const ObjectPtr& pod);
-  void OnPodGone(const ObjectPtr& pod);
-  void RetryUnschedulable();
-  bool Counted(const Json& pod) const;
-  const std::vector<NodeLoad>& Loads();
-  void Assume(const std::string& key, const Json& pod, const std::string& node);
-  Action Bind(const ObjectPtr& pod, const std::string& node);
-  void Refuse(Plan& plan, const ObjectPtr& pod, const std::string& message);
+  // Orders pods as they are to be served.
+  struct Rank {
+    int64_t negated_priority;
+    absl::Time created;
+    std::string key;
+
+    explicit Rank(const Json& pod);
+    bool operator<(const Rank& other) const;
+  };
+  struct Parked {
+    uint64_t tried_at_change = 0;
+    absl::Time last_event = absl::InfinitePast();
+  };
+
+  void OnPod(const ObjectPtr& before, const ObjectPtr& pod);
+  void OnPodGone(const Json& pod);
+  void OnClusterChanged();
+  void RetryParked();
+  const std::string* ParkedPodWithPrecedence(const Json& pod, const std::string& node) const;
+  Plan Park(const ObjectPtr& pod, const std::string& message);
+  void Bind(const ObjectPtr& pod, const std::string& node, SyncDone done);
+  void ResolveBinding(const ObjectPtr& pod, PlanResult failure, SyncDone done);
+  bool StillPending(const Json& pod) const;
 
   Informer& pods_;
-  Informer& nodes_;
-  std::map<std::string, std::string>
-      assumed_;  // pod key → node: bound by us, not yet seen in the cache
-  std::set<std::string> unschedulable_;
-  // What runs where; kept from decision to decision, and counted anew after a change that is not
-  // our own binding.
-  std::vector<NodeLoad> loads_;
-  bool loads_valid_ = false;
+  std::map<std::string, Informer*> lookups_;  // by resource name
+  // Also holds the pods that are being bound, so that each decision sees the ones before it.
+  ClusterState cluster_;
+  std::set<std::string> in_doubt_;  // a binding failed, but may have been applied
+  std::map<Rank, Parked> parked_;
+  uint64_t changes_ = 0;
+  Loop::Timer retry_timer_;
+  bool retry_due_ = false;
 };
 
 }  // namespace pintle::client::controllers

@@ -5,134 +5,138 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "client/controllers/framework/pod_util.h"
-#include "client/controllers/scheduler/quantity.h"
-#include "client/selectors.h"
+#include "client/controllers/framework/taints.h"
+#include "client/controllers/scheduler/matching.h"
+#include "client/controllers/scheduler/pod_affinity.h"
+#include "client/controllers/scheduler/topology_spread.h"
+#include "client/controllers/scheduler/volumes.h"
 
 namespace pintle::client::controllers {
 namespace {
 
-void AddAmounts(ResourceAmounts& sum, const Json& requests) {
-  if (!requests.is_object()) return;
-  for (const auto& [name, amount] : requests.items()) sum[name] += QuantityOf(amount);
+using Reasons = std::vector<std::string>;
+
+Amount AmountIn(const ResourceAmounts& amounts, std::string_view name) {
+  const auto found = amounts.find(name);
+  return found == amounts.end() ? 0 : found->second;
 }
 
-bool MatchesTerm(const Json& term, const Json& node) {
-  const Json& expressions = Array(term, "matchExpressions");
-  const Json& fields = Array(term, "matchFields");
-  if (expressions.empty() && fields.empty()) return false;
-  for (const Json& requirement : expressions) {
-    if (!MatchesRequirement(requirement, At(node, "metadata.labels"))) return false;
+// The constraints that depend on one node alone.
+class NodeFilter {
+ public:
+  explicit NodeFilter(const Json& pod)
+      : pod_(pod), requests_(PodRequests(pod)), ports_(HostPortsOf(pod)) {}
+
+  Reasons Reject(const NodeState& node) const {
+    if (Bool(*node.object, "spec.unschedulable") &&
+        !ToleratesTaint(pod_, {{"key", kTaintUnschedulable}, {"effect", "NoSchedule"}})) {
+      return {"node(s) were unschedulable"};
+    }
+    if (!ToleratesNode(pod_, node)) return {"node(s) had untolerated taint(s)"};
+    if (!MatchesNodeAffinity(pod_, node))
+      return {"node(s) didn't match Pod's node affinity/selector"};
+    if (!node.ready) return {"node(s) were not ready"};
+    const auto conflicts = [&](const auto& entry) {
+      return PortsConflict(ports_, entry.second.ports);
+    };
+    if (!ports_.empty() && std::ranges::any_of(node.pods, conflicts)) {
+      return {"node(s) didn't have free ports for the requested pod ports"};
+    }
+    return Shortages(node);
   }
-  const Json field_values{{"metadata.name", std::string(Name(node))}};
-  for (const Json& requirement : fields) {
-    if (!MatchesRequirement(requirement, field_values)) return false;
+
+ private:
+  Reasons Shortages(const NodeState& node) const {
+    Reasons reasons;
+    if ((std::ssize(node.pods) + 1) * 1000 > AmountIn(node.allocatable, "pods"))
+      reasons.emplace_back("Too many pods");
+    for (const auto& [name, amount] : requests_) {
+      if (amount > 0 &&
+          AmountIn(node.requested, name) + amount > AmountIn(node.allocatable, name)) {
+        reasons.push_back("Insufficient " + name);
+      }
+    }
+    return reasons;
   }
-  return true;
+
+  const Json& pod_;
+  const ResourceAmounts requests_;
+  const std::vector<HostPort> ports_;
+};
+
+// The constraints that depend on other objects. Making it may take a pass over all pods.
+class ClusterFilter {
+ public:
+  ClusterFilter(const Json& pod, const ClusterState& cluster)
+      : pod_(pod), volumes_(pod, cluster), spread_(pod, cluster), affinity_(pod, cluster) {}
+
+  // Why no node will do, or empty.
+  std::string Blocked() const {
+    if (!Array(pod_, "spec.resourceClaims").empty())
+      return "pod has resource claims, which need kube-scheduler";
+    return volumes_.blocked();
+  }
+
+  std::string_view Reject(const NodeState& node) const {
+    std::string_view reason = volumes_.Reject(node);
+    if (reason.empty()) reason = spread_.Reject(node);
+    return reason.empty() ? affinity_.Reject(node) : reason;
+  }
+
+ private:
+  const Json& pod_;
+  const VolumeFilter volumes_;
+  const TopologySpreadFilter spread_;
+  const PodAffinityFilter affinity_;
+};
+
+auto RankOf(const NodeState& node, std::string_view controller) {
+  const auto same = node.pods_by_controller.find(controller);
+  return std::tuple(same == node.pods_by_controller.end() ? 0 : same->second, node.pods.size(),
+                    AmountIn(node.requested, "cpu"));
 }
 
-bool MatchesAffinity(const Json& pod, const Json& node) {
-  if (!MatchesMap(At(pod, "spec.nodeSelector"), At(node, "metadata.labels"))) return false;
-  const Json& required =
-      At(pod, "spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution");
-  if (required.is_null()) return true;
-  for (const Json& term : Array(required, "nodeSelectorTerms")) {
-    if (MatchesTerm(term, node)) return true;
-  }
-  return false;
-}
-
-bool ToleratesTaint(const Json& pod, const Json& taint) {
-  for (const Json& toleration : Array(pod, "spec.tolerations")) {
-    if (Tolerates(toleration, taint)) return true;
-  }
-  return false;
-}
-
-std::string WhyNotResources(const ResourceAmounts& requests, const NodeLoad& load) {
-  const Json& allocatable = At(*load.node, "status.allocatable");
-  if ((load.pods + 1) * 1000 > QuantityOf(At(allocatable, "pods"))) return "Too many pods";
-  for (const auto& [name, amount] : requests) {
-    if (amount == 0) continue;
-    const auto available = allocatable.find(name);
-    const int64_t total = available == allocatable.end() ? 0 : QuantityOf(*available);
-    const auto used = load.requested.find(name);
-    const int64_t taken = used == load.requested.end() ? 0 : used->second;
-    if (taken + amount > total) return "Insufficient " + name;
-  }
-  return {};
-}
-
-std::string Summary(size_t nodes, const std::map<std::string, int>& reasons) {
-  if (nodes == 0) return "no nodes available to schedule pods";
-  std::vector<std::string> parts;
-  for (const auto& [reason, count] : reasons) parts.push_back(absl::StrCat(count, " ", reason));
+std::string SummaryOf(const std::map<std::string, int>& nodes_by_reason) {
+  Reasons parts;
+  for (const auto& [reason, count] : nodes_by_reason)
+    parts.push_back(absl::StrCat(count, " ", reason));
   std::sort(parts.begin(), parts.end());
-  return absl::StrCat("0/", nodes, " nodes are available: ", absl::StrJoin(parts, ", "), ".");
+  return absl::StrJoin(parts, ", ");
 }
 
 }  // namespace
 
-ResourceAmounts PodRequests(const Json& pod) {
-  ResourceAmounts sum;
-  for (const Json& container : Array(pod, "spec.containers")) {
-    AddAmounts(sum, At(container, "resources.requests"));
-  }
-  for (const Json& container : Array(pod, "spec.initContainers")) {
-    ResourceAmounts one;
-    AddAmounts(one, At(container, "resources.requests"));
-    for (const auto& [name, amount] : one) sum[name] = std::max(sum[name], amount);
-  }
-  return sum;
-}
-
-void NodeLoad::Add(const Json& pod) {
-  for (const auto& [name, amount] : PodRequests(pod)) requested[name] += amount;
-  ++pods;
+Placement PlacePod(const Json& pod, const ClusterState& cluster) {
+  const NodeFilter node_filter(pod);
+  const ClusterFilter cluster_filter(pod, cluster);
+  const std::string blocked = cluster_filter.Blocked();
   const std::string_view controller = Str(ControllerRef(pod), "uid");
-  if (!controller.empty()) ++pods_by_controller[std::string(controller)];
-}
-
-std::string WhyNot(const Json& pod, const ResourceAmounts& requests, const NodeLoad& load) {
-  const Json& node = *load.node;
-  static const Json& unschedulable =
-      *new Json{{"key", "node.kubernetes.io/unschedulable"}, {"effect", "NoSchedule"}};
-  if (Bool(node, "spec.unschedulable") && !ToleratesTaint(pod, unschedulable)) {
-    return "node(s) were unschedulable";
-  }
-  if (!MatchesAffinity(pod, node)) return "node(s) didn't match Pod's node affinity/selector";
-  for (const Json& taint : Array(node, "spec.taints")) {
-    const std::string_view effect = Str(taint, "effect");
-    if (effect == "PreferNoSchedule" || ToleratesTaint(pod, taint)) continue;
-    return absl::StrCat("node(s) had untolerated taint {", std::string(Str(taint, "key")), ": ",
-                        std::string(Str(taint, "value")), "}");
-  }
-  if (!IsReady(node) || Deleting(node)) return "node(s) were not ready";
-  return WhyNotResources(requests, load);
-}
-
-Placement PlacePod(const Json& pod, const std::vector<NodeLoad>& nodes) {
-  const ResourceAmounts requests = PodRequests(pod);
-  const std::string controller(Str(ControllerRef(pod), "uid"));
-  std::map<std::string, int> reasons;
-  const NodeLoad* best = nullptr;
-  const auto rank = [&](const NodeLoad& load) {
-    const auto same = load.pods_by_controller.find(controller);
-    const int64_t company = same == load.pods_by_controller.end() ? 0 : same->second;
-    const auto cpu = load.requested.find("cpu");
-    return std::tuple(company, load.pods, cpu == load.requested.end() ? 0 : cpu->second,
-                      Name(*load.node));
-  };
-  for (const NodeLoad& load : nodes) {
-    const std::string reason = WhyNot(pod, requests, load);
-    if (!reason.empty()) {
-      ++reasons[reason];
-    } else if (best == nullptr || rank(load) < rank(*best)) {
-      best = &load;
+  std::map<std::string, int> nodes_by_reason;
+  const NodeState* best = nullptr;
+  int nodes = 0;
+  cluster.ForEachNode([&](const NodeState& node) {
+    ++nodes;
+    if (!blocked.empty()) return;
+    Reasons reasons = node_filter.Reject(node);
+    if (reasons.empty()) {
+      if (const std::string_view reason = cluster_filter.Reject(node); !reason.empty())
+        reasons.emplace_back(reason);
     }
-  }
-  if (best == nullptr) return {"", Summary(nodes.size(), reasons)};
-  return {std::string(Name(*best->node)), ""};
+    for (const std::string& reason : reasons) ++nodes_by_reason[reason];
+    if (reasons.empty() &&
+        (best == nullptr || RankOf(node, controller) < RankOf(*best, controller)))
+      best = &node;
+  });
+  if (best != nullptr) return {.node = KeyOf(*best->object)};
+  if (nodes == 0) return {.message = "no nodes available to schedule pods"};
+  return {.message = absl::StrCat("0/", nodes, " nodes are available: ",
+                                  blocked.empty() ? SummaryOf(nodes_by_reason) : blocked, ".")};
+}
+
+bool FitsOn(const Json& pod, const NodeState& node, const ClusterState& cluster) {
+  if (!NodeFilter(pod).Reject(node).empty()) return false;
+  const ClusterFilter filter(pod, cluster);
+  return filter.Blocked().empty() && filter.Reject(node).empty();
 }
 
 }  // namespace pintle::client::controllers

@@ -1,40 +1,22 @@
-// Where a pod goes: filters and one score over nodes and what already runs on them.
+// Where a pod goes: every hard constraint as a filter, then one score. Pure.
 //
-// Pure. Filters: unschedulable, Ready, nodeSelector and required node affinity, taints (NoSchedule,
-// NoExecute), requests against allocatable, number of pods. Score: fewest pods of the same
-// controller, then least loaded, then by name. Messages are kube-scheduler's.
+// Filters run in kube-scheduler's order and give its messages. A pod with a constraint that they
+// cannot evaluate fits nowhere. Score: fewest pods of the same controller, then least loaded, then
+// by name; preferences in the pod's spec are ignored.
 #pragma once
 
-#include <cstdint>
-#include <map>
 #include <string>
-#include <vector>
 
-#include "client/json.h"
+#include "client/controllers/scheduler/cluster_state.h"
 
 namespace pintle::client::controllers {
-
-using ResourceAmounts = std::map<std::string, int64_t>;  // thousandths, by resource name
-
-// What a pod asks for: the sum of its containers, or its largest init container if that is more.
-ResourceAmounts PodRequests(const Json& pod);
-
-struct NodeLoad {
-  ObjectPtr node;
-  ResourceAmounts requested;
-  int64_t pods = 0;
-  std::map<std::string, int64_t> pods_by_controller;  // by uid of the controlling owner
-
-  void Add(const Json& pod);
-};
 
 struct Placement {
   std::string node;     // empty: nowhere
   std::string message;  // then: why, over all nodes
 };
 
-// Empty: the pod fits; else the reason, in kube-scheduler's words.
-std::string WhyNot(const Json& pod, const ResourceAmounts& requests, const NodeLoad& node);
-Placement PlacePod(const Json& pod, const std::vector<NodeLoad>& nodes);
+Placement PlacePod(const Json& pod, const ClusterState& cluster);
+bool FitsOn(const Json& pod, const NodeState& node, const ClusterState& cluster);
 
 }  // namespace pintle::client::controllers

@@ -41,10 +41,6 @@ const Json& ContainerStatus(const Json& pod, const char* list, std::string_view 
   return none;
 }
 
-bool IsSidecar(const Json& init_container) {
-  return Str(init_container, "restartPolicy") == "Always";
-}
-
 bool RunsItsImage(const Json& pod, const char* list, const Json& container) {
   const Json& status = ContainerStatus(pod, list, Str(container, "name"));
   return Str(status, "image") == Str(container, "image");

@@ -1,0 +1,20 @@
+// The resources that a pod takes from its node's allocatable, as the kubelet counts them. Pure.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "client/controllers/scheduler/quantity.h"
+
+namespace pintle::client::controllers {
+
+using ResourceAmounts = std::map<std::string, Amount, std::less<>>;  // by resource name
+
+ResourceAmounts AmountsOf(const Json& resource_list);
+
+// The peak over the pod's life, or its pod-level requests, plus its overhead. During a resize the
+// larger of the old and new size counts.
+ResourceAmounts PodRequests(const Json& pod);
+
+}  // namespace pintle::client::controllers
