@@ -46,6 +46,7 @@ pintle_library(pintle_client_controllers
     controllers/namespace/namespace_defaults.cc
     controllers/namespace/namespace_status.cc
     controllers/namespace/namespaces.cc
+    controllers/nodelifecycle/eviction_limiter.cc
     controllers/nodelifecycle/node_health.cc
     controllers/nodelifecycle/node_lifecycle.cc
     controllers/replicaset/replica_set.cc

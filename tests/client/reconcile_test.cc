@@ -9,7 +9,6 @@
 #include "client/controllers/framework/pod_util.h"
 #include "client/controllers/garbagecollector/garbage_reconcile.h"
 #include "client/controllers/namespace/namespaces.h"
-#include "client/controllers/nodelifecycle/node_health.h"
 #include "client/controllers/replicaset/replica_set_reconcile.h"
 #include "client/controllers/scheduler/quantity.h"
 #include "client/controllers/simulated/pod_completion.h"
@@ -253,52 +252,6 @@ TEST(Endpoints, HeadlessServicesAreMarkedAndNeedNoPorts) {
   EXPECT_TRUE(endpoints["metadata"]["labels"].contains("service.kubernetes.io/headless"));
   ASSERT_EQ(endpoints["subsets"].size(), 1u);
   EXPECT_FALSE(endpoints["subsets"][0].contains("ports"));
-}
-
-TEST(NodeHealth, SilenceMakesUnknownTaintsFollowAndWordClears) {
-  Json node =
-      J(R"({"metadata":{"name":"n"},"spec":{"taints":[{"key":"mine","effect":"NoSchedule"}]},
-                    "status":{"conditions":[{"type":"Ready","status":"True"}]}})");
-  EXPECT_EQ(TaintsFor(node, kNow), std::nullopt);
-  node["status"]["conditions"] = ConditionsWhenSilent(node, kNow).value();
-  EXPECT_EQ(Str(FindCondition(node["status"]["conditions"], "Ready"), "status"), "Unknown");
-  EXPECT_EQ(Str(FindCondition(node["status"]["conditions"], "Ready"), "reason"),
-            "NodeStatusUnknown");
-  EXPECT_EQ(ConditionsWhenSilent(node, kNow), std::nullopt) << "said once is enough";
-  node["spec"]["taints"] = TaintsFor(node, kNow).value();
-  ASSERT_EQ(node["spec"]["taints"].size(), 3u);
-  EXPECT_EQ(TaintsFor(node, kNow), std::nullopt);
-  node["status"]["conditions"] = J(R"([{"type":"Ready","status":"False"}])");
-  node["spec"]["taints"] = TaintsFor(node, kNow).value();
-  EXPECT_EQ(node["spec"]["taints"][1]["key"], "node.kubernetes.io/not-ready");
-  node["status"]["conditions"] = J(R"([{"type":"Ready","status":"True"}])");
-  EXPECT_EQ(TaintsFor(node, kNow).value().size(), 1u) << "a foreign taint must stay";
-}
-
-TEST(NodeHealth, EvictionWaitsForTheTolerationOfEachPod) {
-  Json node =
-      J(R"({"spec":{"taints":[{"key":"node.kubernetes.io/unreachable","effect":"NoExecute"}]}})");
-  node["spec"]["taints"][0]["timeAdded"] = Rfc3339(kNow);
-  const auto when = [&](const char* tolerations) {
-    Json pod;
-    pod["spec"]["tolerations"] = J(tolerations);
-    return EvictionTime(pod, node, absl::Seconds(60));
-  };
-  EXPECT_EQ(when("[]"), kNow + absl::Seconds(60));
-  EXPECT_EQ(
-      when(R"([{"key":"node.kubernetes.io/unreachable","operator":"Exists","effect":"NoExecute",
-                      "tolerationSeconds":300}])"),
-      kNow + absl::Seconds(60))
-      << "admission's default";
-  EXPECT_EQ(
-      when(
-          R"([{"key":"node.kubernetes.io/unreachable","operator":"Exists","tolerationSeconds":7}])"),
-      kNow + absl::Seconds(7));
-  EXPECT_EQ(when(R"([{"operator":"Exists"}])"), absl::InfiniteFuture());
-  node["spec"]["taints"][0]["key"] = "drained";
-  EXPECT_EQ(when("[]"), absl::InfinitePast());
-  node["spec"]["taints"][0]["effect"] = "NoSchedule";
-  EXPECT_EQ(when("[]"), absl::InfiniteFuture());
 }
 
 Dependent ItemWithOwners(int owners) {

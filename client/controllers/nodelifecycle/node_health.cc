@@ -1,8 +1,11 @@
 #include "client/controllers/nodelifecycle/node_health.h"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 #include "client/controllers/framework/pod_util.h"
+#include "client/controllers/framework/taints.h"
 
 namespace pintle::client::controllers {
 namespace {
@@ -64,47 +67,61 @@ std::optional<Json> ConditionsWhenSilent(const Json& node, absl::Time now) {
   return conditions;
 }
 
-std::optional<Json> TaintsFor(const Json& node, absl::Time now) {
-  const std::string_view ready =
-      Str(FindCondition(At(node, "status.conditions"), "Ready"), "status");
-  std::string_view wanted;
-  if (ready == "Unknown") wanted = kTaintUnreachable;
-  if (ready == "False") wanted = kTaintNotReady;
-  Json taints = Json::array();
-  bool has_no_schedule = false;
-  bool has_no_execute = false;
-  bool changed = false;
-  for (const Json& taint : Array(node, "spec.taints")) {
-    if (IsHealthTaint(taint) && Str(taint, "key") != wanted) {
-      changed = true;
-      continue;
-    }
-    if (IsHealthTaint(taint)) {
-      has_no_schedule |= Str(taint, "effect") == "NoSchedule";
-      has_no_execute |= Str(taint, "effect") == "NoExecute";
-    }
-    taints.push_back(taint);
+bool HasEvictionTaint(const Json& node) {
+  const Json& taints = Array(node, "spec.taints");
+  return std::any_of(taints.begin(), taints.end(), [](const Json& taint) {
+    return IsHealthTaint(taint) && Str(taint, "effect") == "NoExecute";
+  });
+}
+
+std::optional<Json> TaintsFor(const Json& node, Evictions evictions, absl::Time now) {
+  const bool evicts = evictions == Evictions::kAllowed ||
+                      (evictions == Evictions::kDeferred && HasEvictionTaint(node));
+  std::set<std::pair<std::string_view, std::string_view>> missing;  // key and effect
+  for (const std::string_view key : StateTaintKeys(node)) {
+    missing.emplace(key, "NoSchedule");
+    if (evicts && (key == kTaintUnreachable || key == kTaintNotReady))
+      missing.emplace(key, "NoExecute");
   }
-  const auto add = [&](const char* effect) {
-    changed = true;
-    taints.push_back(
-        {{"key", std::string(wanted)}, {"effect", effect}, {"timeAdded", Rfc3339(now)}});
-  };
-  if (!wanted.empty() && !has_no_schedule) add("NoSchedule");
-  if (!wanted.empty() && !has_no_execute) add("NoExecute");
-  if (!changed) return std::nullopt;
+  const Json& current = Array(node, "spec.taints");
+  Json taints = Json::array();
+  for (const Json& taint : current) {
+    const std::string_view key = Str(taint, "key");
+    const std::string_view effect = Str(taint, "effect");
+    const bool ours = effect == "NoSchedule" ? IsStateTaintKey(key)
+                                             : effect == "NoExecute" && IsHealthTaint(taint);
+    if (!ours || missing.erase({key, effect}) > 0) taints.push_back(taint);
+  }
+  if (missing.empty() && taints.size() == current.size()) return std::nullopt;
+  for (const auto& [key, effect] : missing) {
+    taints.push_back({{"key", key}, {"effect", effect}, {"timeAdded", Rfc3339(now)}});
+  }
   return taints;
 }
 
-absl::Time EvictionTime(const Json& pod, const Json& node, absl::Duration default_toleration) {
+TaintTimes NoExecuteTimes(const Json& node, const TaintTimes& known, absl::Time now) {
+  TaintTimes times;
+  for (const Json& taint : Array(node, "spec.taints")) {
+    if (Str(taint, "effect") != "NoExecute") continue;
+    const std::string key(Str(taint, "key"));
+    times[key] =
+        ParseTime(Str(taint, "timeAdded")).value_or(known.contains(key) ? known.at(key) : now);
+  }
+  return times;
+}
+
+absl::Time EvictionTime(const Json& pod, const Json& node, const TaintTimes& times,
+                        absl::Duration default_toleration) {
+  const Json& scheduled = FindCondition(At(pod, "status.conditions"), "PodScheduled");
+  const absl::Time arrived =
+      ParseTime(Str(scheduled, "lastTransitionTime")).value_or(CreationTime(pod));
   absl::Time earliest = absl::InfiniteFuture();
   for (const Json& taint : Array(node, "spec.taints")) {
     if (Str(taint, "effect") != "NoExecute") continue;
     const absl::Duration stay = Tolerated(pod, taint, default_toleration);
-    if (stay == absl::InfiniteDuration()) continue;
-    const auto added = ParseTime(Str(taint, "timeAdded"));
-    if (stay <= absl::ZeroDuration() || !added) return absl::InfinitePast();
-    earliest = std::min(earliest, *added + stay);
+    if (stay <= absl::ZeroDuration()) return absl::InfinitePast();
+    earliest =
+        std::min(earliest, std::max(times.at(std::string(Str(taint, "key"))), arrived) + stay);
   }
   return earliest;
 }

@@ -3,13 +3,13 @@
 // Pure. Source: kube-controller-manager, pkg/controller/nodelifecycle.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/time/time.h"
-#include "client/controllers/framework/plan.h"
-#include "client/controllers/framework/taints.h"
+#include "client/controllers/nodelifecycle/eviction_limiter.h"
 
 namespace pintle::client::controllers {
 
@@ -20,14 +20,24 @@ inline constexpr const char* kNodeLeaseNamespace = "kube-node-lease";
 // they are already.
 std::optional<Json> ConditionsWhenSilent(const Json& node, absl::Time now);
 
-// Taints as the node's Ready condition asks for: unreachable when Unknown, not-ready when False,
-// neither when True; each with NoSchedule and NoExecute. Other taints are kept. Nothing if they are
+// Whether the node has the NoExecute taint not-ready or unreachable.
+bool HasEvictionTaint(const Json& node);
+
+// The node's taints as its state asks for: NoSchedule for each of StateTaintKeys, and NoExecute
+// while it is not Ready, as far as `evictions` allows. Other taints are kept. Nothing if they are
 // right already.
-std::optional<Json> TaintsFor(const Json& node, absl::Time now);
+std::optional<Json> TaintsFor(const Json& node, Evictions evictions, absl::Time now);
+
+// When each NoExecute taint of the node began, by key. `kubectl taint` sets no timeAdded, so such a
+// taint keeps its time from `known` or begins now.
+using TaintTimes = std::map<std::string, absl::Time>;
+TaintTimes NoExecuteTimes(const Json& node, const TaintTimes& known, absl::Time now);
 
 // When a pod must leave a node with these taints: InfinitePast() now, InfiniteFuture() never.
+// A toleration runs from the taint's time or the pod's arrival, whichever is later.
 // A pod that says nothing about unreachable/not-ready, or what admission says for it (300 s), stays
 // `default_toleration`.
-absl::Time EvictionTime(const Json& pod, const Json& node, absl::Duration default_toleration);
+absl::Time EvictionTime(const Json& pod, const Json& node, const TaintTimes& times,
+                        absl::Duration default_toleration);
 
 }  // namespace pintle::client::controllers

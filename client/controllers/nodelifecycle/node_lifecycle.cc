@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "client/controllers/framework/indexes.h"
 #include "client/controllers/framework/pod_util.h"
-#include "client/controllers/nodelifecycle/node_health.h"
+#include "spdlog/spdlog.h"
 
 namespace pintle::client::controllers {
 namespace {
@@ -16,15 +16,17 @@ constexpr absl::Duration kMissingQuarantine = absl::Seconds(40);
 }  // namespace
 
 NodeLifecycle::NodeLifecycle(Context context, NodeLifecycleOptions options)
-    : Controller(context, "nodelifecycle", 8),
+    : Controller(context, "nodelifecycle", kManyWorkers),
       options_(options),
       nodes_(context.informers.Of(Nodes())),
       leases_(context.informers.Of(Leases())),
-      pods_(context.informers.Of(Pods())) {
+      pods_(context.informers.Of(Pods())),
+      limiter_(options.eviction, options.monitor_grace_period) {
   pods_.AddIndex(kByNode, NodeNameOf);
   InformerHandler nodes = Each([this](const ObjectPtr& node) { queue().Add(KeyOf(*node)); });
   nodes.on_delete = [this](const ObjectPtr& node) {
     signs_.erase(KeyOf(*node));
+    taint_times_.erase(KeyOf(*node));
     queue().Add(KeyOf(*node));
   };
   Read(nodes_, std::move(nodes));
@@ -53,20 +55,19 @@ void NodeLifecycle::Monitor() {
       !nodes_.live() || !leases_.live() || now - last_monitored_ > options_.monitor_period * 3;
   last_monitored_ = now;
   std::set<std::string> names;
+  std::vector<EvictionLimiter::Observation> observed;
   for (const auto& [name, node] : nodes_.objects()) {
     names.insert(name);
-    const ObjectPtr lease = leases_.Get(MakeKey(kNodeLeaseNamespace, name));
-    std::string renewal(lease == nullptr ? "" : Str(*lease, "spec.renewTime"));
-    std::string heartbeat(
-        Str(FindCondition(At(*node, "status.conditions"), "Ready"), "lastHeartbeatTime"));
     // Who has just come has been heard by that.
     const auto [it, is_new] = signs_.try_emplace(name);
     Sign& sign = it->second;
-    if (is_new || blind || sign.lease_renewal != renewal || sign.heartbeat != heartbeat) {
-      sign = {std::move(renewal), std::move(heartbeat), now};
-    }
+    std::string heartbeats = HeartbeatsOf(*node);
+    if (is_new || blind || sign.heartbeats != heartbeats) sign = {std::move(heartbeats), now};
     if (Silent(*node) || !Array(*node, "spec.taints").empty()) queue().Add(name);
+    observed.push_back(
+        {node, Silent(*node), blind || now - sign.seen_at > options_.monitor_grace_period / 2});
   }
+  LimitEvictions(observed, now);
   for (const auto& [key, pod] : pods_.objects()) {
     const std::string node(Str(*pod, "spec.nodeName"));
     if (!node.empty() && !names.contains(node)) queue().Add(node);
@@ -74,10 +75,30 @@ void NodeLifecycle::Monitor() {
   timer_ = context().loop.After(options_.monitor_period, [this] { Monitor(); });
 }
 
+void NodeLifecycle::LimitEvictions(const std::vector<EvictionLimiter::Observation>& nodes,
+                                   absl::Time now) {
+  const bool was_suspended = limiter_.any_suspended();
+  limiter_.Observe(nodes, now, options_.monitor_period);
+  if (limiter_.any_suspended() == was_suspended) return;
+  if (was_suspended) return spdlog::info("enough nodes are Ready again: evictions resume");
+  spdlog::warn(
+      "most nodes of the cluster or of a zone are not Ready: evictions from them are suspended");
+}
+
+std::string NodeLifecycle::HeartbeatsOf(const Json& node) const {
+  const ObjectPtr lease = leases_.Get(MakeKey(kNodeLeaseNamespace, Name(node)));
+  std::string times(lease == nullptr ? "" : Str(*lease, "spec.renewTime"));
+  return times.append(
+      Str(FindCondition(At(node, "status.conditions"), "Ready"), "lastHeartbeatTime"));
+}
+
+// A heartbeat since the last Monitor counts, or a node that has just returned would be marked
+// again.
 bool NodeLifecycle::Silent(const Json& node) {
   const auto sign = signs_.find(std::string(Name(node)));
   return sign != signs_.end() &&
-         context().loop.now() - sign->second.seen_at > options_.monitor_grace_period;
+         context().loop.now() - sign->second.seen_at > options_.monitor_grace_period &&
+         sign->second.heartbeats == HeartbeatsOf(node);
 }
 
 void NodeLifecycle::SyncAsync(const std::string& key, SyncDone done) {
@@ -94,6 +115,7 @@ void NodeLifecycle::SyncAsync(const std::string& key, SyncDone done) {
 
 Plan NodeLifecycle::SyncNode(const ObjectPtr& node) {
   Plan plan;
+  plan.independent = true;
   const absl::Time now = context().loop.now();
   if (Silent(*node)) {
     if (std::optional<Json> conditions = ConditionsWhenSilent(*node, now)) {
@@ -109,7 +131,7 @@ Plan NodeLifecycle::SyncNode(const ObjectPtr& node) {
       return plan;  // taints follow from the conditions, when the cache shows them
     }
   }
-  if (std::optional<Json> taints = TaintsFor(*node, now)) {
+  if (std::optional<Json> taints = TaintsFor(*node, limiter_.For(*node), now)) {
     Action action;
     action.request =
         PatchObject(Nodes(), "", Name(*node), PatchType::kStrategicMerge,
@@ -144,9 +166,13 @@ void NodeLifecycle::MarkPodsNotReady(const Json& node, Plan& plan) {
 
 void NodeLifecycle::EvictPods(const ObjectPtr& node, Plan& plan) {
   const absl::Time now = context().loop.now();
+  TaintTimes& times = taint_times_[KeyOf(*node)];
+  times = NoExecuteTimes(*node, times, now);
+  // Without a watch the taint may be long gone. Monitor brings the node back.
+  if (times.empty() || !nodes_.live()) return;
   for (const ObjectPtr& pod : pods_.ByIndex(kByNode, std::string(Name(*node)))) {
     if (Deleting(*pod)) continue;
-    const absl::Time when = EvictionTime(*pod, *node, options_.pod_eviction_timeout);
+    const absl::Time when = EvictionTime(*pod, *node, times, options_.pod_eviction_timeout);
     if (when == absl::InfiniteFuture()) continue;
     if (when > now) {
       plan.RequeueAfter(when - now);
@@ -188,6 +214,7 @@ void NodeLifecycle::SyncMissingNode(const std::string& name, SyncDone done) {
 
 Plan NodeLifecycle::RemovePodsOf(const std::string& name) {
   Plan plan;
+  plan.independent = true;
   for (const ObjectPtr& pod : pods_.ByIndex(kByNode, name)) {
     Action action;
     action.request = DeleteObject(Pods(), Namespace(*pod), Name(*pod),

@@ -3,7 +3,8 @@
 // A node is judged by what this process saw: its Lease or heartbeat must *change* within the grace
 // period by our own clock, and time during which our own watches were down does not count, so that
 // an outage of the API server is not taken for the death of every node. Then: Ready=Unknown,
-// taints, pods marked not ready, and evicted when their toleration is over. Pods bound to a node
+// taints, pods marked not ready, and evicted when their toleration is over, within the
+// limits of eviction_limiter.h. Nodes under pressure get a NoSchedule taint. Pods bound to a node
 // that no longer exists are removed after a quarantine, once a GET has confirmed that it is gone.
 #pragma once
 
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "client/controllers/framework/controller.h"
+#include "client/controllers/nodelifecycle/node_health.h"
 
 namespace pintle::client::controllers {
 
@@ -19,6 +21,7 @@ struct NodeLifecycleOptions {
   absl::Duration monitor_period = absl::Seconds(5);
   absl::Duration monitor_grace_period = absl::Seconds(40);
   absl::Duration pod_eviction_timeout = absl::Seconds(300);
+  EvictionLimits eviction;
 };
 
 class NodeLifecycle final : public Controller {
@@ -33,11 +36,12 @@ class NodeLifecycle final : public Controller {
 
  private:
   struct Sign {
-    std::string lease_renewal;
-    std::string heartbeat;
+    std::string heartbeats;
     absl::Time seen_at;
   };
   void Monitor();
+  void LimitEvictions(const std::vector<EvictionLimiter::Observation>& nodes, absl::Time now);
+  std::string HeartbeatsOf(const Json& node) const;  // changes with every heartbeat
   bool Silent(const Json& node);
   Plan SyncNode(const ObjectPtr& node);
   void MarkPodsNotReady(const Json& node, Plan& plan);
@@ -49,7 +53,9 @@ class NodeLifecycle final : public Controller {
   Informer& nodes_;
   Informer& leases_;
   Informer& pods_;
+  EvictionLimiter limiter_;
   std::map<std::string, Sign> signs_;
+  std::map<std::string, TaintTimes> taint_times_;  // by node
   std::map<std::string, absl::Time> missing_since_;
   absl::Time last_monitored_ = absl::InfinitePast();
   Loop::Timer timer_;
