@@ -42,6 +42,7 @@ pintle_library(pintle_client_controllers
     controllers/framework/taints.cc
     controllers/garbagecollector/garbage_collector.cc
     controllers/garbagecollector/garbage_reconcile.cc
+    controllers/garbagecollector/resource_monitors.cc
     controllers/manager.cc
     controllers/namespace/namespace_defaults.cc
     controllers/namespace/namespace_status.cc

@@ -118,6 +118,7 @@ void Informer::ListPage(std::string continue_token) {
 }
 
 void Informer::OnListPage(ApiReply reply) {
+  list_failed_ = !reply.ok();
   if (!reply.ok()) {
     spdlog::warn("listing {} failed: {}", type_.Id(), reply.message);
     return Later(&Informer::List, NextBackoff());

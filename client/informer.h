@@ -73,6 +73,10 @@ class Informer {
 
   bool HasSynced() const { return synced_; }
   bool live() const { return live_; }  // a watch is open now
+  absl::Duration live_for() const {
+    return live_ ? loop_.now() - stream_opened_ : absl::ZeroDuration();
+  }
+  bool list_failed() const { return list_failed_; }  // the last attempt to list
   const ResourceType& type() const { return type_; }
   uint64_t last_resource_version() const { return last_version_; }
 
@@ -120,6 +124,7 @@ class Informer {
   bool started_ = false;
   bool synced_ = false;
   bool live_ = false;
+  bool list_failed_ = false;
   uint64_t last_version_ = 0;
   std::vector<ObjectPtr> listed_;
   size_t old_lists_refused_ = 0;

@@ -276,20 +276,23 @@ TEST(GarbageCollection, DeletesOnlyWhatNobodyOwns) {
   ASSERT_EQ(plan.actions.size(), 1u);
   EXPECT_EQ(plan.actions[0].request.method, "PATCH");
   ASSERT_EQ(plan.actions[0].request.body["metadata"]["ownerReferences"].size(), 1u);
-  EXPECT_EQ(plan.actions[0].request.body["metadata"]["ownerReferences"][0]["uid"], "o0");
+  EXPECT_EQ(plan.actions[0].request.body["metadata"]["ownerReferences"][0]["uid"], "o1");
   plan = CollectDependent(ItemWithOwners(1), {kWaiting}, true);
   EXPECT_EQ(Str(plan.actions[0].request.body, "propagationPolicy"), "Foreground");
 }
 
-TEST(GarbageCollection, OrphaningLetsEveryDependentGoFirst) {
+TEST(GarbageCollection, AnOrphanStaysAndOtherFinalizersAreKept) {
+  const Plan orphaned =
+      CollectDependent(ItemWithOwners(2), {OwnerState::kAbsent, OwnerState::kOrphaning}, false);
+  ASSERT_EQ(orphaned.actions.size(), 1u);
+  EXPECT_EQ(orphaned.actions[0].request.body,
+            J(R"({"metadata":{"resourceVersion":"7","ownerReferences":null}})"));
   Dependent owner = ItemWithOwners(0);
   Json object = *owner.object;
   object["metadata"]["finalizers"] = {"orphan", "mine"};
   owner.object = P(object);
-  const Plan plan = OrphanDependents(owner, {ItemWithOwners(1), ItemWithOwners(2)});
-  ASSERT_EQ(plan.actions.size(), 3u);
-  EXPECT_EQ(plan.actions[0].request.body["metadata"]["ownerReferences"][0]["uid"], "pu");
-  EXPECT_EQ(plan.actions[2].request.body["metadata"]["finalizers"], J(R"(["mine"])"));
+  const Plan released = ReleaseFinalizer(owner, kOrphanFinalizer);
+  EXPECT_EQ(released.actions.at(0).request.body["metadata"]["finalizers"], J(R"(["mine"])"));
   EXPECT_TRUE(Blocks(*ItemWithOwners(1).object, "o0"));
   EXPECT_FALSE(Blocks(*ItemWithOwners(1).object, "pu"));
 }

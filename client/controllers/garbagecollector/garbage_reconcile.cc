@@ -5,47 +5,73 @@
 namespace pintle::client::controllers {
 namespace {
 
-Action Delete(const Dependent& item, std::string policy) {
-  Action action;
-  action.request = DeleteObject(
-      item.type, Namespace(*item.object), Name(*item.object),
-      {.uid = std::string(Uid(*item.object)), .propagation_policy = std::move(policy)});
-  action.tolerated = {404, 409};
+std::string VersionOf(const Dependent& item) {
+  return std::string(Str(*item.object, "metadata.resourceVersion"));
+}
+
+Action DeleteAt(const Dependent& item, const std::string& policy, const std::string& version) {
+  return {.request = DeleteObject(item.type, Namespace(*item.object), Name(*item.object),
+                                  {.uid = std::string(Uid(*item.object)),
+                                   .propagation_policy = policy,
+                                   .resource_version = version}),
+          .tolerated = {404, 409}};
+}
+
+// The resourceVersion protects an object that was adopted or orphaned meanwhile. It is dropped if
+// only other fields changed, or an object that is written often would never be deleted.
+Action Delete(const Dependent& item, const std::string& policy) {
+  Action reread{.request = GetObject(item.type, Namespace(*item.object), Name(*item.object)),
+                .tolerated = {404}};
+  reread.follow_up = [item, policy](const ApiReply& reply) -> std::optional<Action> {
+    for (const char* path :
+         {"metadata.uid", "metadata.ownerReferences", "metadata.deletionTimestamp"}) {
+      if (At(reply.body, path) != At(*item.object, path)) return std::nullopt;
+    }
+    return DeleteAt(item, policy, "");
+  };
+  Action action = DeleteAt(item, policy, VersionOf(item));
+  action.follow_up = [reread](const ApiReply& reply) {
+    return reply.Conflict() ? std::optional(reread) : std::nullopt;
+  };
   return action;
 }
 
-Action DropOwners(const Dependent& item, const std::vector<std::string>& uids) {
-  Json references = Json::array();
-  for (const std::string& uid : uids) references.push_back({{"$patch", "delete"}, {"uid", uid}});
-  Action action;
-  action.request = PatchObject(
-      item.type, Namespace(*item.object), Name(*item.object), PatchType::kStrategicMerge,
-      {{"metadata",
-        {{"uid", std::string(Uid(*item.object))}, {"ownerReferences", std::move(references)}}}});
-  action.tolerated = {404};
-  return action;
+// A merge patch, because custom resources take no strategic one.
+Action ReplaceMetadataList(const Dependent& item, const char* field, const Json& list) {
+  return {.request = PatchObject(
+              item.type, Namespace(*item.object), Name(*item.object), PatchType::kMerge,
+              {{"metadata",
+                {{"resourceVersion", VersionOf(item)}, {field, list.empty() ? Json() : list}}}}),
+          .tolerated = {404}};
 }
 
 }  // namespace
 
+OwnerState StateOfOwner(const Json& owner) {
+  if (!Deleting(owner)) return OwnerState::kSolid;
+  if (HasFinalizer(owner, kOrphanFinalizer)) return OwnerState::kOrphaning;
+  return HasFinalizer(owner, kForegroundFinalizer) ? OwnerState::kWaiting : OwnerState::kSolid;
+}
+
+bool SaysObjectIsAbsent(const ApiReply& reply) {
+  return reply.NotFound() && !Str(reply.body, "details.name").empty();
+}
+
 Plan CollectDependent(const Dependent& item, const std::vector<OwnerState>& owners,
                       bool has_dependents) {
   const Json& references = Array(*item.object, "metadata.ownerReferences");
-  std::vector<std::string> not_solid;
-  bool any_solid = false;
+  Json solid = Json::array();
+  bool any_orphaning = false;
   bool any_waiting = false;
-  for (size_t i = 0; i < owners.size() && i < references.size(); ++i) {
-    if (owners[i] == OwnerState::kSolid) {
-      any_solid = true;
-    } else {
-      not_solid.emplace_back(Str(references[i], "uid"));
-    }
+  for (size_t i = 0; i < owners.size(); ++i) {
+    if (owners[i] == OwnerState::kSolid) solid.push_back(references[i]);
+    any_orphaning |= owners[i] == OwnerState::kOrphaning;
     any_waiting |= owners[i] == OwnerState::kWaiting;
   }
   Plan plan;
-  if (owners.empty() || not_solid.empty()) return plan;
-  if (any_solid) {
-    plan.actions.push_back(DropOwners(item, not_solid));
+  if (solid.size() == owners.size()) return plan;
+  if (!solid.empty() || any_orphaning) {
+    plan.actions.push_back(ReplaceMetadataList(item, "ownerReferences", solid));
   } else if (any_waiting && has_dependents) {
     plan.actions.push_back(Delete(item, "Foreground"));
   } else if (HasFinalizer(*item.object, kOrphanFinalizer)) {
@@ -70,28 +96,7 @@ Plan ReleaseFinalizer(const Dependent& item, std::string_view finalizer) {
   for (const Json& known : Array(*item.object, "metadata.finalizers")) {
     if (known != finalizer) kept.push_back(known);
   }
-  Json finalizers = kept.empty() ? Json() : std::move(kept);
-  Plan plan;
-  Action action;
-  action.request = PatchObject(
-      item.type, Namespace(*item.object), Name(*item.object), PatchType::kMerge,
-      {{"metadata",
-        {{"resourceVersion", std::string(Str(*item.object, "metadata.resourceVersion"))},
-         {"finalizers", std::move(finalizers)}}}});
-  action.tolerated = {404};
-  plan.actions.push_back(std::move(action));
-  return plan;
-}
-
-Plan OrphanDependents(const Dependent& owner, const std::vector<Dependent>& dependents) {
-  Plan plan;
-  for (const Dependent& dependent : dependents) {
-    plan.actions.push_back(DropOwners(dependent, {std::string(Uid(*owner.object))}));
-  }
-  for (Action& action : ReleaseFinalizer(owner, kOrphanFinalizer).actions) {
-    plan.actions.push_back(std::move(action));
-  }
-  return plan;
+  return {.actions = {ReplaceMetadataList(item, "finalizers", kept)}};
 }
 
 }  // namespace pintle::client::controllers
