@@ -1,14 +1,14 @@
 #include "client/controllers/controllers_main.h"
 
 #include <cstdio>
-#include <fstream>
-#include <iterator>
 #include <string>
 
 #include "CLI/CLI.hpp"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "base/status_macros.h"
+#include "client/config_file.h"
 #include "client/controllers/manager.h"
 #include "spdlog/sinks/stdout_sinks.h"
 #include "spdlog/spdlog.h"
@@ -23,16 +23,17 @@ constexpr const char* kNodeVersion = "v1.33.0-pintle";
 constexpr const char* kAbout =
     "Runs Pintle's controllers: deployments, replica sets, scheduling, endpoints of services,\n"
     "disruption budgets, garbage collection, namespaces and the life cycle of nodes. They are\n"
-    "clients of the Kubernetes API and need nothing but its URLs. Several may run; only the\n"
-    "holder of the lease kube-system/pintle-controllers acts.";
+    "clients of the Kubernetes API and need only a kubeconfig or its URLs.\n"
+    "Several may run; only the holder of the lease kube-system/pintle-controllers acts.";
 
 struct Flags {
+  std::string kubeconfig;
   std::string server;
   std::string controllers = "*";
   ManagerOptions manager;
   std::string log_level = "info";
   net::ClientTlsFlags tls;
-  std::vector<net::Endpoint> endpoints;
+  Connection connection;
 };
 
 // Durations as Go writes them: 40s, 5m, 1m30s.
@@ -52,12 +53,13 @@ void AddDuration(CLI::App& app, const std::string& name, absl::Duration& value,
       ->type_name("DURATION");
 }
 
-void DefineFlags(CLI::App& app, Flags& flags) {
-  ManagerOptions& manager = flags.manager;
+void DefineConnectionFlags(CLI::App& app, Flags& flags) {
+  app.add_option("--kubeconfig", flags.kubeconfig,
+                 "Kubeconfig file with the server and credentials; the next five flags override it")
+      ->type_name("FILE");
   app.add_option("--server", flags.server,
                  "API servers, comma-separated: https://10.0.0.1:6443,https://10.0.0.2:6443; all\n"
                  "members of the cluster, so that the loss of one is survived")
-      ->required()
       ->type_name("URL,…");
   app.add_option(
       "--certificate-authority", flags.tls.ca_file,
@@ -67,6 +69,11 @@ void DefineFlags(CLI::App& app, Flags& flags) {
   app.add_option("--client-key", flags.tls.key_file, "Its key, PEM, without a password");
   app.add_flag("--insecure-skip-tls-verify", flags.tls.skip_verify,
                "Believe any certificate (as of --auto-tls)");
+}
+
+void DefineFlags(CLI::App& app, Flags& flags) {
+  DefineConnectionFlags(app, flags);
+  ManagerOptions& manager = flags.manager;
   app.add_option(
          "--controllers", flags.controllers,
          absl::StrCat("Which run: * is all, name that one, -name not that one; empty: none. ",
@@ -93,6 +100,12 @@ void DefineFlags(CLI::App& app, Flags& flags) {
               "Silence after which a node is taken for dead");
   AddDuration(app, "--pod-eviction-timeout", manager.node_lifecycle.pod_eviction_timeout,
               "How long pods that do not say otherwise stay on a dead node");
+  app.add_option("--node-eviction-rate", manager.node_lifecycle.eviction.nodes_per_second,
+                 "Failed nodes per second and zone whose pods start to be evicted (default 0.1)")
+      ->check(CLI::NonNegativeNumber);
+  app.add_option("--unhealthy-zone-threshold", manager.node_lifecycle.eviction.unhealthy_threshold,
+                 "Share of nodes that are not Ready at which evictions stop (default 0.55)")
+      ->check(CLI::PositiveNumber);
   app.add_option("--kube-api-qps", manager.client.qps,
                  "Requests per second, sustained (default 50)")
       ->check(CLI::PositiveNumber);
@@ -102,14 +115,41 @@ void DefineFlags(CLI::App& app, Flags& flags) {
       ->check(CLI::IsMember({"debug", "info", "warn", "error"}));
 }
 
+// The kubeconfig, with the connection flags on top.
+absl::StatusOr<ClusterConfig> ConfigOf(const Flags& flags) {
+  ClusterConfig config;
+  if (!flags.kubeconfig.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(config, LoadKubeconfig({flags.kubeconfig}));
+  }
+  if (!flags.server.empty()) config.servers = {flags.server};
+  const net::ClientTlsFlags& tls = flags.tls;
+  if (tls.skip_verify || !tls.ca_file.empty()) {
+    config.insecure_skip_tls_verify = tls.skip_verify;
+    config.certificate_authority = {.file = tls.skip_verify ? "" : tls.ca_file};
+  }
+  if (!tls.cert_file.empty()) config.client_certificate = {.file = tls.cert_file};
+  if (!tls.key_file.empty()) config.client_key = {.file = tls.key_file};
+  return config;
+}
+
+absl::Status ResolveConnection(Flags& flags) {
+  PINTLE_ASSIGN_OR_RETURN(const ClusterConfig config, ConfigOf(flags));
+  PINTLE_ASSIGN_OR_RETURN(flags.connection, Connect(config));
+  const Pem ca =
+      flags.tls.ca_file.empty() ? config.certificate_authority : Pem{.file = flags.tls.ca_file};
+  flags.manager.root_certificates = ca.data;
+  if (ca.data.empty() && !ca.file.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(const std::string pem, ReadConfigFile(ca.file));
+    flags.manager.root_certificates = pem + "\n";
+  }
+  return absl::OkStatus();
+}
+
 std::string Validate(Flags& flags) {
-  absl::StatusOr<std::vector<net::Endpoint>> endpoints =
-      net::ParseEndpoints(flags.server, flags.tls);
-  if (!endpoints.ok()) return absl::StrCat("--server: ", endpoints.status().message());
-  flags.endpoints = *std::move(endpoints);
-  if (!flags.tls.ca_file.empty()) {  // which could be read a moment ago
-    std::ifstream file(flags.tls.ca_file);
-    flags.manager.root_certificates.assign(std::istreambuf_iterator<char>(file), {});
+  if (flags.server.empty() && flags.kubeconfig.empty())
+    return "--kubeconfig or --server is required";
+  if (const absl::Status status = ResolveConnection(flags); !status.ok()) {
+    return std::string(status.message());
   }
   flags.manager.controllers = absl::StrSplit(flags.controllers, ',', absl::SkipEmpty());
   if (std::string wrong = CheckChoice(flags.manager.controllers); !wrong.empty()) return wrong;
@@ -131,11 +171,10 @@ void Run(const Flags& flags) {
   ManagerOptions options = flags.manager;
   options.client.user_agent = "pintle-controllers";
   options.simulated_nodes.version = kNodeVersion;
-  RunUntilSignal({.endpoints = flags.endpoints},
-                 [&](Loop& loop, Transport& transport, EndpointSet& endpoints) {
-                   options.election.identity = UniqueIdentity(loop);
-                   return std::make_unique<Manager>(loop, transport, endpoints, options);
-                 });
+  RunUntilSignal(flags.connection, [&](Loop& loop, Transport& transport, EndpointSet& endpoints) {
+    options.election.identity = UniqueIdentity(loop);
+    return std::make_unique<Manager>(loop, transport, endpoints, options);
+  });
 }
 
 }  // namespace
@@ -161,8 +200,8 @@ int ControllersMain(int argc, char** argv) {
   spdlog::set_level(spdlog::level::from_str(flags.log_level));
   spdlog::flush_on(spdlog::level::info);
 
-  spdlog::info("controllers for {} API server(s), {} simulated node(s)", flags.endpoints.size(),
-               flags.manager.simulated_nodes.count);
+  spdlog::info("controllers for {} API server(s), {} simulated node(s)",
+               flags.connection.endpoints.size(), flags.manager.simulated_nodes.count);
   Run(flags);
   return 0;
 }

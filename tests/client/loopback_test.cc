@@ -172,8 +172,9 @@ int RunMain(std::vector<std::string> arguments) {
 
 TEST(ControllersMain, WrongFlagsAreOneLineAndAnExitCode) {
   const std::vector<std::pair<std::vector<std::string>, std::string>> table = {
-      {{"--sever=http://a:1"}, "--server is required"},
-      {{}, "--server is required"},
+      {{"--sever=http://a:1"}, "--sever"},
+      {{}, "--kubeconfig or --server is required"},
+      {{"--kubeconfig=/no/such/file"}, "/no/such/file"},
       {{"--server=ftp://a:1"}, "must begin with http:// or https://"},
       {{"--server=http://a"}, "needs a port"},
       {{"--server=http://a:1", "--no-such-flag"}, "--no-such-flag"},
@@ -195,8 +196,9 @@ TEST(ControllersMain, HelpNamesEveryFlag) {
   ::testing::internal::CaptureStdout();
   EXPECT_EQ(RunMain({"--help"}), 0);
   const std::string help = ::testing::internal::GetCapturedStdout();
-  for (const char* flag : {"--server", "--simulated-nodes", "--leader-elect", "--kube-api-qps",
-                           "--node-monitor-grace-period", "--pod-eviction-timeout"}) {
+  for (const char* flag :
+       {"--kubeconfig", "--server", "--simulated-nodes", "--leader-elect", "--kube-api-qps",
+        "--node-monitor-grace-period", "--pod-eviction-timeout"}) {
     EXPECT_THAT(help, ::testing::HasSubstr(flag));
   }
 }
