@@ -8,6 +8,7 @@ pintle_library(pintle_client
     controllers/framework/controller.cc
     controllers/framework/plan.cc
     controllers/framework/run_controllers.cc
+    dial_limiter.cc
     event_recorder.cc
     informer.cc
     json.cc

@@ -99,7 +99,7 @@ absl::Duration Informer::NextBackoff() {
 
 void Informer::List() {
   listed_.clear();
-  ListPage("");
+  dial_ = client_.dials().Acquire([this] { ListPage(""); });
 }
 
 void Informer::ListPage(std::string continue_token) {
@@ -118,6 +118,7 @@ void Informer::ListPage(std::string continue_token) {
 }
 
 void Informer::OnListPage(ApiReply reply) {
+  dial_.reset();
   list_failed_ = !reply.ok();
   if (!reply.ok()) {
     spdlog::warn("listing {} failed: {}", type_.Id(), reply.message);
@@ -164,6 +165,10 @@ void Informer::FinishList(uint64_t version) {
 
 void Informer::Watch() {
   CloseStream();
+  dial_ = client_.dials().Acquire([this] { OpenStream(); });
+}
+
+void Informer::OpenStream() {
   WatchOptions watch;
   watch.list.name_space = options_.name_space;
   watch.list.label_selector = options_.label_selector;
@@ -183,6 +188,7 @@ void Informer::Watch() {
   net::HttpClient::StreamCallbacks callbacks;
   callbacks.on_head = [this, current](int status, const net::Headers&) {
     if (!current()) return;
+    dial_.reset();
     stream_status_ = status;
     live_ = status == 200;
   };
@@ -204,6 +210,7 @@ void Informer::Watch() {
 void Informer::CloseStream() {
   ++stream_id_;
   live_ = false;
+  dial_.reset();
   watchdog_.reset();
   // A handle may be on the call stack: it is let go from the loop.
   if (stream_ != nullptr) loop_.executor.Post([done = std::move(stream_)] {});

@@ -97,6 +97,7 @@ class Informer {
   void FinishList(uint64_t version);
   bool RefuseOldList(uint64_t version);
   void Watch();
+  void OpenStream();
   void OnPiece(std::string_view piece);
   void OnLine(std::string_view line);
   void OnStreamEnd(absl::Status status);
@@ -137,6 +138,7 @@ class Informer {
   std::string line_;
   absl::Time stream_opened_;
   size_t failures_ = 0;
+  std::unique_ptr<DialLimiter::Permit> dial_;  // until the response begins
   Loop::Timer timer_;
   Loop::Timer watchdog_;
   int endpoint_subscription_ = -1;

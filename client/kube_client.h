@@ -20,6 +20,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/time/time.h"
 #include "client/api_request.h"
+#include "client/dial_limiter.h"
 #include "client/loop.h"
 #include "client/transport.h"
 
@@ -50,6 +51,7 @@ class KubeClient {
       const ApiRequest& request, net::HttpClient::StreamCallbacks callbacks, size_t& endpoint);
 
   EndpointSet& endpoints() { return endpoints_; }
+  DialLimiter& dials() { return dials_; }  // shared by the informers on this client
   size_t in_flight() const { return calls_.size(); }
   size_t throttled() const { return waiting_.size(); }  // requests that wait for the rate limit
 
@@ -67,6 +69,7 @@ class KubeClient {
   Transport& transport_;
   EndpointSet& endpoints_;
   const KubeClientOptions options_;
+  DialLimiter dials_{loop_};
 
   uint64_t next_id_ = 1;
   std::unordered_map<uint64_t, std::unique_ptr<Call>> calls_;

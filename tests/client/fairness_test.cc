@@ -36,6 +36,22 @@ TEST_F(FairnessTest, StuckReplicaSetsDoNotHoldEveryWorker) {
   ExpectASmallReplicaSetToStart();
 }
 
+TEST_F(FairnessTest, InformersConnectAFewAtATimeAndPassThoseThatHang) {
+  EndpointSet endpoints(1);
+  KubeClient client(v_.loop, server_, endpoints, {.qps = 0});
+  InformerSet informers(v_.loop, client);
+  for (int i = 0; i < 100; ++i) informers.Named(Pods(), std::to_string(i));
+  server_.Freeze(0);
+  informers.Start();
+  Pass(0.5);
+  EXPECT_EQ(server_.log.size(), DialLimiter::kMaxActive);
+  Pass(1);
+  EXPECT_EQ(server_.log.size(), 2 * DialLimiter::kMaxActive);
+  server_.Up(0);
+  Pass(15);
+  EXPECT_EQ(server_.streams(), 100U);
+}
+
 TEST_F(FairnessTest, ANamespaceIsEmptiedOfManyResourcesInSeconds) {
   ResourceType type;
   for (int i = 0; i < 500; ++i) {
