@@ -61,11 +61,12 @@ KNOWN_IN_SEQUENCES = {
         lambda write, difference: both_reject(difference) and "failed to create typed patch" in difference.message,
     "Upstream makes the creator of a DaemonSet the owner of an annotation that the server writes.":
         lambda write, difference: write.verb == "create" and "daemonset.template.generation" in str(difference.upstream),
-    "An empty list or map is no change. Upstream counts it in a NetworkPolicy, immutable data and currentMetrics.":
+    "An empty list or map is no change. Upstream counts it in a NetworkPolicy, immutable data and some atomic lists.":
         lambda write, difference: re.search(r"\[\]|\{\}|None", str(write.body)) and (
             write.kind == "NetworkPolicy" and (difference.path == ".metadata.generation" or difference.aspect == "owners")
             or statuses(difference) == (422, 200) and "field is immutable when" in difference.message
-            or difference.upstream == ["/f:status/f:currentMetrics"]),
+            or difference.upstream == ["/f:status/f:currentMetrics"]
+            or write.kind == "Ingress" and difference.aspect == "owners"),
     "Upstream bug: it drops all managedFields, or fails every apply, once an update has a value that does not fit the schema.":
         lambda write, difference: re.search("failed to create (typed live object|manager for)", difference.message) or (
             difference.aspect == "managers" and write.kind in ("Thing", "ServiceAccount", "HorizontalPodAutoscaler")),
@@ -100,6 +101,8 @@ KNOWN_IN_SEQUENCES = {
     "With a conversion webhook, upstream also forgets who owns the labels or annotations once the last one is gone.":
         lambda write, difference: write.kind == "Widget" and difference.upstream == []
         and difference.pintle in (["/f:metadata/f:labels"], ["/f:metadata/f:annotations"]),
+    "Pintle has image volumes. Upstream drops them, as their feature gate is off in 1.34.":
+        lambda write, difference: re.search(r"volumes\[\d+\]\.image", difference.path + difference.message),
     "Upstream rejects a duplicate node port with 500.":
         lambda write, difference: statuses(difference) == (500, 422) and "duplicate nodePort" in difference.message,
     "Pintle keeps the empty name of an allocatedResourcesStatus.":
