@@ -61,6 +61,7 @@ pintle_library(pintle_kube_resources
     pod/container_restart.cc
     pod/container_validation.cc
     pod/ephemeral_containers.cc
+    pod/label_keys.cc
     pod/pod.cc
     pod/pod_affinity.cc
     pod/pod_resize.cc

@@ -113,6 +113,21 @@ TEST_F(PodChangeTest, EphemeralContainersPassPodSecurityAndTheAccountsSecrets) {
   Debug(200, "");
 }
 
+TEST_F(PodChangeTest, ANewPodsLabelKeysAreMergedIntoItsSelectors) {
+  Json pod = Pod("q", {{"a", "1"}, {"b", "2"}});
+  const Json::json_pointer term("/spec/affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution/0");
+  pod[term] = Json::parse(R"({"topologyKey":"k","labelSelector":{},"matchLabelKeys":["a","none"],"mismatchLabelKeys":["b"]})");
+  const Json merged = Json::parse(R"({"matchExpressions":[{"key":"a","operator":"In","values":["1"]},
+      {"key":"b","operator":"NotIn","values":["2"]}]})");
+  const std::string dry_run = StrCat(kPods, "?dryRun=All");
+  EXPECT_EQ(Must(201, "POST", dry_run, pod)[term]["labelSelector"], merged);
+  pod[term]["labelSelector"] = merged;
+  for (int i = 3; i < 1000; ++i) pod[term]["matchLabelKeys"].push_back(StrCat("k", i));
+  EXPECT_EQ(Must(201, "POST", dry_run, pod)[term]["labelSelector"], merged);
+  pod[term]["matchLabelKeys"].push_back("last");
+  Must(422, "POST", dry_run, pod);
+}
+
 TEST_F(PodChangeTest, BindingsNameThePodInTheBody) {
   const auto bind = [&](int status, const char* pod) {
     return Message(Must(status, "POST", StrCat(kDefault, "bindings"),

@@ -43,6 +43,7 @@ void CopyAppArmorAnnotations(Json& pod) {
 
 void PreparePodForCreate(Json& object, absl::Time now) {
   CopyAppArmorAnnotations(object);
+  MergeLabelKeys(object);
   object["status"] = {{"phase", "Pending"}, {"qosClass", QosClass(At(object, {"spec"}))}};
   if (At(object, {"spec", "schedulingGates"}).empty()) return;
   object["status"]["conditions"] =
@@ -84,6 +85,7 @@ void ValidatePod(const Json& object, const Json* old, FieldErrors& errors) {
     ValidatePodAnnotationsUpdate(object, *old, errors);
     return ValidatePodSpecUpdate(spec, At(*old, {"spec"}), errors);
   }
+  ValidateLabelKeyCount(spec, errors);
   if (!At(spec, {"ephemeralContainers"}).empty()) {
     AddForbidden(errors, "spec.ephemeralContainers", "cannot be set on create");
   }

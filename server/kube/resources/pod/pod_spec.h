@@ -31,6 +31,10 @@ void ValidatePodTemplate(const Json& pod_template, const std::string& field, Fie
 void ValidateOwnedTemplate(const Json& owner_spec, std::string_view owner, FieldErrors& errors);
 void ValidatePodSpecUpdate(const Json& spec, const Json& old_spec, FieldErrors& errors);
 
+// For a new pod. One with too many keys is left as it is, for validation to reject.
+void MergeLabelKeys(Json& pod);  // label_keys.cc
+void ValidateLabelKeyCount(const Json& spec, FieldErrors& errors);
+
 Subresource EphemeralContainersSubresource();  // ephemeral_containers.cc
 Subresource ResizeSubresource();               // pod_resize.cc
 
