@@ -81,7 +81,8 @@ KNOWN_IN_SEQUENCES = {
     "The annotations of autoscaling/v1 leave out a currentAverageValue of 0.":
         lambda write, difference: "current-metrics" in difference.path and difference.pintle is None,
     "Pintle validates less of some rarely written fields, mostly in the status that Kubernetes' own controllers write.":
-        lambda write, difference: (write.is_drawn or (write.kind, write.subresource) == ("Job", "status"))
+        lambda write, difference: (write.is_drawn or (write.kind, write.subresource) == ("Job", "status")
+                                   or "status.collisionCount" in difference.message)
         and statuses(difference)[0] in (403, 422) and statuses(difference)[1] in (200, 201, 403),
     "Upstream does not validate the restartPolicy of an ordinary container.":
         lambda write, difference: "containers[0].restartPolicy: Unsupported" in difference.message,
