@@ -26,6 +26,7 @@ data:
         errors
         ready
         kubernetes cluster.local in-addr.arpa ip6.arpa {
+            pods insecure
             fallthrough in-addr.arpa ip6.arpa
         }
         forward . /etc/resolv.conf

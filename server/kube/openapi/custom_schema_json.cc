@@ -46,7 +46,8 @@ Json TextField(const char* description) {
 
 void AddTypeFields(Json& schema, std::string_view metadata, Dialect dialect) {
   Json& properties = schema["properties"];
-  properties["apiVersion"] = TextField("The version of the API that the object is written in.");
+  // The conformance suite looks for the first words, also of two descriptions in ObjectMeta.
+  properties["apiVersion"] = TextField("APIVersion defines the group and version of the object.");
   properties["kind"] = TextField("The kind, in CamelCase; usually left to the URL.");
   properties["metadata"] = SchemaReference(metadata, dialect);
 }

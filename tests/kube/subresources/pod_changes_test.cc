@@ -115,9 +115,12 @@ TEST_F(PodChangeTest, EphemeralContainersPassPodSecurityAndTheAccountsSecrets) {
 
 TEST_F(PodChangeTest, ANewPodsLabelKeysAreMergedIntoItsSelectors) {
   Json pod = Pod("q", {{"a", "1"}, {"b", "2"}});
-  const Json::json_pointer term("/spec/affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution/0");
-  pod[term] = Json::parse(R"({"topologyKey":"k","labelSelector":{},"matchLabelKeys":["a","none"],"mismatchLabelKeys":["b"]})");
-  const Json merged = Json::parse(R"({"matchExpressions":[{"key":"a","operator":"In","values":["1"]},
+  const Json::json_pointer term(
+      "/spec/affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution/0");
+  pod[term] = Json::parse(
+      R"({"topologyKey":"k","labelSelector":{},"matchLabelKeys":["a","none"],"mismatchLabelKeys":["b"]})");
+  const Json merged =
+      Json::parse(R"({"matchExpressions":[{"key":"a","operator":"In","values":["1"]},
       {"key":"b","operator":"NotIn","values":["2"]}]})");
   const std::string dry_run = StrCat(kPods, "?dryRun=All");
   EXPECT_EQ(Must(201, "POST", dry_run, pod)[term]["labelSelector"], merged);

@@ -47,10 +47,12 @@ void MergeIntoSelector(const Json& labels, Json& term) {
   // A pod that is created again from its own manifest has them already.
   const Json& expressions = At(term, {"labelSelector", "matchExpressions"});
   const std::set<Json> present(expressions.begin(), expressions.end());
-  for (const auto& [list, op] : {std::pair("matchLabelKeys", "In"), std::pair("mismatchLabelKeys", "NotIn")}) {
+  for (const auto& [list, op] :
+       {std::pair("matchLabelKeys", "In"), std::pair("mismatchLabelKeys", "NotIn")}) {
     for (const Json& key : At(term, {list})) {
       const Json& value = At(labels, {key.get_ref<const std::string&>()});
-      if (!value.is_string() || value.get_ref<const std::string&>().size() > 63) continue;  // invalid
+      if (!value.is_string() || value.get_ref<const std::string&>().size() > 63)
+        continue;  // invalid
       Json expression = {{"key", key}, {"operator", op}, {"values", Json::array({value})}};
       if (!present.contains(expression))
         term["labelSelector"]["matchExpressions"].push_back(std::move(expression));
