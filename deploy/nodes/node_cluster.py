@@ -70,10 +70,19 @@ class NodeCluster:
         load_balancer.wait_ready(self.network.gateway, self.progress)
         self.remove_other_nodes()
         self.controllers.start(tools.kubernetes, self.progress)
+        self.announce_controllers()
         self.kubectl("apply", "-f", str(COREDNS))
         self.start_nodes(self.nodes, tools)
         retry("CoreDNS", lambda: self.nodes[0].run("timeout", "1", "busybox", "nslookup", "-type=a",
                                                    "kubernetes.default.svc.cluster.local", DNS), self.progress, check=self.check)
+
+    def announce_controllers(self) -> None:
+        """Members warn of kinds without a controller unless they see this Lease, which is not written without an election."""
+        self.members.kubectl("apply", "-f", "-", stdin=json.dumps({
+            "apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
+            "metadata": {"namespace": "kube-system", "name": "kube-controller-manager"},
+            "spec": {"leaseDurationSeconds": 2**31 - 1,
+                     "renewTime": time.strftime("%Y-%m-%dT%H:%M:%S.000000Z", time.gmtime())}}))
 
     def remove_other_nodes(self) -> None:
         """The simulated nodes, and those of an earlier, larger --nodes. No kubelet will confirm that their pods are gone."""
