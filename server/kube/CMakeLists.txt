@@ -8,6 +8,24 @@ add_subdirectory(ownership)
 
 pintle_library(pintle_kube_text SOURCES meta/text.cc)
 
+# gitCommit of /version: zeros outside a checkout. A new commit re-runs CMake, and compiles only this file.
+execute_process(COMMAND git rev-parse HEAD --git-path logs/HEAD WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
+  OUTPUT_VARIABLE git_output ERROR_QUIET)
+string(REPEAT 0 40 commit)
+if(git_output MATCHES "^([0-9a-f]+)\n([^\n]+)")
+  set(commit ${CMAKE_MATCH_1})
+  get_filename_component(git_log ${CMAKE_MATCH_2} ABSOLUTE BASE_DIR ${PROJECT_SOURCE_DIR})
+  if(EXISTS ${git_log})
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${git_log})
+  endif()
+endif()
+file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/build_commit.cc @ONLY CONTENT
+"#include \"server/kube/request/build_commit.h\"
+
+const char* pintle::server::kube::BuildCommit() { return \"@commit@\"; }
+")
+pintle_library(pintle_kube_commit SOURCES ${CMAKE_CURRENT_BINARY_DIR}/build_commit.cc)
+
 pintle_library(pintle_server_kube
   SOURCES
     admission/admission.cc
@@ -162,4 +180,4 @@ pintle_library(pintle_server_kube
   DEPS pintle_kube_custom pintle_kube_openapi pintle_kube_ownership pintle_kube_resources pintle_kube_text pintle_kv pintle_server_crypto
        pintle_watch pintle_net pintle_base
        nlohmann_json::nlohmann_json absl::any_invocable absl::flat_hash_map absl::random_random absl::statusor absl::strings absl::time
-  PRIVATE_DEPS spdlog::spdlog yaml-cpp)
+  PRIVATE_DEPS pintle_kube_commit spdlog::spdlog yaml-cpp)

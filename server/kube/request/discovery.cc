@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "server/kube/meta/text.h"
+#include "server/kube/request/build_commit.h"
 #include "server/kube/request/media.h"
 
 namespace pintle::server::kube {
@@ -114,9 +115,15 @@ Json AggregatedGroup(const ResourceList& all, const GroupVersions& group) {
 }  // namespace
 
 Json VersionDocument() {
-  return {{"major", "1"},        {"minor", "33"},           {"gitVersion", kGitVersion},
-          {"gitCommit", ""},     {"gitTreeState", "clean"}, {"buildDate", "1970-01-01T00:00:00Z"},
-          {"goVersion", "none"}, {"compiler", "gcc"},       {"platform", "linux/amd64"}};
+  return {{"major", "1"},
+          {"minor", "33"},
+          {"gitVersion", kGitVersion},
+          {"gitCommit", BuildCommit()},
+          {"gitTreeState", "clean"},
+          {"buildDate", "1970-01-01T00:00:00Z"},
+          {"goVersion", "none"},
+          {"compiler", "gcc"},
+          {"platform", "linux/amd64"}};
 }
 
 Json ApiVersions(std::string_view advertised_address) {
