@@ -66,7 +66,7 @@ KNOWN_IN_SEQUENCES = {
             write.kind == "NetworkPolicy" and (difference.path == ".metadata.generation" or difference.aspect == "owners")
             or statuses(difference) == (422, 200) and "field is immutable when" in difference.message
             or difference.upstream == ["/f:status/f:currentMetrics"]
-            or write.kind == "Ingress" and difference.aspect == "owners"),
+            or write.kind in ("Ingress", "Role") and difference.aspect == "owners"),
     "Upstream bug: it drops all managedFields, or fails every apply, once an update has a value that does not fit the schema.":
         lambda write, difference: re.search("failed to create (typed live object|manager for)", difference.message) or (
             difference.aspect == "managers" and write.kind in ("Thing", "ServiceAccount", "HorizontalPodAutoscaler")),
