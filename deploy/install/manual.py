@@ -87,7 +87,7 @@ def parse(words: list[str], text: str) -> Help:
             page.sections.setdefault(heading or "Options", []).append(last)
         elif other and heading == "Usage":
             page.usage.append(other.group(1))
-            if re.fullmatch(rf"{PROGRAM} [a-z]+", other.group(1)):
+            if re.fullmatch(rf"{PROGRAM} [a-z][a-z-]*", other.group(1)):
                 page.verbs.append(Help(other.group(1).split(), summary=re.sub(r" \(--help.*", "", other.group(2))))
         elif other and heading == "Subcommands":
             page.verbs.append(Help([*words, other.group(1)], summary=other.group(2)))

@@ -69,8 +69,8 @@ class ManualTest(unittest.TestCase):
                 self.assertLess(len(entry.names), 5, entry.names)
 
     def test_bash_completes(self) -> None:
-        self.assertEqual(self.complete(""), ["certs", "kubeconfig", "join-command", "page", "controllers", "inspect", "snapshot", "rollback",
-                                             "envtest"])
+        self.assertEqual(self.complete(""), ["certs", "kubeconfig", "join-command", "page", "controllers", "inspect", "snapshot",
+                                             "rollback", "envtest"])
         self.assertEqual(self.complete("snapshot", ""), ["save", "status", "restore"])
         self.assertEqual(self.complete("snapshot", "restore", "--data"), ["--data-dir"])
         self.assertEqual(self.complete("snapshot", "status", "--write-out", "t"), ["table"])
