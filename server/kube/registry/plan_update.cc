@@ -61,7 +61,12 @@ void KeepOutsideScope(const RequestInfo& info, absl::Time now, Json& object, con
     if (resource.has_status) Keep(object, old, "status");
     return resource.prepare_for_update(object, old);
   }
-  if (info.scope() == UpdateScope::kPart) return info.subresource->keep(object, old, now);
+  if (info.scope() == UpdateScope::kPart) {
+    Json sent = std::move(object["metadata"]);
+    info.subresource->keep(object, old, now);
+    // As upstream, a change of this one is rejected rather than dropped.
+    return Keep(object["metadata"], sent, "deletionGracePeriodSeconds");
+  }
   Json kept = old;
   Keep(kept, object, info.scope() == UpdateScope::kStatus ? "status" : "spec");
   kept["metadata"] = std::move(object["metadata"]);
