@@ -24,7 +24,8 @@ namespace pintle::server::keyring {
 namespace {
 
 constexpr char kAboutJoin[] =
-    "Prints the command that joins a machine to the cluster as a node:\n"
+    "Prints the kubeadm command that joins a machine to the cluster as a node. Run that command\n"
+    "as root on the machine.\n"
     "\n"
     "  pintle join-command --keyring m1.keyring --server https://api.example.com:6443\n"
     "\n"
