@@ -17,6 +17,7 @@
 #include "net/tls/private_file.h"
 #include "server/config/parse_tool.h"
 #include "server/keyring/api_session.h"
+#include "server/keyring/exit_status.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/rotation.h"
 
@@ -287,12 +288,6 @@ void AddClientOptions(CLI::App& app, Arguments& arguments) {
   app.add_option("--days", arguments.days, "how long the certificate is good for")
       ->check(CLI::Range(int64_t{1}, int64_t{3650}))
       ->capture_default_str();
-}
-
-int Finish(const absl::Status& done) {
-  if (done.ok()) return 0;
-  std::fprintf(stderr, "pintle: %s\n", std::string(done.message()).c_str());
-  return absl::IsInvalidArgument(done) ? kExitUsage : 1;
 }
 
 }  // namespace

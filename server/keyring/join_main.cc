@@ -18,6 +18,7 @@
 #include "base/status_macros.h"
 #include "server/config/parse_tool.h"
 #include "server/keyring/api_session.h"
+#include "server/keyring/exit_status.h"
 #include "server/keyring/join_objects.h"
 
 namespace pintle::server::keyring {
@@ -173,10 +174,7 @@ int JoinCommandMain(int argc, char** argv) {
   app.add_option("--ttl", arguments.ttl, "how long the token is valid")->capture_default_str();
   app.get_formatter()->column_width(30);
   if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
-  const absl::Status done = PrintJoinCommand(arguments);
-  if (done.ok()) return 0;
-  std::fprintf(stderr, "pintle: %s\n", std::string(done.message()).c_str());
-  return absl::IsInvalidArgument(done) ? kExitUsage : 1;
+  return Finish(PrintJoinCommand(arguments));
 }
 
 }  // namespace pintle::server::keyring
