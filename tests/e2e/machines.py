@@ -45,11 +45,16 @@ class Machine:
         assert self.holder.stdout is not None
         self.holder.stdout.readline()
         self.holder.stdout.close()
-        run("ip", "link", "add", f"m{number}", "type", "veth", "peer", "name", "eth0", "netns", str(self.holder.pid))
-        run("ip", "link", "set", f"m{number}", "master", "hub", "up")
-        self.do("ip", "link", "set", "lo", "up")
-        self.do("ip", "address", "add", self.address + "/24", "dev", "eth0")
-        self.do("ip", "link", "set", "eth0", "up")
+        self.link = f"m{number}-{self.holder.pid}"
+        try:
+            run("ip", "link", "add", self.link, "type", "veth", "peer", "name", "eth0", "netns", str(self.holder.pid))
+            run("ip", "link", "set", self.link, "master", "hub", "up")
+            self.do("ip", "link", "set", "lo", "up")
+            self.do("ip", "address", "add", self.address + "/24", "dev", "eth0")
+            self.do("ip", "link", "set", "eth0", "up")
+        except subprocess.CalledProcessError:
+            self.end()  # a holder that is left keeps the test's output open, and ctest waits for it
+            raise
 
     def inside(self, *command: str) -> list[str]:
         return ["nsenter", f"--net=/proc/{self.holder.pid}/ns/net", *command]
@@ -78,5 +83,7 @@ class Machine:
             one.do("ip", "neighbour", "delete", two.address, "dev", "eth0")
 
     def end(self) -> None:
+        # The kernel destroys a namespace some time after its last process. Until then the address would still answer.
+        subprocess.run(["ip", "link", "delete", self.link], capture_output=True, check=False)
         self.holder.kill()
         self.holder.wait()
