@@ -1,5 +1,5 @@
-# Alerts for a cluster of Pintle (or etcd) members, for Prometheus. Names are those that the field uses, so that routes
-# and silences go on working; the job's name matches "etcd" or "pintle". README.md says what to do about each.
+# Prometheus alerting rules for a Pintle (or etcd) cluster. The alert names are etcd's usual ones, so existing routes
+# and silences keep working. The job name must contain "etcd" or "pintle". See docs/monitoring.md.
 groups:
   - name: etcd
     rules:
@@ -16,7 +16,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Members are down.
-          description: '{{ $labels.job }}: {{ $value }} members are down or cannot be reached by the others.'
+          description: '{{ $labels.job }}: {{ $value }} members are down or unreachable from their peers.'
       - alert: etcdInsufficientMembers
         expr: |
           sum(up{job=~".*(etcd|pintle).*"} == bool 1) without (instance, pod)
@@ -24,15 +24,15 @@ groups:
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: There is no quorum.
-          description: '{{ $labels.job }}: only {{ $value }} members are up, writes stand still.'
+          summary: The cluster has lost quorum.
+          description: '{{ $labels.job }}: only {{ $value }} members are up, so writes are blocked.'
       - alert: etcdNoLeader
         expr: etcd_server_has_leader{job=~".*(etcd|pintle).*"} == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: A member knows no leader.
-          description: '{{ $labels.job }}: {{ $labels.instance }} knows no leader.'
+          summary: A member has no leader.
+          description: '{{ $labels.job }}: {{ $labels.instance }} has no leader.'
       - alert: etcdHighNumberOfLeaderChanges
         expr: |
           increase((max without (instance, pod) (etcd_server_leader_changes_seen_total{job=~".*(etcd|pintle).*"})
@@ -40,8 +40,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The leader changes often.
-          description: '{{ $labels.job }}: {{ $value }} changes of the leader in a quarter of an hour.'
+          summary: Leader changes are frequent.
+          description: '{{ $labels.job }}: {{ $value }} leader changes in the last 15 minutes.'
       - alert: etcdHighNumberOfFailedGRPCRequests
         expr: |
           100 * sum by (job, instance, grpc_service, grpc_method) (
@@ -50,8 +50,8 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Calls fail.
-          description: '{{ $labels.instance }}: {{ $value }} % of {{ $labels.grpc_method }} fail.'
+          summary: The gRPC error rate is high.
+          description: '{{ $labels.instance }}: {{ $value }}% of {{ $labels.grpc_method }} requests are failing.'
       - alert: etcdHighNumberOfFailedGRPCRequests
         expr: |
           100 * sum by (job, instance, grpc_service, grpc_method) (
@@ -60,8 +60,8 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: Many calls fail.
-          description: '{{ $labels.instance }}: {{ $value }} % of {{ $labels.grpc_method }} fail.'
+          summary: The gRPC error rate is very high.
+          description: '{{ $labels.instance }}: {{ $value }}% of {{ $labels.grpc_method }} requests are failing.'
       # Needs --metrics=extensive.
       - alert: etcdGRPCRequestsSlow
         expr: |
@@ -70,44 +70,44 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: Calls are slow.
-          description: '{{ $labels.instance }}: one in a hundred {{ $labels.grpc_method }} takes {{ $value }} s or more.'
+          summary: gRPC requests are slow.
+          description: '{{ $labels.instance }}: 99th percentile latency of {{ $labels.grpc_method }} is {{ $value }} s.'
       - alert: etcdMemberCommunicationSlow
         expr: |
           histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job=~".*(etcd|pintle).*"}[5m])) > 0.15
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Members answer each other slowly.
-          description: '{{ $labels.instance }}: heartbeats to {{ $labels.To }} come back after {{ $value }} s.'
+          summary: Peer communication is slow.
+          description: '{{ $labels.instance }}: 99th percentile round-trip time to {{ $labels.To }} is {{ $value }} s.'
       - alert: etcdHighNumberOfFailedProposals
         expr: rate(etcd_server_proposals_failed_total{job=~".*(etcd|pintle).*"}[15m]) > 5
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: Writes time out.
-          description: '{{ $labels.instance }}: {{ $value }} writes per second fail.'
+          summary: Proposals are failing.
+          description: '{{ $labels.instance }}: {{ $value }} proposals per second fail or time out.'
       - alert: etcdHighFsyncDurations
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*(etcd|pintle).*"}[5m])) > 0.5
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Syncing the log is slow.
-          description: '{{ $labels.instance }}: one sync in a hundred takes {{ $value }} s or more.'
+          summary: WAL fsync latency is high.
+          description: '{{ $labels.instance }}: 99th percentile fsync latency is {{ $value }} s.'
       - alert: etcdHighFsyncDurations
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*(etcd|pintle).*"}[5m])) > 1
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: Syncing the log is very slow.
-          description: '{{ $labels.instance }}: one sync in a hundred takes {{ $value }} s or more.'
+          summary: WAL fsync latency is very high.
+          description: '{{ $labels.instance }}: 99th percentile fsync latency is {{ $value }} s.'
       - alert: etcdHighCommitDurations
         expr: histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job=~".*(etcd|pintle).*"}[5m])) > 0.25
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Writing the store is slow.
-          description: '{{ $labels.instance }}: one batch in a hundred takes {{ $value }} s or more.'
+          summary: Store commit latency is high.
+          description: '{{ $labels.instance }}: 99th percentile commit latency is {{ $value }} s.'
       - alert: etcdDatabaseQuotaLowSpace
         expr: |
           last_over_time(etcd_mvcc_db_total_size_in_bytes{job=~".*(etcd|pintle).*"}[5m])
@@ -115,8 +115,8 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: The quota is nearly used up.
-          description: '{{ $labels.instance }}: beyond the quota nothing is written. Compact, delete, or raise it.'
+          summary: The store is close to its quota.
+          description: '{{ $labels.instance }}: writes are rejected at the quota. Compact, delete keys, or raise the quota.'
       - alert: etcdExcessiveDatabaseGrowth
         expr: |
           predict_linear(etcd_mvcc_db_total_size_in_bytes{job=~".*(etcd|pintle).*"}[4h], 4 * 60 * 60)
@@ -125,8 +125,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The store will reach its quota within four hours.
-          description: '{{ $labels.instance }}: at the pace of the last four hours it ends at {{ $value }} bytes.'
-      # Pintle defragments by itself, unless a stalled backup still reads the old data.
+          description: '{{ $labels.instance }}: at the growth rate of the last four hours, it will reach {{ $value }} bytes.'
+      # Pintle defragments automatically, unless a stalled backup still reads the old data.
       - alert: etcdDatabaseHighFragmentationRatio
         expr: |
           last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*(etcd|pintle).*"}[5m])
@@ -135,19 +135,19 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Half of the store is holes.
-          description: '{{ $labels.instance }}: defragment it.'
+          summary: The store is more than 50% fragmented.
+          description: '{{ $labels.instance }}: run etcdctl defrag.'
       - alert: pintleDiskFull
         expr: pintle_disk_full{job=~".*(etcd|pintle).*"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: A member's disk is full.
-          description: '{{ $labels.instance }}: free disk space. Writes stop unless a majority of the members has some.'
+          description: '{{ $labels.instance }}: free disk space. Writes stop unless a majority of the members have free space.'
       - alert: pintleAlarm
         expr: etcd_debugging_server_alarms{job=~".*(etcd|pintle).*"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: An alarm of the cluster is active.
-          description: '{{ $labels.instance }}: {{ $labels.alarm_type }} of member {{ $labels.server_id }}.'
+          summary: A cluster alarm is active.
+          description: '{{ $labels.instance }}: {{ $labels.alarm_type }} alarm on member {{ $labels.server_id }}.'
