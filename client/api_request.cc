@@ -161,7 +161,7 @@ ApiReply DecodeReply(int code, std::string_view body) {
     }
   } else if (reply.ok()) {
     reply.code = 0;
-    reply.message = "the server answered something that is not JSON";
+    reply.message = "the server's response is not valid JSON";
     return reply;
   }
   if (!reply.ok() && reply.message.empty()) {

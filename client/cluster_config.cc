@@ -174,7 +174,7 @@ absl::StatusOr<ClusterConfig> LoadInClusterConfig(const std::string& directory) 
   const std::string port = EnvironmentVariable("KUBERNETES_SERVICE_PORT");
   if (host.empty() || port.empty()) {
     return absl::FailedPreconditionError(
-        "not in a pod: KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT must be set");
+        "not running in a pod: KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT must be set");
   }
   if (host.find(':') != std::string::npos) host = absl::StrCat("[", host, "]");
   ClusterConfig config;

@@ -27,7 +27,7 @@ bool IsBearerToken(const std::string& token) {
 absl::StatusOr<std::string> ReadBearerToken(const std::string& file) {
   PINTLE_ASSIGN_OR_RETURN(std::string token, ReadConfigFile(file));
   if (IsBearerToken(token)) return token;
-  return absl::InvalidArgumentError(absl::StrCat(file, ": not a bearer token"));
+  return absl::InvalidArgumentError(absl::StrCat(file, ": not a valid bearer token"));
 }
 
 }  // namespace
@@ -47,7 +47,7 @@ absl::StatusOr<Connection> Connect(const ClusterConfig& config) {
   PINTLE_ASSIGN_OR_RETURN(tls.key_file, PathOfPem(config.client_key, connection));
   if (tls.skip_verify && !tls.ca_file.empty()) {
     return absl::InvalidArgumentError(
-        "certificate-authority and insecure-skip-tls-verify exclude each other");
+        "certificate-authority and insecure-skip-tls-verify are mutually exclusive");
   }
   PINTLE_ASSIGN_OR_RETURN(connection.endpoints,
                           net::ParseEndpoints(absl::StrJoin(config.servers, ","), tls));

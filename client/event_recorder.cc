@@ -53,7 +53,7 @@ void EventRecorder::Create(const std::string& key, const EventNote& note) {
     if (reply.ok() || reply.AlreadyExists()) return;
     ForgetKey(key);
     if (!reply.NamespaceTerminating() && !reply.NotFound()) {
-      spdlog::debug("an event was not recorded: {}", reply.message);
+      spdlog::debug("failed to record an event: {}", reply.message);
     }
   });
 }

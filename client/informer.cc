@@ -140,7 +140,7 @@ bool Informer::RefuseOldList(uint64_t version) {
     client_.endpoints().Failed(client_.endpoints().current());
     return true;
   }
-  spdlog::warn("{}: the store has gone back from resourceVersion {} to {}; taking it", type_.Id(),
+  spdlog::warn("{}: resourceVersion went back from {} to {}; accepting the older list", type_.Id(),
                last_version_, version);
   old_lists_refused_ = 0;
   return false;
@@ -202,8 +202,8 @@ void Informer::OpenStream() {
   if (id != stream_id_) return;  // it ended at once
   stream_ = std::move(stream);
   watchdog_ = loop_.After(watch.timeout + kWatchdogGrace, [this] {
-    spdlog::warn("the watch of {} did not end when it should have; starting anew", type_.Id());
-    OnStreamEnd(absl::DeadlineExceededError("the stream outlived its timeout"));
+    spdlog::warn("the watch of {} did not end at its timeout; restarting it", type_.Id());
+    OnStreamEnd(absl::DeadlineExceededError("the stream exceeded its timeout"));
   });
 }
 
@@ -221,7 +221,7 @@ void Informer::OnPiece(std::string_view piece) {
   while (!piece.empty()) {
     const size_t end = piece.find('\n');
     if (line_.size() + std::min(end, piece.size()) > kMaxEventBytes) {
-      return OnStreamEnd(absl::ResourceExhaustedError("an event is too large"));
+      return OnStreamEnd(absl::ResourceExhaustedError("watch event is too large"));
     }
     line_.append(piece.substr(0, end));
     if (end == std::string_view::npos) return;
@@ -234,7 +234,7 @@ void Informer::OnPiece(std::string_view piece) {
 
 void Informer::OnLine(std::string_view line) {
   std::optional<Json> event = Parse(line);
-  if (!event) return OnStreamEnd(absl::DataLossError("an event is not JSON"));
+  if (!event) return OnStreamEnd(absl::DataLossError("watch event is not valid JSON"));
   const std::string type(Str(*event, "type"));
   if (type == "ERROR") {
     const Json& status = At(*event, "object");
@@ -274,12 +274,12 @@ void Informer::OnStreamEnd(absl::Status status) {
   CloseStream();
   if (relist_) {
     const absl::Duration delay = NextBackoff();
-    spdlog::info("{} is listed anew: the watch from resourceVersion {} was refused", type_.Id(),
+    spdlog::info("relisting {}: the watch from resourceVersion {} was rejected", type_.Id(),
                  last_version_);
     return Later(&Informer::List, delay);
   }
   if (!status.ok()) {
-    spdlog::info("the watch of {} is lost ({}); resuming at {}", type_.Id(),
+    spdlog::info("the watch of {} was interrupted ({}); resuming at {}", type_.Id(),
                  std::string(status.message()), last_version_);
     client_.endpoints().Failed(endpoint);
   }

@@ -52,7 +52,7 @@ void KubeClient::Send(ApiRequest request, Done done) {
   calls_.emplace(id, std::move(call));
   if (waiting_.size() >= options_.max_waiting) {
     ApiReply refused;
-    refused.message = "too many requests are waiting in this client";
+    refused.message = "too many requests are queued in this client";
     std::weak_ptr<bool> alive = alive_;
     loop_.executor.Post([this, alive, id, refused]() mutable {
       if (!alive.expired()) Finish(id, std::move(refused));

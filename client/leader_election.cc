@@ -87,7 +87,7 @@ void LeaderElection::OnWritten(ApiReply reply) {
   renewed_at_ = attempt_at_;
   if (!leading_) {
     leading_ = true;
-    spdlog::info("leading as {}", options_.identity);
+    spdlog::info("acquired the leader lease as {}", options_.identity);
     callbacks_.on_acquired();
   }
   CheckDeadline();
@@ -118,7 +118,7 @@ void LeaderElection::CheckDeadline() {
   const absl::Duration left = renewed_at_ + options_.renew_deadline - loop_.now();
   if (left <= absl::ZeroDuration()) {
     leading_ = false;
-    spdlog::error("the leader lease could not be renewed for {}: no longer leading",
+    spdlog::error("failed to renew the leader lease for {}; no longer the leader",
                   absl::FormatDuration(options_.renew_deadline));
     return callbacks_.on_lost();
   }
@@ -142,7 +142,7 @@ void LeaderElection::Release(std::function<void()> done) {
   ApiRequest request = UpdateObject(Leases(), std::move(lease));
   request.timeout = absl::Seconds(3);
   client_.Send(std::move(request), [done](ApiReply reply) {
-    if (!reply.ok()) spdlog::warn("giving the leader lease up failed: {}", reply.message);
+    if (!reply.ok()) spdlog::warn("releasing the leader lease failed: {}", reply.message);
     done();
   });
 }

@@ -70,7 +70,7 @@ void RunUntilSignal(const Connection& connection, const MakeRunnable& make) {
 
   int number = 0;
   sigwait(&signals, &number);
-  spdlog::info("{}: giving the lease up and stopping", strsignal(number));
+  spdlog::info("{}: releasing the lease and shutting down", strsignal(number));
   std::promise<void> stopped;
   executor.Post([&] { running->runnable->Stop([&] { stopped.set_value(); }); });
   stopped.get_future().wait_for(kStopTimeout);

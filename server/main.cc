@@ -101,7 +101,7 @@ struct End {
   std::optional<int> ExitCode() {
     const std::lock_guard lock(mutex);
     if (!reason) return std::nullopt;
-    Log(spdlog::level::critical, "the member has to end", {{"error", why}});
+    Log(spdlog::level::critical, "fatal error; shutting down", {{"error", why}});
     return *reason == replica::Refusal::kRemoved ? 0 : kExitFailure;
   }
 };

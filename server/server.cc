@@ -77,8 +77,8 @@ absl::StatusOr<std::unique_ptr<kv::Backend>> OpenLeveldb(const std::string& fold
 std::shared_ptr<net::ConnectionBound> BoundConnections(const FileLimits& files) {
   return std::make_shared<net::ConnectionBound>(files.connections, [files](int open, int most) {
     Log(spdlog::level::warn,
-        open > most ? "rejected a connection: there are too many"
-                    : "80% of the connections that may be open are",
+        open > most ? "rejected a connection: too many open connections"
+                    : "open connections are at 80% of the limit",
         {{"open", open},
          {"limit", most},
          {"file-descriptor-limit", static_cast<int64_t>(files.all)}});
@@ -121,7 +121,7 @@ absl::StatusOr<replica::AutoCompactor::Options> AutoCompactionOf(const Config& c
   }
   if (by_revision) {
     return absl::FailedPreconditionError(absl::StrCat("--auto-compaction-retention=", retention,
-                                                      ": the mode revision wants a whole number"));
+                                                      ": revision mode requires an integer"));
   }
   PINTLE_ASSIGN_OR_RETURN(options.period, ParseGoDuration(retention));
   return options;
@@ -450,7 +450,7 @@ void Server::Impl::RenewCertificates(const Config& config) {
     node->member().RunInBackground([config] {
       const absl::Status kept = KeepCertificates(config);
       if (kept.ok()) return;
-      Log(spdlog::level::err, "certificates could not be renewed",
+      Log(spdlog::level::err, "failed to renew certificates",
           {{"error", std::string(kept.message())}});
     });
     RenewCertificates(config);

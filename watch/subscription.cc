@@ -196,7 +196,7 @@ absl::Status HubSubscription::Deliver(const EventRef& event, int64_t compacted, 
     });
     const bool missing = with_prev.prev_kv == nullptr && event->event().previous.main != 0;
     if (missing && event->revision() > core_->views()->compact_revision())
-      return absl::DataLossError("what was there before an event cannot be read");
+      return absl::DataLossError("cannot read the previous value of an event");
     delivered.prev_kv = std::move(with_prev.prev_kv);
     delivered.encoded = std::move(with_prev.encoded);
   } else {

@@ -21,10 +21,11 @@ constexpr int kMaxSimulatedNodes = 1000;
 constexpr const char* kNodeVersion = "v1.33.0-pintle";
 
 constexpr const char* kAbout =
-    "Runs Pintle's controllers: deployments, replica sets, scheduling, endpoints of services,\n"
-    "disruption budgets, garbage collection, namespaces and the life cycle of nodes. They are\n"
-    "clients of the Kubernetes API and need only a kubeconfig or its URLs.\n"
-    "Several may run; only the holder of the lease kube-system/pintle-controllers acts.";
+    "Runs Pintle's controllers: Deployments, ReplicaSets, scheduling, Service endpoints,\n"
+    "PodDisruptionBudgets, garbage collection, namespaces and node lifecycle. They are\n"
+    "clients of the Kubernetes API and need only a kubeconfig or the API server URLs.\n"
+    "Several instances may run; only the holder of the Lease kube-system/pintle-controllers is "
+    "active.";
 
 struct Flags {
   std::string kubeconfig;
@@ -57,61 +58,63 @@ void DefineConnectionFlags(CLI::App& app, Flags& flags) {
   app.add_option("--kubeconfig", flags.kubeconfig,
                  "Kubeconfig file with the server and credentials; the next five flags override it")
       ->type_name("FILE");
-  app.add_option("--server", flags.server,
-                 "API servers, comma-separated: https://10.0.0.1:6443,https://10.0.0.2:6443; all\n"
-                 "members of the cluster, so that the loss of one is survived")
-      ->type_name("URL,…");
   app.add_option(
-      "--certificate-authority", flags.tls.ca_file,
-      "Whom to believe about API servers' certificates, PEM (default: the machine's own\n"
-      "authorities); also what pods are told in the ConfigMaps kube-root-ca.crt");
-  app.add_option("--client-certificate", flags.tls.cert_file, "To show to them, PEM");
-  app.add_option("--client-key", flags.tls.key_file, "Its key, PEM, without a password");
+         "--server", flags.server,
+         "API server URLs, comma-separated: https://10.0.0.1:6443,https://10.0.0.2:6443; list\n"
+         "all members for failover")
+      ->type_name("URL,…");
+  app.add_option("--certificate-authority", flags.tls.ca_file,
+                 "CA bundle for verifying the API servers (PEM, default: system roots); also\n"
+                 "published to pods in the kube-root-ca.crt ConfigMaps");
+  app.add_option("--client-certificate", flags.tls.cert_file, "Client certificate file (PEM)");
+  app.add_option("--client-key", flags.tls.key_file, "Client private key file (PEM, unencrypted)");
   app.add_flag("--insecure-skip-tls-verify", flags.tls.skip_verify,
-               "Believe any certificate (as of --auto-tls)");
+               "Do not verify the API servers' certificates (for example with --auto-tls)");
 }
 
 void DefineFlags(CLI::App& app, Flags& flags) {
   DefineConnectionFlags(app, flags);
   ManagerOptions& manager = flags.manager;
-  app.add_option(
-         "--controllers", flags.controllers,
-         absl::StrCat("Which run: * is all, name that one, -name not that one; empty: none. ",
-                      "Known:\n", absl::StrJoin(KnownControllers(), ", "), " (default *)"))
+  app.add_option("--controllers", flags.controllers,
+                 absl::StrCat("Controllers to run: * enables all, name enables one, -name disables "
+                              "one; empty: none. ",
+                              "Known:\n", absl::StrJoin(KnownControllers(), ", "), " (default *)"))
       ->expected(0, 1)  // so that --controllers= is an empty list
       ->type_name("NAME,…");
-  app.add_option(
-         "--simulated-nodes", manager.simulated_nodes.count,
-         "Nodes that this process pretends to be; pods on them run in name only (default 0)")
+  app.add_option("--simulated-nodes", manager.simulated_nodes.count,
+                 "Number of simulated nodes; their pods run no containers (default 0)")
       ->check(CLI::Range(0, kMaxSimulatedNodes));
-  app.add_option("--simulated-node-prefix", manager.simulated_nodes.name_prefix,
-                 "Their names are this and a number from 1 (default simulated-node-)");
+  app.add_option(
+      "--simulated-node-prefix", manager.simulated_nodes.name_prefix,
+      "Name prefix of simulated nodes, followed by a number from 1 (default simulated-node-)");
   app.add_option("--leader-elect", manager.leader_elect,
-                 "Act only while holding the lease (default true)");
+                 "Use leader election: run only while holding the Lease (default true)");
   AddDuration(app, "--leader-elect-lease-duration", manager.election.lease_duration,
-              "How long others wait for a silent leader");
+              "Time that candidates wait after the last renewal before taking the Lease");
   AddDuration(app, "--leader-elect-renew-deadline", manager.election.renew_deadline,
-              "How long the leader tries to renew before it stops acting");
+              "Time that the leader retries renewing the Lease before it stops leading");
   AddDuration(app, "--leader-elect-retry-period", manager.election.retry_period,
-              "Between two attempts to take or renew the lease");
+              "Interval between attempts to acquire or renew the Lease");
   AddDuration(app, "--node-monitor-period", manager.node_lifecycle.monitor_period,
-              "Between two looks at the nodes' heartbeats");
+              "Interval between checks of node heartbeats");
   AddDuration(app, "--node-monitor-grace-period", manager.node_lifecycle.monitor_grace_period,
-              "Silence after which a node is taken for dead");
+              "Time without a heartbeat after which a node is marked unhealthy");
   AddDuration(app, "--pod-eviction-timeout", manager.node_lifecycle.pod_eviction_timeout,
-              "How long pods that do not say otherwise stay on a dead node");
+              "Time before pods without a matching toleration are evicted from a failed node");
   app.add_option("--node-eviction-rate", manager.node_lifecycle.eviction.nodes_per_second,
-                 "Failed nodes per second and zone whose pods start to be evicted (default 0.1)")
+                 "Failed nodes per second, per zone, on which pod eviction starts (default 0.1)")
       ->check(CLI::NonNegativeNumber);
   app.add_option("--unhealthy-zone-threshold", manager.node_lifecycle.eviction.unhealthy_threshold,
-                 "Share of nodes that are not Ready at which evictions stop (default 0.55)")
+                 "Fraction of not-Ready nodes at which evictions stop (default 0.55)")
       ->check(CLI::PositiveNumber);
   app.add_option("--kube-api-qps", manager.client.qps,
-                 "Requests per second, sustained (default 50)")
+                 "Sustained request rate to the API server, per second (default 50)")
       ->check(CLI::PositiveNumber);
-  app.add_option("--kube-api-burst", manager.client.burst, "Requests at once (default 100)")
+  app.add_option("--kube-api-burst", manager.client.burst,
+                 "Maximum burst of requests to the API server (default 100)")
       ->check(CLI::PositiveNumber);
-  app.add_option("--log-level", flags.log_level, "debug, info, warn or error (default info)")
+  app.add_option("--log-level", flags.log_level,
+                 "Log level: debug, info, warn or error (default info)")
       ->check(CLI::IsMember({"debug", "info", "warn", "error"}));
 }
 
@@ -200,7 +203,7 @@ int ControllersMain(int argc, char** argv) {
   spdlog::set_level(spdlog::level::from_str(flags.log_level));
   spdlog::flush_on(spdlog::level::info);
 
-  spdlog::info("controllers for {} API server(s), {} simulated node(s)",
+  spdlog::info("starting controllers with {} API server(s) and {} simulated node(s)",
                flags.connection.endpoints.size(), flags.manager.simulated_nodes.count);
   Run(flags);
   return 0;

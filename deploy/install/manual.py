@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Manual pages and shell completion, made of what a pintle binary says with --help, so that they cannot say anything else.
+"""Generates manual pages and shell completion from a pintle binary's --help output, so that they always match it.
 
-  deploy/install/manual.py BINARY FOLDER    fills FOLDER with man1/, bash/, zsh/ and fish/
-  deploy/install/manual.py BINARY FILE.md   writes the flags as a page: docs/configuration.md
+  deploy/install/manual.py BINARY DIR       writes man1/, bash/, zsh/ and fish/ to DIR
+  deploy/install/manual.py BINARY FILE.md   writes the flag reference: docs/configuration.md
 
-cmake --install calls it (cmake/Install.cmake). Both forms of help are read: that of the flag table (server/config/config.cc) and that of
-CLI11, which the verbs have.
+cmake --install calls it (cmake/Install.cmake). It parses both help formats: the flag table's (server/config/config.cc) and CLI11's,
+which the subcommands use.
 """
 
 import dataclasses
@@ -16,7 +16,7 @@ import sys
 
 PROGRAM = "pintle"
 # Flags below these headings are in the manual, but nobody wants to be offered them.
-NOT_OFFERED = ("Taken, and without effect", "Not there", "Obsolete")
+NOT_OFFERED = ("Accepted but ignored", "Not supported", "Obsolete")
 PATHS = re.compile(r"(file|dir|cacert|cert|key|authority|certificate)$")
 
 
@@ -116,10 +116,12 @@ def ask(binary: str, words: list[str]) -> Help:
 
 PAGE = """# Configuration
 
-Every setting is a flag (`--data-dir=/var/lib/pintle`), a variable (`ETCD_DATA_DIR`) and a key of the file that `--config-file` names (`data-dir: /var/lib/pintle`). To give
-one as a flag and as a variable is an error; with a file, nothing else counts. This page is made of the program's own table: `deploy/install/manual.py build/release/pintle docs/configuration.md`.
+Each setting can be a flag (`--data-dir=/var/lib/pintle`), an environment variable (`ETCD_DATA_DIR`) or a key in the `--config-file` (`data-dir: /var/lib/pintle`). Setting
+both a flag and its variable is an error. With a configuration file, all other flags and variables are ignored.
 
-Where a flag means something else than with etcd, and what becomes of etcd's other flags: [flags beside etcd's](flags.md).
+This page is generated from `pintle --help` by `deploy/install/manual.py build/release/pintle docs/configuration.md`.
+
+For flags that behave differently from etcd's, or are ignored or not supported, see [flags compared with etcd](flags.md).
 """
 
 
@@ -129,7 +131,7 @@ def flag_page(page: Help) -> str:
         flags = [entry for entry in entries if entry.names[0].startswith("--")]
         if heading.startswith(NOT_OFFERED) or not flags:
             continue
-        out.append(f"## {heading}\n\n| flag | default | |\n|---|---|---|")
+        out.append(f"## {heading}\n\n| Flag | Default | Description |\n|---|---|---|")
         for entry in flags:
             default = entry.value.strip("'")
             out.append(f"| `{entry.long()[2:]}` | {f'`{default}`' if default else ''} | {entry.text} |".replace("|  |", "| |"))
@@ -170,7 +172,7 @@ def manual_sections(page: Help, level: str) -> list[str]:
 def manual(page: Help, others: list[str]) -> str:
     """`others`: names of the other pages."""
     name = "-".join(page.words)
-    summary = page.summary or "a Raft-replicated store that takes etcd's place"
+    summary = page.summary or "a Raft-replicated replacement for etcd, with a built-in Kubernetes API server"
     out = [f'.TH "{roff(name.upper())}" 1 "" "Pintle" "Pintle"', ".SH NAME", f"{roff(name)} \\- {roff(summary)}",
            ".SH SYNOPSIS", ".nf", *map(roff, page.usage), ".fi", ".SH DESCRIPTION", *paragraphs(page.about)]
     if len(page.words) == 1:
@@ -202,7 +204,7 @@ def bash(pages: list[Help]) -> str:
                       f"flags={quoted(' '.join(flags))} ;;")
         values.update({"|".join(flag.names): flag.choices() for flag in page.flags() if flag.choices()})
     return "\n".join([
-        "# What matches nothing here is a file's name.",
+        "# Falls back to file names when nothing matches.",
         f"_{PROGRAM}() {{",
         f"  local word words flags command={PROGRAM} current=${{COMP_WORDS[COMP_CWORD]}} before=${{COMP_WORDS[COMP_CWORD-1]}}",
         "  for word in \"${COMP_WORDS[@]:1:COMP_CWORD-1}\"; do",
@@ -240,7 +242,7 @@ def zsh(pages: list[Help]) -> str:
 
 
 def fish(pages: list[Help]) -> str:
-    out = [f"function __{PROGRAM}_at --description 'the verbs so far are these'",
+    out = [f"function __{PROGRAM}_at --description 'test the subcommands typed so far'",
            f"    set -l command {PROGRAM}",
            "    for word in (commandline -opc)[2..-1]",
            f"        contains -- \"$command $word\" {' '.join(quoted(' '.join(page.words)) for page in pages[1:])}",

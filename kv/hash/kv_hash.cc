@@ -40,7 +40,7 @@ absl::Status KvHash::Take(std::string_view record_key, std::string_view record) 
   const std::optional<RecordId> id = ParseRecordKey(record_key);
   KeyValueView pair;
   if (!id.has_value() || !ParseKeyValue(record, pair)) {
-    return absl::DataLossError(absl::StrCat("not a record: ", Printable(record_key)));
+    return absl::DataLossError(absl::StrCat("invalid record: ", Printable(record_key)));
   }
   if (!Counts(id->revision, pair)) return absl::OkStatus();
   hash_ = base::ExtendCrc32c(hash_, EtcdKey(id->revision, id->tombstone));

@@ -101,7 +101,7 @@ class IndexFileWriter {
   uint64_t checksum_ = 0;
 };
 
-absl::Status NotWritten() { return absl::DataLossError("the key index is not what was written"); }
+absl::Status NotWritten() { return absl::DataLossError("the key index file is corrupt"); }
 
 uint32_t TakeNumber32(base::ByteReader& reader) {
   uint64_t number = 0;
@@ -153,7 +153,7 @@ absl::Status IndexFileReader::ReadPart(char kind, std::string_view& body) {
     const auto part = FirstPart(std::string_view(buffer_).substr(taken_), kLongestPart, checksum_);
     PINTLE_RETURN_IF_ERROR(part.status());
     if (part->has_value()) {
-      if ((*part)->kind != kind) return absl::NotFoundError("another part");
+      if ((*part)->kind != kind) return absl::NotFoundError("unexpected section type");
       checksum_ = (*part)->checksum;
       taken_ += (*part)->size;
       body = (*part)->body;

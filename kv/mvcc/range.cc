@@ -111,8 +111,8 @@ absl::StatusOr<std::vector<Row>> Load(const RangeSource& source, const std::vect
   for (size_t i = 0; i < pairs.size(); ++i) {
     rows[i].encoded = std::move(pairs[i]);
     if (!ParseKeyValue(*rows[i].encoded, rows[i].pair)) {
-      return absl::DataLossError(
-          absl::StrCat("record of revision ", found[i].revision.main, " is not a pair"));
+      return absl::DataLossError(absl::StrCat("record of revision ", found[i].revision.main,
+                                              " is not a valid key-value pair"));
     }
   }
   return rows;

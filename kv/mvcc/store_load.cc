@@ -17,7 +17,7 @@ namespace {
 
 absl::Status Damaged(std::string_view key) {
   return absl::DataLossError(
-      absl::StrCat("stored bytes under the key ", Printable(key), " are not what the store wrote"));
+      absl::StrCat("the value stored under key ", Printable(key), " is corrupt"));
 }
 
 // Nothing when the key does not exist.
@@ -40,8 +40,9 @@ absl::Status CheckFormat(const Backend& backend, BackendBatch& batch) {
     batch.Put(FormatKey(), EncodeNumber(kRecordFormatVersion));
     return absl::OkStatus();
   }
-  return absl::FailedPreconditionError(absl::StrCat(
-      "the store has format ", *format, ", this program knows format ", kRecordFormatVersion));
+  return absl::FailedPreconditionError(absl::StrCat("the store has format ", *format,
+                                                    ", but this version supports format ",
+                                                    kRecordFormatVersion));
 }
 
 absl::Status LoadLeases(const Backend& backend, WorkingState& state) {

@@ -53,7 +53,7 @@ RangeSource StoreView::Source() const {
 absl::Status StoreView::Explain(const absl::Status& status, int64_t at) const {
   if (!absl::IsNotFound(status)) return status;
   if (at < ReadableFrom()) return ErrCompacted();
-  return absl::DataLossError("a record that the index names is missing");
+  return absl::DataLossError("a record referenced by the key index is missing");
 }
 
 std::shared_ptr<const StoreView> StoreView::PagedView(int64_t revision) const {
@@ -101,7 +101,7 @@ absl::StatusOr<RangeResult> StoreView::Range(const RangeRequest& request) const 
     if (newer == view) return result;
     view = std::move(newer);
   }
-  return absl::UnavailableError("compactions keep overtaking this read");
+  return absl::UnavailableError("the read was repeatedly interrupted by compactions");
 }
 
 absl::StatusOr<TxnResult> StoreView::ReadOnlyTxn(const TxnRequest& request) const {
@@ -117,7 +117,7 @@ absl::StatusOr<TxnResult> StoreView::ReadOnlyTxn(const TxnRequest& request) cons
     if (newer == nullptr) return Replaced();
     view = std::move(newer);
   }
-  return absl::UnavailableError("compactions keep overtaking this read");
+  return absl::UnavailableError("the read was repeatedly interrupted by compactions");
 }
 
 EncodedKeyValue StoreView::Record(Revision revision) const {

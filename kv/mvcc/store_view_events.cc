@@ -86,7 +86,8 @@ absl::StatusOr<ReadView::History> StoreView::EventsOfKey(const std::string& key,
     auto pair = shared_->records.Get(id.revision);
     if (!pair.ok()) return Explain(pair.status(), version.main);
     KeyValueView view;
-    if (!ParseKeyValue(**pair, view)) return absl::DataLossError("stored record is not a pair");
+    if (!ParseKeyValue(**pair, view))
+      return absl::DataLossError("stored record is not a valid key-value pair");
     gatherer.Add(id, view, *std::move(pair));
   }
   return gatherer.Take();
@@ -103,7 +104,7 @@ absl::StatusOr<ReadView::History> StoreView::EventsOfRange(const KeyRange& range
         KeyValueView pair;
         if (!id.has_value() || !ParseKeyValue(value, pair)) {
           damage = absl::DataLossError(
-              absl::StrCat("stored record ", Printable(key), " is not the pair of its revision"));
+              absl::StrCat("stored record ", Printable(key), " does not match its revision"));
           return false;
         }
         if (!gatherer.Admit(id->revision.main)) return false;

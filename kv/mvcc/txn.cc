@@ -68,7 +68,8 @@ absl::StatusOr<bool> CompareHolds(const RangeSource& source, const Compare& comp
   for (const Revision revision : revisions) {
     PINTLE_ASSIGN_OR_RETURN(const EncodedKeyValue pair, source.records.Get(revision));
     KeyValueView view;
-    if (!ParseKeyValue(*pair, view)) return absl::DataLossError("stored record is not a pair");
+    if (!ParseKeyValue(*pair, view))
+      return absl::DataLossError("stored record is not a valid key-value pair");
     if (!Holds(compare.result, view.value, std::string_view(compare.value))) return false;
   }
   return true;
@@ -184,7 +185,8 @@ absl::StatusOr<TxnResult> ReadTxn(const RangeSource& source, const TxnRequest& r
   const std::vector<TxnOp>& ops = path[0] ? request.success : request.failure;
   for (const TxnOp& op : ops) {
     const auto* range = std::get_if<RangeRequest>(&op);
-    if (range == nullptr) return absl::InternalError("a read-only transaction has only ranges");
+    if (range == nullptr)
+      return absl::InternalError("a read-only transaction may contain only range requests");
     PINTLE_RETURN_IF_ERROR(CheckRangeInTxn(*range, source.revision, source.compact_revision));
   }
   TxnResult result;

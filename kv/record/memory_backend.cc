@@ -33,7 +33,7 @@ absl::StatusOr<std::string> MemoryBackend::Get(std::string_view key) const {
     auto it = map->find(key);
     return it == map->end() ? nullptr : it->second;
   });
-  if (value == nullptr) return absl::NotFoundError(absl::StrCat("no key ", Printable(key)));
+  if (value == nullptr) return absl::NotFoundError(absl::StrCat("key not found: ", Printable(key)));
   return *value;
 }
 

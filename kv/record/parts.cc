@@ -26,14 +26,14 @@ absl::StatusOr<std::optional<Part>> FirstPart(std::string_view bytes, size_t lon
   if (bytes.size() < kFrontBytes) return std::nullopt;
   uint32_t length = 0;
   base::ByteReader(bytes.substr(1)).TakeFixed32(length);
-  if (length > longest) return absl::DataLossError("a part's length");
+  if (length > longest) return absl::DataLossError("invalid section length");
   const size_t size = kFrontBytes + length;
   if (bytes.size() < size + kChecksumBytes) return std::nullopt;
   Part part{.kind = bytes[0], .body = bytes.substr(kFrontBytes, length)};
   part.size = size + kChecksumBytes;
   base::ByteReader(bytes.substr(size)).TakeFixed64(part.checksum);
   if (part.checksum != base::Hash64(bytes.substr(0, size), before)) {
-    return absl::DataLossError("a checksum differs");
+    return absl::DataLossError("checksum mismatch");
   }
   return part;
 }

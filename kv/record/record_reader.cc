@@ -37,7 +37,7 @@ absl::StatusOr<EncodedKeyValue> StoredRecords::Get(Revision revision) const {
   KeyValueView pair;
   if (!ParseKeyValue(*bytes, pair) || pair.mod_revision != revision.main) {
     return absl::DataLossError(
-        absl::StrCat("stored record ", Printable(key), " is not the pair of its revision"));
+        absl::StrCat("stored record ", Printable(key), " does not match its revision"));
   }
   auto encoded = std::make_shared<const std::string>(*std::move(bytes));
   cache_.Put(revision, encoded);

@@ -28,7 +28,7 @@ std::string LastKey() { return std::string(1, '\xff'); }
 absl::Status SnapshotWriter::MakeHead() {
   PINTLE_ASSIGN_OR_RETURN(const std::string bytes, content_->Get(StateKey()));
   const auto state = ParseState(bytes);
-  if (!state.has_value()) return absl::DataLossError("the store's state cannot be read");
+  if (!state.has_value()) return absl::DataLossError("cannot read the store's state");
   std::string body(kMagic);
   base::AppendFixed64(body, kFormat);
   base::AppendFixed64(body, state->sequence.value());
@@ -93,21 +93,22 @@ absl::StatusOr<std::string> SnapshotWriter::Next(size_t max_bytes) {
 }
 
 absl::Status SnapshotWriter::SkipTo(uint64_t offset) {
-  if (offset < offset_) return absl::InvalidArgumentError("a snapshot is read forward");
+  if (offset < offset_)
+    return absl::InvalidArgumentError("a snapshot can only be read sequentially");
   while (offset_ < offset && !done()) {
     PINTLE_RETURN_IF_ERROR(Fill());
     const uint64_t take = std::min<uint64_t>(offset - offset_, buffer_.size() - taken_);
     taken_ += take;
     offset_ += take;
   }
-  if (offset_ != offset) return absl::OutOfRangeError("the snapshot ends before that");
+  if (offset_ != offset) return absl::OutOfRangeError("offset is past the end of the snapshot");
   return absl::OkStatus();
 }
 
 absl::Status SnapshotReader::Fail(std::string_view what) {
   buffer_.clear();
   const absl::Status failure = absl::DataLossError(
-      absl::StrCat("the snapshot is damaged: ", absl::string_view(what.data(), what.size())));
+      absl::StrCat("the snapshot is corrupt: ", absl::string_view(what.data(), what.size())));
   return failure_ = failure;
 }
 
@@ -121,7 +122,7 @@ absl::Status SnapshotReader::Feed(std::string_view bytes) {
 absl::Status SnapshotReader::FeedParts() {
   size_t at = 0;
   while (at < buffer_.size()) {
-    if (has_trailer_) return Fail("something is behind its end");
+    if (has_trailer_) return Fail("unexpected data after the trailer");
     // Before there is a head nothing says that this is a snapshot: no waiting for a large part.
     const size_t longest = has_head_ ? kMaxSnapshotChunkBytes : size_t{256};
     const auto part = FirstPart(std::string_view(buffer_).substr(at), longest, chain_);
@@ -136,11 +137,11 @@ absl::Status SnapshotReader::FeedParts() {
 }
 
 absl::Status SnapshotReader::TakePart(char kind, std::string_view body) {
-  if ((kind == kHead) == has_head_) return Fail("its parts are not in order");
+  if ((kind == kHead) == has_head_) return Fail("sections are out of order");
   if (kind == kHead) return TakeHead(body);
   if (kind == kChunk) return TakeChunk(body);
   if (kind == kTrailer) return TakeTrailer(body);
-  return Fail("a part of unknown kind");
+  return Fail("unknown section type");
 }
 
 absl::Status SnapshotReader::TakeHead(std::string_view body) {
@@ -151,16 +152,16 @@ absl::Status SnapshotReader::TakeHead(std::string_view body) {
   uint64_t revision = 0;
   reader.TakeBytes(kMagic.size(), magic);
   reader.TakeFixed64(format);
-  if (!reader.ok() || magic != kMagic) return Fail("it does not begin like one");
+  if (!reader.ok() || magic != kMagic) return Fail("missing header");
   if (format != kFormat) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the snapshot has format ", format, ", this program knows format ", kFormat));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the snapshot has format ", format, ", but this version supports format ", kFormat));
   }
   reader.TakeFixed64(sequence);
   reader.TakeFixed64(head_.term);
   reader.TakeFixed64(revision);
   reader.TakeFixed64(head_.hash);
-  if (!reader.ok() || !reader.empty()) return Fail("its head");
+  if (!reader.ok() || !reader.empty()) return Fail("invalid header");
   head_.sequence = Sequence(sequence);
   head_.revision = static_cast<int64_t>(revision);
   has_head_ = true;
@@ -173,8 +174,8 @@ absl::Status SnapshotReader::TakeChunk(std::string_view body) {
   while (!reader.empty()) {
     std::string_view key;
     std::string_view value;
-    if (!reader.TakeDelimited(key) || !reader.TakeDelimited(value)) return Fail("a record");
-    if (key <= std::string_view(last_key_)) return Fail("records are not in order");
+    if (!reader.TakeDelimited(key) || !reader.TakeDelimited(value)) return Fail("invalid record");
+    if (key <= std::string_view(last_key_)) return Fail("records are out of order");
     last_key_ = key;
     ++records_;
     if (key == StateKey()) {
@@ -183,7 +184,7 @@ absl::Status SnapshotReader::TakeChunk(std::string_view body) {
     }
     batch.Put(std::string(key), std::string(value));
   }
-  if (body.empty()) return Fail("an empty chunk");
+  if (body.empty()) return Fail("empty chunk");
   base::FaultPoint("kv.snapshot_before_chunk");
   PINTLE_RETURN_IF_ERROR(target_.Apply(batch));
   base::FaultPoint("kv.snapshot_after_chunk");
@@ -201,12 +202,12 @@ absl::Status SnapshotReader::TakeTrailer(std::string_view body) {
 
 absl::Status SnapshotReader::Finish() {
   PINTLE_RETURN_IF_ERROR(failure_);
-  if (!has_trailer_ || !buffer_.empty()) return Fail("its end is missing, or not its end");
+  if (!has_trailer_ || !buffer_.empty()) return Fail("missing or invalid trailer");
   // The head is what the store will say of itself.
   const auto state = ParseState(state_);
   if (!state.has_value() || state->sequence != head_.sequence || state->term != head_.term ||
       state->revision != head_.revision || state->hash != head_.hash) {
-    return Fail("it holds another position than its head says");
+    return Fail("the stored position does not match the header");
   }
   // Last of all, whatever its key: a disk that loses the end of this store loses its position
   // first, and nobody takes what is left for a store. Durable with what follows: the position is

@@ -34,10 +34,10 @@ absl::StatusOr<Address> ParseAddress(std::string_view url) {
   uint32_t port = 0;
   if (colon == std::string_view::npos ||
       !absl::SimpleAtoi(std::string(rest.substr(colon + 1)), &port) || port == 0 || port > 65535) {
-    return bad("needs a port, as in http://127.0.0.1:2379");
+    return bad("must include a port, as in http://127.0.0.1:2379");
   }
   std::string_view host = rest.substr(0, colon);
-  if (host.starts_with('[') != host.ends_with(']')) return bad("has an unfinished [address]");
+  if (host.starts_with('[') != host.ends_with(']')) return bad("has an unterminated [address]");
   if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
   if (host.empty() || host.find('/') != std::string_view::npos) return bad("has no host");
   address.host = std::string(host);
@@ -69,7 +69,7 @@ absl::StatusOr<std::vector<Endpoint>> ParseEndpoints(std::string_view list,
     }
     endpoints.push_back({std::move(address.host), address.port, secure ? tls : nullptr});
   }
-  if (endpoints.empty()) return absl::InvalidArgumentError("no endpoint is given");
+  if (endpoints.empty()) return absl::InvalidArgumentError("no endpoints specified");
   return endpoints;
 }
 

@@ -65,8 +65,9 @@ void GrpcChannel::Impl::Start(std::shared_ptr<GrpcClientCall> call) {
   connection = nullptr;
   session = nullptr;
   if (waiting.size() >= kMaxWaitingGrpcCalls) {
-    loop.Post(
-        [call] { call->End(absl::UnavailableError("too many calls wait for the connection")); });
+    loop.Post([call] {
+      call->End(absl::UnavailableError("too many calls are waiting for the connection"));
+    });
     return;
   }
   waiting.push_back(std::move(call));

@@ -182,7 +182,7 @@ GrpcClientSession::GrpcClientSession(SessionHost& host, const std::string& autho
 void GrpcClientSession::Submit(std::shared_ptr<GrpcClientCall> call) {
   if (connection_.MayOpen()) return Open(call);
   if (waiting_.size() < kMostWaitingCalls) return waiting_.push_back(std::move(call));
-  call->End(absl::UnavailableError("too many calls wait for the connection"));
+  call->End(absl::UnavailableError("too many calls are waiting for the connection"));
 }
 
 void GrpcClientSession::Open(const std::shared_ptr<GrpcClientCall>& call) {
@@ -200,7 +200,7 @@ void GrpcClientSession::Open(const std::shared_ptr<GrpcClientCall>& call) {
   Http2Connection::Stream* stream = connection_.Open(std::make_unique<CallStream>(call), head);
   if (stream == nullptr) {  // a new connection has new numbers
     draining_ = true;
-    return call->End(absl::UnavailableError("the connection has no numbers left for streams"));
+    return call->End(absl::UnavailableError("the connection has run out of stream IDs"));
   }
   call->session_ = this;
   call->stream_ = stream;

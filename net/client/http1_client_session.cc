@@ -173,7 +173,7 @@ int Http1ClientSession::OnBody(std::string_view piece) {
   }
   if (call->response.body.size() + piece.size() > max_body_bytes_) {
     error_ = absl::ResourceExhaustedError(
-        Concat("the answer is larger than ", max_body_bytes_, " bytes"));
+        Concat("the response is larger than ", max_body_bytes_, " bytes"));
     return -1;
   }
   call->response.body.append(piece);

@@ -35,7 +35,7 @@ struct HttpClientCall : std::enable_shared_from_this<HttpClientCall> {
 
 // Ends a request whose reused connection closed before the first byte of the response.
 inline absl::Status IdleConnectionClosedError() {
-  return absl::UnavailableError("idle connection closed before the answer");
+  return absl::UnavailableError("idle connection closed before the response");
 }
 
 class Http1ClientSession final : public Session {

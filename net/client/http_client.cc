@@ -102,8 +102,9 @@ class CallHandle final : public HttpClient::StreamHandle {
 
 void HttpClient::Impl::Start(std::shared_ptr<HttpClientCall> call) {
   if (waiting.size() >= kMaxWaitingHttpCalls) {
-    loop.Post(
-        [call] { call->End(absl::UnavailableError("too many requests wait for a connection")); });
+    loop.Post([call] {
+      call->End(absl::UnavailableError("too many requests are waiting for a connection"));
+    });
     return;
   }
   waiting.push_back(std::move(call));
@@ -191,7 +192,7 @@ void HttpClient::Impl::OnUnanswered(std::shared_ptr<HttpClientCall> call, bool r
     return;  // OnClosed follows and serves it
   }
   call->End(reused ? IdleConnectionClosedError()
-                   : absl::UnavailableError("connection closed before the answer"));
+                   : absl::UnavailableError("connection closed before the response"));
   call->callbacks = {};
 }
 
@@ -205,7 +206,7 @@ void HttpClient::Impl::OnTimeout(const std::shared_ptr<HttpClientCall>& call) {
   if (call->ended) return;
   LetGo(call);
   call->ended = false;
-  call->End(absl::DeadlineExceededError("no answer in time"));
+  call->End(absl::DeadlineExceededError("timed out waiting for the response"));
 }
 
 void HttpClient::Impl::LetGo(const std::shared_ptr<HttpClientCall>& call) {

@@ -106,7 +106,7 @@ bool IsSessionHeader(std::string_view name) {
 std::string PlainErrorBody(int status) { return Concat(status, " ", ReasonPhrase(status)); }
 
 std::string HeadTooLarge(size_t most_bytes) {
-  return Concat("a request's header fields are larger than ", most_bytes, " bytes");
+  return Concat("the request's header fields are larger than ", most_bytes, " bytes");
 }
 
 void SplitTarget(std::string_view target, std::string& path, std::string& query) {

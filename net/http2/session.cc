@@ -507,7 +507,7 @@ void Http2Session::OnResetSent(Http2Error error) {
 
 void Http2Session::OnFailure(Http2Error error) {
   if (error != Http2Error::kCompressionError) return;
-  NoteRefused("a header field cannot be read, or is larger than 64 KiB");
+  NoteRefused("a header field is malformed or larger than 64 KiB");
 }
 
 void Http2Session::Forget(Http2Stream& stream) {

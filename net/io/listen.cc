@@ -52,12 +52,13 @@ std::optional<BindAddress> FindAddress(const std::string& host, uint16_t port) {
 std::string AdviceFor(int error) {
   switch (error) {
     case EADDRINUSE:
-      return "another process listens there (ss -ltnp says which): stop it, or choose another port";
+      return "another process is listening on this address (see ss -ltnp): stop it, or choose "
+             "another port";
     case EADDRNOTAVAIL:
-      return "this machine has no such address (ip address shows those it has): choose one of "
-             "them, or 0.0.0.0";
+      return "this address is not assigned to this machine (see ip address): use one that is, or "
+             "0.0.0.0";
     case EACCES:
-      return "ports below 1024 are for root: choose another one";
+      return "ports below 1024 require root: choose another port";
     default:
       return "";
   }

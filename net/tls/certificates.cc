@@ -47,8 +47,7 @@ absl::StatusOr<Issuer> ReadIssuer(const CertifiedKey& pem) {
   issuer.key.reset(PEM_read_bio_PrivateKey(key.get(), nullptr, no_password, nullptr));
   if (issuer.certificate == nullptr || issuer.key == nullptr ||
       X509_check_private_key(issuer.certificate.get(), issuer.key.get()) != 1) {
-    return absl::InvalidArgumentError(
-        Concat("no certificate of an authority with its key: ", TakeTlsError()));
+    return absl::InvalidArgumentError(Concat("invalid CA certificate or key: ", TakeTlsError()));
   }
   return issuer;
 }
@@ -120,7 +119,7 @@ absl::StatusOr<CertifiedKey> MakeCertificate(const CertificateWish& wish,
   for (const std::string& each : wish.organizations) named = AddToName(name, "O", each) && named;
   if (!named) {
     return absl::InvalidArgumentError(
-        Concat("no name for a certificate: ", wish.common_name, ": ", TakeTlsError()));
+        Concat("invalid certificate subject: ", wish.common_name, ": ", TakeTlsError()));
   }
   X509* signer = issuer == nullptr ? certificate : above.certificate.get();
   X509_set_issuer_name(certificate, X509_get_subject_name(signer));

@@ -135,12 +135,12 @@ absl::Status UsePair(SSL_CTX* context, const std::string& cert_file, const std::
   PINTLE_RETURN_IF_ERROR(CheckReadable(key_file));
   ERR_clear_error();
   if (SSL_CTX_use_certificate_chain_file(context, PemFile(cert_file).path()) != 1) {
-    return Bad(Concat(cert_file, ": not a certificate in PEM: ", TakeTlsError()));
+    return Bad(Concat(cert_file, ": not a PEM certificate: ", TakeTlsError()));
   }
   if (SSL_CTX_use_PrivateKey_file(context, PemFile(key_file).path(), SSL_FILETYPE_PEM) != 1 ||
       SSL_CTX_check_private_key(context) != 1) {
-    return Bad(Concat(key_file, ": not the private key in PEM, without a password, of ", cert_file,
-                      ": ", TakeTlsError()));
+    return Bad(Concat(key_file, ": not an unencrypted PEM private key for ", cert_file, ": ",
+                      TakeTlsError()));
   }
   return absl::OkStatus();
 }
@@ -153,7 +153,7 @@ absl::Status UseAuthorities(SSL_CTX* context, const std::string& ca_file, bool t
   ERR_clear_error();
   const PemFile bundle(ca_file);
   if (SSL_CTX_load_verify_file(context, bundle.path()) != 1) {
-    return Bad(Concat(ca_file, ": no certificates of authorities in PEM: ", TakeTlsError()));
+    return Bad(Concat(ca_file, ": no PEM CA certificates found: ", TakeTlsError()));
   }
   if (tell_clients) SSL_CTX_set_client_CA_list(context, SSL_load_client_CA_file(bundle.path()));
   return absl::OkStatus();
@@ -173,7 +173,7 @@ absl::Status ReadRevoked(const std::string& path, std::set<std::string>& revoked
   std::ifstream file(path, std::ios::binary | std::ios::ate);
   const std::streamoff size = file.tellg();
   if (size < 0 || static_cast<size_t>(size) > kMaxTlsFileBytes) {
-    return Bad(Concat(path, ": not a file of at most 64 MiB"));
+    return Bad(Concat(path, ": not a regular file, or larger than 64 MiB"));
   }
   std::string bytes(static_cast<size_t>(size), '\0');
   file.seekg(0);
@@ -201,7 +201,7 @@ absl::Status ReadRevoked(const std::string& path, std::set<std::string>& revoked
   }
   BIO_free(bio);
   ERR_clear_error();
-  if (lists == 0) return Bad(Concat(path, ": no list of revoked certificates in it"));
+  if (lists == 0) return Bad(Concat(path, ": no certificate revocation list found"));
   return absl::OkStatus();
 }
 

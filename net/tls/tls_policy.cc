@@ -93,11 +93,11 @@ std::shared_ptr<const TlsMaterial> TlsPolicy::Current() {
   auto loaded = LoadTlsMaterial(options_, TlsVerifier::Verify);
   if (loaded.ok()) {
     material_ = *std::move(loaded);
-    on_event_(Event::kReloaded, "certificates, keys or lists have changed and were read again");
+    on_event_(Event::kReloaded, "reloaded the changed certificates, keys or CRLs");
   } else {
     const std::string why(loaded.status().message());
     on_event_(Event::kNotReloaded,
-              "the new certificates cannot be used, the old ones stay: " + why);
+              "failed to reload certificates; keeping the previous ones: " + why);
   }
   return material_;
 }

@@ -60,22 +60,22 @@ std::array<uint64_t, N + 1> Coarser(std::span<const uint64_t> counts,
 
 void AddMethod(Page& page, const std::string& path, const Numbers& numbers, bool extensive) {
   const Labels labels = LabelsOf(path);
-  page.Counter("grpc_server_started_total", "Calls begun.", static_cast<double>(numbers.started),
-               labels);
-  page.Counter("grpc_server_msg_received_total", "Messages received in calls.",
+  page.Counter("grpc_server_started_total", "Number of RPCs started.",
+               static_cast<double>(numbers.started), labels);
+  page.Counter("grpc_server_msg_received_total", "Number of gRPC messages received.",
                static_cast<double>(numbers.received), labels);
-  page.Counter("grpc_server_msg_sent_total", "Messages sent in calls.",
+  page.Counter("grpc_server_msg_sent_total", "Number of gRPC messages sent.",
                static_cast<double>(numbers.sent), labels);
   for (size_t code = 0; code < net::kGrpcCodes; ++code) {
     Labels with_code = labels;
     with_code.emplace_back("grpc_code", kCodes[code]);
-    page.Counter("grpc_server_handled_total", "Calls ended, by code.",
+    page.Counter("grpc_server_handled_total", "Number of RPCs completed, by status code.",
                  static_cast<double>(numbers.handled[code]), with_code);
   }
   if (!extensive) return;
   auto all = numbers.took_ok;
   for (size_t i = 0; i < all.size(); ++i) all[i] += numbers.took_failed[i];
-  page.Histogram("grpc_server_handling_seconds", "How long calls took.", kDefaultEdges,
+  page.Histogram("grpc_server_handling_seconds", "RPC latency in seconds.", kDefaultEdges,
                  Coarser(all, kDefaultEdges), numbers.seconds_ok + numbers.seconds_failed, labels);
 }
 
@@ -86,7 +86,7 @@ void AddStreamFailures(Page& page, const std::string& path, const Numbers& numbe
   constexpr auto kTooLarge = static_cast<size_t>(absl::StatusCode::kResourceExhausted);
   constexpr auto kNoMessage = static_cast<size_t>(absl::StatusCode::kInternal);
   page.Counter("etcd_network_server_stream_failures_total",
-               "Streams that ended because a request could not be received.",
+               "Number of streams that ended because receiving a request failed.",
                static_cast<double>(numbers.handled[kTooLarge] + numbers.handled[kNoMessage]),
                {{"API", watch ? "watch" : "lease-keepalive"}, {"Type", "receive"}});
 }
@@ -97,7 +97,7 @@ void AddRequest(Page& page, const std::string& path, const Numbers& numbers) {
   if (!path.starts_with(kService)) return;
   const auto edges = base::Edges<14>(0.001, 2);
   const std::string method = path.substr(path.rfind('/') + 1);
-  const char* help = "How long requests took, by kind.";
+  const char* help = "Request latency in seconds, by type.";
   page.Histogram("etcd_server_request_duration_seconds", help, edges,
                  Coarser(numbers.took_ok, edges), numbers.seconds_ok,
                  {{"type", method}, {"success", "true"}});
@@ -111,7 +111,7 @@ void AddPeers(Page& page, const MetricsSources& sources) {
   for (const auto& [id, peer] : peers) {
     if (peer.round_trips == nullptr) continue;
     page.Histogram("etcd_network_peer_round_trip_time_seconds",
-                   "Time from a leader's heartbeat to its answer.", *peer.round_trips,
+                   "Round-trip time of the leader's heartbeats in seconds.", *peer.round_trips,
                    {{"To", HexId(id)}});
   }
   const uint64_t self = sources.member.status().member_id;
@@ -120,11 +120,12 @@ void AddPeers(Page& page, const MetricsSources& sources) {
     const Labels labels = {{"Local", HexId(self)}, {"Remote", HexId(member.id)}};
     const auto known = peers.find(member.id);
     const bool met = known != peers.end();
-    page.Gauge("etcd_network_known_peers", "The other members, 1 each.", 1, labels);
-    page.Gauge("etcd_network_active_peers", "Other members that nothing is known against: 1, or 0.",
+    page.Gauge("etcd_network_known_peers", "Known peers, 1 for each.", 1, labels);
+    page.Gauge("etcd_network_active_peers",
+               "Whether a peer is considered reachable (1) or not (0).",
                !met || known->second.reachable, labels);
     page.Counter("etcd_network_disconnected_peers_total",
-                 "How often another member became unreachable.",
+                 "Number of times a peer became unreachable.",
                  met ? static_cast<double>(known->second.losses) : 0, labels);
   }
 }
@@ -148,7 +149,7 @@ void AddCalls(Page& page, const MetricsSources& sources) {
   page.Counter("pintle_admission_unreadable_rejections_total",
                "Writes rejected because a webhook, policy, quota or limit range is unreadable.",
                static_cast<double>(sources.unreadable_guard_rejections()));
-  const char* help = "Calls by the version that the client says it has.";
+  const char* help = "Number of client requests, by client API version.";
   for (const auto& calls : sources.face.client_versions.Read()) {
     page.Counter("etcd_server_client_requests_total", help, static_cast<double>(calls.unary),
                  {{"type", "unary"}, {"client_api_version", calls.version}});
@@ -165,21 +166,21 @@ void AddNetwork(Page& page, const MetricsSources& sources) {
                static_cast<double>(traffic.bytes_sent));
   const PeerTraffic peers = sources.peers();
   for (const auto& [id, bytes] : peers.sent_bytes) {
-    page.Counter("etcd_network_peer_sent_bytes_total", "Bytes sent to another member.",
+    page.Counter("etcd_network_peer_sent_bytes_total", "Bytes sent to each peer.",
                  static_cast<double>(bytes), {{"To", HexId(id)}});
   }
   for (const auto& [id, bytes] : peers.received_bytes) {
-    page.Counter("etcd_network_peer_received_bytes_total", "Bytes received from another member.",
+    page.Counter("etcd_network_peer_received_bytes_total", "Bytes received from each peer.",
                  static_cast<double>(bytes), {{"From", HexId(id)}});
   }
   for (const auto& [id, failures] : peers.send_failures) {
     page.Counter("etcd_network_peer_sent_failures_total",
-                 "Connections to another member that were lost or refused.",
+                 "Number of connections to a peer that were lost or refused.",
                  static_cast<double>(failures), {{"To", HexId(id)}});
   }
   for (const auto& [id, failures] : peers.receive_failures) {
     page.Counter("etcd_network_peer_received_failures_total",
-                 "Messages of another member that were damaged or could not be understood.",
+                 "Number of corrupt or malformed messages received from a peer.",
                  static_cast<double>(failures), {{"From", HexId(id)}});
   }
   AddPeers(page, sources);

@@ -21,26 +21,28 @@ void Never(Page& page, const std::string& name, const std::string& help, size_t 
 void AddWhatNeverHappens(Page& page) {
   for (const char* part : {"rebalance", "spill", "write"}) {
     Never(page, std::string("etcd_debugging_disk_backend_commit_") + part + "_duration_seconds",
-          std::string("Of bbolt, which is not used here: ") + part + ".", 14, 0.001);
+          std::string("Always empty, since Pintle does not use bbolt: ") + part + ".", 14, 0.001);
   }
   Never(page, "etcd_debugging_snap_save_marshalling_duration_seconds",
-        "Of snapshots of the second version of etcd's API.", 14, 0.001);
+        "Always empty: etcd v2 snapshots are not supported.", 14, 0.001);
   Never(page, "etcd_debugging_snap_save_total_duration_seconds",
-        "Of snapshots of the second version of etcd's API.", 14, 0.001);
+        "Always empty: etcd v2 snapshots are not supported.", 14, 0.001);
   Never(page, "etcd_snap_fsync_duration_seconds",
-        "Of snapshots of the second version of etcd's API.", 14, 0.001);
-  page.Counter("etcd_debugging_store_expires_total", "Of the second version of etcd's API.", 0);
-  page.Counter("etcd_debugging_store_watch_requests_total", "Of the second version of etcd's API.",
+        "Always empty: etcd v2 snapshots are not supported.", 14, 0.001);
+  page.Counter("etcd_debugging_store_expires_total", "Always 0: the etcd v2 API is not supported.",
                0);
-  page.Gauge("etcd_debugging_store_watchers", "Of the second version of etcd's API.", 0);
+  page.Counter("etcd_debugging_store_watch_requests_total",
+               "Always 0: the etcd v2 API is not supported.", 0);
+  page.Gauge("etcd_debugging_store_watchers", "Always 0: the etcd v2 API is not supported.", 0);
   page.Gauge("etcd_debugging_mvcc_pending_events_total",
-             "No event waits between the store and a stream: a client takes them from the store.",
-             0);
+             "Always 0: watch streams read events from the store, so none are queued.", 0);
   for (const char* name : {"cache_hits_total", "cache_keys_total", "cache_misses_total",
                            "watchers_coalescing_total"}) {
-    page.Gauge(std::string("etcd_grpc_proxy_") + name, "Of the proxy, which is not here.", 0);
+    page.Gauge(std::string("etcd_grpc_proxy_") + name, "Always 0: the gRPC proxy is not supported.",
+               0);
   }
-  page.Counter("etcd_grpc_proxy_events_coalescing_total", "Of the proxy, which is not here.", 0);
+  page.Counter("etcd_grpc_proxy_events_coalescing_total",
+               "Always 0: the gRPC proxy is not supported.", 0);
 }
 
 }  // namespace pintle::server::admin

@@ -19,15 +19,14 @@ void AddTransfers(Page& page, const SnapshotCounts& counts, const std::string& w
   const std::string name = "etcd_network_snapshot_" + way + "_";
   for (const auto& [id, peer] : counts.Read()) {
     const Labels labels = {{label, HexId(id)}};
-    page.Counter(name + "success", "Snapshots between members that arrived.",
+    page.Counter(name + "success", "Number of successful snapshot transfers between members.",
                  static_cast<double>(peer.successes), labels);
-    page.Counter(name + "failures", "Snapshots between members that did not arrive.",
+    page.Counter(name + "failures", "Number of failed snapshot transfers between members.",
                  static_cast<double>(peer.failures), labels);
-    page.Gauge(name + "inflights_total", "Snapshots between members under way.", peer.under_way,
-               labels);
+    page.Gauge(name + "inflights_total", "Number of snapshot transfers in progress.",
+               peer.under_way, labels);
     page.Histogram(name + "total_duration_seconds",
-                   "How long snapshots between members took, of those that arrived.", *peer.took,
-                   labels);
+                   "Duration of successful snapshot transfers in seconds.", *peer.took, labels);
   }
 }
 
@@ -40,7 +39,7 @@ void AddSaves(Page& page, const SnapshotCounts& received) {
     sum += peer.took->sum();
   }
   page.Histogram("etcd_snap_db_save_total_duration_seconds",
-                 "How long a snapshot took from its first piece to a durable store.",
+                 "Time from the first chunk of a received snapshot to a durable store, in seconds.",
                  base::Edges<kEdges>(0.1, 2), counts, sum);
 }
 
@@ -52,14 +51,15 @@ void AddSnapshots(Page& page, const MetricsSources& sources) {
   AddTransfers(page, counters.snapshots_received, "receive", "From");
   AddSaves(page, counters.snapshots_received);
   page.Histogram("etcd_snap_db_fsync_duration_seconds",
-                 "How long making a received snapshot durable took.", counters.snapshot_syncs);
+                 "Time to sync a received snapshot to disk, in seconds.", counters.snapshot_syncs);
   page.Gauge("etcd_server_snapshot_apply_in_progress_total",
-             "Whether a snapshot is being installed: 1 or 0.", counters.installing);
-  page.Histogram("etcd_disk_backend_snapshot_duration_seconds",
-                 "How long a frozen store was read: a backup, a snapshot or a check.",
-                 counters.frozen_for);
+             "Whether a snapshot is being installed (1) or not (0).", counters.installing);
+  page.Histogram(
+      "etcd_disk_backend_snapshot_duration_seconds",
+      "Time that a backup, snapshot or corruption check spent reading the store, in seconds.",
+      counters.frozen_for);
   page.Gauge("etcd_mvcc_db_open_read_transactions",
-             "Frozen stores that are being read: backups, snapshots, checks.",
+             "Number of backups, snapshots and corruption checks that are reading the store.",
              static_cast<double>(counters.frozen_stores));
 }
 

@@ -23,7 +23,7 @@ void AddApplies(Page& page, const replica::ApplyTimes& applies) {
   for (size_t kind = 0; kind < replica::ApplyTimes::kKinds; ++kind) {
     for (const bool success : {true, false}) {
       page.Histogram("etcd_server_apply_duration_seconds",
-                     "How long applying a request took, without writing it to the disk.",
+                     "Latency of applying a request in seconds, excluding disk writes.",
                      applies.At(kind, success),
                      {{"version", "v3"},
                       {"op", std::string(replica::ApplyTimes::NameOf(kind))},
@@ -43,17 +43,19 @@ double UnixSecondsOfLastCompaction(const replica::MemberCounters& counters) {
 
 void AddCompaction(Page& page, const replica::MemberCounters& counters) {
   page.Gauge("etcd_debugging_mvcc_db_compaction_last",
-             "When the last compaction's records were deleted, Unix time; 0: not since the start.",
+             "Unix time at which the last compaction finished; 0: none since startup.",
              UnixSecondsOfLastCompaction(counters));
-  page.Counter("etcd_debugging_mvcc_db_compaction_keys_total", "Compacted records deleted here.",
+  page.Counter("etcd_debugging_mvcc_db_compaction_keys_total",
+               "Number of records deleted by compaction on this member.",
                Number(counters.compacted_records));
   page.Histogram("etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds",
-                 "How long compacting the index held up apply.", counters.index_compactions_ms);
+                 "Time that index compaction blocked apply, in milliseconds.",
+                 counters.index_compactions_ms);
   page.Histogram("etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
-                 "How long one slice of deleting compacted records held up apply.",
+                 "Time that one batch of compaction deletes blocked apply, in milliseconds.",
                  counters.compaction_slices_ms);
   page.Histogram("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
-                 "How long deleting a compaction's records took, from first to last slice.",
+                 "Total time to delete the records of a compaction, in milliseconds.",
                  counters.compactions_ms);
 }
 
@@ -69,43 +71,49 @@ void AddStore(Page& page, const MetricsSources& sources) {
              "Size of the store's files, or the size in use if that is larger.", size);
   page.Gauge("etcd_mvcc_db_total_size_in_use_in_bytes",
              "Uncompressed size of all readable revisions, which the quota counts.", in_use);
-  page.Gauge("etcd_debugging_mvcc_db_total_size_in_bytes", "Older name of the store's size.", size);
-  page.Gauge("etcd_debugging_mvcc_keys_total", "Keys in the store.", KeyCount(*view));
-  page.Gauge("etcd_debugging_mvcc_current_revision", "The store's revision.",
+  page.Gauge("etcd_debugging_mvcc_db_total_size_in_bytes",
+             "Deprecated name of etcd_mvcc_db_total_size_in_bytes.", size);
+  page.Gauge("etcd_debugging_mvcc_keys_total", "Number of keys in the store.", KeyCount(*view));
+  page.Gauge("etcd_debugging_mvcc_current_revision", "Current revision of the store.",
              static_cast<double>(view->revision()));
-  page.Gauge("etcd_debugging_mvcc_compact_revision", "The newest compacted revision.",
+  page.Gauge("etcd_debugging_mvcc_compact_revision", "Revision of the last compaction.",
              static_cast<double>(view->compact_revision()));
-  page.Gauge("etcd_debugging_auth_revision", "The revision of users, roles and permissions.",
+  page.Gauge("etcd_debugging_auth_revision", "Current revision of the auth store.",
              static_cast<double>(view->auth().revision()));
   uint64_t ranges = counters.ranges.Get() + sources.face.ranges_in_txns.Get();
   for (const auto* times : {&sources.face.ranges, &sources.face.failed_ranges}) {
     for (const uint64_t count : times->counts()) ranges += count;
   }
   for (const std::string prefix : {"etcd_mvcc_", "etcd_debugging_mvcc_"}) {  // newer, older name
-    page.Counter(prefix + "range_total", "Ranges read here.", static_cast<double>(ranges));
-    page.Counter(prefix + "put_total", "Puts applied here.", Number(counters.puts));
-    page.Counter(prefix + "delete_total",
-                 "Deletions applied here, of a revoked lease's keys one by one.",
-                 Number(counters.deletes));
-    page.Counter(prefix + "txn_total", "Transactions of more than one operation applied here.",
+    page.Counter(prefix + "range_total", "Number of range requests served by this member.",
+                 static_cast<double>(ranges));
+    page.Counter(prefix + "put_total", "Number of puts applied by this member.",
+                 Number(counters.puts));
+    page.Counter(
+        prefix + "delete_total",
+        "Number of deletes applied by this member; each key of a revoked lease counts as one.",
+        Number(counters.deletes));
+    page.Counter(prefix + "txn_total",
+                 "Number of multi-operation transactions applied by this member.",
                  Number(counters.txns));
   }
-  page.Gauge("etcd_debugging_mvcc_total_put_size_in_bytes", "Bytes of keys and values put here.",
+  page.Gauge("etcd_debugging_mvcc_total_put_size_in_bytes",
+             "Total size in bytes of the keys and values put on this member.",
              Number(counters.put_bytes));
   AddCompaction(page, counters);
-  page.Histogram("etcd_mvcc_hash_duration_seconds", "How long answering Hash took.",
+  page.Histogram("etcd_mvcc_hash_duration_seconds", "Latency of Hash requests in seconds.",
                  counters.content_hashes);
-  page.Histogram("etcd_mvcc_hash_rev_duration_seconds", "How long answering HashKV took.",
+  page.Histogram("etcd_mvcc_hash_rev_duration_seconds", "Latency of HashKV requests in seconds.",
                  counters.key_hashes);
   AddApplies(page, counters.applies);
-  page.Histogram("etcd_server_range_duration_seconds", "How long a range took.",
+  page.Histogram("etcd_server_range_duration_seconds", "Latency of range requests in seconds.",
                  sources.face.ranges, {{"success", "true"}});
-  page.Histogram("etcd_server_range_duration_seconds", "How long a range took.",
+  page.Histogram("etcd_server_range_duration_seconds", "Latency of range requests in seconds.",
                  sources.face.failed_ranges, {{"success", "false"}});
 }
 
 void AddDisk(Page& page, const MetricsSources& sources) {
-  page.Gauge("pintle_store_disk_bytes", "Bytes of the store's files on the disk.",
+  page.Gauge("pintle_store_disk_bytes", "Size of the store's files on disk in bytes.",
              static_cast<double>(sources.store_disk_bytes()));
   page.Gauge("pintle_disk_full", "1 while this member's disk is full.",
              sources.counters.disk_full ? 1 : 0);
@@ -116,53 +124,57 @@ void AddDisk(Page& page, const MetricsSources& sources) {
                  sources.counters.defragmentations);
   const LogFacts log = sources.log();
   const auto edges = base::Edges<kDiskBuckets>(0.001, 2);
-  page.Histogram("etcd_disk_wal_fsync_duration_seconds", "Time that syncing the log took.", edges,
+  page.Histogram("etcd_disk_wal_fsync_duration_seconds", "Latency of WAL fsync in seconds.", edges,
                  log.syncs.counts, log.syncs.sum_seconds);
   page.Histogram("etcd_disk_wal_write_duration_seconds",
-                 "Time that writing to the log took, without the sync.", edges, log.writes.counts,
+                 "Latency of WAL writes in seconds, excluding fsync.", edges, log.writes.counts,
                  log.writes.sum_seconds);
-  page.Gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the log.",
+  page.Gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the WAL.",
              static_cast<double>(log.bytes_written));
   page.Histogram("etcd_disk_backend_commit_duration_seconds",
-                 "Time that writing a batch of applied requests to the store took.",
+                 "Latency of writing a batch of applied requests to the store, in seconds.",
                  sources.counters.store_writes);
 }
 
 void AddWatches(Page& page, const MetricsSources& sources) {
   const watch::Hub::Stats watches = sources.member.hub().stats();
-  page.Gauge("etcd_debugging_mvcc_watcher_total", "Watches open.",
+  page.Gauge("etcd_debugging_mvcc_watcher_total", "Number of open watches.",
              static_cast<double>(watches.watches));
-  page.Gauge("etcd_debugging_mvcc_watch_stream_total", "Watch streams open.",
+  page.Gauge("etcd_debugging_mvcc_watch_stream_total", "Number of open watch streams.",
              static_cast<double>(sources.face.watch_streams.load()));
-  page.Gauge("etcd_debugging_mvcc_slow_watcher_total", "Watches that lag behind.",
+  page.Gauge("etcd_debugging_mvcc_slow_watcher_total",
+             "Number of watches that lag behind the current revision.",
              static_cast<double>(watches.behind));
-  page.Counter("etcd_debugging_mvcc_events_total", "Events handed to watches.",
+  page.Counter("etcd_debugging_mvcc_events_total", "Number of events sent to watches.",
                static_cast<double>(watches.events_delivered));
   const etcd::WatchTurns& turns = sources.face.watch_turns;
   const std::string loop = "etcd_debugging_server_watch_send_loop_";
   page.Histogram(loop + "watch_stream_duration_seconds",
-                 "How long sending a batch of a watch's events took.", turns.events);
+                 "Time to send a batch of watch events, in seconds.", turns.events);
   page.Histogram(loop + "watch_stream_duration_per_event_seconds",
-                 "The same, divided by the events of the batch.", turns.per_event);
+                 "Time to send a batch of watch events divided by its size, in seconds.",
+                 turns.per_event);
   page.Histogram(loop + "control_stream_duration_seconds",
-                 "How long telling that a watch was created, has ended or is synced took.",
+                 "Time to send a watch control response (created, canceled or synced), in seconds.",
                  turns.controls);
-  page.Histogram(loop + "progress_duration_seconds", "How long answering a progress request took.",
-                 turns.progress);
+  page.Histogram(loop + "progress_duration_seconds",
+                 "Time to respond to a watch progress request, in seconds.", turns.progress);
 }
 
 void AddLeases(Page& page, const MetricsSources& sources) {
   const replica::MemberCounters& counters = sources.counters;
-  page.Counter("etcd_debugging_lease_granted_total", "Leases granted.",
+  page.Counter("etcd_debugging_lease_granted_total", "Number of leases granted.",
                Number(counters.leases_granted));
-  page.Counter("etcd_debugging_lease_renewed_total", "Leases renewed by this member as leader.",
+  page.Counter("etcd_debugging_lease_renewed_total",
+               "Number of lease renewals handled by this member as leader.",
                Number(counters.leases_renewed));
-  page.Counter("etcd_debugging_lease_revoked_total", "Leases revoked, the expired ones too.",
+  page.Counter("etcd_debugging_lease_revoked_total",
+               "Number of leases revoked, including expired ones.",
                Number(counters.leases_revoked));
   page.Counter("etcd_debugging_server_lease_expired_total",
-               "Leases whose time was up under this member as leader.",
+               "Number of leases that expired while this member was the leader.",
                Number(counters.leases_expired));
-  page.Histogram("etcd_debugging_lease_ttl_total", "Times to live of granted leases, in seconds.",
+  page.Histogram("etcd_debugging_lease_ttl_total", "TTLs of granted leases in seconds.",
                  counters.lease_ttls);
 }
 

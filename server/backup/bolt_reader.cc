@@ -35,7 +35,7 @@ absl::StatusOr<std::unique_ptr<BoltReader>> BoltReader::Open(const storage::File
   PINTLE_ASSIGN_OR_RETURN(Step root, self.ReadPage(self.meta_.root));
   PINTLE_RETURN_IF_ERROR(self.Walk(std::move(root), [&self](const Element& element) {
     if ((element.flags & kBucketElement) == 0 || element.value.size() < kBucketHeadBytes)
-      return absl::DataLossError("the file has something beside its buckets");
+      return absl::DataLossError("the file has a top-level entry that is not a bucket");
     if (self.names_.size() == kMaxBuckets)
       return absl::DataLossError("the file has too many buckets");
     self.names_.emplace_back(element.key);
@@ -55,8 +55,7 @@ absl::Status BoltReader::FindMeta(uint64_t bytes) {
   }
   for (uint64_t size = 1024; !found && size <= 65536; size *= 2) found = ReadMeta(size, bytes);
   if (found) return absl::OkStatus();
-  return absl::DataLossError(
-      "this is not a database file of etcd's, or both of its meta pages are damaged");
+  return absl::DataLossError("not an etcd database file, or both of its meta pages are corrupt");
 }
 
 // Takes the meta page at `offset` if it is whole and newer than what is known.
@@ -93,37 +92,37 @@ bool BoltReader::ReadMeta(uint64_t offset, uint64_t bytes) {
 }
 
 absl::StatusOr<BoltReader::Step> BoltReader::ReadPage(uint64_t id) const {
-  if (id < 2 || id >= meta_.pages) return Damaged(id, "is asked for, which has no such page");
+  if (id < 2 || id >= meta_.pages) return Damaged(id, "is referenced but does not exist");
   std::string bytes(page_bytes_, '\0');
   PINTLE_ASSIGN_OR_RETURN(size_t read, file_.ReadAt(id * page_bytes_, bytes.size(), bytes.data()));
-  if (read != bytes.size()) return Damaged(id, "is cut off");
+  if (read != bytes.size()) return Damaged(id, "is truncated");
   uint32_t overflow = 0;
   base::ByteReader(std::string_view(bytes).substr(12)).TakeFixed32(overflow);
   if (overflow > 0) {
     const uint64_t all = (uint64_t{overflow} + 1) * page_bytes_;
     if (overflow >= meta_.pages - id || all > kMaxPageBytes)
-      return Damaged(id, "claims to be larger than there is room for");
+      return Damaged(id, "extends past the available space");
     bytes.resize(all);
     PINTLE_ASSIGN_OR_RETURN(
         read, file_.ReadAt((id + 1) * page_bytes_, all - page_bytes_, bytes.data() + page_bytes_));
-    if (read != all - page_bytes_) return Damaged(id, "is cut off");
+    if (read != all - page_bytes_) return Damaged(id, "is truncated");
   }
   return ParsePage(id, std::move(bytes));
 }
 
 absl::StatusOr<BoltReader::Step> BoltReader::ParsePage(uint64_t id, std::string bytes) {
-  if (bytes.size() < kPageHeadBytes) return Damaged(id, "holds a bucket that is cut off");
+  if (bytes.size() < kPageHeadBytes) return Damaged(id, "contains a truncated bucket");
   Step step{.id = id, .bytes = std::move(bytes)};
   const std::string_view head = step.bytes;
   uint64_t own_id = 0;
   base::ByteReader(head).TakeFixed64(own_id);
   step.flags = Fixed16(head.substr(8));
   step.count = Fixed16(head.substr(10));
-  if (id != 0 && own_id != id) return Damaged(id, "says that it is another one");
+  if (id != 0 && own_id != id) return Damaged(id, "has the wrong page ID");
   if (step.flags != kLeafPage && step.flags != kBranchPage)
     return Damaged(id, "is neither a branch nor a leaf");
   if (kPageHeadBytes + step.count * kElementBytes > step.bytes.size())
-    return Damaged(id, "has more elements than room");
+    return Damaged(id, "has more elements than fit in it");
   return step;
 }
 
@@ -145,7 +144,7 @@ absl::StatusOr<BoltReader::Element> BoltReader::ElementAt(const Step& step, size
   }
   const uint64_t begin = at + offset;
   if (begin > step.bytes.size() || uint64_t{key_bytes} + value_bytes > step.bytes.size() - begin)
-    return Damaged(step.id, "has an element that lies outside of it");
+    return Damaged(step.id, "has an element that is out of bounds");
   const std::string_view body = std::string_view(step.bytes).substr(begin);
   element.key = body.substr(0, key_bytes);
   element.value = body.substr(key_bytes, value_bytes);
@@ -165,15 +164,15 @@ absl::Status BoltReader::Walk(Step root, const VisitElement& visit) const {
     }
     PINTLE_ASSIGN_OR_RETURN(const Element element, ElementAt(step, step.next++));
     if (step.flags == kBranchPage) {
-      if (path.size() == kMaxDepth) return Damaged(step.id, "lies too deep");
+      if (path.size() == kMaxDepth) return Damaged(step.id, "is nested too deeply");
       PINTLE_ASSIGN_OR_RETURN(Step child, ReadPage(element.page));
-      if (seen[child.id]) return Damaged(child.id, "is used twice");
+      if (seen[child.id]) return Damaged(child.id, "is referenced twice");
       seen[child.id] = true;
       path.push_back(std::move(child));
       continue;
     }
     if (element.key.empty() || (last_key && element.key <= *last_key))
-      return Damaged(step.id, "has keys that are not in order");
+      return Damaged(step.id, "has keys out of order");
     last_key = element.key;
     PINTLE_RETURN_IF_ERROR(visit(element));
   }
@@ -192,7 +191,7 @@ absl::Status BoltReader::ForEach(std::string_view bucket, const Visit& visit) co
       root != 0 ? ReadPage(root) : ParsePage(0, std::string(head.substr(kBucketHeadBytes))));
   return Walk(std::move(step), [&visit](const Element& element) {
     if ((element.flags & kBucketElement) != 0)
-      return absl::DataLossError("the file has a bucket within a bucket");
+      return absl::DataLossError("the file has a nested bucket");
     return visit(element.key, element.value);
   });
 }

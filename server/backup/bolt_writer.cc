@@ -63,11 +63,10 @@ void BoltWriter::BeginBucket(std::string_view name) {
 
 absl::Status BoltWriter::Put(std::string_view key, std::string_view value) {
   if (key.empty() || key.size() > kMaxBoltKeyBytes || value.size() >= (size_t{1} << 31)) {
-    return absl::InvalidArgumentError(absl::StrCat("a name of ", key.size(), " bytes with ",
-                                                   value.size(),
-                                                   " bytes under it has no place in a "
-                                                   "snapshot file: bbolt takes names of 1 to ",
-                                                   kMaxBoltKeyBytes, " bytes"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("a key of ", key.size(), " bytes with a value of ", value.size(),
+                     " bytes cannot be stored in a snapshot file: bbolt keys must be 1 to ",
+                     kMaxBoltKeyBytes, " bytes"));
   }
   PINTLE_CHECK(in_bucket_ && key > last_key_, "keys come in ascending order");
   last_key_ = key;

@@ -38,7 +38,7 @@ absl::StatusOr<std::string> AskPassword() {
   const EchoOff quiet;
   std::string line;
   if (!std::getline(std::cin, line))
-    return absl::FailedPreconditionError("--user without a password, and none was typed");
+    return absl::FailedPreconditionError("--user requires a password, and none was entered");
   return line;
 }
 

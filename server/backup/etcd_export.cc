@@ -29,7 +29,7 @@ absl::StatusOr<std::string> Read(const kv::BackendReader& content, const std::st
 }
 
 absl::Status Damaged(const char* what) {
-  return absl::DataLossError(absl::StrFormat("the store's %s are damaged", what));
+  return absl::DataLossError(absl::StrFormat("the store's %s are corrupt", what));
 }
 
 // As etcd writes its Member; what is not known is left out.
@@ -71,7 +71,7 @@ absl::StatusOr<Pairs> Auth(const kv::BackendReader& content) {
                           Read(content, kv::ServerKey(kv::auth::kAuthMetaName)));
   std::optional<kv::auth::AuthSwitch> state = kv::auth::AuthSwitch();
   if (!bytes.empty()) state = kv::auth::ParseSwitch(bytes);
-  if (!state) return Damaged("notes about authentication");
+  if (!state) return Damaged("authentication settings");
   return Pairs{{kAuthEnabledName, std::string(1, state->enabled ? '\1' : '\0')},
                {kAuthRevisionName, BigEndian64(state->revision)}};
 }
@@ -174,7 +174,7 @@ class EtcdExport::Pass {
     PINTLE_ASSIGN_OR_RETURN(const std::string bytes, Read(content_, kv::StateKey()));
     const std::optional<kv::StoredState> state = kv::ParseState(bytes);
     // A store that nothing was ever applied to has none.
-    if (!bytes.empty() && !state) return Damaged("own notes");
+    if (!bytes.empty() && !state) return Damaged("metadata records");
     if (state) state_ = *state;
     PINTLE_ASSIGN_OR_RETURN(const Pairs alarms, Alarms(content_));
     PINTLE_RETURN_IF_ERROR(Bucket(kAlarmBucket, alarms));

@@ -23,7 +23,7 @@ absl::Status CheckHash(const storage::File& file, uint64_t database_bytes, const
   for (uint64_t at = 0; at < database_bytes;) {
     const size_t wanted = std::min<uint64_t>(buffer.size(), database_bytes - at);
     PINTLE_ASSIGN_OR_RETURN(const size_t read, file.ReadAt(at, wanted, buffer.data()));
-    if (read == 0) return absl::DataLossError(path + " became shorter while it was read");
+    if (read == 0) return absl::DataLossError(path + " was truncated while being read");
     hash.Add(std::string_view(buffer).substr(0, read));
     at += read;
     progress("checking", at, database_bytes);
@@ -34,8 +34,8 @@ absl::Status CheckHash(const storage::File& file, uint64_t database_bytes, const
   if (read == stored.size() && stored == hash.Finish()) return absl::OkStatus();
   return absl::DataLossError(
       absl::StrCat(path,
-                   " is damaged: its content is not what its SHA-256 at the end says. Take "
-                   "another snapshot, or another copy of this one"));
+                   " is corrupt: its content does not match its SHA-256 checksum. Take a new "
+                   "snapshot, or use another copy of this one"));
 }
 
 }  // namespace
@@ -57,11 +57,10 @@ absl::StatusOr<std::unique_ptr<EtcdSnapshot>> EtcdSnapshot::Open(storage::FileSy
     if (check != HashCheck::kSkipped)
       PINTLE_RETURN_IF_ERROR(CheckHash(*snapshot->file_, bytes, path, progress));
   } else if (check == HashCheck::kRequired) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("snapshot missing hash but --skip-hash-check=false: ", path, " has ", bytes,
-                     " bytes, and no SHA-256 at its end. If it was copied from a data-dir "
-                     "(member/snap/db), give "
-                     "--skip-hash-check; otherwise it is not whole: take another snapshot"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "snapshot missing hash but --skip-hash-check=false: ", path, " has ", bytes,
+        " bytes and no trailing SHA-256. If it was copied from a data directory (member/snap/db), "
+        "use --skip-hash-check; otherwise it is incomplete: take a new snapshot"));
   }
   absl::StatusOr<std::unique_ptr<BoltReader>> database = BoltReader::Open(*snapshot->file_, bytes);
   if (!database.ok()) {
@@ -85,7 +84,7 @@ absl::StatusOr<SnapshotStatus> StatusOf(const EtcdSnapshot& snapshot, const Prog
           progress("reading", seen_bytes, status.total_bytes);
           if (name != kKeyBucket) return absl::OkStatus();
           const std::optional<kv::RecordId> id = ParseEtcdRecordKey(key);
-          if (!id) return absl::DataLossError("the bucket \"key\" has a name that is no revision");
+          if (!id) return absl::DataLossError("bucket \"key\" contains an invalid revision");
           status.revision = id->revision.main;
           return absl::OkStatus();
         }));

@@ -75,7 +75,8 @@ absl::Status CheckAbsent(storage::FileSystem& files, const char* what, const std
   if (names.ok() && std::ranges::count(*names, beside) == std::ssize(*names))
     return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
-      what, " \"", path, "\" not empty or could not be read: give one that is not there yet"));
+      what, " \"", path,
+      "\" not empty or could not be read: specify a directory that does not exist yet"));
 }
 
 // The log that a failed attempt has begun in a folder of its own, which was empty.

@@ -29,7 +29,7 @@ class SnapshotWriter {
   absl::Status Take(const std::string& message) {
     etcdserverpb::SnapshotResponse response;
     if (!response.ParseFromString(message))
-      return absl::DataLossError("the member's answer is no SnapshotResponse");
+      return absl::DataLossError("the member sent an invalid SnapshotResponse");
     const std::string_view piece = response.blob();
     // The hash comes last, alone, when nothing remains.
     if (response.remaining_bytes() == 0 && piece.size() == Sha256::kBytes) {
@@ -46,8 +46,8 @@ class SnapshotWriter {
   absl::Status Finish() {
     if (stored_hash_.empty() || stored_hash_ != hash_.Finish()) {
       return absl::DataLossError(
-          absl::StrCat("what came, ", written_,
-                       " bytes, is not what its SHA-256 says, or has none: take it again"));
+          absl::StrCat("the received snapshot (", written_,
+                       " bytes) has a wrong or missing SHA-256 checksum: try again"));
     }
     return file_.Sync();
   }
@@ -102,7 +102,7 @@ class SnapshotCall {
     etcdserverpb::AuthenticateResponse response;
     if (!answer.ok() && answer.status().message() != kAuthNotEnabled) return Note(answer.status());
     if (answer.ok() && !response.ParseFromString(*answer))
-      return Note(absl::DataLossError("the member's answer is no AuthenticateResponse"));
+      return Note(absl::DataLossError("the member sent an invalid AuthenticateResponse"));
     OpenStream(response.token());
   }
 
@@ -133,7 +133,7 @@ class SnapshotCall {
       const uint64_t before = heard_;
       if (!changed_.wait_for(lock, absl::ToChronoMilliseconds(options_.patience),
                              [&] { return end_ || heard_ != before; })) {
-        return absl::DeadlineExceededError("the member has sent nothing for a long time");
+        return absl::DeadlineExceededError("timed out waiting for data from the member");
       }
     }
     return *end_;

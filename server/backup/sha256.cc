@@ -15,7 +15,8 @@ struct Sha256::Context {
 };
 
 Sha256::Sha256() : context_(std::make_unique<Context>()) {
-  PINTLE_CHECK(EVP_DigestInit_ex(context_->evp, EVP_sha256(), nullptr) == 1, "no SHA-256");
+  PINTLE_CHECK(EVP_DigestInit_ex(context_->evp, EVP_sha256(), nullptr) == 1,
+               "SHA-256 initialization failed");
 }
 
 Sha256::~Sha256() = default;

@@ -23,7 +23,8 @@ namespace pintle::server::backup {
 namespace {
 
 constexpr char kAbout[] =
-    "Backups: files that etcdctl and etcdutl read, too. Exit status: 0 done, 1 failed, 2 usage.";
+    "Saves, inspects and restores backups, in a format that etcdctl and etcdutl also read.\nExit "
+    "status: 0 success, 1 failure, 2 usage error.";
 
 struct Arguments {
   std::string file;
@@ -133,9 +134,8 @@ absl::Status RunRestore(const Arguments& arguments) {
   PINTLE_ASSIGN_OR_RETURN(const Restored restored, Restore(*files, *snapshot, options, progress));
   std::printf(
       "restored %s into %s: revision %ld, %ld records, %ld leases, %ld users, %ld roles\n"
-      "Start the member with --name=%s --data-dir=%s%s and the same --initial-cluster%s, once "
-      "every "
-      "member of it has been restored from the same file.\n",
+      "Restore every member from the same file, then start this one with --name=%s --data-dir=%s%s "
+      "and the same --initial-cluster%s.\n",
       arguments.file.c_str(), arguments.data_dir.c_str(), restored.revision, restored.records,
       restored.leases, restored.users, restored.roles, arguments.name.c_str(),
       arguments.data_dir.c_str(),
@@ -145,23 +145,24 @@ absl::Status RunRestore(const Arguments& arguments) {
 }
 
 void AddFile(CLI::App& verb, Arguments& arguments) {
-  verb.add_option("filename", arguments.file, "the snapshot file")->required();
+  verb.add_option("filename", arguments.file, "Snapshot file")->required();
 }
 
 // etcdctl's, with its variables.
 void AddSaveOptions(CLI::App& verb, Arguments& arguments) {
   net::ClientTlsFlags& tls = arguments.tls;
-  verb.add_option("--endpoints", arguments.endpoints, "the member to ask, host:port or a URL")
+  verb.add_option("--endpoints", arguments.endpoints,
+                  "Endpoint of the member, as host:port or a URL")
       ->delimiter(',')
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
-  verb.add_option("--cacert", tls.ca_file, "CA bundle to verify the member's certificate with, PEM")
+  verb.add_option("--cacert", tls.ca_file, "CA bundle for verifying the member's certificate (PEM)")
       ->envname("ETCDCTL_CACERT");
-  verb.add_option("--cert", tls.cert_file, "certificate to show to the member, PEM")
+  verb.add_option("--cert", tls.cert_file, "Client certificate file (PEM)")
       ->envname("ETCDCTL_CERT");
-  verb.add_option("--key", tls.key_file, "its key, PEM")->envname("ETCDCTL_KEY");
+  verb.add_option("--key", tls.key_file, "Client private key file (PEM)")->envname("ETCDCTL_KEY");
   verb.add_flag("--insecure-skip-tls-verify", tls.skip_verify,
-                "do not verify the member's certificate")
+                "Do not verify the member's certificate")
       ->envname("ETCDCTL_INSECURE_SKIP_TLS_VERIFY");
   verb.add_option("--user", arguments.user,
                   "username[:password] for authentication (prompt if password is not supplied)")
@@ -196,7 +197,8 @@ void AddRestoreOptions(CLI::App& verb, Arguments& arguments) {
                 "(required if --bump-revision > 0, disallowed otherwise)");
   verb.add_option("--wal-dir", arguments.wal_dir,
                   "Path to the WAL directory (use --data-dir if none given)");
-  verb.add_option("--initial-memory-map-size", arguments.memory_map_size, "etcd's: ignored");
+  verb.add_option("--initial-memory-map-size", arguments.memory_map_size,
+                  "Ignored; accepted for compatibility with etcd");
 }
 
 }  // namespace
@@ -205,16 +207,18 @@ int SnapshotMain(int argc, char** argv) {
   CLI::App app(kAbout, "pintle snapshot");
   app.require_subcommand(1);
   Arguments arguments;
-  CLI::App* save = app.add_subcommand("save", "Stores a member's snapshot in a file");
+  CLI::App* save = app.add_subcommand("save", "Save a member's snapshot to a file");
   AddFile(*save, arguments);
   AddSaveOptions(*save, arguments);
-  CLI::App* status = app.add_subcommand("status", "Tells what a snapshot file holds");
+  CLI::App* status = app.add_subcommand(
+      "status", "Show the hash, revision, key count and size of a snapshot file");
   AddFile(*status, arguments);
-  status->add_option("-w,--write-out", arguments.write_out, "the form of the answer")
+  status->add_option("-w,--write-out", arguments.write_out, "Output format")
       ->check(CLI::IsMember({"simple", "json", "table", "fields"}))
       ->capture_default_str();
   CLI::App* restore = app.add_subcommand(
-      "restore", "Makes a data-dir for a member of a new cluster, of our file or of etcd's");
+      "restore",
+      "Restore a Pintle or etcd snapshot into the data directory of a new cluster's member");
   AddFile(*restore, arguments);
   AddRestoreOptions(*restore, arguments);
   if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;

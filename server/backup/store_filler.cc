@@ -53,13 +53,12 @@ class StoreFiller {
 
   absl::Status Damaged(const std::string& what) const {
     if (beginning_.goes_on) {
-      return absl::DataLossError(
-          absl::StrCat("etcd's database is damaged: ", what,
-                       ". Restore this member's data-dir, or remove the member and add it again "
-                       "with an empty one"));
+      return absl::DataLossError(absl::StrCat("etcd's database is corrupt: ", what,
+                                              ". Restore this member's data directory, or remove "
+                                              "the member and add it again with an empty one"));
     }
-    return absl::DataLossError(absl::StrCat("the snapshot file is damaged: ", what,
-                                            ". Take another snapshot, or another copy of it"));
+    return absl::DataLossError(absl::StrCat("the snapshot file is corrupt: ", what,
+                                            ". Take a new snapshot, or use another copy of it"));
   }
 
   // All members must come to the same hash: it stands for what they have been through.
@@ -79,8 +78,8 @@ class StoreFiller {
 
   absl::Status Record(std::string_view key, std::string_view value) {
     const std::optional<kv::RecordId> id = ParseEtcdRecordKey(key);
-    if (!id) return Damaged("its bucket \"key\" has a name that is no revision");
-    const std::string where = absl::StrCat("its record of revision ", id->revision.main);
+    if (!id) return Damaged("bucket \"key\" contains an invalid revision");
+    const std::string where = absl::StrCat("the record at revision ", id->revision.main);
     restored_.revision = std::max(restored_.revision, id->revision.main);
     // What a restore with --bump-revision leaves to say the revision.
     if (value.empty() && !id->tombstone) return absl::OkStatus();
@@ -91,7 +90,7 @@ class StoreFiller {
       pair = {.key = pair.key, .mod_revision = id->revision.main};
     } else if (pair.mod_revision != id->revision.main || pair.version <= 0 ||
                pair.create_revision <= 0 || pair.create_revision > pair.mod_revision) {
-      return Damaged(where + " contradicts itself");
+      return Damaged(where + " is inconsistent");
     }
     ++restored_.records;
     return Put(kv::RecordKey(id->revision, id->tombstone), kv::EncodeKeyValue(pair));
@@ -100,21 +99,21 @@ class StoreFiller {
   absl::Status Lease(std::string_view key, std::string_view value) {
     const std::optional<kv::StoredLease> lease = kv::ParseLease(value);
     if (!lease || ParseBigEndian64(key) != static_cast<uint64_t>(lease->id.value()))
-      return Damaged("it has a lease that cannot be read");
+      return Damaged("a lease cannot be read");
     ++restored_.leases;
     return Put(kv::LeaseKey(lease->id), kv::EncodeLease(*lease));
   }
 
   absl::Status Role(std::string_view key, std::string_view value) {
     const std::optional<kv::auth::StoredRole> role = kv::auth::ParseRole(value);
-    if (!role || role->name != key) return Damaged("it has a role that cannot be read");
+    if (!role || role->name != key) return Damaged("a role cannot be read");
     ++restored_.roles;
     return Put(kv::auth::RoleKey(key), kv::auth::EncodeRole(role->name, role->permissions));
   }
 
   absl::Status User(std::string_view key, std::string_view value) {
     const std::optional<kv::auth::User> user = kv::auth::ParseUser(value);
-    if (!user || user->name != key) return Damaged("it has a user that cannot be read");
+    if (!user || user->name != key) return Damaged("a user cannot be read");
     ++restored_.users;
     return Put(kv::auth::UserKey(key), kv::auth::EncodeUser(*user));
   }
@@ -123,7 +122,7 @@ class StoreFiller {
     if (key == kAuthEnabledName) auth_.enabled = value == std::string_view("\1", 1);
     if (key != kAuthRevisionName) return absl::OkStatus();
     const std::optional<uint64_t> revision = ParseBigEndian64(value);
-    if (!revision) return Damaged("its note about authentication cannot be read");
+    if (!revision) return Damaged("the authentication settings cannot be read");
     auth_.revision = *revision;
     return absl::OkStatus();
   }
@@ -132,7 +131,7 @@ class StoreFiller {
     const bool scheduled = key == kScheduledCompactionName;
     if (!scheduled && key != kFinishedCompactionName) return absl::OkStatus();
     const std::optional<kv::RecordId> id = ParseEtcdRecordKey(value);
-    if (!id) return Damaged("its note about compactions cannot be read");
+    if (!id) return Damaged("the compaction revision cannot be read");
     (scheduled ? scheduled_ : finished_) = id->revision.main;
     return absl::OkStatus();
   }
@@ -146,8 +145,7 @@ class StoreFiller {
       if (field.number == 1) request.alarm.member_id = field.integer;
       if (field.number == 2) request.alarm.type = static_cast<kv::AlarmType>(field.integer);
     }
-    if (!reader.ok() || !alarms_.Execute(request).ok())
-      return Damaged("it has an alarm that cannot be read");
+    if (!reader.ok() || !alarms_.Execute(request).ok()) return Damaged("an alarm cannot be read");
     return absl::OkStatus();
   }
 

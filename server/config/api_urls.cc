@@ -32,20 +32,22 @@ absl::Status CheckApiUrls(const Config& config) {
   for (const Url& url : config.api_listen_urls) {
     if (IsLoopback(url) || config.api.insecure) continue;
     if (!url.tls()) {
-      return Refuse(url, "without TLS the API binds loopback only: use https, or 127.0.0.1");
+      return Refuse(url,
+                    "without TLS the API can only listen on loopback: use https, or 127.0.0.1");
     }
     if (open) {
       return Refuse(url,
-                    "an API that serves everybody binds loopback only: start with --keyring (see "
-                    "pintle certs), or say who its users are with --api-client-ca-file");
+                    "without authentication the API can only listen on loopback: start with "
+                    "--keyring (see pintle certs), or set --api-client-ca-file");
     }
     // Below the API lies the store, with everything in it.
     for (const auto* urls : {&config.listen_client_urls, &config.listen_peer_urls}) {
       for (const Url& below : *urls) {
         if (below.tls() || IsLoopback(below)) continue;
-        return Refuse(url, absl::StrCat("the API leaves this machine only when etcd's ports use "
-                                        "TLS, too: ",
-                                        below.text));
+        return Refuse(
+            url,
+            absl::StrCat("the API can listen beyond loopback only if the etcd ports also use TLS: ",
+                         below.text));
       }
     }
   }

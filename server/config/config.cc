@@ -164,8 +164,8 @@ void ExpandShortPeerAddresses(Config& config) {
     }
     char text[INET_ADDRSTRLEN];
     url.host = inet_ntop(AF_INET, &address, text, sizeof text);
-    config.warnings.push_back(
-        absl::StrCat("--listen-peer-urls: the address in ", url.text, " is read as ", url.host));
+    config.warnings.push_back(absl::StrCat("--listen-peer-urls: the address in ", url.text,
+                                           " is interpreted as ", url.host));
   }
 }
 
@@ -219,7 +219,7 @@ absl::Status CheckTls(const Config& config) {
   if (std::ranges::any_of(config.listen_peer_urls, &Url::tls) &&
       !peers.allowed_common_names.empty() && !peers.allowed_hostnames.empty()) {
     return Contradiction(
-        "--peer-cert-allowed-cn and --peer-cert-allowed-hostname exclude each other");
+        "--peer-cert-allowed-cn and --peer-cert-allowed-hostname are mutually exclusive");
   }
   return absl::OkStatus();
 }
@@ -330,7 +330,7 @@ absl::Status CheckInitialCluster(const Config& config) {
   if (self == nullptr) {
     return base::WithAdvice(Contradiction(absl::StrCat("couldn't find local name \"", config.name,
                                                        "\" in the initial cluster configuration")),
-                            absl::StrCat("--name has to be one of those in --initial-cluster=",
+                            absl::StrCat("--name must be one of the names in --initial-cluster=",
                                          absl::StrJoin(all, ",")));
   }
   std::vector<std::string> advertised = config.initial_advertise_peer_urls;
@@ -342,7 +342,8 @@ absl::Status CheckInitialCluster(const Config& config) {
         Contradiction(absl::StrCat(
             "--initial-cluster has ", config.name, "=", absl::StrJoin(listed, ","),
             " but missing from --initial-advertise-peer-urls=", absl::StrJoin(advertised, ","))),
-        "both have to say the same, on every member: where the others reach this one");
+        "both flags must list the same peer URLs for this member, and --initial-cluster must be "
+        "the same on every member");
   }
   return absl::OkStatus();
 }
@@ -364,7 +365,7 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
   Config& config = invocation.config;
   if (!line.config_file.empty()) {
     if (!line.values.empty()) {
-      config.warnings.push_back("--config-file is given: all other flags are ignored");
+      config.warnings.push_back("--config-file is set: all other flags are ignored");
     }
     PINTLE_RETURN_IF_ERROR(NotUsage(ApplyConfigFile(config, line.config_file)));
   } else {
@@ -374,47 +375,48 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
   PINTLE_RETURN_IF_ERROR(FillInAndCheck(config, !line.config_file.empty()));
   if (config.unsafe_no_fsync) {
     config.warnings.push_back(
-        "--unsafe-no-fsync: nothing is synced, and a power failure loses what was acknowledged");
+        "--unsafe-no-fsync: fsync is disabled, so a power failure can lose acknowledged writes");
   }
   return invocation;
 }
 
 void PrintUsage(std::ostream& out) {
   out << "Usage:\n"
-         "  pintle [flags]         run a member of a cluster (etcd's flags; --help names them)\n"
-         "  pintle certs           make what members and users show each other, before the first "
-         "start\n"
-         "  pintle kubeconfig      print what kubectl needs\n"
+         "  pintle [flags]         run a cluster member (accepts etcd's flags; see --help)\n"
+         "  pintle certs           create keyrings and certificates for members and users\n"
+         "  pintle kubeconfig      print a kubeconfig for kubectl\n"
          "  pintle join-command    print the kubeadm command that joins a node\n"
-         "  pintle page            print a link that signs a browser in\n"
+         "  pintle page            print a sign-in link for the web UI\n"
          "  pintle controllers     run the controllers against a cluster's API (--help for its "
          "flags)\n"
-         "  pintle inspect         show what is in a member's files\n"
-         "  pintle snapshot        save, look at and restore backups\n"
+         "  pintle inspect         inspect a member's WAL, store or snapshot files\n"
+         "  pintle snapshot        save, inspect and restore backups\n"
          "  pintle rollback        convert a stopped member's data directory to etcd's format\n"
          "  pintle envtest         print a KUBEBUILDER_ASSETS directory for controller tests\n"
-         "  pintle --version       say what this is, as etcd does\n"
+         "  pintle --version       print the version, in etcd's format\n"
          "\n"
-         "A member alone:      pintle --data-dir /var/lib/pintle\n"
-         "Three on one machine: deploy/up\n"
+         "Single member:       pintle --data-dir /var/lib/pintle\n"
+         "Three local members: deploy/up\n"
          "\n"
-         "Every flag --some-flag can also be given as the variable ETCD_SOME_FLAG, or all of them "
-         "in a YAML file\n"
-         "named by --config-file. A flag and its variable exclude each other. Spellings of etcd "
-         "3.4 "
-         "to 3.7 are taken, with\n"
-         "one dash or two; what etcd has and Pintle does not need is accepted with a warning.\n";
+         "Every flag --some-flag can also be set with the environment variable ETCD_SOME_FLAG, or "
+         "in\n"
+         "the YAML file named by --config-file. Setting both a flag and its variable is an error.\n"
+         "The flag names of etcd 3.4 to 3.7 are accepted, with one dash or two. Flags that Pintle\n"
+         "does not need are accepted with a warning.\n";
 }
 
 void PrintHelp(std::ostream& out) {
   PrintUsage(out);
   out << "\n"
          "  --config-file <path>\n"
-         "        YAML file of flags; all other flags and variables are then ignored.\n";
+         "        YAML configuration file. If set, all other flags and environment variables are "
+         "ignored.\n";
   PrintFlags(out, FlagStanding::kBuilt);
-  out << "\nTaken, and without effect here:\n";
+  out << "\n"
+         "Accepted but ignored:\n";
   PrintFlags(out, FlagStanding::kNoEffect);
-  out << "\nNot there (only the default is taken):\n";
+  out << "\n"
+         "Not supported (only the default value is accepted):\n";
   PrintFlags(out, FlagStanding::kNotBuilt);
   out << "\nObsolete:\n";
   PrintFlags(out, FlagStanding::kObsolete);

@@ -112,7 +112,7 @@ absl::Status ApplyKey(Config& config, std::string_view name, const YamlEntry& en
   }
   if (node.IsNull()) return absl::OkStatus();
   if (node.IsMap())
-    return absl::InvalidArgumentError(absl::StrCat(line, spelled, ": want a value, not a map"));
+    return absl::InvalidArgumentError(absl::StrCat(line, spelled, ": expected a value, not a map"));
   return WithPrefix(line, SetFlag(config, *flag, FileValue(*flag, node), spelled));
 }
 
@@ -122,7 +122,7 @@ absl::Status ApplyMap(Config& config, const std::string& name, const YAML::Node&
                       FlagOf flag_of) {
   if (map.IsNull()) return absl::OkStatus();
   if (!map.IsMap())
-    return absl::InvalidArgumentError(LinePrefix(map.Mark()) + name + ": not a map");
+    return absl::InvalidArgumentError(LinePrefix(map.Mark()) + name + ": expected a map");
   for (const auto& item : map) {
     const std::string key = absl::AsciiStrToLower(item.first.as<std::string>());
     PINTLE_RETURN_IF_ERROR(ApplyKey(config, flag_of(key), item, absl::StrCat(name, ": ", key)));
@@ -176,7 +176,7 @@ absl::Status ApplyRoot(Config& config, const YAML::Node& root) {
   if (root.IsNull()) return absl::OkStatus();
   if (!root.IsMap()) {
     return absl::InvalidArgumentError(LinePrefix(root.Mark()) +
-                                      "not a YAML map of flag names and values");
+                                      "expected a YAML map of flag names to values");
   }
   for (const auto& item : root) {
     const std::string key = absl::AsciiStrToLower(item.first.as<std::string>());

@@ -26,7 +26,7 @@ absl::Status ParsePort(std::string_view digits, std::string_view text, uint16_t&
   uint32_t number = 0;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
   if (error != std::errc() || end != digits.data() + digits.size() || number > 65535) {
-    return Bad(absl::StrCat("the port must be a number up to 65535: ", std::string(text)));
+    return Bad(absl::StrCat("the port must be a number from 0 to 65535: ", std::string(text)));
   }
   port = static_cast<uint16_t>(number);
   return absl::OkStatus();
@@ -46,7 +46,7 @@ FlagSetter Number(FlagField<int64_t> field, int64_t least, int64_t most) {
     PINTLE_ASSIGN_OR_RETURN(const int64_t number, ParseGoNumber(value));
     if (number < 0 && least >= 0) return ErrParse();
     if (number < least || number > most) {
-      return Bad(absl::StrCat("must lie between ", least, " and ", most));
+      return Bad(absl::StrCat("must be between ", least, " and ", most));
     }
     field(config) = number;
     return absl::OkStatus();
@@ -71,7 +71,7 @@ FlagSetter OneOf(FlagField<std::string> field, std::vector<std::string> choices)
   return [field = std::move(field), choices = std::move(choices)](
              Config& config, std::string_view value) -> absl::Status {
     if (std::find(choices.begin(), choices.end(), value) == choices.end()) {
-      return Bad(absl::StrCat("invalid value, want one of ", absl::StrJoin(choices, ", ")));
+      return Bad(absl::StrCat("invalid value, expected one of ", absl::StrJoin(choices, ", ")));
     }
     field(config) = std::string(value);
     return absl::OkStatus();
@@ -131,7 +131,7 @@ absl::StatusOr<Url> ParseUrl(std::string_view text) {
   const std::string_view rest = text.substr(scheme_end + 3);
   url.text = absl::StrCat(url.scheme, "://", std::string(rest));
   if (local) {  // a file's name: host and path, as etcd reads it
-    if (rest.empty()) return Bad("the name of the socket is missing: " + url.text);
+    if (rest.empty()) return Bad("the socket name is missing: " + url.text);
     url.host = std::string(rest);
     return url;
   }

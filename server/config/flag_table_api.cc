@@ -23,7 +23,7 @@ FlagField<T> Oidc(T kube::OidcOptions::*field) {
 
 absl::Status SetAuthorizationMode(Config& config, std::string_view value) {
   if (value != "AlwaysAllow" && value != "RBAC" && value != "Node,RBAC") {
-    return absl::InvalidArgumentError("want RBAC, Node,RBAC or AlwaysAllow");
+    return absl::InvalidArgumentError("expected RBAC, Node,RBAC or AlwaysAllow");
   }
   config.api.authorization_mode = std::string(value);
   return absl::OkStatus();
@@ -34,7 +34,8 @@ absl::Status SetRequiredClaims(Config& config, std::string_view value) {
   for (const std::string& pair : SplitList(value)) {
     const size_t equals = pair.find('=');
     if (equals == std::string::npos || equals == 0) {
-      return absl::InvalidArgumentError(absl::StrCat("'", pair, "' is not claim=value"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("'", pair, "' is not of the form claim=value"));
     }
     config.api.oidc.required_claims[pair.substr(0, equals)] = pair.substr(equals + 1);
   }
@@ -44,44 +45,48 @@ absl::Status SetRequiredClaims(Config& config, std::string_view value) {
 std::vector<Flag> AccessFlags() {
   return {
       {"api-listen-url", "",
-       "Where to serve the Kubernetes API. Beyond loopback it needs TLS and to know its users.",
+       "URL to serve the Kubernetes API on. A non-loopback address requires TLS and "
+       "authentication.",
        false, Urls(&Config::api_listen_urls)},
-      {"api-advertise-address", "", "The address under which the API is reached from elsewhere.",
-       false, Text(Api(&ApiConfig::advertise_address))},
+      {"api-advertise-address", "", "Address at which other machines reach the API.", false,
+       Text(Api(&ApiConfig::advertise_address))},
       {"api-insecure", "false",
-       "Serve the API beyond loopback as it is, also without TLS and to everybody.", true,
+       "Allow serving the API on a non-loopback address without TLS or authentication.", true,
        Truth(Api(&ApiConfig::insecure))},
-      {"api-tls-cert-file", "",
-       "The certificate that the API's users see, in PEM; default: --cert-file.", false,
-       Text(Tls(&net::TlsOptions::cert_file))},
-      {"api-tls-private-key-file", "", "Its private key.", false,
+      {"api-tls-cert-file", "", "Server certificate file for the API (PEM, default: --cert-file).",
+       false, Text(Tls(&net::TlsOptions::cert_file))},
+      {"api-tls-private-key-file", "", "Key file for --api-tls-cert-file.", false,
        Text(Tls(&net::TlsOptions::key_file))},
-      {"api-client-ca-file", "", "Whose certificates say who the API's users are, in PEM.", false,
-       Text(Tls(&net::TlsOptions::trusted_ca_file))},
+      {"api-client-ca-file", "", "CA bundle for authenticating API clients by certificate (PEM).",
+       false, Text(Tls(&net::TlsOptions::trusted_ca_file))},
       {"api-proxy-client-cert-file", "",
-       "The certificate that servers behind APIService objects see, in PEM.", false,
+       "Client certificate file for requests to aggregated API servers (PEM).", false,
        Text(Api(&ApiConfig::proxy_client_cert_file))},
-      {"api-proxy-client-key-file", "", "Its private key.", false,
+      {"api-proxy-client-key-file", "", "Key file for --api-proxy-client-cert-file.", false,
        Text(Api(&ApiConfig::proxy_client_key_file))},
       {"api-requestheader-client-ca-file", "",
-       "Whose certificate that is; those servers are told by a ConfigMap.", false,
-       Text(Api(&ApiConfig::requestheader_client_ca_file))},
-      {"api-requestheader-allowed-names", "", "Common names that it may have; default: any.", false,
+       "CA bundle for the proxy client certificate; published to aggregated API servers in a "
+       "ConfigMap.",
+       false, Text(Api(&ApiConfig::requestheader_client_ca_file))},
+      {"api-requestheader-allowed-names", "",
+       "Common names allowed in the proxy client certificate (default: any).", false,
        List(Api(&ApiConfig::requestheader_allowed_names))},
       {"api-authorization-mode", "",
-       "RBAC, Node,RBAC or AlwaysAllow; default: Node,RBAC as soon as a flag says who users are.",
+       "Authorization mode: RBAC, Node,RBAC or AlwaysAllow (default: Node,RBAC if any "
+       "authentication is configured).",
        false, SetAuthorizationMode},
-      {"api-anonymous-auth", "true", "Who shows nothing is the user system:anonymous.", true,
-       Truth(Api(&ApiConfig::anonymous_auth))},
-      {"api-token-auth-file", "", "Tokens of users: lines of token,user,uid,\"group1,group2\".",
-       false, Text(Api(&ApiConfig::token_auth_file))},
+      {"api-anonymous-auth", "true", "Treat requests without credentials as system:anonymous.",
+       true, Truth(Api(&ApiConfig::anonymous_auth))},
+      {"api-token-auth-file", "",
+       "Static token file, with lines of the form token,user,uid,\"group1,group2\".", false,
+       Text(Api(&ApiConfig::token_auth_file))},
       {"api-enable-bootstrap-token-auth", "true",
        "Accept the bootstrap tokens in kube-system's Secrets, which kubeadm join uses.", true,
        Truth(Api(&ApiConfig::enable_bootstrap_token_auth))},
       {"api-enable-admission-plugins", "",
-       "Admission plug-ins to use besides those that are on by default, comma separated.", false,
+       "Admission plugins to enable in addition to the default ones, comma-separated.", false,
        List(Api(&ApiConfig::enabled_admission_plugins))},
-      {"api-disable-admission-plugins", "", "Admission plug-ins to do without.", false,
+      {"api-disable-admission-plugins", "", "Admission plugins to disable, comma-separated.", false,
        List(Api(&ApiConfig::disabled_admission_plugins))},
   };
 }
@@ -89,19 +94,22 @@ std::vector<Flag> AccessFlags() {
 std::vector<Flag> TokenFlags() {
   return {
       {"api-service-account-issuer", "https://kubernetes.default.svc.cluster.local",
-       "Who service accounts' tokens say made them; more, comma separated, are believed.", false,
-       List(Api(&ApiConfig::service_account_issuers))},
+       "Issuers of service account tokens, comma-separated. The first is used for new tokens; all "
+       "are accepted.",
+       false, List(Api(&ApiConfig::service_account_issuers))},
       {"api-service-account-signing-key-file", "",
-       "The private key for new tokens, in PEM; default: made and renewed with --keyring.", false,
-       Text(Api(&ApiConfig::service_account_signing_key_file))},
+       "Private key file for signing service account tokens (PEM, default: generated and rotated "
+       "with --keyring).",
+       false, Text(Api(&ApiConfig::service_account_signing_key_file))},
       {"api-service-account-key-file", "",
-       "Further keys, comma separated, that service accounts' tokens may be signed with.", false,
+       "Additional key files for verifying service account tokens, comma-separated.", false,
        List(Api(&ApiConfig::service_account_key_files))},
-      {"api-service-account-jwks-uri", "", "Where others find these keys; default: at this API.",
+      {"api-service-account-jwks-uri", "",
+       "JWKS URI in the service account issuer's discovery document (default: served by this API).",
        false, Text(Api(&ApiConfig::service_account_jwks_uri))},
       {"api-service-account-max-token-expiration",
        "0s",
-       "How long a token lives at most; 0: a year.",
+       "Maximum lifetime of a service account token; 0: one year.",
        false,
        GoDuration(Api(&ApiConfig::service_account_max_token_expiration)),
        {},
@@ -110,7 +118,7 @@ std::vector<Flag> TokenFlags() {
        "Keep the token that is mounted into a pod valid for up to a year, while the pod exists.",
        true, Truth(Api(&ApiConfig::service_account_extend_token_expiration))},
       {"api-audiences", "",
-       "Audiences of tokens that mean this API, comma separated; default: the issuer.", false,
+       "Token audiences that this API accepts, comma-separated (default: the issuer).", false,
        List(Api(&ApiConfig::audiences))},
   };
 }
@@ -121,7 +129,7 @@ absl::Status SetKubeletAddressTypes(Config& config, std::string_view value) {
     if (type != "InternalIP" && type != "ExternalIP" && type != "Hostname" &&
         type != "InternalDNS" && type != "ExternalDNS") {
       return absl::InvalidArgumentError(
-          "want InternalIP, ExternalIP, Hostname, InternalDNS or ExternalDNS");
+          "expected InternalIP, ExternalIP, Hostname, InternalDNS or ExternalDNS");
     }
   }
   return absl::OkStatus();
@@ -130,15 +138,16 @@ absl::Status SetKubeletAddressTypes(Config& config, std::string_view value) {
 std::vector<Flag> KubeletFlags() {
   return {
       {"api-kubelet-client-certificate", "",
-       "Client certificate for kubelets (logs, exec), in PEM; default: issued from --keyring.",
+       "Client certificate file for kubelet connections such as logs and exec (PEM, default: "
+       "issued from --keyring).",
        false, Text(Api(&ApiConfig::kubelet_client_certificate))},
-      {"api-kubelet-client-key", "", "Its private key.", false,
+      {"api-kubelet-client-key", "", "Key file for --api-kubelet-client-certificate.", false,
        Text(Api(&ApiConfig::kubelet_client_key))},
       {"api-kubelet-certificate-authority", "",
-       "CA of the kubelets' serving certificates, in PEM; default: they are not verified.", false,
-       Text(Api(&ApiConfig::kubelet_certificate_authority))},
+       "CA bundle for verifying kubelet serving certificates (PEM, default: no verification).",
+       false, Text(Api(&ApiConfig::kubelet_certificate_authority))},
       {"api-kubelet-preferred-address-types", "InternalIP,ExternalIP,Hostname",
-       "Types of node address to reach a kubelet at, in order of preference.", false,
+       "Node address types for kubelet connections, in order of preference.", false,
        SetKubeletAddressTypes},
   };
 }
@@ -175,11 +184,10 @@ std::vector<Flag> RetentionFlags() {
 
 std::vector<Flag> EncryptionFlags() {
   return {
-      {"api-encryption-provider-config", "",
-       "Which kinds are stored encrypted, and how: a file of kind EncryptionConfiguration.", false,
-       Text(Api(&ApiConfig::encryption_provider_config))},
+      {"api-encryption-provider-config", "", "EncryptionConfiguration file for encryption at rest.",
+       false, Text(Api(&ApiConfig::encryption_provider_config))},
       {"api-encryption-provider-config-automatic-reload", "false",
-       "Take that file in again when it changes.", true,
+       "Reload the encryption configuration when the file changes.", true,
        Truth(Api(&ApiConfig::encryption_provider_config_automatic_reload))},
   };
 }
@@ -191,38 +199,42 @@ FlagField<int64_t> Rotation(int64_t LogRotation::*field) {
 std::vector<Flag> AuditFlags() {
   return {
       {"api-audit-log-path", "",
-       "Where to write who changed what through the API, a line of JSON each; '-': to stdout.",
+       "Audit log file, with one JSON line per change made through the API; '-': standard output.",
        false, Text(Api(&ApiConfig::audit_log_path))},
-      {"api-audit-log-maxsize", "100", "Megabytes of one file.", false,
-       Number(Rotation(&LogRotation::max_megabytes), 1, 1 << 20)},
-      {"api-audit-log-maxage", "0", "Days that full files are kept; 0: for ever.", false,
+      {"api-audit-log-maxsize", "100", "Size in megabytes at which the audit log is rotated.",
+       false, Number(Rotation(&LogRotation::max_megabytes), 1, 1 << 20)},
+      {"api-audit-log-maxage", "0", "Days to keep rotated audit log files; 0: unlimited.", false,
        Number(Rotation(&LogRotation::max_age_days), 0, 36500)},
-      {"api-audit-log-maxbackup", "0", "How many full files are kept; 0: all.", false,
-       Number(Rotation(&LogRotation::max_backups), 0, 1 << 20)},
+      {"api-audit-log-maxbackup", "0", "Number of rotated audit log files to keep; 0: unlimited.",
+       false, Number(Rotation(&LogRotation::max_backups), 0, 1 << 20)},
   };
 }
 
 std::vector<Flag> OidcFlags() {
   using kube::OidcOptions;
   return {
-      {"api-oidc-issuer-url", "", "An OpenID Connect provider whose ID tokens are taken (https).",
+      {"api-oidc-issuer-url", "",
+       "Issuer URL (https) of the OpenID Connect (OIDC) provider whose ID tokens are accepted.",
        false, Text(Oidc(&OidcOptions::issuer_url))},
-      {"api-oidc-client-id", "", "Whom its tokens must be for.", false,
+      {"api-oidc-client-id", "", "OIDC client ID that tokens must be issued for.", false,
        Text(Oidc(&OidcOptions::client_id))},
-      {"api-oidc-ca-file", "", "Who vouches for the provider; default: the machine's authorities.",
-       false, Text(Oidc(&OidcOptions::ca_file))},
-      {"api-oidc-username-claim", "sub", "The claim that is the user's name.", false,
+      {"api-oidc-ca-file", "", "CA bundle for the OIDC provider (default: system roots).", false,
+       Text(Oidc(&OidcOptions::ca_file))},
+      {"api-oidc-username-claim", "sub", "OIDC claim to use as the username.", false,
        Text(Oidc(&OidcOptions::username_claim))},
       {"api-oidc-username-prefix", "",
-       "What stands before names; '-' for nothing; default: the issuer and #, but not for email.",
+       "Prefix for OIDC usernames; '-': none (default: the issuer URL and #, or none for the email "
+       "claim).",
        false, Text(Oidc(&OidcOptions::username_prefix))},
-      {"api-oidc-groups-claim", "", "The claim that names the user's groups.", false,
+      {"api-oidc-groups-claim", "", "OIDC claim to use as the user's groups.", false,
        Text(Oidc(&OidcOptions::groups_claim))},
-      {"api-oidc-groups-prefix", "", "What stands before groups.", false,
+      {"api-oidc-groups-prefix", "", "Prefix for OIDC group names.", false,
        Text(Oidc(&OidcOptions::groups_prefix))},
-      {"api-oidc-required-claim", "", "claim=value, comma separated: what a token must say.", false,
+      {"api-oidc-required-claim", "",
+       "Claims required in an ID token, as comma-separated claim=value pairs.", false,
        SetRequiredClaims},
-      {"api-oidc-signing-algs", "RS256", "Algorithms of its tokens, comma separated.", false,
+      {"api-oidc-signing-algs", "RS256",
+       "Accepted signing algorithms for ID tokens, comma-separated.", false,
        List(Oidc(&OidcOptions::signing_algorithms))},
   };
 }

@@ -58,7 +58,7 @@ Flag NotBuilt(std::string_view name, std::string_view fallback, std::string_view
 Flag Obsolete(std::string_view name, std::string_view fallback, FlagSetter shape) {
   return {.name = name,
           .fallback = fallback,
-          .help = "Obsolete, and ignored.",
+          .help = "Obsolete and ignored.",
           .set = std::move(shape),
           .duration = IsDuration(fallback),
           .standing = FlagStanding::kObsolete};
@@ -86,7 +86,7 @@ absl::Status SetReportVersion(Config& config, std::string_view value) {
     dots += dot ? 1 : 0;
     digit = !dot;
   }
-  if (dots != 2 || !digit) return absl::InvalidArgumentError("want three numbers, as in 3.6.4");
+  if (dots != 2 || !digit) return absl::InvalidArgumentError("expected a version such as 3.6.4");
   config.report_version = std::string(value);
   return absl::OkStatus();
 }
@@ -96,18 +96,18 @@ void Add(std::vector<Flag>& rows, std::vector<Flag> more) {
 }
 
 std::vector<Flag> RowsWithoutEffect() {
-  constexpr std::string_view kBbolt = "it tunes bbolt, which is not used";
-  constexpr std::string_view kAlways = "that is always done";
-  constexpr std::string_view kLog = "the log is cut by size (see --snapshot-catchup-entries)";
+  constexpr std::string_view kBbolt = "it tunes bbolt, which Pintle does not use";
+  constexpr std::string_view kAlways = "this is always enabled";
+  constexpr std::string_view kLog = "the WAL is truncated by size (see --snapshot-catchup-entries)";
   Flag interval = WithoutEffect("backend-batch-interval", "", kBbolt);
   interval.set = ShapeOf("0s", false);
   interval.duration = true;
-  Flag sampling = WithoutEffect("disable-log-sampling", "false", "every line is written", true);
+  Flag sampling = WithoutEffect("disable-log-sampling", "false", "logs are never sampled", true);
   sampling.set = nullptr;  // release d854916 started with any value in the file or the environment
   return {
       WithoutEffect("snapshot-count", "100000", kLog),
       WithoutEffect("compaction-sleep-interval", "10ms",
-                    "compaction takes turns with everything else", false,
+                    "compaction is interleaved with other work", false,
                     {"experimental-compaction-sleep-interval"}),
       WithoutEffect("max-snapshots", "5", kLog),
       WithoutEffect("max-wals", "5", kLog),
@@ -122,7 +122,8 @@ std::vector<Flag> RowsWithoutEffect() {
                     "defragmentation is automatic and online", true,
                     {"experimental-stop-grpc-service-on-defrag"}),
       WithoutEffect("experimental-txn-mode-write-with-shared-buffer", "true", kBbolt, true),
-      WithoutEffect("initial-election-tick-advance", "true", "elections are fast either way", true),
+      WithoutEffect("initial-election-tick-advance", "true", "the first election is always fast",
+                    true),
       WithoutEffect("pre-vote", "true", kAlways, true),
       WithoutEffect("experimental-initial-corrupt-check", "true", kAlways, true),
       WithoutEffect("compact-hash-check-enabled", "true", kAlways, true,
@@ -131,23 +132,24 @@ std::vector<Flag> RowsWithoutEffect() {
                     false, {"experimental-compact-hash-check-time"}),
       WithoutEffect("experimental-enable-lease-checkpoint", "true", kAlways, true),
       WithoutEffect("experimental-enable-lease-checkpoint-persist", "true", kAlways, true),
-      WithoutEffect("downgrade-check-time", "5s", "versions are compared all the time", false,
+      WithoutEffect("downgrade-check-time", "5s", "versions are compared continuously", false,
                     {"experimental-downgrade-check-time"}),
       sampling,
-      WithoutEffect("raft-read-timeout", "5s", "members notice a lost peer by themselves"),
-      WithoutEffect("raft-write-timeout", "5s", "members notice a lost peer by themselves"),
-      WithoutEffect("warning-apply-duration", "100ms", "slow applies have a metric", false,
-                    {"experimental-warning-apply-duration"}),
-      WithoutEffect("warning-unary-request-duration", "300ms", "slow requests have a metric", false,
+      WithoutEffect("raft-read-timeout", "5s", "peer failures are detected automatically"),
+      WithoutEffect("raft-write-timeout", "5s", "peer failures are detected automatically"),
+      WithoutEffect("warning-apply-duration", "100ms", "slow applies are reported by a metric",
+                    false, {"experimental-warning-apply-duration"}),
+      WithoutEffect("warning-unary-request-duration", "300ms",
+                    "slow requests are reported by a metric", false,
                     {"experimental-warning-unary-request-duration"}),
   };
 }
 
 std::vector<Flag> RowsNotBuilt() {
-  constexpr std::string_view kDiscovery = "name the members with --initial-cluster";
-  constexpr std::string_view kTracing = "leave it out";
+  constexpr std::string_view kDiscovery = "list the members with --initial-cluster";
+  constexpr std::string_view kTracing = "remove the flag";
   std::vector<Flag> rows = {
-      NotBuilt("memory-mlock", "false", "leave it out", true, {"experimental-memory-mlock"}),
+      NotBuilt("memory-mlock", "false", "remove the flag", true, {"experimental-memory-mlock"}),
       NotBuilt("enable-distributed-tracing", "false", kTracing, true,
                {"experimental-enable-distributed-tracing"}),
       NotBuilt("distributed-tracing-address", "localhost:4317", kTracing, false,
@@ -211,15 +213,17 @@ std::vector<Flag> ObsoleteRows() {
 
 std::vector<Flag> OwnFlags() {
   return {
-      {"io-threads", "0", "Threads that serve clients; 0: half the cores, 1 to 4.", false,
-       Number(&Config::io_threads, 0, 64)},
+      {"io-threads", "0", "Number of threads that serve clients; 0: half the cores, from 1 to 4.",
+       false, Number(&Config::io_threads, 0, 64)},
       {"keyring", "",
-       "This member's file of 'pintle certs': with it, URLs, members and TLS need no flags.", false,
-       Text(&Config::keyring)},
-      {"report-version", "", "The etcd version that clients are told, for tests.", false,
+       "This member's keyring file from 'pintle certs'. It replaces the flags for URLs, members "
+       "and TLS.",
+       false, Text(&Config::keyring)},
+      {"report-version", "", "The etcd version reported to clients, for tests.", false,
        SetReportVersion},
-      {"service-cluster-ip-range", "10.96.0.0/16", "Cluster IPs of services. (kube-apiserver's)",
-       false, Text(&Config::service_cluster_ip_range)},
+      {"service-cluster-ip-range", "10.96.0.0/16",
+       "CIDR range for Service cluster IPs, as in kube-apiserver.", false,
+       Text(&Config::service_cluster_ip_range)},
   };
 }
 

@@ -26,9 +26,9 @@ std::vector<Flag> MakeFlags() {
   add("Security", SecurityFlags());
   add("Transport", TransportFlags());
   add("Logging", LoggingFlags());
-  add("Upkeep of the store", UpkeepFlags());
+  add("Store maintenance", UpkeepFlags());
   add("Kubernetes API", ApiFlags());
-  add("Pintle's own", OwnFlags());
+  add("Pintle-specific", OwnFlags());
   add("", OtherFlags());
   return all;
 }

@@ -11,7 +11,7 @@ std::string Sha256(std::string_view bytes) {
   std::string out(32, '\0');
   const int done =
       EVP_Digest(bytes.data(), bytes.size(), Bytes(out), nullptr, EVP_sha256(), nullptr);
-  PINTLE_CHECK(done == 1, "no hash");
+  PINTLE_CHECK(done == 1, "hashing failed");
   return out;
 }
 

@@ -207,7 +207,8 @@ absl::StatusOr<std::vector<PublicKey>> ReadPublicKeys(std::string_view pem) {
   }
   ERR_clear_error();
   if (keys.empty() || unknown) {
-    return absl::InvalidArgumentError("no key in PEM that signs tokens (RSA, P-256 to P-521)");
+    return absl::InvalidArgumentError(
+        "no PEM key suitable for signing tokens (RSA, or P-256 to P-521)");
   }
   return keys;
 }
@@ -241,7 +242,7 @@ std::vector<PublicKey> ParseKeySet(const json& set) {
 
 std::string NewRsaKey() {
   const Key key(EVP_RSA_gen(2048));
-  PINTLE_CHECK(key != nullptr, "no new key");
+  PINTLE_CHECK(key != nullptr, "key generation failed");
   const Bio pem(BIO_new(BIO_s_mem()));
   PEM_write_bio_PrivateKey(pem.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr);
   return TextOf(pem.get());

@@ -17,7 +17,8 @@ constexpr size_t kTagBytes = 16;
 
 std::string Random(size_t size) {
   std::string bytes(size, '\0');
-  PINTLE_CHECK(RAND_bytes(Bytes(bytes), static_cast<int>(size)) == 1, "no random numbers");
+  PINTLE_CHECK(RAND_bytes(Bytes(bytes), static_cast<int>(size)) == 1,
+               "random number generation failed");
   return bytes;
 }
 
@@ -27,7 +28,7 @@ std::string NewSealingKey() { return Random(kSealingKeyBytes); }
 
 // nonce, tag, ciphertext
 std::string Seal(std::string_view key, std::string_view context, std::string_view bytes) {
-  PINTLE_CHECK(key.size() == kSealingKeyBytes, "a key of another length");
+  PINTLE_CHECK(key.size() == kSealingKeyBytes, "wrong key length");
   std::string out = Random(kNonceBytes);
   out.resize(kNonceBytes + kTagBytes + bytes.size());
   const Cipher cipher(EVP_CIPHER_CTX_new());

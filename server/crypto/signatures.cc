@@ -138,7 +138,7 @@ class HmacSignatures final : public Signatures {
     unsigned size = 0;
     if (HMAC(digest_, secret_.data(), static_cast<int>(secret_.size()), Bytes(text), text.size(),
              out.data(), &size) == nullptr) {
-      return absl::InternalError("pintle: a token could not be signed");
+      return absl::InternalError("pintle: failed to sign a token");
     }
     return std::string(out.begin(), out.begin() + size);
   }
@@ -193,9 +193,7 @@ class KeySignatures final : public Signatures {
   }
 
  private:
-  static absl::Status Failed() {
-    return absl::InternalError("pintle: a token could not be signed");
-  }
+  static absl::Status Failed() { return absl::InternalError("pintle: failed to sign a token"); }
 
   bool SetPadding(EVP_PKEY_CTX* parameters, int salt_bytes) const {
     if (method_.family != Family::kRsaPss) return true;
@@ -259,14 +257,16 @@ absl::StatusOr<std::unique_ptr<Signatures>> Signatures::Make(std::string_view na
       private_key.empty() ? nullptr : ReadPrivateKey(base::NormalizeLineEnds(private_key));
   Key checking = public_key.empty() ? nullptr : ReadPublicKey(base::NormalizeLineEnds(public_key));
   if (!private_key.empty() && (signing == nullptr || !IsOf(*signing, *method))) {
-    return absl::InvalidArgumentError(absl::StrCat("priv-key is no key for ", std::string(name)));
+    return absl::InvalidArgumentError(
+        absl::StrCat("priv-key is not a valid key for ", std::string(name)));
   }
   if (!public_key.empty() && (checking == nullptr || !IsOf(*checking, *method))) {
-    return absl::InvalidArgumentError(absl::StrCat("pub-key is no key for ", std::string(name)));
+    return absl::InvalidArgumentError(
+        absl::StrCat("pub-key is not a valid key for ", std::string(name)));
   }
   if (signing != nullptr && checking != nullptr &&
       EVP_PKEY_eq(signing.get(), checking.get()) != 1) {
-    return absl::InvalidArgumentError("priv-key and pub-key do not belong together");
+    return absl::InvalidArgumentError("priv-key and pub-key do not match");
   }
   const bool can_sign = signing != nullptr;
   return std::make_unique<KeySignatures>(std::string(name), *method,

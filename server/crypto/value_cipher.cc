@@ -28,13 +28,14 @@ absl::Status TooShort() {
 // `size` random bytes, and room for `more`.
 std::string BeginWithRandom(size_t size, size_t more) {
   std::string out(size + more, '\0');
-  PINTLE_CHECK(RAND_bytes(Bytes(out), static_cast<int>(size)) == 1, "no random numbers");
+  PINTLE_CHECK(RAND_bytes(Bytes(out), static_cast<int>(size)) == 1,
+               "random number generation failed");
   return out;
 }
 
 const EVP_CIPHER* AesOf(std::string_view key, const EVP_CIPHER* with16, const EVP_CIPHER* with24,
                         const EVP_CIPHER* with32) {
-  PINTLE_CHECK(key.size() == 16 || key.size() == 24 || key.size() == 32, "no key for AES");
+  PINTLE_CHECK(key.size() == 16 || key.size() == 24 || key.size() == 32, "invalid AES key length");
   return key.size() == 16 ? with16 : key.size() == 24 ? with24 : with32;
 }
 
@@ -153,8 +154,8 @@ class Secretbox final : public ValueCipher {
  public:
   explicit Secretbox(std::string key) : key_(std::move(key)) {
     static const int ready = sodium_init();
-    PINTLE_CHECK(ready >= 0, "libsodium does not start");
-    PINTLE_CHECK(key_.size() == crypto_secretbox_KEYBYTES, "no key for secretbox");
+    PINTLE_CHECK(ready >= 0, "libsodium initialization failed");
+    PINTLE_CHECK(key_.size() == crypto_secretbox_KEYBYTES, "invalid secretbox key length");
   }
 
   std::string Encrypt(std::string_view value, std::string_view /*place*/) const override {

@@ -28,7 +28,7 @@ int PrintAssetsDirectory(int argc, char** argv) {
   CLI::App app(kDescription, "pintle envtest");
   std::string directory;
   app.add_option("--dir", directory,
-                 "Directory to fill (default: below $XDG_CACHE_HOME/pintle or ~/.cache/pintle)");
+                 "Output directory (default: under $XDG_CACHE_HOME/pintle or ~/.cache/pintle)");
   if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
   const absl::StatusOr<std::string> written = WriteAssets(directory);
   if (!written.ok()) {

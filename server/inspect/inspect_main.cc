@@ -9,9 +9,9 @@ namespace pintle::server::inspect {
 namespace {
 
 constexpr char kAbout[] =
-    "Looks into the files of a member. Changes nothing and takes no lock; what a running member\n"
-    "writes meanwhile can look like damage. Exit status: 0 all intact, 1 damaged or unreadable, 2\n"
-    "usage.";
+    "Inspects a member's files. It is read-only and takes no lock, so concurrent writes by a\n"
+    "running member can look like corruption.\n"
+    "Exit status: 0 intact, 1 corrupt or unreadable, 2 usage error.";
 
 CLI::App* AddVerb(CLI::App& app, const char* name, const char* about, std::string& path,
                   const char* what) {
@@ -27,22 +27,25 @@ int InspectMain(int argc, char** argv) {
   app.require_subcommand(1);
   std::string path;
   InspectOptions options;
-  CLI::App* wal = AddVerb(app, "wal",
-                          "The write-ahead log: segments, writes, hard state, and with --entries "
-                          "every entry; damage by byte, and what it costs",
-                          path, "a data-dir, a folder of segments, or one .wal file");
-  wal->add_flag("--entries", options.entries, "show every entry: index, term, kind, size");
+  CLI::App* wal = AddVerb(
+      app, "wal",
+      "Show the WAL: segments, writes, hard state, and the location and effect of any corruption",
+      path, "Data directory, WAL directory, or a single .wal file");
+  wal->add_flag("--entries", options.entries, "Show every entry: index, term, kind, size");
   CLI::App* store =
-      AddVerb(app, "store", "The store: meta, counts, revision, raft index, keys; damage by key",
-              path, "a data-dir, or a store-<n> folder");
-  store->add_option("--limit", options.limit, "show that many keys; 0: all")
+      AddVerb(app, "store",
+              "Show the store: metadata, counts, revision, Raft index, keys, and any corrupt keys",
+              path, "Data directory, or a store-<n> directory");
+  store->add_option("--limit", options.limit, "Maximum number of keys to show; 0: all")
       ->check(CLI::NonNegativeNumber)
       ->capture_default_str();
-  store->add_option("--prefix", options.prefix, "show only keys that begin so");
+  store->add_option("--prefix", options.prefix, "Show only keys with this prefix");
   CLI::App* snapshot =
-      AddVerb(app, "snapshot", "A snapshot file: buckets, records, leases, members; damage by page",
-              path, "a file of snapshot save, of ours or etcd's, or an etcd's member/snap/db");
-  snapshot->add_option("--limit", options.limit, "show that many of each bucket; 0: all")
+      AddVerb(app, "snapshot",
+              "Show a snapshot file: buckets, records, leases, members, and any corrupt pages",
+              path, "Pintle or etcd snapshot file, or etcd's member/snap/db");
+  snapshot
+      ->add_option("--limit", options.limit, "Maximum number of items to show per bucket; 0: all")
       ->check(CLI::NonNegativeNumber)
       ->capture_default_str();
   if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;

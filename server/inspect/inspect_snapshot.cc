@@ -63,7 +63,7 @@ bool PrintBucket(const backup::BoltReader& database, const std::string& name,
         bytes += key.size() + value.size();
         std::string text;
         if (!Describe(name, key, value, text)) {
-          out << "  DAMAGE: " << Printable(key) << " cannot be read\n";
+          out << "  CORRUPT: " << Printable(key) << " cannot be read\n";
           intact = false;
         } else if (options.limit == 0 || shown < options.limit) {
           ++shown;
@@ -71,8 +71,8 @@ bool PrintBucket(const backup::BoltReader& database, const std::string& name,
         }
         return absl::OkStatus();
       });
-  if (!read.ok()) out << "  DAMAGE: " << read.ToString() << "\n";
-  out << "  in all " << count << ", " << bytes << " bytes\n";
+  if (!read.ok()) out << "  CORRUPT: " << read.ToString() << "\n";
+  out << "  total " << count << ", " << bytes << " bytes\n";
   return read.ok() && intact;
 }
 
@@ -83,7 +83,7 @@ absl::StatusOr<bool> InspectSnapshot(storage::FileSystem& files, const std::stri
   bool intact = true;
   auto snapshot = backup::EtcdSnapshot::Open(files, path, backup::HashCheck::kIfPresent, kSilent);
   if (absl::IsDataLoss(snapshot.status())) {
-    out << "DAMAGE: " << snapshot.status().ToString() << "\n";
+    out << "CORRUPT: " << snapshot.status().ToString() << "\n";
     intact = false;
     snapshot = backup::EtcdSnapshot::Open(files, path, backup::HashCheck::kSkipped, kSilent);
     if (absl::IsDataLoss(snapshot.status())) return false;
@@ -94,7 +94,7 @@ absl::StatusOr<bool> InspectSnapshot(storage::FileSystem& files, const std::stri
       << database.page_bytes() << " bytes, transaction " << database.meta().transaction << ", "
       << (!(*snapshot)->has_hash() ? "no SHA-256"
           : intact                 ? "SHA-256 intact"
-                                   : "SHA-256 WRONG")
+                                   : "SHA-256 MISMATCH")
       << "\n";
   for (const std::string& name : database.buckets())
     intact = PrintBucket(database, name, options, out) && intact;

@@ -57,7 +57,7 @@ bool PrintRecords(const kv::Backend& backend, std::ostream& out) {
     out << "records '" << Printable(std::string_view(&letter, 1)) << "': " << sum.count << ", "
         << sum.bytes << " bytes\n";
   }
-  if (!scanned.ok()) out << "DAMAGE: " << scanned.ToString() << "\n";
+  if (!scanned.ok()) out << "CORRUPT: " << scanned.ToString() << "\n";
   return scanned.ok();
 }
 
@@ -76,7 +76,7 @@ bool PrintKeys(const kv::ReadView& view, const InspectOptions& options, std::ost
   request.limit = options.limit;
   const absl::StatusOr<kv::RangeResult> range = view.Range(request);
   if (!range.ok()) {
-    out << "DAMAGE: " << range.status().ToString() << "\n";
+    out << "CORRUPT: " << range.status().ToString() << "\n";
     return false;
   }
   out << "keys: " << range->count << ", shown: " << range->kvs.size() << "\n";
@@ -84,7 +84,7 @@ bool PrintKeys(const kv::ReadView& view, const InspectOptions& options, std::ost
   for (const auto& encoded : range->kvs) {
     kv::KeyValueView pair;
     if (encoded == nullptr || !kv::ParseKeyValue(*encoded, pair)) {
-      out << "DAMAGE: a pair that cannot be read\n";
+      out << "CORRUPT: unreadable key-value pair\n";
       intact = false;
       continue;
     }
@@ -105,21 +105,21 @@ absl::StatusOr<bool> InspectStore(storage::FileSystem& files, const std::string&
   PINTLE_ASSIGN_OR_RETURN(const std::string folder, FindStore(files, path, out, intact));
   PINTLE_RETURN_IF_ERROR(files.List(folder).status());
   if (!files.Exists(folder + "/CURRENT")) {
-    out << "store " << folder << ": not a store, or DAMAGED: no CURRENT\n";
+    out << "store " << folder << ": not a store, or CORRUPT: no CURRENT file\n";
     return false;
   }
   OverlayFileSystem overlay(files);
   auto backend = storage::LeveldbBackend::Open(
       {.directory = folder, .files = &overlay, .flush_on_close = false});
   if (!backend.ok()) {
-    out << "store " << folder << ": DAMAGED: " << backend.status().ToString() << "\n";
+    out << "store " << folder << ": CORRUPT: " << backend.status().ToString() << "\n";
     return false;
   }
   out << "store " << folder << "\n";
   intact = PrintRecords(**backend, out) && intact;
   auto store = kv::Store::Open(**backend, {.value_cache_bytes = size_t{1} << 20});
   if (!store.ok()) {
-    out << "DAMAGE: " << store.status().ToString() << "\n";
+    out << "CORRUPT: " << store.status().ToString() << "\n";
     return false;
   }
   const std::shared_ptr<const kv::ReadView> view = (*store)->view();

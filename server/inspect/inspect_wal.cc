@@ -61,7 +61,7 @@ class Printer final : public storage::WalVisitor {
   void OnSegment(uint64_t number, uint64_t bytes, const std::optional<SegmentHead>& head) override {
     out_ << "segment " << number << ": " << bytes << " bytes";
     if (head) {
-      out_ << ", after write " << head->sequence << ", log behind " << Text(head->base) << " to "
+      out_ << ", after write " << head->sequence << ", log after " << Text(head->base) << " to "
            << Text(head->last) << ", " << Text(head->hard_state);
     }
     out_ << "\n";
@@ -69,30 +69,30 @@ class Printer final : public storage::WalVisitor {
   void OnBatch(WalPosition start, const BatchHead& head, bool head_damaged) override {
     out_ << "  byte " << start.offset << ": write " << head.sequence << ", " << head.bytes
          << " bytes, ";
-    if (head.reset) out_ << "the log is reset to begin behind " << Text(head.base) << ", ";
+    if (head.reset) out_ << "log reset to start after " << Text(head.base) << ", ";
     if (head.members) {
-      out_ << "the members as of " << Text(head.base);
+      out_ << "membership as of " << Text(head.base);
     } else if (head.entries == 0) {
       out_ << "no entries";
     } else {
-      out_ << head.entries << " entries behind " << Text(head.previous);
+      out_ << head.entries << " entries after " << Text(head.previous);
     }
-    out_ << ", log behind " << Text(head.base) << " to " << Text(head.last) << ", "
-         << Text(head.hard_state) << ", synced before it: segment " << head.durable_end.segment
-         << ", byte " << head.durable_end.offset << (head_damaged ? " (from the copy)" : "")
-         << "\n";
+    out_ << ", log after " << Text(head.base) << " to " << Text(head.last) << ", "
+         << Text(head.hard_state) << ", previously synced up to: segment "
+         << head.durable_end.segment << ", byte " << head.durable_end.offset
+         << (head_damaged ? " (from the copy)" : "") << "\n";
   }
   void OnEntry(const std::optional<EntryHead>& head, bool intact) override {
     if (!entries_) return;
     if (head) {
       out_ << "    entry " << Text(head->id) << ", " << KindName(head->kind) << ", " << head->length
-           << " bytes" << (intact ? "" : ", NOT READABLE") << "\n";
+           << " bytes" << (intact ? "" : ", UNREADABLE") << "\n";
     } else {
-      out_ << "    entry NOT READABLE\n";
+      out_ << "    entry UNREADABLE\n";
     }
   }
   void OnDamage(WalPosition from, uint64_t to_offset, std::string_view what) override {
-    out_ << "  DAMAGE in segment " << from.segment << ", bytes " << from.offset << " to "
+    out_ << "  CORRUPT: segment " << from.segment << ", bytes " << from.offset << " to "
          << to_offset << ": " << what << "\n";
   }
 
@@ -126,7 +126,7 @@ absl::StatusOr<LogFiles> FindLog(storage::FileSystem& files, const std::string& 
     if (const auto number = SegmentNumber(name))
       log.segments.push_back({*number, folder + "/" + name});
   }
-  if (log.segments.empty()) return absl::NotFoundError("no segment of a log in " + folder);
+  if (log.segments.empty()) return absl::NotFoundError("no WAL segments in " + folder);
   return log;
 }
 
@@ -141,7 +141,7 @@ std::optional<storage::WalMark> MarkOf(storage::FileSystem& files, const std::st
     out << "witness: segment " << mark->segment << ", term " << mark->term.value() << ", mark "
         << sequence << "\n";
   } else {
-    out << "witness: NOT READABLE\n";
+    out << "witness: UNREADABLE\n";
   }
   return mark;
 }
@@ -164,7 +164,7 @@ absl::StatusOr<bool> InspectWal(storage::FileSystem& files, const std::string& p
       break;
     }
   }
-  out << absl::StrFormat("log of member %x in cluster %x, data-dir %016x…: %d segments\n",
+  out << absl::StrFormat("WAL of member %x in cluster %x, data directory %016x…: %d segments\n",
                          identity.member_id, identity.cluster_id, identity.data_dir,
                          segments.size());
   Printer printer(out, options.entries);
@@ -175,7 +175,7 @@ absl::StatusOr<bool> InspectWal(storage::FileSystem& files, const std::string& p
   }
   const storage::WalContents contents =
       reader.Finish(raft::EntryId(), MarkOf(files, log.witness, identity, out));
-  out << "a member without a store would start with: log behind " << Text(contents.base) << ", "
+  out << "a member without a store would start with: log after " << Text(contents.base) << ", "
       << contents.entries.size() << " entries";
   if (!contents.entries.empty()) out << " to " << Text(contents.entries.back().id);
   out << ", " << Text(contents.hard_state) << "\n";

@@ -149,7 +149,7 @@ absl::Status OverlayFileSystem::MakeFolder(const std::string& path) {
 absl::Status OverlayFileSystem::SyncFolder(const std::string&) { return absl::OkStatus(); }
 
 absl::Status OverlayFileSystem::RemoveFolder(const std::string& path) {
-  return absl::PermissionDeniedError(path + " is only looked at");
+  return absl::PermissionDeniedError(path + " is opened read-only");
 }
 
 absl::StatusOr<std::unique_ptr<FileLock>> OverlayFileSystem::Lock(const std::string&) {

@@ -25,49 +25,49 @@ namespace pintle::server::keyring {
 namespace {
 
 constexpr char kAboutCerts[] =
-    "Makes what members and clients show each other. Before the first start, one keyring for each\n"
-    "member, named with the addresses and names under which it is reached:\n"
+    "Creates keyrings and certificates for members and clients. Before the first start, create\n"
+    "one keyring per member, listing the addresses and hostnames at which it is reached:\n"
     "\n"
     "  pintle certs m1=10.0.0.1 m2=10.0.0.2 m3=10.0.0.3,db3.example.com\n"
     "\n"
-    "Bring each file to its machine, and start the member there with --keyring=m1.keyring. Keep\n"
-    "them secret: whoever has one is the cluster. Later, for who joins, and for clients:\n"
+    "Copy each file to its machine and start the member with --keyring=m1.keyring. Keep the\n"
+    "files secret: a keyring grants full control of the cluster. To add a member later, or to\n"
+    "issue client certificates:\n"
     "\n"
     "  pintle certs --keyring m1.keyring m4=10.0.0.4\n"
     "  pintle certs --keyring m1.keyring --etcd-client backup    backup.crt, .key and -ca.crt\n"
     "  pintle certs --keyring m1.keyring --user jane --group dev    the same for the API\n"
     "\n"
-    "For upstream's kube-controller-manager and kube-scheduler, a kubeconfig each, and the CA "
-    "pair\n"
-    "that signs CertificateSigningRequests (docs/upstream-controllers.md):\n"
+    "To write kubeconfigs for upstream's kube-controller-manager and kube-scheduler, and the CA\n"
+    "pair that signs CertificateSigningRequests (docs/upstream-controllers.md):\n"
     "\n"
     "  pintle certs --keyring m1.keyring --upstream-controllers --out /etc/kubernetes\n"
     "\n"
-    "To lock out a lost machine, replace the CAs and keys in three steps, each followed by a\n"
+    "To lock out a lost machine, rotate the CAs and keys in three steps, each followed by a\n"
     "rolling restart with the new keyrings (docs/key-rotation.md):\n"
     "\n"
     "  pintle certs --keyring m1.keyring --rotate=start --out 1 m1=10.0.0.1 m2=10.0.0.2\n"
     "  pintle certs --keyring 1/m1.keyring --rotate=switch --out 2\n"
     "  pintle certs --keyring 2/m1.keyring --rotate=finish --out 3\n"
     "\n"
-    "Exit status: 0 done, 1 failed, 2 usage.";
+    "Exit status: 0 success, 1 failure, 2 usage error.";
 constexpr char kAboutKubeconfig[] =
-    "Prints what kubectl needs to reach the cluster as one user, with a certificate made for it:\n"
+    "Prints a kubeconfig with a newly issued client certificate for one user:\n"
     "\n"
-    "  pintle kubeconfig --keyring m1.keyring >~/.kube/config          an administrator\n"
-    "  pintle kubeconfig --keyring m1.keyring --user jane --group dev   somebody else\n"
+    "  pintle kubeconfig --keyring m1.keyring >~/.kube/config           an administrator\n"
+    "  pintle kubeconfig --keyring m1.keyring --user jane --group dev   another user\n"
     "\n"
-    "Exit status: 0 done, 1 failed, 2 usage.";
+    "Exit status: 0 success, 1 failure, 2 usage error.";
 
 constexpr char kAboutPage[] =
-    "Prints a link to a member's page. The first browser that opens it within a minute is signed "
-    "in\n"
-    "for eight hours, and reads what the page shows as far as the user may:\n"
+    "Prints a sign-in link for a member's web UI. The link works once, within a minute, and "
+    "starts\n"
+    "an eight-hour read-only session with the user's permissions:\n"
     "\n"
     "  pintle page --keyring m1.keyring                           as an administrator\n"
-    "  pintle page --keyring m1.keyring --user jane --group dev   as somebody else\n"
+    "  pintle page --keyring m1.keyring --user jane --group dev   as another user\n"
     "\n"
-    "Exit status: 0 done, 1 failed, 2 usage.";
+    "Exit status: 0 success, 1 failure, 2 usage error.";
 
 const std::map<std::string, RotationStep>& RotationSteps() {
   static const auto* const kSteps =
@@ -96,10 +96,11 @@ absl::StatusOr<std::map<std::string, std::vector<std::string>>> MembersOf(
   for (const std::string& text : texts) {
     const std::pair<std::string, std::string> parts = absl::StrSplit(text, absl::MaxSplits('=', 1));
     if (parts.second.empty()) {
-      return absl::InvalidArgumentError(absl::StrCat("'", text, "' is not member=host"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("'", text, "' is not of the form member=host"));
     }
     if (!members.emplace(parts.first, absl::StrSplit(parts.second, ',')).second) {
-      return absl::InvalidArgumentError(absl::StrCat("member ", parts.first, " is named twice"));
+      return absl::InvalidArgumentError(absl::StrCat("member ", parts.first, " is listed twice"));
     }
   }
   return members;
@@ -109,7 +110,7 @@ absl::Status CheckAbsent(const std::string& path) {
   std::error_code ignored;
   if (!std::filesystem::exists(path, ignored)) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      absl::StrCat(path, " is there already, and is not written over: it may be in use"));
+      absl::StrCat(path, " already exists and may be in use; not overwriting it"));
 }
 
 absl::Status WriteNew(const std::string& path, std::string_view text) {
@@ -132,7 +133,7 @@ void WarnOfDroppedHosts(const Members& before, const Members& after) {
     if (known == before.end()) continue;
     for (const std::string& host : known->second) {
       if (std::ranges::count(hosts, host) > 0) continue;
-      std::fprintf(stderr, "pintle: warning: the certificates of %s will no longer name %s\n",
+      std::fprintf(stderr, "pintle: warning: the certificates of %s will no longer include %s\n",
                    name.c_str(), host.c_str());
     }
   }
@@ -164,7 +165,7 @@ absl::Status MakeKeyringFiles(const Arguments& arguments) {
 
 absl::Status MakeClientFiles(const Arguments& arguments) {
   if (arguments.keyring.empty()) {
-    return absl::InvalidArgumentError("a client's certificate needs a member's --keyring");
+    return absl::InvalidArgumentError("issuing a client certificate requires a member's --keyring");
   }
   PINTLE_ASSIGN_OR_RETURN(const Keyring keyring, ReadKeyring(arguments.keyring));
   const bool etcd = !arguments.etcd_client.empty();
@@ -270,22 +271,23 @@ absl::Status PrintPageLink(Arguments arguments) {
   PINTLE_ASSIGN_OR_RETURN(const net::HttpClientResponse answer,
                           api->Send({.method = "POST", .target = "/page/links"}));
   if (answer.status != 200) {
-    return absl::UnavailableError(absl::StrCat(url, " answers ", answer.status, ": ", answer.body));
+    return absl::UnavailableError(
+        absl::StrCat(url, " returned status ", answer.status, ": ", answer.body));
   }
   std::fputs(answer.body.c_str(), stdout);
   return absl::OkStatus();
 }
 
 void AddUserOptions(CLI::App& app, Arguments& arguments) {
-  app.add_option("--keyring", arguments.keyring, "a member's file of pintle certs");
-  app.add_option("--user", arguments.user, "the user's name, as the API is to know it");
-  app.add_option("--group", arguments.groups, "a group that the user is in; may be repeated")
+  app.add_option("--keyring", arguments.keyring, "A member's keyring file, from pintle certs");
+  app.add_option("--user", arguments.user, "Username for the Kubernetes API");
+  app.add_option("--group", arguments.groups, "Group of the user; may be repeated")
       ->type_name("TEXT");
 }
 
 void AddClientOptions(CLI::App& app, Arguments& arguments) {
   AddUserOptions(app, arguments);
-  app.add_option("--days", arguments.days, "how long the certificate is good for")
+  app.add_option("--days", arguments.days, "Validity of the certificate in days")
       ->check(CLI::Range(int64_t{1}, int64_t{3650}))
       ->capture_default_str();
 }
@@ -295,22 +297,22 @@ void AddClientOptions(CLI::App& app, Arguments& arguments) {
 int CertsMain(int argc, char** argv) {
   CLI::App app(kAboutCerts, "pintle certs");
   Arguments arguments;
-  app.add_option("member", arguments.members, "a member's name, and where it is reached")
+  app.add_option("member", arguments.members, "Member name and its addresses or hostnames")
       ->type_name("NAME=HOST[,HOST]");
-  app.add_option("--out", arguments.folder, "the folder to write to")->capture_default_str();
+  app.add_option("--out", arguments.folder, "Output directory")->capture_default_str();
   AddClientOptions(app, arguments);
   app.add_option("--etcd-client", arguments.etcd_client,
-                 "make a certificate for etcd's port, for a client of this name");
-  app.add_option("--rotate", arguments.rotate, "write the keyrings for one step of a key rotation")
+                 "Issue an etcd client certificate with this name");
+  app.add_option("--rotate", arguments.rotate, "Write the keyrings for one step of a key rotation")
       ->check(CLI::IsMember(RotationSteps()))
       ->needs("--keyring")
       ->excludes("--user", "--group", "--days", "--etcd-client");
   app.add_flag("--upstream-controllers", arguments.upstream_controllers,
-               "write the files for kube-controller-manager and kube-scheduler")
+               "Write the files for kube-controller-manager and kube-scheduler")
       ->needs("--keyring")
       ->excludes("member", "--user", "--group", "--etcd-client", "--rotate");
   app.add_option("--server", arguments.servers,
-                 "API URL in their kubeconfigs; default: the keyring's member, at port 6443")
+                 "API URL in their kubeconfigs (default: the keyring's member, port 6443)")
       ->expected(1)
       ->needs("--upstream-controllers")
       ->type_name("URL");
@@ -319,7 +321,8 @@ int CertsMain(int argc, char** argv) {
   if (arguments.upstream_controllers) return Finish(MakeUpstreamControllerFiles(arguments));
   const bool client = !arguments.etcd_client.empty() || !arguments.user.empty();
   if (client && !arguments.members.empty()) {
-    return Finish(absl::InvalidArgumentError("members and a client are two different commands"));
+    return Finish(absl::InvalidArgumentError(
+        "member keyrings and client certificates must be created in separate commands"));
   }
   return Finish(client ? MakeClientFiles(arguments) : MakeKeyringFiles(arguments));
 }
@@ -329,8 +332,7 @@ int KubeconfigMain(int argc, char** argv) {
   Arguments arguments;
   AddClientOptions(app, arguments);
   app.get_option("--keyring")->required();
-  app.add_option("--server", arguments.servers,
-                 "URL of the API; default: that of each member, at port 6443")
+  app.add_option("--server", arguments.servers, "API URL (default: every member, port 6443)")
       ->type_name("URL");
   app.get_formatter()->column_width(42);
   if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
@@ -343,7 +345,7 @@ int PageMain(int argc, char** argv) {
   AddUserOptions(app, arguments);
   app.get_option("--keyring")->required();
   app.add_option("--server", arguments.servers,
-                 "URL of the member's API; default: of the keyring's member, at port 6443")
+                 "API URL of the member (default: the keyring's member, port 6443)")
       ->expected(1)
       ->type_name("URL");
   app.get_formatter()->column_width(42);

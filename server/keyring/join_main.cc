@@ -31,10 +31,10 @@ constexpr char kAboutJoin[] =
     "  pintle join-command --keyring m1.keyring --server https://api.example.com:6443\n"
     "\n"
     "It creates a bootstrap token and, unless they exist, the ConfigMaps and roles that kubeadm\n"
-    "reads. Upstream's kube-controller-manager must run, to sign the node's certificate\n"
+    "reads. Upstream's kube-controller-manager must be running to sign the node's certificate\n"
     "(docs/nodes.md).\n"
     "\n"
-    "Exit status: 0 done, 1 failed, 2 usage.";
+    "Exit status: 0 success, 1 failure, 2 usage error.";
 
 struct JoinArguments {
   std::string keyring, server, pod_cidr, cluster_dns;
@@ -103,7 +103,7 @@ absl::StatusOr<std::string> DefaultClusterDns(ApiSession& api) {
   const std::string first = service.value(nlohmann::json::json_pointer("/spec/clusterIP"), "");
   in_addr address{};
   if (inet_pton(AF_INET, first.c_str(), &address) != 1) {
-    return absl::InvalidArgumentError("--cluster-dns is needed: the service range is not IPv4");
+    return absl::InvalidArgumentError("--cluster-dns is required: the service range is not IPv4");
   }
   address.s_addr = htonl(ntohl(address.s_addr) + 9);
   std::array<char, INET_ADDRSTRLEN> text{};
@@ -161,17 +161,18 @@ absl::Status PrintJoinCommand(const JoinArguments& arguments) {
 int JoinCommandMain(int argc, char** argv) {
   CLI::App app(kAboutJoin, "pintle join-command");
   JoinArguments arguments;
-  app.add_option("--keyring", arguments.keyring, "a member's keyring")->required();
+  app.add_option("--keyring", arguments.keyring, "A member's keyring file, from pintle certs")
+      ->required();
   app.add_option("--server", arguments.server,
-                 "the API as nodes reach it; default: the keyring's member")
+                 "API URL that nodes use (default: the keyring's member)")
       ->type_name("URL");
   app.add_option("--pod-cidr", arguments.pod_cidr,
-                 "the pod network, for network plugins that read kubeadm-config")
+                 "Pod network, for network plugins that read kubeadm-config")
       ->type_name("CIDR");
   app.add_option("--cluster-dns", arguments.cluster_dns,
-                 "the pods' DNS server; default: the service range's tenth address")
+                 "DNS server for pods (default: the tenth address of the service range)")
       ->type_name("IP");
-  app.add_option("--ttl", arguments.ttl, "how long the token is valid")->capture_default_str();
+  app.add_option("--ttl", arguments.ttl, "Lifetime of the bootstrap token")->capture_default_str();
   app.get_formatter()->column_width(30);
   if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
   return Finish(PrintJoinCommand(arguments));

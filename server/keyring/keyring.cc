@@ -33,19 +33,19 @@ bool IsHost(const std::string& host) {
 }
 
 absl::Status CheckMembers(const std::map<std::string, std::vector<std::string>>& members) {
-  if (members.empty()) return absl::InvalidArgumentError("no members are named");
+  if (members.empty()) return absl::InvalidArgumentError("no members specified");
   for (const auto& [name, hosts] : members) {
     if (name.empty() || name.find_first_of("=,/ \t\n\"") != std::string::npos) {
-      return absl::InvalidArgumentError(absl::StrCat("'", name, "' is no name for a member"));
+      return absl::InvalidArgumentError(absl::StrCat("'", name, "' is not a valid member name"));
     }
     if (hosts.empty()) {
       return absl::InvalidArgumentError(
-          absl::StrCat("member ", name, " needs a name or address under which it is reached"));
+          absl::StrCat("member ", name, " requires a hostname or IP address"));
     }
     for (const std::string& host : hosts) {
       if (IsHost(host)) continue;
       return absl::InvalidArgumentError(
-          absl::StrCat("member ", name, ": '", host, "' is no name or address"));
+          absl::StrCat("member ", name, ": '", host, "' is not a valid hostname or IP address"));
     }
   }
   return absl::OkStatus();
@@ -174,21 +174,21 @@ absl::StatusOr<Keyring> ReadKeyring(const std::string& path) {
   std::string text(kMostBytes + 1, '\0');
   file.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<size_t>(file.gcount()));
-  if (text.size() > kMostBytes) return bad("larger than a keyring is");
+  if (text.size() > kMostBytes) return bad("too large to be a keyring");
   const json object = base::ParseJson(text);
   if (!object.is_object() || !object.contains("pintle-keyring")) {
-    return bad("no keyring: pintle certs makes one for each member");
+    return bad("not a keyring: create one for each member with pintle certs");
   }
   const json& version = object["pintle-keyring"];
   if (version != kVersion && version != kVersionDuringRotation) {
-    return bad("a keyring of a later version of Pintle");
+    return bad("the keyring was created by a newer version of Pintle");
   }
   try {
     Keyring keyring = FromJson(object);
-    if (!IsWhole(keyring)) return bad("the keyring is damaged");
+    if (!IsWhole(keyring)) return bad("the keyring is corrupt");
     return keyring;
   } catch (const json::exception& error) {
-    return bad(absl::StrCat("the keyring is damaged: ", error.what()));
+    return bad(absl::StrCat("the keyring is corrupt: ", error.what()));
   }
 }
 
@@ -197,7 +197,7 @@ absl::StatusOr<net::CertifiedKey> MakeClientCertificate(const net::CertifiedKey&
                                                         const std::vector<std::string>& groups,
                                                         absl::Duration lifetime, absl::Time now) {
   if (user.empty() || user == kMemberCommonName || user == kProxyCommonName) {
-    return absl::InvalidArgumentError(absl::StrCat("'", user, "' is no name for a client"));
+    return absl::InvalidArgumentError(absl::StrCat("'", user, "' is not a valid client name"));
   }
   return net::MakeCertificate(
       {.common_name = user,

@@ -168,9 +168,10 @@ class KubeFace::Impl {
 
   void HandleFor(UserPtr user, const AskedPtr& asked) {
     if (IsCrossSiteWebSocket(asked->request, face_.authenticator != nullptr))
-      return asked->reply.SendError({.code = 403,
-                                     .reason = "Forbidden",
-                                     .message = "WebSockets are for pages of this machine only"});
+      return asked->reply.SendError(
+          {.code = 403,
+           .reason = "Forbidden",
+           .message = "WebSocket connections are only accepted from local origins"});
     ApiPath path;
     const bool is_resource = SplitApiPath(asked->request.path, path);
     if (const std::shared_ptr<const RemoteApi> api = face_.apis.Find(asked->request.path)) {

@@ -33,7 +33,7 @@ void AuditFile::Write(const std::string& line) {
                            ? std::fwrite(whole.data(), 1, whole.size(), stdout) == whole.size()
                            : file_->Append(whole);
   if (written && lost_ > 0) {
-    Log(spdlog::level::warn, "the audit log is written again", {{"lost-lines", lost_}});
+    Log(spdlog::level::warn, "audit logging has resumed", {{"lost-lines", lost_}});
     lost_ = 0;
     told_ = absl::InfinitePast();
   }
@@ -42,7 +42,7 @@ void AuditFile::Write(const std::string& line) {
   ++lost_;
   if (absl::Now() - told_ < kTellEvery) return;
   told_ = absl::Now();
-  Log(spdlog::level::err, "the audit log cannot be written; requests are served on",
+  Log(spdlog::level::err, "cannot write the audit log; requests are still served",
       {{"error", std::string(std::strerror(why))}, {"lost-lines", lost_}});
 }
 

@@ -56,7 +56,7 @@ absl::StatusOr<LogRotation> ParseLogRotation(const std::string& json) {
         return absl::UnimplementedError("log rotation config: compress is unimplemented");
       }
     } else {
-      return bad(absl::StrCat("\"", key, "\" is unknown, or its value is of the wrong kind"));
+      return bad(absl::StrCat("\"", key, "\" is unknown, or its value has the wrong type"));
     }
   }
   if (rotation.max_megabytes == 0) rotation.max_megabytes = 100;  // as lumberjack

@@ -20,10 +20,11 @@ absl::Status ErrNotCapable() { return absl::FailedPreconditionError("etcdserver:
 absl::Status ErrStopped() { return absl::UnavailableError("etcdserver: server stopped"); }
 absl::Status ErrUnhealthy() { return absl::UnavailableError("etcdserver: unhealthy cluster"); }
 absl::Status ErrStoreUnderRepair() {
-  return absl::UnavailableError("pintle: this member's store is being repaired, ask another one");
+  return absl::UnavailableError(
+      "pintle: this member's store is being repaired, try another member");
 }
 absl::Status ErrInvalidConfChange() {
-  return absl::FailedPreconditionError("etcdserver: the members cannot be changed so");
+  return absl::FailedPreconditionError("etcdserver: invalid membership change");
 }
 absl::Status ErrMemberIdExists() {
   return absl::FailedPreconditionError("etcdserver: member ID already exist");

@@ -78,9 +78,8 @@ absl::StatusOr<bool> Member::IsToBeAlone() {
   }
   if (!done) return true;
   spdlog::warn(
-      "--force-new-cluster is ignored: an earlier start has done it. Remove the flag; to do it "
-      "once "
-      "more, start the member without it first");
+      "--force-new-cluster is ignored: it was already applied by an earlier start. Remove the "
+      "flag; to apply it again, start the member once without it");
   return false;
 }
 
@@ -122,7 +121,7 @@ absl::Status Member::BecomeAlone(storage::WalContents& contents, const absl::Sta
   PINTLE_RETURN_IF_ERROR(wal_->Append(hard_state, entries, /*sync=*/true));
   contents.hard_state = hard_state;
   contents.entries.insert(contents.entries.end(), entries.begin(), entries.end());
-  spdlog::warn("--force-new-cluster: member {:x} is the only one from log entry {} on; {} removed",
+  spdlog::warn("--force-new-cluster: member {:x} is the only member as of log entry {}; {} removed",
                options_.member_id, entries.front().id.index.value(), found.ids.size() - 1);
   return note_it();
 }

@@ -86,7 +86,7 @@ void Member::NotePeers() {
   const std::vector<raft::MemberId> removed(list->removed.begin(), list->removed.end());
   const absl::Status noted = peer_notes_->Note(store_->sequence(), members, removed);
   if (!noted.ok()) note_peers_ = true;
-  if (!absl::IsResourceExhausted(noted)) storage::DieUnlessOk(noted, "noting who the members are");
+  if (!absl::IsResourceExhausted(noted)) storage::DieUnlessOk(noted, "saving the member list");
 }
 
 void Member::OnMembersChanged() {
@@ -102,8 +102,8 @@ void Member::OnMembersChanged() {
   }
   if (list->feature_level > options_.feature_level) {
     storage::Fatal(
-        absl::StrFormat("the cluster uses feature level %d, this version knows up to %d only: "
-                        "start a newer version",
+        absl::StrFormat("the cluster uses feature level %d, but this version supports only up to "
+                        "%d: start a newer version",
                         list->feature_level, options_.feature_level));
   }
 }

@@ -134,13 +134,15 @@ absl::Status Member::CheckMembership() {
   is_learner_ = self != nullptr && self->is_learner;
   if (list->WasRemoved(options_.member_id)) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "the member has been permanently removed from the cluster: the data-dir ",
-        options_.data_dir, " is of no use any more. To join again, remove it and add the member"));
+        "the member has been permanently removed from the cluster: the data directory ",
+        options_.data_dir,
+        " can no longer be used. To rejoin, delete it and add the member again"));
   }
   if (list->feature_level <= options_.feature_level) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "the cluster uses feature level ", list->feature_level, ", this version knows up to ",
-      options_.feature_level, " only: start a newer version"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("the cluster uses feature level ", list->feature_level,
+                   ", but this version supports only up to ", options_.feature_level,
+                   ": start a newer version"));
 }
 
 absl::Status Member::OpenBackend(const std::string& folder) {
@@ -152,7 +154,7 @@ absl::Status Member::OpenBackend(const std::string& folder) {
 // An empty store instead of the damaged one. The log fills it again, if it begins at 1; else a
 // snapshot of the leader's does.
 absl::Status Member::StartStoreAnew(const absl::Status& damage) {
-  spdlog::warn("the store will be made anew: {}", damage.ToString());
+  spdlog::warn("rebuilding the store: {}", damage.ToString());
   store_made_anew_ = true;
   PINTLE_ASSIGN_OR_RETURN(const std::string folder, data_dir_->NewStoreFolder());
   PINTLE_RETURN_IF_ERROR(OpenBackend(folder));
@@ -181,16 +183,16 @@ bool Member::IsAlone(const storage::WalContents& contents) const {
 absl::Status Member::CheckAlone(const storage::WalContents& contents,
                                 const absl::Status& opened) const {
   constexpr char kRestore[] =
-      "Restore this member's data-dir, or the cluster from a backup; an empty data-dir would "
-      "forget votes and acknowledged entries";
+      "Restore this member's data directory, or restore the cluster from a backup; starting with "
+      "an empty data directory would lose votes and acknowledged entries";
   if (contents.damaged) {
-    return absl::DataLossError(absl::StrCat("the log of ", options_.data_dir, " is damaged: ",
+    return absl::DataLossError(absl::StrCat("the WAL in ", options_.data_dir, " is corrupt: ",
                                             contents.findings.back(), ". ", kRestore));
   }
   if (store_ == nullptr && contents.base.index > raft::Index{0}) {
     return absl::DataLossError(absl::StrCat(
-        "the store in ", options_.data_dir, " is damaged (", std::string(opened.message()),
-        "), and its log begins only at entry ", contents.base.index.value() + 1, ". ", kRestore));
+        "the store in ", options_.data_dir, " is corrupt (", std::string(opened.message()),
+        "), and its WAL only starts at entry ", contents.base.index.value() + 1, ". ", kRestore));
   }
   return absl::OkStatus();
 }
@@ -215,7 +217,8 @@ raft::ConfState Member::RecordedConfState(const storage::WalContents& contents) 
   raft::ConfChange recorded{.conf_state = InitialConfState()};
   if (store_ == nullptr) return recorded.conf_state;
   if (const auto bytes = store_->GetMeta(kConfStateMeta)) {
-    if (!raft::DecodeConfChange(*bytes, recorded)) spdlog::error("the store's members are damaged");
+    if (!raft::DecodeConfChange(*bytes, recorded))
+      spdlog::error("the member list in the store is corrupt");
   }
   return recorded.conf_state;
 }

@@ -39,7 +39,7 @@ SnapshotWorker::Doors Member::SnapshotDoors() {
           .drop_store =
               [this] {
                 if (const absl::Status dropped = data_dir_->DropNewStore(); !dropped.ok())
-                  spdlog::warn("a store that is not needed stays: {}", dropped.ToString());
+                  spdlog::warn("failed to remove an unused store: {}", dropped.ToString());
               },
           .answer =
               [this](raft::MemberId to, raft::InstallSnapshotResponse answer) {
@@ -141,7 +141,7 @@ absl::Status Member::InstallSnapshot(ReceivedStore received) {
   base::FaultPoint("member.before_install");
   PINTLE_RETURN_IF_ERROR(UseNewStore());
   absl::Status loaded = UseBackend(std::move(received.backend), data_dir_->store_folder());
-  if (!storage::DieUnlessOk(loaded, "loading the store of a snapshot")) return loaded;
+  if (!storage::DieUnlessOk(loaded, "loading the store from a snapshot")) return loaded;
   base::FaultPoint("member.installed");
   ContentReplaced();
   integrity_->Installed();

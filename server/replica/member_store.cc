@@ -17,7 +17,7 @@ absl::StatusOr<storage::WriteBehind::Opened> WithPosition(std::unique_ptr<kv::Ba
   if (absl::IsNotFound(state.status())) return storage::WriteBehind::Opened{std::move(backend), {}};
   PINTLE_RETURN_IF_ERROR(state.status());
   const std::optional<kv::StoredState> parsed = kv::ParseState(*state);
-  if (!parsed) return absl::DataLossError("the store's position cannot be read");
+  if (!parsed) return absl::DataLossError("cannot read the store's applied index");
   return storage::WriteBehind::Opened{std::move(backend), parsed->sequence};
 }
 
@@ -42,7 +42,7 @@ absl::StatusOr<storage::WriteBehind::Opened> Member::OpenAgain(const std::string
   const uint64_t reserved = options_.reserve == nullptr ? 0 : options_.reserve->size_bytes();
   const uint64_t needed = options_.room_to_go_on_bytes;
   if (room.ok() && *room < needed - std::min(needed, reserved)) {
-    return absl::ResourceExhaustedError("still no room");
+    return absl::ResourceExhaustedError("still not enough disk space");
   }
   PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<kv::Backend> backend, options_.open_backend(folder));
   return WithPosition(std::move(backend));
@@ -52,7 +52,7 @@ absl::StatusOr<storage::WriteBehind::Opened> Member::OpenAgain(const std::string
 // removed.
 absl::Status Member::UseNewStore() {
   absl::Status used = data_dir_->UseNewStore();
-  if (!absl::IsResourceExhausted(used)) storage::DieUnlessOk(used, "making a new store count");
+  if (!absl::IsResourceExhausted(used)) storage::DieUnlessOk(used, "switching to the new store");
   return used;
 }
 
@@ -117,7 +117,7 @@ bool Member::RemoveOldStores() {
     old_stores_closed_.clear();
   }
   if (const absl::Status removed = data_dir_->RemoveOldStores(); !removed.ok())
-    spdlog::warn("an old store stays: {}", removed.ToString());
+    spdlog::warn("failed to remove the old store: {}", removed.ToString());
   return true;
 }
 

@@ -35,7 +35,7 @@ absl::Status ReplicaNode::OpenMember(const ReplicaOptions& options) {
     if (!absl::IsResourceExhausted(opened.status())) return opened.status();
     if (clock_.Now() - said >= kRoomSayEvery) {
       said = clock_.Now();
-      spdlog::error("no space left to start with in {}: {}. Waiting until there is some",
+      spdlog::error("no space left to start in {}: {}. Waiting for free space",
                     options.member.data_dir, std::string(opened.status().message()));
     }
     if (!options.wait_for_room(kRoomWaitAtStart)) return opened.status();
@@ -55,7 +55,7 @@ absl::StatusOr<std::unique_ptr<ReplicaNode>> ReplicaNode::Start(const ReplicaOpt
 
 void ReplicaNode::HandOver(absl::Duration limit) {
   if (!member_->status().is_leader) return;
-  spdlog::info("handing leadership over");
+  spdlog::info("transferring leadership");
   // Shared: the answer may come after we have given up.
   const auto nobody_there = std::make_shared<std::atomic<bool>>(false);
   member_->driver().TransferLeadership(raft::kNoMember,
@@ -71,7 +71,7 @@ void ReplicaNode::HandOver(absl::Duration limit) {
     if (led_by_another || removed || *nobody_there) return;
     std::this_thread::sleep_for(absl::ToChronoMilliseconds(kLook));
   }
-  spdlog::warn("nobody has taken leadership over in time");
+  spdlog::warn("leadership transfer timed out");
 }
 
 void ReplicaNode::WaitUntilAnswered(absl::Duration limit) {

@@ -42,7 +42,7 @@ void WarnOfReaders(const std::string& path) {
   struct stat facts {};
   if (stat(path.c_str(), &facts) != 0 || (facts.st_mode & S_IROTH) == 0) return;
   Log(spdlog::level::warn,
-      "everybody on this machine can read the keys that secrets are encrypted with",
+      "the encryption configuration file, which contains keys, is world-readable",
       {{"file", path}});
 }
 
@@ -72,11 +72,11 @@ void EncryptionFile::LookAgain() {
       text.ok() ? ParseConfig(path_, *text) : absl::StatusOr<kube::EncryptionRules>(text.status());
   if (!rules.ok())
     return Log(spdlog::level::err,
-               "the changed encryption configuration cannot be used; the old one stays in force",
+               "failed to reload the encryption configuration; keeping the previous one",
                {{"error", std::string(rules.status().message())}});
   encryption_->Replace(*std::move(rules));
   WarnOfReaders(path_);
-  Log(spdlog::level::info, "took in the changed encryption configuration", {{"file", path_}});
+  Log(spdlog::level::info, "reloaded the encryption configuration", {{"file", path_}});
 }
 
 }  // namespace pintle::server

@@ -35,12 +35,12 @@ class Reporter {
     notify_at_ = now + kNotifyEvery;
     if (!wait_(absl::ZeroDuration()))
       return absl::CancelledError(
-          "ended while it took over etcd's data; the next start begins anew");
+          "interrupted while migrating etcd's data; the next start will restart the migration");
     const std::string progress = absl::StrFormat("%s, %d of %d MB", what, done >> 20, all >> 20);
-    NotifyServiceManager(absl::StrCat(kMoreTime, "STATUS=Taking over etcd's data: ", progress));
+    NotifyServiceManager(absl::StrCat(kMoreTime, "STATUS=Migrating etcd's data: ", progress));
     if (now < say_at_) return absl::OkStatus();
     say_at_ = now + kSayEvery;
-    Log(spdlog::level::info, "taking over etcd's data", {{"progress", progress}});
+    Log(spdlog::level::info, "migrating etcd's data", {{"progress", progress}});
     return absl::OkStatus();
   }
 
@@ -64,10 +64,10 @@ absl::Status TakeOverFrom(storage::FileSystem& files, const takeover::Place& etc
                               },
                               max_learners));
   if (!taken.torn.empty()) {
-    Log(spdlog::level::warn, "etcd's last write was cut short, and is left out as etcd would",
+    Log(spdlog::level::warn, "discarding a torn write at the end of etcd's WAL, as etcd would",
         {{"where", taken.torn}});
   }
-  Log(spdlog::level::info, "took over etcd's data; its files are as they were",
+  Log(spdlog::level::info, "migrated etcd's data; its files are unchanged",
       {{"data-dir", takeover::Beside(etcd).data_dir},
        {"cluster-id", absl::StrCat(absl::Hex(taken.cluster_id))},
        {"local-member-id", absl::StrCat(absl::Hex(taken.member_id))},

@@ -92,13 +92,12 @@ absl::Status UnrelatedData(const Config& config, size_t members, const LoneMembe
           "the keyring names %d members, but %s holds the data of an unrelated single member (%x "
           "at %s), which would run as a cluster of one; the data was not changed",
           members, config.data_dir, lone.id, absl::StrJoin(lone.peer_urls, ","))),
-      absl::StrFormat(
-          "to start the new cluster empty, move %s away or give another --data-dir. To keep the "
-          "data, start with the previous settings, run `pintle snapshot save FILE`, and restore "
-          "that file on every member; on this one: `%s`. To run this member alone, give "
-          "--initial-cluster=%s=%s",
-          config.data_dir, RestoreCommandFor(config), config.name,
-          config.initial_advertise_peer_urls.front()));
+      absl::StrFormat("to start the new cluster empty, move %s away or use another --data-dir. To "
+                      "keep the data, start with the previous settings, run `pintle snapshot save "
+                      "FILE`, and restore that file on every member; on this one: `%s`. To run "
+                      "this member alone, set --initial-cluster=%s=%s",
+                      config.data_dir, RestoreCommandFor(config), config.name,
+                      config.initial_advertise_peer_urls.front()));
 }
 
 }  // namespace

@@ -74,8 +74,8 @@ absl::StatusOr<Membership> MembershipOf(const Config& config,
   if (same && !existing && flags.self != 0) return flags;
   if (!same && config.initial_cluster_given && !existing && !config.force_new_cluster) {
     spdlog::warn(
-        "the data-dir {} is of member {:x} of cluster {:x}, and that counts; --initial-cluster and "
-        "its token say another one, and are ignored",
+        "the data directory {} belongs to member {:x} of cluster {:x}; ignoring --initial-cluster "
+        "and its token, which describe a different one",
         config.data_dir, identity->member_id, identity->cluster_id);
   }
   return Membership{.cluster_id = identity->cluster_id, .self = identity->member_id};

@@ -108,8 +108,8 @@ void WarnOfTimes(const std::string& path) {
   Log(spdlog::level::err, is_over ? "a certificate has expired" : "a certificate is not valid yet",
       {{"file", path},
        {is_over ? "not-after" : "not-before", absl::FormatTime(is_over ? ends : begins)},
-       {"advice",
-        is_over ? "put a new one there; no restart is needed" : "look at this machine's clock"}});
+       {"advice", is_over ? "replace the certificate file; no restart is needed"
+                          : "check this machine's clock"}});
 }
 
 // `prefix`: of the flags that name the files.
@@ -122,9 +122,9 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> MakePolicy(net::TlsOptions optio
   if (!policy.ok()) {
     return base::WithAdvice(
         policy.status(),
-        absl::StrCat("look at ", prefix, "cert-file, ", prefix, "key-file and ", prefix,
-                     "trusted-ca-file: all in PEM, and a pair that "
-                     "belongs together"));
+        absl::StrCat(
+            "check ", prefix, "cert-file, ", prefix, "key-file and ", prefix,
+            "trusted-ca-file: all must be PEM files, and the key must match the certificate"));
   }
   if (!certificate.empty()) WarnOfTimes(certificate);
   return policy;

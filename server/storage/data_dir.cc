@@ -63,9 +63,9 @@ absl::Status RefuseForeign(FileSystem& files, const std::string& path, const Log
     if (name == "lost+found" || name == "fixtures") continue;  // the latter: --auto-tls
     if (name == "member" && IsNewMember(files, member)) continue;
     if (log.IsWithin(absl::StrCat(path, "/", name))) continue;
-    return absl::FailedPreconditionError(absl::StrCat("--data-dir=", path,
-                                                      " has files that are not Pintle's (", name,
-                                                      "): give an empty folder"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("--data-dir=", path, " contains files that do not belong to Pintle (", name,
+                     "): use an empty directory"));
   }
   return absl::OkStatus();
 }
@@ -83,7 +83,7 @@ uint64_t StoreNumber(std::string_view name) {
 }  // namespace
 
 absl::StatusOr<DataDirIdentity> ParseIdentity(const std::string& text) {
-  if (!IsIntact(text)) return absl::DataLossError("the identity file is damaged");
+  if (!IsIntact(text)) return absl::DataLossError("the identity file is corrupt");
   const std::vector<std::string> lines = absl::StrSplit(text, '\n');
   DataDirIdentity found;
   if (!text.starts_with(kFirstLines) || lines.size() < 6 || lines[4].size() != 35 ||
@@ -91,7 +91,7 @@ absl::StatusOr<DataDirIdentity> ParseIdentity(const std::string& text) {
       !TakeHex(lines[3], "member", found.member_id) ||
       !ParseHex(std::string_view(lines[4]).substr(3, 16), found.id.high) ||
       !ParseHex(std::string_view(lines[4]).substr(19), found.id.low)) {
-    return absl::FailedPreconditionError("the data-dir is of another format than 2");
+    return absl::FailedPreconditionError("unsupported data directory format (expected format 2)");
   }
   return found;
 }
@@ -99,7 +99,7 @@ absl::StatusOr<DataDirIdentity> ParseIdentity(const std::string& text) {
 absl::StatusOr<uint64_t> ParsePointer(const std::string& text) {
   const uint64_t number = StoreNumber(text.substr(0, text.find('\n')));
   if (!IsIntact(text) || number == 0)
-    return absl::DataLossError("the file that names the store is damaged");
+    return absl::DataLossError("the store pointer file is corrupt");
   return number;
 }
 
@@ -119,7 +119,7 @@ absl::StatusOr<std::unique_ptr<DataDir>> DataDir::Claim(FileSystem& files, const
   if (absl::IsFailedPrecondition(lock.status())) {
     return absl::FailedPreconditionError(
         absl::StrCat(path, " is in use by another process (", std::string(lock.status().message()),
-                     "): stop that one, or give another --data-dir"));
+                     "): stop that process, or use another --data-dir"));
   }
   PINTLE_RETURN_IF_ERROR(lock.status());
   dir->lock_ = *std::move(lock);
@@ -146,15 +146,16 @@ absl::Status DataDir::LoadIdentity(const WalIdentity& wanted, DataDirId fresh) {
   created_ = absl::IsNotFound(found.status());
   if (created_) found = DataDirIdentity{wanted.cluster_id, wanted.member_id, fresh};
   if (!found.ok()) {
-    return absl::Status(found.status().code(),
-                        absl::StrCat(std::string(found.status().message()), ": ", member_,
-                                     ". Restore it, or start this member anew as a new one"));
+    return absl::Status(
+        found.status().code(),
+        absl::StrCat(std::string(found.status().message()), ": ", member_,
+                     ". Restore it, or remove this member and add it again as a new one"));
   }
   if (found->cluster_id != wanted.cluster_id || found->member_id != wanted.member_id) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the data-dir of ", member_,
-                     " belongs to another member or cluster: check --data-dir, --name, "
-                     "--initial-cluster and --initial-cluster-token, or give an empty data-dir"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the data directory of ", member_,
+        " belongs to another member or cluster: check --data-dir, --name, --initial-cluster and "
+        "--initial-cluster-token, or use an empty data directory"));
   }
   id_ = found->id;
   identity_ = {wanted.cluster_id, wanted.member_id, id_.high};
@@ -179,10 +180,9 @@ absl::Status DataDir::CheckLog() {
   PINTLE_RETURN_IF_ERROR(log_.Check(identity_, witness->mark()));
   if (witness->mark() || log_.HasSegments()) return absl::OkStatus();
   return absl::DataLossError(absl::StrCat(
-      "the log in ", log_folder(), " is gone, and so is the record of how far it had got (",
-      log_.witness(),
-      "): this member has forgotten its votes and what it has acknowledged. Restore its data-dir, "
-      "or remove the member and add it again with an empty one"));
+      "the WAL in ", log_folder(), " is missing, and so is its witness file (", log_.witness(),
+      "): this member has lost its votes and acknowledged entries. Restore its data directory, or "
+      "remove the member and add it again with an empty one"));
 }
 
 // A pointer that is damaged or lost: the lowest store was complete once, of a higher one nothing is

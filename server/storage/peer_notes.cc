@@ -60,7 +60,7 @@ PeerNotes::PeerNotes(FileSystem& files, std::string path) : files_(files), path_
     Parse(*text, notes_, as_of_);
     return;
   }
-  spdlog::warn("{} is damaged and will be written anew", path_);
+  spdlog::warn("{} is corrupt and will be rewritten", path_);
   written_ = false;
 }
 

@@ -34,20 +34,20 @@ absl::Status FromError(int error, std::string_view action, const std::string& pa
       return absl::NotFoundError(text);
     case ENOSPC:
     case EDQUOT:
-      return base::WithAdvice(absl::ResourceExhaustedError(text), "make room on that disk");
+      return base::WithAdvice(absl::ResourceExhaustedError(text), "free space on that disk");
     case ENOTDIR:
-      return base::WithAdvice(absl::FailedPreconditionError(text),
-                              "a file has the name of a folder: move it away, or give another "
-                              "--data-dir");
+      return base::WithAdvice(
+          absl::FailedPreconditionError(text),
+          "a file exists where a directory is expected: move it, or use another --data-dir");
     case EACCES:
     case EPERM:
     case EROFS:
       return base::WithAdvice(
           absl::PermissionDeniedError(text),
           error == EROFS
-              ? "the file system is mounted read-only: dmesg says why"
-              : absl::StrCat("whoever starts Pintle (user id ", geteuid(),
-                             ") has to own the folder: chown -R, or another --data-dir"));
+              ? "the file system is mounted read-only: check dmesg for the cause"
+              : absl::StrCat("the user running Pintle (user ID ", geteuid(),
+                             ") must own the directory: run chown -R, or use another --data-dir"));
     default:
       return absl::InternalError(text);
   }
@@ -127,7 +127,7 @@ class PosixFile final : public File {
 
   absl::StatusOr<uint64_t> Size() const override {
     struct stat info {};
-    if (fstat(fd_.get(), &info) != 0) return FromErrno("look at", path_);
+    if (fstat(fd_.get(), &info) != 0) return FromErrno("stat", path_);
     return static_cast<uint64_t>(info.st_size);
   }
 
@@ -151,14 +151,14 @@ class PosixFile final : public File {
                                      static_cast<off64_t>(size), kAndWait);
     // Some file systems do not know it; their Sync does it all.
     if (done != 0 && errno != ENOSYS && errno != EINVAL && errno != ESPIPE) {
-      return FromErrno("write out", path_);
+      return FromErrno("sync_file_range", path_);
     }
     return absl::OkStatus();
   }
 
  private:
   absl::Status ReadOnly() const {
-    return absl::FailedPreconditionError(path_ + " was opened for reading");
+    return absl::FailedPreconditionError(path_ + " was opened read-only");
   }
 
   const Descriptor fd_;
@@ -221,7 +221,7 @@ class PosixFileSystem final : public FileSystem {
 
   absl::StatusOr<uint64_t> FileSize(const std::string& path) override {
     struct stat info {};
-    if (stat(path.c_str(), &info) != 0) return FromErrno("look at", path);
+    if (stat(path.c_str(), &info) != 0) return FromErrno("stat", path);
     return static_cast<uint64_t>(info.st_size);
   }
 
@@ -239,7 +239,7 @@ class PosixFileSystem final : public FileSystem {
 
   absl::StatusOr<std::vector<std::string>> List(const std::string& folder) override {
     DIR* dir = opendir(folder.c_str());
-    if (dir == nullptr) return FromErrno("open folder", folder);
+    if (dir == nullptr) return FromErrno("open directory", folder);
     std::vector<std::string> names;
     errno = 0;
     while (const dirent* entry = readdir(dir)) {
@@ -248,30 +248,31 @@ class PosixFileSystem final : public FileSystem {
     }
     const int error = errno;  // an unreadable folder must not look like an empty one
     closedir(dir);
-    if (error != 0) return FromError(error, "read folder", folder);
+    if (error != 0) return FromError(error, "read directory", folder);
     std::sort(names.begin(), names.end());
     return names;
   }
 
   absl::Status MakeFolder(const std::string& path) override {
-    if (mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return FromErrno("make folder", path);
+    if (mkdir(path.c_str(), 0700) != 0 && errno != EEXIST)
+      return FromErrno("create directory", path);
     struct stat info {};
-    if (stat(path.c_str(), &info) != 0) return FromErrno("look at", path);
-    if (!S_ISDIR(info.st_mode)) return absl::FailedPreconditionError(path + " is not a folder");
+    if (stat(path.c_str(), &info) != 0) return FromErrno("stat", path);
+    if (!S_ISDIR(info.st_mode)) return absl::FailedPreconditionError(path + " is not a directory");
     return absl::OkStatus();
   }
 
   absl::Status SyncFolder(const std::string& path) override {
     if (syncs_ == Syncs::kNever) return absl::OkStatus();
     const Descriptor fd(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (fd.get() < 0) return FromErrno("open folder", path);
-    return fsync(fd.get()) == 0 ? absl::OkStatus() : FromErrno("fsync folder", path);
+    if (fd.get() < 0) return FromErrno("open directory", path);
+    return fsync(fd.get()) == 0 ? absl::OkStatus() : FromErrno("fsync directory", path);
   }
 
   absl::Status RemoveFolder(const std::string& path) override {
     std::error_code error;
     std::filesystem::remove_all(path, error);
-    return error ? FromError(error.value(), "remove folder", path) : absl::OkStatus();
+    return error ? FromError(error.value(), "remove directory", path) : absl::OkStatus();
   }
 
   absl::StatusOr<std::unique_ptr<FileLock>> Lock(const std::string& path) override {
@@ -279,7 +280,7 @@ class PosixFileSystem final : public FileSystem {
     if (fd.get() < 0) return FromErrno("open", path);
     if (flock(fd.get(), LOCK_EX | LOCK_NB) != 0) {
       if (errno != EWOULDBLOCK) return FromErrno("lock", path);
-      return absl::FailedPreconditionError(absl::StrCat(path, " is held by ", Holder(fd.get())));
+      return absl::FailedPreconditionError(absl::StrCat(path, " is locked by ", Holder(fd.get())));
     }
     // For the reader of a refusal only: a full disk is no reason to refuse a lock.
     const std::string holder = absl::StrCat(getpid(), "\n");
@@ -294,14 +295,14 @@ class PosixFileSystem final : public FileSystem {
     if (fd.get() < 0) return FromErrno("open", path);
     if (flock(fd.get(), LOCK_SH | LOCK_NB) != 0) {
       if (errno != EWOULDBLOCK) return FromErrno("lock", path);
-      return absl::FailedPreconditionError(path + " is held by another process");
+      return absl::FailedPreconditionError(path + " is locked by another process");
     }
     return std::make_unique<PosixFileLock>(fd.release());
   }
 
   absl::StatusOr<uint64_t> FreeBytes(const std::string& path) override {
     struct statvfs info {};
-    if (statvfs(path.c_str(), &info) != 0) return FromErrno("look at the disk of", path);
+    if (statvfs(path.c_str(), &info) != 0) return FromErrno("statvfs", path);
     return static_cast<uint64_t>(info.f_bavail) * info.f_frsize;
   }
 

@@ -114,24 +114,24 @@ kv::auth::Caller CallerOf(const Request& request, Meaning meaning) {
 }
 
 absl::Status Refused(const raft::EntryId& id, std::string_view what) {
-  return absl::FailedPreconditionError(absl::StrCat(
-      "etcd's log has ", std::string(what), " at entry ", id.index.value(),
-      " that its database does not hold yet. Start this member's etcd once more, write any key "
-      "(etcdctl put), stop it, and start Pintle again"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("etcd's WAL has ", std::string(what), " at entry ", id.index.value(),
+                   " that is not yet in its database. Start this member's etcd again, write any "
+                   "key (etcdctl put), stop it, and restart Pintle"));
 }
 
 }  // namespace
 
 absl::StatusOr<raft::Entry> Translated(const raft::EntryId& id, EtcdEntryType type,
                                        std::string_view data) {
-  if (type != EtcdEntryType::kNormal) return Refused(id, "a change of members");
+  if (type != EtcdEntryType::kNormal) return Refused(id, "a membership change");
   if (data.empty()) return raft::Entry{.id = id, .kind = raft::EntryKind::kNoOp};
   const Request request = Parse(data);
   const Meaning meaning = MeaningOf(request.field);
   if (meaning == Meaning::kNothing) return raft::Entry{.id = id};
   if (meaning == Meaning::kUnknown)
-    return Refused(id, absl::StrCat("a request of the unknown kind ", request.field));
-  if (HasPlainPassword(request)) return Refused(id, "a new password");
+    return Refused(id, absl::StrCat("a request of unknown kind ", request.field));
+  if (HasPlainPassword(request)) return Refused(id, "a password change");
   return raft::Entry{.id = id,
                      .payload = replica::EncodeProposal(0, static_cast<RequestKind>(request.field),
                                                         request.body, CallerOf(request, meaning))};

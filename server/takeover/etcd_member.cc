@@ -55,12 +55,12 @@ class Opener {
     PINTLE_ASSIGN_OR_RETURN(
         members_, EtcdMembers::Load(files_, SnapFolder(data_dir_), member_.wal->snapshots()));
     if (wal().first() > members_.as_of().index + 1 && wal().last() >= wal().first())
-      return Contradiction("its log begins behind its newest snapshot");
+      return Contradiction("the WAL starts after the newest snapshot");
     PINTLE_RETURN_IF_ERROR(OpenDatabase());
     PINTLE_RETURN_IF_ERROR(NoteAcceptedMembers());
     PINTLE_RETURN_IF_ERROR(FindPosition());
     if (wal().hard_state().commit_index > std::max(wal().last(), member_.position.index))
-      return Contradiction("its log ends before what it says is committed");
+      return Contradiction("the WAL ends before its commit index");
     PINTLE_RETURN_IF_ERROR(FindBase());
     member_.conf_state = members_.conf_state();
     member_.members = members_.list();
@@ -72,24 +72,24 @@ class Opener {
   const EtcdWal& wal() const { return *member_.wal; }
 
   absl::Status Contradiction(std::string_view what) const {
-    return absl::DataLossError(absl::StrCat(
-        "the files of etcd's in ", data_dir_, " do not fit together (", std::string(what),
-        "), and etcd would not start with them either. Restore this member's data-dir, or remove "
-        "the member and add it again with an empty one"));
+    return absl::DataLossError(
+        absl::StrCat("etcd's files in ", data_dir_, " are inconsistent (", std::string(what),
+                     "), and etcd would not start either. Restore this member's data directory, or "
+                     "remove the member and add it again with an empty one"));
   }
 
   absl::Status Lock() {
     absl::StatusOr<std::unique_ptr<storage::FileLock>> lock =
         files_.LockUnchanged(SnapFolder(data_dir_) + "/db");
     if (absl::IsNotFound(lock.status())) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          data_dir_,
-          " has been an etcd's, and has no database: it has never run, or its files are "
-          "gone. Restore them, or give an empty data-dir"));
+      return absl::FailedPreconditionError(
+          absl::StrCat(data_dir_,
+                       " is an etcd data directory without a database: etcd never ran, or its "
+                       "files were lost. Restore them, or use an empty data directory"));
     }
     if (absl::IsFailedPrecondition(lock.status())) {
       return absl::FailedPreconditionError(
-          absl::StrCat("etcd still runs on ", data_dir_, ": stop it first"));
+          absl::StrCat("etcd is still running on ", data_dir_, ": stop it first"));
     }
     PINTLE_RETURN_IF_ERROR(lock.status());
     member_.lock = *std::move(lock);
@@ -147,7 +147,7 @@ class Opener {
     // Applied, and lost from the log: the log begins anew behind it.
     if (!id && noted > wal().last() && noted_.term != 0)
       id = raft::EntryId{raft::Term(noted_.term), noted};
-    if (!id) return Contradiction("the database holds more than the log");
+    if (!id) return Contradiction("the database is ahead of the WAL");
     member_.position = *id;
     const raft::Index committed = std::min(wal().hard_state().commit_index, wal().last());
     for (raft::Index index = noted + 1; index <= committed; ++index) {
@@ -164,8 +164,8 @@ class Opener {
     if (type == EtcdEntryType::kNormal) return absl::OkStatus();
     if (type == EtcdEntryType::kConfChangeV2)
       return absl::FailedPreconditionError(absl::StrCat(
-          "etcd's log changes several members at once at entry ", index.value(),
-          ", which no release of etcd does. Restore a snapshot instead: pintle snapshot restore"));
+          "etcd's WAL changes several members at once at entry ", index.value(),
+          ", which no etcd release does. Restore a snapshot instead: pintle snapshot restore"));
     PINTLE_ASSIGN_OR_RETURN(const std::string data, wal().DataOf(index));
     // The flag may have changed since, so it decides only entries that the database lacks.
     return members_.Apply(data, index.value() > noted_.index ? max_learners_ : 1);
@@ -194,13 +194,13 @@ class Opener {
     const raft::MemberId self(wal().member_id());
     if (member_.position.index == raft::Index() || !raft::IsValid(member_.conf_state)) {
       return absl::FailedPreconditionError(
-          absl::StrCat("etcd has never got as far as to have members in ", data_dir_,
-                       ": there is nothing to take over. Give an empty data-dir"));
+          absl::StrCat("etcd never recorded any members in ", data_dir_,
+                       ": there is nothing to migrate. Use an empty data directory"));
     }
     if (raft::IsMember(member_.conf_state, self)) return absl::OkStatus();
     return absl::FailedPreconditionError(absl::StrCat(
-        "the member has been permanently removed from the cluster: the data-dir ", data_dir_,
-        " is of no use any more. To join again, add the member, and give an empty data-dir"));
+        "the member has been permanently removed from the cluster: the data directory ", data_dir_,
+        " can no longer be used. To rejoin, add the member again and use an empty data directory"));
   }
 
   storage::FileSystem& files_;

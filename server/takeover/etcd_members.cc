@@ -129,7 +129,7 @@ absl::Status EtcdMembers::ParseStore(std::string_view json) {
   }
   const bool complete = std::ranges::none_of(
       members_, [](const auto& member) { return member.second.peer_urls.empty(); });
-  return complete ? absl::OkStatus() : Unreadable("list of members");
+  return complete ? absl::OkStatus() : Unreadable("member list");
 }
 
 bool EtcdMembers::Uses(const std::vector<std::string>& peer_urls, uint64_t but_for) const {
@@ -171,7 +171,7 @@ absl::Status EtcdMembers::Apply(std::string_view conf_change, int64_t max_learne
     if (field.number == 3) id = field.integer;
     if (field.number == 4) context = field.bytes;
   }
-  if (!reader.ok() || type > kAddLearnerNode) return Unreadable("change of members");
+  if (!reader.ok() || type > kAddLearnerNode) return Unreadable("membership change");
   if (id == 0 || removed_.contains(id)) return absl::OkStatus();
   if (type == kRemoveNode) {
     over_limit_.erase(id);
@@ -179,7 +179,7 @@ absl::Status EtcdMembers::Apply(std::string_view conf_change, int64_t max_learne
     return absl::OkStatus();
   }
   const Json json = ParseJson(context);
-  if (!json.is_object()) return Unreadable("change of members");
+  if (!json.is_object()) return Unreadable("membership change");
   const Member member{.peer_urls = Texts(Child(json, "peerURLs")),
                       .is_learner = type == kAddLearnerNode};
   if (type != kUpdateNode && IsTrue(Child(json, "isPromote"))) {

@@ -70,11 +70,12 @@ absl::StatusOr<std::unique_ptr<EtcdWal>> EtcdWal::Read(storage::FileSystem& file
   for (const std::string& name : wal->names_) {
     PINTLE_ASSIGN_OR_RETURN(const uint64_t size, files.FileSize(absl::StrCat(folder, "/", name)));
     if (size > kMaxFileBytes)
-      return absl::DataLossError(absl::StrCat(folder, "/", name, " is too large for etcd's log"));
+      return absl::DataLossError(
+          absl::StrCat(folder, "/", name, " is too large to be an etcd WAL file"));
     all += size;
   }
   for (uint64_t done = 0; wal->file_ < wal->names_.size(); ++wal->file_) {
-    PINTLE_RETURN_IF_ERROR(progress("reading etcd's log", done, all));
+    PINTLE_RETURN_IF_ERROR(progress("reading etcd's WAL", done, all));
     PINTLE_ASSIGN_OR_RETURN(const std::string bytes,
                             files.ReadWhole(absl::StrCat(folder, "/", wal->names_[wal->file_])));
     PINTLE_RETURN_IF_ERROR(wal->ReadFile(bytes));
@@ -82,10 +83,10 @@ absl::StatusOr<std::unique_ptr<EtcdWal>> EtcdWal::Read(storage::FileSystem& file
   }
   if (wal->member_id_ == 0 || wal->cluster_id_ == 0)
     return absl::DataLossError(
-        "etcd's log in " + folder +
-        " does not say whose it is, and etcd would not start with it either. What its database "
-        "holds makes a new cluster: pintle snapshot restore <data-dir>/member/snap/db "
-        "--skip-hash-check --data-dir=<a new one>");
+        "etcd's WAL in " + folder +
+        " has no member or cluster ID, and etcd would not start either. To create a new cluster "
+        "from its database, run: pintle snapshot restore <data-dir>/member/snap/db "
+        "--skip-hash-check --data-dir=<new directory>");
   return wal;
 }
 
@@ -102,9 +103,9 @@ absl::Status EtcdWal::FindFiles() {
   }
   if (!names_.empty()) return absl::OkStatus();
   return absl::NotFoundError(
-      absl::StrCat("there is no log of etcd's in ", folder_,
-                   ": give the --wal-dir that etcd was started with, or none if it had none; where "
-                   "etcd has never run, an empty data-dir"));
+      absl::StrCat("no etcd WAL found in ", folder_,
+                   ": use the same --wal-dir as etcd did, or none if it had none; if etcd never "
+                   "ran here, use an empty data directory"));
 }
 
 // The end of the file, if a write that was cut short is what is there; else damage.
@@ -115,8 +116,8 @@ absl::Status EtcdWal::EndOr(bool torn, uint64_t at, const char* what) {
     return absl::OkStatus();
   }
   return absl::DataLossError(
-      absl::StrCat("etcd's log is damaged (", where,
-                   "), and etcd would not start with it either. Restore this member's data-dir, or "
+      absl::StrCat("etcd's WAL is corrupt (", where,
+                   "), and etcd would not start either. Restore this member's data directory, or "
                    "remove the member and add it again with an empty one"));
 }
 
@@ -125,19 +126,19 @@ absl::Status EtcdWal::ReadFile(std::string_view bytes) {
   while (at < bytes.size()) {
     base::ByteReader reader(bytes.substr(at));
     uint64_t length = 0;
-    if (!reader.TakeFixed64(length)) return EndOr(true, at, "a length is cut off");
+    if (!reader.TakeFixed64(length)) return EndOr(true, at, "a record length is truncated");
     if (length == 0) return absl::OkStatus();  // room that was made ahead of need
     const uint64_t size = length & kLengthMask;
     const uint64_t padding = (length >> 63) != 0 ? (length >> 56) & 7 : 0;
     std::string_view framed;
     if (!reader.TakeBytes(size, framed) || !reader.TakeBytes(padding, framed))
-      return EndOr(true, at, "a record is cut off");
+      return EndOr(true, at, "a record is truncated");
     framed = bytes.substr(at + kLengthBytes, size + padding);
     Record record;
     const bool whole = record.Parse(framed.substr(0, size)) && TakeChecksum(record).ok();
     if (!whole) {
       const bool torn = record.type != kChecksumRecord && HasZeroSector(framed, at + kLengthBytes);
-      return EndOr(torn, at, "a record is not what was written");
+      return EndOr(torn, at, "a record is corrupt");
     }
     if (const absl::Status taken = Take(record, bytes.data()); !taken.ok())
       return EndOr(false, at, std::string(taken.message()).c_str());
@@ -174,7 +175,8 @@ absl::Status EtcdWal::Take(const Record& record, const char* file) {
         if (field.number == 2) hard_state_.vote = raft::MemberId(field.integer);
         if (field.number == 3) hard_state_.commit_index = raft::Index(field.integer);
       }
-      return reader.ok() ? absl::OkStatus() : absl::DataLossError("a state cannot be read");
+      return reader.ok() ? absl::OkStatus()
+                         : absl::DataLossError("a hard state record cannot be read");
     }
     case kChecksumRecord:
       return absl::OkStatus();
@@ -187,7 +189,7 @@ absl::Status EtcdWal::Take(const Record& record, const char* file) {
 
 absl::Status EtcdWal::TakeMetadata(std::string_view data) {
   if (!metadata_.empty() && metadata_ != data)
-    return absl::DataLossError("the log is of two members");
+    return absl::DataLossError("the WAL contains records of two different members");
   metadata_ = data;
   base::ByteReader reader(data);
   base::WireField field;
@@ -195,7 +197,7 @@ absl::Status EtcdWal::TakeMetadata(std::string_view data) {
     if (field.number == 1) member_id_ = field.integer;
     if (field.number == 2) cluster_id_ = field.integer;
   }
-  return reader.ok() ? absl::OkStatus() : absl::DataLossError("its owner cannot be read");
+  return reader.ok() ? absl::OkStatus() : absl::DataLossError("the metadata record cannot be read");
 }
 
 absl::Status EtcdWal::TakeEntry(std::string_view data, const char* file) {
@@ -239,7 +241,7 @@ absl::Status EtcdWal::TakeSnapshot(std::string_view data) {
     if (field.number == 2) id.term = raft::Term(field.integer);
   }
   if (!reader.ok() || id.index.value() > kMostIndex)
-    return absl::DataLossError("a snapshot's place cannot be read");
+    return absl::DataLossError("a snapshot record cannot be read");
   snapshots_.push_back(id);
   return absl::OkStatus();
 }
@@ -263,7 +265,7 @@ absl::StatusOr<std::string> EtcdWal::DataOf(raft::Index index) const {
   }
   PINTLE_ASSIGN_OR_RETURN(const size_t read, open_->ReadAt(entry.offset, data.size(), data.data()));
   if (read == data.size()) return data;
-  return absl::DataLossError("etcd's log became shorter while it was read");
+  return absl::DataLossError("etcd's WAL was truncated while being read");
 }
 
 }  // namespace pintle::server::takeover

@@ -67,9 +67,9 @@ absl::Status CheckNoEtcdData(storage::FileSystem& files, const std::string& data
   if (!HasSnapDirectory(files, data_dir) && !HasEtcdLog(files, data_dir)) return absl::OkStatus();
   if (IsUnusedDatabase(files, data_dir + "/member/snap/db")) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrFormat(
-      "%1$s/member holds etcd's files beside Pintle's: there are two sets of data, and neither was "
-      "changed. To keep Pintle's data, move snap and wal out of %1$s/member; to use etcd's, move "
-      "everything else out of it on every member",
+      "%1$s/member contains both etcd's files and Pintle's: there are two sets of data, and "
+      "neither was changed. To keep Pintle's data, move snap and wal out of %1$s/member; to use "
+      "etcd's, move everything else out of it on every member",
       data_dir));
 }
 

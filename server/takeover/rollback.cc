@@ -38,7 +38,7 @@ absl::StatusOr<std::unique_ptr<storage::DataDir>> ClaimSource(storage::FileSyste
   // Claim's advice would name the subdirectory of a migrated member, not the flag's value.
   const absl::StatusOr<std::string> log = storage::LogFolderOf(files, own.data_dir);
   if (own.wal_dir.empty() && log.ok() && *log != own.data_dir + "/member/log")
-    return absl::FailedPreconditionError("give the --wal-dir that the member was started with");
+    return absl::FailedPreconditionError("use the --wal-dir that the member was started with");
   PINTLE_RETURN_IF_ERROR(migrated ? CheckOrigin(files, place).status()
                                   : CheckNoEtcdData(files, place.data_dir));
   return storage::DataDir::Claim(files, own.data_dir, {identity->cluster_id, identity->member_id},

@@ -22,7 +22,8 @@ absl::Status RunRollback(const Place& place, bool dry_run) {
   PINTLE_ASSIGN_OR_RETURN(const std::string previous, RollBack(*files, place));
   std::cout << place.data_dir << " is now an etcd data directory; the previous files are in "
             << previous
-            << "\nRoll back every member, give the files to etcd's user, then start etcd.\n";
+            << "\n"
+               "Roll back every member, change the files' owner to etcd's user, then start etcd.\n";
   return absl::OkStatus();
 }
 
@@ -30,8 +31,8 @@ absl::Status RunRollback(const Place& place, bool dry_run) {
 
 int RollbackMain(int argc, char** argv) {
   CLI::App app(
-      "Converts a member's data directory to etcd's format, with all writes. Stop all members "
-      "first, then run it on each. Exit status: 0 done, 1 failed, 2 usage.",
+      "Converts a member's data directory to etcd's format, including all writes. Stop all members "
+      "first, then run it on each. Exit status: 0 success, 1 failure, 2 usage error.",
       "pintle rollback");
   Place place;
   bool dry_run = false;

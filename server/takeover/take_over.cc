@@ -131,9 +131,10 @@ absl::StatusOr<TakenOver> TakeOver(storage::FileSystem& files, const Place& etcd
   if (!made.ok()) {
     RemoveUnfinished(files, unfinished).IgnoreError();
     if (!absl::IsResourceExhausted(made.status())) return made.status();
-    return absl::ResourceExhaustedError(absl::StrCat(
-        std::string(made.status().message()), ". Pintle's files lie beside etcd's, and need up to ",
-        BytesNeededFor(member) >> 20, " MB"));
+    return absl::ResourceExhaustedError(
+        absl::StrCat(std::string(made.status().message()),
+                     ". Pintle's files are stored next to etcd's and need up to ",
+                     BytesNeededFor(member) >> 20, " MB"));
   }
   return TakenOver{.cluster_id = member.wal->cluster_id(),
                    .member_id = member.wal->member_id(),

@@ -156,13 +156,13 @@ TEST(BoltReader, RefusesPagesThatPointInCircles) {
   std::string itself(8, '\0');
   itself[0] = static_cast<char>(root);
   EXPECT_THAT(std::string(Read(WithPage(bytes, root, 24, itself)).status().message()),
-              testing::HasSubstr("is used twice"));
+              testing::HasSubstr("is referenced twice"));
   // The second element says the first one's page.
   EXPECT_THAT(
       std::string(Read(WithPage(bytes, root, 40, bytes.substr(root * kBoltPageBytes + 24, 8)))
                       .status()
                       .message()),
-      testing::HasSubstr("is used twice"));
+      testing::HasSubstr("is referenced twice"));
 }
 
 // The bytes of a small file, so that a change of the layout is seen.

@@ -176,7 +176,7 @@ TEST(ControllersMain, WrongFlagsAreOneLineAndAnExitCode) {
       {{}, "--kubeconfig or --server is required"},
       {{"--kubeconfig=/no/such/file"}, "/no/such/file"},
       {{"--server=ftp://a:1"}, "must begin with http:// or https://"},
-      {{"--server=http://a"}, "needs a port"},
+      {{"--server=http://a"}, "must include a port"},
       {{"--server=http://a:1", "--no-such-flag"}, "--no-such-flag"},
       {{"--server=http://a:1", "--node-monitor-grace-period=soon"}, "is not a positive duration"},
       {{"--server=http://a:1", "--node-monitor-grace-period=-1s"}, "is not a positive duration"},

@@ -309,7 +309,7 @@ TEST(SimulatedNodes, PodsRunInNameOnlyAndKeepTheirTimes) {
   EXPECT_TRUE(NeedsRunning(pod));
   pod["status"] = RunningStatus(pod, "10.200.0.1", "10.244.1.2", kNow);
   EXPECT_FALSE(NeedsRunning(pod));
-  EXPECT_THAT(std::string(Str(pod, "status.message")), HasSubstr("in name only"));
+  EXPECT_THAT(std::string(Str(pod, "status.message")), HasSubstr("runs no containers"));
   const Json later = RunningStatus(pod, "10.200.0.1", "10.244.1.2", kNow + absl::Hours(1));
   EXPECT_EQ(later, pod["status"]) << "telling it again must change nothing";
   pod["spec"]["containers"][0]["image"] = "nginx:2";

@@ -215,7 +215,7 @@
   - {apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: late}, provisioner: example.com/disks, volumeBindingMode: WaitForFirstConsumer}
   - {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: c, namespace: default}, spec: {storageClassName: late, accessModes: [ReadWriteOnce], resources: *size}}
   pod: {spec: *uses_claim}
-  want: persistentvolumeclaim "c" waits for its first consumer, which needs kube-scheduler
+  want: persistentvolumeclaim "c" is waiting for its first consumer, which requires kube-scheduler
   own: it binds volumes
 - name: missing volume
   objects: [&claim {apiVersion: v1, kind: PersistentVolumeClaim, metadata: &bound {name: c, namespace: default, annotations: {pv.kubernetes.io/bind-completed: "yes"}},

@@ -54,7 +54,7 @@ class AuthTest(ClusterTest):
             for done, why in ((save(), "etcdserver: user name is empty"),
                               (save("--user=root:wrong"), "etcdserver: authentication failed, invalid user ID or password"),
                               (save("--user=" + USER), DENIED),
-                              (save("--user=root", stdin=""), "none was typed")):
+                              (save("--user=root", stdin=""), "none was entered")):
                 self.assertEqual(done.returncode, 1, done)
                 self.assertIn(why, done.stderr)
             for done in (save("--user=" + ROOT), save("--user=root", "--password=secret"), save("--user=root", stdin="secret\n"),

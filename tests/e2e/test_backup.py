@@ -295,7 +295,7 @@ class BackupTest(ServerTest):
             member.process.start()
         for member in empty:
             wait_for(f"{member.name} to be healthy", member.healthy, 60)
-        wait_for("the restored one to be told", lambda: "began without a snapshot" in restored.process.log_tail(50), 20)
+        wait_for("the restored one to be told", lambda: "was not restored from a snapshot" in restored.process.log_tail(50), 20)
         self.assertNotEqual(deploy.http_get(restored.url + "/health")[0], 200)
 
     def test_what_cannot_be_done_says_what_to_do_and_leaves_nothing(self):
@@ -309,7 +309,7 @@ class BackupTest(ServerTest):
             f.write(b"junk" * 1000)
         junk = run(deploy.BINARY, "snapshot", "restore", self.path("junk"), "--data-dir=" + self.path("d"),
                    "--skip-hash-check", check=False)
-        self.assertIn("not a database file of etcd's", junk.stderr)
+        self.assertIn("not an etcd database file", junk.stderr)
         self.assertEqual(os.listdir(self.folder), ["junk"])
         stranger = run(deploy.BINARY, "snapshot", "restore", self.path("junk"), "--data-dir=" + self.path("d"),
                        "--name=x", check=False)

@@ -183,10 +183,10 @@ class CommandLine(unittest.TestCase):
         with open(os.path.join(ROOT, "docs", "flags.md"), encoding="utf-8") as f:
             page = f.read()
         done = subprocess.run([deploy.BINARY, "--help"], capture_output=True, text=True, timeout=30, check=True)
-        for heading, section in (("## Taken, and without effect", "Taken, and without effect here:"),
-                                 ("## Not there", "Not there (only the default is taken):"),
-                                 ("## The Kubernetes API", "Kubernetes API:"),
-                                 ("## Pintle's own", "Pintle's own:")):
+        for heading, section in (("## Accepted but ignored", "Accepted but ignored:"),
+                                 ("## Not supported", "Not supported (only the default value is accepted):"),
+                                 ("## Kubernetes API", "Kubernetes API:"),
+                                 ("## Pintle-specific", "Pintle-specific:")):
             rows = re.findall(r"^\| (`.*?) \|", page[page.index(heading):].split("\n## ")[0], re.M)
             written = {name for row in rows for name in re.findall(r"`([a-z0-9-]+)`", row)}
             text = done.stdout[done.stdout.index("\n" + section) + 1:].split("\n\n")[0]
@@ -263,7 +263,7 @@ class CommandLine(unittest.TestCase):
         self.assertEqual(self.etcdctl(url, "get", "a", "--print-value-only"), "b\n")
         after = json.loads(self.etcdctl(url, "endpoint", "status", "-w", "json"))[0]["Status"]["header"]
         self.assertEqual((before["cluster_id"], before["member_id"]), (after["cluster_id"], after["member_id"]))
-        self.assertTrue([line for line in self.log(member) if line["level"] == "warn" and "are ignored" in line["msg"]])
+        self.assertTrue([line for line in self.log(member) if line["level"] == "warn" and "ignoring --initial-cluster" in line["msg"]])
         deploy.wait_for("its new name", lambda: "renamed" in self.etcdctl(url, "member", "list"))
 
     def test_config_file(self):
@@ -301,7 +301,7 @@ class CommandLine(unittest.TestCase):
         deploy.wait_for("the refusal", lambda: member.pid() is None, 20)
         last = self.log(member)[-1]
         self.assertEqual(last["level"], "fatal")
-        self.assertIn("a member of etcd listens at 127.0.0.1:%d" % self.metrics, last["error"])
+        self.assertIn("an etcd member is listening at 127.0.0.1:%d" % self.metrics, last["error"])
         self.assertIn("pintle snapshot restore", last["error"])
 
 

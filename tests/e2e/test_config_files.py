@@ -79,16 +79,16 @@ class ConfigFiles(unittest.TestCase):
 
     def test_errors_name_the_file_and_the_line(self):
         encryption = "api-encryption-provider-config"
-        cases = (("api-token-auth-file", TOKENS + "third,eve\n", "line 5: want token,user,uid"),
-                 ("api-service-account-key-file", "nothing\n", "no key in PEM"),
+        cases = (("api-token-auth-file", TOKENS + "third,eve\n", "line 5: expected token,user,uid"),
+                 ("api-service-account-key-file", "nothing\n", "no PEM key"),
                  (encryption, ENCRYPTION.replace("secret: AAAA", "secret: "), "line 11: resources[0].providers[0].aescbc"),
                  (encryption, ENCRYPTION.replace("- secrets", "- Secrets"), "line 6: resources[0].resources[0]"),
                  (encryption, ENCRYPTION.replace("identity", "rot13"), "line 12: resources[0].providers[1]: unknown field"),
-                 (encryption, ENCRYPTION.replace("/v1", "/v2"), "line 3: want kind"),
+                 (encryption, ENCRYPTION.replace("/v1", "/v2"), "line 3: expected kind"),
                  (encryption, ENCRYPTION + "a: b: c\n", "error converting YAML to JSON: yaml: line 13"),
                  ("config-file", "# member\nname: a\nmax-txn-ops: many\n", "line 3: "),
                  ("config-file", "peer-transport-security:\n  cert-file: a\n  auto-tls: perhaps\n", "line 3: "),
-                 ("config-file", "name: a\ndata-dir:\n  a: b\n", "line 2: data-dir: want a value"),
+                 ("config-file", "name: a\ndata-dir:\n  a: b\n", "line 2: data-dir: expected a value"),
                  ("config-file", "name: a\na: b: c\n", "line 2: "))
         cluster = deploy.Cluster(self.folder, 1, secure=True)
         for flag, text, says in cases:

@@ -12,8 +12,8 @@ import tempfile
 from harness import ClusterTest, deploy, main
 
 HEAD = "apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\nresources:\n"
-TOOK_IN = "took in the changed encryption configuration"
-REFUSED = "the changed encryption configuration cannot be used"
+TOOK_IN = "reloaded the encryption configuration"
+REFUSED = "failed to reload the encryption configuration"
 
 
 def new_key(name: str) -> str:
@@ -204,7 +204,7 @@ class EncryptionTest(ClusterTest):
             self.assertNotIn("c2hvcnQ=", done.stderr)
 
     def test_a_file_that_everybody_can_read_is_named(self) -> None:
-        warning = "everybody on this machine can read the keys"
+        warning = "is world-readable"
         self.assertNotIn(warning, self.start_with(rule(self.first)).stderr)
         self.assertIn(warning, self.start_with(rule(self.first), mode=0o644).stderr)
 

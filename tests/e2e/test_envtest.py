@@ -172,7 +172,7 @@ class ProgramsTest(EnvtestCase):
             "--insecure=true": "--insecure is unknown",
             "--authorization-config=file": "--authorization-config is unknown or not supported",
             "--allow-privileged=false": "only true",
-            "--authorization-mode=Webhook": "want RBAC",
+            "--authorization-mode=Webhook": "expected RBAC",
             "--disable-admission-plugins=NamespaceLifecycle": "cannot be disabled",
             "--enable-admission-plugins=NoSuchPlugin": "NoSuchPlugin",
             "word": "unexpected argument",

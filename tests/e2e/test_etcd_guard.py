@@ -61,7 +61,7 @@ class GuardTest(ServerTest):
         self.fails(etcd, PROXY_GUARD)
         shutil.rmtree(etcd.data_dir + "/member")
         self.fails(etcd, PROXY_GUARD)
-        self.assertIn("give the --wal-dir", run(deploy.BINARY, "rollback", "--data-dir", etcd.data_dir, check=False).stderr)
+        self.assertIn("use the --wal-dir", run(deploy.BINARY, "rollback", "--data-dir", etcd.data_dir, check=False).stderr)
         roll_back(pintle)
         self.assertEqual(value(etcd.start()), "new")
         etcd.ctl("put", "key", "newer")

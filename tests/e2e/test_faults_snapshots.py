@@ -85,7 +85,7 @@ class SnapshotFaultTest(FaultTest):
             os.remove(path)
         self.restart(victim)
         self.expect_snapshot(victim)
-        self.assertRegex(self.log(victim), "made anew")
+        self.assertRegex(self.log(victim), "rebuilding the store")
         load.more(200)
         load.finish()
 

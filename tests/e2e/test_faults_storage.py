@@ -14,8 +14,8 @@ from fault_cluster import FaultTest
 from harness import deploy, main
 
 
-MISSING_END = r"DAMAGED: segments \d+ to \d+ are missing at the end of the log"
-CANNOT_START = "no space left to start with"
+MISSING_END = r"CORRUPT: segments \d+ to \d+ are missing at the end of the log"
+CANNOT_START = "no space left to start in"
 NO_SPACE = "etcdserver: mvcc: database space exceeded"
 
 
@@ -69,7 +69,7 @@ class StorageFaultTest(FaultTest):
             for part in (0.3, 0.6):
                 flip_bit(paths[-1], int(used_bytes(paths[-1]) * part))
         victim = self.damaged(damage)
-        self.assertRegex(self.log(victim), "(?i)damage", "the member says what it found")
+        self.assertRegex(self.log(victim), "(?i)corrupt", "the member says what it found")
 
     def test_a_flipped_bit_in_the_end_of_the_log(self):
         def damage(i):
@@ -115,7 +115,7 @@ class StorageFaultTest(FaultTest):
         os.remove(self.files(victim, "log.witness")[0])
         self.cluster.start_member(victim)
         self.eventually("it to end", lambda: self.cluster.members[victim].pid() is None, 10)
-        self.assertIn("has forgotten its votes", self.log(victim))
+        self.assertIn("has lost its votes", self.log(victim))
 
 
 class AloneTest(FaultTest):
@@ -164,12 +164,12 @@ class DamagedAloneTest(FaultTest):
                 self.assertIn("DataLoss", done.stderr)
         self.assertGreater(refused, 0)
         self.assertLess(refused, len(values))
-        self.assertRegex(self.log(0), "the store is damaged, nothing can fill a new one.*[cC]orrupt")
+        self.assertRegex(self.log(0), "the store is corrupt and there is no source to rebuild it from.*[cC]orrupt")
         # It cannot start with it: the key index is read from it.
         self.cluster.members[0].stop()
         self.cluster.start_member(0)
         self.eventually("it to end", lambda: self.cluster.members[0].pid() is None, 10)
-        self.assertRegex(self.log(0), '"error":"the store in .* is damaged .*, and its log begins only at entry')
+        self.assertRegex(self.log(0), '"error":"the store in .* is corrupt .*, and its WAL only starts at entry')
 
 
 class FullDisk(FaultTest):

@@ -114,7 +114,7 @@ class KeyRotation(KeyringMachines):
         self.assertEqual((done.returncode, done.stdout), (1, ""))
         self.assertIn("--rotate=start", done.stderr)
         self.assertEqual(certs("--rotate=start", "--group", "a", "m1=elsewhere").returncode, 2)
-        self.assertIn(f"no longer name {self.machines[0].address}", certs("--rotate=start", "m1=elsewhere").stderr)
+        self.assertIn(f"no longer include {self.machines[0].address}", certs("--rotate=start", "m1=elsewhere").stderr)
 
 
 if __name__ == "__main__":

@@ -198,14 +198,14 @@ class TakeOverTest(ServerTest):
 
     def members_agree(self, pintles):
         """Once all are there they compare all that they hold, and from then on every change."""
-        words = "the members that were etcd's are the same from here on"
+        words = "finished the migration from etcd"
         wait_for("the members to be compared", lambda: all(words in log_of(pintle) for pintle in pintles), 30)
         for _ in range(12):
             pintles[0].txn(*(f'put "more{i}" "v"' for i in range(100)))
         time.sleep(3)  # reports are sent once a second
         self.assertEqual(pintles[0].ctl("alarm", "list").stdout, "")
         for pintle in pintles:
-            self.assertNotIn("not what the other members have", log_of(pintle))
+            self.assertNotIn("does not match the other members", log_of(pintle))
             pintle.stop()
             state = run(deploy.BINARY, "inspect", "store", os.path.join(pintle.data_dir, "pintle")).stdout
             self.assertRegex(state, "hash chain (?!0{16})[0-9a-f]{16}")
@@ -283,11 +283,11 @@ class TakeOverTest(ServerTest):
         tools = tools_of("3.5")
         peers, etcds = self.two_etcds(tools)
         here = run(deploy.BINARY, *etcds[0].process.arguments[1:], check=False)
-        self.assertIn(f"etcd still runs on {etcds[0].data_dir}: stop it first", here.stderr)
+        self.assertIn(f"etcd is still running on {etcds[0].data_dir}: stop it first", here.stderr)
         etcds[0].stop()
         pintle = self.server("m0", deploy.BINARY, etcds[0].data_dir, tools.etcdctl, peers=peers, ports=etcds[0].ports)
         pintle.process.start()
-        wait_for("it to be named", lambda: "Stop the etcd there, and start Pintle" in pintle.process.log_tail(50), 20)
+        wait_for("it to be named", lambda: "Stop that etcd and start Pintle" in pintle.process.log_tail(50), 20)
 
 
 if __name__ == "__main__":

@@ -52,21 +52,21 @@ class WrongStart(unittest.TestCase):
         for port in (self.client, self.peer):
             with self.taken(port):
                 self.refused(self.flags(), f"127.0.0.1:{port}: bind: address already in use", "stop it, or choose another port")
-        self.refused(self.flags(host="198.51.100.7"), "cannot assign requested address", "ip address shows those it has")
+        self.refused(self.flags(host="198.51.100.7"), "cannot assign requested address", "is not assigned to this machine")
 
         # Nothing is left that would keep the next start from being the first.
         self.assertFalse(os.path.exists(f"{self.folder}/m1/member"))
 
     def test_folders(self) -> None:
-        self.refused(self.flags(), "Permission denied", "(user id 65534) has to own the folder", user=65534)
+        self.refused(self.flags(), "Permission denied", "(user ID 65534) must own the directory", user=65534)
         with open(f"{self.folder}/file", "w", encoding="ascii"):
             pass
-        self.refused(self.flags(data_dir=f"{self.folder}/file"), "Not a directory", "a file has the name of a folder")
+        self.refused(self.flags(data_dir=f"{self.folder}/file"), "Not a directory", "a file exists where a directory is expected")
 
     def test_names_of_members(self) -> None:
-        self.refused(self.flags(name="m2"), 'couldn\'t find local name "m2"', "--name has to be one of those in --initial-cluster=m1=")
+        self.refused(self.flags(name="m2"), 'couldn\'t find local name "m2"', "--name must be one of the names in --initial-cluster=m1=")
         self.refused(self.flags(initial_cluster="m1=http://127.0.0.1:9"), "missing from --initial-advertise-peer-urls",
-                     "both have to say the same")
+                     "both flags must list the same peer URLs")
 
     def test_misspelt_flag_and_missing_file(self) -> None:
         code, text = self.start("--dta-dir=x")
@@ -90,7 +90,7 @@ class WrongStart(unittest.TestCase):
         self.assertIn("a certificate has expired", done.stderr)
 
     def test_what_needs_more(self) -> None:
-        self.refused([*self.flags(), "--api-listen-url=http://0.0.0.0:0"], "without TLS the API binds loopback only", "use https")
+        self.refused([*self.flags(), "--api-listen-url=http://0.0.0.0:0"], "without TLS the API can only listen on loopback", "use https")
         self.refused(["--keyring=none"], "cannot read the keyring", "")
         self.refused(self.flags(heartbeat_interval="500", election_timeout="600"), "should be at least as 5 times", "")
 

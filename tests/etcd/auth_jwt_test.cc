@@ -212,23 +212,24 @@ TEST_F(JwtTest, BadOptionsAreNamed) {
   EXPECT_EQ(*Jwt::FromFlag("simple"), nullptr);
   EXPECT_EQ(refusal("other"), "--auth-token: must be simple, or jwt with its options");
   EXPECT_EQ(refusal("jwt"), "--auth-token: sign-method is missing");
-  EXPECT_EQ(refusal("jwt,sign-method"), "--auth-token: \"sign-method\" is not name=value");
-  EXPECT_EQ(refusal("jwt,ttl=1m,ttl=2m"), "--auth-token: ttl is given twice");
+  EXPECT_EQ(refusal("jwt,sign-method"),
+            "--auth-token: \"sign-method\" is not of the form name=value");
+  EXPECT_EQ(refusal("jwt,ttl=1m,ttl=2m"), "--auth-token: ttl is specified twice");
   EXPECT_EQ(refusal("jwt,sign-method=RS257"), "--auth-token: unknown sign-method RS257");
   EXPECT_EQ(refusal("jwt,sign-method=RS256"), "--auth-token: priv-key and pub-key are missing");
   EXPECT_EQ(refusal("jwt,sign-method=HS256"), "--auth-token: priv-key is missing");
   EXPECT_EQ(refusal("jwt,sign-method=HS256,ttl=x,priv-key=y"),
-            "--auth-token: ttl x is no duration");
+            "--auth-token: ttl x is not a valid duration");
   EXPECT_EQ(refusal("jwt,sign-method=HS256,ttl=inf,priv-key=y"),
-            "--auth-token: ttl inf is no duration");
+            "--auth-token: ttl inf is not a valid duration");
   EXPECT_EQ(refusal("jwt,sign-method=RS256,pub-key=/nowhere"),
             "--auth-token: cannot read pub-key /nowhere");
   const auto rsa = MakeKey("RSA", "rsa");
   const auto other = MakeKey("RSA", "other");
   EXPECT_EQ(refusal("jwt,sign-method=ES256,pub-key=" + rsa.second),
-            "--auth-token: pub-key is no key for ES256");
+            "--auth-token: pub-key is not a valid key for ES256");
   EXPECT_EQ(refusal("jwt,sign-method=RS256,priv-key=" + rsa.first + ",pub-key=" + other.second),
-            "--auth-token: priv-key and pub-key do not belong together");
+            "--auth-token: priv-key and pub-key do not match");
 }
 
 }  // namespace

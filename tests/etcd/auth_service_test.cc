@@ -226,7 +226,7 @@ TEST_F(AuthServiceTest, MistakesAreEtcds) {
       Ask("Auth/UserAdd", absl::StrCat(R"(name: "x" password: ")", std::string(73, 'x'), R"(")")),
       "UNKNOWN: bcrypt: password length exceeds 72 bytes");
   EXPECT_EQ(Ask("Auth/UserAdd", R"(name: "x" password: "a\000b")"),
-            "INVALID_ARGUMENT: pintle: a password cannot have a zero byte");
+            "INVALID_ARGUMENT: pintle: a password must not contain a zero byte");
   EXPECT_EQ(Ask("Auth/RoleAdd", ""), "INVALID_ARGUMENT: etcdserver: role name is empty");
   EXPECT_EQ(Ask("Auth/RoleGrantPermission", R"(name: "none")"),
             "INVALID_ARGUMENT: etcdserver: permission not given");

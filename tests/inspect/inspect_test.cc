@@ -111,7 +111,7 @@ class InspectTest : public ::testing::Test {
 
 TEST_F(InspectTest, ShowsTheLog) {
   const std::string text = Wal(true, {.entries = true});
-  EXPECT_THAT(text, HasSubstr("log of member a1 in cluster c1"));
+  EXPECT_THAT(text, HasSubstr("WAL of member a1 in cluster c1"));
   EXPECT_THAT(text, HasSubstr("segment 1: 8192 bytes"));
   EXPECT_THAT(text, HasSubstr("write 3, "));
   EXPECT_THAT(text, HasSubstr("entry 1 (term 4), no-op, 9 bytes"));
@@ -128,7 +128,7 @@ TEST_F(InspectTest, FindsALogWithAFolderOfItsOwn) {
   ASSERT_TRUE(dir.ok()) << dir.status();
   WriteLog(**dir);
   const std::string text = Wal(true, {}, "/apart");
-  EXPECT_THAT(text, HasSubstr("log of member a2"));
+  EXPECT_THAT(text, HasSubstr("WAL of member a2"));
   EXPECT_THAT(text, HasSubstr("witness: segment 1, term 4"));
   EXPECT_THAT(Wal(true, {}, "/wal"), HasSubstr("3 entries"));
 }
@@ -139,15 +139,15 @@ TEST_F(InspectTest, SaysWhereTheLogIsDamaged) {
   bytes[at] = 'P';
   files_.Plant(kSegment, bytes);
   const std::string text = Wal(false, {.entries = true});
-  EXPECT_THAT(text, HasSubstr("entry 2 (term 4), normal, 9 bytes, NOT READABLE"));
-  EXPECT_THAT(text, HasSubstr("DAMAGE in segment 1, bytes "));
+  EXPECT_THAT(text, HasSubstr("entry 2 (term 4), normal, 9 bytes, UNREADABLE"));
+  EXPECT_THAT(text, HasSubstr("CORRUPT: segment 1, bytes "));
   EXPECT_THAT(text, HasSubstr("1 entries to 1 (term 4)"));
   EXPECT_THAT(text, HasSubstr("vote floor 3 (term 4)"));
-  EXPECT_THAT(text, HasSubstr("finding: DAMAGED, and it had been synced"));
+  EXPECT_THAT(text, HasSubstr("finding: CORRUPT after it was synced"));
   // Not even the head of the only segment: what is readable is shown all the same.
   bytes.replace(0, 40, 40, 'x');
   files_.Plant(kSegment, bytes);
-  EXPECT_THAT(Wal(false), HasSubstr("the head of the segment is damaged"));
+  EXPECT_THAT(Wal(false), HasSubstr("the segment header is corrupt"));
 }
 
 TEST_F(InspectTest, ShowsTheStore) {
@@ -173,7 +173,7 @@ TEST_F(InspectTest, SaysThatTheStoreIsDamaged) {
     bytes[100] = static_cast<char>(bytes[100] ^ 1);
     files_.Plant(path, bytes);
   }
-  EXPECT_THAT(Store(false), HasSubstr("DAMAGE"));
+  EXPECT_THAT(Store(false), HasSubstr("CORRUPT"));
   ASSERT_TRUE(files_.Remove("/data/member/store-1/CURRENT").ok());
   EXPECT_THAT(Store(false), HasSubstr("no CURRENT"));
 }
@@ -233,14 +233,14 @@ TEST_F(InspectTest, ShowsASnapshotFileAndWhatIsWrongWithIt) {
   keep();
   out.str("");
   EXPECT_EQ(InspectSnapshot(files_, "/data/file", {}, out).value_or(true), false);
-  EXPECT_THAT(out.str(), HasSubstr("SHA-256 WRONG"));
+  EXPECT_THAT(out.str(), HasSubstr("SHA-256 MISMATCH"));
   EXPECT_THAT(out.str(), HasSubstr("revision 7.1: put a")) << "shown all the same";
 
   bytes = "no snapshot";
   keep();
   out.str("");
   EXPECT_EQ(InspectSnapshot(files_, "/data/file", {}, out).value_or(true), false);
-  EXPECT_THAT(out.str(), HasSubstr("DAMAGE: "));
+  EXPECT_THAT(out.str(), HasSubstr("CORRUPT: "));
 }
 
 }  // namespace

@@ -85,15 +85,15 @@ TEST_F(KeyringTest, SaysWhatIsWrong) {
   const auto why = [this](const std::string& text) {
     return std::string(ReadKeyring(Write(text)).status().message());
   };
-  EXPECT_THAT(why("{}"), HasSubstr("pintle certs makes one"));
-  EXPECT_THAT(why("-----BEGIN"), HasSubstr("no keyring"));
-  EXPECT_THAT(why(R"({"pintle-keyring":3})"), HasSubstr("later version"));
-  EXPECT_THAT(why(R"({"pintle-keyring":1,"member":5})"), HasSubstr("damaged"));
+  EXPECT_THAT(why("{}"), HasSubstr("create one for each member with pintle certs"));
+  EXPECT_THAT(why("-----BEGIN"), HasSubstr("not a keyring"));
+  EXPECT_THAT(why(R"({"pintle-keyring":3})"), HasSubstr("newer version"));
+  EXPECT_THAT(why(R"({"pintle-keyring":1,"member":5})"), HasSubstr("corrupt"));
   EXPECT_THAT(std::string(ReadKeyring(folder_ + "/none").status().message()),
               HasSubstr("cannot read the keyring"));
   const std::string text = ToText(MakeKeyrings({{"m1", {"a"}}}, now_)->front());
   EXPECT_THAT(why(absl::StrReplaceAll(text, {{"\"member\": \"m1\"", "\"member\": \"m2\""}})),
-              HasSubstr("damaged"));
+              HasSubstr("corrupt"));
   for (const char* name : {"", "a b", "a=b", "a/b"}) {
     EXPECT_FALSE(MakeKeyrings({{name, {"a"}}}, now_).ok()) << name;
   }

@@ -85,7 +85,8 @@ class InstalledClient(ClusterTest):
         self.cluster.kubectl("patch", "site/blog", "--type=merge", "--patch", '{"spec": {"replicas": 3}}')
         self.wait_ready(3)
         self.assertIn(f"_{standby.pid()}_", self.holder())
-        self.assertRegex(standby.log_tail(1000), r"(?s)\A(?:(?!reconciling).)*leading as.*reconciling default/blog")
+        self.assertRegex(standby.log_tail(1000),
+                         r"(?s)\A(?:(?!reconciling).)*acquired the leader lease as.*reconciling default/blog")
 
         uid = self.field("deployment/blog", ".metadata.uid")
         self.cluster.kubectl("delete", "deployment/blog", "--wait=false")

@@ -105,8 +105,9 @@ TEST(ClusterOfReplicas, ARequestThatIsNotKnownStopsTheMember) {
   cluster.Run(3);
   storage::SetFatalListener(nullptr);
   ASSERT_EQ(said.size(), VirtualCluster::kMembers);
-  EXPECT_THAT(said[0], ::testing::HasSubstr("holds a request of kind 9999, which this version does "
-                                            "not know: start a newer version"));
+  EXPECT_THAT(said[0],
+              ::testing::HasSubstr("contains a request of kind 9999, which this version does "
+                                   "not support: start a newer version"));
 }
 
 LogRetention TinyLog() { return {.entries = 5, .bytes = 1, .most_bytes = 1}; }

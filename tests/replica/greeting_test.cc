@@ -35,8 +35,9 @@ TEST(ObjectionTo, WhoBeganWithoutTheSnapshotOfTheOthers) {
   hello.self.restored = kNotRestored;
   const auto refused = ObjectionTo(hello, {.restored = ours});
   ASSERT_TRUE(refused.has_value());
-  EXPECT_THAT(refused->text, HasSubstr("member b2 began without a snapshot, member a1 was restored "
-                                       "from a snapshot of revision 7"));
+  EXPECT_THAT(refused->text,
+              HasSubstr("member b2 was not restored from a snapshot, member a1 was restored "
+                        "from a snapshot of revision 7"));
   hello.self.restored = ours;
   EXPECT_TRUE(ObjectionTo(hello, {.restored = kNotRestored}).has_value());
   EXPECT_FALSE(ObjectionTo(hello, {}).has_value()) << "it joins, or its store is made anew";

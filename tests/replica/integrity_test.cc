@@ -174,7 +174,7 @@ TEST_F(IntegrityTest, TheOddOneDoesNotTrustItself) {
   others_ = {{.from = kTwo, .checkpoints = {HashAt(1024, 8)}},
              {.from = kThree, .checkpoints = {HashAt(1024, 8)}}};
   Pass(2, /*is_leader=*/false);
-  EXPECT_EQ(distrusted_, "the hash chain at entry 1024 is not what the other members have");
+  EXPECT_EQ(distrusted_, "the hash chain at entry 1024 does not match the other members");
   EXPECT_TRUE(alarms_.empty());
 }
 

@@ -96,7 +96,7 @@ TEST_F(JoiningTest, WhoWasRemovedMeanwhileHearsItAtTheNextStart) {
 }
 
 TEST_F(JoiningTest, WhereNobodyAnswersTheStartFails) {
-  answer_ = absl::DeadlineExceededError("cannot join the cluster: nobody has answered");
+  answer_ = absl::DeadlineExceededError("cannot join the cluster: no member has responded");
   EXPECT_EQ(Open().status(), answer_.status());
 }
 

@@ -355,9 +355,10 @@ TEST_F(PeerTransportTest, GreetingsAreChecked) {
   itself.from = raft::MemberId(1);
   Hello future = kGoodHello;
   future.lowest_version = future.highest_version = 2;
-  const std::vector<std::pair<Hello, std::string>> cases{{wrong_target, "member 3 is meant"},
-                                                         {itself, "member 1 is this one"},
-                                                         {future, "versions 2 to 2"}};
+  const std::vector<std::pair<Hello, std::string>> cases{
+      {wrong_target, "member ID mismatch: peer expects 3"},
+      {itself, "member ID 1 is invalid or belongs to this member"},
+      {future, "versions 2 to 2"}};
   for (const auto& [hello, words] : cases) {
     Stranger stranger(ports_[0]);
     stranger.Greet(hello);
@@ -442,7 +443,7 @@ TEST_F(PeerTransportTest, QuestionsFailWithoutAnAnswer) {
   two->Mute(true);
   const auto late = Ask(*one, 2, "", absl::Milliseconds(20));
   EXPECT_EQ(late.status().code(), absl::StatusCode::kUnavailable);
-  EXPECT_THAT(std::string(late.status().message()), HasSubstr("in time"));
+  EXPECT_THAT(std::string(late.status().message()), HasSubstr("timed out"));
 }
 
 // Whenever it is asked: before the end, during it and after it, `done` is called, and once.
@@ -558,7 +559,7 @@ TEST_F(PeerTransportTest, AMemberWithoutItsDataIsToldAndAnswersNobody) {
   two = Make(OptionsOf(2), {.peers = {PeerOf(1)}}, {.data_dir = {78, 78}});
   const auto [reason, text] = two->WaitRefused();
   EXPECT_EQ(reason, Refusal::kOtherDataDir);
-  EXPECT_THAT(text, HasSubstr("came back with another data-dir: it lost its data"));
+  EXPECT_THAT(text, HasSubstr("rejoined with a different data directory and has lost its data"));
   EXPECT_EQ(Ask(*one, 2, "").status().code(), absl::StatusCode::kUnavailable);
 }
 
@@ -589,7 +590,7 @@ TEST_F(PeerTransportTest, AMemberBelowTheFeatureLevelIsRefused) {
   old.Greet(hello);
   std::string body;
   EXPECT_EQ(old.ReadFrame(body), FrameKind::kHelloRefused);
-  EXPECT_THAT(body, HasSubstr("uses feature level 3, member 2 knows up to 2 only"));
+  EXPECT_THAT(body, HasSubstr("uses feature level 3, but member 2 supports only up to 2"));
   hello.self.feature_level = 3;
   Stranger good(ports_[0]);
   good.Greet(hello);

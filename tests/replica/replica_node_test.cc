@@ -273,7 +273,7 @@ TEST_F(ReplicaNodeTest, TheFeatureLevelWaitsForTheLastMember) {
   const auto old = ReplicaNode::Start(Options(2));
   ASSERT_FALSE(old.ok());
   EXPECT_THAT(std::string(old.status().message()),
-              HasSubstr("uses feature level 2, this version knows up to 1 only"));
+              HasSubstr("uses feature level 2, but this version supports only up to 1"));
 }
 
 // Member 2 does not know what a downgrade is: it would have to stop at the entry.

@@ -263,21 +263,21 @@ INSTANTIATE_TEST_SUITE_P(
             {"--initial-cluster-state=old"}, absl::StatusCode::kInvalidArgument, "new, existing"},
         Refusal{{"--api-listen-url=http://0.0.0.0:6443"},
                 absl::StatusCode::kFailedPrecondition,
-                "without TLS the API binds loopback only"},
+                "without TLS the API can only listen on loopback"},
         Refusal{{"--api-listen-url=https://0.0.0.0:6443"},
                 absl::StatusCode::kFailedPrecondition,
-                "an API that serves everybody binds loopback only"},
+                "without authentication the API can only listen on loopback"},
         Refusal{{"--api-listen-url=https://0.0.0.0:6443", "--api-client-ca-file=ca",
                  "--api-authorization-mode=AlwaysAllow"},
                 absl::StatusCode::kFailedPrecondition,
-                "an API that serves everybody binds loopback only"},
+                "without authentication the API can only listen on loopback"},
         Refusal{{"--api-listen-url=https://0.0.0.0:6443", "--api-client-ca-file=ca",
                  "--listen-peer-urls=http://10.0.0.1:2380"},
                 absl::StatusCode::kFailedPrecondition,
-                "only when etcd's ports use TLS, too: http://10.0.0.1:2380"},
+                "only if the etcd ports also use TLS: http://10.0.0.1:2380"},
         Refusal{{"--api-authorization-mode=ABAC"},
                 absl::StatusCode::kInvalidArgument,
-                "want RBAC, Node,RBAC or AlwaysAllow"},
+                "expected RBAC, Node,RBAC or AlwaysAllow"},
         Refusal{{"--keyring=/nonexistent"},
                 absl::StatusCode::kFailedPrecondition,
                 "cannot read the keyring"},
@@ -290,7 +290,7 @@ INSTANTIATE_TEST_SUITE_P(
         Refusal{{"--peer-cert-allowed-cn=a", "--peer-cert-allowed-hostname=b",
                  "--listen-peer-urls=https://127.0.0.1:1"},
                 absl::StatusCode::kFailedPrecondition,
-                "exclude each other"},
+                "are mutually exclusive"},
         Refusal{{"--tls-min-version=TLS1.3", "--cipher-suites=x"},
                 absl::StatusCode::kFailedPrecondition,
                 "cipher suites cannot be configured when only TLS1.3 is enabled"},
@@ -367,7 +367,7 @@ TEST(Config, WhatIsUnsafeIsSaid) {
   ASSERT_TRUE(parsed.ok()) << parsed.status();
   EXPECT_TRUE(parsed->config.unsafe_no_fsync);
   ASSERT_EQ(parsed->config.warnings.size(), 1u);
-  EXPECT_THAT(parsed->config.warnings[0], HasSubstr("nothing is synced"));
+  EXPECT_THAT(parsed->config.warnings[0], HasSubstr("fsync is disabled"));
 }
 
 TEST(Config, DefaultsOfWhatIsNotThereAreNoNews) {
@@ -559,7 +559,7 @@ TEST_F(ConfigFile, FilesThatStartedTheFirstReleaseOnlyWarn) {
            {"discovery-config: {token: x}", "is unimplemented"},
            {"discovery-config: {client: {endpoints: ['http://a:1']}}", "is unimplemented"},
            {"disable-log-sampling: maybe", "has no effect"},
-           {"listen-peer-urls: http://127.1:2380", "is read as 127.0.0.1"}}) {
+           {"listen-peer-urls: http://127.1:2380", "is interpreted as 127.0.0.1"}}) {
     const auto parsed = ParseFile(text);
     ASSERT_TRUE(parsed.ok()) << text << parsed.status();
     EXPECT_THAT(parsed->config.warnings, testing::Contains(HasSubstr(warning))) << text;

@@ -104,7 +104,7 @@ TEST_F(DataDirTest, EtcdsIsRefusedAndLeftAlone) {
   const auto before = Tree(path);
   const auto claimed = Claim(path);
   EXPECT_EQ(claimed.code(), absl::StatusCode::kFailedPrecondition);
-  EXPECT_THAT(std::string(claimed.message()), HasSubstr("not Pintle's (member)"));
+  EXPECT_THAT(std::string(claimed.message()), HasSubstr("do not belong to Pintle (member)"));
   EXPECT_EQ(Tree(path), before);
 }
 

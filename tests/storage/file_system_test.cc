@@ -118,8 +118,8 @@ TEST_P(FileSystemTest, ALockIsHeldByOne) {
     ASSERT_TRUE(first.ok()) << first.status();
     const auto second = files_->Lock(root_ + "/lock").status();
     EXPECT_EQ(Code(second), absl::StatusCode::kFailedPrecondition);
-    const std::string holder = GetParam() ? "held by process " + std::to_string(getpid())
-                                          : std::string("held by this process");
+    const std::string holder = GetParam() ? "locked by process " + std::to_string(getpid())
+                                          : std::string("locked by this process");
     EXPECT_THAT(std::string(second.message()), HasSubstr(holder));
   }
   EXPECT_TRUE(files_->Lock(root_ + "/lock").ok());

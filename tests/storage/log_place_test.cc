@@ -87,13 +87,13 @@ TEST_F(LogPlaceTest, TheNoteIsWhatTheDocumentSays) {
 // An empty log where there was one would be a member that has forgotten its votes.
 TEST_F(LogPlaceTest, AnotherFolderThanItsOwnIsRefused) {
   ASSERT_TRUE(Start("wal").ok());
-  Refused("", "give --wal-dir=" + root_ + "/wal");
-  Refused("other", "give --wal-dir=" + root_ + "/wal");
+  Refused("", "use --wal-dir=" + root_ + "/wal");
+  Refused("other", "use --wal-dir=" + root_ + "/wal");
   ASSERT_TRUE(Start("", "plain").ok());
-  Refused("other", "leave --wal-dir out", "plain");
+  Refused("other", "omit --wal-dir", "plain");
   // What is there instead of the data-dir's own means nothing.
   ASSERT_TRUE(Start("third", "third-data", {.high = 3, .low = 3}).ok());
-  Refused("third", "give --wal-dir=" + root_ + "/wal");
+  Refused("third", "use --wal-dir=" + root_ + "/wal");
   EXPECT_TRUE(Start("wal").ok());
   EXPECT_TRUE(Start("", "plain").ok());
 }
@@ -101,9 +101,9 @@ TEST_F(LogPlaceTest, AnotherFolderThanItsOwnIsRefused) {
 TEST_F(LogPlaceTest, ADiskThatIsNotMountedIsRefused) {
   ASSERT_TRUE(Start("wal").ok());
   fs::rename(root_ + "/wal", root_ + "/away");
-  Refused("wal", "is its disk mounted?");
+  Refused("wal", "check that its disk is mounted");
   fs::create_directory(root_ + "/wal");
-  Refused("wal", "is its disk mounted?");
+  Refused("wal", "check that its disk is mounted");
   fs::remove(root_ + "/wal");
   fs::rename(root_ + "/away", root_ + "/wal");
   EXPECT_TRUE(Start("wal").ok());
@@ -117,19 +117,19 @@ TEST_F(LogPlaceTest, MovedFilesAreFollowed) {
   EXPECT_FALSE(contents_.created || contents_.damaged);
   Move("wal", "wal2");
   ASSERT_TRUE(Start("wal2").ok());
-  Refused("wal", "give --wal-dir=" + root_ + "/wal2");
+  Refused("wal", "use --wal-dir=" + root_ + "/wal2");
   Move("wal2", "data/member/log");
   ASSERT_TRUE(Start("").ok());
   EXPECT_FALSE(contents_.created || contents_.damaged);
   EXPECT_FALSE(fs::exists(root_ + "/data/member/log.place"));
-  Refused("wal2", "leave --wal-dir out");
+  Refused("wal2", "omit --wal-dir");
 }
 
 // Which of the two is the newer one is not for us to guess.
 TEST_F(LogPlaceTest, ACopyBesideTheLogIsRefused) {
   ASSERT_TRUE(Start("wal").ok());
   fs::copy(root_ + "/wal", root_ + "/copy");
-  Refused("copy", "give --wal-dir=" + root_ + "/wal");
+  Refused("copy", "use --wal-dir=" + root_ + "/wal");
 }
 
 TEST_F(LogPlaceTest, ADamagedNoteIsMendedByTheRightFlag) {
@@ -138,8 +138,8 @@ TEST_F(LogPlaceTest, ADamagedNoteIsMendedByTheRightFlag) {
   const std::string good = *files_->ReadWhole(note);
   std::ofstream(note) << "nonsense";
   EXPECT_EQ(LogFolderOf(*files_, root_ + "/data").status().code(), absl::StatusCode::kDataLoss);
-  Refused("", "give the --wal-dir");
-  Refused("other", "give the --wal-dir");
+  Refused("", "use the --wal-dir");
+  Refused("other", "use the --wal-dir");
   ASSERT_TRUE(Start("wal").ok());
   EXPECT_EQ(*files_->ReadWhole(note), good);
 }
@@ -181,7 +181,7 @@ TEST_F(LogPlaceTest, MayLieInTheDataDir) {
 TEST_F(LogPlaceTest, BeforeTheFirstLogAnyFolderWillDo) {
   ASSERT_TRUE(DataDir::Claim(*files_, root_ + "/data", kClaimant, kFresh, root_ + "/wrong").ok());
   ASSERT_TRUE(Start("right").ok());
-  Refused("wrong", "give --wal-dir=" + root_ + "/right");
+  Refused("wrong", "use --wal-dir=" + root_ + "/right");
 }
 
 }  // namespace

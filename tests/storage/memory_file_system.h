@@ -90,7 +90,7 @@ class MemoryFileSystem final : public FileSystem {
   // Folders survive a crash from the start; files in them only as SyncFolder says.
   absl::Status MakeFolder(const std::string& path) override {
     const std::lock_guard lock(mutex_);
-    if (names_.contains(path)) return absl::FailedPreconditionError(path + " is not a folder");
+    if (names_.contains(path)) return absl::FailedPreconditionError(path + " is not a directory");
     if (!folders_.contains(Parent(path))) return absl::NotFoundError(path);
     folders_.insert(path);
     return absl::OkStatus();
@@ -125,7 +125,7 @@ class MemoryFileSystem final : public FileSystem {
     if (content == nullptr) content = std::make_shared<Content>();
     auto held = std::make_unique<HeldLock>();
     if (auto& holder = locks_[path]; !holder.expired()) {
-      return absl::FailedPreconditionError(path + " is held by this process");
+      return absl::FailedPreconditionError(path + " is locked by this process");
     } else {
       holder = held->alive;
     }
@@ -197,7 +197,7 @@ class MemoryFileSystem final : public FileSystem {
 
     absl::Status WriteAt(uint64_t offset, std::span<const std::string_view> pieces) override {
       const std::lock_guard lock(disk_.mutex_);
-      if (!writable_) return absl::FailedPreconditionError(path_ + " was opened for reading");
+      if (!writable_) return absl::FailedPreconditionError(path_ + " was opened read-only");
       ++disk_.writes_;
       if (!Count(disk_.writes_left_)) return absl::InternalError("write " + path_);
       for (const auto piece : pieces) {
@@ -225,7 +225,7 @@ class MemoryFileSystem final : public FileSystem {
 
     absl::Status Truncate(uint64_t size) override {
       const std::lock_guard lock(disk_.mutex_);
-      if (!writable_) return absl::FailedPreconditionError(path_ + " was opened for reading");
+      if (!writable_) return absl::FailedPreconditionError(path_ + " was opened read-only");
       const uint64_t before = content_->now.size();
       if (disk_.room_ != kNever && size < before) disk_.room_ += before - size;
       content_->now.resize(size, '\0');

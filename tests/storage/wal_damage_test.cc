@@ -212,7 +212,7 @@ TEST_F(OneSegment, AFlippedBitInEveryByteOfEveryRecord) {
     const bool all = contents_.entries.size() == written_.size();
     ASSERT_EQ(contents_.damaged, !all && at < last_batch_) << what;
     if (contents_.damaged) {
-      ASSERT_THAT(contents_.findings.back(), HasSubstr("DAMAGED")) << what;
+      ASSERT_THAT(contents_.findings.back(), HasSubstr("CORRUPT")) << what;
       ASSERT_THAT(contents_.findings.back(), HasSubstr("segment 1, byte ")) << what;
     }
     missing += all ? 0 : 1;

@@ -410,7 +410,7 @@ TEST_F(ManySegments, ADamagedRecordOfTheMembersIsNotBelieved) {
   files_.Plant(path, bytes);
   ASSERT_TRUE(Open().ok());
   EXPECT_EQ(contents_.base_members, std::nullopt);
-  EXPECT_THAT(contents_.findings, Contains(HasSubstr("who belongs to the cluster")));
+  EXPECT_THAT(contents_.findings, Contains(HasSubstr("the membership at the start of the log")));
   EXPECT_FALSE(contents_.damaged);
   EXPECT_EQ(contents_.entries.size(), entries);
   EXPECT_EQ(contents_.hard_state.vote_floor, raft::EntryId());

@@ -97,12 +97,13 @@ TEST(EtcdEntry, WhatChangesNothingThatIsKeptDoesNothing) {
 
 TEST(EtcdEntry, SaysWhatToDoAboutTheRest) {
   EXPECT_THAT(RefusalOf(EtcdEntryType::kConfChange, "x"),
-              HasSubstr("a change of members at entry 17 that its database does not hold yet. "
-                        "Start this member's etcd once more"));
+              HasSubstr("a membership change at entry 17 that is not yet in its database. "
+                        "Start this member's etcd again"));
   EXPECT_THAT(RefusalOf(EtcdEntryType::kNormal, Request(1400, "")),
-              HasSubstr("a request of the unknown kind 1400 at entry 17"));
+              HasSubstr("a request of unknown kind 1400 at entry 17"));
   const std::string plain = Field(1, "alice") + Field(2, "secret");
-  EXPECT_THAT(RefusalOf(EtcdEntryType::kNormal, Request(1100, plain)), HasSubstr("a new password"));
+  EXPECT_THAT(RefusalOf(EtcdEntryType::kNormal, Request(1100, plain)),
+              HasSubstr("a password change"));
 }
 
 }  // namespace

@@ -152,18 +152,18 @@ TEST_F(EtcdWalTest, RefusesDamage) {
   Keep(first_name, first);
   EXPECT_TRUE(Read().ok());
   // Cut short, but not the last write.
-  EXPECT_THAT(refusal(first.substr(0, first.size() - 8)), HasSubstr("a record is cut off"));
+  EXPECT_THAT(refusal(first.substr(0, first.size() - 8)), HasSubstr("a record is truncated"));
   std::string flipped = first;
   flipped[first.size() - 20] = 'y';
-  EXPECT_THAT(refusal(flipped), HasSubstr("a record is not what was written"));
+  EXPECT_THAT(refusal(flipped), HasSubstr("a record is corrupt"));
   // A file that continues another one.
-  EXPECT_THAT(refusal(EtcdLog().bytes()), HasSubstr("a record is not what was written"));
+  EXPECT_THAT(refusal(EtcdLog().bytes()), HasSubstr("a record is corrupt"));
 }
 
 TEST_F(EtcdWalTest, RefusesWhatIsNoLog) {
   EXPECT_TRUE(absl::IsNotFound(Read().status()));
   Keep("0000000000000000-0000000000000000.wal", "");
-  EXPECT_THAT(std::string(Read().status().message()), HasSubstr("does not say whose it is"));
+  EXPECT_THAT(std::string(Read().status().message()), HasSubstr("has no member or cluster ID"));
   EtcdLog log;
   log.Entry(1, 1, "one");
   log.Entry(1, 3, "three");

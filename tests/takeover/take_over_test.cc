@@ -237,19 +237,19 @@ TEST_F(TakeOverTest, WhatGoesWrongLeavesNothing) {
   {
     const int etcd = open(database_.c_str(), O_RDWR | O_CLOEXEC);
     ASSERT_EQ(flock(etcd, LOCK_EX), 0);
-    EXPECT_THAT(Refusal(), HasSubstr("etcd still runs on " + folder_));
+    EXPECT_THAT(Refusal(), HasSubstr("etcd is still running on " + folder_));
     close(etcd);
   }
   log_.Entry(2, 6, AddSelf(), 1);
   WriteLog();
-  EXPECT_THAT(Refusal(), HasSubstr("a change of members at entry 6"));
+  EXPECT_THAT(Refusal(), HasSubstr("a membership change at entry 6"));
   log_.State(2, 0, 9);
   WriteLog();
-  EXPECT_THAT(Refusal(), HasSubstr("its log ends before what it says is committed"));
+  EXPECT_THAT(Refusal(), HasSubstr("the WAL ends before its commit index"));
   std::ofstream(database_, std::ios::binary) << "junk";
-  EXPECT_THAT(Refusal(), HasSubstr("not a database file of etcd's"));
+  EXPECT_THAT(Refusal(), HasSubstr("not an etcd database file"));
   std::filesystem::remove(database_);
-  EXPECT_THAT(Refusal(), HasSubstr("has no database"));
+  EXPECT_THAT(Refusal(), HasSubstr("without a database"));
 }
 
 }  // namespace

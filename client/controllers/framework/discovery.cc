@@ -47,8 +47,9 @@ void ReadGroup(const Json& group, Discovered& out) {
 
 void ReadGroups(const char* path, const ApiReply& reply, Discovered& out) {
   if (Str(reply.body, "kind") != "APIGroupDiscoveryList") {
-    out.failures.push_back(
-        absl::StrCat(path, ": ", reply.ok() ? "no aggregated discovery" : reply.message));
+    out.failures.push_back(absl::StrCat(
+        path, ": ",
+        reply.ok() ? "the server does not support aggregated discovery" : reply.message));
   }
   for (const Json& group : Array(reply.body, "items")) ReadGroup(group, out);
 }

@@ -101,8 +101,8 @@ void ResourceMonitors::Apply(const std::vector<ApiResource>& resources, bool com
 void ResourceMonitors::Watch(const ResourceType& type) {
   if (monitors_.contains(type.Id())) return;
   if (monitors_.size() >= kMaxMonitors) {
-    return spdlog::warn("garbagecollector: {} is not collected: more than {} resources", type.Id(),
-                        kMaxMonitors);
+    return spdlog::warn("garbagecollector: not monitoring {}: the limit of {} resources is reached",
+                        type.Id(), kMaxMonitors);
   }
   Informer& informer = context_.informers.MetadataOf(type);
   informer.AddIndex(kByOwner, OwnerUids);

@@ -7,8 +7,7 @@ namespace {
 
 constexpr const char* kAccount = "default";
 constexpr const char* kBundle = "kube-root-ca.crt";
-constexpr const char* kDescription =
-    "The authorities that vouch for the certificates of this cluster's API servers.";
+constexpr const char* kDescription = "CA bundle for verifying this cluster's API servers.";
 
 }  // namespace
 

@@ -80,9 +80,9 @@ void NodeLifecycle::LimitEvictions(const std::vector<EvictionLimiter::Observatio
   const bool was_suspended = limiter_.any_suspended();
   limiter_.Observe(nodes, now, options_.monitor_period);
   if (limiter_.any_suspended() == was_suspended) return;
-  if (was_suspended) return spdlog::info("enough nodes are Ready again: evictions resume");
+  if (was_suspended) return spdlog::info("enough nodes are Ready again; resuming evictions");
   spdlog::warn(
-      "most nodes of the cluster or of a zone are not Ready: evictions from them are suspended");
+      "most nodes in the cluster or in a zone are not Ready; suspending evictions from them");
 }
 
 std::string NodeLifecycle::HeartbeatsOf(const Json& node) const {

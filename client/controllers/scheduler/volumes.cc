@@ -113,7 +113,7 @@ std::string VolumeFilter::AddClaim(const Json& volume) {
     const bool late = storage_class != nullptr &&
                       Str(*storage_class, "volumeBindingMode") == "WaitForFirstConsumer";
     return late && volume_name.empty()
-               ? subject + " waits for its first consumer, which needs kube-scheduler"
+               ? subject + " is waiting for its first consumer, which requires kube-scheduler"
                : "pod has unbound immediate PersistentVolumeClaims";
   }
   ObjectPtr persistent_volume = cluster_.Find(PersistentVolumes(), volume_name);

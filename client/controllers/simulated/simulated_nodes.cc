@@ -37,7 +37,7 @@ SimulatedNodes::SimulatedNodes(Context context, SimulatedNodesOptions options)
     const auto at = states_.find(KeyOf(*node));
     if (at == states_.end() || !at->second.registered) return;
     at->second.dismissed = true;
-    spdlog::warn("node {} was deleted; it comes back when this process starts anew", at->first);
+    spdlog::warn("node {} was deleted; it will be recreated when this process restarts", at->first);
   };
   Read(nodes_, std::move(nodes));
   InformerHandler pods;
@@ -121,7 +121,7 @@ void SimulatedNodes::SyncNode(const std::string& name, State& state, Plan& plan)
     action.request = CreateObject(Nodes(), SimulatedNode(identity, now));
     action.tolerated = {409};  // there already: the cache will show it
   } else if (Annotation(*node, kSimulatedAnnotation) != "true") {
-    spdlog::error("node {} exists and is not a simulated one: leaving it alone", name);
+    spdlog::error("node {} already exists and is not simulated; skipping it", name);
     state.dismissed = true;
     return;
   } else if (!state.registered || !IsReady(*node) || now - state.status_told >= kTellStatusEvery) {

@@ -164,7 +164,7 @@ Json SimulatedNodeStatus(const SimulatedNodeIdentity& identity, const Json& curr
       "simulated node: no memory is used");
   add("DiskPressure", "False", "SimulatedHasNoDiskPressure", "simulated node: no disk is used");
   add("PIDPressure", "False", "SimulatedHasSufficientPID", "simulated node: no process runs");
-  add("Ready", "True", "SimulatedReady", "simulated node: pods run in name only");
+  add("Ready", "True", "SimulatedReady", "simulated node: pods run no containers");
   return {
       {"capacity", Resources()},
       {"allocatable", Resources()},

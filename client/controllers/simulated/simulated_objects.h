@@ -10,8 +10,7 @@
 namespace pintle::client::controllers {
 
 inline constexpr std::string_view kSimulatedAnnotation = "pintle.dev/simulated";
-inline constexpr std::string_view kSimulatedMessage =
-    "simulated: this pod runs in name only, no process is behind it";
+inline constexpr std::string_view kSimulatedMessage = "simulated: this pod runs no containers";
 
 struct SimulatedNodeIdentity {
   std::string name;

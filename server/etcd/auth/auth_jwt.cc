@@ -32,9 +32,10 @@ absl::StatusOr<Options> ParseOptions(const std::string& flag) {
   const std::vector<std::string> parts = absl::StrSplit(flag, ',');
   for (size_t i = 1; i < parts.size(); ++i) {
     const std::vector<std::string> pair = absl::StrSplit(parts[i], '=');
-    if (pair.size() != 2) return BadFlag(absl::StrCat("\"", parts[i], "\" is not name=value"));
+    if (pair.size() != 2)
+      return BadFlag(absl::StrCat("\"", parts[i], "\" is not of the form name=value"));
     if (!options.emplace(pair[0], pair[1]).second) {
-      return BadFlag(absl::StrCat(pair[0], " is given twice"));
+      return BadFlag(absl::StrCat(pair[0], " is specified twice"));
     }
   }
   return options;
@@ -104,7 +105,7 @@ absl::StatusOr<std::shared_ptr<const Jwt>> Jwt::FromFlag(std::string_view flag) 
   if (ttl != options.end() && !ttl->second.empty() &&
       (!absl::ParseDuration(ttl->second, &time_to_live) || time_to_live <= absl::ZeroDuration() ||
        time_to_live == absl::InfiniteDuration())) {
-    return BadFlag(absl::StrCat("ttl ", ttl->second, " is no duration"));
+    return BadFlag(absl::StrCat("ttl ", ttl->second, " is not a valid duration"));
   }
   PINTLE_ASSIGN_OR_RETURN(const std::string private_key, FileOf(options, "priv-key"));
   PINTLE_ASSIGN_OR_RETURN(const std::string public_key, FileOf(options, "pub-key"));

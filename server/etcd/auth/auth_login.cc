@@ -33,7 +33,7 @@ absl::StatusOr<std::string> RandomLetters() {
     unsigned char byte = 0;
     if (getrandom(&byte, 1, 0) != 1) {
       if (errno == EINTR) continue;
-      return absl::InternalError("pintle: no random bytes for a token");
+      return absl::InternalError("pintle: failed to generate a random token");
     }
     if (byte < kFair) out.push_back(kLetters[byte % kLetters.size()]);
   }

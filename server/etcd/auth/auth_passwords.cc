@@ -51,15 +51,15 @@ absl::StatusOr<std::string> HashPassword(const std::string& password, int cost) 
     return absl::UnknownError("bcrypt: password length exceeds 72 bytes");
   }
   if (password.find('\0') != std::string::npos) {
-    return absl::InvalidArgumentError("pintle: a password cannot have a zero byte");
+    return absl::InvalidArgumentError("pintle: a password must not contain a zero byte");
   }
   std::array<char, CRYPT_GENSALT_OUTPUT_SIZE> setting{};
   if (crypt_gensalt_rn(kCryptPrefix.data(), static_cast<unsigned long>(cost), nullptr, 0,
                        setting.data(), static_cast<int>(setting.size())) == nullptr) {
-    return absl::InternalError("pintle: no salt for a password");
+    return absl::InternalError("pintle: failed to generate a password salt");
   }
   std::string hash = Crypt(password, setting.data());
-  if (!IsBcrypt(hash)) return absl::InternalError("pintle: a password could not be hashed");
+  if (!IsBcrypt(hash)) return absl::InternalError("pintle: failed to hash the password");
   return hash.replace(0, kPrefixBytes, "$2a$");
 }
 

@@ -49,7 +49,7 @@ absl::Status CheckNonLearner(const replica::LocalMember& member) {
     if (other.id != id) continue;
     if (other.is_learner) return absl::FailedPreconditionError("not supported for learner");
     if (other.promotes_itself) {
-      return absl::FailedPreconditionError("the member is catching up, and has no vote yet");
+      return absl::FailedPreconditionError("the member is catching up and cannot vote yet");
     }
   }
   return absl::OkStatus();

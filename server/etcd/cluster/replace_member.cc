@@ -24,7 +24,8 @@ constexpr size_t kMostBytes = size_t{64} << 10;
 absl::StatusOr<uint64_t> ParseId(const nlohmann::json& request) {
   const auto found = request.find("id");
   if (found == request.end() || !found->is_string()) {
-    return absl::InvalidArgumentError("\"id\" is missing: the old member's, hexadecimal");
+    return absl::InvalidArgumentError(
+        "\"id\" is required: the hexadecimal ID of the member to replace");
   }
   const auto& text = found->get_ref<const std::string&>();
   uint64_t id = 0;

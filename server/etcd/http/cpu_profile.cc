@@ -30,7 +30,7 @@ void StopInSilence() {
 absl::StatusOr<std::unique_ptr<CpuProfile>> CpuProfile::Start() {
   // gperftools writes to a path: this one is memory.
   const int fd = memfd_create("cpu-profile", MFD_CLOEXEC);
-  if (fd < 0) return absl::ErrnoToStatus(errno, "no memory file for the profile");
+  if (fd < 0) return absl::ErrnoToStatus(errno, "cannot create a memory file for the profile");
   if (ProfilerStart(absl::StrCat("/proc/self/fd/", fd).c_str()) == 0) {
     close(fd);
     return absl::FailedPreconditionError("cpu profiling already in use");

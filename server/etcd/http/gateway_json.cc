@@ -47,7 +47,8 @@ absl::Status CheckValue(const pb::FieldDescriptor& field, nlohmann::json& value,
   if (value.is_null()) return absl::OkStatus();
   if (!field.is_repeated()) return CheckOne(field, value, changed);
   if (!value.is_array()) {
-    return absl::InvalidArgumentError("proto: syntax error: no list for field " + field.name());
+    return absl::InvalidArgumentError("proto: syntax error: expected a list for field " +
+                                      field.name());
   }
   for (nlohmann::json& element : value) {
     if (absl::Status bad = CheckOne(field, element, changed); !bad.ok()) return bad;
@@ -170,7 +171,7 @@ absl::StatusOr<std::string> BytesToJson(const pb::Descriptor& type, std::string_
   options.preserve_proto_field_names = true;
   if (!ParseMessage(bytes, *message) ||
       !pb::util::MessageToJsonString(*message, &json, options).ok()) {
-    return absl::InternalError("the answer is no " + type.full_name());
+    return absl::InternalError("the response is not a valid " + type.full_name());
   }
   return json;
 }

@@ -26,8 +26,8 @@ constexpr int kDefaultSeconds = 30;
 constexpr std::string_view kIndex =
     "<html><head><title>/debug/pprof/</title></head><body>\n"
     "<a href=\"cmdline\">cmdline</a> the command line<br>\n"
-    "<a href=\"profile\">profile</a> CPU time of 30 seconds, or of ?seconds=<br>\n"
-    "<a href=\"symbol\">symbol</a> names of addresses, for pprof<br>\n"
+    "<a href=\"profile\">profile</a> CPU profile of 30 seconds, or of ?seconds=<br>\n"
+    "<a href=\"symbol\">symbol</a> symbol lookup for pprof<br>\n"
     "</body></html>\n";
 
 using ExchangePtr = std::shared_ptr<net::HttpExchange>;
@@ -52,8 +52,9 @@ void RespondProfile(const net::HttpRequest& request, const ExchangePtr& exchange
     seconds = kDefaultSeconds;  // as Go's
   }
   if (seconds > kMaxProfileSeconds) {
-    return RespondError(*exchange, 400,
-                        absl::StrCat("a profile takes at most ", kMaxProfileSeconds, " seconds"));
+    return RespondError(
+        *exchange, 400,
+        absl::StrCat("the profile duration must be at most ", kMaxProfileSeconds, " seconds"));
   }
   auto profile = CpuProfile::Start();
   if (!profile.ok()) {
@@ -112,7 +113,7 @@ bool HandlePprof(const net::HttpRequest& request, const ExchangePtr& exchange) {
   } else if (path == "/profile") {
     RespondProfile(request, exchange);
   } else {
-    RespondError(*exchange, 501, "unimplemented: there are cmdline, profile and symbol");
+    RespondError(*exchange, 501, "unimplemented: only cmdline, profile and symbol are supported");
   }
   return true;
 }

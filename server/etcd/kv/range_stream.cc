@@ -100,7 +100,7 @@ class Pieces : public std::enable_shared_from_this<Pieces> {
     if (bytes > service_->options.max_request_bytes * 2) keys_ = std::max<int64_t>(1, keys_ / 2);
     kv::KeyValueView pair;
     if (!kv::ParseKeyValue(*result.kvs.back(), pair))
-      return Fail(absl::DataLossError("not a pair"));
+      return Fail(absl::DataLossError("invalid key-value pair"));
     // The range goes on behind the last key; a single key never comes here.
     request_.range.key = std::string(pair.key) + '\0';
     waiting_ = true;

@@ -49,7 +49,7 @@ Result<Done> DecodeNamespace(AdmissionRequest& request) {
   if (request.name_space == nullptr) return Done{};
   kv::KeyValueView pair;
   if (!kv::ParseKeyValue(*request.name_space, pair))
-    return InternalError("unreadable pair in the store");
+    return InternalError("unreadable key-value pair in the store");
   KUBE_ASSIGN_OR_RETURN(request.namespace_object, DecodeStored(*namespaces, pair));
   return Done{};
 }

@@ -29,7 +29,7 @@ Result<Done> KnowLimitRanges(AdmissionRequest& request) {
   Result<std::vector<Stored>> ranges =
       ReadRange(request.view, *row, CollectionRange(*row, name_space));
   if (!ranges.ok())
-    return UnreadableGuard(StrCat("a LimitRange of namespace ", name_space),
+    return UnreadableGuard(StrCat("a LimitRange in namespace ", name_space),
                            ranges.error().message);
   request.limit_ranges = *std::move(ranges);
   for (const Stored& each : *request.limit_ranges)

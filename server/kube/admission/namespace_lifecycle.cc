@@ -46,7 +46,7 @@ Result<Done> CheckNamespaceLifecycle(AdmissionRequest& request) {
   if (request.name_space == nullptr) return NotFound(*namespaces, info.name_space);
   kv::KeyValueView pair;
   if (!kv::ParseKeyValue(*request.name_space, pair))
-    return InternalError("unreadable pair in the store");
+    return InternalError("unreadable key-value pair in the store");
   KUBE_ASSIGN_OR_RETURN(const bool terminating, IsTerminating(*namespaces, pair));
   if (terminating) return NamespaceIsTerminating(request, request.object);
   request.plan.txn.guards.push_back({std::string(pair.key), pair.mod_revision});

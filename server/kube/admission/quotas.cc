@@ -120,7 +120,7 @@ Result<Done> GuardRules(const PlanContext& context, const kv::ReadView& view, St
   KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found, ReadPair(view, key));
   kv::KeyValueView pair;
   if (found != nullptr && !kv::ParseKeyValue(*found, pair))
-    return InternalError("unreadable pair in the store");
+    return InternalError("unreadable key-value pair in the store");
   txn.guards.push_back({std::move(key), pair.mod_revision});
   return Done{};
 }
@@ -143,7 +143,7 @@ Result<Done> ChargeQuotas(const PlanContext& context, const kv::ReadView& view, 
     // the usage in the readable ones.
     if (next == nullptr || (context.info.resource == &row && !context.info.name.empty()))
       return Done{};
-    return UnreadableGuard(StrCat("a ResourceQuota of namespace ", context.info.name_space),
+    return UnreadableGuard(StrCat("a ResourceQuota in namespace ", context.info.name_space),
                            quotas.error().message);
   }
   const Charge charge{context, old, next};

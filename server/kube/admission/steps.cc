@@ -39,7 +39,8 @@ Result<std::vector<Stored>> ReadWithWord(const kv::ReadView& view, const Resourc
   std::vector<Stored> objects;
   for (const kv::EncodedKeyValue& encoded : found->kvs) {
     kv::KeyValueView pair;
-    if (!kv::ParseKeyValue(*encoded, pair)) return InternalError("unreadable pair in the store");
+    if (!kv::ParseKeyValue(*encoded, pair))
+      return InternalError("unreadable key-value pair in the store");
     // What a kube-apiserver stored is no text.
     if (pair.value.starts_with('{') && !Contains(pair.value, word)) continue;
     KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource, pair));

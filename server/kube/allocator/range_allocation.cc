@@ -32,7 +32,8 @@ Result<Done> RangeAllocation::Load(const kv::ReadView& view) {
   KUBE_ASSIGN_OR_RETURN(kv::EncodedKeyValue pair, ReadPair(view, key_));
   if (pair == nullptr) return Done{};
   kv::KeyValueView parsed;
-  if (!kv::ParseKeyValue(*pair, parsed)) return InternalError("unreadable pair in the store");
+  if (!kv::ParseKeyValue(*pair, parsed))
+    return InternalError("unreadable key-value pair in the store");
   const Json object = ParseStored(parsed.value);
   std::string bytes;
   if (!object.is_object() || !absl::Base64Unescape(object.value("data", Json("")).is_string()
@@ -41,7 +42,8 @@ Result<Done> RangeAllocation::Load(const kv::ReadView& view) {
                                                    &bytes))
     return InternalError("the RangeAllocation " + key_ + " cannot be read");
   if (object.value("range", Json()) != range_)
-    return InternalError("the RangeAllocation " + key_ + " is of another range than " + range_);
+    return InternalError("the RangeAllocation " + key_ + " was created for a range other than " +
+                         range_);
   bits_ = Bitmap(std::move(bytes));
   mod_revision_ = parsed.mod_revision;
   return Done{};

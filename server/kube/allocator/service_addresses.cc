@@ -236,8 +236,8 @@ absl::StatusOr<ServiceAddresses> ServiceAddresses::Create(std::string range, int
         StrCat("service-cluster-ip-range '", range,
                "' is not an IPv4 range from /12 to /30 like 10.96.0.0/16"));
   if (first_port < 1 || last_port > 65535 || first_port > last_port)
-    return absl::InvalidArgumentError(
-        StrCat("service-node-port-range ", first_port, "-", last_port, " is no port range"));
+    return absl::InvalidArgumentError(StrCat("service-node-port-range ", first_port, "-", last_port,
+                                             " is not a valid port range"));
   const uint64_t all = uint64_t{1} << (32 - prefix);
   if (addresses.base_ % all != 0)
     return absl::InvalidArgumentError(StrCat("service-cluster-ip-range '", range,

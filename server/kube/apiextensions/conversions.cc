@@ -73,7 +73,7 @@ Result<Done> Conversions::Convert(const Resource& resource, Json& object,
     batch->keys.push_back(known->first);
     batch->objects.push_back(object);
   }
-  return ConversionFailed(object, "it has not been called yet");
+  return ConversionFailed(object, "the webhook has not been called yet");
 }
 
 Result<Done> Conversions::ConvertCustom(const Resource& resource, Json& object,

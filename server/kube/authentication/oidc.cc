@@ -35,14 +35,15 @@ absl::StatusOr<std::unique_ptr<OidcTokens>> OidcTokens::Create(OidcOptions optio
                                                                std::function<absl::Time()> now) {
   if (!HttpsUrl::Parse(options.issuer_url)) {
     return absl::InvalidArgumentError(
-        StrCat("the OpenID Connect issuer ", options.issuer_url, " is no https URL"));
+        StrCat("the OpenID Connect issuer ", options.issuer_url, " is not an https URL"));
   }
   if (options.client_id.empty())
-    return absl::InvalidArgumentError("an OpenID Connect issuer needs a client id");
+    return absl::InvalidArgumentError("an OpenID Connect issuer requires a client ID");
   for (const std::string& algorithm : options.signing_algorithms) {
     if (std::ranges::count(kOidcAlgorithms, algorithm) > 0) continue;
-    return absl::InvalidArgumentError(StrCat("no algorithm for OpenID Connect: ", algorithm,
-                                             "; want RS, PS or ES with 256, 384 or 512"));
+    return absl::InvalidArgumentError(
+        StrCat("unsupported OpenID Connect signing algorithm: ", algorithm,
+               "; expected RS, PS or ES with 256, 384 or 512"));
   }
   net::TlsOptions tls;
   tls.trusted_ca_file = options.ca_file;
@@ -136,7 +137,7 @@ void OidcTokens::Fetch() {
     if (const std::string issuer = StringAt(*discovery, {"issuer"});
         issuer != options_.issuer_url) {
       return Finish(absl::FailedPreconditionError(
-          StrCat("its discovery document names another issuer: ", Quoted(issuer))));
+          StrCat("its discovery document has a different issuer: ", Quoted(issuer))));
     }
     const std::string keys_url = StringAt(*discovery, {"jwks_uri"});
     FetchProviderDocument(*keeper_, tls_, keys_url,

@@ -67,7 +67,7 @@ bool HoldsToken(const Json& secret, const std::string& digest) {
 absl::StatusOr<std::unique_ptr<ServiceAccountTokens>> ServiceAccountTokens::Create(
     ServiceAccountOptions options, replica::LocalMember& member, std::function<absl::Time()> now) {
   if (options.issuers.empty() || options.issuers.front().empty())
-    return absl::InvalidArgumentError("service accounts' tokens need an issuer");
+    return absl::InvalidArgumentError("service account tokens require an issuer");
   PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<TokenKeys> keys, TokenKeys::Create(options, member));
   std::unique_ptr<ServiceAccountTokens> made(
       new ServiceAccountTokens(std::move(options), std::move(keys), member, std::move(now)));

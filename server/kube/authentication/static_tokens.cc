@@ -29,12 +29,13 @@ absl::StatusOr<std::vector<std::string>> Fields(std::string_view line) {
       fields.back() += c;
     }
   }
-  if (quoted) return absl::InvalidArgumentError("a quote is not closed");
+  if (quoted) return absl::InvalidArgumentError("unterminated quote");
   return fields;
 }
 
 absl::StatusOr<User> UserOf(const std::vector<std::string>& fields) {
-  if (fields.size() < 3) return absl::InvalidArgumentError("want token,user,uid,\"group1,group2\"");
+  if (fields.size() < 3)
+    return absl::InvalidArgumentError("expected token,user,uid,\"group1,group2\"");
   if (fields[0].empty()) return absl::InvalidArgumentError("the token is empty");
   User user{fields[1], fields[2]};
   if (user.name.empty()) return absl::InvalidArgumentError("the user is empty");
@@ -77,7 +78,7 @@ absl::StatusOr<StaticTokens> StaticTokens::Parse(std::string_view text) {
     const bool first =
         tokens.users_.emplace(crypto::Sha256(fields->front()), std::make_shared<User>(*user))
             .second;
-    if (!first) return absl::InvalidArgumentError(StrCat("line ", number, ": a token repeats"));
+    if (!first) return absl::InvalidArgumentError(StrCat("line ", number, ": duplicate token"));
   }
   return tokens;
 }

@@ -155,7 +155,7 @@ Result<WritePlan> TokenKeys::PlanRenewal(const kv::ReadView& view, absl::Time no
   const std::vector<StoredKey> keys = KeysOf(record);
   if (record.mod_revision != 0 && keys.empty()) {
     return InternalError(StrCat("the signing keys at ", record.name,
-                                " are damaged; delete them with etcdctl to get new ones"));
+                                " are corrupt; delete them with etcdctl to generate new ones"));
   }
   WritePlan plan;
   plan.sets_resource_version = false;

@@ -61,10 +61,11 @@ std::vector<FirstObject> FirstObjects(const FaceContext& face) {
   objects.push_back(
       {classes, "",
        SystemClass("system-cluster-critical", 2'000'000'000,
-                   "For pods that the cluster needs, but not on the node where they are.")});
-  objects.push_back({classes, "",
-                     SystemClass("system-node-critical", 2'000'001'000,
-                                 "For pods that their node needs; nothing goes before them.")});
+                   "For pods that are critical to the cluster but can move to another node.")});
+  objects.push_back(
+      {classes, "",
+       SystemClass("system-node-critical", 2'000'001'000,
+                   "For pods that are critical to their node; the highest priority.")});
   objects.push_back({FindResource("", "v1", "services"), "default", KubernetesService(face)});
   if (!face.options.proxy_authorities.empty())
     objects.push_back({FindResource("", "v1", "configmaps"), "kube-system",

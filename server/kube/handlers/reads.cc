@@ -31,7 +31,7 @@ void AnswerGet(const CallPtr& asked, const kv::ReadView& view, int64_t at_least)
   if (*pair == nullptr) return call.reply.SendError(NotFound(resource, call.info.name));
   kv::KeyValueView parsed;
   if (!kv::ParseKeyValue(**pair, parsed))
-    return call.reply.SendError(InternalError("unreadable pair in the store"));
+    return call.reply.SendError(InternalError("unreadable key-value pair in the store"));
   if (IsSealed(parsed.value)) return call.reply.SendError(SealedError(parsed, false));
   net::HttpExchange& exchange = *call.reply.exchange;
   if (!exchange.HasRoom(parsed.value.size()))
@@ -72,7 +72,7 @@ void WithObject(const CallPtr& call, absl::AnyInvocable<void(Result<Json>)> use)
                             if (!converted.ok()) return use(std::move(converted).error());
                             kv::KeyValueView parsed;
                             if (!kv::ParseKeyValue(*converted->front(), parsed))
-                              return use(InternalError("unreadable pair in the store"));
+                              return use(InternalError("unreadable key-value pair in the store"));
                             use(DecodeStored(call->resource(), parsed));
                           });
            });

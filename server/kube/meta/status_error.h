@@ -83,11 +83,11 @@ class [[nodiscard]] Result {
 
  private:
   T& Get() {
-    PINTLE_CHECK(ok(), "value of a refused Result");
+    PINTLE_CHECK(ok(), "value() called on a failed Result");
     return *std::get_if<T>(&state_);
   }
   const StatusError& Error() const {
-    PINTLE_CHECK(!ok(), "error of a good Result");
+    PINTLE_CHECK(!ok(), "error() called on a successful Result");
     return *std::get_if<StatusError>(&state_);
   }
 

@@ -169,7 +169,7 @@ Result<Done> Merger::RetainKeys(Json& original, Json& patch) {
   if (found == patch.end()) return Done{};
   const Json retained = *found;
   patch.erase(found);
-  if (!retained.is_array()) return Unfit(StrCat(Dump(retained), ": wrong $retainKeys"));
+  if (!retained.is_array()) return Unfit(StrCat(Dump(retained), ": invalid $retainKeys"));
   const ListIndex index(retained);
   const auto listed = [&](const std::string& name) { return index.Find(name) >= 0; };
   for (const auto& [name, value] : patch.items()) {
@@ -196,7 +196,7 @@ Result<Done> Merger::OrderedLists(Json& original, Json& patch, const Definition*
     const Json changes = patch.value(field, Json());
     if (!order.is_array() || !(changes.is_array() || changes.is_null()) ||
         !(server.is_array() || server.is_null()))
-      return Unfit(StrCat(Dump(order), ": wrong $setElementOrder of ", field));
+      return Unfit(StrCat(Dump(order), ": invalid $setElementOrder for ", field));
     if (!rule.merge_list) continue;  // an atomic list: the patch's value stands for itself
     KUBE_RETURN_IF_ERROR(CheckMergeKeys(order, rule));
     const ListIndex order_index(order, rule.merge_key);
@@ -229,7 +229,7 @@ Result<Done> Merger::DeletionLists(Json& original, Json& patch) {
     const std::string field = it.key().substr(kDeleteFromPrimitiveList.size());
     const Json gone = *it;
     it = patch.erase(it);
-    if (!gone.is_array()) return Unfit(StrCat(Dump(gone), ": wrong deletion list"));
+    if (!gone.is_array()) return Unfit(StrCat(Dump(gone), ": invalid deletion list"));
     const auto list = original.find(field);
     if (list == original.end() || !list->is_array()) continue;
     EraseListed(*list, ListIndex(gone));

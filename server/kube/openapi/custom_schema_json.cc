@@ -48,7 +48,8 @@ void AddTypeFields(Json& schema, std::string_view metadata, Dialect dialect) {
   Json& properties = schema["properties"];
   // The conformance suite looks for the first words, also of two descriptions in ObjectMeta.
   properties["apiVersion"] = TextField("APIVersion defines the group and version of the object.");
-  properties["kind"] = TextField("The kind, in CamelCase; usually left to the URL.");
+  properties["kind"] =
+      TextField("Kind of the object, in CamelCase; usually inferred from the URL.");
   properties["metadata"] = SchemaReference(metadata, dialect);
 }
 

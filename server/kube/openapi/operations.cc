@@ -17,29 +17,34 @@ struct Parameter {
   const char* description;
 };
 
-constexpr Parameter kPretty = {"pretty", "string", "If true, the answer is indented."};
-constexpr Parameter kDryRun = {"dryRun", "string",
-                               "All: do everything but the write. Other values are refused."};
-constexpr Parameter kFieldManager = {"fieldManager", "string",
-                                     "The name of who makes the change, at most 128 characters."};
+constexpr Parameter kPretty = {"pretty", "string", "If true, the response is pretty-printed."};
+constexpr Parameter kDryRun = {
+    "dryRun", "string",
+    "If All, process the request without persisting it. Other values are rejected."};
+constexpr Parameter kFieldManager = {
+    "fieldManager", "string",
+    "Name of the field manager making the change, at most 128 characters."};
 constexpr Parameter kFieldValidation = {
     "fieldValidation", "string",
-    "What is done about unknown and duplicate fields: Ignore, Warn (the default) or Strict."};
-constexpr Parameter kForce = {"force", "boolean",
-                              "Apply patches only: take over fields that others own."};
+    "Handling of unknown and duplicate fields: Ignore, Warn (the default) or Strict."};
+constexpr Parameter kForce = {
+    "force", "boolean",
+    "Apply patches only: take ownership of fields that conflict with other field managers."};
 constexpr Parameter kReadParameters[] = {
-    {"allowWatchBookmarks", "boolean", "Watches only: BOOKMARK events may be sent."},
-    {"continue", "string", "The token of the page before; the list goes on behind it."},
-    {"fieldSelector", "string", "Only objects whose fields match."},
-    {"labelSelector", "string", "Only objects whose labels match."},
-    {"limit", "integer", "At most so many objects in one answer."},
-    {"resourceVersion", "string", "The version to read at, or to watch from."},
-    {"resourceVersionMatch", "string", "How resourceVersion is meant: Exact or NotOlderThan."},
-    {"timeoutSeconds", "integer", "The watch or list ends after so long."},
-    {"watch", "boolean", "A stream of changes instead of a list."}};
+    {"allowWatchBookmarks", "boolean", "Watches only: allow BOOKMARK events."},
+    {"continue", "string", "Continue token from the previous page of a paginated list."},
+    {"fieldSelector", "string", "Selector that restricts the result by fields."},
+    {"labelSelector", "string", "Selector that restricts the result by labels."},
+    {"limit", "integer", "Maximum number of objects in the response."},
+    {"resourceVersion", "string", "Resource version to read at, or to start watching from."},
+    {"resourceVersionMatch", "string", "How resourceVersion is applied: Exact or NotOlderThan."},
+    {"timeoutSeconds", "integer", "Timeout of the list or watch, in seconds."},
+    {"watch", "boolean", "Stream changes instead of returning a list."}};
 constexpr Parameter kDeleteParameters[] = {
-    {"gracePeriodSeconds", "integer", "How long the object may take to end; 0 is at once."},
-    {"propagationPolicy", "string", "What becomes of dependents: Orphan, Background, Foreground."}};
+    {"gracePeriodSeconds", "integer",
+     "Grace period before the object is deleted, in seconds; 0 deletes it immediately."},
+    {"propagationPolicy", "string",
+     "Garbage collection policy for dependents: Orphan, Background or Foreground."}};
 
 // What varies between the operations of one path.
 struct Shape {
@@ -125,9 +130,9 @@ Json Writer::PathParameter(const char* name, const char* description) const {
 
 void Writer::AddPathParameters(Json& path, bool with_name) const {
   Json parameters = Json::array();
-  if (with_name) parameters.push_back(PathParameter("name", "The object's name."));
+  if (with_name) parameters.push_back(PathParameter("name", "Name of the object."));
   if (resource_.namespaced) {
-    parameters.push_back(PathParameter("namespace", "The namespace the object lives in."));
+    parameters.push_back(PathParameter("namespace", "Namespace of the object."));
   }
   parameters.push_back(QueryParameter(kPretty));
   path["parameters"] = std::move(parameters);
@@ -259,7 +264,7 @@ void Writer::WriteItem(const std::string& name) {
           {kDryRun, kFieldManager, kFieldValidation});
   }
   if (Has(resource_.verbs, "patch")) {
-    write(MakeShape("patch", "patch", "Changes parts of an object of kind " + kind, definition,
+    write(MakeShape("patch", "patch", "Patches an object of kind " + kind, definition,
                     std::string(kPatchDefinition)),
           {kDryRun, kFieldManager, kFieldValidation, kForce});
   }

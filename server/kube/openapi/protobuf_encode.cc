@@ -45,7 +45,7 @@ absl::StatusOr<std::string> EncodeProtobuf(const Schema& schema, std::string& js
   const std::string kind = text_of("kind");
   const std::string api_version = text_of("apiVersion");
   const Definition* const definition = FindProtobufKind(schema, api_version, kind);
-  if (definition == nullptr) return absl::NotFoundError(kind + " has no protobuf form");
+  if (definition == nullptr) return absl::NotFoundError(kind + " cannot be encoded as protobuf");
   Transcoder transcoder;
   const std::optional<std::string_view> message = transcoder.Message(*definition, json);
   if (!message)

@@ -129,14 +129,15 @@ Json ScalarSchemas() {
       "E, Ki Mi Gi Ti Pi "
       "Ei, and decimal exponents.");
   add(kIntOrString, Typed("string", "int-or-string"),
-      "Either a whole number or a text such as 25% or the name of a port.");
-  add(kTime, Typed("string", "date-time"), "A moment, RFC 3339, to the second.");
-  add(kMicroTime, Typed("string", "date-time"), "A moment, RFC 3339, to the microsecond.");
+      "An integer, or a string such as 25% or a port name.");
+  add(kTime, Typed("string", "date-time"), "An RFC 3339 timestamp with second precision.");
+  add(kMicroTime, Typed("string", "date-time"),
+      "An RFC 3339 timestamp with microsecond precision.");
   // Without a type: a default or an enum's value in a custom resource's schema may be anything.
-  add(kRawExtension, Json::object(), "Any JSON, kept as it is.");
+  add(kRawExtension, Json::object(), "Arbitrary JSON, preserved as is.");
   add(kFieldsV1, Typed("object"), "A set of fields, as a tree of their names.");
   add(kPatchDefinition, Typed("object"),
-      "The changes to make; their form is told by the Content-Type.");
+      "A patch, in the format given by the Content-Type header.");
   return schemas;
 }
 

@@ -110,7 +110,8 @@ Result<Done> ReadStored(WriteAttempt& attempt) {
                         ReadPair(attempt.view, StorageKey(resource, {info.name_space, info.name})));
   if (found == nullptr) return Done{};
   kv::KeyValueView pair;
-  if (!kv::ParseKeyValue(*found, pair)) return InternalError("unreadable pair in the store");
+  if (!kv::ParseKeyValue(*found, pair))
+    return InternalError("unreadable key-value pair in the store");
   Result<Json> object = DecodeStored(resource, pair);
   if (!object.ok()) {
     if (!IsAdmissionRule(resource)) return std::move(object).error();

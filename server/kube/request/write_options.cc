@@ -136,7 +136,7 @@ Result<WriteOptions> ParseWriteOptions(const RequestInfo& info, const net::HttpR
 }
 
 Result<DeleteOptions> DeleteOptionsOf(Json& body) {
-  if (!body.is_object()) return BadRequest("the body of a delete must be DeleteOptions");
+  if (!body.is_object()) return BadRequest("the body of a delete request must be DeleteOptions");
   if (const Definition* definition = DeleteOptionsType(); definition != nullptr) {
     if (absl::Status status = DecodeObject(*definition, body, nullptr); !status.ok())
       return BadRequest(

@@ -225,9 +225,9 @@ Json ReadDocuments(const std::string& text, StrictProblems* problems) {
     Json document = reader.Take();
     if (document.is_null()) continue;
     if (!found.is_null())
-      RefuseYaml(StrCat("line ", reader.start().line + 1,
-                        ": another document begins: a request takes one object, send each by "
-                        "itself"));
+      RefuseYaml(StrCat(
+          "line ", reader.start().line + 1,
+          ": multiple YAML documents are not supported: send each object in its own request"));
     found = std::move(document);
   }
 }

@@ -185,7 +185,7 @@ bool IsNotFinite(std::string_view text) {
 Result<std::string> YamlAsUtf8(std::string_view text) {
   using std::string_view_literals::operator""sv;
   if (text.starts_with("\xFF\xFE\0\0"sv) || text.starts_with("\0\0\xFE\xFF"sv))
-    return UnreadableText("the text is UTF-32; UTF-8 and UTF-16 are read");
+    return UnreadableText("UTF-32 is not supported; use UTF-8 or UTF-16");
   std::string out;
   if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF")) {
     KUBE_ASSIGN_OR_RETURN(out, FromUtf16(text.substr(2), text[0] == '\xFE'));
@@ -196,8 +196,7 @@ Result<std::string> YamlAsUtf8(std::string_view text) {
   for (std::string_view rest = out; !rest.empty();) {
     const uint32_t code = TakeCodePoint(rest);
     if (code == kNoCodePoint)
-      return UnreadableText(
-          StrCat("line ", line, ": invalid UTF-8: is the text in another encoding?"));
+      return UnreadableText(StrCat("line ", line, ": invalid UTF-8: check the encoding"));
     if (!IsYamlCharacter(code))
       return UnreadableText(StrCat("line ", line, ": control characters are not allowed"));
     if (code == '\n' || (code == '\r' && !rest.starts_with('\n'))) ++line;

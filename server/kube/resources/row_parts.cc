@@ -73,7 +73,7 @@ void GiveStatus(Resource& row, Json initial, std::vector<const char*> fixed_meta
 }
 
 void PrintCreationTime(Resource& row) {
-  row.columns = {NameColumn(), {"Created At", "date", "", "When the object was created.", 0}};
+  row.columns = {NameColumn(), {"Created At", "date", "", "Creation time of the object.", 0}};
   row.row = [](const Json& object, absl::Time) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}),
             StringAt(object, {"metadata", "creationTimestamp"})};

@@ -14,7 +14,8 @@ Result<std::vector<Stored>> ReadRange(const kv::ReadView& view, const Resource& 
   all.reserve(found->kvs.size());
   for (const kv::EncodedKeyValue& pair : found->kvs) {
     kv::KeyValueView parsed;
-    if (!kv::ParseKeyValue(*pair, parsed)) return InternalError("unreadable pair in the store");
+    if (!kv::ParseKeyValue(*pair, parsed))
+      return InternalError("unreadable key-value pair in the store");
     if (IsSealed(parsed.value)) return SealedError(parsed, /*for_list=*/true);
     KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource, parsed));
     all.push_back({std::move(object), parsed.mod_revision});

@@ -188,7 +188,8 @@ Result<std::optional<Stored>> ReadObject(const kv::ReadView& view, const Resourc
   KUBE_ASSIGN_OR_RETURN(kv::EncodedKeyValue pair, ReadPair(view, StorageKey(resource, key)));
   if (pair == nullptr) return std::optional<Stored>();
   kv::KeyValueView parsed;
-  if (!kv::ParseKeyValue(*pair, parsed)) return InternalError("unreadable pair in the store");
+  if (!kv::ParseKeyValue(*pair, parsed))
+    return InternalError("unreadable key-value pair in the store");
   KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource, parsed));
   return std::optional<Stored>(Stored{std::move(object), parsed.mod_revision});
 }

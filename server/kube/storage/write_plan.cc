@@ -12,7 +12,7 @@ Result<std::optional<WritePlan>> OutcomeOf(WritePlan plan,
                                            const absl::StatusOr<replica::Applied>& applied) {
   if (!applied.ok()) return FromMember(applied.status(), true);
   const auto* txn = std::get_if<kv::TxnResult>(&applied->result);
-  if (txn == nullptr) return InternalError("a transaction was answered with another kind");
+  if (txn == nullptr) return InternalError("unexpected response type for a transaction");
   if (!txn->succeeded) return std::optional<WritePlan>();
   plan.revision = txn->revision;
   if (plan.sets_resource_version) SetResourceVersion(plan.object, txn->revision);

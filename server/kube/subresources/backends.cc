@@ -19,7 +19,7 @@ StatusError InvalidProxyRequest(const RequestInfo& info) {
 
 StatusError OnlySimulated(std::string_view failure, const Json& node) {
   return BadRequest(StrCat(failure, ": pods are simulated on node ", Quoted(Name(node)),
-                           ", no process is behind them"));
+                           ", which runs no containers"));
 }
 
 bool HasPodIp(const Json& pod, const std::string& address) {
@@ -76,7 +76,7 @@ class ProxyResolver {
   }
 
   Result<net::HttpOrigin> OfNode(const Json& node, int64_t port) const {
-    if (IsSimulatedNode(node)) return OnlySimulated("there is no kubelet", node);
+    if (IsSimulatedNode(node)) return OnlySimulated("no kubelet is available", node);
     KUBE_ASSIGN_OR_RETURN(net::HttpOrigin kubelet, clients_.Kubelet(node));
     if (port == 0 || port == kubelet.port) return kubelet;
     return Anonymous(kubelet.host, port);

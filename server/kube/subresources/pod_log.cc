@@ -46,7 +46,7 @@ class LogPolicy final : public RelayPolicy {
     if (!websocket_) return RelayPolicy::Start(reply, status, reply.MakeHeaders("text/plain"));
     if (!protocol_.empty()) headers.Add("sec-websocket-protocol", protocol_);
     if (!reply.exchange->Upgrade(std::move(headers), [](const std::string& /*ignored*/) {})) {
-      reply.SendError(BadRequest("the WebSocket's handshake is not complete"));
+      reply.SendError(BadRequest("incomplete WebSocket handshake"));
       return false;
     }
     if (protocol_ != kBase64Protocol) reply.exchange->UseBinaryMessages();

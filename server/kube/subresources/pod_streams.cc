@@ -90,7 +90,7 @@ Result<Done> OpenPodStream(const Call& call, const Json& options, const kv::Read
   KUBE_ASSIGN_OR_RETURN(request.target, KubeletStreamTarget(info, options, pod));
   const std::string failure = info.handler() == SubresourceHandler::kPortForward
                                   ? StrCat("no port of pod ", Quoted(info.name), " is open")
-                                  : StrCat("nothing can be run in pod ", Quoted(info.name));
+                                  : StrCat("cannot run commands in pod ", Quoted(info.name));
   KUBE_ASSIGN_OR_RETURN(const Json node, RealNodeOf(pod, view, failure));
   KUBE_ASSIGN_OR_RETURN(const net::HttpOrigin kubelet, call.face.nodes.Kubelet(node));
   if (request.upgrade.empty()) return BadRequest("Upgrade request required");

@@ -23,7 +23,7 @@ StatusError NotIssued() {
   error.code = 501;
   error.reason = "NotImplemented";
   error.message =
-      "unimplemented: this server has no key to sign tokens with: start it with --keyring, or with "
+      "unimplemented: this server has no token signing key: start it with --keyring, or with "
       "--api-service-account-signing-key-file";
   return error;
 }
@@ -143,7 +143,7 @@ class TokenOperation final : public PostedOperation {
   Result<Done> Validate(WriteAttempt& attempt) override {
     const RequestInfo& info = attempt.context.info;
     if (const std::string name = Name(attempt.object); !name.empty() && name != info.name)
-      return BadRequest("the name of the token request is not that of the URL");
+      return BadRequest("the name in the TokenRequest does not match the name in the URL");
     KUBE_RETURN_IF_ERROR(RequireStored(attempt));
     const FieldErrors errors = WrongLifetime(At(attempt.object, {"spec"}));
     if (!errors.empty())

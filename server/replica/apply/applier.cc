@@ -106,7 +106,7 @@ bool Applier::ApplyOne(const raft::Entry& entry, Pace pace) {
   if (pace == Pace::kQuick) return false;
   if (entry.kind != raft::EntryKind::kConfChange) {
     storage::Fatal(absl::StrFormat(
-        "log entry %d has kind %d, which this version does not know: start a newer version",
+        "log entry %d has kind %d, which this version does not support: start a newer version",
         entry.id.index.value(), static_cast<int>(entry.kind)));
     return true;
   }
@@ -124,10 +124,10 @@ bool Applier::ApplyProposal(std::string_view payload, bool joint, raft::EntryId 
   const bool of_cluster = IsOfCluster(proposal.kind);
   if (of_cluster && pace == Pace::kQuick) return false;
   if (FeatureLevelOf(proposal.kind) > parts_.feature_level) {
-    storage::Fatal(absl::StrFormat(
-        "log entry %d holds a request of kind %d, which this version does not know: start a newer "
-        "version",
-        id.index.value(), static_cast<int>(proposal.kind)));
+    storage::Fatal(
+        absl::StrFormat("log entry %d contains a request of kind %d, which this version does not "
+                        "support: start a newer version",
+                        id.index.value(), static_cast<int>(proposal.kind)));
     return true;
   }
   if (proposal.kind == RequestKind::kMemberChange &&

@@ -80,7 +80,7 @@ Decoded DecodeAuth(std::string_view body) {
   Proto message;
   if (!message.ParseFromArray(body.data(), static_cast<int>(body.size()))) {
     return absl::InvalidArgumentError(
-        absl::StrCat("log entry is no ", message.GetTypeName(), " message"));
+        absl::StrCat("log entry is not a valid ", message.GetTypeName(), " message"));
   }
   return Convert(message);
 }

@@ -62,7 +62,7 @@ absl::StatusOr<kv::Command> Decode(std::string_view body) {
   Proto message;
   if (!message.ParseFromArray(body.data(), static_cast<int>(body.size()))) {
     return absl::InvalidArgumentError(
-        absl::StrCat("log entry is no ", message.GetTypeName(), " message"));
+        absl::StrCat("log entry is not a valid ", message.GetTypeName(), " message"));
   }
   return kv::Command(ToKv(std::move(message)));
 }
@@ -162,7 +162,7 @@ absl::StatusOr<kv::Command> DecodeCommand(RequestKind kind, std::string_view bod
     return kv::Command(**std::move(auth));
   }
   return absl::InvalidArgumentError(
-      absl::StrCat("request kind ", static_cast<int>(kind), " is no command of the store"));
+      absl::StrCat("request kind ", static_cast<int>(kind), " is not a store command"));
 }
 
 bool IsPhysicalCompaction(std::string_view body) {

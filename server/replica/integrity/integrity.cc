@@ -17,7 +17,7 @@ constexpr absl::Duration kTakeBackAfter = absl::Seconds(3);
 
 std::string NameOf(const Checkpoint& checkpoint) {
   const bool chain = checkpoint.kind == Checkpoint::Kind::kChain;
-  return absl::StrCat(chain ? "the hash chain" : "the content", " at entry ",
+  return absl::StrCat(chain ? "the hash chain" : "the store content", " at entry ",
                       checkpoint.index.value());
 }
 
@@ -111,11 +111,11 @@ void Integrity::LookAtHashes(bool is_leader) {
   if (odd) {
     base::FaultPoint("integrity.odd");
     doors_.distrust_store(absl::DataLossError(
-        absl::StrCat(NameOf(verdict.own), " is not what the other members have")));
+        absl::StrCat(NameOf(verdict.own), " does not match the other members")));
   }
   if (verdict.kind == HashVotes::Verdict::Kind::kSplit) {
     base::FaultPoint("integrity.split");
-    spdlog::error("the members do not agree on {}, and no majority does", NameOf(verdict.own));
+    spdlog::error("the members disagree on {}, and there is no majority", NameOf(verdict.own));
   }
   // Until it is raised: a leader may go before it is, but then the next one has seen the same.
   constexpr kv::Alarm kCorrupt{.member_id = 0, .type = kv::AlarmType::kCorrupt};

@@ -33,7 +33,7 @@ void StoreRepair::WriteFailed(const absl::Status& why) {
 
 void StoreRepair::StartAnew(const absl::Status& why) {
   if (unsound()) return;
-  spdlog::error("the store will be made anew, nothing is served until then: {}", why.ToString());
+  spdlog::error("rebuilding the store; requests are rejected until it is done: {}", why.ToString());
   base::FaultPoint("repair.unsound");
   content_ = Content::kUnsound;
   filled_at_ = doors_.commit_index();
@@ -45,7 +45,8 @@ void StoreRepair::StartAnew(const absl::Status& why) {
 void StoreRepair::KeepDamaged(const absl::Status& why) {
   if (said_.size() >= kMostSaid || !said_.insert(why.ToString()).second) return;
   spdlog::error(
-      "the store is damaged, nothing can fill a new one, and what cannot be read is refused: {}",
+      "the store is corrupt and there is no source to rebuild it from; reads of corrupt data will "
+      "fail: {}",
       why.ToString());
 }
 
@@ -69,7 +70,7 @@ void StoreRepair::AppliedUpTo(raft::Index index) {
   if (content_ != Content::kFilling || index < filled_at_) return;
   base::FaultPoint("repair.filled");
   content_ = Content::kSound;
-  spdlog::info("the store is whole again");
+  spdlog::info("the store has been rebuilt");
 }
 
 }  // namespace pintle::server::replica

@@ -133,7 +133,7 @@ absl::Status IndexKeeper::Finish(const Moment& moment) {
 }
 
 void IndexKeeper::GiveUp(const absl::Status& why) {
-  spdlog::warn("the key index is not kept in a file this time: {}", why.ToString());
+  spdlog::warn("skipped saving the key index: {}", why.ToString());
   if (writing_ == nullptr) return;
   (void)files_.Remove(UnfinishedIn(writing_->folder));
   writing_.reset();

@@ -47,9 +47,9 @@ void LogWriter::NoteRoom(bool room) {
   if (waits_for_room_ == !room) return;
   waits_for_room_ = !room;
   if (room) {
-    spdlog::info("the disk has room again: the log goes on");
+    spdlog::info("disk space is available again; resuming WAL writes");
   } else {
-    spdlog::error("no space left for the log: nothing is acknowledged until there is");
+    spdlog::error("no space left for the WAL; writes are not acknowledged until space is freed");
   }
 }
 
@@ -75,7 +75,7 @@ bool LogWriter::Step() {
   for (PersistJob& job : queue_.TakeAll()) {
     if (job.number != raft::ReadyNumber{}) {
       jobs_.push_back(std::move(job));
-    } else if (!storage::DieUnlessOk(DropOld(), "dropping old segments of the log")) {
+    } else if (!storage::DieUnlessOk(DropOld(), "removing old WAL segments")) {
       return true;
     }
   }
@@ -86,12 +86,12 @@ bool LogWriter::Step() {
     const absl::Status written = Write();
     NoteRoom(!absl::IsResourceExhausted(written));
     if (waits_for_room_) return true;
-    if (!storage::DieUnlessOk(written, "writing the log")) return true;
+    if (!storage::DieUnlessOk(written, "writing the WAL")) return true;
     base::FaultPoint("log.after_sync");
     if (observer_) observer_(*write_);
     durable_(write_->number);
     write_.reset();
-    if (!storage::DieUnlessOk(DropOld(), "dropping old segments of the log")) return true;
+    if (!storage::DieUnlessOk(DropOld(), "removing old WAL segments")) return true;
   }
   return true;
 }

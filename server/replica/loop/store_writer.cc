@@ -50,9 +50,9 @@ void StoreWriter::NoteRoom(bool room) {
   if (waits_for_room_ == !room) return;
   waits_for_room_ = !room;
   if (room) {
-    spdlog::info("the store has room again and goes on");
+    spdlog::info("disk space is available again; resuming store writes");
   } else {
-    spdlog::error("no space left for the store: it is written when there is some");
+    spdlog::error("no space left for the store; it will be written once space is freed");
     base::FaultPoint("store.no_room");
   }
 }

@@ -93,7 +93,7 @@ void Cluster::Reload() {
   const std::optional<std::string> bytes = store_.GetMeta(kMembersMeta);
   if (bytes && !DecodeMemberList(*bytes, list)) {
     return storage::Fatal(
-        "the list of members in the store cannot be read: it is of a newer version");
+        "cannot read the member list in the store: it was written by a newer version");
   }
   {
     const std::lock_guard lock(mutex_);
@@ -166,7 +166,7 @@ void Cluster::FinishTakeOver(std::string_view passwords) {
   }
   store_.PutMeta(kTakenOverMeta, "");
   store_.BeginHashChain();
-  spdlog::info("the members that were etcd's are the same from here on");
+  spdlog::info("finished the migration from etcd; all members now hold the same state");
   const std::lock_guard lock(mutex_);
   taking_over_ = false;
 }

@@ -74,7 +74,7 @@ absl::Status ListenOnFile(SocketAcceptor& acceptor, const PeerAddress& address) 
   return error ? ListenError(address, "listen", error) : absl::OkStatus();
 }
 
-absl::Status Stopped() { return absl::UnavailableError("this member is stopping"); }
+absl::Status Stopped() { return absl::UnavailableError("this member is shutting down"); }
 
 }  // namespace
 
@@ -156,7 +156,7 @@ void AsioPeerTransport::Accept(Acceptor& acceptor) {
 void AsioPeerTransport::Welcome(PeerStream::Socket socket, bool tls) {
   if (sessions_.size() >= kMostSessions) {
     if (complaints_.IsNews("too many")) {
-      spdlog::warn("peers: more than {} connections: one is refused", kMostSessions);
+      spdlog::warn("peers: rejected a connection: the limit of {} is reached", kMostSessions);
     }
     return;  // closes it
   }
@@ -265,7 +265,7 @@ void AsioPeerTransport::Send(std::vector<raft::Message> messages) {
     const size_t at = BeginFrame(frame, FrameKind::kMessage);
     EncodeMessage(message, frame);
     if (frame.size() - kFrameHeadBytes > options_.max_frame_bytes) {
-      spdlog::error("peer {:x}: a message of {} bytes is larger than any peer takes: dropped",
+      spdlog::error("peer {:x}: dropped a message of {} bytes, which exceeds the size limit",
                     message.to.value(), frame.size());
       continue;
     }
@@ -276,7 +276,7 @@ void AsioPeerTransport::Send(std::vector<raft::Message> messages) {
 
 void AsioPeerTransport::Ask(raft::MemberId peer, PeerQuestion question, absl::Duration timeout,
                             AskDone done) {
-  absl::Status refused = absl::UnavailableError("too many questions wait to be asked");
+  absl::Status refused = absl::UnavailableError("too many peer requests are queued");
   {
     const std::lock_guard lock(asked_mutex_);
     if (stopped_) refused = Stopped();
@@ -306,16 +306,17 @@ void AsioPeerTransport::AskNow(raft::MemberId peer, PeerQuestion question, absl:
     return done(absl::UnavailableError(absl::StrCat("no such peer: ", absl::Hex(peer.value()))));
   }
   if (questions_.size() >= kMostQuestions) {
-    return done(absl::UnavailableError("too many questions wait for an answer"));
+    return done(absl::UnavailableError("too many peer requests are waiting for a response"));
   }
   const uint64_t number = ++last_question_;
   if (!link->Enqueue(MakeFrame(FrameKind::kQuestion, EncodeQuestion(number, question)))) {
-    return done(absl::UnavailableError("the peer cannot be reached"));
+    return done(absl::UnavailableError("the peer is unreachable"));
   }
   auto timer = std::make_unique<asio::steady_timer>(io_);
   timer->expires_after(absl::ToChronoNanoseconds(timeout));
   timer->async_wait([this, number](const asio::error_code& error) {
-    if (!error) FinishQuestion(number, absl::UnavailableError("the peer did not answer in time"));
+    if (!error)
+      FinishQuestion(number, absl::UnavailableError("timed out waiting for the peer's response"));
   });
   questions_.emplace(number, OpenQuestion{peer, std::move(done), std::move(timer)});
 }

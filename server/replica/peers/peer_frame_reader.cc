@@ -17,7 +17,7 @@ constexpr size_t kKeptBytes = size_t{1} << 20;
 std::string ReasonAgainst(std::string_view bytes, std::string_view otherwise) {
   if (bytes.starts_with("HTTP/") || IsHttpRequest(bytes)) return kHttpReason;
   if (bytes.starts_with("\x16\x03")) {
-    return "TLS is spoken there: is a peer URL http that should be https?";
+    return "the remote side uses TLS: check whether a peer URL should be https instead of http";
   }
   return std::string(otherwise);
 }
@@ -57,10 +57,10 @@ bool PeerFrameReader::TakeFrames() {
           MakeRoom(0);
           return true;
         }
-        callbacks_.on_end(ReasonAgainst(bytes, "a frame is too large"), true);
+        callbacks_.on_end(ReasonAgainst(bytes, "frame is too large"), true);
         return false;
       case FrameCheck::kDamaged:
-        callbacks_.on_end(ReasonAgainst(bytes, "a frame's checksum is wrong"), true);
+        callbacks_.on_end(ReasonAgainst(bytes, "frame checksum mismatch"), true);
         return false;
       case FrameCheck::kWhole:
         framed_ = true;

@@ -19,14 +19,14 @@ bool IsOtherDataDir(raft::MemberId member, storage::DataDirId data_dir, const Pe
 
 std::string OtherDataDirText(raft::MemberId member) {
   return absl::StrFormat(
-      "member %x came back with another data-dir: it lost its data; remove it and add it again, or "
-      "replace it",
+      "member %x rejoined with a different data directory and has lost its data; remove it and add "
+      "it again, or replace it",
       member.value());
 }
 
 std::string BeginningText(raft::MemberId member, const RestoreOrigin& restored) {
   if (!restored.is_file())
-    return absl::StrFormat("member %x began without a snapshot", member.value());
+    return absl::StrFormat("member %x was not restored from a snapshot", member.value());
   return absl::StrFormat("member %x was restored from a snapshot of revision %d (hash %08x)",
                          member.value(), restored.revision, restored.hash >> 32);
 }
@@ -35,9 +35,9 @@ std::string BeginningText(raft::MemberId member, const RestoreOrigin& restored) 
 std::string OtherBeginningText(const Hello& hello, const RestoreOrigin& ours) {
   return absl::StrCat(
       BeginningText(hello.from, hello.self.restored), ", ", BeginningText(hello.to, ours),
-      ": all members of a new cluster begin with the same file. Stop the one that is wrong, remove "
-      "its data-dir, and restore it from the file of the others (pintle snapshot restore <file> "
-      "--data-dir=<data-dir>, with the flags that were used for them)");
+      ": all members of a new cluster must be restored from the same snapshot. Stop the member "
+      "that differs, delete its data directory, and restore it from the same file as the others "
+      "(pintle snapshot restore <file> --data-dir=<data-dir>, with the same flags)");
 }
 
 // Who knows nothing of its beginning yet is told by the leader.
@@ -51,13 +51,13 @@ std::optional<HelloRefused> ObjectionTo(const Hello& hello, const PeerSet& known
   if (std::ranges::count(known.removed, hello.from) > 0) {
     return HelloRefused{Refusal::kRemoved,
                         absl::StrFormat("member %x has been permanently removed from the cluster: "
-                                        "its data-dir is of no use any more",
+                                        "its data directory can no longer be used",
                                         hello.from.value())};
   }
   if (hello.self.feature_level < known.feature_level) {
     return HelloRefused{
-        .text = absl::StrFormat("the cluster uses feature level %d, member %x knows up to %d only: "
-                                "start it with a newer version",
+        .text = absl::StrFormat("the cluster uses feature level %d, but member %x supports only up "
+                                "to %d: start it with a newer version",
                                 known.feature_level, hello.from.value(), hello.self.feature_level)};
   }
   const RestoreOrigin& theirs = hello.self.restored;
@@ -83,10 +83,10 @@ absl::StatusOr<uint64_t> JoinAs(const JoinFacts& facts,
                                             ": add it first (etcdctl member add)"));
   }
   if (self->data_dir != storage::DataDirId{}) {
-    return absl::FailedPreconditionError(absl::StrFormat(
-        "member %x has been started before, and its data-dir is not here: if it lost its data, "
-        "remove it and add it again, or replace it",
-        self->id));
+    return absl::FailedPreconditionError(
+        absl::StrFormat("member %x has already been started, but its data directory is missing: if "
+                        "it lost its data, remove it and add it again, or replace it",
+                        self->id));
   }
   return self->id;
 }
@@ -97,7 +97,7 @@ void JoinAnswers::Add(JoinFacts facts) {
 }
 
 absl::StatusOr<uint64_t> JoinAnswers::JoinAs(const std::vector<std::string>& own_peer_urls) const {
-  if (!newest_) return absl::UnavailableError("nobody has answered");
+  if (!newest_) return absl::UnavailableError("no member has responded");
   const absl::StatusOr<uint64_t> self = replica::JoinAs(*newest_, own_peer_urls);
   const bool believed = 2 * count_ > newest_->list.members.size();
   if (!absl::IsFailedPrecondition(self.status()) || believed) return self;

@@ -22,8 +22,8 @@ using PeerPageAt = std::function<std::optional<PeerPage>(std::string_view path)>
 
 // For the log: who speaks it, most likely.
 inline constexpr char kHttpReason[] =
-    "HTTP is spoken there, as etcd's members do: Pintle and etcd share no cluster. Stop the etcd "
-    "there, and start Pintle on its data-dir";
+    "the remote side uses HTTP, like an etcd member: Pintle and etcd cannot be members of one "
+    "cluster. Stop that etcd and start Pintle on its data directory";
 
 // The first bytes of a connection are a request's, not a frame's.
 bool IsHttpRequest(std::string_view bytes);

@@ -35,7 +35,7 @@ struct Conversation {
   net::TlsPolicy* tls;
   const std::string question;
   std::string answer;
-  std::string problem = "no answer in time";
+  std::string problem = "timed out waiting for a response";
   bool connected = false;
 
   Conversation(const PeerAddress& to, net::TlsPolicy* policy, std::string text)
@@ -59,7 +59,7 @@ struct Conversation {
   void Dialed() {
     if (!address.tls) return Write();
     if (tls == nullptr || !stream.Secure(tls->NewClient(address.tls_name()))) {
-      problem = "tls: cannot begin";
+      problem = "tls: cannot start the handshake";
       return;
     }
     stream.Handshake(true, [this](const asio::error_code& failed) {
@@ -90,10 +90,10 @@ struct Conversation {
 };
 
 absl::Status EtcdAnswersThere(const PeerAddress& address) {
-  return absl::FailedPreconditionError(absl::StrCat(
-      "a member of etcd listens at ", address.text(),
-      ": Pintle cannot join a cluster of etcd; save a snapshot of it (etcdctl snapshot save) and "
-      "start a new cluster from that (pintle snapshot restore)"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("an etcd member is listening at ", address.text(),
+                   ": Pintle cannot join an etcd cluster; save a snapshot of it (etcdctl snapshot "
+                   "save) and restore that into a new cluster (pintle snapshot restore)"));
 }
 
 // Who does not answer our question may still answer this one.
@@ -115,10 +115,10 @@ absl::StatusOr<JoinFacts> AskOne(const PeerAddress& address, net::TlsPolicy* tls
   JoinFacts facts;
   if (TakeFrame(conversation.answer, kMostAnswerBytes, frame) != FrameCheck::kWhole ||
       frame.kind != FrameKind::kMembersAnswer) {
-    return absl::UnavailableError("it does not speak the members' protocol");
+    return absl::UnavailableError("it does not use Pintle's peer protocol");
   }
   if (!DecodeJoinFacts(frame.body, facts)) {
-    return absl::UnavailableError("it does not know the members itself yet");
+    return absl::UnavailableError("it does not have the member list yet");
   }
   return facts;
 }
@@ -152,7 +152,7 @@ absl::StatusOr<JoinFacts> Join::Ask(absl::Duration patience,
     if (is_enough(answers)) return *answers.newest();
     if (said != problem_) spdlog::warn("cannot join yet: {}", problem_);
     said = problem_;
-    if (!wait_(kPause)) return absl::CancelledError("told to stop while it waited to join");
+    if (!wait_(kPause)) return absl::CancelledError("interrupted while waiting to join");
   } while (std::chrono::steady_clock::now() < deadline);
   return absl::DeadlineExceededError(absl::StrCat("cannot join the cluster: ", problem_));
 }

@@ -46,7 +46,7 @@ class Join {
   const std::vector<std::vector<PeerAddress>> members_;
   const std::shared_ptr<net::TlsPolicy> tls_;
   const Wait wait_;
-  std::string problem_ = "--initial-cluster names nobody else";
+  std::string problem_ = "--initial-cluster lists no other members";
 };
 
 }  // namespace pintle::server::replica

@@ -64,7 +64,7 @@ PeerLink::PeerLink(net::EventLoop& loop, const PeerOptions& options, Target targ
 
 void PeerLink::Start() {
   if (!addresses_.empty()) return Dial();
-  spdlog::error("peer {:x}: none of its peer URLs can be read", peer_.value());
+  spdlog::error("peer {:x}: none of its peer URLs is valid", peer_.value());
 }
 
 void PeerLink::Stop() {
@@ -90,7 +90,7 @@ void PeerLink::Dial() {
   connection_ = connection;
   timer_.expires_after(absl::ToChronoNanoseconds(options_.dial_timeout));
   timer_.async_wait([self = shared_from_this(), connection](const asio::error_code& error) {
-    if (!error && !self->connected_) self->Lose(connection, "no answer in time");
+    if (!error && !self->connected_) self->Lose(connection, "timed out waiting for a response");
   });
   DialPeer(resolver_, connection->stream, address(), connection,
            [self = shared_from_this(), connection](std::string_view step,
@@ -114,7 +114,7 @@ void PeerLink::Dialed(const ConnectionPtr& connection, std::string_view step,
 void PeerLink::Secure(const ConnectionPtr& connection) {
   PeerStream& stream = connection->stream;
   if (options_.tls == nullptr || !stream.Secure(options_.tls->NewClient(address().tls_name()))) {
-    return Lose(connection, "tls: cannot begin");
+    return Lose(connection, "tls: cannot start the handshake");
   }
   stream.Handshake(true, [self = shared_from_this(), connection](const asio::error_code& error) {
     if (!self->current(connection)) return;
@@ -155,7 +155,7 @@ bool PeerLink::OnFrame(const ConnectionPtr& connection, const Frame& frame) {
   }
   if (hello.member != peer_ || hello.version < options_.lowest_version ||
       hello.version > options_.highest_version) {
-    Lose(connection, "another member, or another protocol, answers there");
+    Lose(connection, "handshake failed: unexpected member or protocol");
     return false;
   }
   if (const std::string objection = callbacks_.objection(hello); !objection.empty()) {
@@ -180,13 +180,13 @@ void PeerLink::AnswerRefusal(const ConnectionPtr& connection, const Frame& frame
   HelloRefused refused;
   if (connected_ || frame.kind != FrameKind::kHelloRefused ||
       !DecodeHelloRefused(frame.body, refused)) {
-    return Lose(connection, "an answer that this protocol does not have");
+    return Lose(connection, "unexpected response in the peer protocol");
   }
   if (refused.reason != Refusal::kOther) {  // for good
     quick_dials_ = 0;
     backoff_ = options_.redial_max;
   }
-  Lose(connection, absl::StrCat("refused us: ", refused.text));
+  Lose(connection, absl::StrCat("rejected the connection: ", refused.text));
   callbacks_.on_refused(refused);
 }
 

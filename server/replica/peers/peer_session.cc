@@ -49,7 +49,7 @@ void PeerSession::Start() {
 
 void PeerSession::Secure() {
   if (options_.tls == nullptr || !stream_.Secure(options_.tls->NewServer(remote_))) {
-    return RefuseTls("tls: cannot begin");
+    return RefuseTls("tls: cannot start the handshake");
   }
   stream_.Handshake(false, [self = shared_from_this()](const asio::error_code& error) {
     if (self->closed_) return;
@@ -63,12 +63,13 @@ void PeerSession::CheckHosts() {
   if (hosts.empty()) return Listen();
   const auto from = stream_.remote();
   if (!from) return Close();
-  replica::CheckHosts(stream_.get_executor(), shared_from_this(), std::move(hosts), from->address(),
-                      [this](bool fits) {
-                        if (closed_) return;
-                        if (fits) return Listen();
-                        RefuseTls("tls: its address does not match any name in its certificate");
-                      });
+  replica::CheckHosts(
+      stream_.get_executor(), shared_from_this(), std::move(hosts), from->address(),
+      [this](bool fits) {
+        if (closed_) return;
+        if (fits) return Listen();
+        RefuseTls("tls: the peer's address does not match any name in its certificate");
+      });
 }
 
 void PeerSession::RefuseTls(const std::string& why) {
@@ -92,7 +93,7 @@ void PeerSession::Listen() {
                  .on_end =
                      [this](const std::string& reason, bool damaged) {
                        if (closed_) return;
-                       if (damaged) Complain(reason + ": closed");
+                       if (damaged) Complain(reason + "; connection closed");
                        if (damaged && peer_ != raft::kNoMember) callbacks_.on_bad_frame(*this);
                        Close();
                      }});
@@ -110,8 +111,7 @@ bool PeerSession::OnFrame(const Frame& frame) {
   if (closed_) return false;
   if (peer_ != raft::kNoMember) {
     if (!callbacks_.on_frame(*this, frame)) {
-      spdlog::warn("peer {:x} at {}: a frame that cannot be understood: closed", peer_.value(),
-                   remote_);
+      spdlog::warn("peer {:x} at {}: malformed frame; connection closed", peer_.value(), remote_);
       callbacks_.on_bad_frame(*this);
       Close();
     }
@@ -127,7 +127,7 @@ bool PeerSession::OnFirstFrame(const Frame& frame) {
   }
   Hello hello;
   if (frame.kind != FrameKind::kHello || !DecodeHello(frame.body, hello)) {
-    Complain("does not speak the members' protocol: closed");
+    Complain("does not use Pintle's peer protocol; connection closed");
     Close();
     return false;
   }
@@ -147,7 +147,7 @@ bool PeerSession::OnHttp(std::string_view bytes) {
   std::optional<std::string> answer;
   if (end != std::string_view::npos) answer = AnswerHttp(bytes.substr(0, end), callbacks_.page);
   if (!answer) {
-    Complain(absl::StrCat(kHttpReason, ": closed"));
+    Complain(absl::StrCat(kHttpReason, "; connection closed"));
     answer = HttpNotFound();
   }
   WriteAndClose(*std::move(answer));
@@ -158,31 +158,32 @@ std::optional<HelloRefused> PeerSession::WhyRefused(const Hello& hello) const {
   const auto other = [](std::string text) { return HelloRefused{.text = std::move(text)}; };
   if (hello.cluster_id != options_.cluster_id) {
     return other(
-        absl::StrFormat("cluster %x is meant, this is cluster %x: check --initial-cluster and "
+        absl::StrFormat("cluster ID mismatch: peer %x, local %x: check --initial-cluster and "
                         "--initial-cluster-token",
                         hello.cluster_id, options_.cluster_id));
   }
   if (hello.to != options_.self) {
-    return other(
-        absl::StrFormat("member %x is meant, this is member %x: check the peer URLs of both",
-                        hello.to.value(), options_.self.value()));
+    return other(absl::StrFormat(
+        "member ID mismatch: peer expects %x, local %x: check the peer URLs of both members",
+        hello.to.value(), options_.self.value()));
   }
   if (hello.from == options_.self || hello.from == raft::kNoMember) {
-    return other(absl::StrFormat("member %x is this one itself", hello.from.value()));
+    return other(
+        absl::StrFormat("member ID %x is invalid or belongs to this member", hello.from.value()));
   }
   if (hello.lowest_version > options_.highest_version ||
       hello.highest_version < options_.lowest_version) {
-    return other(absl::StrFormat(
-        "protocol versions %d to %d are spoken there, %d to %d here: start a version in between "
-        "first",
-        hello.lowest_version, hello.highest_version, options_.lowest_version,
-        options_.highest_version));
+    return other(
+        absl::StrFormat("protocol mismatch: peer supports versions %d to %d, local %d to %d: "
+                        "upgrade through an intermediate version",
+                        hello.lowest_version, hello.highest_version, options_.lowest_version,
+                        options_.highest_version));
   }
   return callbacks_.objection(hello);
 }
 
 void PeerSession::Refuse(const HelloRefused& refused) {
-  Complain("refused: " + refused.text);
+  Complain("rejected: " + refused.text);
   WriteAndClose(MakeFrame(FrameKind::kHelloRefused, EncodeHelloRefused(refused)));
 }
 

@@ -51,7 +51,7 @@ absl::Status SnapshotReceiver::Complete(const raft::SnapshotMeta& meta) {
   const kv::SnapshotHead head = transfer_->reader->head();
   if (head.sequence.value() != meta.last_entry.index.value() ||
       head.term != meta.last_entry.term.value()) {
-    return absl::DataLossError("the snapshot is not the one that was announced");
+    return absl::DataLossError("the snapshot does not match its announced metadata");
   }
   transfer_->reader.reset();
   base::FaultPoint("snapshot.before_flush");
@@ -66,7 +66,7 @@ absl::Status SnapshotReceiver::Complete(const raft::SnapshotMeta& meta) {
 void SnapshotReceiver::StartAnew() {
   if (transfer_ && transfer_->installing) return;
   if (const absl::Status begun = Begin(raft::kNoMember, 0); !begun.ok()) {
-    spdlog::error("no new store can be made: {}", begun.ToString());
+    spdlog::error("cannot create a new store: {}", begun.ToString());
     return Drop();
   }
   transfer_->reader.reset();
@@ -84,7 +84,7 @@ void SnapshotReceiver::Installed(const absl::Status& result) {
 }
 
 void SnapshotReceiver::Fail(const absl::Status& why) {
-  spdlog::error("a snapshot was not installed: {}", why.ToString());
+  spdlog::error("failed to install a snapshot: {}", why.ToString());
   doors_.answer(transfer_->from, {.transfer_id = transfer_->id, .failed = true});
   Drop();
 }

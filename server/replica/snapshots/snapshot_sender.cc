@@ -48,7 +48,7 @@ void SnapshotSender::Send(raft::MemberId peer, Transfer& transfer) {
 }
 
 void SnapshotSender::Fail(raft::MemberId peer, Transfer& transfer, std::string_view why) {
-  spdlog::warn("{}", absl::StrFormat("the snapshot for member %x has failed: %s", peer.value(),
+  spdlog::warn("{}", absl::StrFormat("failed to send a snapshot to member %x: %s", peer.value(),
                                      std::string(why)));
   transfer.failed = true;
   transfer.ticks_since_sent = 0;
@@ -66,7 +66,7 @@ void SnapshotSender::DropAll() {
 
 void SnapshotSender::FailAll() {
   for (auto& [peer, transfer] : transfers_) {
-    if (!transfer.failed) Fail(peer, transfer, "the store is in doubt");
+    if (!transfer.failed) Fail(peer, transfer, "the local store may be corrupt");
   }
 }
 
@@ -76,7 +76,7 @@ void SnapshotSender::Answer(raft::MemberId peer, const raft::InstallSnapshotResp
   Transfer& transfer = found->second;
   if (transfer.failed) return;
   transfer.silent_ticks = 0;
-  if (answer.failed) return Fail(peer, transfer, "it could not be installed there");
+  if (answer.failed) return Fail(peer, transfer, "the member could not install it");
   if (answer.done) {
     base::FaultPoint("snapshot.send_done");
     doors_.ended(peer, true);
@@ -99,7 +99,7 @@ void SnapshotSender::Tick() {
       transfers_.erase(peer);
       doors_.failed(peer);
     } else if (!transfer.failed && transfer.silent_ticks >= kGiveUpTicks) {
-      Fail(peer, transfer, "no answer");
+      Fail(peer, transfer, "timed out waiting for a response");
     } else if (!transfer.failed && transfer.ticks_since_sent >= kResendTicks) {
       Send(peer, transfer);
     }

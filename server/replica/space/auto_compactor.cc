@@ -71,7 +71,7 @@ void AutoCompactor::Compact(int64_t revision, absl::Time now) {
       last_revision_ = revision;
       last_success_ = now;
     } else {
-      spdlog::warn("auto compaction to revision {}: {}; it is tried again", revision,
+      spdlog::warn("auto compaction to revision {} failed and will be retried: {}", revision,
                    std::string(status.message()));
     }
   });

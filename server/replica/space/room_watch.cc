@@ -14,12 +14,12 @@ void RoomWatch::Look() {
     if (!free.ok() || *free >= enough) continue;
     if (!low_.exchange(true)) {
       spdlog::error(
-          "no space left: {} bytes are free in {}, the disk counts as full until there are {}",
+          "no space left: {} bytes are free in {}; the disk is considered full until {} are free",
           *free, folder, least_bytes_ + least_bytes_ / 2);
     }
     return;
   }
-  if (low_.exchange(false)) spdlog::info("there is disk space again");
+  if (low_.exchange(false)) spdlog::info("disk space is available again");
 }
 
 }  // namespace pintle::server::replica

@@ -24,7 +24,7 @@ absl::StatusOr<std::string> ReadNote(FileSystem& files, const std::string& note,
   PINTLE_RETURN_IF_ERROR(text.status());
   const size_t end = text->rfind("\ncrc32c ");
   if (!IsIntact(*text) || end == std::string::npos) {
-    return absl::DataLossError(note + ", which says where the log lies, is damaged");
+    return absl::DataLossError(note + ", which records the WAL's location, is corrupt");
   }
   return text->substr(0, end);
 }
@@ -106,7 +106,7 @@ absl::Status LogPlace::Begin() {
   for (const std::string& name : names.value_or(std::vector<std::string>())) {
     if (name == "lost+found" || name == kLock) continue;
     return absl::FailedPreconditionError(
-        absl::StrCat("--wal-dir=", folder_, " is not empty (", name, "): give an empty folder"));
+        absl::StrCat("--wal-dir=", folder_, " is not empty (", name, "): use an empty directory"));
   }
   return Take();
 }
@@ -119,9 +119,9 @@ absl::Status LogPlace::Check(const WalIdentity& identity, const std::optional<Wa
   if (!noted.ok() || *noted != folder_) return CheckMoved(identity, noted);
   if (elsewhere() && !HasSegments()) {
     return absl::FailedPreconditionError(
-        absl::StrCat("the log is gone from --wal-dir=", folder_,
-                     ": is its disk mounted? If it is lost for good, remove the member and add it "
-                     "again with an empty data-dir"));
+        absl::StrCat("the WAL is missing from --wal-dir=", folder_,
+                     ": check that its disk is mounted. If it is permanently lost, remove the "
+                     "member and add it again with an empty data directory"));
   }
   return Take();
 }
@@ -133,12 +133,12 @@ absl::Status LogPlace::CheckMoved(const WalIdentity& identity,
   if (!noted.ok()) {
     return absl::FailedPreconditionError(
         absl::StrCat(std::string(noted.status().message()), ", and ", folder_,
-                     " does not hold it: give the --wal-dir that the member was started with"));
+                     " does not contain it: use the --wal-dir that the member was started with"));
   }
-  return absl::FailedPreconditionError(absl::StrCat(
-      "the log of this data-dir lies in ", *noted, ": ",
-      *noted == home_ ? "leave --wal-dir out" : absl::StrCat("give --wal-dir=", *noted),
-      ", or move what is in there to ", folder_, " first"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("the WAL of this data directory is in ", *noted, ": ",
+                   *noted == home_ ? "omit --wal-dir" : absl::StrCat("use --wal-dir=", *noted),
+                   ", or move its contents to ", folder_, " first"));
 }
 
 // The folder is this data-dir's, and the note says so.
@@ -149,7 +149,7 @@ absl::Status LogPlace::Take() {
     if (absl::IsFailedPrecondition(lock.status())) {
       return absl::FailedPreconditionError(
           absl::StrCat("--wal-dir=", folder_, " is in use by another process (",
-                       std::string(lock.status().message()), "): give another one"));
+                       std::string(lock.status().message()), "): use another directory"));
     }
     PINTLE_RETURN_IF_ERROR(lock.status());
     lock_ = *std::move(lock);

@@ -23,7 +23,7 @@ absl::Status WriteZeros(FileSystem& files, const std::string& path, size_t bytes
   if (size > bytes) PINTLE_RETURN_IF_ERROR(file->Truncate(bytes));
   for (size_t at = 0; at < bytes; at += kPartBytes) {
     before_part(std::min(at + kPartBytes, bytes));
-    if (stopping) return absl::CancelledError("the log is being closed");
+    if (stopping) return absl::CancelledError("the WAL is being closed");
     PINTLE_RETURN_IF_ERROR(file->WriteZeros(at, std::min(kPartBytes, bytes - at)));
     if (at + kPartBytes < bytes) PINTLE_RETURN_IF_ERROR(file->Sync());
   }
@@ -82,7 +82,7 @@ absl::StatusOr<size_t> SegmentPreparer::Take() {
   changed_.wait(lock, [this] { return !wanted_.has_value() && !working_; });
   hurries_ = false;
   if (!status_.ok()) return status_;
-  if (!done_) return absl::NotFoundError("no segment was asked for");
+  if (!done_) return absl::NotFoundError("no segment was requested");
   return *std::exchange(done_, std::nullopt);
 }
 
@@ -95,7 +95,7 @@ absl::StatusOr<size_t> SegmentPreparer::MakeAhead(size_t bytes) {
     }
     while (bytes > options_.smallest_bytes && room < bytes + options_.keep_free_bytes) bytes /= 2;
     if (room < bytes + options_.keep_free_bytes) {
-      return absl::ResourceExhaustedError("the disk's last room is not for segments ahead of need");
+      return absl::ResourceExhaustedError("not enough free disk space to preallocate a segment");
     }
   }
   PINTLE_RETURN_IF_ERROR(Make(bytes, /*in_step=*/!options_.inline_only));

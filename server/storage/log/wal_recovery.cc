@@ -57,7 +57,7 @@ absl::Status WalReader::Read(uint64_t number, const std::string& path, std::stri
         bytes.substr(position.offset, found->start.offset - position.offset);
     const bool follows_on = anything_ && !gap_ && found->head.sequence == last_sequence_ + 1;
     if (!IsZero(between) || (!between.empty() && !follows_on)) {
-      Damage(position, found->start.offset, "what was written here cannot be read");
+      Damage(position, found->start.offset, "the data written here cannot be read");
       gap_ = true;
       gap_start_ = position;
     }
@@ -67,7 +67,7 @@ absl::Status WalReader::Read(uint64_t number, const std::string& path, std::stri
   end_ = position;
   if (IsZero(bytes.substr(std::min<size_t>(position.offset, bytes.size()))))
     return absl::OkStatus();
-  Damage(position, bytes.size(), "behind the last write that can be read lie remnants of another");
+  Damage(position, bytes.size(), "a partial write follows the last readable write");
   gap_ = true;
   gap_start_ = position;
   return absl::OkStatus();
@@ -79,34 +79,37 @@ absl::Status WalReader::ReadHead(const std::string& path, std::string_view bytes
   uint32_t version = 0;
   const HeadCheck check = DecodeSegmentHead(bytes, number, head, version);
   if (check == HeadCheck::kOtherVersion) {
-    return absl::FailedPreconditionError(absl::StrFormat(
-        "%s has format %d of the log, this version reads %d: start a version that knows it", path,
-        version, kWalFormatVersion));
+    return absl::FailedPreconditionError(
+        absl::StrFormat("%s has WAL format %d, but this version supports format %d: start a "
+                        "version that supports it",
+                        path, version, kWalFormatVersion));
   }
   const bool good = check == HeadCheck::kGood;
   if (visitor_ != nullptr) {
     visitor_->OnSegment(number, bytes.size(), good ? std::optional(head) : std::nullopt);
   }
   if (!good) {
-    Damage({number, 0}, kSegmentHeadBytes, "the head of the segment is damaged");
+    Damage({number, 0}, kSegmentHeadBytes, "the segment header is corrupt");
     gap_ = true;
     gap_start_ = {number, 0};
     return absl::OkStatus();
   }
   if (check_identity_ && head.identity != identity_) {
-    return absl::FailedPreconditionError(absl::StrFormat(
-        "%s belongs to member %x of cluster %x, not to member %x of cluster %x%s: wrong data-dir, "
-        "--initial-cluster or --initial-cluster-token",
-        path, head.identity.member_id, head.identity.cluster_id, identity_.member_id,
-        identity_.cluster_id,
-        head.identity.data_dir != identity_.data_dir ? ", or to another data-dir of its" : ""));
+    return absl::FailedPreconditionError(
+        absl::StrFormat("%s belongs to member %x of cluster %x, not to member %x of cluster %x%s: "
+                        "check --data-dir, --initial-cluster and --initial-cluster-token",
+                        path, head.identity.member_id, head.identity.cluster_id,
+                        identity_.member_id, identity_.cluster_id,
+                        head.identity.data_dir != identity_.data_dir
+                            ? ", or to another data directory of that member"
+                            : ""));
   }
   if (!identity_known_) identity_ = head.identity;
   identity_known_ = true;
   if (anything_ && head.sequence != last_sequence_ && !gap_) {
     Damage({number, 0}, 0,
-           absl::StrCat("the writes ", last_sequence_ + 1, " to ", head.sequence,
-                        " before it cannot be read"));
+           absl::StrCat("the preceding writes ", last_sequence_ + 1, " to ", head.sequence,
+                        " cannot be read"));
     gap_ = true;
     gap_start_ = {number, 0};
   }
@@ -147,18 +150,18 @@ void WalReader::ReadBatch(std::string_view bytes, const Found& found) {
   if (visitor_ != nullptr) visitor_->OnBatch(found.start, head, found.head_damaged);
   if (found.head_damaged) {
     Damage(found.start, found.start.offset + kBatchHeadBytes,
-           "the head of a write is damaged, its copy was read");
+           "a write header is corrupt; its copy was used");
   }
   BatchHead copy;
   bool is_copy = false;
   const WalPosition end{found.start.segment, found.start.offset + head.bytes - kBatchHeadBytes};
   if (!DecodeBatchHead(identity_, bytes, end, copy, is_copy) || copy != head) {
-    Damage(end, end.offset + kBatchHeadBytes, "the copy of a write's head is damaged");
+    Damage(end, end.offset + kBatchHeadBytes, "the copy of a write header is corrupt");
   }
   if (anything_ && head.sequence != last_sequence_ + 1 && !gap_) {
     Damage(found.start, found.start.offset,
-           absl::StrCat("the writes ", last_sequence_ + 1, " to ", head.sequence - 1,
-                        " before it cannot be read"));
+           absl::StrCat("the preceding writes ", last_sequence_ + 1, " to ", head.sequence - 1,
+                        " cannot be read"));
     gap_ = true;
     gap_start_ = found.start;
   }
@@ -187,7 +190,7 @@ void WalReader::ReadMembers(std::string_view bytes, const Found& found) {
   const bool intact = readable && IsPayloadIntact(identity_, bytes, found.start, head);
   if (!intact) {
     Damage(found.start, found.start.offset + found.head.bytes,
-           "who belongs to the cluster as of the log's beginning cannot be read");
+           "the membership at the start of the log cannot be read");
   } else if (head.id == base_) {
     base_members_ = bytes.substr(found.start.offset + head.offset, head.length);
   }
@@ -211,8 +214,8 @@ void WalReader::ReadEntries(std::string_view bytes, const Found& found) {
                                left_out ? nullptr : std::make_shared<const std::string>(payload)};
     } else {
       Damage(found.start, found.start.offset + found.head.bytes,
-             absl::StrCat(readable ? "the bytes" : "the identity", " of entry ", expected.value(),
-                          " cannot be read"));
+             absl::StrCat(readable ? "the payload" : "the term and index", " of entry ",
+                          expected.value(), " cannot be read"));
     }
     if (visitor_ != nullptr)
       visitor_->OnEntry(readable ? std::optional(head) : std::nullopt, intact);

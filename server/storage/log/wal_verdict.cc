@@ -26,8 +26,9 @@ std::string WalReader::Describe(size_t first_hole, size_t last_hole) const {
 // Entries that should be before the first one that was found.
 void WalReader::FinishFront(raft::EntryId applied, WalContents& contents) {
   if (declared_base_.index >= base_.index) return;
-  const std::string what = absl::StrCat("entries ", declared_base_.index.value() + 1, " to ",
-                                        base_.index.value(), " are missing, and their segments");
+  const std::string what =
+      absl::StrCat("entries ", declared_base_.index.value() + 1, " to ", base_.index.value(),
+                   " are missing, along with their segments");
   clean_end_ = false;
   if (applied.index >= base_.index) {
     contents.findings.push_back(what + "; the store has them");
@@ -39,9 +40,10 @@ void WalReader::FinishFront(raft::EntryId applied, WalContents& contents) {
   hard_state_.vote_floor = std::max(hard_state_.vote_floor, end);
   contents.damaged = true;
   base_ = std::max(declared_base_, applied);
-  contents.findings.push_back(absl::StrCat(
-      "DAMAGED: ", what, "; the log ends with entry ", base_.index.value(), ", ", slots_.size(),
-      " entries behind the damage are left out, the last ", Text(hard_state_.vote_floor)));
+  contents.findings.push_back(
+      absl::StrCat("CORRUPT: ", what, "; the log ends with entry ", base_.index.value(), ", ",
+                   slots_.size(), " entries after the corruption are discarded, the last being ",
+                   Text(hard_state_.vote_floor)));
   BeginBehind(base_);
 }
 
@@ -57,7 +59,7 @@ void WalReader::FinishCovered(raft::EntryId applied, WalContents& contents) {
   if (holes_end == 0) return;
   contents.findings.push_back(
       absl::StrCat("unreadable, but the store has them: ", Describe(first_hole, holes_end - 1),
-                   "; the log begins behind"));
+                   "; the log now starts after them"));
   clean_end_ = false;
   LogBeginsBehind(slots_[holes_end - 1].id.value_or(applied));
 }
@@ -76,10 +78,10 @@ void WalReader::FinishHoles(WalContents& contents) {
   hard_state_.vote_floor = std::max(hard_state_.vote_floor, end);
   contents.damaged = contents.damaged || synced;
   contents.findings.push_back(
-      absl::StrCat(synced ? "DAMAGED, and it had been synced: " : "torn last write: ",
+      absl::StrCat(synced ? "CORRUPT after it was synced: " : "torn last write: ",
                    Describe(first_hole, last_hole), "; the log ends with entry ",
                    base_.index.value() + first_hole, ", ", slots_.size() - first_hole,
-                   " entries behind it are left out, the last ", Text(end)));
+                   " entries from there on are discarded, the last being ", Text(end)));
   slots_.resize(first_hole);
 }
 
@@ -101,10 +103,10 @@ void WalReader::FinishEnd(uint64_t newest, WalContents& contents) {
   hard_state_.vote_floor =
       std::max(hard_state_.vote_floor, raft::EntryId{hard_state_.term, raft::kMaxIndex});
   contents.findings.push_back(
-      absl::StrCat("DAMAGED: segments ", found + 1, " to ", newest,
+      absl::StrCat("CORRUPT: segments ", found + 1, " to ", newest,
                    " are missing at the end of the log; it ends with entry ", SlotsEnd().value(),
-                   ", and entries behind that, up to term ", hard_state_.term.value(),
-                   ", and votes that this member has given, may be lost"));
+                   ", and later entries, up to term ", hard_state_.term.value(),
+                   ", and this member's votes may be lost"));
 }
 
 WalContents WalReader::Finish(raft::EntryId applied, const std::optional<WalMark>& mark) {
@@ -114,8 +116,9 @@ WalContents WalReader::Finish(raft::EntryId applied, const std::optional<WalMark
     contents.findings.push_back(absl::StrCat("and ", more_findings_, " more"));
   contents.created = segments_.empty();
   if (contents.created && applied.index > raft::Index()) {
-    contents.findings.push_back(absl::StrCat(
-        "the log is gone, and with it this member's votes; the store is at entry ", Text(applied)));
+    contents.findings.push_back(
+        absl::StrCat("the WAL is missing, including this member's votes; the store is at entry ",
+                     Text(applied)));
     contents.damaged = true;
     hard_state_.term = applied.term;
     hard_state_.vote_floor = {applied.term, raft::kMaxIndex};

@@ -76,7 +76,8 @@ absl::StatusOr<std::string> ReadOne(leveldb::DB& db, const leveldb::ReadOptions&
 
 absl::StatusOr<std::string> ValueOf(const LeveldbState::Value& value, std::string_view key) {
   if (value != nullptr) return *value;
-  return absl::NotFoundError(absl::StrCat("no key ", absl::CHexEscape({key.data(), key.size()})));
+  return absl::NotFoundError(
+      absl::StrCat("key not found: ", absl::CHexEscape({key.data(), key.size()})));
 }
 
 // What LevelDB has, without what LeveldbState has.
@@ -174,7 +175,7 @@ absl::Status LeveldbBackend::CheckNothingIsLost() const {
   for (const auto& name : *names) {
     if (!name.ends_with(".ldb") && !name.ends_with(".sst")) continue;
     return absl::DataLossError(
-        absl::StrCat(options_.directory, " has tables (", name, ") but no CURRENT"));
+        absl::StrCat(options_.directory, " has tables (", name, ") but no CURRENT file"));
   }
   return absl::OkStatus();
 }
@@ -210,7 +211,7 @@ absl::Status LeveldbBackend::OpenTables() {
   db_.reset(db);
   if (env_->locked_by_another()) {
     return absl::UnavailableError(
-        absl::StrCat("another process uses ", options_.directory, ": ", opened.ToString()));
+        absl::StrCat("another process is using ", options_.directory, ": ", opened.ToString()));
   }
   const absl::Status status = ToStatus(opened, options_.directory);
   // What should be there and is not: a MANIFEST, say.
@@ -377,7 +378,7 @@ bool LeveldbBackend::needs_reopening() const {
 }
 
 void LeveldbBackend::Retire() {
-  Failed(absl::UnavailableError("the store has been opened again")).IgnoreError();
+  Failed(absl::UnavailableError("the store has been reopened")).IgnoreError();
 }
 
 absl::Status LeveldbBackend::RewriteNext(RewriteCursor& cursor) {

@@ -97,7 +97,7 @@ leveldb::Status LeveldbEnv::NewSequentialFile(const std::string& name,
   if (!bytes.ok()) return Unreadable(bytes.status(), name);
   if (BaseName(name).starts_with("MANIFEST-")) {
     const std::optional<size_t> intact = IntactManifestBytes(*bytes);
-    if (!intact) return leveldb::Status::Corruption(name, "edits are missing, or in a wrong place");
+    if (!intact) return leveldb::Status::Corruption(name, "edits are missing or out of order");
     bytes->resize(*intact);
     manifest_log_ = LogOfManifest(*bytes);
     misses_log_ = manifest_log_ != 0;
@@ -170,7 +170,7 @@ leveldb::Status LeveldbEnv::NewAppendableFile(const std::string& name,
                                               leveldb::WritableFile** file) {
   // Used for logs with Options::reuse_logs, which we leave off: an old log's memtable is gone.
   *file = nullptr;
-  return leveldb::Status::NotSupported(name, "files are not appended to");
+  return leveldb::Status::NotSupported(name, "appending to files is not supported");
 }
 
 bool LeveldbEnv::FileExists(const std::string& name) { return files_.Exists(name); }
@@ -186,7 +186,7 @@ leveldb::Status LeveldbEnv::GetChildren(const std::string& folder,
       *names, [&](const std::string& name) { return LogNumber(name) == manifest_log_; });
   return is_there
              ? leveldb::Status::OK()
-             : leveldb::Status::Corruption(folder, "the log that the MANIFEST names is missing");
+             : leveldb::Status::Corruption(folder, "the log referenced by the MANIFEST is missing");
 }
 
 leveldb::Status LeveldbEnv::RemoveFile(const std::string& name) {
@@ -318,7 +318,7 @@ void LeveldbEnv::Release() {
 }
 
 leveldb::Status LeveldbEnv::GetTestDirectory(std::string* path) {
-  return leveldb::Status::NotSupported(*path, "no test directory here");
+  return leveldb::Status::NotSupported(*path, "test directories are not supported");
 }
 
 leveldb::Status LeveldbEnv::NewLogger(const std::string&, leveldb::Logger** logger) {

@@ -197,7 +197,7 @@ class BytesFile final : public leveldb::SequentialFile {
 }  // namespace
 
 leveldb::Status Frozen(const std::string& name) {
-  return leveldb::Status::IOError(name, "an earlier write failed: nothing more is written");
+  return leveldb::Status::IOError(name, "an earlier write failed; further writes are rejected");
 }
 
 leveldb::Status ToLeveldb(const absl::Status& status, const std::string& name) {

@@ -60,7 +60,8 @@ class Overlay {
 };
 
 absl::Status NoKey(std::string_view key) {
-  return absl::NotFoundError(absl::StrCat("no key ", absl::CHexEscape({key.data(), key.size()})));
+  return absl::NotFoundError(
+      absl::StrCat("key not found: ", absl::CHexEscape({key.data(), key.size()})));
 }
 
 absl::StatusOr<std::string> ValueOf(const std::string* value, std::string_view key) {
@@ -98,7 +99,7 @@ class WriteBehind::Frozen final : public kv::BackendReader {
   // The files belong to the one that was opened after it: no damage.
   absl::Status Explain(const absl::Status& status) const {
     if (store_.IsCurrent(*backend_)) return status;
-    return absl::UnavailableError("the store has been opened again");
+    return absl::UnavailableError("the store has been reopened");
   }
 
   const WriteBehind& store_;
@@ -265,8 +266,8 @@ absl::Status WriteBehind::Reopen() {
   std::shared_ptr<kv::Backend> old;  // closed outside the lock
   const std::lock_guard lock(mutex_);
   if (again.sequence < durable_) {
-    return absl::DataLossError(absl::StrCat("the store is back at entry ", again.sequence.value(),
-                                            ", though it was flushed at ", durable_.value()));
+    return absl::DataLossError(absl::StrCat("the store reverted to entry ", again.sequence.value(),
+                                            ", although it was flushed at ", durable_.value()));
   }
   old = std::exchange(backend_, std::move(again.backend));
   durable_ = again.sequence;

@@ -94,9 +94,9 @@ TEST(StaticTokens, SaysWhichLineIsWrong) {
     return std::string(StaticTokens::Parse(text).status().message());
   };
   EXPECT_TRUE(StaticTokens::Parse("\xef\xbb\xbf# who\r\n\r\na,b,c\r\nd,\"e,f\",g,\"h, i\"\n").ok());
-  EXPECT_THAT(why("a,b,c\nd,e\n"), HasSubstr("line 2: want token,user,uid"));
-  EXPECT_THAT(why("a,\"b,c"), HasSubstr("line 1: a quote is not closed"));
-  EXPECT_THAT(why("a,b,c\na,d,e"), HasSubstr("line 2: a token repeats"));
+  EXPECT_THAT(why("a,b,c\nd,e\n"), HasSubstr("line 2: expected token,user,uid"));
+  EXPECT_THAT(why("a,\"b,c"), HasSubstr("line 1: unterminated quote"));
+  EXPECT_THAT(why("a,b,c\na,d,e"), HasSubstr("line 2: duplicate token"));
   EXPECT_THAT(why(",b,c"), HasSubstr("token is empty"));
   EXPECT_THAT(why("a,,c"), HasSubstr("user is empty"));
 }
@@ -407,13 +407,13 @@ TEST_F(OidcTest, OptionsAreChecked) {
     return std::string(OidcTokens::Create(options_, [] { return absl::Now(); }).status().message());
   };
   options_.issuer_url = "http://id.example";
-  EXPECT_THAT(why(), HasSubstr("no https URL"));
+  EXPECT_THAT(why(), HasSubstr("not an https URL"));
   options_.issuer_url = "https://id.example";
   options_.client_id = "";
-  EXPECT_THAT(why(), HasSubstr("client id"));
+  EXPECT_THAT(why(), HasSubstr("client ID"));
   options_.client_id = "kube";
   options_.signing_algorithms = {"HS256"};
-  EXPECT_THAT(why(), HasSubstr("no algorithm"));
+  EXPECT_THAT(why(), HasSubstr("unsupported OpenID Connect signing algorithm"));
 }
 
 }  // namespace

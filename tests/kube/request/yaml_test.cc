@@ -111,7 +111,7 @@ TEST(Yaml, TellsOfRepeatedKeys) {
 TEST(Yaml, TakesOneDocument) {
   EXPECT_EQ(Read("---\na: 1\n---\n"), R"({"a":1})");
   EXPECT_EQ(Read("---\n# nothing\n---\na: 1\n...\n"), R"({"a":1})");
-  EXPECT_THAT(Read("a: 1\n---\nb: 2\n"), HasSubstr("another document begins"));
+  EXPECT_THAT(Read("a: 1\n---\nb: 2\n"), HasSubstr("multiple YAML documents are not supported"));
 }
 
 TEST(Yaml, ReadsEncodingsOrSaysWhich) {

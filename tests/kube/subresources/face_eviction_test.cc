@@ -192,8 +192,8 @@ TEST_F(EvictionTest, SimulatedPodsSayThatNothingIsBehindThem) {
   Must(201, "POST", "/api/v1/nodes",
        {{"metadata", {{"name", "n"}, {"annotations", {{"pintle.dev/simulated", "true"}}}}}});
   EXPECT_EQ(ask(400, "GET", "/log"),
-            "pod \"a\" has no logs: pods are simulated on node \"n\", no process is behind them");
-  EXPECT_THAT(ask(400, "POST", "/exec?command=ls"), HasSubstr("nothing can be run in pod \"a\""));
+            "pod \"a\" has no logs: pods are simulated on node \"n\", which runs no containers");
+  EXPECT_THAT(ask(400, "POST", "/exec?command=ls"), HasSubstr("cannot run commands in pod \"a\""));
   EXPECT_THAT(ask(400, "GET", "/attach"), HasSubstr("simulated"));
   EXPECT_THAT(ask(400, "POST", "/portforward"), HasSubstr("no port of pod \"a\" is open"));
   EXPECT_THAT(ask(400, "GET", "/proxy/"), HasSubstr("simulated"));

@@ -338,7 +338,7 @@ TEST_F(Http1SessionTest, AHeadThatIsTooLargeIsSpokenOf) {
               StartsWith("HTTP/1.1 200"));
   EXPECT_THAT(refused, IsEmpty());
   EXPECT_THAT(host_.Exchange(session, head + std::string(1000, 'a')), StartsWith("HTTP/1.1 431"));
-  EXPECT_THAT(refused, ElementsAre("a request's header fields are larger than 1000 bytes"));
+  EXPECT_THAT(refused, ElementsAre("the request's header fields are larger than 1000 bytes"));
 }
 
 INSTANTIATE_TEST_SUITE_P(

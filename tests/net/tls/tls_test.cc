@@ -338,11 +338,11 @@ TEST_F(TlsTest, BadFilesAreNamed) {
   TlsOptions other = options_;
   other.key_file = authority_.KeyOf("alice");
   EXPECT_THAT(std::string(TlsPolicy::Create(other, nullptr).status().message()),
-              HasSubstr("not the private key"));
+              HasSubstr("not an unencrypted PEM private key"));
   TlsOptions list = options_;
   list.crl_file = options_.cert_file;
   EXPECT_THAT(std::string(TlsPolicy::Create(list, nullptr).status().message()),
-              HasSubstr("no list of revoked certificates"));
+              HasSubstr("no certificate revocation list found"));
 }
 
 TEST_F(TlsTest, WhoIsSilentOrSlowIsClosed) {

@@ -239,7 +239,7 @@ class PolicyReview {
     if (value.is_error()) return BadRequest(std::string(value.text()));
     std::optional<Json> json = cel::ToJson(value, budget_);
     if (!json || MeasureJson(*json).depth > kMaxJsonDepth)
-      return BadRequest("the expression's result has no JSON form");
+      return BadRequest("the expression's result cannot be converted to JSON");
     return *std::move(json);
   }
 
@@ -249,7 +249,7 @@ class PolicyReview {
     if (change.is_patch) {
       KUBE_ASSIGN_OR_RETURN(object, ApplyPatch(PatchType::kJson, object, value, nullptr));
     } else {
-      if (!value.is_object()) return BadRequest("the expression made no Object");
+      if (!value.is_object()) return BadRequest("the expression did not evaluate to an Object");
       ownership::Merge(object, value, TypeIn(context_.info, matched_).definition);
     }
     if (object == objects_.object) return Done{};

@@ -92,10 +92,10 @@ std::variant<Verdict, StatusError, BrokenAnswer> VerdictOf(const Webhook& hook, 
   std::string text;
   if ((is_strict && StringAt(response, {"patchType"}) != "JSONPatch") ||
       !absl::Base64Unescape(patch, &text))
-    return BrokenAnswer{"webhook returned a patch that is no JSONPatch"};
+    return BrokenAnswer{"webhook returned a patch that is not a JSONPatch"};
   verdict.patch = ParseBoundedJson(text);
   if (!verdict.patch.is_array() && !verdict.patch.is_null())
-    return BrokenAnswer{"webhook returned a patch that is no list"};
+    return BrokenAnswer{"webhook returned a patch that is not a JSON array"};
   return verdict;
 }
 

@@ -23,7 +23,7 @@ struct CalledPlace {
 
 absl::StatusOr<CalledPlace> PlaceOfUrl(const std::string& text) {
   const std::optional<HttpsUrl> url = HttpsUrl::Parse(text);
-  if (!url) return absl::InvalidArgumentError("no https URL");
+  if (!url) return absl::InvalidArgumentError("not an https URL");
   return CalledPlace{*url, url->host};
 }
 

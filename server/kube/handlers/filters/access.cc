@@ -23,9 +23,10 @@ namespace {
 // What etcd's clients must prove, nobody is to get around by asking here.
 Decision WithoutAuthorizer(FaceContext& face, const Attributes& attributes) {
   if (attributes.resource.empty() || !face.member.auth_enabled()) return {.allowed = true};
-  return {.reason =
-              "etcd's authentication is enabled, and this API knows no users: start it with "
-              "--keyring, or with --api-authorization-mode=RBAC and a way to know them"};
+  return {
+      .reason =
+          "etcd's authentication is enabled, but this API has no authentication configured: start "
+          "it with --keyring, or with --api-authorization-mode=RBAC and an authentication method"};
 }
 
 }  // namespace

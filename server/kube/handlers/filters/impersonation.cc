@@ -89,7 +89,7 @@ Result<Wishes> Read(const net::HttpRequest& request, const UserPtr& requester) {
       wishes.rights.push_back(Right(requester, kGroup, "userextras", value));
       wishes.rights.back().subresource = key;
     }
-    if (wishes.rights.size() > kMostWishes) return BadRequest("too much is to be impersonated");
+    if (wishes.rights.size() > kMostWishes) return BadRequest("too many impersonation values");
   }
   if (wishes.user.name.empty() && !wishes.rights.empty())
     return BadRequest("groups, uids and extras can only be impersonated together with a user");

@@ -258,8 +258,8 @@ Resource PolicyRow(const char* kind, const char* plural, const char* rules,
   Resource row = AdmissionRow(kind, plural);
   row.set_defaults = SetPolicyDefaults;
   row.columns = {NameColumn(),
-                 {rules_column, "integer", "", "How many rules it has.", 0},
-                 TextColumn("ParamKind", "The kind of the objects that configure it."),
+                 {rules_column, "integer", "", "Number of rules.", 0},
+                 TextColumn("ParamKind", "Kind of the parameter objects."),
                  AgeColumn()};
   row.row = [rules](const Json& object, absl::Time now) -> std::vector<Json> {
     const Json& kind_of_params = At(object, {"spec", "paramKind"});
@@ -282,7 +282,7 @@ Resource PolicyBindingRow(const char* kind, const char* plural, bool has_actions
     ValidateBinding(object, has_actions, errors);
   };
   row.columns = {NameColumn(), TextColumn("PolicyName", "The policy."),
-                 TextColumn("ParamRef", "The objects that configure it."), AgeColumn()};
+                 TextColumn("ParamRef", "Reference to the parameter objects."), AgeColumn()};
   row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}), StringAt(object, {"spec", "policyName"}),
             ParamText(At(object, {"spec", "paramRef"})), ObjectAge(object, now)};

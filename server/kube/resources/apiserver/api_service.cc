@@ -102,8 +102,8 @@ Resource APIServiceRow() {
   GiveStatus(row, Json::object(), AllClientMetadata());
   row.set_defaults = SetApiServiceDefaults;
   row.validate = ValidateApiService;
-  row.columns = {NameColumn(), TextColumn("Service", "The Service that its server runs behind."),
-                 TextColumn("Available", "Whether it answers."), AgeColumn()};
+  row.columns = {NameColumn(), TextColumn("Service", "Service of the aggregated API server."),
+                 TextColumn("Available", "Whether the API server is available."), AgeColumn()};
   row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
     const Json& service = At(object, {"spec", "service"});
     return {StringAt(object, {"metadata", "name"}),

@@ -287,7 +287,9 @@ Resource FlowControlRow(const char* kind, const char* plural) {
       PlainRow("flowcontrol.apiserver.k8s.io", "io.k8s.api.flowcontrol.v1", kind, plural);
   row.namespaced = false;
   row.has_generation = true;
-  row.unobeyed = "Pintle stores flow schemas and priority levels, but does not queue by them";
+  row.unobeyed =
+      "Pintle stores FlowSchemas and PriorityLevelConfigurations, but does not use them to queue "
+      "requests";
   row.reconciler = Reconciler::kApiServer;
   GiveStatus(row, Json::object(), AllClientMetadata());
   return row;
@@ -303,9 +305,9 @@ Resource FlowSchemaRow() {
   };
   row.validate = ValidateFlowSchema;
   row.columns = {NameColumn(),
-                 TextColumn("PriorityLevel", "Where its requests wait."),
-                 TextColumn("MatchingPrecedence", "Which schema goes first."),
-                 TextColumn("DistinguisherMethod", "What makes flows of its requests."),
+                 TextColumn("PriorityLevel", "Priority level of matching requests."),
+                 TextColumn("MatchingPrecedence", "Matching order; lower values come first."),
+                 TextColumn("DistinguisherMethod", "How requests are divided into flows."),
                  AgeColumn(),
                  TextColumn("MissingPL", "Whether the priority level is missing.")};
   row.row = FlowSchemaCells;
@@ -318,10 +320,10 @@ Resource PriorityLevelConfigurationRow() {
   row.validate = ValidatePriorityLevel;
   row.columns = {NameColumn(),
                  TextColumn("Type", "Exempt or Limited."),
-                 TextColumn("NominalConcurrencyShares", "Its share of the server."),
-                 TextColumn("Queues", "How many queues there are."),
-                 TextColumn("HandSize", "How many queues a flow is spread over."),
-                 TextColumn("QueueLengthLimit", "How many wait in one queue."),
+                 TextColumn("NominalConcurrencyShares", "Share of the server's concurrency limit."),
+                 TextColumn("Queues", "Number of queues."),
+                 TextColumn("HandSize", "Number of queues that a flow is spread over."),
+                 TextColumn("QueueLengthLimit", "Maximum number of requests in a queue."),
                  AgeColumn()};
   row.row = PriorityLevelCells;
   return row;

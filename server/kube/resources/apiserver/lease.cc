@@ -35,7 +35,8 @@ Resource LeaseRow() {
   row.unconditional_update = false;
   row.set_defaults = [](Json& object) { MakeObject(object, "spec"); };
   row.validate = ValidateLease;
-  row.columns = {NameColumn(), {"Holder", "string", "", "Who holds the lease.", 0}, AgeColumn()};
+  row.columns = {
+      NameColumn(), {"Holder", "string", "", "Identity of the lease holder.", 0}, AgeColumn()};
   row.row = LeaseCells;
   return row;
 }

@@ -89,8 +89,7 @@ Resource WebhookRow(const char* kind, const char* plural, bool mutating) {
   row.unconditional_update = false;
   row.set_defaults = [mutating](Json& object) { SetWebhookDefaults(object, mutating); };
   row.validate = ValidateWebhooks;
-  row.columns = {
-      NameColumn(), {"Webhooks", "integer", "", "How many webhooks there are.", 0}, AgeColumn()};
+  row.columns = {NameColumn(), {"Webhooks", "integer", "", "Number of webhooks.", 0}, AgeColumn()};
   row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}), At(object, {"webhooks"}).size(),
             ObjectAge(object, now)};

@@ -47,8 +47,8 @@ Resource ControllerRevisionRow() {
   row.set_defaults = [](Json& object) { SetDefault(object, "revision", 0); };
   row.validate = ValidateControllerRevision;
   row.columns = {NameColumn(),
-                 {"Controller", "string", "", "Whose history it is part of.", 0},
-                 {"Revision", "string", "", "Its number in that history.", 0},
+                 {"Controller", "string", "", "Controller that owns this revision.", 0},
+                 {"Revision", "string", "", "Revision number.", 0},
                  AgeColumn()};
   row.row = ControllerRevisionCells;
   return row;

@@ -81,12 +81,12 @@ void ValidateDaemonSet(const Json& object, const Json* old, FieldErrors& errors)
 
 std::vector<Column> DaemonSetColumns() {
   return {NameColumn(),
-          {"Desired", "integer", "", "How many nodes should run a pod of it.", 0},
-          {"Current", "integer", "", "How many nodes run one.", 0},
-          {"Ready", "integer", "", "How many of those are ready.", 0},
-          {"Up-to-date", "integer", "", "How many have the newest template.", 0},
-          {"Available", "integer", "", "How many have been ready for long enough.", 0},
-          {"Node Selector", "string", "", "Labels of the nodes it runs on.", 0},
+          {"Desired", "integer", "", "Number of nodes that should run the pod.", 0},
+          {"Current", "integer", "", "Number of nodes that run the pod.", 0},
+          {"Ready", "integer", "", "Number of nodes with a ready pod.", 0},
+          {"Up-to-date", "integer", "", "Number of nodes with an up-to-date pod.", 0},
+          {"Available", "integer", "", "Number of nodes with an available pod.", 0},
+          {"Node Selector", "string", "", "Labels that select the nodes.", 0},
           AgeColumn(),
           ContainersColumn(),
           ImagesColumn(),

@@ -74,9 +74,9 @@ void ValidateDeployment(const Json& object, const Json* old, FieldErrors& errors
 
 std::vector<Column> DeploymentColumns() {
   return {NameColumn(),
-          {"Ready", "string", "", "How many replicas are ready, of how many wanted.", 0},
-          {"Up-to-date", "string", "", "How many replicas have the newest template.", 0},
-          {"Available", "string", "", "How many replicas have been ready for long enough.", 0},
+          {"Ready", "string", "", "Ready replicas out of desired replicas.", 0},
+          {"Up-to-date", "string", "", "Number of up-to-date replicas.", 0},
+          {"Available", "string", "", "Number of available replicas.", 0},
           AgeColumn(),
           ContainersColumn(),
           ImagesColumn(),

@@ -51,7 +51,7 @@ Resource ReplicationControllerRow() {
   row.storage_prefix = "/registry/controllers";
   row.has_generation = true;
   row.orphans_dependents = true;
-  row.unobeyed = "Pintle stores replication controllers, but makes pods for Deployments only";
+  row.unobeyed = "Pintle stores ReplicationControllers, but its controllers do not run them";
   row.reconciler = Reconciler::kControllerManager;
   GiveStatus(row, {{"replicas", 0}});
   row.set_defaults = SetReplicationControllerDefaults;

@@ -144,7 +144,7 @@ void ValidateStatefulSet(const Json& object, const Json* old, FieldErrors& error
 
 std::vector<Column> StatefulSetColumns() {
   return {NameColumn(),
-          {"Ready", "string", "", "How many replicas are ready, of how many wanted.", 0},
+          {"Ready", "string", "", "Ready replicas out of desired replicas.", 0},
           AgeColumn(),
           ContainersColumn(),
           ImagesColumn()};

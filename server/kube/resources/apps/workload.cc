@@ -93,7 +93,7 @@ Column ImagesColumn() {
   return WideColumn("Images", "string", "Images of the containers in the template.");
 }
 
-Column SelectorColumn() { return WideColumn("Selector", "string", "Which pods belong to it."); }
+Column SelectorColumn() { return WideColumn("Selector", "string", "Label selector for the pods."); }
 
 void AppendTemplateCells(const Json& object, bool with_selector, std::vector<Json>& cells) {
   const Json& spec = At(object, {"spec", "template", "spec"});
@@ -114,9 +114,9 @@ void ValidateReplicaCounts(const Json& object, FieldErrors& errors) {
 
 void PrintReplicas(Resource& row, std::string (*selector)(const Json&)) {
   row.columns = {NameColumn(),
-                 {"Desired", "integer", "", "How many replicas are wanted.", 0},
-                 {"Current", "integer", "", "How many replicas there are.", 0},
-                 {"Ready", "integer", "", "How many replicas are ready.", 0},
+                 {"Desired", "integer", "", "Desired number of replicas.", 0},
+                 {"Current", "integer", "", "Current number of replicas.", 0},
+                 {"Ready", "integer", "", "Number of ready replicas.", 0},
                  AgeColumn(),
                  ContainersColumn(),
                  ImagesColumn(),

@@ -222,7 +222,7 @@ Resource CertificateSigningRequestRow() {
   row.name_rule = NameRule::kPathSegment;
   row.has_status = true;
   row.subresources = {ApprovalPart(), SignerPart()};
-  row.unobeyed = "Pintle stores requests for certificates, but its controllers sign none";
+  row.unobeyed = "Pintle stores CertificateSigningRequests, but its controllers do not sign them";
   row.reconciler = Reconciler::kControllerManager;
   // Who asks is the server's to say (admission/certificate_requests.cc).
   row.prepare_for_create = [](Json& object, absl::Time) {
@@ -239,10 +239,10 @@ Resource CertificateSigningRequestRow() {
                        }}};
   row.columns = {NameColumn(),
                  AgeColumn(),
-                 TextColumn("SignerName", "Who is to sign it."),
-                 TextColumn("Requestor", "Who asks."),
-                 TextColumn("RequestedDuration", "How long the certificate should be valid."),
-                 TextColumn("Condition", "What was decided.")};
+                 TextColumn("SignerName", "Requested signer."),
+                 TextColumn("Requestor", "User who created the request."),
+                 TextColumn("RequestedDuration", "Requested validity of the certificate."),
+                 TextColumn("Condition", "Approval and issuance status.")};
   row.row = SigningRequestCells;
   return row;
 }

@@ -146,7 +146,7 @@ Resource RbacRow(const char* kind, const char* plural, bool namespaced) {
   row.namespaced = namespaced;
   row.name_rule = NameRule::kPathSegment;
   row.create_on_update = true;
-  row.unobeyed = "Pintle stores roles and their bindings, but does not check requests by them";
+  row.unobeyed = "Pintle stores roles and role bindings, but RBAC authorization is not enabled";
   row.reconciler = Reconciler::kApiServer;
   return row;
 }
@@ -158,11 +158,11 @@ Resource BindingRow(const char* kind, const char* plural, bool namespaced) {
     ValidateRoleBinding(object, old, namespaced, errors);
   };
   row.columns = {NameColumn(),
-                 TextColumn("Role", "What the subjects get."),
+                 TextColumn("Role", "Role that is granted."),
                  AgeColumn(),
-                 WideColumn("Users", "string", "Users who get it."),
-                 WideColumn("Groups", "string", "Groups that get it."),
-                 WideColumn("ServiceAccounts", "string", "Service accounts that get it.")};
+                 WideColumn("Users", "string", "Users in the binding."),
+                 WideColumn("Groups", "string", "Groups in the binding."),
+                 WideColumn("ServiceAccounts", "string", "Service accounts in the binding.")};
   row.row = BindingCells;
   return row;
 }

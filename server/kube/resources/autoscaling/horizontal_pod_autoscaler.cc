@@ -120,17 +120,17 @@ Resource HorizontalPodAutoscalerRow() {
                           "horizontalpodautoscalers");
   row.short_names = {"hpa"};
   row.categories = {"all"};
-  row.unobeyed = "Pintle stores autoscalers, but its controllers do not scale anything by them";
+  row.unobeyed = "Pintle stores HorizontalPodAutoscalers, but its controllers do not act on them";
   row.reconciler = Reconciler::kControllerManager;
   GiveStatus(row, {{"currentMetrics", nullptr}, {"desiredReplicas", 0}});
   row.set_defaults = SetAutoscalerDefaults;
   row.validate = ValidateAutoscaler;
   row.columns = {NameColumn(),
-                 TextColumn("Reference", "What is scaled."),
-                 TextColumn("Targets", "Metrics, as they are and as they should be."),
-                 TextColumn("MinPods", "The fewest pods."),
-                 TextColumn("MaxPods", "The most pods."),
-                 TextColumn("Replicas", "How many pods there are."),
+                 TextColumn("Reference", "Object that is scaled."),
+                 TextColumn("Targets", "Current and target metric values."),
+                 TextColumn("MinPods", "Minimum number of replicas."),
+                 TextColumn("MaxPods", "Maximum number of replicas."),
+                 TextColumn("Replicas", "Current number of replicas."),
                  AgeColumn()};
   row.row = AutoscalerCells;
   return row;

@@ -115,17 +115,17 @@ Resource CronJobRow() {
   row.short_names = {"cj"};
   row.categories = {"all"};
   row.has_generation = true;
-  row.unobeyed = "Pintle stores cron jobs, but its controllers do not run them";
+  row.unobeyed = "Pintle stores CronJobs, but its controllers do not run them";
   row.reconciler = Reconciler::kControllerManager;
   GiveStatus(row);
   row.set_defaults = SetCronJobDefaults;
   row.validate = ValidateCronJob;
   row.columns = {NameColumn(),
-                 TextColumn("Schedule", "When jobs are made, in cron's format."),
+                 TextColumn("Schedule", "Schedule in cron format."),
                  TextColumn("Timezone", "The time zone of the schedule."),
-                 {"Suspend", "boolean", "", "Whether it makes no jobs for now.", 0},
-                 {"Active", "integer", "", "How many of its jobs run.", 0},
-                 TextColumn("Last Schedule", "Time since the last job was made."),
+                 {"Suspend", "boolean", "", "Whether new Jobs are suspended.", 0},
+                 {"Active", "integer", "", "Number of running Jobs.", 0},
+                 TextColumn("Last Schedule", "Time since the last Job was scheduled."),
                  AgeColumn(),
                  ContainersColumn(),
                  ImagesColumn(),

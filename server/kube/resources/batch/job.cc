@@ -190,16 +190,16 @@ Resource JobRow() {
   row.orphans_dependents = true;
   row.categories = {"all"};
   row.has_generation = true;
-  row.unobeyed = "Pintle stores jobs, but its controllers do not run them";
+  row.unobeyed = "Pintle stores Jobs, but its controllers do not run them";
   row.reconciler = Reconciler::kControllerManager;
   GiveStatus(row);
   row.set_defaults = SetJobDefaults;
   row.prepare_for_create = PrepareJob;
   row.validate = ValidateJob;
   row.columns = {NameColumn(),
-                 TextColumn("Status", "Where it is in its life."),
-                 TextColumn("Completions", "How many pods have succeeded, of how many wanted."),
-                 TextColumn("Duration", "How long it took, or has taken so far."),
+                 TextColumn("Status", "Status of the Job."),
+                 TextColumn("Completions", "Succeeded pods out of desired completions."),
+                 TextColumn("Duration", "Running time of the Job."),
                  AgeColumn(),
                  ContainersColumn(),
                  ImagesColumn(),

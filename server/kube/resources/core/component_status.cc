@@ -34,8 +34,8 @@ Resource ComponentStatusRow() {
   row.verbs = {"get", "list"};
   row.make_all = ComponentStatuses;
   row.columns = {NameColumn(), TextColumn("Status", "Healthy, Unhealthy or Unknown."),
-                 TextColumn("Message", "What it answered."),
-                 TextColumn("Error", "What went wrong.")};
+                 TextColumn("Message", "Response of the health check."),
+                 TextColumn("Error", "Error of the health check.")};
   row.row = ComponentStatusCells;
   return row;
 }

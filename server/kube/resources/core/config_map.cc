@@ -57,7 +57,7 @@ Resource ConfigMapRow() {
   row.storage_prefix = "/registry/configmaps";
   row.definition = "io.k8s.api.core.v1.ConfigMap";
   row.validate = ValidateConfigMap;
-  row.columns = {NameColumn(), {"Data", "string", "", "How many keys it holds.", 0}, AgeColumn()};
+  row.columns = {NameColumn(), {"Data", "string", "", "Number of keys.", 0}, AgeColumn()};
   row.row = ConfigMapCells;
   return row;
 }

@@ -97,16 +97,16 @@ std::string SourceLabel(const Json& event) {
 }
 
 std::vector<Column> EventColumns() {
-  return {{"Last Seen", "string", "", "Time since it happened last.", 0},
-          {"Type", "string", "", "Normal, or Warning.", 0},
-          {"Reason", "string", "", "What happened, in a word.", 0},
-          {"Object", "string", "", "To what it happened.", 0},
-          WideColumn("Subobject", "string", "To which part of it."),
-          WideColumn("Source", "string", "Who tells."),
-          {"Message", "string", "", "What happened, in a sentence.", 0},
-          WideColumn("First Seen", "string", "Time since it happened first."),
-          WideColumn("Count", "string", "How often it happened."),
-          {"Name", "string", "name", "Name of the event itself.", 1}};
+  return {{"Last Seen", "string", "", "Time since the last occurrence.", 0},
+          {"Type", "string", "", "Normal or Warning.", 0},
+          {"Reason", "string", "", "Short, machine-readable reason.", 0},
+          {"Object", "string", "", "Object that the event is about.", 0},
+          WideColumn("Subobject", "string", "Field path within the object."),
+          WideColumn("Source", "string", "Component that reported the event."),
+          {"Message", "string", "", "Human-readable description.", 0},
+          WideColumn("First Seen", "string", "Time since the first occurrence."),
+          WideColumn("Count", "string", "Number of occurrences."),
+          {"Name", "string", "name", "Name of the event.", 1}};
 }
 
 std::vector<Json> EventCells(const Json& event, absl::Time now) {

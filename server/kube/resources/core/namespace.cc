@@ -80,7 +80,7 @@ Resource NamespaceRow() {
   row.prepare_for_create = PrepareNamespaceForCreate;
   row.prepare_for_update = PrepareNamespaceForUpdate;
   row.validate = ValidateNamespace;
-  row.columns = {NameColumn(), {"Status", "string", "", "Active, or Terminating.", 0}, AgeColumn()};
+  row.columns = {NameColumn(), {"Status", "string", "", "Active or Terminating.", 0}, AgeColumn()};
   row.row = NamespaceCells;
   row.field_labels = {{"status.phase", Phase}};
   return row;

@@ -134,15 +134,15 @@ std::string Info(const Json& node, std::string_view name) {
 
 std::vector<Column> NodeColumns() {
   return {NameColumn(),
-          {"Status", "string", "", "Whether it takes pods.", 0},
-          {"Roles", "string", "", "What it is used for, by its labels.", 0},
+          {"Status", "string", "", "Readiness and schedulability of the node.", 0},
+          {"Roles", "string", "", "Roles of the node, from its labels.", 0},
           AgeColumn(),
-          {"Version", "string", "", "Version of its kubelet.", 0},
-          WideColumn("Internal-IP", "string", "Its address within the cluster."),
-          WideColumn("External-IP", "string", "Its address for clients outside."),
-          WideColumn("OS-Image", "string", "Its operating system."),
-          WideColumn("Kernel-Version", "string", "Its kernel."),
-          WideColumn("Container-Runtime", "string", "What runs its containers.")};
+          {"Version", "string", "", "Kubelet version.", 0},
+          WideColumn("Internal-IP", "string", "Internal IP address."),
+          WideColumn("External-IP", "string", "External IP address."),
+          WideColumn("OS-Image", "string", "Operating system image."),
+          WideColumn("Kernel-Version", "string", "Kernel version."),
+          WideColumn("Container-Runtime", "string", "Container runtime and its version.")};
 }
 
 std::vector<Json> NodeCells(const Json& node, absl::Time now) {

@@ -144,9 +144,8 @@ Resource ResourceQuotaRow() {
   row.answers_deleted = true;
   GiveStatus(row);
   row.validate = ValidateResourceQuota;
-  row.columns = {NameColumn(),
-                 TextColumn("Request", "What is requested, of how much there may be."),
-                 TextColumn("Limit", "The sum of limits, of how much there may be."), AgeColumn()};
+  row.columns = {NameColumn(), TextColumn("Request", "Used and allowed resource requests."),
+                 TextColumn("Limit", "Used and allowed resource limits."), AgeColumn()};
   row.row = ResourceQuotaCells;
   return row;
 }

@@ -102,8 +102,8 @@ Resource SecretRow() {
   row.set_defaults = SetSecretDefaults;
   row.validate = ValidateSecret;
   row.columns = {NameColumn(),
-                 {"Type", "string", "", "What the keys mean.", 0},
-                 {"Data", "string", "", "How many keys it holds.", 0},
+                 {"Type", "string", "", "Type of the Secret.", 0},
+                 {"Data", "string", "", "Number of keys.", 0},
                  AgeColumn()};
   row.row = SecretCells;
   row.field_labels = {{"type", [](const Json& object) { return StringAt(object, {"type"}); }}};

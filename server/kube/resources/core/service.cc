@@ -37,12 +37,12 @@ std::string Ports(const Json& service) {
 
 std::vector<Column> ServiceColumns() {
   return {NameColumn(),
-          {"Type", "string", "", "How the service can be reached.", 0},
-          {"Cluster-IP", "string", "", "Its address within the cluster.", 0},
-          {"External-IP", "string", "", "Its addresses for clients outside.", 0},
-          {"Port(s)", "string", "", "Its ports, with node ports behind a colon.", 0},
+          {"Type", "string", "", "Type of the Service.", 0},
+          {"Cluster-IP", "string", "", "Cluster IP address.", 0},
+          {"External-IP", "string", "", "External IP addresses.", 0},
+          {"Port(s)", "string", "", "Ports, each followed by its node port if it has one.", 0},
           AgeColumn(),
-          WideColumn("Selector", "string", "Labels of the pods behind it.")};
+          WideColumn("Selector", "string", "Label selector for the backing pods.")};
 }
 
 std::vector<Json> ServiceCells(const Json& service, absl::Time now) {

@@ -37,8 +37,7 @@ Resource ServiceAccountRow() {
   row.definition = "io.k8s.api.core.v1.ServiceAccount";
   row.prepare_for_create = [](Json& object, absl::Time) { KeepSecretNames(object); };
   row.prepare_for_update = [](Json& object, const Json&) { KeepSecretNames(object); };
-  row.columns = {
-      NameColumn(), {"Secrets", "string", "", "How many secrets belong to it.", 0}, AgeColumn()};
+  row.columns = {NameColumn(), {"Secrets", "string", "", "Number of Secrets.", 0}, AgeColumn()};
   row.row = ServiceAccountCells;
   return row;
 }

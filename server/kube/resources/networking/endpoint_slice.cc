@@ -112,9 +112,9 @@ Resource EndpointSliceRow() {
   row.set_defaults = SetEndpointSliceDefaults;
   row.validate = ValidateEndpointSlice;
   row.columns = {NameColumn(),
-                 {"AddressType", "string", "", "What kind of addresses it holds.", 0},
-                 {"Ports", "string", "", "Ports of every endpoint in it.", 0},
-                 {"Endpoints", "string", "", "Addresses of its endpoints.", 0},
+                 {"AddressType", "string", "", "Address type of the endpoints.", 0},
+                 {"Ports", "string", "", "Ports exposed by each endpoint.", 0},
+                 {"Endpoints", "string", "", "Addresses of the endpoints.", 0},
                  AgeColumn()};
   row.row = EndpointSliceCells;
   return row;

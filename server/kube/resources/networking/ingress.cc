@@ -227,7 +227,7 @@ std::vector<Json> IngressClassCells(const Json& object, absl::Time now) {
 }
 
 constexpr const char* kNoTraffic =
-    "Pintle stores ingresses and their classes; what routes traffic is an ingress controller";
+    "Pintle stores Ingresses and IngressClasses; routing traffic requires an ingress controller";
 
 }  // namespace
 
@@ -240,10 +240,10 @@ Resource IngressRow() {
   GiveStatus(row, {{"loadBalancer", Json::object()}});
   row.validate = ValidateIngress;
   row.columns = {NameColumn(),
-                 TextColumn("Class", "The class that it belongs to."),
-                 TextColumn("Hosts", "Hosts that it has rules for."),
-                 TextColumn("Address", "Where traffic comes in."),
-                 TextColumn("Ports", "Ports that are open."),
+                 TextColumn("Class", "Name of the IngressClass."),
+                 TextColumn("Hosts", "Hosts in the rules."),
+                 TextColumn("Address", "Load balancer address."),
+                 TextColumn("Ports", "Exposed ports."),
                  AgeColumn()};
   row.row = IngressCells;
   return row;
@@ -257,8 +257,8 @@ Resource IngressClassRow() {
   row.unobeyed = kNoTraffic;
   row.set_defaults = SetIngressClassDefaults;
   row.validate = ValidateIngressClass;
-  row.columns = {NameColumn(), TextColumn("Controller", "What serves its ingresses."),
-                 TextColumn("Parameters", "An object with more settings."), AgeColumn()};
+  row.columns = {NameColumn(), TextColumn("Controller", "Controller that implements the class."),
+                 TextColumn("Parameters", "Reference to additional configuration."), AgeColumn()};
   row.row = IngressClassCells;
   return row;
 }

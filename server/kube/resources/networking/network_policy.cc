@@ -143,10 +143,11 @@ Resource NetworkPolicyRow() {
       PlainRow("networking.k8s.io", "io.k8s.api.networking.v1", "NetworkPolicy", "networkpolicies");
   row.short_names = {"netpol"};
   row.has_generation = true;
-  row.unobeyed = "Pintle stores network policies; what restricts traffic is a network plugin";
+  row.unobeyed = "Pintle stores NetworkPolicies; enforcing them requires a network plugin";
   row.set_defaults = SetNetworkPolicyDefaults;
   row.validate = ValidateNetworkPolicy;
-  row.columns = {NameColumn(), TextColumn("Pod-Selector", "Which pods it is about."), AgeColumn()};
+  row.columns = {NameColumn(), TextColumn("Pod-Selector", "Pods that the policy applies to."),
+                 AgeColumn()};
   row.row = NetworkPolicyCells;
   return row;
 }

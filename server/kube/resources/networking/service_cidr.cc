@@ -104,8 +104,8 @@ Resource AddressRow(const char* kind, const char* plural) {
   Resource row = PlainRow("networking.k8s.io", "io.k8s.api.networking.v1", kind, plural);
   row.namespaced = false;
   row.unobeyed =
-      "Pintle stores addresses and their ranges, but takes those of Services from the range it was "
-      "started with";
+      "Pintle stores IPAddresses and ServiceCIDRs, but allocates Service IPs from "
+      "--service-cluster-ip-range";
   row.reconciler = Reconciler::kApiServer;
   return row;
 }
@@ -117,7 +117,8 @@ Resource IPAddressRow() {
   row.short_names = {"ip"};
   row.name_rule = NameRule::kPathSegment;
   row.validate = ValidateIpAddressObject;
-  row.columns = {NameColumn(), TextColumn("ParentRef", "The object that has it."), AgeColumn()};
+  row.columns = {NameColumn(), TextColumn("ParentRef", "Object that the address is assigned to."),
+                 AgeColumn()};
   row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}), OwnerText(At(object, {"spec", "parentRef"})),
             ObjectAge(object, now)};
@@ -129,7 +130,7 @@ Resource ServiceCIDRRow() {
   Resource row = AddressRow("ServiceCIDR", "servicecidrs");
   GiveStatus(row, Json::object(), AllClientMetadata());
   row.validate = ValidateServiceCidr;
-  row.columns = {NameColumn(), TextColumn("CIDRs", "The addresses."), AgeColumn()};
+  row.columns = {NameColumn(), TextColumn("CIDRs", "IP ranges in CIDR notation."), AgeColumn()};
   row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}), RangesText(At(object, {"spec", "cidrs"})),
             ObjectAge(object, now)};

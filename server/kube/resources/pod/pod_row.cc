@@ -161,14 +161,14 @@ std::string PodIp(const Json& pod) {
 
 std::vector<Column> PodColumns() {
   return {NameColumn(),
-          {"Ready", "string", "", "How many of its containers are ready.", 0},
-          {"Status", "string", "", "What the pod is doing, or what keeps it from that.", 0},
-          {"Restarts", "string", "", "How often its containers were started anew.", 0},
+          {"Ready", "string", "", "Ready containers out of all containers.", 0},
+          {"Status", "string", "", "Status of the pod.", 0},
+          {"Restarts", "string", "", "Number of container restarts.", 0},
           AgeColumn(),
-          WideColumn("IP", "string", "The pod's address."),
-          WideColumn("Node", "string", "Where it runs."),
-          WideColumn("Nominated Node", "string", "Where it may run once others have left."),
-          WideColumn("Readiness Gates", "string", "Conditions beyond its containers' readiness.")};
+          WideColumn("IP", "string", "IP address of the pod."),
+          WideColumn("Node", "string", "Node that the pod is assigned to."),
+          WideColumn("Nominated Node", "string", "Node nominated for the pod after preemption."),
+          WideColumn("Readiness Gates", "string", "Additional readiness conditions.")};
 }
 
 std::vector<Json> PodCells(const Json& pod, absl::Time now) {

@@ -11,13 +11,13 @@ Resource PodTemplateRow() {
   Resource row = PlainRow("", "io.k8s.api.core.v1", "PodTemplate", "podtemplates");
   row.has_generation = true;
   row.answers_deleted = true;
-  row.unobeyed = "Pintle stores pod templates; nothing makes pods from them";
+  row.unobeyed = "Pintle stores PodTemplates, but does not create pods from them";
   row.set_defaults = SetPodTemplateDefaults;
   row.validate = [](const Json& object, const Json*, FieldErrors& errors) {
     ValidatePodTemplate(At(object, {"template"}), "template", errors);
   };
-  row.columns = {NameColumn(), TextColumn("Containers", "Their names."),
-                 TextColumn("Images", "What they run."),
+  row.columns = {NameColumn(), TextColumn("Containers", "Container names."),
+                 TextColumn("Images", "Container images."),
                  TextColumn("Pod Labels", "Labels of the pods.")};
   row.row = [](const Json& object, absl::Time) -> std::vector<Json> {
     const Json& spec = At(object, {"template", "spec"});

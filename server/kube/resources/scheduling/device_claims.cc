@@ -192,7 +192,8 @@ std::string ClaimState(const Json& claim) {
 
 Resource DeviceRow(const char* kind, const char* plural) {
   Resource row = PlainRow("resource.k8s.io", "io.k8s.api.resource.v1", kind, plural);
-  row.unobeyed = "Pintle stores devices and claims for them, but its scheduler gives none to pods";
+  row.unobeyed =
+      "Pintle stores DeviceClasses and ResourceClaims, but its scheduler does not allocate devices";
   row.reconciler = Reconciler::kControllerManager;
   row.answers_deleted = true;
   return row;

@@ -69,11 +69,12 @@ Resource PodDisruptionBudgetRow() {
       SetDefault(MakeObject(object, "status"), name.c_str(), zero);
   };
   row.validate = ValidateDisruptionBudget;
-  row.columns = {NameColumn(),
-                 TextColumn("Min Available", "How many pods must stay."),
-                 TextColumn("Max Unavailable", "How many pods may be missing."),
-                 {"Allowed Disruptions", "integer", "", "How many pods may go now.", 0},
-                 AgeColumn()};
+  row.columns = {
+      NameColumn(),
+      TextColumn("Min Available", "Minimum number of available pods."),
+      TextColumn("Max Unavailable", "Maximum number of unavailable pods."),
+      {"Allowed Disruptions", "integer", "", "Number of disruptions currently allowed.", 0},
+      AgeColumn()};
   row.row = DisruptionBudgetCells;
   return row;
 }

@@ -66,9 +66,10 @@ Resource PriorityClassRow() {
   row.validate = ValidatePriorityClass;
   row.columns = {NameColumn(),
                  {"Value", "integer", "", "The priority.", 0},
-                 {"Global-Default", "boolean", "", "Whether pods that name no class have it.", 0},
+                 {"Global-Default", "boolean", "",
+                  "Whether this is the default for pods without a priority class.", 0},
                  AgeColumn(),
-                 TextColumn("PreemptionPolicy", "Whether its pods push others out.")};
+                 TextColumn("PreemptionPolicy", "Whether pods of this class preempt others.")};
   row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}), IntAt(object, {"value"}),
             At(object, {"globalDefault"}) == true, ObjectAge(object, now),

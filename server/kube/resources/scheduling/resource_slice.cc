@@ -122,13 +122,13 @@ Resource ResourceSliceRow() {
       PlainRow("resource.k8s.io", "io.k8s.api.resource.v1", "ResourceSlice", "resourceslices");
   row.namespaced = false;
   row.has_generation = true;
-  row.unobeyed = "Pintle stores what devices there are, but its scheduler gives none to pods";
+  row.unobeyed = "Pintle stores ResourceSlices, but its scheduler does not allocate devices";
   row.reconciler = Reconciler::kControllerManager;
   row.answers_deleted = true;
   row.validate = ValidateResourceSlice;
   row.columns = {NameColumn(), TextColumn("Node", "The node that has the devices."),
-                 TextColumn("Driver", "Their driver."), TextColumn("Pool", "Their pool."),
-                 AgeColumn()};
+                 TextColumn("Driver", "Driver of the devices."),
+                 TextColumn("Pool", "Pool of the devices."), AgeColumn()};
   row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
     const Json& spec = At(object, {"spec"});
     return {StringAt(object, {"metadata", "name"}), StringAt(spec, {"nodeName"}),

@@ -27,9 +27,9 @@ Resource RuntimeClassRow() {
   row.namespaced = false;
   row.create_on_update = true;
   row.unconditional_update = false;
-  row.unobeyed = "Pintle stores runtime classes, but its simulated nodes run no containers";
+  row.unobeyed = "Pintle stores RuntimeClasses, but its simulated nodes run no containers";
   row.validate = ValidateRuntimeClass;
-  row.columns = {NameColumn(), TextColumn("Handler", "The node's name for it."), AgeColumn()};
+  row.columns = {NameColumn(), TextColumn("Handler", "Container runtime handler."), AgeColumn()};
   row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}), StringAt(object, {"handler"}),
             ObjectAge(object, now)};

@@ -145,7 +145,7 @@ void ValidateCapacity(const Json& object, const Json* old, FieldErrors& errors) 
 Resource CsiRow(const char* kind, const char* plural) {
   Resource row = PlainRow("storage.k8s.io", "io.k8s.api.storage.v1", kind, plural);
   row.unconditional_update = false;
-  row.unobeyed = "Pintle stores what storage drivers need, but its simulated nodes run no drivers";
+  row.unobeyed = "Pintle stores CSI objects, but its simulated nodes run no CSI drivers";
   return row;
 }
 
@@ -157,14 +157,15 @@ Resource CSIDriverRow() {
   row.namespaced = false;
   row.set_defaults = SetDriverDefaults;
   row.validate = ValidateDriver;
-  row.columns = {NameColumn(),
-                 {"AttachRequired", "boolean", "", "Whether volumes are attached first.", 0},
-                 {"PodInfoOnMount", "boolean", "", "Whether it is told of the pod.", 0},
-                 {"StorageCapacity", "boolean", "", "Whether it tells how much room is left.", 0},
-                 TextColumn("TokenRequests", "Whom the tokens that it needs are for."),
-                 {"RequiresRepublish", "boolean", "", "Whether it is called again and again.", 0},
-                 TextColumn("Modes", "Persistent, Ephemeral."),
-                 AgeColumn()};
+  row.columns = {
+      NameColumn(),
+      {"AttachRequired", "boolean", "", "Whether volumes must be attached before mounting.", 0},
+      {"PodInfoOnMount", "boolean", "", "Whether the driver receives pod information on mount.", 0},
+      {"StorageCapacity", "boolean", "", "Whether the driver reports storage capacity.", 0},
+      TextColumn("TokenRequests", "Audiences of the tokens that the driver requests."),
+      {"RequiresRepublish", "boolean", "", "Whether volumes are republished periodically.", 0},
+      TextColumn("Modes", "Volume lifecycle modes: Persistent, Ephemeral."),
+      AgeColumn()};
   row.row = DriverCells;
   return row;
 }
@@ -175,7 +176,7 @@ Resource CSINodeRow() {
   row.namespaced = false;
   row.validate = ValidateCsiNode;
   row.columns = {
-      NameColumn(), {"Drivers", "integer", "", "How many drivers it has.", 0}, AgeColumn()};
+      NameColumn(), {"Drivers", "integer", "", "Number of CSI drivers.", 0}, AgeColumn()};
   row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}), At(object, {"spec", "drivers"}).size(),
             ObjectAge(object, now)};
@@ -186,8 +187,8 @@ Resource CSINodeRow() {
 Resource CSIStorageCapacityRow() {
   Resource row = CsiRow("CSIStorageCapacity", "csistoragecapacities");
   row.validate = ValidateCapacity;
-  row.columns = {NameColumn(), TextColumn("StorageClassName", "The storage class."),
-                 TextColumn("Capacity", "How much is left.")};
+  row.columns = {NameColumn(), TextColumn("StorageClassName", "Name of the StorageClass."),
+                 TextColumn("Capacity", "Available capacity.")};
   row.row = [](const Json& object, absl::Time) -> std::vector<Json> {
     const std::string capacity = StringAt(object, {"capacity"});
     return {StringAt(object, {"metadata", "name"}), StringAt(object, {"storageClassName"}),

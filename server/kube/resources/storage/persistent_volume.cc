@@ -146,7 +146,7 @@ Resource PersistentVolumeRow() {
   Resource row = PlainRow("", "io.k8s.api.core.v1", "PersistentVolume", "persistentvolumes");
   row.short_names = {"pv"};
   row.namespaced = false;
-  row.unobeyed = "Pintle stores volumes, but its controllers do not bind claims to them";
+  row.unobeyed = "Pintle stores PersistentVolumes, but its controllers do not bind claims to them";
   row.reconciler = Reconciler::kControllerManager;
   row.answers_deleted = true;
   GiveStatus(row);
@@ -157,16 +157,16 @@ Resource PersistentVolumeRow() {
   row.set_defaults = SetPersistentVolumeDefaults;
   row.validate = ValidatePersistentVolume;
   row.columns = {NameColumn(),
-                 TextColumn("Capacity", "How much storage it has."),
-                 TextColumn("Access Modes", "How it can be mounted."),
-                 TextColumn("Reclaim Policy", "What becomes of it when its claim goes."),
-                 TextColumn("Status", "Where it is in its life."),
-                 TextColumn("Claim", "The claim that it is bound to."),
-                 TextColumn("StorageClass", "The kind of storage."),
-                 TextColumn("VolumeAttributesClass", "The class of changeable attributes."),
-                 TextColumn("Reason", "Why it is in that state."),
+                 TextColumn("Capacity", "Storage capacity."),
+                 TextColumn("Access Modes", "Access modes of the volume."),
+                 TextColumn("Reclaim Policy", "Reclaim policy for released volumes."),
+                 TextColumn("Status", "Phase of the volume."),
+                 TextColumn("Claim", "Claim that the volume is bound to."),
+                 TextColumn("StorageClass", "Name of the StorageClass."),
+                 TextColumn("VolumeAttributesClass", "Name of the VolumeAttributesClass."),
+                 TextColumn("Reason", "Reason for the current phase."),
                  AgeColumn(),
-                 WideColumn("VolumeMode", "string", "A file system or a raw device.")};
+                 WideColumn("VolumeMode", "string", "Filesystem or Block.")};
   row.row = PersistentVolumeCells;
   return row;
 }

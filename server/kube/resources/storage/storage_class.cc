@@ -74,15 +74,15 @@ Resource StorageClassRow() {
       PlainRow("storage.k8s.io", "io.k8s.api.storage.v1", "StorageClass", "storageclasses");
   row.short_names = {"sc"};
   row.namespaced = false;
-  row.unobeyed = "Pintle stores storage classes; what makes volumes is their provisioner";
+  row.unobeyed = "Pintle stores StorageClasses; creating volumes requires their provisioner";
   row.answers_deleted = true;
   row.set_defaults = SetStorageClassDefaults;
   row.validate = ValidateStorageClass;
   row.columns = {NameColumn(),
-                 TextColumn("Provisioner", "What makes the volumes."),
-                 TextColumn("ReclaimPolicy", "What becomes of a volume when its claim goes."),
-                 TextColumn("VolumeBindingMode", "When a claim is bound."),
-                 TextColumn("AllowVolumeExpansion", "Whether claims can grow."),
+                 TextColumn("Provisioner", "Provisioner of the volumes."),
+                 TextColumn("ReclaimPolicy", "Reclaim policy for released volumes."),
+                 TextColumn("VolumeBindingMode", "When claims are bound and provisioned."),
+                 TextColumn("AllowVolumeExpansion", "Whether volumes can be expanded."),
                  AgeColumn()};
   row.row = StorageClassCells;
   return row;

@@ -62,7 +62,7 @@ Resource VolumeAttachmentRow() {
       PlainRow("storage.k8s.io", "io.k8s.api.storage.v1", "VolumeAttachment", "volumeattachments");
   row.namespaced = false;
   row.unconditional_update = false;
-  row.unobeyed = "Pintle stores volume attachments; what attaches volumes is their driver";
+  row.unobeyed = "Pintle stores VolumeAttachments; attaching volumes requires their CSI driver";
   row.answers_deleted = true;
   GiveStatus(row, {{"attached", false}}, AllClientMetadata());
   row.set_defaults = [](Json& object) {
@@ -71,10 +71,10 @@ Resource VolumeAttachmentRow() {
   };
   row.validate = ValidateAttachment;
   row.columns = {NameColumn(),
-                 TextColumn("Attacher", "The driver that does it."),
+                 TextColumn("Attacher", "Driver that attaches the volume."),
                  TextColumn("PV", "The persistent volume."),
                  TextColumn("Node", "The node."),
-                 {"Attached", "boolean", "", "Whether it is attached.", 0},
+                 {"Attached", "boolean", "", "Whether the volume is attached.", 0},
                  AgeColumn()};
   row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
     const Json& spec = At(object, {"spec"});
@@ -93,7 +93,7 @@ Resource VolumeAttributesClassRow() {
                           "volumeattributesclasses");
   row.short_names = {"vac"};
   row.namespaced = false;
-  row.unobeyed = "Pintle stores classes of volume attributes; what applies them is their driver";
+  row.unobeyed = "Pintle stores VolumeAttributesClasses; applying them requires their CSI driver";
   row.answers_deleted = true;
   row.validate = ValidateAttributesClass;
   row.columns = {NameColumn(), TextColumn("DriverName", "The driver."), AgeColumn()};

@@ -150,7 +150,8 @@ Resource PersistentVolumeClaimRow() {
   Resource row =
       PlainRow("", "io.k8s.api.core.v1", "PersistentVolumeClaim", "persistentvolumeclaims");
   row.short_names = {"pvc"};
-  row.unobeyed = "Pintle stores claims, but its controllers do not bind them to volumes";
+  row.unobeyed =
+      "Pintle stores PersistentVolumeClaims, but its controllers do not bind them to volumes";
   row.reconciler = Reconciler::kControllerManager;
   row.answers_deleted = true;
   GiveStatus(row);
@@ -162,14 +163,14 @@ Resource PersistentVolumeClaimRow() {
   row.prepare_for_update = SettleDataSourceUpdate;
   row.validate = ValidatePersistentVolumeClaim;
   row.columns = {NameColumn(),
-                 TextColumn("Status", "Where it is in its life."),
-                 TextColumn("Volume", "The volume that it is bound to."),
-                 TextColumn("Capacity", "How much storage it has."),
-                 TextColumn("Access Modes", "How the volume can be mounted."),
-                 TextColumn("StorageClass", "The kind of storage."),
-                 TextColumn("VolumeAttributesClass", "The class of changeable attributes."),
+                 TextColumn("Status", "Phase of the claim."),
+                 TextColumn("Volume", "Volume that the claim is bound to."),
+                 TextColumn("Capacity", "Storage capacity."),
+                 TextColumn("Access Modes", "Access modes of the volume."),
+                 TextColumn("StorageClass", "Name of the StorageClass."),
+                 TextColumn("VolumeAttributesClass", "Name of the VolumeAttributesClass."),
                  AgeColumn(),
-                 WideColumn("VolumeMode", "string", "A file system or a raw device.")};
+                 WideColumn("VolumeMode", "string", "Filesystem or Block.")};
   row.row = PersistentVolumeClaimCells;
   return row;
 }

@@ -68,7 +68,7 @@ absl::Status WithLineOfField(std::string_view text, const absl::Status& status) 
 // `where` is an object with no other fields than these; a field without a value is as good as none.
 absl::Status CheckFields(const std::string& where, Json& object,
                          std::initializer_list<std::string_view> known) {
-  if (!object.is_object()) return Wrong(where, "is no object");
+  if (!object.is_object()) return Wrong(where, "must be an object");
   for (auto it = object.begin(); it != object.end();) {
     if (std::find(known.begin(), known.end(), it.key()) == known.end())
       return AtField(StrCat(where, ".", it.key()),
@@ -82,7 +82,7 @@ absl::StatusOr<Json> ListAt(const std::string& where, const Json& object, const 
   const auto found = object.find(name);
   if (found == object.end() || (found->is_array() && found->empty()))
     return Wrong(where, StrCat("at least one of ", name, " is required"));
-  if (!found->is_array()) return Wrong(StrCat(where, ".", name), "is no list");
+  if (!found->is_array()) return Wrong(StrCat(where, ".", name), "must be a list");
   return *found;
 }
 
@@ -135,7 +135,7 @@ absl::StatusOr<ValueProvider::Key> KeyOf(const std::string& where, Json object,
   if (std::find(sort.key_bytes.begin(), sort.key_bytes.end(), secret.size()) ==
       sort.key_bytes.end())
     return Wrong(StrCat(where, ".secret"),
-                 StrCat("is a key of ", secret.size(), " bytes, want ", sort.wanted_bytes));
+                 StrCat("is a key of ", secret.size(), " bytes, expected ", sort.wanted_bytes));
   return ValueProvider::Key{StrCat(name, ":"), sort.make(std::move(secret))};
 }
 
@@ -143,7 +143,8 @@ absl::StatusOr<ValueProvider> ProviderOf(const std::string& where, Json object) 
   PINTLE_RETURN_IF_ERROR(
       CheckFields(where, object, {"aesgcm", "aescbc", "secretbox", "identity", "kms"}));
   if (object.size() != 1)
-    return Wrong(where, "want one of identity, aesgcm, aescbc, secretbox in each element");
+    return Wrong(where,
+                 "each element must have exactly one of identity, aesgcm, aescbc, secretbox");
   const std::string name = object.begin().key();
   const std::string inner = StrCat(where, ".", name);
   Json& settings = *object.begin();
@@ -171,19 +172,20 @@ absl::StatusOr<ValueProvider> ProviderOf(const std::string& where, Json object) 
 // "secrets", "deployments.apps", "*." (all of core), "*.apps", "*.*".
 absl::StatusOr<GroupResource> KindOf(const std::string& where, const Json& value) {
   if (!value.is_string() || value.get_ref<const std::string&>().empty())
-    return Wrong(where, "is no resource");
+    return Wrong(where, "is not a valid resource name");
   const std::string text = value;
-  if (Lower(text) != text) return Wrong(where, StrCat(text, ": want small letters"));
-  if (text == "*") return Wrong(where, "want '*.' for all of the core group, or '*.*' for all");
+  if (Lower(text) != text) return Wrong(where, StrCat(text, ": must be lowercase"));
+  if (text == "*")
+    return Wrong(where, "use '*.' for all resources in the core group, or '*.*' for all resources");
   if (text == "apiserveripinfo" || text == "serviceipallocations" ||
       text == "servicenodeportallocations")
     return Wrong(where, StrCat(text, " cannot be encrypted"));
   const size_t dot = std::min(text.find('.'), text.size());
   GroupResource kind{text.substr(std::min(dot + 1, text.size())), text.substr(0, dot)};
   if (kind.group == "events.k8s.io") return Wrong(where, "events are stored as 'events'");
-  if (kind.group == "extensions") return Wrong(where, "there is no group 'extensions' any more");
+  if (kind.group == "extensions") return Wrong(where, "the 'extensions' group has been removed");
   if (kind.group == "*" && kind.resource != "*")
-    return Wrong(where, StrCat(text, ": one resource cannot be named for all groups"));
+    return Wrong(where, StrCat(text, ": a wildcard group requires a wildcard resource"));
   return kind;
 }
 
@@ -202,7 +204,7 @@ absl::StatusOr<std::vector<GroupResource>> KindsOf(const std::string& where, con
   for (size_t i = 0; i < list.size(); ++i) {
     PINTLE_ASSIGN_OR_RETURN(const GroupResource kind, KindOf(StrCat(where, "[", i, "]"), list[i]));
     for (const GroupResource& other : kinds) {
-      if (other == kind) return Wrong(where, StrCat(NameOf(kind), " is there twice"));
+      if (other == kind) return Wrong(where, StrCat(NameOf(kind), " is listed twice"));
       if (Covers(other, kind) || Covers(kind, other))
         return Wrong(where, StrCat(NameOf(other), " and ", NameOf(kind), " overlap"));
     }
@@ -230,7 +232,7 @@ absl::StatusOr<Json> ReadDocument(std::string_view text) {
     return AtField(
         TextOf(*document, "kind") == "EncryptionConfiguration" ? "apiVersion" : "kind",
         absl::InvalidArgumentError(
-            "want kind: EncryptionConfiguration and apiVersion: apiserver.config.k8s.io/v1"));
+            "expected kind: EncryptionConfiguration and apiVersion: apiserver.config.k8s.io/v1"));
   PINTLE_RETURN_IF_ERROR(CheckFields(kTopLevel, *document, {"kind", "apiVersion", "resources"}));
   return *std::move(document);
 }
