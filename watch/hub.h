@@ -42,6 +42,8 @@ struct SubscribeOptions {
   bool want_puts = true;  // etcd's filters NOPUT, NODELETE
   bool want_deletes = true;
   bool prev_kv = false;
+  bool prev_kv_of_deletes = false;  // the same, for deletions only
+  bool encoded = true;              // false: Delivered::encoded is not needed, and stays null
 };
 
 // One event ready for delivery; `encoded` is the bytes of an mvccpb.Event (with prev_kv where asked

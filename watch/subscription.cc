@@ -14,6 +14,12 @@ constexpr size_t kFetch = 256;
 
 constexpr int64_t kNothingCompacted = -1;
 
+size_t BytesOf(const Delivered& delivered) {
+  if (delivered.encoded != nullptr) return delivered.encoded->size();
+  return delivered.event->kv->size() +
+         (delivered.prev_kv == nullptr ? 0 : delivered.prev_kv->size());
+}
+
 }  // namespace
 
 HubSubscription::HubSubscription(std::shared_ptr<HubCore> core, SubscribeOptions options,
@@ -110,7 +116,7 @@ Batch HubSubscription::NextLive(size_t max_bytes) {
     if (absl::Status given = Deliver(event, kNothingCompacted, batch); !given.ok())
       return End(std::move(given));
     batch.revision = event->revision();
-    bytes += batch.events.back().encoded->size();
+    bytes += BytesOf(batch.events.back());
   }
   through_ = batch.revision;
   batch.more = !taken_.empty() || !inbox_.Settle();
@@ -188,18 +194,22 @@ absl::Status HubSubscription::Deliver(const EventRef& event, int64_t compacted, 
   Delivered delivered{.event = {event, &event->event()}, .prev_kv = nullptr, .encoded = nullptr};
   const bool created = event->event().type == kv::EventType::kPut &&
                        event->event().create_revision == event->revision();
-  if (options_.prev_kv && !created && event->revision() > compacted) {
-    auto with_prev = event->WithPrev([&](kv::Revision revision) {
+  const bool wants_previous = options_.prev_kv || (options_.prev_kv_of_deletes &&
+                                                   event->event().type == kv::EventType::kDelete);
+  const kv::Revision previous = event->event().previous;
+  if (wants_previous && !created && previous.main != 0 && event->revision() > compacted) {
+    const auto record = [&](kv::Revision revision) {
       auto recent =
           core_->window.With([&](const EventWindow& window) { return window.Record(revision); });
       return recent != nullptr ? recent : core_->views()->Record(revision);
-    });
-    const bool missing = with_prev.prev_kv == nullptr && event->event().previous.main != 0;
-    if (missing && event->revision() > core_->views()->compact_revision())
+    };
+    auto with_prev = options_.encoded ? event->WithPrev(record)
+                                      : LoggedEvent::WithPrevious{record(previous), nullptr};
+    if (with_prev.prev_kv == nullptr && event->revision() > core_->views()->compact_revision())
       return absl::DataLossError("cannot read the previous value of an event");
     delivered.prev_kv = std::move(with_prev.prev_kv);
     delivered.encoded = std::move(with_prev.encoded);
-  } else {
+  } else if (options_.encoded) {
     delivered.encoded = event->Plain();
   }
   batch.events.push_back(std::move(delivered));
