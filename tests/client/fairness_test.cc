@@ -36,6 +36,61 @@ TEST_F(FairnessTest, StuckReplicaSetsDoNotHoldEveryWorker) {
   ExpectASmallReplicaSetToStart();
 }
 
+// Every sync takes 20 ms of virtual time.
+class SlowController final : public Controller {
+ public:
+  SlowController(Context context, absl::Duration& spent)
+      : Controller(context, "slow", 2), spent_(spent) {}
+  void Touch(const std::string& key) { queue().Add(key); }
+  std::map<std::string, int> syncs;
+
+ private:
+  Plan Sync(const std::string& key) override {
+    ++syncs[key];
+    spent_ += absl::Milliseconds(20);
+    return {};
+  }
+  void EnqueueAll() override {}
+
+  absl::Duration& spent_;
+};
+
+TEST_F(FairnessTest, AKeyWithSlowSyncsRestsAndMissesNoChange) {
+  absl::Duration spent;
+  v_.loop.now = [&] { return v_.executor.now() + spent; };
+  EndpointSet endpoints(1);
+  KubeClient client(v_.loop, server_, endpoints, {.qps = 0});
+  EventRecorder events(v_.loop, client, "test");
+  InformerSet informers(v_.loop, client);
+  SlowController controller({v_.loop, client, events, informers}, spent);
+  controller.Start();
+  for (int i = 0; i < 100; ++i) {
+    controller.Touch("large");
+    Pass(0.01);
+  }
+  EXPECT_EQ(controller.syncs["large"], 6);  // every 180 ms
+  controller.Touch("other");
+  Pass(0);
+  EXPECT_EQ(controller.syncs["other"], 1);
+  Pass(10);
+  EXPECT_EQ(controller.syncs["large"], 7);
+}
+
+TEST_F(FairnessTest, EveryPodBecomesAvailableAfterMinReadySeconds) {
+  CreateReplicaSet("web", 2, "default");
+  Merge(ReplicaSets(), "web", {{"spec", {{"minReadySeconds", 30}}}});
+  StartControllers({"replicaset"});
+  for (const Json& pod : server_.All(Pods())) {
+    const Json ready{{"type", "Ready"}, {"status", "True"}, {"lastTransitionTime", Rfc3339(v_.loop.now())}};
+    Merge(Pods(), std::string(Name(pod)), {{"status", {{"conditions", Json::array({ready})}}}});
+    Pass(10);
+  }
+  Pass(15);
+  EXPECT_EQ(Int(Get(ReplicaSets(), "web"), "status.availableReplicas"), 1);
+  Pass(10);
+  EXPECT_EQ(Int(Get(ReplicaSets(), "web"), "status.availableReplicas"), 2);
+}
+
 TEST_F(FairnessTest, InformersConnectAFewAtATimeAndPassThoseThatHang) {
   EndpointSet endpoints(1);
   KubeClient client(v_.loop, server_, endpoints, {.qps = 0});

@@ -57,9 +57,15 @@ void Controller::Work() {
     std::optional<std::string> key = queue_.Get();
     if (!key) return;
     ++busy_;
-    SyncAsync(*key, [this, key = *key](PlanResult result, absl::Duration requeue_after) {
-      Finished(key, result, requeue_after);
-    });
+    // Only the time on this thread counts, not the wait for responses.
+    const absl::Time start = context_.loop.now();
+    const auto returned = std::make_shared<absl::Time>(absl::InfiniteFuture());
+    SyncAsync(*key,
+              [this, key = *key, start, returned](PlanResult result, absl::Duration requeue_after) {
+                Release(key, std::min(*returned, context_.loop.now()) - start);
+                Finished(key, result, requeue_after);
+              });
+    *returned = context_.loop.now();
   }
 }
 
@@ -74,10 +80,21 @@ void Controller::SyncAsync(const std::string& key, SyncDone done) {
           });
 }
 
+// Each pod event queues its ReplicaSet and Service, whose syncs look at all their pods. Limiting a
+// key to a tenth of the time keeps a large rollout linear in its pods.
+void Controller::Release(const std::string& key, absl::Duration sync_time) {
+  constexpr absl::Duration kSlowSync = absl::Milliseconds(1);
+  constexpr absl::Duration kMaxRest = absl::Seconds(1);
+  if (sync_time < kSlowSync) return queue_.Done(key);
+  resting_[key] = context_.loop.After(std::min(9 * sync_time, kMaxRest), [this, key] {
+    queue_.Done(key);
+    resting_.erase(std::string(key));  // destroys this callback
+  });
+}
+
 void Controller::Finished(const std::string& key, const PlanResult& result,
                           absl::Duration requeue_after) {
   --busy_;
-  queue_.Done(key);
   if (!result.ok) {
     if (!result.quiet) spdlog::warn("{}: {}: {}", name_, key, result.error);
     queue_.AddRateLimited(key);

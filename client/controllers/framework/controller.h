@@ -7,6 +7,7 @@
 // controllers.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -63,6 +64,7 @@ class Controller {
   void Work();
   void WorkLater();
   void Finished(const std::string& key, const PlanResult& result, absl::Duration requeue_after);
+  void Release(const std::string& key, absl::Duration sync_time);
 
   Context context_;
   const std::string name_;
@@ -74,6 +76,7 @@ class Controller {
   std::vector<Informer*> needs_;
   std::vector<std::unique_ptr<Informer::Registration>> registrations_;
   Loop::Timer timer_;
+  std::map<std::string, Loop::Timer> resting_;  // keys that the queue still counts as in progress
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -24,6 +24,19 @@ EventNote Note(const ObjectPtr& set, std::string reason, std::string message, bo
   return {ReplicaSets(), set, warning, std::move(reason), std::move(message)};
 }
 
+// No event says that a ready pod has become available.
+absl::Duration UntilNextAvailable(const ReplicaSetView& view) {
+  const absl::Duration min_ready = absl::Seconds(Int(*view.set, "spec.minReadySeconds"));
+  absl::Duration until = absl::InfiniteDuration();
+  if (min_ready <= absl::ZeroDuration()) return until;
+  for (const ObjectPtr& pod : view.pods) {
+    if (!IsReady(*pod) || IsAvailable(*pod, min_ready, view.now)) continue;
+    const absl::Duration left = ReadySince(*pod) + min_ready - view.now;
+    if (left >= absl::ZeroDuration()) until = std::min(until, left + absl::Seconds(1));
+  }
+  return until;
+}
+
 }  // namespace
 
 ReplicaSetController::ReplicaSetController(Context context)
@@ -77,12 +90,6 @@ void ReplicaSetController::OnPodUpdated(const ObjectPtr& old_pod, const ObjectPt
   if (Deleting(*pod)) OnPodDeleted(pod);
   if (ControllerRef(*old_pod) != ControllerRef(*pod)) EnqueueOwnersOf(old_pod);
   EnqueueOwnersOf(pod);
-  const Json& controller = ControllerRef(*pod);
-  if (IsReady(*old_pod) || !IsReady(*pod) || controller.is_null()) return;
-  const ObjectPtr set = sets_.Get(MakeKey(Namespace(*pod), Str(controller, "name")));
-  const int64_t min_ready = set == nullptr ? 0 : Int(*set, "spec.minReadySeconds");
-  // It will be available later, and nothing else will tell.
-  if (min_ready > 0) queue().AddAfter(KeyOf(*set), absl::Seconds(min_ready + 1));
 }
 
 void ReplicaSetController::OnPodDeleted(const ObjectPtr& pod) {
@@ -201,8 +208,9 @@ void ReplicaSetController::WriteStatus(const ReplicaSetView& view, PlanResult ma
     plan.actions.push_back(std::move(action));
   }
   RunPlan(context().client, context().events, std::move(plan),
-          [managed = std::move(managed), done = std::move(done)](PlanResult written) mutable {
-            done(managed.ok ? std::move(written) : std::move(managed), absl::InfiniteDuration());
+          [managed = std::move(managed), again = UntilNextAvailable(view),
+           done = std::move(done)](PlanResult written) mutable {
+            done(managed.ok ? std::move(written) : std::move(managed), again);
           });
 }
 

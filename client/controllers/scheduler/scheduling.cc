@@ -113,19 +113,21 @@ Placement PlacePod(const Json& pod, const ClusterState& cluster) {
   const std::string_view controller = Str(ControllerRef(pod), "uid");
   std::map<std::string, int> nodes_by_reason;
   const NodeState* best = nullptr;
+  decltype(RankOf(*best, controller)) best_rank;
   int nodes = 0;
   cluster.ForEachNode([&](const NodeState& node) {
     ++nodes;
     if (!blocked.empty()) return;
+    if (best != nullptr && RankOf(node, controller) >= best_rank) return;
     Reasons reasons = node_filter.Reject(node);
     if (reasons.empty()) {
       if (const std::string_view reason = cluster_filter.Reject(node); !reason.empty())
         reasons.emplace_back(reason);
     }
     for (const std::string& reason : reasons) ++nodes_by_reason[reason];
-    if (reasons.empty() &&
-        (best == nullptr || RankOf(node, controller) < RankOf(*best, controller)))
-      best = &node;
+    if (!reasons.empty()) return;
+    best = &node;
+    best_rank = RankOf(node, controller);
   });
   if (best != nullptr) return {.node = KeyOf(*best->object)};
   if (nodes == 0) return {.message = "no nodes available to schedule pods"};
