@@ -45,12 +45,12 @@ Result<Done> CheckUid(const RequestInfo& info, UpdateKind kind, const Json& obje
                          uid, ", UID in object meta: ", Uid(old)));
 }
 
-void Keep(Json& object, const Json& old, const char* name) {
+void Keep(Json& object, const Json& old, const std::string& name) {
   const auto found = old.find(name);
   if (found == old.end()) {
     object.erase(name);
-  } else {
-    object[name] = *found;
+  } else if (Json& value = object[name]; value != *found) {  // comparing costs less than copying
+    value = *found;
   }
 }
 
@@ -67,12 +67,18 @@ void KeepOutsideScope(const RequestInfo& info, absl::Time now, Json& object, con
     // As upstream, a change of this one is rejected rather than dropped.
     return Keep(object["metadata"], sent, "deletionGracePeriodSeconds");
   }
-  Json kept = old;
-  Keep(kept, object, info.scope() == UpdateScope::kStatus ? "status" : "spec");
-  kept["metadata"] = std::move(object["metadata"]);
+  const std::string_view open = info.scope() == UpdateScope::kStatus ? "status" : "spec";
+  const auto is_fixed = [open](const std::string& name) {
+    return name != open && name != "metadata";
+  };
+  std::erase_if(object.get_ref<Json::object_t&>(), [&](const auto& member) {
+    return is_fixed(member.first) && !old.contains(member.first);
+  });
+  for (const auto& [name, value] : old.get_ref<const Json::object_t&>()) {
+    if (is_fixed(name)) Keep(object, old, name);
+  }
   for (const char* name : info.subresource->fixed_metadata)
-    Keep(kept["metadata"], old["metadata"], name);
-  object = std::move(kept);
+    Keep(object["metadata"], old["metadata"], name);
   if (info.subresource->keep != nullptr) info.subresource->keep(object, old, now);
 }
 

@@ -65,7 +65,12 @@ class UpdateOperation final : public WriteOperation {
       KUBE_ASSIGN_OR_RETURN(attempt.object, ApplyTo(change_.applied, attempt, old));
       return CheckPlace(info, attempt.object);
     }
-    KUBE_ASSIGN_OR_RETURN(attempt.object, change_.Of(info, old, attempt.warnings));
+    // They are half of a pod, and RecordOwners takes them from the stored object anyway.
+    const bool sets_aside = attempt.stored && change_.IgnoresManagedFields();
+    Json owners = sets_aside ? TakeOwners(attempt.stored->object) : Json();
+    Result<Json> changed = change_.Of(info, old, attempt.warnings);
+    if (sets_aside) PutOwners(attempt.stored->object, std::move(owners));
+    KUBE_ASSIGN_OR_RETURN(attempt.object, std::move(changed));
     KUBE_RETURN_IF_ERROR(CheckListedObjects(*info.resource, attempt.object, &old));
     info.resource->set_defaults(attempt.object);
     return attempt.is_create() ? Done{} : RecordOwners(attempt, attempt.object);

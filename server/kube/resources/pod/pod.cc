@@ -75,7 +75,9 @@ void ValidatePodAnnotationsUpdate(const Json& pod, const Json& old, FieldErrors&
 
 void ValidatePod(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
-  ValidatePodSpec(spec, "spec", /*is_template=*/false, errors);
+  // Most updates are of the status, and only errors that an update brings with it count.
+  const bool same_spec = old != nullptr && spec == At(*old, {"spec"});
+  if (!same_spec) ValidatePodSpec(spec, "spec", /*is_template=*/false, errors);
   const Json& mirror = At(object, {"metadata", "annotations", kMirrorAnnotation});
   if (!mirror.is_null() && StringAt(spec, {"nodeName"}).empty()) {
     AddInvalid(errors, Keyed("metadata.annotations", kMirrorAnnotation), mirror,
@@ -83,7 +85,8 @@ void ValidatePod(const Json& object, const Json* old, FieldErrors& errors) {
   }
   if (old != nullptr) {
     ValidatePodAnnotationsUpdate(object, *old, errors);
-    return ValidatePodSpecUpdate(spec, At(*old, {"spec"}), errors);
+    if (!same_spec) ValidatePodSpecUpdate(spec, At(*old, {"spec"}), errors);
+    return;
   }
   ValidateLabelKeyCount(spec, errors);
   if (!At(spec, {"ephemeralContainers"}).empty()) {
