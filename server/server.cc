@@ -372,6 +372,7 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   PINTLE_ASSIGN_OR_RETURN(kube::KubeOptions kube_options, KubeOptionsOf(config));
   if (encryption_file != nullptr) kube_options.encryption = encryption_file->encryption();
   kube_options.connections = connections;
+  kube_options.add_process_metrics = admin::AddProcess;
   api_workers = std::make_unique<net::IoThreads>(kApiWorkers);
   for (int i = 0; i < kApiWorkers; ++i) kube_options.workers.push_back(&api_workers->executor(i));
   PINTLE_ASSIGN_OR_RETURN(kube_face,

@@ -101,6 +101,7 @@ pintle_library(pintle_server_kube
     handlers/list.cc
     handlers/list_options.cc
     handlers/made_objects.cc
+    handlers/page_reader.cc
     handlers/proxy/forwarding.cc
     handlers/proxy/links.cc
     handlers/proxy/node_clients.cc
@@ -120,6 +121,7 @@ pintle_library(pintle_server_kube
     handlers/write/operation.cc
     handlers/write/pipeline.cc
     handlers/write/update.cc
+    health_pages.cc
     issuer_pages.cc
     kube_face.cc
     meta/field_selector.cc
@@ -131,6 +133,8 @@ pintle_library(pintle_server_kube
     meta/status_error.cc
     meta/strategic_merge.cc
     meta_pages.cc
+    metrics/api_metrics.cc
+    metrics/metric_family.cc
     registry/escalation.cc
     registry/object_body.cc
     registry/owners.cc
@@ -158,6 +162,14 @@ pintle_library(pintle_server_kube
     response/shared_events.cc
     response/table.cc
     routes.cc
+    selection/change_feed.cc
+    selection/collection_index.cc
+    selection/index_set.cc
+    selection/matcher.cc
+    selection/object_table.cc
+    selection/selected_page.cc
+    selection/selected_watch.cc
+    selection/selector_values.cc
     storage/encryption/encryption.cc
     storage/encryption/encryption_config.cc
     storage/encryption/open_member.cc
@@ -179,5 +191,5 @@ pintle_library(pintle_server_kube
     subresources/token_request.cc
   DEPS pintle_kube_custom pintle_kube_openapi pintle_kube_ownership pintle_kube_resources pintle_kube_text pintle_kv pintle_server_crypto
        pintle_watch pintle_net pintle_base
-       nlohmann_json::nlohmann_json absl::any_invocable absl::flat_hash_map absl::random_random absl::statusor absl::strings absl::time
-  PRIVATE_DEPS pintle_kube_commit spdlog::spdlog yaml-cpp)
+       nlohmann_json::nlohmann_json absl::any_invocable absl::btree absl::flat_hash_map absl::random_random absl::statusor absl::strings absl::time
+  PRIVATE_DEPS pintle_kube_commit pintle_metrics_page spdlog::spdlog yaml-cpp)

@@ -15,12 +15,15 @@
 #include "server/kube/handlers/filters/access.h"
 #include "server/kube/handlers/filters/impersonation.h"
 #include "server/kube/handlers/filters/offload.h"
+#include "server/kube/health_pages.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/meta_pages.h"
+#include "server/kube/metrics/api_metrics.h"
 #include "server/kube/request/websocket.h"
 #include "server/kube/routes.h"
+#include "server/kube/selection/index_set.h"
 #include "server/kube/storage/encryption/open_member.h"
 #include "server/replica/errors.h"
 
@@ -79,11 +82,13 @@ class KubeFace::Impl {
               CalleeClient(options.proxy_client_cert_file, options.proxy_client_key_file),
               PolicySet(member_),
               RemoteApis(member_),
-              std::move(nodes)},
+              std::move(nodes),
+              std::make_shared<IndexSet>(member_),
+              std::make_shared<ApiMetrics>()},
         bootstrap_(face_),
         quotas_(member_, face_.kinds),
         availability_(face_),
-        pages_(face_, bootstrap_) {}
+        pages_(face_) {}
 
   void Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange) {
     auto asked = std::make_shared<Asked>();
@@ -109,7 +114,7 @@ class KubeFace::Impl {
         face_.tokens,
         ServiceAccountTokens::Create(options.service_accounts, face_.member, face_.options.now));
     if (face_.options.authorization == Authorization::kRbac)
-      face_.authorizer = std::make_unique<RbacAuthorizer>(face_.member);
+      face_.authorizer = std::make_unique<RbacAuthorizer>(face_.member, *face_.indexes);
     face_.authenticator = std::move(authenticator);
     if (face_.authenticator != nullptr || !options.enabled) return absl::OkStatus();
     PINTLE_ASSIGN_OR_RETURN(
@@ -123,6 +128,7 @@ class KubeFace::Impl {
                          &face_.kept_lists, &face_.address_writes})
       turns->DropWaiting();
     face_.quota_writes.DropWaiting();
+    face_.indexes->DropWaiters();
   }
 
   void KeepUp(net::Executor& executor) {
@@ -130,6 +136,7 @@ class KubeFace::Impl {
     if (face_.authenticator != nullptr) face_.authenticator->KeepUp(executor);
     if (face_.admission.Has(AdmissionPlugin::kResourceQuota)) quotas_.KeepUp(executor);
     availability_.KeepUp(executor);
+    face_.indexes->KeepUp(executor);
   }
 
   uint64_t unreadable_guard_rejections() const { return face_.unreadable_guard_rejections; }
@@ -189,6 +196,7 @@ class KubeFace::Impl {
         AttributesOfPath(std::move(user), asked->request.method, asked->request.path);
     if (asked->audit != nullptr) asked->audit->wanted = wanted;
     Ask(std::move(wanted), asked->reply, [this, asked] {
+      if (HandleHealthPage(face_, bootstrap_, asked->request, asked->reply)) return;
       if (!pages_.Handle(asked->request, asked->reply)) asked->reply.SendError(UnknownResource());
     });
   }
@@ -215,7 +223,11 @@ class KubeFace::Impl {
     call->audit = asked->audit;
     if (!call->resource().deprecation.empty())
       call->reply.warnings.push_back(call->resource().deprecation);
-    Ask(std::move(wanted), call->reply, [this, call] { TakeTurn(call); });
+    Ask(std::move(wanted), call->reply, [this, call] {
+      call->reply.exchange =
+          face_.metrics->Measure(call->reply.exchange, call->request, call->info);
+      TakeTurn(call);
+    });
   }
 
   // What is not there, or cannot be done, is told to who could know it anyway.

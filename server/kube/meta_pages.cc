@@ -38,34 +38,11 @@ Json RootPaths(const ResourceList& resources) {
   return {{"paths", std::move(paths)}};
 }
 
-// One check, worded as the health endpoints of Kubernetes.
-void SendHealth(const Reply& reply, std::string_view page, bool verbose,
-                const StatusError* failure) {
-  if (failure == nullptr && !verbose) return reply.SendBytes(200, kTextType, "ok");
-  const std::string_view sign = failure == nullptr ? "[+]" : "[-]";
-  std::string text = StrCat("[+]ping ok\n", sign, "etcd ",
-                            failure == nullptr ? "ok\n" : "failed: reason withheld\n", page,
-                            " check ", failure == nullptr ? "passed\n" : "failed\n");
-  reply.SendBytes(failure == nullptr ? 200 : 500, kTextType, std::move(text));
-}
-
-// A new member gets it once it has caught up. Whoever then stops another one needs it.
-bool HasVote(const replica::LocalMember& member) {
-  const uint64_t id = member.status().member_id;
-  const std::vector<replica::ClusterMember> members = member.members();
-  return std::none_of(members.begin(), members.end(), [id](const replica::ClusterMember& each) {
-    return each.id == id && each.promotes_itself;
-  });
-}
-
 }  // namespace
 
-MetaPages::MetaPages(FaceContext& face, Bootstrap& bootstrap)
-    : face_(face), bootstrap_(bootstrap) {}
-
 bool MetaPages::Handle(const net::HttpRequest& request, const Reply& reply) {
-  return HandleHealth(request, reply) || HandleDiscovery(request, reply) ||
-         HandleOpenApi(request, reply) || HandleIssuer(request, reply);
+  return HandleDiscovery(request, reply) || HandleOpenApi(request, reply) ||
+         HandleIssuer(request, reply);
 }
 
 bool MetaPages::HandleDiscovery(const net::HttpRequest& request, const Reply& reply) {
@@ -153,36 +130,6 @@ bool MetaPages::HandleOpenApi(const net::HttpRequest& request, const Reply& repl
     return true;
   }
   SendDocument(request, reply, kJsonType, *body);
-  return true;
-}
-
-bool MetaPages::HandleHealth(const net::HttpRequest& request, const Reply& reply) {
-  if (request.method != "GET") return false;
-  const std::string_view path = request.path;
-  if (path != "/healthz" && path != "/livez" && path != "/readyz") return false;
-  const std::string page(path.substr(1));
-  const bool verbose = QueryParameters::Parse(request.query).Has("verbose");
-  if (page == "livez") {
-    SendHealth(reply, page, verbose, nullptr);
-    return true;
-  }
-  face_.member.LinearizableRead(
-      [this, reply, page, verbose](absl::StatusOr<std::shared_ptr<const kv::ReadView>> view) {
-        reply.exchange->executor().Post([this, reply, page, verbose, status = view.status()] {
-          if (!status.ok()) {
-            const StatusError error = FromMember(status, false);
-            return SendHealth(reply, page, verbose, &error);
-          }
-          if (page == "readyz" && !HasVote(face_.member)) {
-            const StatusError error = InternalError("the member has no vote yet");
-            return SendHealth(reply, page, verbose, &error);
-          }
-          // Ready means that the first request will find the namespaces in place.
-          bootstrap_.Ensure(reply.exchange, [reply, page, verbose](Result<Done> made) {
-            SendHealth(reply, page, verbose, made.ok() ? nullptr : &made.error());
-          });
-        });
-      });
   return true;
 }
 

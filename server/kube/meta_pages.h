@@ -1,10 +1,9 @@
-// MetaPages: what the façade answers outside of resources: discovery, version, health, OpenAPI.
+// MetaPages: what the façade answers outside of resources: discovery, version, OpenAPI.
 // Threads: any; the documents are made once.
 #pragma once
 
 #include <string_view>
 
-#include "server/kube/controlplane/bootstrap.h"
 #include "server/kube/handlers/call.h"
 #include "server/kube/openapi/document.h"
 
@@ -12,7 +11,7 @@ namespace pintle::server::kube {
 
 class MetaPages {
  public:
-  MetaPages(FaceContext& face, Bootstrap& bootstrap);
+  explicit MetaPages(FaceContext& face) : face_(face) {}
 
   // True when the path is one of these pages; the exchange is then answered, now or later.
   bool Handle(const net::HttpRequest& request, const Reply& reply);
@@ -21,12 +20,10 @@ class MetaPages {
   bool HandleDiscovery(const net::HttpRequest& request, const Reply& reply);
   bool HandleOpenApi(const net::HttpRequest& request, const Reply& reply);
   bool HandleIssuer(const net::HttpRequest& request, const Reply& reply);  // authentication/
-  bool HandleHealth(const net::HttpRequest& request, const Reply& reply);
   void SendDocument(const net::HttpRequest& request, const Reply& reply,
                     std::string_view content_type, const OpenApiDocuments::Body& body);
 
   FaceContext& face_;
-  Bootstrap& bootstrap_;
 };
 
 }  // namespace pintle::server::kube

@@ -44,3 +44,12 @@ pintle_test(kube_test
     subresources/pod_changes_test.cc
     subresources/proxy_test.cc
   DEPS pintle_server_kube pintle_kube_ownership pintle_server_command_codec pintle_watch pintle_kv pintle_net)
+
+pintle_test(kube_selection_test
+  SOURCES
+    metrics/face_metrics_test.cc
+    selection/change_feed_test.cc
+    selection/face_selection_test.cc
+    selection/index_model_test.cc
+    selection/projection_test.cc
+  DEPS pintle_server_kube pintle_metrics_page pintle_server_command_codec pintle_watch pintle_kv pintle_net)

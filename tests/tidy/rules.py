@@ -41,7 +41,7 @@ MAY_INCLUDE = [
                              "server/kube/meta/text.h"]),
     ("server/kube/ownership/", ["base/", "server/kube/openapi/", "server/kube/ownership/", "server/kube/resources/"]),
     ("server/kube/", ["base/", "kv/", "watch/", "proto/", "net/", "server/crypto/", "server/replica/", "server/kube/",
-                      "server/version.h"]),
+                      "server/admin/page.h", "server/version.h"]),
     ("server/admin/", ["base/", "kv/", "watch/", "net/", "server/replica/", "server/admin/",
                        "server/etcd/face_counters.h", "server/version.h"]),
     ("server/page/", ["base/", "kv/", "watch/", "net/", "server/admin/", "server/crypto/", "server/replica/", "server/page/",
@@ -70,8 +70,8 @@ LAYERS = {
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],
     # After k8s.io/apiserver. MAY_INCLUDE has the rules between those of the first layer.
     "server/kube/": [("resources", "openapi", "formats", "cel", "custom", "ownership", "meta"), "flowcontrol", "request", "storage",
-                     "response", "allocator", "apiextensions", "authentication", "authorization", "audit",
-                     ("registry", "admission"), "handlers", "subresources", "controlplane", "."],
+                     "selection", "response", "metrics", "allocator", "apiextensions", "authentication", "authorization",
+                     "audit", ("registry", "admission"), "handlers", "subresources", "controlplane", "."],
     "server/kube/resources/": [".", "pod", "core", "apps", "batch", "autoscaling", "networking", "storage", "scheduling",
                                "auth", "structural", "apiserver"],
 }

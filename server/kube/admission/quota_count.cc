@@ -99,7 +99,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
       if (!kv::ParseKeyValue(*encoded, pair)) continue;
       rest_.key.assign(pair.key);
       rest_.key.push_back('\0');
-      const Result<Json> object = DecodeStored(row, pair);
+      const Result<Json> object = DecodeStoredPart(row, pair, UsageProjection(row));
       if (!object.ok() || !InScope(quota_.object, row, *object)) continue;
       for (const auto& [name, amount] : UsageOf(row, *object)) {
         const auto counted = used_.find(name);

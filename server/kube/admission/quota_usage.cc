@@ -216,6 +216,22 @@ Amounts UsageOf(const Resource& resource, const Json& object) {
   return usage;
 }
 
+const JsonProjection& UsageProjection(const Resource& resource) {
+  const auto make = [](std::string_view paths) {
+    auto* const projection = new JsonProjection;
+    for (const std::string_view path : Split(paths, ' ')) projection->Add(path);
+    return projection;
+  };
+  static const JsonProjection* const of_pods = make(
+      "metadata.generation spec.activeDeadlineSeconds spec.affinity spec.overhead "
+      "spec.priorityClassName spec.resources spec.containers.name spec.containers.resources "
+      "spec.initContainers.name spec.initContainers.resources spec.initContainers.restartPolicy "
+      "status.phase status.containerStatuses.name status.containerStatuses.resources "
+      "status.initContainerStatuses.name status.initContainerStatuses.resources");
+  static const JsonProjection* const of_others = make("metadata.annotations spec");
+  return IsCoreKind(resource, "pods") ? *of_pods : *of_others;
+}
+
 bool MayChangeUsage(const Resource& resource, const Json& old, const Json& object) {
   if (CountsObjectsOnly(resource)) return false;
   if (!IsCoreKind(resource, "pods")) return At(old, {"spec"}) != At(object, {"spec"});

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "server/kube/admission/amounts.h"
+#include "server/kube/openapi/json_projection.h"
 
 namespace pintle::server::kube {
 
@@ -18,6 +19,8 @@ bool MayUse(const Resource& resource, std::string_view name);
 bool CountsObjectsOnly(const Resource& resource);
 
 Amounts UsageOf(const Resource& resource, const Json& object);
+// The parts of a stored object that UsageOf and InScope read.
+const JsonProjection& UsageProjection(const Resource& resource);
 // Whether an update may change what the object uses, or which quotas count it.
 bool MayChangeUsage(const Resource& resource, const Json& old, const Json& object);
 

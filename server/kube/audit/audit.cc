@@ -8,6 +8,7 @@
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/openapi/scalars.h"
 #include "server/kube/resources/resource.h"
+#include "server/kube/response/forwarding_exchange.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -55,18 +56,18 @@ std::string WithoutPort(const std::string& address) {
   return host;
 }
 
-class AuditedExchange final : public net::HttpExchange {
+class AuditedExchange final : public ForwardingExchange {
  public:
   AuditedExchange(std::shared_ptr<net::HttpExchange> inner, std::shared_ptr<AuditRecord> record,
                   std::shared_ptr<AuditSink> sink, std::function<absl::Time()> now)
-      : inner_(std::move(inner)),
+      : ForwardingExchange(std::move(inner)),
         record_(std::move(record)),
         sink_(std::move(sink)),
         now_(std::move(now)) {}
 
   // The 500 after an exception is sent underneath this wrapper. "Panic" is upstream's stage for it.
   ~AuditedExchange() override {
-    net::Executor& request = inner_->executor();
+    net::Executor& request = inner().executor();
     if (request.failed()) {
       request.Invoke([this] { sink_->Write(AuditLine(*record_, "Panic", 500, now_())); });
     } else if (record_->relayed && !complete_) {
@@ -80,39 +81,21 @@ class AuditedExchange final : public net::HttpExchange {
   void Respond(int status, net::Headers headers, std::string body) override {
     complete_ = true;
     Note("ResponseComplete", status, headers);
-    inner_->Respond(status, std::move(headers), std::move(body));
+    inner().Respond(status, std::move(headers), std::move(body));
   }
   void Start(int status, net::Headers headers) override {
     Note("ResponseStarted", stream_status_ = status, headers);
-    inner_->Start(status, std::move(headers));
+    inner().Start(status, std::move(headers));
   }
-  bool Write(std::string chunk) override { return inner_->Write(std::move(chunk)); }
-  bool WritePieces(net::ByteQueue chunk) override { return inner_->WritePieces(std::move(chunk)); }
-  void Finish() override { inner_->Finish(); }
-  size_t unsent_bytes() const override { return inner_->unsent_bytes(); }
-  bool WantsMore(size_t most_unsent_bytes) override { return inner_->WantsMore(most_unsent_bytes); }
-  void OnDrain(absl::AnyInvocable<void()> callback) override {
-    inner_->OnDrain(std::move(callback));
-  }
-  void OnClose(absl::AnyInvocable<void()> callback) override {
-    inner_->OnClose(std::move(callback));
-  }
-  net::Executor& executor() override { return inner_->executor(); }
   bool Upgrade(net::Headers headers, absl::AnyInvocable<void(std::string)> on_message) override {
     headers.Add("audit-id", record_->id);
-    return NoteUpgrade(inner_->Upgrade(std::move(headers), std::move(on_message)));
+    return NoteUpgrade(inner().Upgrade(std::move(headers), std::move(on_message)));
   }
   bool SwitchProtocols(std::string_view protocol, const net::Headers& headers,
                        absl::AnyInvocable<void(std::string)> on_bytes) override {
     net::Headers with_id = headers;
     with_id.Add("audit-id", record_->id);
-    return NoteUpgrade(inner_->SwitchProtocols(protocol, with_id, std::move(on_bytes)));
-  }
-  void UseBinaryMessages() override { inner_->UseBinaryMessages(); }
-  void SetReadingPaused(bool paused) override { inner_->SetReadingPaused(paused); }
-  bool HasRoom(size_t answer_bytes) const override { return inner_->HasRoom(answer_bytes); }
-  void OnRoom(size_t answer_bytes, absl::AnyInvocable<void()> work) override {
-    inner_->OnRoom(answer_bytes, std::move(work));
+    return NoteUpgrade(inner().SwitchProtocols(protocol, with_id, std::move(on_bytes)));
   }
 
  private:
@@ -127,7 +110,6 @@ class AuditedExchange final : public net::HttpExchange {
     if (IsWorthALine(*record_, status)) sink_->Write(AuditLine(*record_, stage, status, now_()));
   }
 
-  const std::shared_ptr<net::HttpExchange> inner_;
   const std::shared_ptr<AuditRecord> record_;
   const std::shared_ptr<AuditSink> sink_;
   const std::function<absl::Time()> now_;

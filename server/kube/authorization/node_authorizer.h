@@ -17,8 +17,9 @@ std::string NodeOf(const User& user);
 
 class NodeAuthorizer {
  public:
-  // `member` outlives this.
-  explicit NodeAuthorizer(replica::LocalMember& member) : member_(member), pods_(member) {}
+  // Both outlive this.
+  NodeAuthorizer(replica::LocalMember& member, IndexSet& indexes)
+      : member_(member), pods_(member, indexes) {}
 
   Decision Authorize(const std::string& node, const Attributes& wanted);
 

@@ -6,6 +6,7 @@
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_scan.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/selection/index_set.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
@@ -86,11 +87,6 @@ class UsesOfPod {
   std::vector<std::string> used_;
 };
 
-// Only an ephemeral container can add a Secret or ConfigMap to a pod that exists.
-bool MayUseMore(std::string_view stored) {
-  return !stored.starts_with('{') || Contains(stored, "\"ephemeralContainers\"");
-}
-
 }  // namespace
 
 std::vector<std::string> SecretsOfPersistentVolume(const Json& spec,
@@ -123,62 +119,60 @@ std::string NodeOfPod(std::string_view stored) {
 
 std::vector<std::string> UsedBy(const Json& pod) { return UsesOfPod(pod).Collect(); }
 
-NodePods::NodePods(replica::LocalMember& member)
-    : member_(member),
-      follower_(member, CollectionRange(PodRow(), ""),
-                {.forget =
-                     [this] {
-                       pods_.clear();
-                       nodes_.clear();
-                     },
-                 .put = [this](const kv::KeyValueView& pair) { Take(pair); },
-                 .remove = [this](std::string_view key) { Remove(std::string(key)); }}) {}
-
-void NodePods::Take(const kv::KeyValueView& pair) {
-  const std::string key(pair.key);
-  const auto known = pods_.find(key);
-  if (known != pods_.end() && !known->second.node.empty() &&
-      known->second.create_revision == pair.create_revision && !MayUseMore(pair.value))
-    return;
-  Remove(key);
-  std::string node = NodeOfPod(pair.value);
-  if (!node.empty()) nodes_[node][key] = {};
-  pods_[key] = {std::move(node), pair.create_revision};
-}
-
-// Nothing when the view does not have it yet: its event comes first.
-NodePods::Used NodePods::Read(const std::string& key) const {
-  const Result<kv::EncodedKeyValue> found = ReadPair(*member_.view(), key);
-  kv::KeyValueView pair;
-  if (!found.ok() || *found == nullptr || !kv::ParseKeyValue(**found, pair)) return {};
-  const auto known = pods_.find(key);
-  const bool is_it = known != pods_.end() && known->second.create_revision == pair.create_revision;
-  return is_it ? UsedBy(ParseStored(pair.value)) : Used();
-}
-
-void NodePods::Remove(const std::string& key) {
-  const auto known = pods_.find(key);
-  if (known == pods_.end()) return;
-  if (const auto node = nodes_.find(known->second.node); node != nodes_.end()) {
-    node->second.erase(key);
-    if (node->second.empty()) nodes_.erase(node);
+std::shared_ptr<const NodePods::Pod> NodePods::Read(const kv::ReadView& view,
+                                                    const std::string& key, int64_t mod_revision) {
+  {
+    const std::lock_guard lock(mutex_);
+    const auto cached = cache_.find(key);
+    if (cached != cache_.end() && cached->second->mod_revision == mod_revision)
+      return cached->second;
   }
-  pods_.erase(known);
+  const Result<kv::EncodedKeyValue> found = ReadPair(view, key);
+  kv::KeyValueView pair;
+  if (!found.ok() || *found == nullptr || !kv::ParseKeyValue(**found, pair)) return nullptr;
+  const Json object = ParseStored(pair.value);
+  auto pod = std::make_shared<const Pod>(
+      Pod{pair.mod_revision, StringAt(object, {"spec", "nodeName"}), UsedBy(object)});
+  const std::lock_guard lock(mutex_);
+  if (cache_.size() >= kMaxCachedPods) cache_.clear();
+  return cache_[key] = std::move(pod);
 }
 
-template <typename Use>
-bool NodePods::Visit(const std::string& node, Use use) {
-  const std::lock_guard lock(mutex_);
-  follower_.CatchUp();
-  const auto found = nodes_.find(node);
-  if (found == nodes_.end()) return false;
-  return std::any_of(found->second.begin(), found->second.end(), [&](auto& pod) {
-    if (pod.second.empty()) pod.second = Read(pod.first);
-    return std::any_of(pod.second.begin(), pod.second.end(), use);
-  });
+bool NodePods::Visit(const std::string& node, absl::FunctionRef<bool(const std::string&)> use) {
+  constexpr int kMaxAttempts = 3;  // a compaction can end an index that lags
+  const LabelSelector::Requirement on_node[] = {{.key = FieldKey(PodRow(), "spec.nodeName"),
+                                                 .op = LabelSelector::Operator::kIn,
+                                                 .values = {node}}};
+  kv::KeyRange rest = CollectionRange(PodRow(), "");
+  for (int failures = 0; failures < kMaxAttempts;) {
+    const std::shared_ptr<CollectionIndex> index = indexes_.Of(PodRow());
+    const std::shared_ptr<const kv::ReadView> view = member_.view();
+    index->BlockUntil(view->revision());
+    std::optional<Candidates> pods =
+        index->Find(on_node, rest, view->revision(), SIZE_MAX).candidates;
+    if (!pods) {
+      ++failures;
+      continue;
+    }
+    for (const Candidates::Candidate& candidate : pods->sorted) {
+      const std::shared_ptr<const Pod> pod =
+          Read(*view, candidate.key, candidate.matching_revision);
+      if (pod != nullptr && pod->node == node && std::ranges::any_of(pod->used, use)) return true;
+    }
+    if (!pods->next_key) break;
+    rest.key = *std::move(pods->next_key);
+  }
+  return false;
 }
 
 bool NodePods::Uses(const std::string& node, std::string_view object) {
+  if (constexpr std::string_view kPods = "pods/"; object.starts_with(kPods)) {
+    const Result<kv::EncodedKeyValue> found = ReadPair(
+        *member_.view(), StrCat(PodRow().storage_prefix, "/", object.substr(kPods.size())));
+    kv::KeyValueView pair;
+    return found.ok() && *found != nullptr && kv::ParseKeyValue(**found, pair) &&
+           NodeOfPod(pair.value) == node;
+  }
   return Visit(node, [&](const std::string& each) { return each == object; });
 }
 

@@ -1,26 +1,27 @@
-// NodePods: what the pods of each node use: secrets, config maps, claims, accounts.
-//
-// In step with the pods in the store (store_follower.h), from the first question on. Of most pods
-// only the node is looked for; those of a node that asks are read, once, for what a pod uses cannot
-// change when it has a node. Threads: any.
+// NodePods: what the pods of each node use: Secrets, ConfigMaps, claims and service accounts.
+// A node's pods come from the index of pods; each is parsed once per version. Threads: any.
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "server/kube/resources/resource.h"
-#include "server/kube/storage/store_follower.h"
+#include "server/replica/local_member.h"
 
 namespace pintle::server::kube {
 
+class IndexSet;
+
 class NodePods {
  public:
-  // `member` outlives this.
-  explicit NodePods(replica::LocalMember& member);
+  // Both outlive this.
+  NodePods(replica::LocalMember& member, IndexSet& indexes) : member_(member), indexes_(indexes) {}
 
   // `object`: "secrets/default/a"; or a pod itself: "pods/default/a".
   bool Uses(const std::string& node, std::string_view object);
@@ -28,24 +29,24 @@ class NodePods {
   std::vector<std::string> ClaimsOf(const std::string& node);
 
  private:
-  struct Pod {
-    std::string node;  // empty: none yet
-    int64_t create_revision = 0;
-  };
-  using Used = std::vector<std::string>;  // empty: the pod has not been read
+  static constexpr size_t kMaxCachedPods = 100'000;  // then the cache starts again
 
-  void Take(const kv::KeyValueView& pair);
-  void Remove(const std::string& key);
-  Used Read(const std::string& key) const;
-  // Calls `use` with everything that pods of the node use, until it says true.
-  template <typename Use>
-  bool Visit(const std::string& node, Use use);
+  struct Pod {
+    int64_t mod_revision = 0;
+    std::string node;
+    std::vector<std::string> used;
+  };
+
+  // Null: it does not exist. `mod_revision`: what the view is known to have; 0: unknown.
+  std::shared_ptr<const Pod> Read(const kv::ReadView& view, const std::string& key,
+                                  int64_t mod_revision);
+  // Calls `use` with everything that the node's pods use, until it returns true.
+  bool Visit(const std::string& node, absl::FunctionRef<bool(const std::string&)> use);
 
   replica::LocalMember& member_;
-  std::mutex mutex_;                            // guards what follows
-  absl::flat_hash_map<std::string, Pod> pods_;  // by their keys in the store
-  absl::flat_hash_map<std::string, absl::flat_hash_map<std::string, Used>> nodes_;
-  StoreFollower follower_;
+  IndexSet& indexes_;
+  std::mutex mutex_;
+  absl::flat_hash_map<std::string, std::shared_ptr<const Pod>> cache_;  // by key
 };
 
 // spec.nodeName of a pod as it is stored.

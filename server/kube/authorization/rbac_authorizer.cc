@@ -30,7 +30,8 @@ const PolicyRules& Everything() {
 
 }  // namespace
 
-RbacAuthorizer::RbacAuthorizer(replica::LocalMember& member) : nodes_(member) {
+RbacAuthorizer::RbacAuthorizer(replica::LocalMember& member, IndexSet& indexes)
+    : nodes_(member, indexes) {
   Follow(member, "clusterroles", &RbacIndex::SetRole, &RbacIndex::ForgetRoles);
   Follow(member, "roles", &RbacIndex::SetRole, &RbacIndex::ForgetRoles);
   Follow(member, "clusterrolebindings", &RbacIndex::SetBinding, &RbacIndex::ForgetBindings);

@@ -19,8 +19,8 @@ namespace pintle::server::kube {
 
 class RbacAuthorizer final : public Authorizer {
  public:
-  // `member` outlives this.
-  explicit RbacAuthorizer(replica::LocalMember& member);
+  // Both outlive this.
+  RbacAuthorizer(replica::LocalMember& member, IndexSet& indexes);
 
   Decision Authorize(const Attributes& wanted) override;
   PolicyRules RulesFor(const User& user, std::string_view name_space) override;

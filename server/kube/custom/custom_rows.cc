@@ -97,6 +97,9 @@ void AddSelectableFields(const Json& version, Resource& row) {
                                   const Json& value = path.First(object);
                                   return value.is_null() ? std::string() : CellText(value);
                                 }});
+    const bool is_plain = text[0] == '.' && text.find_first_of("\\[*$@ ") == std::string::npos &&
+                          text.find("..") == std::string::npos;
+    if (!is_plain) row.field_labels.back().reads = {""};
   }
 }
 

@@ -38,6 +38,9 @@
 
 namespace pintle::server::kube {
 
+class ApiMetrics;
+class IndexSet;
+
 struct FaceContext {
   replica::LocalMember& member;
   const KubeOptions options;
@@ -51,6 +54,8 @@ struct FaceContext {
   PolicySet policies;
   RemoteApis apis;
   const NodeClients nodes;
+  const std::shared_ptr<IndexSet> indexes;
+  const std::shared_ptr<ApiMetrics> metrics;
   UpstreamControllers upstream_controllers{};
   SharedEvents events{};
   kv::ValueCache messages{size_t{32} << 20};  // object_messages.h

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "server/kube/handlers/call.h"
-#include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/list_options.h"
+#include "server/kube/handlers/page_reader.h"
 #include "server/kube/response/list_body.h"
 
 namespace pintle::server::kube {
@@ -21,8 +21,6 @@ constexpr int64_t kFirstSlice = 50;
 constexpr int64_t kMostInSlice = 500;
 constexpr size_t kSliceBytes = size_t{128} << 10;
 constexpr size_t kMostUnsent = size_t{256} << 10;
-// Of many objects none is in the processor's caches: so many pairs before its turn one is sent for.
-constexpr size_t kAhead = 8;
 // Where the length has to be in front so much is kept, by a few lists more; what is larger is
 // measured, and made again.
 constexpr size_t kMostKept = size_t{1} << 20;
@@ -34,6 +32,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
       : call_(std::move(call)),
         options_(std::move(options)),
         whole_(TakeRange(call_->info, options_.selection)),
+        reader_(call_, options_.selection),
         body_(
             ListBody::Create(call_->resource(), call_->form, call_->now(), call_->face.messages)) {}
 
@@ -76,44 +75,27 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
 
   void Step() {
     if (*gone_) return;
-    kv::RangeRequest request;
-    request.range = range_;
-    request.revision = revision_;
-    request.skip_count = true;
-    request.limit = options_.limit > 0 && options_.selection.empty()
-                        ? std::min(slice_, options_.limit - taken_)
-                        : slice_;
-    // Each time the newest: an old one would be kept for as long as a client does not read.
-    absl::StatusOr<kv::RangeResult> page = call_->face.member.view()->Range(request);
-    if (!page.ok()) return Fail(TooOld(page.status()));
-    if (call_->resource().converter == nullptr) return TakePage(*page);
-    ConvertPairs(call_, page->kvs,
-                 [self = shared_from_this(), page = *page](Result<Pairs> converted) mutable {
-                   if (!converted.ok()) return self->Fail(converted.error());
-                   page.kvs = *std::move(converted);
-                   self->TakePage(page);
+    const int64_t wanted = options_.limit > 0 ? options_.limit - taken_ : INT64_MAX;
+    reader_.Read({range_, revision_, slice_, wanted},
+                 [self = shared_from_this()](Result<SelectedPage> page) {
+                   if (!page.ok()) return self->Fail(self->Explained(std::move(page).error()));
+                   self->TakePage(*std::move(page));
                  });
   }
 
-  void TakePage(const kv::RangeResult& page) {
+  void TakePage(SelectedPage page) {
     const size_t before = body_->size();
-    size_t seen = 0;
-    for (; seen < page.kvs.size() && !full(); ++seen) {
-      if (seen + kAhead < page.kvs.size()) __builtin_prefetch(page.kvs[seen + kAhead]->data());
-      if (Result<Done> added = Add(page.kvs[seen]); !added.ok()) return Fail(added.error());
+    for (const kv::EncodedKeyValue& encoded : page.pairs) {
+      kv::KeyValueView pair;
+      kv::ParseKeyValue(*encoded, pair);
+      if (Result<Done> added = body_->Add(encoded, pair); !added.ok()) return Fail(added.error());
     }
-    if (seen > 0) GoOnBehind(*page.kvs[seen - 1]);
-    const bool more = page.more || seen < page.kvs.size();
+    taken_ += std::ssize(page.pairs);
+    const bool more = page.next_key.has_value();
+    if (more) range_.key = *std::move(page.next_key);
     const bool small = body_->size() - before < kSliceBytes;
     slice_ = small ? std::min(slice_ * 2, kMostInSlice) : std::max<int64_t>(slice_ / 2, 1);
     GoOn(more, !more || full());
-  }
-
-  void GoOnBehind(const std::string& encoded) {
-    kv::KeyValueView pair;
-    if (!kv::ParseKeyValue(encoded, pair)) return;  // Add says so
-    range_.key.assign(pair.key);
-    range_.key.push_back('\0');
   }
 
   bool full() const { return options_.limit > 0 && taken_ == options_.limit; }
@@ -184,20 +166,6 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
     call_->reply.SendError(error);
   }
 
-  Result<Done> Add(const kv::EncodedKeyValue& encoded) {
-    kv::KeyValueView pair;
-    if (!kv::ParseKeyValue(*encoded, pair)) return InternalError("unreadable pair in the store");
-    if (IsSealed(pair.value)) return SealedError(pair, true);
-    if (options_.selection.empty()) {
-      ++taken_;
-      return body_->Add(encoded, pair, nullptr);
-    }
-    KUBE_ASSIGN_OR_RETURN(const Json object, DecodeStored(call_->resource(), pair));
-    if (!options_.selection.Matches(object)) return Done{};
-    ++taken_;
-    return body_->Add(encoded, pair, &object);
-  }
-
   // `more`: there are keys of the range that were not looked at.
   Json Metadata(bool more) const {
     Json metadata = {{"resourceVersion", StrCat(revision_)}};
@@ -225,8 +193,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   }
 
   // A page whose revision is compacted away: the client may go on, at the price of consistency.
-  StatusError TooOld(const absl::Status& status) const {
-    StatusError error = FromMember(status, false);
+  StatusError Explained(StatusError error) const {
     if (error.code == 410 && options_.token) {
       error.message =
           "The provided continue parameter is too old to display a consistent list result. You can "
@@ -242,6 +209,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   const CallPtr call_;
   ListOptions options_;
   const kv::KeyRange whole_;
+  PageReader reader_;
   const std::unique_ptr<ListBody> body_;
   int64_t revision_ = 0;
   kv::KeyRange range_;  // what is still to be looked at

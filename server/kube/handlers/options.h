@@ -13,6 +13,10 @@
 #include "server/kube/audit/audit.h"
 #include "server/kube/authentication/options.h"
 
+namespace pintle::server::admin {
+class Page;
+}
+
 namespace pintle::server::kube {
 
 class Encryption;
@@ -67,6 +71,7 @@ struct KubeOptions {
   // Event loops for heavy writes; they stop before the API server is destroyed. None: every
   // request stays on its I/O thread.
   std::vector<net::Executor*> workers{};
+  std::function<void(admin::Page&)> add_process_metrics{};  // to /metrics; may be empty
   // The wall clock: creationTimestamp, ages, expiry. Replaced in tests.
   std::function<absl::Time()> now = absl::Now;
 };

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "server/kube/handlers/call.h"
-#include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/list_options.h"
+#include "server/kube/handlers/page_reader.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -16,7 +16,7 @@ class CollectionReader : public std::enable_shared_from_this<CollectionReader> {
   using Finished = absl::AnyInvocable<void(Result<Json>)>;
 
   CollectionReader(CallPtr call, Selection selection, Finished done)
-      : call_(std::move(call)), selection_(std::move(selection)), done_(std::move(done)) {}
+      : call_(std::move(call)), reader_(call_, std::move(selection)), done_(std::move(done)) {}
 
   void Start() {
     const bool waits = call_->face.large_reads.Enter(
@@ -24,7 +24,7 @@ class CollectionReader : public std::enable_shared_from_this<CollectionReader> {
           self->turn_ = std::move(turn);
           WithView(self->call_, false, [self](absl::StatusOr<ViewPtr> view) {
             if (!view.ok()) return self->done_(FromMember(view.status(), false));
-            self->view_ = *std::move(view);
+            self->revision_ = (*view)->revision();
             self->rest_ = CollectionRange(self->call_->resource(), self->call_->info.name_space);
             self->Step();
           });
@@ -34,37 +34,26 @@ class CollectionReader : public std::enable_shared_from_this<CollectionReader> {
 
  private:
   void Step() {
-    kv::RangeRequest request;
-    request.range = rest_;
-    request.revision = view_->revision();
-    request.limit = kPairsInTurn;
-    request.skip_count = true;
-    const absl::StatusOr<kv::RangeResult> page = view_->Range(request);
-    if (!page.ok()) return done_(FromMember(page.status(), false));
-    ConvertPairs(call_, page->kvs,
-                 [self = shared_from_this(), page = *page](Result<Pairs> converted) mutable {
-                   if (!converted.ok()) return self->done_(converted.error());
-                   page.kvs = *std::move(converted);
-                   self->TakePage(page);
+    reader_.Read({rest_, revision_, kPairsInTurn},
+                 [self = shared_from_this()](Result<SelectedPage> page) {
+                   if (!page.ok()) return self->done_(std::move(page).error());
+                   self->TakePage(*std::move(page));
                  });
   }
 
-  void TakePage(const kv::RangeResult& page) {
-    for (const kv::EncodedKeyValue& encoded : page.kvs) {
+  void TakePage(SelectedPage page) {
+    for (const kv::EncodedKeyValue& encoded : page.pairs) {
       if (Result<Done> added = Add(*encoded); !added.ok()) return done_(added.error());
     }
-    if (!page.more) return Finish();
+    if (!page.next_key) return Finish();
+    rest_.key = *std::move(page.next_key);
     call_->reply.exchange->executor().Post([self = shared_from_this()] { self->Step(); });
   }
 
   Result<Done> Add(const std::string& encoded) {
     kv::KeyValueView pair;
-    if (!kv::ParseKeyValue(encoded, pair)) return InternalError("unreadable pair in the store");
-    if (IsSealed(pair.value)) return SealedError(pair, true);
-    rest_.key.assign(pair.key);
-    rest_.key.push_back('\0');
+    kv::ParseKeyValue(encoded, pair);
     KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(call_->resource(), pair));
-    if (!selection_.Matches(object)) return Done{};
     object.erase("kind");
     object.erase("apiVersion");
     items_.push_back(std::move(object));
@@ -75,15 +64,15 @@ class CollectionReader : public std::enable_shared_from_this<CollectionReader> {
     const Resource& resource = call_->resource();
     done_(Json{{"kind", resource.ListKind()},
                {"apiVersion", resource.group_version()},
-               {"metadata", {{"resourceVersion", StrCat(view_->revision())}}},
+               {"metadata", {{"resourceVersion", StrCat(revision_)}}},
                {"items", std::move(items_)}});
   }
 
   const CallPtr call_;
-  const Selection selection_;
+  PageReader reader_;
   Finished done_;
   Turns::TurnPtr turn_;
-  ViewPtr view_;
+  int64_t revision_ = 0;
   kv::KeyRange rest_;
   Json items_ = Json::array();
 };

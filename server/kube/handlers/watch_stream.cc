@@ -6,12 +6,14 @@
 #include "absl/strings/escaping.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/meta/text.h"
+#include "server/kube/metrics/api_metrics.h"
 #include "server/kube/request/websocket.h"
 #include "server/kube/resources/structural/custom_shape.h"
 #include "server/kube/response/event_frame.h"
 #include "server/kube/response/list_body.h"
 #include "server/kube/response/object_text.h"
 #include "server/kube/response/table.h"
+#include "server/kube/selection/selected_watch.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
@@ -52,7 +54,8 @@ WatchStream::WatchStream(CallPtr call, WatchOptions options)
     : call_(std::move(call)),
       options_(std::move(options)),
       form_name_(NameOfForm(call_->resource(), call_->form)),
-      range_(TakeRange(call_->info, options_.selection)) {}
+      range_(TakeRange(call_->info, options_.selection)),
+      reader_(call_, options_.selection) {}
 
 bool WatchStream::Open() {
   net::HttpExchange& exchange = *call_->reply.exchange;
@@ -88,9 +91,7 @@ void WatchStream::Start(ViewPtr view) {
   });
   StartTimers();
   if (const auto& crd = call_->resource().crd)
-    definition_changes_ = SubscribeTo({
-        .range = {crd->key, ""},
-    });
+    definition_changes_ = SubscribeTo({.range = {crd->key, ""}, .encoded = false});
   Begin(std::move(view));
 }
 
@@ -157,12 +158,20 @@ void WatchStream::RestartBookmarks() {
 }
 
 void WatchStream::Subscribe(int64_t from_revision) {
-  watch::SubscribeOptions options;
-  options.range = range_;
-  options.start_revision = from_revision;
-  options.prev_kv = true;  // a DELETED carries the last state; selectors need what was before
   last_revision_ = from_revision - 1;
-  subscription_ = SubscribeTo(std::move(options));
+  const Matcher& matcher = reader_.matcher();
+  if (!matcher.matches_all() && call_->resource().converter == nullptr) {
+    subscription_ = SubscribeToSelection(call_->face.member, *call_->face.indexes,
+                                         call_->reply.exchange->executor(), matcher, range_,
+                                         from_revision, Waker());
+    return;
+  }
+  // A DELETED event carries the last state, and a selector needs the state before every change.
+  subscription_ = SubscribeTo({.range = range_,
+                               .start_revision = from_revision,
+                               .prev_kv = !matcher.matches_all(),
+                               .prev_kv_of_deletes = true,
+                               .encoded = false});
 }
 
 // The client then starts a new watch, which is served by the new schema.
@@ -188,15 +197,15 @@ void WatchStream::CheckDefinition() {
 
 std::unique_ptr<watch::Subscription> WatchStream::SubscribeTo(watch::SubscribeOptions options) {
   int64_t revision = 0;
-  net::Executor& executor = call_->reply.exchange->executor();
-  return call_->face.member.hub().Subscribe(
-      std::move(options),
-      [weak = weak_from_this(), &executor] {
-        executor.Post([weak] {
-          if (auto self = weak.lock()) self->Pump();
-        });
-      },
-      revision);
+  return call_->face.member.hub().Subscribe(std::move(options), Waker(), revision);
+}
+
+std::function<void()> WatchStream::Waker() {
+  return [weak = weak_from_this(), &executor = call_->reply.exchange->executor()] {
+    executor.Post([weak] {
+      if (auto self = weak.lock()) self->Pump();
+    });
+  };
 }
 
 void WatchStream::PostPump() {
@@ -210,71 +219,50 @@ void WatchStream::PostPump() {
 }
 
 void WatchStream::Pump() {
-  if (finished_ || converting_ || full()) return;  // when full, OnDrain calls again
+  if (finished_ || waiting_ || full()) return;  // when full, OnDrain calls again
   CheckDefinition();
-  if (initial_revision_ == 0 || PumpInitial()) PumpEvents();
+  if (initial_revision_ != 0) return PumpInitial();
+  PumpEvents();
   Flush();
 }
 
-bool WatchStream::PumpInitial() {
-  kv::RangeRequest request;
-  request.range = initial_rest_;
-  request.revision = initial_revision_;
-  request.limit = initial_slice_;
-  request.skip_count = true;
-  // Each time the newest: an old one would be kept for as long as a client does not read.
-  absl::StatusOr<kv::RangeResult> page = call_->face.member.view()->Range(request);
-  if (!page.ok()) {
-    SendError(FromMember(page.status(), false));
-    return false;
-  }
-  if (call_->resource().converter == nullptr) return SendPage(*page);
-  Convert(page->kvs, [this, page = *page](Pairs converted) mutable {
-    page.kvs = std::move(converted);
-    SendPage(page);
-  });
-  return false;
+void WatchStream::PumpInitial() {
+  waiting_ = true;
+  reader_.Read({initial_rest_, initial_revision_, initial_slice_},
+               [self = shared_from_this()](const Result<SelectedPage>& page) {
+                 self->waiting_ = false;
+                 if (self->finished_) return;
+                 if (!page.ok()) return self->SendError(page.error());
+                 self->SendPage(*page);
+                 self->Flush();
+                 self->PostPump();
+               });
 }
 
-void WatchStream::Convert(Pairs pairs, absl::AnyInvocable<void(Pairs)> next) {
-  converting_ = true;
-  ConvertPairs(
-      call_, std::move(pairs),
-      [self = shared_from_this(), next = std::move(next)](Result<Pairs> converted) mutable {
-        self->converting_ = false;
-        if (self->finished_) return;
-        if (!converted.ok()) return self->SendError(converted.error());
-        next(*std::move(converted));
-        self->Flush();
-        self->PostPump();  // what came meanwhile woke nobody
-      });
-}
-
-bool WatchStream::SendPage(const kv::RangeResult& page) {
+void WatchStream::SendPage(const SelectedPage& page) {
   size_t sent = 0;
-  while (sent < page.kvs.size() && !finished_ && !HasEnough()) SendInitial(*page.kvs[sent++]);
-  if (finished_) return false;
+  for (; sent < page.pairs.size() && !HasEnough(); ++sent) {
+    kv::KeyValueView pair;
+    kv::ParseKeyValue(*page.pairs[sent], pair);
+    SendInitial(pair);
+    initial_rest_.key.assign(pair.key).push_back('\0');
+  }
+  call_->face.metrics->RecordWatchEvents(call_->resource(), sent);
   // Few at a time while they are large.
   initial_slice_ = HasEnough() ? std::max<int64_t>(initial_slice_ / 2, 1)
                                : std::min(initial_slice_ * 2, kMostInSlice);
-  if (page.more || sent < page.kvs.size()) {
-    PostPump();
-    return false;
+  if (sent < page.pairs.size()) return;
+  if (page.next_key) {
+    initial_rest_.key = *page.next_key;
+    return;
   }
   const int64_t revision = std::exchange(initial_revision_, 0);
   initial_messages_.reset();
   if (options_.bookmarks) SendBookmark(revision, /*ends_initial=*/true);
   Subscribe(revision + 1);
-  return true;
 }
 
-void WatchStream::SendInitial(const std::string& encoded) {
-  kv::KeyValueView pair;
-  if (!kv::ParseKeyValue(encoded, pair)) return;
-  if (IsSealed(pair.value)) return SendError(SealedError(pair, true));
-  initial_rest_.key.assign(pair.key);
-  initial_rest_.key.push_back('\0');
-  if (!Matches(pair)) return;
+void WatchStream::SendInitial(const kv::KeyValueView& pair) {
   if (initial_messages_ == nullptr)
     return Send(MakeFrame("ADDED", pair, std::exchange(first_frame_, false)));
   const Result<std::string> envelope = initial_messages_->EnvelopeOf(pair);
@@ -298,24 +286,41 @@ void WatchStream::PumpEvents() {
   if (woken_) return;
   watch::Batch batch = subscription_->Next(kBatchBytes);
   if (call_->resource().converter == nullptr || batch.events.empty()) return SendBatch(batch);
-  std::vector<kv::EncodedKeyValue> pairs;
+  ConvertAndSend(std::move(batch));
+}
+
+// Selectors see the objects as the webhook returns them.
+void WatchStream::ConvertAndSend(watch::Batch batch) {
+  Pairs pairs;
   for (const watch::Delivered& delivered : batch.events) {
     pairs.push_back(delivered.event->kv);
     pairs.push_back(delivered.prev_kv);
   }
-  Convert(std::move(pairs), [this, batch = std::move(batch)](const Pairs& converted) mutable {
-    auto pair = converted.begin();
-    for (watch::Delivered& delivered : batch.events) {
-      kv::Event event = *delivered.event;
-      event.kv = *pair++;
-      delivered.event = std::make_shared<const kv::Event>(std::move(event));
-      delivered.prev_kv = *pair++;
-    }
-    SendBatch(batch);
-  });
+  waiting_ = true;
+  ConvertPairs(
+      call_, std::move(pairs),
+      [self = shared_from_this(), batch = std::move(batch)](Result<Pairs> converted) mutable {
+        self->waiting_ = false;
+        if (self->finished_) return;
+        if (!converted.ok()) return self->SendError(converted.error());
+        auto pair = converted->begin();
+        for (watch::Delivered& delivered : batch.events) {
+          kv::Event event = *delivered.event;
+          event.kv = *pair++;
+          delivered.event = std::make_shared<const kv::Event>(std::move(event));
+          delivered.prev_kv = *pair++;
+        }
+        const Matcher& matcher = self->reader_.matcher();
+        if (!matcher.matches_all()) NarrowToSelection(matcher, batch);
+        self->SendBatch(batch);
+        self->Flush();
+        self->PostPump();  // what came meanwhile woke nobody
+      });
 }
 
 void WatchStream::SendBatch(const watch::Batch& batch) {
+  if (!batch.events.empty())
+    call_->face.metrics->RecordWatchEvents(call_->resource(), batch.events.size());
   for (const watch::Delivered& delivered : batch.events) {
     SendEvent(delivered);
     if (finished_) return;
@@ -331,30 +336,25 @@ void WatchStream::SendEvent(const watch::Delivered& delivered) {
   const kv::Event& event = *delivered.event;
   const int64_t revision = event.revision.main;
   last_revision_ = std::max(last_revision_, revision);
-  kv::KeyValueView now, before;
-  const bool was = delivered.prev_kv != nullptr && kv::ParseKeyValue(*delivered.prev_kv, before) &&
-                   !IsSealed(before.value);
-  // What was there is compacted away: a deletion cannot be told any more, so the client lists anew.
-  const bool needs_before = event.type == kv::EventType::kDelete || !options_.selection.empty();
-  if (!was && needs_before && event.previous.main != 0) return SendExpired(revision);
-  before.mod_revision = revision;
-  const bool is = event.type != kv::EventType::kDelete && event.kv != nullptr &&
-                  kv::ParseKeyValue(*event.kv, now);
-  if (IsSealed(now.value)) return SendError(SealedError(now, true));
-  const std::shared_ptr<SharedEvent> shared =
-      call_->face.events.Find(event.revision, std::max(now.value.size(), before.value.size()));
-  const bool matched = was && Matches(*shared, "before", before);
-  if (is && Matches(*shared, "now", now)) {
-    const bool created = options_.selection.empty() ? event.create_revision == revision : !matched;
-    SendObject(*shared, created ? "ADDED" : "MODIFIED", now);
-  } else if (matched) {
-    SendObject(*shared, "DELETED", before);
+  kv::KeyValueView pair;
+  if (event.type == kv::EventType::kPut) {
+    if (!kv::ParseKeyValue(*event.kv, pair)) return;
+    if (IsSealed(pair.value)) return SendError(SealedError(pair, true));
+    return SendObject(event.revision, event.create_revision == revision ? "ADDED" : "MODIFIED",
+                      pair);
   }
+  if (delivered.prev_kv != nullptr && kv::ParseKeyValue(*delivered.prev_kv, pair) &&
+      !IsSealed(pair.value)) {
+    pair.mod_revision = revision;
+    return SendObject(event.revision, "DELETED", pair);
+  }
+  // The last state is compacted away, so the client has to list again.
+  if (event.previous.main != 0) SendExpired(revision);
 }
 
 void WatchStream::SendProgress() {
   // Events that wait for a conversion webhook have left the subscription but are not sent yet.
-  if (subscription_ == nullptr || converting_ || full()) return;
+  if (subscription_ == nullptr || waiting_ || full()) return;
   const int64_t revision = subscription_->synced_revision();
   if (revision <= last_revision_) return;
   last_revision_ = revision;
@@ -398,12 +398,16 @@ std::string WatchStream::MakeFrame(std::string_view type, const kv::KeyValueView
   return EventFrame(call_->form.encoding, type, std::move(object));
 }
 
-void WatchStream::SendObject(SharedEvent& shared, std::string_view type,
+void WatchStream::SendObject(kv::Revision revision, std::string_view type,
                              const kv::KeyValueView& pair) {
   const bool first = std::exchange(first_frame_, false);
   const bool apart = first && call_->form.transform == Transform::kTable;
   if (apart) return Send(MakeFrame(type, pair, first));
-  Send(*shared.frames.Get(StrCat(form_name_, type), [&] { return MakeFrame(type, pair, false); }));
+  const std::shared_ptr<SharedEvent> shared = call_->face.events.Find(revision, pair.value.size());
+  const std::shared_ptr<const std::string> frame =
+      shared->frames.Get(StrCat(form_name_, type), [&] { return MakeFrame(type, pair, false); });
+  if (socket_) return Send(*frame);
+  unsent_ += *frame;
 }
 
 void WatchStream::Send(std::string frame) {
@@ -424,25 +428,6 @@ void WatchStream::Finish() {
   subscription_.reset();
   Flush();
   call_->reply.exchange->Finish();
-}
-
-bool WatchStream::Matches(const kv::KeyValueView& pair) const {
-  if (options_.selection.empty()) return true;
-  const Result<Json> object = DecodeStored(call_->resource(), pair);
-  return object.ok() && options_.selection.Matches(*object);
-}
-
-bool WatchStream::Matches(SharedEvent& shared, std::string_view state,
-                          const kv::KeyValueView& pair) const {
-  if (options_.selection.empty()) return true;
-  const Resource& resource = call_->resource();
-  const std::string name = StrCat(resource.group_version(), "/", state,
-                                  resource.crd == nullptr ? 0 : resource.crd->revision);
-  const std::shared_ptr<const Json> object = shared.objects.Get(name, [&] {
-    Result<Json> decoded = DecodeStored(call_->resource(), pair);
-    return decoded.ok() ? *std::move(decoded) : Json();
-  });
-  return object->is_object() && options_.selection.Matches(*object);
 }
 
 void HandleWatch(CallPtr call) {

@@ -17,6 +17,7 @@
 #include "server/kube/handlers/call.h"
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/list_options.h"
+#include "server/kube/handlers/page_reader.h"
 #include "server/kube/response/object_messages.h"
 #include "watch/hub.h"
 
@@ -42,31 +43,29 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void WatchLeader(bool had_leader);
   void Subscribe(int64_t from_revision);
   std::unique_ptr<watch::Subscription> SubscribeTo(watch::SubscribeOptions options);
+  std::function<void()> Waker();
   void CheckDefinition();
   void PostPump();
-  void Pump();                                 // as much as the exchange takes
-  bool PumpInitial();                          // true when the initial state is out
-  bool SendPage(const kv::RangeResult& page);  // the same
+  void Pump();  // as much as the exchange takes
+  void PumpInitial();
+  void SendPage(const SelectedPage& page);
   void PumpEvents();
   void SendBatch(const watch::Batch& batch);
-  // Runs `next` once a webhook has converted them; until then nothing is sent.
-  void Convert(Pairs pairs, absl::AnyInvocable<void(Pairs)> next);
+  void ConvertAndSend(watch::Batch batch);
   void Rest();
-  void SendInitial(const std::string& pair);
+  void SendInitial(const kv::KeyValueView& pair);
   void SendEvent(const watch::Delivered& delivered);
   void SendBookmark(int64_t revision, bool ends_initial);
   void SendProgress();
   void SendError(const StatusError& error);  // and ends
   void SendExpired(int64_t compact_revision);
   // `pair` as the event's object; its mod_revision is what the client is told.
-  void SendObject(SharedEvent& shared, std::string_view type, const kv::KeyValueView& pair);
+  void SendObject(kv::Revision revision, std::string_view type, const kv::KeyValueView& pair);
   std::string MakeFrame(std::string_view type, const kv::KeyValueView& pair, bool first) const;
   void Send(std::string frame);
   void Flush();
   void Finish();
 
-  bool Matches(const kv::KeyValueView& pair) const;
-  bool Matches(SharedEvent& shared, std::string_view state, const kv::KeyValueView& pair) const;
   // For one turn.
   bool HasEnough() { return unsent_.size() >= kMaxUnsentBytes || (socket_ && full()); }
   bool full() { return !call_->reply.exchange->WantsMore(kMaxUnsentBytes); }
@@ -75,6 +74,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   WatchOptions options_;
   const std::string form_name_;  // whoever has the same is sent the same
   const kv::KeyRange range_;
+  PageReader reader_;
   int64_t initial_revision_ = 0;  // of the state it begins with; 0: that is out
   kv::KeyRange initial_rest_;
   std::unique_ptr<ObjectMessages> initial_messages_;  // null: it is told in JSON
@@ -91,7 +91,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   bool socket_ = false;  // it is a WebSocket: each frame is a message
   bool first_frame_ = true;
   bool pump_posted_ = false;
-  bool converting_ = false;
+  bool waiting_ = false;  // for a page or a conversion webhook: nothing is sent meanwhile
   bool finished_ = false;
 };
 

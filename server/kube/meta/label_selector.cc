@@ -204,7 +204,7 @@ class Parser {
   }
 
   // Up to, but not including, the closing parenthesis. Empty items count: "(a,,b)".
-  std::string ParseList(std::set<std::string>& values) {
+  std::string ParseList(std::set<std::string, std::less<>>& values) {
     while (true) {
       const Lexeme item = Take();
       if (Value(item) == Token::kIdentifier) {
@@ -250,28 +250,27 @@ class Parser {
   const Lexeme end_;
 };
 
-bool Satisfies(const Requirement& requirement, const std::string* value) {
-  switch (requirement.op) {
+}  // namespace
+
+bool LabelSelector::Requirement::IsSatisfiedBy(std::optional<std::string_view> value) const {
+  switch (op) {
     case Operator::kExists:
-      return value != nullptr;
+      return value.has_value();
     case Operator::kDoesNotExist:
-      return value == nullptr;
+      return !value;
     case Operator::kIn:
-      return value != nullptr && requirement.values.contains(*value);
+      return value && values.contains(*value);
     case Operator::kNotIn:
-      return value == nullptr || !requirement.values.contains(*value);
+      return !value || !values.contains(*value);
     case Operator::kGreater:
     case Operator::kLess: {
-      int64_t number = 0;
-      if (value == nullptr || !ParseInteger(*value, number)) return false;
-      return requirement.op == Operator::kGreater ? number > requirement.number
-                                                  : number < requirement.number;
+      int64_t actual = 0;
+      if (!value || !ParseInteger(*value, actual)) return false;
+      return op == Operator::kGreater ? actual > number : actual < number;
     }
   }
   return false;
 }
-
-}  // namespace
 
 Result<LabelSelector> LabelSelector::Parse(std::string_view text) {
   KUBE_ASSIGN_OR_RETURN(std::vector<Requirement> requirements, Parser(text).Parse());
@@ -283,8 +282,8 @@ Result<LabelSelector> LabelSelector::Parse(std::string_view text) {
 bool LabelSelector::Matches(const Json& labels) const {
   return std::all_of(requirements_.begin(), requirements_.end(), [&](const Requirement& each) {
     const auto found = labels.is_object() ? labels.find(each.key) : labels.end();
-    if (found == labels.end() || !found->is_string()) return Satisfies(each, nullptr);
-    return Satisfies(each, found->get_ptr<const std::string*>());
+    if (found == labels.end() || !found->is_string()) return each.IsSatisfiedBy(std::nullopt);
+    return each.IsSatisfiedBy(found->get_ref<const std::string&>());
   });
 }
 

@@ -2,6 +2,7 @@
 // labels/selector.go and fields/selector.go). Immutable values; any thread.
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -25,9 +26,13 @@ class LabelSelector {
   struct Requirement {
     std::string key;
     Operator op = Operator::kExists;
-    std::set<std::string> values;
+    std::set<std::string, std::less<>> values;
     int64_t number = 0;  // kGreater, kLess
+
+    // nullopt: the object has no such label.
+    bool IsSatisfiedBy(std::optional<std::string_view> value) const;
   };
+  const std::vector<Requirement>& requirements() const { return requirements_; }
 
  private:
   std::vector<Requirement> requirements_;
@@ -46,13 +51,15 @@ class FieldSelector {
   // the selector says none.
   std::string TakeName();
 
- private:
   struct Term {
     std::string path;
     std::string value;
     bool equal = true;
     const Resource::FieldLabel* label = nullptr;  // null: metadata.name or metadata.namespace
   };
+  const std::vector<Term>& terms() const { return terms_; }
+
+ private:
   std::vector<Term> terms_;
 };
 

@@ -32,6 +32,7 @@ pintle_library(pintle_kube_openapi
   SOURCES
     custom_schema_json.cc
     document.cc
+    json_projection.cc
     json_scan.cc
     json_text.cc
     operations.cc

@@ -176,6 +176,8 @@ struct Resource {
   struct FieldLabel {
     std::string path;  // "spec.nodeName"
     std::function<std::string(const Json& object)> value;
+    // The dotted paths in the stored object that `value` depends on, if they are not just `path`.
+    std::vector<std::string> reads{};
   };
   std::vector<FieldLabel> field_labels;
 

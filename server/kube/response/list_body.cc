@@ -62,12 +62,11 @@ class JsonList final : public ListBody {
     StrAppend(&text_, Quoted(ItemsName(form_)), form_.pretty ? ": [" : ":[");
   }
 
-  Result<Done> Add(const kv::EncodedKeyValue& encoded, const kv::KeyValueView& pair,
-                   const Json* object) override {
+  Result<Done> Add(const kv::EncodedKeyValue& encoded, const kv::KeyValueView& pair) override {
     if (count_++ > 0) text_ += ',';
-    if (!form_.pretty) return AddCompact(encoded, pair, object);
+    if (!form_.pretty) return AddCompact(encoded, pair);
     std::string item;
-    KUBE_RETURN_IF_ERROR(object_text_.AppendItem(pair, object, item));
+    KUBE_RETURN_IF_ERROR(object_text_.AppendItem(pair, item));
     NewLine(2);
     AppendPrettyJson(item, 2, text_);
     return Done{};
@@ -84,10 +83,9 @@ class JsonList final : public ListBody {
   }
 
  private:
-  Result<Done> AddCompact(const kv::EncodedKeyValue& encoded, const kv::KeyValueView& pair,
-                          const Json* object) {
+  Result<Done> AddCompact(const kv::EncodedKeyValue& encoded, const kv::KeyValueView& pair) {
     const std::string_view rest = object_text_.RestOfItem(pair);
-    if (rest.empty()) return object_text_.AppendItem(pair, object, text_);
+    if (rest.empty()) return object_text_.AppendItem(pair, text_);
     AppendListItemHead(pair.mod_revision, text_);
     AppendPart(encoded, rest);
     return Done{};
@@ -125,11 +123,10 @@ class YamlList final : public ListBody {
     text_ = WriteYaml(HeadOf(resource_, form_));
   }
 
-  Result<Done> Add(const kv::EncodedKeyValue& /*encoded*/, const kv::KeyValueView& pair,
-                   const Json* object) override {
+  Result<Done> Add(const kv::EncodedKeyValue& /*encoded*/, const kv::KeyValueView& pair) override {
     if (std::exchange(empty_, false)) StrAppend(&text_, ItemsName(form_), ":\n");
     std::string item;
-    KUBE_RETURN_IF_ERROR(object_text_.AppendItem(pair, object, item));
+    KUBE_RETURN_IF_ERROR(object_text_.AppendItem(pair, item));
     Json parsed = base::ParseJson(item);
     text_ += parsed.is_discarded() ? StrCat("- ", item, "\n")  // as Reply::Encode
                                    : WriteYaml(Json::array({std::move(parsed)}));
@@ -165,8 +162,7 @@ class ProtobufList final : public ListBody {
     if (size_ > 0) front_ = Head();
   }
 
-  Result<Done> Add(const kv::EncodedKeyValue& /*encoded*/, const kv::KeyValueView& pair,
-                   const Json* /*object*/) override {
+  Result<Done> Add(const kv::EncodedKeyValue& /*encoded*/, const kv::KeyValueView& pair) override {
     KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue message, messages_.Of(pair));
     text_ += kItemTag;
     base::AppendVarint(text_, message->size());

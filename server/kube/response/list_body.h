@@ -33,9 +33,8 @@ class ListBody {
 
   // The first call. `size`: of all bytes from here to End, where that matters and is known; else 0.
   virtual void Begin(size_t size) = 0;
-  // `pair` lies in `encoded`. `object`: the same, where it has been decoded already; or null.
-  virtual Result<Done> Add(const kv::EncodedKeyValue& encoded, const kv::KeyValueView& pair,
-                           const Json* object) = 0;
+  // `pair` lies in `encoded`.
+  virtual Result<Done> Add(const kv::EncodedKeyValue& encoded, const kv::KeyValueView& pair) = 0;
   // `metadata`: the list's.
   virtual void End(const Json& metadata) = 0;
 

@@ -30,7 +30,7 @@ Result<kv::EncodedKeyValue> ObjectMessages::Of(const kv::KeyValueView& pair) {
   const kv::Revision place = {pair.mod_revision, key};
   if (kv::EncodedKeyValue known = kept_.Get(place)) return known;
   json_.clear();
-  KUBE_RETURN_IF_ERROR(text_.AppendItem(pair, nullptr, json_));
+  KUBE_RETURN_IF_ERROR(text_.AppendItem(pair, json_));
   const std::optional<std::string_view> message = transcoder_.Message(*definition_, json_);
   if (!message) return InternalError(StrCat("unable to decode the value of ", pair.key));
   auto made = std::make_shared<const std::string>(*message);

@@ -18,14 +18,11 @@ void ObjectText::AppendMetadata(const kv::KeyValueView& pair, std::string& out) 
             form_.meta_version, "\",\"metadata\":", FindJsonMember(padded, "metadata"), "}");
 }
 
-Result<Done> ObjectText::AppendItem(const kv::KeyValueView& pair, const Json* object,
-                                    std::string& out) const {
+Result<Done> ObjectText::AppendItem(const kv::KeyValueView& pair, std::string& out) const {
   if (form_.transform == Transform::kNone) {
     AppendListItem(resource_, pair.value, pair.mod_revision, out);
   } else if (form_.transform != Transform::kTable) {
     AppendMetadata(pair, out);
-  } else if (object != nullptr) {
-    out += Dump(TableRow(resource_, form_, *object, now_));
   } else {
     KUBE_ASSIGN_OR_RETURN(const Json decoded, DecodeStored(resource_, pair));
     out += Dump(TableRow(resource_, form_, decoded, now_));

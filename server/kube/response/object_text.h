@@ -21,8 +21,8 @@ class ObjectText {
   ObjectText(const Resource& resource, const ResponseForm& form, absl::Time now)
       : resource_(resource), form_(form), now_(now), cut_(resource) {}
 
-  // As one of a list. `object`: the same, where it has been decoded already; or null.
-  Result<Done> AppendItem(const kv::KeyValueView& pair, const Json* object, std::string& out) const;
+  // As one of a list.
+  Result<Done> AppendItem(const kv::KeyValueView& pair, std::string& out) const;
   // What follows AppendListItemHead in the same, where it stands in the pair's value; else nothing.
   std::string_view RestOfItem(const kv::KeyValueView& pair) const {
     const bool has_plain_head = form_.transform == Transform::kNone && resource_.shape == nullptr;

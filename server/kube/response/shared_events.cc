@@ -3,9 +3,8 @@
 namespace pintle::server::kube {
 namespace {
 
-// What the forms of an event come to, as multiples of its stored text: most of it is the document
-// that selectors look at.
-constexpr size_t kFormsOfText = 12;
+// What the frames of an event come to, as multiples of its stored text.
+constexpr size_t kFormsOfText = 3;
 constexpr size_t kBytesOfEvent = 512;
 
 std::pair<int64_t, int64_t> PlaceOf(kv::Revision revision) { return {revision.main, revision.sub}; }

@@ -1,10 +1,9 @@
 // SharedEvents: what is made of one event for one watcher, kept for all others that want the same.
 //
-// Purpose: a hundred informers of pods get the same bytes, and a thousand kubelets that select by
-// node look at the same document. Whoever comes first makes it; those who come at the same instant
-// may make it twice. Which events are kept is a matter of bytes: the newest, as all watchers are
-// told of an event at about the same time. Who lags finds nothing here, and makes its own.
-// Owner: FaceContext. Threads: any; locks are held for a look-up only.
+// Purpose: a hundred informers of pods get the same bytes. Whoever comes first makes it; those who
+// come at the same instant may make it twice. Which events are kept is a matter of bytes: the
+// newest, as all watchers are told of an event at about the same time. Who lags finds nothing here,
+// and makes its own. Owner: FaceContext. Threads: any; locks are held for a look-up only.
 #pragma once
 
 #include <cstddef>
@@ -19,7 +18,6 @@
 #include "absl/container/flat_hash_map.h"
 #include "kv/guarded.h"
 #include "kv/types.h"
-#include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
 
@@ -52,12 +50,11 @@ class MadeOnce {
 
 struct SharedEvent {
   MadeOnce<std::string> frames;
-  MadeOnce<Json> objects;
 };
 
 class SharedEvents {
  public:
-  static constexpr size_t kMostBytes = size_t{16} << 20;
+  static constexpr size_t kMostBytes = size_t{4} << 20;
 
   // What there is of the event at `revision`; never null. `text_bytes`: how large its object is.
   std::shared_ptr<SharedEvent> Find(kv::Revision revision, size_t text_bytes);

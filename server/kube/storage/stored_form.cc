@@ -127,6 +127,14 @@ Result<Json> DecodeStored(const Resource& resource, const kv::KeyValueView& pair
   return object;
 }
 
+Result<Json> DecodeStoredPart(const Resource& resource, const kv::KeyValueView& pair,
+                              const JsonProjection& projection) {
+  const std::optional<std::string> part = projection.Apply(pair.value);
+  kv::KeyValueView projected = pair;
+  if (part) projected.value = *part;
+  return DecodeStored(resource, projected);
+}
+
 StoredCut::StoredCut(const Resource& resource) {
   const bool is_turned = resource.from_stored != nullptr ||
                          (resource.converter != nullptr && !resource.stored_api_version.empty());

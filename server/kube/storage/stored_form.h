@@ -17,6 +17,7 @@
 #include "kv/read_view.h"
 #include "kv/types.h"
 #include "server/kube/meta/status_error.h"
+#include "server/kube/openapi/json_projection.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/resource.h"
 
@@ -46,6 +47,9 @@ std::string SealedBecause(std::string_view reason);  // such a value
 StatusError SealedError(const kv::KeyValueView& pair, bool for_list);
 // With metadata.resourceVersion set to the pair's revision. 500 when the bytes are no JSON object.
 Result<Json> DecodeStored(const Resource& resource, const kv::KeyValueView& pair);
+// The same, but only the projection's paths are sure to be there.
+Result<Json> DecodeStoredPart(const Resource& resource, const kv::KeyValueView& pair,
+                              const JsonProjection& projection);
 
 // Wire forms. `revision` becomes metadata.resourceVersion.
 void AppendObject(const Resource& resource, std::string_view stored, int64_t revision,

@@ -1,5 +1,6 @@
 #include "server/kube/handlers/write/admission_webhooks.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,6 +13,7 @@
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/meta/patch.h"
 #include "server/kube/meta/random.h"
+#include "server/kube/metrics/api_metrics.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -51,7 +53,7 @@ Result<std::optional<Invocation>> InvocationOf(const Webhook& hook, AdmissionReq
 
 // The patch that it returned; null: none. A failed call counts as its failurePolicy says.
 Result<Json> PatchIn(const Webhook& hook, const absl::StatusOr<Json>& response,
-                     const std::string& uid, AdmissionRequest& request) {
+                     const std::string& uid, AdmissionRequest& request, bool& failed) {
   std::string why(response.status().message());
   if (response.ok()) {
     std::variant<Verdict, StatusError, BrokenAnswer> verdict = VerdictOf(hook, *response, uid);
@@ -63,19 +65,33 @@ Result<Json> PatchIn(const Webhook& hook, const absl::StatusOr<Json>& response,
     }
     why = std::get<BrokenAnswer>(verdict).why;
   }
+  failed = true;
   if (!hook.is_required) return Json();
   return FailedToCall(hook, why);
 }
 
-void Invoke(const Call& call, const Invocation& invocation, AdmissionRequest& request,
-            absl::AnyInvocable<void(Result<Json> patch)> done) {
+// `type` is the metrics' label.
+void Invoke(const Call& call, std::string_view type, const Invocation& invocation,
+            AdmissionRequest& request, absl::AnyInvocable<void(Result<Json> patch)> done) {
   const Webhook& hook = *invocation.hook;
   const std::string uid = RandomUid();
   call.face.callees.Ask(
       hook.callee, hook.timeout, ReviewOf(hook, invocation.attributes, invocation.objects, uid),
       request.view, call.reply.exchange->executor(),
-      [&hook, &request, uid, done = std::move(done)](const absl::StatusOr<Json>& response) mutable {
-        done(PatchIn(hook, response, uid, request));
+      [&face = call.face, &hook, &request, type, uid, start = call.now(),
+       done = std::move(done)](const absl::StatusOr<Json>& response) mutable {
+        constexpr int kMaxCode = 600;  // a webhook chooses it, and it is a label
+        bool failed = false;
+        Result<Json> patch = PatchIn(hook, response, uid, request, failed);
+        const int verdict = patch.ok() ? 200 : std::min(patch.error().code, kMaxCode);
+        face.metrics->RecordWebhookCall({.name = hook.name,
+                                         .type = type,
+                                         .operation = OperationName(request.operation),
+                                         .code = failed ? 503 : verdict,
+                                         .failed = failed,
+                                         .rejected = !patch.ok(),
+                                         .took = face.options.now() - start});
+        done(std::move(patch));
       });
 }
 
@@ -93,11 +109,12 @@ class MutatingCalls : public std::enable_shared_from_this<MutatingCalls> {
       std::optional<Invocation>& invocation = *found;
       if (!invocation) continue;
       invocation_ = *std::move(invocation);
-      return Invoke(*call_, invocation_, request_, [self = shared_from_this()](Result<Json> patch) {
-        if (!patch.ok()) return self->done_(std::move(patch).error());
-        self->patch_ = *std::move(patch);
-        self->TakePatch();
-      });
+      return Invoke(*call_, "admit", invocation_, request_,
+                    [self = shared_from_this()](Result<Json> patch) {
+                      if (!patch.ok()) return self->done_(std::move(patch).error());
+                      self->patch_ = *std::move(patch);
+                      self->TakePatch();
+                    });
     }
     done_(Done{});
   }
@@ -167,7 +184,7 @@ void RunValidatingWebhooks(const CallPtr& call, const WebhookSet::List& hooks,
   };
   const auto round = std::make_shared<Round>(Round{invocations.size(), std::move(done)});
   for (const Invocation& invocation : invocations) {
-    Invoke(*call, invocation, request, [round](Result<Json> patch) {
+    Invoke(*call, "validating", invocation, request, [round](Result<Json> patch) {
       if (!patch.ok() && round->outcome.ok()) round->outcome = std::move(patch).error();
       if (--round->unanswered == 0) round->done(std::move(round->outcome));
     });

@@ -17,6 +17,7 @@
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/write/admission_webhooks.h"
 #include "server/kube/meta/object_meta.h"
+#include "server/kube/metrics/api_metrics.h"
 #include "server/kube/registry/object_body.h"
 
 namespace pintle::server::kube {
@@ -100,7 +101,10 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   void BeginOperation() { Continue(operation_.Begin(*attempt_)); }
 
-  void MutateByPlugins() { Continue(RunMutatingPlugins(*attempt_)); }
+  void MutateByPlugins() {
+    BeginAdmissionStep("admit");
+    Continue(RunMutatingPlugins(*attempt_));
+  }
 
   void MutateByPolicies() {
     Continue(mutating_policies_ == nullptr ? Done{}
@@ -114,12 +118,16 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   void Reinvoke() {
     if (attempt_->reinvocation.BeginSecondPass()) return GoTo(&WritePipeline::MutateByPlugins);
+    EndAdmissionStep(/*rejected=*/false);
     Continue(Done{});
   }
 
   void ValidateObject() { Continue(operation_.Validate(*attempt_)); }
 
-  void ValidateByPlugins() { Continue(RunValidatingPlugins(*attempt_)); }
+  void ValidateByPlugins() {
+    BeginAdmissionStep("validate");
+    Continue(RunValidatingPlugins(*attempt_));
+  }
 
   void ValidateByPolicies() {
     Continue(validating_policies_ == nullptr
@@ -132,7 +140,10 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     RunValidatingWebhooks(call_, *validating_webhooks_, *attempt_, Continuation());
   }
 
-  void PlanOperation() { Continue(operation_.Plan(*attempt_)); }
+  void PlanOperation() {
+    EndAdmissionStep(/*rejected=*/false);
+    Continue(operation_.Plan(*attempt_));
+  }
 
   // Writes that change the usage of their namespace's quotas queue. Only after the webhooks, which
   // may be slow or write to the same namespace.
@@ -212,6 +223,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   // Only the last attempt's warnings and audit annotations count.
   void Finish(Result<WritePlan> outcome) {
+    EndAdmissionStep(/*rejected=*/true);
     quota_turn_.reset();
     address_turn_.reset();
     if (outcome.ok()) face_.kinds.AfterWrite(*info_.resource, info_.name);
@@ -247,6 +259,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   }
 
   void Retry() {
+    admission_step_ = {};
     linearizable_ = true;
     GoTo(&WritePipeline::OpenView);
   }
@@ -300,6 +313,18 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     attempt_ = std::make_unique<WriteAttempt>(context_, *view_);
   }
 
+  // For the metrics. A step that is repeated, as for reinvocation, counts once.
+  void BeginAdmissionStep(std::string_view type) {
+    if (std::exchange(admission_step_, type).empty()) admission_start_ = call_->now();
+  }
+
+  void EndAdmissionStep(bool rejected) {
+    if (admission_step_.empty()) return;
+    face_.metrics->RecordAdmissionStep(std::exchange(admission_step_, {}),
+                                       OperationName(attempt_->operation), rejected,
+                                       call_->now() - admission_start_);
+  }
+
   void AddWarnings(const std::vector<std::string>& warnings) {
     std::vector<std::string>& all = call_->reply.warnings;
     for (const std::string& warning : warnings) {
@@ -326,6 +351,8 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   bool linearizable_ = false;
   int leases_ = 0;
   int conflicts_ = 0;
+  std::string_view admission_step_;  // that is under way
+  absl::Time admission_start_;
 
   // Of the current attempt. Null lists: none can match.
   WebhookSet::ListPtr mutating_webhooks_, validating_webhooks_;

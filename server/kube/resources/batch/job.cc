@@ -205,9 +205,11 @@ Resource JobRow() {
                  ImagesColumn(),
                  SelectorColumn()};
   row.row = JobCells;
-  row.field_labels = {{"status.successful", [](const Json& object) {
+  row.field_labels = {{"status.successful",
+                       [](const Json& object) {
                          return std::to_string(IntAt(object, {"status", "succeeded"}));
-                       }}};
+                       },
+                       {"status.succeeded"}}};
   return row;
 }
 

@@ -144,7 +144,7 @@ std::vector<Resource::FieldLabel> FieldLabels() {
   for (const char* name : {"reason", "reportingComponent", "type"}) {
     labels.push_back({name, [name](const Json& event) { return StringAt(event, {name}); }});
   }
-  labels.push_back({"source", SourceLabel});
+  labels.push_back({"source", SourceLabel, {"source", "reportingComponent"}});
   return labels;
 }
 

@@ -82,6 +82,7 @@ Resource EventV1Row() {
     ValidateChangedEvent(object, *old, errors);
   };
   for (Resource::FieldLabel& label : row.field_labels) {
+    label.reads = {label.path};
     if (label.path.starts_with("involvedObject.")) {
       label.path.replace(0, std::string_view("involvedObject").size(), "regarding");
     } else if (label.path == "reportingComponent") {

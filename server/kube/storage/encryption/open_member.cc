@@ -37,6 +37,14 @@ class OpenView final : public kv::ReadView {
     return found;
   }
 
+  kv::EncodedKeyValue Record(kv::Revision revision) const override {
+    kv::EncodedKeyValue record = view_->Record(revision);
+    kv::KeyValueView pair;
+    if (record == nullptr || !kv::ParseKeyValue(*record, pair)) return record;
+    const ValueKeys* const keys = rules_->For(pair.key);
+    return keys == nullptr ? record : OpenPair(*keys, record);
+  }
+
   bool IsStaleAt(const std::string& key) const {
     const ValueKeys* const keys = rules_->For(key);
     if (keys == nullptr) return false;
@@ -53,16 +61,13 @@ class OpenView final : public kv::ReadView {
   int64_t revision() const override { return view_->revision(); }
   int64_t compact_revision() const override { return view_->compact_revision(); }
   kv::Sequence sequence() const override { return view_->sequence(); }
-  // The façade asks for none of the next four: they have the values as they are stored.
+  // The façade asks for none of the next three: they have the values as they are stored.
   absl::StatusOr<kv::TxnResult> ReadOnlyTxn(const kv::TxnRequest& request) const override {
     return view_->ReadOnlyTxn(request);
   }
   absl::StatusOr<History> Events(const kv::KeyRange& range, int64_t from,
                                  size_t max_bytes) const override {
     return view_->Events(range, from, max_bytes);
-  }
-  kv::EncodedKeyValue Record(kv::Revision revision) const override {
-    return view_->Record(revision);
   }
   absl::StatusOr<std::unique_ptr<kv::KvHash>> StartKvHash(kv::KvHash::Span span) const override {
     return view_->StartKvHash(span);

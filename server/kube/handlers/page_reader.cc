@@ -1,0 +1,73 @@
+#include "server/kube/handlers/page_reader.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "server/kube/handlers/conversion_webhook.h"
+#include "server/kube/selection/index_set.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// Up to so many objects are scanned: always, and instead of waiting for an index to load.
+constexpr int64_t kAlwaysScanned = 32;
+constexpr int64_t kScannedWhileLoading = 2000;
+
+}  // namespace
+
+PageReader::PageReader(CallPtr call, Selection selection)
+    : call_(std::move(call)), matcher_(call_->resource(), std::move(selection)) {}
+
+int64_t PageReader::ObjectsIn(const kv::KeyRange& range) {
+  if (!objects_) {
+    const auto counted = call_->face.member.view()->Range({.range = range, .count_only = true});
+    objects_ = counted.ok() ? counted->count : 0;
+  }
+  return *objects_;
+}
+
+void PageReader::Read(Request request, Finished done) {
+  if (matcher_.matches_all() || call_->resource().converter != nullptr ||
+      ObjectsIn(request.range) <= kAlwaysScanned)
+    return Scan(request, std::move(done));
+  net::Executor& executor = call_->reply.exchange->executor();
+  const std::shared_ptr<CollectionIndex> index = call_->face.indexes->Of(call_->resource());
+  index->RunOn(executor);
+  CollectionIndex::Lookup lookup =
+      index->Find(matcher_.requirements(), request.range, request.revision,
+                  static_cast<size_t>(std::min(request.max_read, request.wanted)));
+  if (lookup.candidates)
+    return done(PageOfCandidates(matcher_, *call_->face.member.view(), request.revision,
+                                 *std::move(lookup.candidates),
+                                 static_cast<size_t>(request.wanted)));
+  if (!lookup.worth_waiting || ObjectsIn(request.range) <= kScannedWhileLoading)
+    return Scan(request, std::move(done));
+  const int64_t revision = request.revision;
+  // Holding the index keeps it from being replaced and destroyed while this request waits.
+  index->NotifyAt(revision, [this, &executor, index, request = std::move(request),
+                             done = std::move(done)]() mutable {
+    executor.Post(
+        [this, index = std::move(index), request = std::move(request),
+         done = std::move(done)]() mutable { Read(std::move(request), std::move(done)); });
+  });
+}
+
+void PageReader::Scan(const Request& request, Finished done) {
+  const int64_t limit =
+      matcher_.matches_all() ? std::min(request.max_read, request.wanted) : request.max_read;
+  // Each time the newest view: an old one would be kept for as long as a client does not read.
+  absl::StatusOr<kv::RangeResult> scanned = call_->face.member.view()->Range(
+      {.range = request.range, .limit = limit, .revision = request.revision, .skip_count = true});
+  if (!scanned.ok()) return done(FromMember(scanned.status(), false));
+  Pairs pairs = std::move(scanned->kvs);
+  ConvertPairs(call_, std::move(pairs),
+               [this, scanned = *std::move(scanned), wanted = static_cast<size_t>(request.wanted),
+                done = std::move(done)](Result<Pairs> converted) mutable {
+                 if (!converted.ok()) return done(std::move(converted).error());
+                 scanned.kvs = *std::move(converted);
+                 done(PageOfScan(matcher_, std::move(scanned), wanted));
+               });
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,43 @@
+// PageReader: the objects that a request selects, page by page, in the request's version. Lists,
+// the initial events of watches and deletecollection all read through it.
+// Thread: the exchange's.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "absl/functional/any_invocable.h"
+#include "server/kube/handlers/call.h"
+#include "server/kube/selection/matcher.h"
+#include "server/kube/selection/selected_page.h"
+
+namespace pintle::server::kube {
+
+class PageReader {
+ public:
+  struct Request {
+    kv::KeyRange range;
+    int64_t revision = 0;
+    int64_t max_read = 0;        // objects that are read from the store
+    int64_t wanted = INT64_MAX;  // matches
+  };
+  using Finished = absl::AnyInvocable<void(Result<SelectedPage>)>;
+
+  PageReader(CallPtr call, Selection selection);
+
+  const Matcher& matcher() const { return matcher_; }
+
+  // A page may be empty without being the last. `done` is called now or later, and must keep this
+  // reader alive.
+  void Read(Request request, Finished done);
+
+ private:
+  int64_t ObjectsIn(const kv::KeyRange& range);
+  void Scan(const Request& request, Finished done);
+
+  const CallPtr call_;
+  const Matcher matcher_;
+  std::optional<int64_t> objects_;  // in the first request's range
+};
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,182 @@
+#include "server/kube/health_pages.h"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "server/admin/page.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/metrics/api_metrics.h"
+#include "server/kube/selection/index_set.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr std::string_view kPlainText = "text/plain; charset=utf-8";
+
+// What a check requires beyond a member that serves requests. Each includes kQuorum.
+enum class Condition { kServing, kQuorum, kVote, kBootstrapped };
+
+struct HealthCheck {
+  std::string_view name;
+  Condition condition;
+};
+
+// Liveness does not depend on a quorum, which restarting members would not bring back.
+std::vector<HealthCheck> ChecksOf(std::string_view page) {
+  using enum Condition;
+  if (page == "livez") return {{"ping", kServing}, {"etcd", kServing}};
+  std::vector<HealthCheck> checks = {{"ping", kServing}, {"etcd", kQuorum}};
+  if (page == "readyz") checks.push_back({"etcd-readiness", kVote});
+  for (const char* hook :
+       {"poststarthook/start-system-namespaces-controller", "poststarthook/rbac/bootstrap-roles",
+        "poststarthook/bootstrap-controller"})
+    checks.push_back({hook, kBootstrapped});
+  if (page == "readyz") checks.push_back({"shutdown", kServing});  // a stop closes the listeners
+  return checks;
+}
+
+// A new member gets its vote once it has caught up. An operator who then stops another one needs
+// it.
+bool IsVoter(const replica::LocalMember& member) {
+  const uint64_t id = member.status().member_id;
+  return std::ranges::none_of(member.members(), [id](const replica::ClusterMember& each) {
+    return each.id == id && each.promotes_itself;
+  });
+}
+
+class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
+ public:
+  // With `single`, `checks` has that one, and a failure is explained.
+  HealthProbe(FaceContext& face, Bootstrap& bootstrap, Reply reply, std::string_view page,
+              std::vector<HealthCheck> checks, bool single, const QueryParameters& query)
+      : face_(face),
+        bootstrap_(bootstrap),
+        reply_(std::move(reply)),
+        page_(page),
+        checks_(std::move(checks)),
+        single_(single),
+        verbose_(!single && query.Has("verbose")) {
+    if (single) return;
+    for (std::string& name : query.All("exclude")) excluded_.insert(std::move(name));
+  }
+
+  void Start() {
+    if (!Needs(Condition::kQuorum) && !Needs(Condition::kVote) && !Needs(Condition::kBootstrapped))
+      return Respond();
+    face_.member.LinearizableRead([self = shared_from_this()](absl::StatusOr<ViewPtr> view) {
+      self->reply_.exchange->executor().Post(
+          [self, status = view.status()] { self->OnRead(status); });
+    });
+  }
+
+ private:
+  bool IsExcluded(const HealthCheck& check) const { return excluded_.contains(check.name); }
+  bool Needs(Condition condition) const {
+    return std::ranges::any_of(checks_, [&](const HealthCheck& check) {
+      return check.condition == condition && !IsExcluded(check);
+    });
+  }
+
+  void OnRead(const absl::Status& status) {
+    if (!status.ok()) {
+      quorum_error_ = vote_error_ = std::string(status.message());
+      if (!bootstrap_.done()) bootstrap_error_ = "not finished";
+      return Respond();
+    }
+    if (!IsVoter(face_.member)) vote_error_ = "the member is not a voter yet";
+    if (!Needs(Condition::kBootstrapped)) return Respond();
+    // Ready means that the first request will find the namespaces in place.
+    bootstrap_.Ensure(reply_.exchange, [self = shared_from_this()](const Result<Done>& made) {
+      if (!made.ok()) self->bootstrap_error_ = made.error().message;
+      self->Respond();
+    });
+  }
+
+  // Empty: it holds.
+  std::string_view ErrorOf(Condition condition) const {
+    if (condition == Condition::kQuorum) return quorum_error_;
+    if (condition == Condition::kVote) return vote_error_;
+    return condition == Condition::kBootstrapped ? bootstrap_error_ : std::string_view();
+  }
+
+  void Respond() {
+    std::string lines;
+    std::string_view failure;
+    for (const HealthCheck& check : checks_) {
+      const std::string_view error = ErrorOf(check.condition);
+      if (excluded_.erase(std::string(check.name)) > 0) {
+        StrAppend(&lines, "[+]", check.name, " excluded: ok\n");
+      } else if (error.empty()) {
+        StrAppend(&lines, "[+]", check.name, " ok\n");
+      } else {
+        StrAppend(&lines, "[-]", check.name, " failed: reason withheld\n");
+        failure = error;
+      }
+    }
+    if (failure.empty() && !verbose_) return reply_.SendBytes(200, kPlainText, "ok");
+    if (single_)
+      return reply_.SendBytes(500, kPlainText, StrCat("internal server error: ", failure, "\n"));
+    std::vector<std::string> unknown;
+    for (const std::string& name : excluded_) unknown.push_back(Quoted(name));
+    if (!unknown.empty())
+      StrAppend(&lines, "warn: some health checks cannot be excluded: no matches for ",
+                Join(unknown, ","), "\n");
+    StrAppend(&lines, page_, failure.empty() ? " check passed\n" : " check failed\n");
+    reply_.SendBytes(failure.empty() ? 200 : 500, kPlainText, std::move(lines));
+  }
+
+  FaceContext& face_;
+  Bootstrap& bootstrap_;
+  const Reply reply_;
+  const std::string page_;
+  const std::vector<HealthCheck> checks_;
+  const bool single_, verbose_;
+  std::set<std::string, std::less<>> excluded_;
+  std::string quorum_error_, vote_error_, bootstrap_error_;
+};
+
+void SendMetrics(FaceContext& face, const Reply& reply) {
+  admin::Page page;
+  face.metrics->AddTo(page, *face.kinds.registry(), *face.member.view());
+  page.Gauge("pintle_selector_index_bytes", "Estimated memory of the label and field indexes.",
+             static_cast<double>(face.indexes->budget().used_bytes));
+  if (face.options.add_process_metrics != nullptr) face.options.add_process_metrics(page);
+  reply.SendBytes(200, "text/plain; version=0.0.4; charset=utf-8", page.Text());
+}
+
+}  // namespace
+
+bool HandleHealthPage(FaceContext& face, Bootstrap& bootstrap, const net::HttpRequest& request,
+                      Reply reply) {
+  if (request.method != "GET" || request.path.empty()) return false;
+  if (request.path == "/metrics") {
+    SendMetrics(face, reply);
+    return true;
+  }
+  const std::string_view path = std::string_view(request.path).substr(1);
+  const std::string_view page = path.substr(0, path.find('/'));
+  if (page != "healthz" && page != "livez" && page != "readyz") return false;
+  std::vector<HealthCheck> checks = ChecksOf(page);
+  const bool single = page != path;
+  if (single) {
+    std::erase_if(checks, [&](const HealthCheck& check) {
+      return check.name != path.substr(page.size() + 1);
+    });
+  } else {
+    reply.exchange = face.metrics->MeasurePath(std::move(reply.exchange), request.path);
+  }
+  if (checks.empty()) {
+    reply.SendBytes(404, kPlainText, "404 page not found\n");
+    return true;
+  }
+  std::make_shared<HealthProbe>(face, bootstrap, std::move(reply), page, std::move(checks), single,
+                                QueryParameters::Parse(request.query))
+      ->Start();
+  return true;
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,55 @@
+#include "server/kube/metrics/metric_family.h"
+
+#include <algorithm>
+#include <map>
+
+#include "server/admin/page.h"
+#include "server/kube/meta/text.h"
+
+namespace pintle::server::kube {
+
+std::string LabelValues(std::initializer_list<std::string_view> values) {
+  constexpr size_t kUsualBytes = 96;
+  std::string joined;
+  joined.reserve(kUsualBytes);
+  for (const std::string_view value : values) joined.append(value).push_back('\0');
+  return joined;
+}
+
+void MetricFamily::Record(const std::string& label_values, double value) {
+  const std::lock_guard lock(mutex_);
+  auto found = series_.find(label_values);
+  if (found == series_.end())
+    found = series_.try_emplace(series_.size() < kMaxSeries ? label_values : "").first;
+  Series& series = found->second;
+  series.sum += value;
+  if (definition_.type != Type::kHistogram) return;
+  const std::vector<double>& buckets = definition_.buckets;
+  series.counts.resize(buckets.size() + 1);
+  ++series.counts[static_cast<size_t>(std::ranges::lower_bound(buckets, value) - buckets.begin())];
+}
+
+void MetricFamily::AddTo(admin::Page& page) const {
+  std::map<std::string, Series> sorted;
+  {
+    const std::lock_guard lock(mutex_);
+    sorted.insert(series_.begin(), series_.end());
+  }
+  const auto& [name, help, type, names, buckets] = definition_;
+  for (const auto& [joined, series] : sorted) {
+    const std::vector<std::string_view> values = Split(joined, '\0');
+    admin::Labels labels;
+    for (size_t i = 0; i < names.size(); ++i)
+      labels.emplace_back(names[i], joined.empty() ? "other" : values[i]);
+    std::ranges::sort(labels);
+    if (type == Type::kHistogram) {
+      page.Histogram(name, help, buckets, series.counts, series.sum, std::move(labels));
+    } else if (type == Type::kCounter) {
+      page.Counter(name, help, series.sum, std::move(labels));
+    } else {
+      page.Gauge(name, help, series.sum, std::move(labels));
+    }
+  }
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,33 @@
+// JsonProjection: cuts a few members out of a JSON text without parsing the rest.
+// Immutable after Add; any thread.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace pintle::server::kube {
+
+class JsonProjection {
+ public:
+  // Keeps the value at a dotted path. A path continues into every item of an array; "" is the whole
+  // document.
+  void Add(std::string_view path);
+
+  // A JSON object that equals `json` at every added path. nullopt: `json` is not an object, or is
+  // malformed. What is skipped is not validated.
+  std::optional<std::string> Apply(std::string_view json) const;
+
+ private:
+  // Each returns the position after the value at `at`, or null if it is malformed.
+  const char* CopyValue(const char* at, const char* end, std::string& out) const;
+  const char* CopyMembers(const char* at, const char* end, std::string& out) const;
+  const char* CopyItems(const char* at, const char* end, std::string& out) const;
+
+  std::string name_;
+  bool whole_ = false;
+  std::vector<JsonProjection> members_;
+};
+
+}  // namespace pintle::server::kube

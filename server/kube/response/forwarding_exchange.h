@@ -1,0 +1,57 @@
+// ForwardingExchange: passes everything on to another exchange. A base for those that observe a
+// response. Thread: the exchange's.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "net/http/http.h"
+
+namespace pintle::server::kube {
+
+class ForwardingExchange : public net::HttpExchange {
+ public:
+  explicit ForwardingExchange(std::shared_ptr<net::HttpExchange> inner)
+      : inner_(std::move(inner)) {}
+
+  void Respond(int status, net::Headers headers, std::string body) override {
+    inner_->Respond(status, std::move(headers), std::move(body));
+  }
+  void Start(int status, net::Headers headers) override {
+    inner_->Start(status, std::move(headers));
+  }
+  bool Write(std::string chunk) override { return inner_->Write(std::move(chunk)); }
+  bool WritePieces(net::ByteQueue chunk) override { return inner_->WritePieces(std::move(chunk)); }
+  void Finish() override { inner_->Finish(); }
+  size_t unsent_bytes() const override { return inner_->unsent_bytes(); }
+  bool WantsMore(size_t most_unsent_bytes) override { return inner_->WantsMore(most_unsent_bytes); }
+  void OnDrain(absl::AnyInvocable<void()> callback) override {
+    inner_->OnDrain(std::move(callback));
+  }
+  void OnClose(absl::AnyInvocable<void()> callback) override {
+    inner_->OnClose(std::move(callback));
+  }
+  net::Executor& executor() override { return inner_->executor(); }
+  bool Upgrade(net::Headers headers, absl::AnyInvocable<void(std::string)> on_message) override {
+    return inner_->Upgrade(std::move(headers), std::move(on_message));
+  }
+  bool SwitchProtocols(std::string_view protocol, const net::Headers& headers,
+                       absl::AnyInvocable<void(std::string)> on_bytes) override {
+    return inner_->SwitchProtocols(protocol, headers, std::move(on_bytes));
+  }
+  void UseBinaryMessages() override { inner_->UseBinaryMessages(); }
+  void SetReadingPaused(bool paused) override { inner_->SetReadingPaused(paused); }
+  bool HasRoom(size_t answer_bytes) const override { return inner_->HasRoom(answer_bytes); }
+  void OnRoom(size_t answer_bytes, absl::AnyInvocable<void()> work) override {
+    inner_->OnRoom(answer_bytes, std::move(work));
+  }
+
+ protected:
+  net::HttpExchange& inner() const { return *inner_; }
+
+ private:
+  const std::shared_ptr<net::HttpExchange> inner_;
+};
+
+}  // namespace pintle::server::kube

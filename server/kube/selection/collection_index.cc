@@ -1,0 +1,227 @@
+#include "server/kube/selection/collection_index.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/cleanup/cleanup.h"
+#include "kv/errors.h"
+#include "net/io/guarded_executor.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/storage/stored_form.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// One piece of work takes a few milliseconds.
+constexpr int64_t kLoadedPerStep = 128;
+constexpr size_t kFollowedBytesPerStep = size_t{512} << 10;
+constexpr int kStepsPerLookup = 3;
+
+// The feed of a large collection starts in the past: after a restart thousands of watches resume
+// from there, and would each read that history for themselves.
+int64_t FirstRevision(const kv::ReadView& view, const kv::KeyRange& collection) {
+  constexpr int64_t kLargeCollection = 5000;
+  constexpr int64_t kMaxReplayed = 60'000;
+  const absl::StatusOr<kv::RangeResult> all = view.Range({.range = collection, .count_only = true});
+  if (!all.ok() || all->count < kLargeCollection) return view.revision();
+  return std::max({int64_t{1}, view.compact_revision(),
+                   view.revision() - std::min(2 * all->count, kMaxReplayed)});
+}
+
+}  // namespace
+
+CollectionIndex::CollectionIndex(replica::LocalMember& member, Resource resource,
+                                 std::shared_ptr<IndexBudget> budget)
+    : member_(member),
+      resource_(std::move(resource)),
+      reader_(resource_),
+      budget_(std::move(budget)),
+      unloaded_(CollectionRange(resource_, "")),
+      feed_(unloaded_.key, FirstRevision(*member.view(), unloaded_)) {}
+
+CollectionIndex::~CollectionIndex() { budget_->used_bytes -= charged_bytes_; }
+
+void CollectionIndex::Scheduler::Schedule(const std::shared_ptr<Scheduler>& self) {
+  if (!has_executor || scheduled.exchange(true)) return;
+  executor->Post([self] {
+    self->scheduled = false;
+    if (const auto alive = self->index.lock()) alive->Step();
+  });
+}
+
+void CollectionIndex::RunOn(net::Executor& executor) {
+  if (scheduler_->has_executor) return;
+  const std::lock_guard lock(mutex_);
+  if (scheduler_->has_executor) return;
+  scheduler_->index = weak_from_this();
+  scheduler_->executor = std::make_shared<net::BackgroundExecutor>(
+      executor, StrCat("the index of ", resource_.qualified()));
+  scheduler_->has_executor = true;
+  scheduler_->Schedule(scheduler_);
+}
+
+void CollectionIndex::Step() {
+  const std::lock_guard lock(mutex_);
+  const bool more = Advance();
+  std::erase_if(waiters_, [&](Waiter& waiter) {
+    if (more && !HasReached(waiter.revision)) return false;
+    waiter.post();
+    return true;
+  });
+  if (more) scheduler_->Schedule(scheduler_);
+}
+
+void CollectionIndex::BlockUntil(int64_t revision) {
+  const std::lock_guard lock(mutex_);
+  bool more = false;
+  while (!HasReached(revision) && (more = Advance())) continue;
+  if (more) scheduler_->Schedule(scheduler_);
+}
+
+bool CollectionIndex::Advance() {
+  if (!status_.ok()) return false;
+  absl::Cleanup half_updated = [this] { End(absl::InternalError("unexpected exception")); };
+  bool more = true;
+  if (subscription_ == nullptr) {
+    LoadPage();
+  } else {
+    more = FollowBatch();
+  }
+  std::move(half_updated).Cancel();
+  const size_t bytes = table_.bytes() + feed_.bytes();
+  budget_->used_bytes += bytes - std::exchange(charged_bytes_, bytes);
+  return more && status_.ok();
+}
+
+void CollectionIndex::LoadPage() {
+  const absl::StatusOr<kv::RangeResult> page = member_.view()->Range({.range = unloaded_,
+                                                                      .limit = kLoadedPerStep,
+                                                                      .revision = feed_.revision(),
+                                                                      .skip_count = true});
+  if (!page.ok()) return End(page.status());
+  for (const kv::EncodedKeyValue& encoded : page->kvs) {
+    kv::KeyValueView pair;
+    if (!kv::ParseKeyValue(*encoded, pair)) return End(absl::DataLossError("unreadable pair"));
+    ValuesPtr values = ValuesOf(pair);
+    table_.Put(pair.key, pair.mod_revision, values);
+    unloaded_.key.assign(pair.key).push_back('\0');
+  }
+  if (page->more) return;
+  int64_t store_revision = 0;
+  subscription_ = member_.hub().Subscribe(
+      {.range = CollectionRange(resource_, ""),
+       .start_revision = feed_.revision() + 1,
+       .encoded = false},
+      [scheduler = scheduler_] { scheduler->Schedule(scheduler); }, store_revision);
+}
+
+bool CollectionIndex::FollowBatch() {
+  const watch::Batch batch = subscription_->Next(kFollowedBytesPerStep);
+  if (batch.compacted || !batch.error.ok()) {
+    End(batch.compacted ? kv::ErrCompacted() : batch.error);
+    return false;
+  }
+  for (const watch::Delivered& delivered : batch.events) Apply(*delivered.event);
+  if (!batch.events.empty()) {
+    feed_.AdvanceTo(batch.events.back().event->revision.main);
+    const bool over_budget = budget_->used_bytes > budget_->max_bytes;
+    feed_.Trim(member_.view()->compact_revision(), over_budget ? 0 : budget_->max_feed_bytes);
+  }
+  if (batch.more) return true;
+  const int64_t synced = subscription_->synced_revision();
+  feed_.AdvanceTo(synced);
+  // Either an event has just arrived, or the store is older than the index.
+  return synced < 0 && (!batch.events.empty() || member_.view()->revision() > feed_.revision());
+}
+
+void CollectionIndex::Apply(const kv::Event& event) {
+  ObjectChange change{event.key, event.revision, event.previous, {}, {}};
+  if (event.type == kv::EventType::kDelete) {
+    change.before = table_.Remove(event.key);
+  } else {
+    kv::KeyValueView pair;
+    change.after = {true, kv::ParseKeyValue(*event.kv, pair) ? ValuesOf(pair) : nullptr};
+    change.before = table_.Put(event.key, event.revision.main, change.after.values);
+  }
+  feed_.Append(std::move(change));
+}
+
+ValuesPtr CollectionIndex::ValuesOf(const kv::KeyValueView& pair) const {
+  return budget_->used_bytes > budget_->max_bytes ? nullptr : reader_.Read(pair);
+}
+
+void CollectionIndex::End(absl::Status status) {
+  status_ = std::move(status);
+  subscription_.reset();
+  table_ = {};
+  feed_.WakeAll();
+  scheduler_->Schedule(scheduler_);  // for the waiters
+}
+
+absl::Status CollectionIndex::status() const {
+  const std::lock_guard lock(mutex_);
+  return status_;
+}
+
+bool CollectionIndex::HasReached(int64_t revision) const {
+  return subscription_ != nullptr && feed_.revision() >= revision;
+}
+
+CollectionIndex::Lookup CollectionIndex::Find(Requirements requirements, const kv::KeyRange& range,
+                                              int64_t revision, size_t limit) {
+  const std::lock_guard lock(mutex_);
+  if (revision < feed_.base_revision()) return {};
+  bool more = status_.ok();
+  // While others wait it is far behind, and the loop must not be held up by each of them.
+  const bool follows_here = subscription_ != nullptr && waiters_.empty();
+  for (int i = 0; follows_here && more && !HasReached(revision) && i < kStepsPerLookup; ++i) {
+    more = Advance();
+    if (more) scheduler_->Schedule(scheduler_);
+  }
+  if (!HasReached(revision)) return {.candidates = std::nullopt, .worth_waiting = more};
+  if (revision < feed_.base_revision()) return {};
+  Candidates candidates = table_.Find(requirements, range, limit);
+  feed_.AddPastCandidates(requirements, range, revision, limit, candidates);
+  return {.candidates = std::move(candidates)};
+}
+
+void CollectionIndex::NotifyAt(int64_t revision, absl::AnyInvocable<void()> post) {
+  const std::lock_guard lock(mutex_);
+  waiters_.push_back({revision, std::move(post)});
+  scheduler_->Schedule(scheduler_);
+}
+
+void CollectionIndex::DropWaiters() {
+  std::vector<Waiter> dropped;  // destroyed after the mutex is released
+  const std::lock_guard lock(mutex_);
+  dropped.swap(waiters_);
+}
+
+bool CollectionIndex::Attach(FeedWatcher& watcher) {
+  const std::lock_guard lock(mutex_);
+  if (!status_.ok() || watcher.next_revision <= feed_.base_revision()) return false;
+  feed_.Attach(watcher);
+  return true;
+}
+
+void CollectionIndex::Detach(FeedWatcher& watcher) {
+  const std::lock_guard lock(mutex_);
+  feed_.Detach(watcher);
+}
+
+CollectionIndex::Taken CollectionIndex::Take(FeedWatcher& watcher, std::deque<ChangePtr>& changes) {
+  const std::lock_guard lock(mutex_);
+  if (!status_.ok() || !feed_.Take(watcher, changes)) return Taken::kLost;
+  return watcher.live ? Taken::kAll : Taken::kSome;
+}
+
+int64_t CollectionIndex::SyncedRevision(FeedWatcher& watcher) {
+  const std::lock_guard lock(mutex_);
+  // Writes to other resources advance the revision without waking the index.
+  if (subscription_ != nullptr) feed_.AdvanceTo(subscription_->synced_revision());
+  const bool synced = status_.ok() && watcher.live && watcher.queue.empty() &&
+                      feed_.revision() >= watcher.next_revision - 1;
+  return synced ? feed_.revision() : -1;
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,109 @@
+// CollectionIndex: the object table and the change feed of one resource, in step with the store.
+//
+// It loads the objects at one revision, a page at a time, and then follows one subscription, so it
+// sees every write, whichever port it came through. If that history is lost the index ends: its
+// users go back to the store, and IndexSet makes a new one.
+// Threads: any. Lock order: this mutex, then the hub's.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "net/io/executor.h"
+#include "server/kube/selection/change_feed.h"
+#include "server/kube/selection/object_table.h"
+#include "server/replica/local_member.h"
+
+namespace pintle::server::kube {
+
+// The memory of all indexes. Beyond `max_bytes` an index keeps only the keys of further objects.
+struct IndexBudget {
+  size_t max_bytes = size_t{512} << 20;
+  size_t max_feed_bytes = size_t{16} << 20;  // of each index
+  std::atomic<size_t> used_bytes = 0;
+};
+
+class CollectionIndex : public std::enable_shared_from_this<CollectionIndex> {
+ public:
+  // `member` outlives this.
+  CollectionIndex(replica::LocalMember& member, Resource resource,
+                  std::shared_ptr<IndexBudget> budget);
+  ~CollectionIndex();
+  CollectionIndex(const CollectionIndex&) = delete;
+  CollectionIndex& operator=(const CollectionIndex&) = delete;
+
+  // From the first call on it loads and follows on that loop, instead of only when it is asked.
+  void RunOn(net::Executor& executor);
+  // Loads and follows on the calling thread until it has reached `revision`.
+  void BlockUntil(int64_t revision);
+  // Why it has ended; OK while it has not.
+  absl::Status status() const;
+
+  struct Lookup {
+    std::optional<Candidates> candidates;  // nullopt: the store has to be scanned
+    bool worth_waiting = false;            // or the lookup repeated after NotifyAt
+  };
+  Lookup Find(Requirements requirements, const kv::KeyRange& range, int64_t revision, size_t limit);
+  // Calls `post`, which must only post, once waiting for `revision` is over. Needs RunOn.
+  void NotifyAt(int64_t revision, absl::AnyInvocable<void()> post);
+  void DropWaiters();
+
+  // As ChangeFeed's. Attach fails if the feed does not reach back to the watcher's next_revision.
+  bool Attach(FeedWatcher& watcher);
+  void Detach(FeedWatcher& watcher);
+  enum class Taken { kAll, kSome, kLost };
+  Taken Take(FeedWatcher& watcher, std::deque<ChangePtr>& changes);
+  // As watch::Subscription::synced_revision.
+  int64_t SyncedRevision(FeedWatcher& watcher);
+
+ private:
+  struct Waiter {
+    int64_t revision;
+    absl::AnyInvocable<void()> post;
+  };
+  // What the hub's callback uses. That runs under the hub's lock and must not own the index, whose
+  // destructor takes the same lock.
+  struct Scheduler {
+    void Schedule(const std::shared_ptr<Scheduler>& self);
+
+    std::weak_ptr<CollectionIndex> index;
+    std::shared_ptr<net::Executor> executor;
+    std::atomic<bool> has_executor = false;
+    std::atomic<bool> scheduled = false;
+  };
+
+  void Step();
+  // The rest needs the mutex. Advance does a bounded piece of work; false: there is nothing to do.
+  bool Advance();
+  void LoadPage();
+  bool FollowBatch();
+  void Apply(const kv::Event& event);
+  ValuesPtr ValuesOf(const kv::KeyValueView& pair) const;
+  void End(absl::Status status);
+  bool HasReached(int64_t revision) const;
+
+  replica::LocalMember& member_;
+  const Resource resource_;
+  const ValuesReader reader_;
+  const std::shared_ptr<IndexBudget> budget_;
+  const std::shared_ptr<Scheduler> scheduler_ = std::make_shared<Scheduler>();
+
+  mutable std::mutex mutex_;
+  absl::Status status_;
+  kv::KeyRange unloaded_;
+  ObjectTable table_;
+  ChangeFeed feed_;
+  std::unique_ptr<watch::Subscription> subscription_;  // null: loading, or ended
+  std::vector<Waiter> waiters_;  // bounded by the requests and watches that the server admits
+  size_t charged_bytes_ = 0;
+};
+
+}  // namespace pintle::server::kube

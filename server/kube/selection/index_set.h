@@ -1,0 +1,50 @@
+// IndexSet: the indexes of one API server. Each is made when a selector first needs it, so a store
+// that is only used through etcd's API has none. Threads: any.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/time/time.h"
+#include "server/kube/selection/collection_index.h"
+
+namespace pintle::server::kube {
+
+class IndexSet {
+ public:
+  // An index that nobody has used or watched for a whole interval is dropped.
+  static constexpr absl::Duration kSweepInterval = absl::Minutes(10);
+
+  // `member` outlives this.
+  explicit IndexSet(replica::LocalMember& member) : member_(member) {}
+
+  // Never null. Not for a resource with a conversion webhook, which may change what selectors see.
+  std::shared_ptr<CollectionIndex> Of(const Resource& resource);
+
+  // Once. The executor stops before this is destroyed.
+  void KeepUp(net::Executor& executor);
+  // After all executors have stopped, and before any is destroyed.
+  void DropWaiters();
+
+  IndexBudget& budget() const { return *budget_; }
+
+ private:
+  struct Entry {
+    std::shared_ptr<CollectionIndex> index;
+    absl::Time created;
+    bool used = false;
+  };
+
+  void Sweep(net::Executor& executor);
+
+  replica::LocalMember& member_;
+  const std::shared_ptr<IndexBudget> budget_ = std::make_shared<IndexBudget>();
+  std::unique_ptr<net::Executor::Timer> sweep_timer_;
+  std::mutex mutex_;
+  absl::flat_hash_map<std::string, Entry> entries_;
+};
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,66 @@
+#include "server/kube/selection/selected_page.h"
+
+#include <utility>
+
+#include "kv/errors.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/storage/stored_form.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// Returns the pair's key.
+Result<std::string_view> AddIfSelected(const Matcher& matcher, const kv::EncodedKeyValue& encoded,
+                                       int64_t matching_revision, SelectedPage& page) {
+  kv::KeyValueView pair;
+  if (!kv::ParseKeyValue(*encoded, pair)) return InternalError("unreadable pair in the store");
+  if (IsSealed(pair.value)) return SealedError(pair, /*for_list=*/true);
+  bool matches = pair.mod_revision == matching_revision;
+  if (!matches) {
+    KUBE_ASSIGN_OR_RETURN(matches, matcher.Matches(pair));
+  }
+  if (matches) page.pairs.push_back(encoded);
+  return pair.key;
+}
+
+std::string KeyAfter(std::string_view key) { return std::string(key) + '\0'; }
+
+}  // namespace
+
+Result<SelectedPage> PageOfScan(const Matcher& matcher, kv::RangeResult scanned, size_t wanted) {
+  constexpr size_t kPrefetchDistance = 8;  // in a large list no object is in the CPU's caches
+  const std::vector<kv::EncodedKeyValue>& pairs = scanned.kvs;
+  SelectedPage page;
+  page.pairs.reserve(pairs.size());
+  std::string_view last_key;
+  size_t seen = 0;
+  for (; seen < pairs.size() && page.pairs.size() < wanted; ++seen) {
+    if (seen + kPrefetchDistance < pairs.size())
+      __builtin_prefetch(pairs[seen + kPrefetchDistance]->data());
+    KUBE_ASSIGN_OR_RETURN(last_key, AddIfSelected(matcher, pairs[seen], 0, page));
+  }
+  if (scanned.more || seen < pairs.size()) page.next_key = KeyAfter(last_key);
+  return page;
+}
+
+Result<SelectedPage> PageOfCandidates(const Matcher& matcher, const kv::ReadView& view,
+                                      int64_t revision, Candidates candidates, size_t wanted) {
+  if (revision < view.compact_revision()) return FromMember(kv::ErrCompacted(), false);
+  SelectedPage page{{}, std::move(candidates.next_key)};
+  kv::RangeRequest request{.range = {}, .revision = revision};
+  for (size_t i = 0; i < candidates.sorted.size(); ++i) {
+    request.range.key = std::move(candidates.sorted[i].key);
+    const absl::StatusOr<kv::RangeResult> found = view.Range(request);
+    if (!found.ok()) return FromMember(found.status(), false);
+    if (found->kvs.empty()) continue;  // created after the revision
+    KUBE_ASSIGN_OR_RETURN(
+        const std::string_view key,
+        AddIfSelected(matcher, found->kvs.front(), candidates.sorted[i].matching_revision, page));
+    if (page.pairs.size() < wanted) continue;
+    if (page.next_key || i + 1 < candidates.sorted.size()) page.next_key = KeyAfter(key);
+    break;
+  }
+  return page;
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,109 @@
+#include "server/kube/selection/selector_values.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <cstring>
+#include <utility>
+
+#include "server/kube/meta/text.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/storage/stored_form.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr std::string_view kNamePath = "metadata.name";
+constexpr std::string_view kNamespacePath = "metadata.namespace";
+constexpr char kFieldMark = '=';
+
+using PackedLength = uint16_t;
+static_assert(ValuesReader::kMaxBytes <= UINT16_MAX);
+
+std::string_view TakePacked(std::string_view& packed) {
+  PackedLength length = 0;
+  std::memcpy(&length, packed.data(), sizeof length);
+  const std::string_view text = packed.substr(sizeof length, length);
+  packed.remove_prefix(sizeof length + length);
+  return text;
+}
+
+}  // namespace
+
+std::string FieldKey(const Resource& resource, std::string_view path) {
+  std::string key(1, kFieldMark);
+  if (path == kNamePath) return key + 'n';
+  if (path == kNamespacePath) return key + 's';
+  const auto& fields = resource.field_labels;
+  return StrCat(key, std::ranges::find(fields, path, &Resource::FieldLabel::path) - fields.begin());
+}
+
+bool IsFieldKey(std::string_view key) { return key.starts_with(kFieldMark); }
+
+void SelectorValues::Add(std::string_view key, std::string_view value) {
+  for (const std::string_view text : {key, value}) {
+    const auto length = static_cast<PackedLength>(text.size());
+    packed_.append(reinterpret_cast<const char*>(&length), sizeof length).append(text);
+  }
+}
+
+std::optional<std::string_view> SelectorValues::Find(std::string_view key) const {
+  for (std::string_view rest = packed_; !rest.empty();) {
+    const bool found = TakePacked(rest) == key;
+    const std::string_view value = TakePacked(rest);
+    if (found) return value;
+  }
+  return std::nullopt;
+}
+
+bool SelectorValues::Satisfy(Requirements requirements) const {
+  return std::ranges::all_of(requirements, [this](const LabelSelector::Requirement& each) {
+    return each.IsSatisfiedBy(Find(each.key));
+  });
+}
+
+void SelectorValues::ForEach(
+    absl::FunctionRef<void(std::string_view key, std::string_view value)> visit) const {
+  for (std::string_view rest = packed_; !rest.empty();) {
+    const std::string_view key = TakePacked(rest);
+    visit(key, TakePacked(rest));
+  }
+}
+
+void ProjectField(const Resource& resource, std::string_view path, JsonProjection& projection) {
+  projection.Add("apiVersion");  // selects the schema that defaults a custom resource
+  const auto field = std::ranges::find(resource.field_labels, path, &Resource::FieldLabel::path);
+  if (field == resource.field_labels.end() || field->reads.empty()) return projection.Add(path);
+  for (const std::string& each : field->reads) projection.Add(each);
+}
+
+ValuesReader::ValuesReader(const Resource& resource) : resource_(resource) {
+  projection_.Add("metadata.labels");
+  projection_.Add(kNamePath);
+  projection_.Add(kNamespacePath);
+  for (const Resource::FieldLabel& field : resource.field_labels)
+    ProjectField(resource, field.path, projection_);
+}
+
+ValuesPtr ValuesReader::Read(const kv::KeyValueView& pair) const {
+  const Result<Json> object = DecodeStoredPart(resource_, pair, projection_);
+  if (!object.ok()) return nullptr;
+  SelectorValues values;
+  bool fits = true;
+  const auto add = [&](std::string_view key, std::string_view value) {
+    fits = fits && values.bytes() + key.size() + value.size() <= kMaxBytes;
+    if (fits) values.Add(key, value);
+  };
+  for (const Resource::FieldLabel& field : resource_.field_labels)
+    add(FieldKey(resource_, field.path), field.value(*object));
+  add(FieldKey(resource_, kNamePath), StringAt(*object, {"metadata", "name"}));
+  add(FieldKey(resource_, kNamespacePath), StringAt(*object, {"metadata", "namespace"}));
+  if (const Json& labels = At(*object, {"metadata", "labels"}); labels.is_object()) {
+    for (const auto& [key, value] : labels.get_ref<const Json::object_t&>()) {
+      if (value.is_string() && !IsFieldKey(key)) add(key, value.get_ref<const std::string&>());
+    }
+  }
+  // A copy has no spare capacity.
+  return fits ? std::make_shared<const SelectorValues>(values) : nullptr;
+}
+
+}  // namespace pintle::server::kube

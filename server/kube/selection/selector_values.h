@@ -1,0 +1,61 @@
+// SelectorValues: everything that a selector can ask about one object, packed into one string.
+// Immutable; any thread.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "absl/functional/function_ref.h"
+#include "kv/types.h"
+#include "server/kube/meta/selectors.h"
+#include "server/kube/openapi/json_projection.h"
+
+namespace pintle::server::kube {
+
+// Labels and fields are matched alike: a field is a label whose key no label selector can spell.
+using Requirements = std::span<const LabelSelector::Requirement>;
+std::string FieldKey(const Resource& resource, std::string_view path);
+bool IsFieldKey(std::string_view key);
+
+class SelectorValues {
+ public:
+  void Add(std::string_view key, std::string_view value);
+
+  std::optional<std::string_view> Find(std::string_view key) const;
+  bool Satisfy(Requirements requirements) const;
+  void ForEach(absl::FunctionRef<void(std::string_view key, std::string_view value)> visit) const;
+  size_t bytes() const { return packed_.size(); }
+
+  friend bool operator==(const SelectorValues&, const SelectorValues&) = default;
+
+ private:
+  std::string packed_;
+};
+
+// Null stands for an opaque object: it cannot be decoded, or its values are too large to keep.
+// Whether it matches is decided from the store each time.
+using ValuesPtr = std::shared_ptr<const SelectorValues>;
+
+// Reads them from the stored objects of one resource.
+class ValuesReader {
+ public:
+  static constexpr size_t kMaxBytes = 4096;  // of one object's values
+
+  // `resource` outlives this.
+  explicit ValuesReader(const Resource& resource);
+
+  ValuesPtr Read(const kv::KeyValueView& pair) const;
+
+ private:
+  const Resource& resource_;
+  JsonProjection projection_;
+};
+
+// Adds what a selector on that field reads from a stored object.
+void ProjectField(const Resource& resource, std::string_view path, JsonProjection& projection);
+
+}  // namespace pintle::server::kube

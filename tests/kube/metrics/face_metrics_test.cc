@@ -1,0 +1,80 @@
+// Labels and texts are those that kube-apiserver 1.34 gives for the same requests.
+#include "server/admin/page.h"
+#include "server/kube/meta/text.h"
+#include "server/kube/metrics/metric_family.h"
+#include "tests/kube/harness.h"
+
+namespace pintle::server::kube::testing {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+std::string MapRequests(int code, const char* dry_run, const char* scope, const char* verb) {
+  return StrCat("apiserver_request_total{code=\"", code, "\",component=\"apiserver\",dry_run=\"",
+                dry_run, "\",group=\"\",resource=\"configmaps\",scope=\"", scope,
+                "\",subresource=\"\",verb=\"", verb, "\",version=\"v1\"} 1\n");
+}
+
+TEST_F(FaceTest, MetricsCountRequestsWatchesAndObjects) {
+  const std::string map = StrCat(kMaps, "/a");
+  Must(201, "POST", StrCat(kMaps, "?dryRun=All"), ConfigMap("a"));
+  Must(201, "POST", kMaps, ConfigMap("a"));
+  Must(409, "POST", kMaps, ConfigMap("a"));
+  Must(404, "POST", "/api/v1/namespaces/none/configmaps", ConfigMap("a"));
+  Must(200, "PATCH", map + "?fieldManager=x", ConfigMap("a"),
+       {{"content-type", "application/apply-patch+yaml"}});
+  Must(200, "GET", "/api/v1/configmaps");
+  const auto watch = Watch(StrCat(kMaps, "?watch=1"));
+  const std::string open_watches =
+      R"(apiserver_longrunning_requests{component="apiserver",group="",resource="configmaps",)"
+      R"(scope="namespace",subresource="",verb="WATCH",version="v1"} )";
+  std::string page = Do("GET", "/metrics")->body();
+  for (const std::string& line : std::vector<std::string>{
+           MapRequests(201, "All", "resource", "POST"), MapRequests(201, "", "resource", "POST"),
+           MapRequests(409, "", "resource", "POST"), MapRequests(200, "", "resource", "APPLY"),
+           MapRequests(200, "", "cluster", "LIST"), open_watches + "1\n",
+           R"(apiserver_current_inflight_requests{request_kind="mutating"} 0)",
+           R"(apiserver_storage_objects{resource="namespaces"} 4)",
+           R"(apiserver_watch_events_total{group="",resource="configmaps",version="v1"} 1)",
+           R"(admission_duration_seconds_count{operation="CREATE",rejected="true",type="admit"} 1)",
+           R"(verb="LIST",version="v1",le="60"} 1)"})
+    EXPECT_THAT(page, HasSubstr(line));
+  watch->Close();
+  executor_.Run();
+  page = Do("GET", "/metrics")->body();
+  EXPECT_THAT(page, HasSubstr(open_watches + "0\n"));
+  EXPECT_THAT(page, HasSubstr(MapRequests(200, "", "namespace", "WATCH")));
+}
+
+TEST(MetricFamily, HasABoundedNumberOfSeries) {
+  MetricFamily family({"calls", "Calls.", MetricFamily::Type::kCounter, {"name"}});
+  for (size_t i = 0; i < MetricFamily::kMaxSeries + 7; ++i)
+    family.Record(LabelValues({StrCat(i)}), 1);
+  admin::Page page;
+  family.AddTo(page);
+  EXPECT_TRUE(Contains(page.Text(), "calls{name=\"other\"} 7\n"));
+}
+
+TEST_F(FaceTest, HealthChecksCanBeAskedAloneOrExcluded) {
+  for (const char* path : {"/readyz/ping", "/readyz/etcd?verbose", "/livez/etcd",
+                           "/readyz?exclude=foo", "/healthz/poststarthook/rbac/bootstrap-roles"})
+    EXPECT_EQ(Do("GET", path)->body(), "ok") << path;
+  for (const char* path : {"/readyz/nope", "/readyz/", "/healthz/shutdown"})
+    EXPECT_EQ(Do("GET", path)->status(), 404) << path;
+
+  member_.refuse_reads = absl::UnavailableError("etcdserver: no leader");
+  EXPECT_THAT(Do("GET", "/readyz")->body(), HasSubstr("[-]etcd failed: reason withheld\n"));
+  EXPECT_EQ(Do("GET", "/readyz/etcd")->body(), "internal server error: etcdserver: no leader\n");
+  EXPECT_EQ(Do("GET", "/readyz/ping")->status(), 200);
+  EXPECT_EQ(Do("GET", "/livez")->status(), 200);
+  const auto excluded =
+      Do("GET", "/readyz?verbose&exclude=etcd&exclude=etcd-readiness&exclude=foo");
+  EXPECT_THAT(excluded->body(), HasSubstr("[+]etcd excluded: ok\n"));
+  EXPECT_THAT(excluded->body(), Not(HasSubstr("[-]")));
+  EXPECT_THAT(excluded->body(),
+              HasSubstr("cannot be excluded: no matches for \"foo\"\nreadyz check passed\n"));
+}
+
+}  // namespace
+}  // namespace pintle::server::kube::testing
