@@ -9,7 +9,7 @@ FILE_LIMIT = 800
 FUNCTION_LIMIT = 70
 LINE_LIMIT = 120  # clang-format keeps code at 100; long strings and comments may run over a little
 
-# ARCHITECTURE.md, "Who may include whom". First match of the including file's folder wins.
+# ARCHITECTURE.md, "Source layout and include rules". First match of the including file's folder wins.
 MAY_INCLUDE = [
     ("base/", ["base/"]),
     ("raft/", ["base/", "raft/"]),
@@ -126,7 +126,7 @@ def check_layers(path, text):
         out.append(f"{path}: json::parse has no depth limit: use base::ParseJson (base/bounded_json.h)")
     for inc in includes(text):
         if inc.startswith(roots) and not any(inc.startswith(a) for a in allowed):
-            out.append(f"{path}: may not include {inc} (ARCHITECTURE.md, who may include whom)")
+            out.append(f"{path}: may not include {inc} (see the include rules in ARCHITECTURE.md)")
         for pattern, where in THIRD_PARTY:
             if pattern.search(inc) and not inc.startswith(roots) and not path.startswith(where):
                 out.append(f"{path}: {inc} is confined to {', '.join(where)}")
