@@ -43,3 +43,8 @@ pintle_library(pintle_net
   PRIVATE_DEPS pintle_asio pintle_llhttp PkgConfig::NGHTTP2 OpenSSL::SSL ZLIB::ZLIB
     absl::flat_hash_map absl::inlined_vector absl::strings absl::core_headers
     absl::flat_hash_set absl::function_ref spdlog::spdlog)
+
+pintle_library(pintle_net_http2_client
+  SOURCES client/http2_client.cc
+  DEPS pintle_net
+  PRIVATE_DEPS pintle_asio OpenSSL::SSL absl::flat_hash_map absl::inlined_vector)
