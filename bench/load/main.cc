@@ -47,11 +47,12 @@ void Print(const Options& options, const std::string& trouble, const Result& res
         "\"per_second\":%.1f,"
         "\"p50_us\":%.0f,\"p99_us\":%.0f,\"max_us\":%.0f,\"server_cpu_us_per_op\":%.3f,"
         "\"server_switches_per_op\":%.2f,\"own_cpu_us_per_op\":%.3f,\"server_rss_bytes\":%ld,"
-        "\"while\":\"%s\",\"rounds\":%.2f}\n",
+        "\"while\":\"%s\",\"rounds\":%.2f,\"watched_events\":%ld}\n",
         options.workload.c_str(), options.clients, static_cast<long>(result.operations),
         static_cast<long>(result.errors), result.seconds, rate, result.latency.Percentile(0.5),
         result.latency.Percentile(0.99), result.latency.max(), cpu, switches, own_cpu,
-        static_cast<long>(result.server_rss_bytes), trouble.c_str(), result.trouble_rounds);
+        static_cast<long>(result.server_rss_bytes), trouble.c_str(), result.trouble_rounds,
+        static_cast<long>(result.watched_events));
     return;
   }
   if (!trouble.empty())
@@ -90,6 +91,7 @@ absl::StatusOr<Result> Run(const Options& options) {
 
 bool IsSane(const Options& options) {
   if (options.workload == "keepalive" && options.leases == 0) return false;
+  if (options.workload == "watch" && options.prev_kv_watch) return false;
   if (options.trouble == "catching-up" && options.fill == 0) return false;
   return options.clients > 0 && options.connections > 0 && options.keys > 0 &&
          options.watchers > 0 && options.value_bytes <= size_t{1} << 20 && options.leases >= 0 &&
@@ -100,6 +102,15 @@ bool IsSane(const Options& options) {
 void LetServersGoFirst() {
   const sched_param none{};
   (void)sched_setscheduler(0, SCHED_BATCH, &none);  // threads that begin later have it too
+}
+
+void AddTlsFlags(CLI::App& app, net::ClientTlsFlags& tls) {
+  app.add_option("--cacert", tls.ca_file, "whom to believe under TLS, PEM")
+      ->envname("ETCDCTL_CACERT");
+  app.add_option("--cert", tls.cert_file, "to show under TLS, PEM")->envname("ETCDCTL_CERT");
+  app.add_option("--key", tls.key_file, "its key, PEM")->envname("ETCDCTL_KEY");
+  app.add_flag("--insecure-skip-tls-verify", tls.skip_verify, "believe any server")
+      ->envname("ETCDCTL_INSECURE_SKIP_TLS_VERIFY");
 }
 
 int Main(int argc, char** argv) {
@@ -116,12 +127,7 @@ int Main(int argc, char** argv) {
   app.add_option("--endpoints", endpoints, "host:port or URLs, comma separated")
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
-  app.add_option("--cacert", tls.ca_file, "whom to believe under TLS, PEM")
-      ->envname("ETCDCTL_CACERT");
-  app.add_option("--cert", tls.cert_file, "to show under TLS, PEM")->envname("ETCDCTL_CERT");
-  app.add_option("--key", tls.key_file, "its key, PEM")->envname("ETCDCTL_KEY");
-  app.add_flag("--insecure-skip-tls-verify", tls.skip_verify, "believe any server")
-      ->envname("ETCDCTL_INSECURE_SKIP_TLS_VERIFY");
+  AddTlsFlags(app, tls);
   app.add_option("--clients", options.clients, "calls in flight (watch: writers)")
       ->capture_default_str();
   app.add_option("--connections", options.connections, "TCP connections for them")
@@ -138,6 +144,7 @@ int Main(int argc, char** argv) {
   app.add_option("--watchers", options.watchers, "watch: how many")->capture_default_str();
   app.add_option("--watch-connections", options.watch_connections, "watch: streams")
       ->capture_default_str();
+  app.add_flag("--prev-kv-watch", options.prev_kv_watch, "keep a prev_kv watch on all keys open");
   app.add_option("--leases", options.leases, "granted before the run (keepalive renews them)")
       ->capture_default_str();
   app.add_option("--lease-ttl", options.lease_ttl_seconds, "their TTL in seconds")

@@ -3,13 +3,11 @@
 #include "base/byte_codec.h"
 
 namespace pintle::bench {
-namespace {
 
 using base::ByteReader;
 using base::NextField;
 using base::WireField;
 
-// First length-delimited field of that number; empty when absent.
 std::string_view Submessage(std::string_view message, uint32_t number) {
   ByteReader reader(message);
   WireField field;
@@ -27,8 +25,6 @@ uint64_t Integer(std::string_view message, uint32_t number) {
   }
   return 0;
 }
-
-}  // namespace
 
 std::string PutMessage(std::string_view key, std::string_view value) {
   std::string out;
@@ -89,11 +85,12 @@ int64_t KeepAliveTtl(std::string_view response) {
 }
 
 std::string WatchCreateMessage(std::string_view key, std::string_view end, int64_t watch_id,
-                               int64_t start_revision) {
+                               int64_t start_revision, bool prev_kv) {
   std::string create;
   base::AppendBytesField(create, 1, key);
   base::AppendBytesField(create, 2, end);
   base::AppendVarintField(create, 3, static_cast<uint64_t>(start_revision));
+  base::AppendVarintField(create, 6, prev_kv ? 1 : 0);
   base::AppendVarintField(create, 7, static_cast<uint64_t>(watch_id));
   std::string out;
   base::AppendMessageField(out, 1, create);

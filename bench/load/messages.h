@@ -8,6 +8,10 @@
 
 namespace pintle::bench {
 
+// The first field of that number in a protobuf message; empty or 0 when absent.
+std::string_view Submessage(std::string_view message, uint32_t number);
+uint64_t Integer(std::string_view message, uint32_t number);
+
 std::string PutMessage(std::string_view key, std::string_view value);
 // `end` empty: one key. limit 0: no limit.
 std::string RangeMessage(std::string_view key, std::string_view end, int64_t limit,
@@ -21,7 +25,7 @@ std::string KeepAliveMessage(int64_t id);
 int64_t KeepAliveTtl(std::string_view response);
 // start_revision 0: what comes from now on.
 std::string WatchCreateMessage(std::string_view key, std::string_view end, int64_t watch_id,
-                               int64_t start_revision = 0);
+                               int64_t start_revision = 0, bool prev_kv = false);
 // Answered once the records are deleted.
 std::string CompactMessage(int64_t revision);
 

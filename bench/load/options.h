@@ -24,10 +24,11 @@ struct Options {
   int64_t keys = 10000;  // size of the key space
   int64_t fill = 0;      // puts made before the run, over the keys in turn
   size_t value_bytes = 256;
-  bool serializable = false;  // range
-  int64_t range_limit = 1;    // range: keys per answer (1: a point read)
-  int watchers = 1000;        // watch
-  int watch_connections = 1;  // watch: streams, one per connection
+  bool serializable = false;   // range
+  int64_t range_limit = 1;     // range: keys per answer (1: a point read)
+  int watchers = 1000;         // watch
+  int watch_connections = 1;   // watch: streams, one per connection
+  bool prev_kv_watch = false;  // on all keys, as kube-apiserver's watch cache has
   // Granted before the run, each with a key attached if wanted; keepalive renews them.
   int64_t leases = 0;
   int64_t lease_ttl_seconds = 3600;

@@ -1,5 +1,7 @@
 #include "bench/load/runner.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <condition_variable>
 #include <cstdio>
@@ -82,7 +84,7 @@ void Runner::BlockOn(int thread, absl::AnyInvocable<void()> work) {
 
 absl::Status Runner::Start() {
   if (options_.fill > 0) PINTLE_RETURN_IF_ERROR(Fill());
-  if (options_.workload == "watch") PINTLE_RETURN_IF_ERROR(OpenWatches());
+  if (options_.workload == "watch" || options_.prev_kv_watch) PINTLE_RETURN_IF_ERROR(OpenWatches());
   if (options_.leases > 0) PINTLE_RETURN_IF_ERROR(GrantLeases());
   BlockOnThread([this] { options_.workload == "keepalive" ? StartKeepAlives() : StartClients(); });
   absl::SleepFor(options_.warmup);
@@ -126,8 +128,14 @@ absl::StatusOr<Result> Runner::Measure() {
 
 absl::Status Runner::Fill() {
   Values values(options_.value_bytes, options_.seed);
-  return CallAll("keys", options_.fill, "/etcdserverpb.KV/Put",
-                 [&](int64_t i) { return PutMessage(KeyName(i % options_.keys), values.Next()); });
+  filled_revisions_.resize(static_cast<size_t>(std::min(options_.fill, options_.keys)));
+  return CallAll(
+      "keys", options_.fill, "/etcdserverpb.KV/Put",
+      [&](int64_t i) { return PutMessage(KeyName(i % options_.keys), values.Next()); },
+      [&](int64_t i, std::string_view reply) {
+        int64_t& revision = filled_revisions_[static_cast<size_t>(i % options_.keys)];
+        revision = std::max(revision, HeaderRevision(reply));
+      });
 }
 
 // Ids count up from 1: a run begins with a fresh cluster, or one whose leases are gone.
@@ -143,15 +151,19 @@ absl::Status Runner::GrantLeases() {
 }
 
 absl::Status Runner::CallAll(const char* what, int64_t count, const std::string& path,
-                             const std::function<std::string(int64_t)>& request) {
+                             const std::function<std::string(int64_t)>& request,
+                             const std::function<void(int64_t, std::string_view)>& on_reply) {
+  const bool show_progress = isatty(STDERR_FILENO) == 1;
   int64_t next = 0;
   int64_t done = 0;
   absl::Status failure;
   std::function<void(size_t)> call = [&](size_t channel) {
     if (next >= count || !failure.ok()) return;
-    channels_[channel]->Unary(path, request(next++), kCallTimeout,
-                              [&, channel](const absl::StatusOr<std::string>& reply) {
+    const int64_t number = next++;
+    channels_[channel]->Unary(path, request(number), kCallTimeout,
+                              [&, channel, number](const absl::StatusOr<std::string>& reply) {
                                 if (!reply.ok()) failure = reply.status();
+                                if (reply.ok() && on_reply) on_reply(number, *reply);
                                 ++done;
                                 call(channel);
                               });
@@ -163,11 +175,13 @@ absl::Status Runner::CallAll(const char* what, int64_t count, const std::string&
   for (bool finished = false; !finished;) {
     absl::SleepFor(absl::Milliseconds(200));
     BlockOnThread([&] { finished = done >= next && (next >= count || !failure.ok()); });
-    std::fprintf(stderr, "\r%s: %ld of %ld", what, static_cast<long>(done),
-                 static_cast<long>(count));
+    if (show_progress) {
+      std::fprintf(stderr, "\r%s: %ld of %ld", what, static_cast<long>(done),
+                   static_cast<long>(count));
+    }
     if (absl::Now() > deadline) failure = absl::DeadlineExceededError("filling in took too long");
   }
-  std::fprintf(stderr, "\n");
+  if (show_progress) std::fprintf(stderr, "\n");
   return failure;
 }
 
@@ -208,27 +222,34 @@ void Runner::OnKeepAlive(KeepAlives& client, std::string_view message) {
   KeepAlive(client);
 }
 
+net::GrpcChannel::Stream& Runner::OpenWatchStream(int connection) {
+  watch_channels_.push_back(Dial(connection));
+  watch_streams_.push_back(watch_channels_.back()->Open(
+      "/etcdserverpb.Watch/Watch",
+      {.on_message = [this](const std::string& message) { OnWatchMessage(message); },
+       .on_end =
+           [this](const absl::Status& status) {
+             if (stopping_) return;
+             ++result_.errors;
+             result_.first_error = status.ToString();
+           }}));
+  return *watch_streams_.back();
+}
+
 absl::Status Runner::OpenWatches() {
   BlockOnThread([this] {
+    if (options_.prev_kv_watch) {
+      return OpenWatchStream(0).Send(WatchCreateMessage("/registry/", "/registry0", 1, 0, true));
+    }
     const int streams = std::max(1, options_.watch_connections);
     for (int i = 0; i < streams; ++i) {
-      watch_channels_.push_back(Dial(i));
-      watch_streams_.push_back(watch_channels_.back()->Open(
-          "/etcdserverpb.Watch/Watch",
-          {.on_message = [this](const std::string& message) { OnWatchMessage(message); },
-           .on_end =
-               [this](const absl::Status& status) {
-                 if (stopping_) return;
-                 ++result_.errors;
-                 result_.first_error = status.ToString();
-               }}));
+      net::GrpcChannel::Stream& stream = OpenWatchStream(i);
       const int watchers = options_.watchers / streams + (i < options_.watchers % streams ? 1 : 0);
-      for (int w = 0; w < watchers; ++w)
-        watch_streams_.back()->Send(WatchCreateMessage(WatchedKey(), "", w + 1));
+      for (int w = 0; w < watchers; ++w) stream.Send(WatchCreateMessage(WatchedKey(), "", w + 1));
     }
   });
   const absl::Time deadline = absl::Now() + kSetUpTimeout;
-  for (int created = 0; created < options_.watchers;) {
+  for (int created = 0; created < (options_.prev_kv_watch ? 1 : options_.watchers);) {
     absl::SleepFor(absl::Milliseconds(20));
     BlockOnThread([&] { created = watches_created_; });
     if (absl::Now() > deadline)
@@ -241,6 +262,10 @@ void Runner::OnWatchMessage(std::string_view message) {
   const WatchSummary summary = ReadWatchResponse(message);
   if (summary.created) ++watches_created_;
   if (!measuring_ || summary.events == 0) return;
+  if (options_.prev_kv_watch) {
+    result_.watched_events += summary.events;
+    return;
+  }
   result_.operations += summary.events;
   RecordSince(SendTimeOf(summary.last_value));
 }
@@ -252,7 +277,7 @@ void Runner::RecordSince(absl::Time sent) {
 std::unique_ptr<ClientScript> Runner::MakeScript(int client) const {
   if (options_.workload == "put") return MakePutScript(options_, client);
   if (options_.workload == "range") return MakeRangeScript(options_, client);
-  if (options_.workload == "txn") return MakeTxnScript(options_, client);
+  if (options_.workload == "txn") return MakeTxnScript(options_, client, filled_revisions_);
   return MakeWatchedPutScript(options_, client);
 }
 

@@ -33,6 +33,7 @@ struct Result {
   double own_cpu_seconds = 0;
   int64_t server_rss_bytes = 0;
   double trouble_rounds = 0;
+  int64_t watched_events = 0;  // of Options::prev_kv_watch
 };
 
 // One client's endless series of calls.
@@ -64,11 +65,13 @@ class Runner {
   absl::Status GrantLeases();
   // Makes `count` calls, a few at a time; `request` is given the number of the call.
   absl::Status CallAll(const char* what, int64_t count, const std::string& path,
-                       const std::function<std::string(int64_t)>& request);
+                       const std::function<std::string(int64_t)>& request,
+                       const std::function<void(int64_t, std::string_view)>& on_reply = nullptr);
   void StartKeepAlives();
   void KeepAlive(KeepAlives& client);
   void OnKeepAlive(KeepAlives& client, std::string_view message);
   absl::Status OpenWatches();
+  net::GrpcChannel::Stream& OpenWatchStream(int connection);
   std::unique_ptr<ClientScript> MakeScript(int client) const;
   void StartClients();
   void Issue(Client& client);
@@ -87,7 +90,8 @@ class Runner {
   std::vector<std::unique_ptr<KeepAlives>> keep_alives_;
   std::vector<std::unique_ptr<net::GrpcChannel>> watch_channels_;
   std::vector<std::unique_ptr<net::GrpcChannel::Stream>> watch_streams_;
-  std::unique_ptr<Trouble> trouble_;  // lives on a thread of its own
+  std::unique_ptr<Trouble> trouble_;       // lives on a thread of its own
+  std::vector<int64_t> filled_revisions_;  // by key
   int watches_created_ = 0;
   bool measuring_ = false;
   bool stopping_ = false;

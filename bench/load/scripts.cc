@@ -54,12 +54,13 @@ class RangeScript final : public ClientScript {
 // last.
 class TxnScript final : public ClientScript {
  public:
-  TxnScript(const Options& options, int client)
+  TxnScript(const Options& options, int client, std::span<const int64_t> revisions)
       : random_(options.seed * 1000003 + static_cast<uint64_t>(client)),
         values_(options.value_bytes, random_()) {
     for (int64_t key = client; key < std::max<int64_t>(options.keys, client + 1);
          key += options.clients) {
-      keys_.push_back({KeyName(key), 0});
+      keys_.emplace_back(KeyName(key),
+                         key < std::ssize(revisions) ? revisions[static_cast<size_t>(key)] : 0);
     }
   }
   std::string path() const override { return "/etcdserverpb.KV/Txn"; }
@@ -128,8 +129,9 @@ std::unique_ptr<ClientScript> MakePutScript(const Options& options, int client) 
 std::unique_ptr<ClientScript> MakeRangeScript(const Options& options, int client) {
   return std::make_unique<RangeScript>(options, client);
 }
-std::unique_ptr<ClientScript> MakeTxnScript(const Options& options, int client) {
-  return std::make_unique<TxnScript>(options, client);
+std::unique_ptr<ClientScript> MakeTxnScript(const Options& options, int client,
+                                            std::span<const int64_t> revisions) {
+  return std::make_unique<TxnScript>(options, client, revisions);
 }
 std::unique_ptr<ClientScript> MakeWatchedPutScript(const Options& options, int client) {
   return std::make_unique<WatchedPutScript>(options, client);

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <random>
+#include <span>
 #include <string>
 
 #include "bench/load/options.h"
@@ -31,7 +32,9 @@ class Values {
 
 std::unique_ptr<ClientScript> MakePutScript(const Options& options, int client);
 std::unique_ptr<ClientScript> MakeRangeScript(const Options& options, int client);
-std::unique_ptr<ClientScript> MakeTxnScript(const Options& options, int client);
+// `revisions`: of the keys that exist, by number; without them each key's first update would fail.
+std::unique_ptr<ClientScript> MakeTxnScript(const Options& options, int client,
+                                            std::span<const int64_t> revisions);
 std::unique_ptr<ClientScript> MakeWatchedPutScript(const Options& options, int client);
 
 // The key that all watchers of the watch workload watch. A watched value begins with its send time,

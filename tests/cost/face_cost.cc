@@ -16,7 +16,7 @@
 namespace pintle::server::kube::testing {
 namespace {
 
-// What a Deployment's pod has (bench/facade creates the same).
+// What a Deployment's pod has.
 constexpr std::string_view kPod =
     R"({"kind":"Pod","apiVersion":"v1","metadata":{"name":"web-$","labels":)"
     R"({"app":"web","pod-template-hash":"5d59d67564"}},"spec":{"automountServiceAccountToken":false,)"

@@ -27,10 +27,10 @@ class InterruptedBench(unittest.TestCase):
             bench.kill()
             bench.wait()
 
-    def test_beside_kube_apiserver(self) -> None:
+    def test_fleet(self) -> None:
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
             with self.subTest(number):
-                self.interrupt(number, "facade", "--rounds=1")
+                self.interrupt(number, "fleet", "--nodes=10")
 
     def test_beside_etcd(self) -> None:
         if not os.path.exists(os.path.join(ROOT, "build", "release", "pintle-bench")):

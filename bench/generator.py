@@ -1,0 +1,100 @@
+"""Runs pintle-fleet (bench/kubelets) against a control plane, and measures the servers during each of its phases."""
+
+import contextlib
+import json
+import os
+import subprocess
+import time
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+import cluster as deploy
+from control_plane import ControlPlane, cpu_seconds, log
+
+PROGRAM = os.environ.get("PINTLE_FLEET", os.path.join(deploy.ROOT, "build", "release", "pintle-fleet"))
+FAULTS = ("missed_events", "wrong_events", "unfinished", "not_watching")
+
+
+@dataclass
+class Phase:
+    tally: dict[str, Any]  # as bench/kubelets/tally.cc writes it
+    seconds: float
+    server_cpu: dict[str, float]  # seconds, by process name
+    generator_cpu: float
+
+    def operation(self, name: str) -> dict[str, Any]:
+        none = {"count": 0, "errors": 0, "first_error": "", "p50_ms": 0, "p99_ms": 0, "max_ms": 0}
+        return dict(self.tally["operations"].get(name, none))
+
+    def counter(self, name: str) -> int:
+        return int(self.tally.get(name, 0))
+
+    def cpu_ms_per(self, name: str) -> float:
+        return sum(self.server_cpu.values()) * 1e3 / max(int(self.operation(name)["count"]), 1)
+
+    def faults(self) -> list[str]:
+        return [*(f"{each['errors']} failed {name} requests ({each['first_error']})"
+                  for name, each in self.tally["operations"].items() if each["errors"]),
+                *(f"{self.counter(name)} {name.replace('_', ' ')}" for name in FAULTS if self.counter(name))]
+
+
+class Generator:
+    def __init__(self, plane: ControlPlane, child: "subprocess.Popen[str]") -> None:
+        self.plane = plane
+        self.child = child
+
+    def read(self) -> dict[str, Any]:
+        assert self.child.stdout
+        line = self.child.stdout.readline()
+        if not line:
+            raise deploy.ClusterError(f"pintle-fleet exited with status {self.child.wait()}")
+        return dict(json.loads(line))
+
+    def server_cpu(self) -> dict[str, float]:
+        return {process.name: cpu_seconds(pid) for process in self.plane.processes if (pid := process.pid())}
+
+    def run(self, command: str) -> Phase:
+        assert self.child.stdin
+        servers, own, start = self.server_cpu(), cpu_seconds(self.child.pid), time.monotonic()
+        print(command, file=self.child.stdin, flush=True)
+        tally = self.read()
+        phase = Phase(tally, time.monotonic() - start, {name: now - servers[name] for name, now in self.server_cpu().items()},
+                      cpu_seconds(self.child.pid) - own)
+        log(f"{command}: {phase.seconds:.1f} s; CPU of the servers {sum(phase.server_cpu.values()):.1f} s, "
+            f"of the generator {phase.generator_cpu:.1f} s" + "".join("; " + fault for fault in phase.faults()))
+        return phase
+
+    def run_cleanly(self, command: str) -> Phase:
+        """For phases whose figures mean nothing if a request fails."""
+        phase = self.run(command)
+        if faults := phase.faults():
+            self.plane.pids()  # a server that exited explains more
+            raise deploy.ClusterError(f"{command}: {'; '.join(faults)}")
+        return phase
+
+    def load(self) -> float:
+        """Creates the nodes and their running pods; returns the seconds that it took."""
+        return sum(self.run_cleanly("add " + what).seconds for what in ("namespaces", "nodes", "pods"))
+
+
+@contextlib.contextmanager
+def start_generator(plane: ControlPlane, flags: Sequence[str]) -> Iterator[Generator]:
+    if not os.path.exists(PROGRAM):
+        raise deploy.ClusterError(f"{PROGRAM} is missing: cmake --preset release && cmake --build --preset release")
+    clients = os.path.join(plane.directory, "clients")
+    os.mkdir(clients)
+    child = deploy.start_child(
+        [PROGRAM, "--servers=" + ",".join(plane.urls), f"--client-ca-file={plane.client_ca}.crt",
+         f"--client-ca-key-file={plane.client_ca}.key", f"--directory={clients}", *flags],
+        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    with child:
+        try:
+            if deploy.End.asked:
+                raise SystemExit(1)
+            log("issuing client certificates")
+            generator = Generator(plane, child)
+            generator.read()
+            yield generator
+        finally:
+            child.kill()

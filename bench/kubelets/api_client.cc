@@ -1,0 +1,90 @@
+#include "bench/kubelets/api_client.h"
+
+#include <algorithm>
+#include <fstream>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "base/status_macros.h"
+#include "bench/kubelets/objects.h"
+
+namespace pintle::bench {
+namespace {
+
+std::vector<net::Endpoint> InFailoverOrder(std::vector<net::Endpoint> servers, int number,
+                                           const std::shared_ptr<net::TlsPolicy>& identity) {
+  const int count = static_cast<int>(servers.size());
+  std::rotate(servers.begin(), servers.begin() + number % count, servers.end());
+  if (number / count % 2 == 1) std::reverse(servers.begin() + 1, servers.end());
+  for (net::Endpoint& server : servers) server.tls = identity;
+  return servers;
+}
+
+struct Response {
+  int status = 0;
+  std::string body;
+};
+
+absl::StatusOr<std::string_view> Outcome(const Response& response) {
+  if (response.body.size() > ApiClient::kMaxResponseBytes) {
+    return absl::ResourceExhaustedError("the response is too large");
+  }
+  if (response.status / 100 != 2) {
+    return absl::UnknownError(
+        absl::StrCat("HTTP ", response.status, ": ", ErrorMessageOf(response.body)));
+  }
+  const std::string_view message = Unwrap(response.body);
+  if (message.empty()) return absl::InternalError("the response is not protobuf");
+  return message;
+}
+
+}  // namespace
+
+absl::StatusOr<std::shared_ptr<net::TlsPolicy>> MakeIdentity(const net::CertifiedKey& ca,
+                                                             const std::string& directory,
+                                                             const std::string& user,
+                                                             const std::string& group) {
+  PINTLE_ASSIGN_OR_RETURN(const net::CertifiedKey issued,
+                          net::MakeCertificate({.common_name = user,
+                                                .organizations = {group},
+                                                .server = false,
+                                                .not_before = absl::Now() - absl::Hours(1),
+                                                .not_after = absl::Now() + absl::Hours(48)},
+                                               &ca));
+  net::TlsOptions options;
+  options.client_cert_file = options.client_key_file = absl::StrCat(directory, "/", user, ".pem");
+  options.verify_server = false;  // it would take CPU time from the servers
+  std::ofstream(options.client_cert_file) << issued.certificate << issued.key;
+  return net::TlsPolicy::Create(std::move(options), [](net::TlsPolicy::Event, std::string_view) {});
+}
+
+ApiClient::ApiClient(net::Executor& executor, const std::vector<net::Endpoint>& servers, int number,
+                     const std::shared_ptr<net::TlsPolicy>& identity, std::string_view user_agent)
+    : http2_(executor, InFailoverOrder(servers, number, identity)), user_agent_(user_agent) {}
+
+void ApiClient::Call(std::string_view method, std::string target, std::string body, Done done) {
+  auto owned = std::make_unique<Response>();
+  Response* response = owned.get();
+  net::Http2ClientRequest request{
+      .method = method, .target = std::move(target), .body = std::move(body)};
+  request.content_type = method == "PATCH" ? "application/strategic-merge-patch+json"
+                                           : "application/vnd.kubernetes.protobuf";
+  request.on_status = [response](int status) { response->status = status; };
+  request.on_data = [response](std::string_view chunk) {
+    if (response->body.size() <= kMaxResponseBytes) response->body += chunk;
+  };
+  request.on_end = [owned = std::move(owned),
+                    done = std::move(done)](const absl::Status& status) mutable {
+    done(status.ok() ? Outcome(*owned) : status);
+  };
+  Stream(std::move(request));
+}
+
+void ApiClient::Stream(net::Http2ClientRequest request) {
+  request.accept = "application/vnd.kubernetes.protobuf,application/json";
+  request.user_agent = user_agent_;
+  http2_.Send(std::move(request));
+}
+
+}  // namespace pintle::bench

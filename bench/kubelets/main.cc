@@ -1,0 +1,110 @@
+// pintle-fleet: plays kubelets, a controller and informers against a Kubernetes API server.
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <cstdlib>
+#include <fstream>
+#include <iostream>
+#include <sstream>
+#include <string>
+
+#include "base/status_macros.h"
+#include "bench/kubelets/phases.h"
+#include "net/server.h"
+
+namespace pintle::bench {
+namespace {
+
+constexpr char kUsage[] =
+    "pintle-fleet: plays kubelets, a controller and informers against a Kubernetes API server.\n"
+    "bench/fleet and bench/apiserver run it. It reads commands from standard input and prints one\n"
+    "line of JSON for each, after a first line that says it is ready:\n"
+    "\n"
+    "  add namespaces|nodes|pods|watches   load the cluster, in this order\n"
+    "  steady SECONDS                      the fleet's usual requests, on schedule\n"
+    "  burst OPERATION SECONDS MAX_COUNT   lease, node-status, pod-status, pod-create,\n"
+    "                                      list-node, list-label or list-page, at full speed";
+
+std::string ReadText(const std::string& path) {
+  std::ostringstream text;
+  text << std::ifstream(path).rdbuf();
+  return text.str();
+}
+
+absl::StatusOr<std::string> Execute(const std::string& line, const SteadyLoad& load,
+                                    Phases& phases) {
+  std::istringstream words(line);
+  std::string command;
+  std::string what;
+  double seconds = 0;
+  int64_t count = 0;
+  words >> command;
+  if (command == "add" && words >> what) return phases.Add(what);
+  if (command == "steady" && words >> seconds) return phases.Steady(load, absl::Seconds(seconds));
+  if (command == "burst" && words >> what >> seconds >> count) {
+    return phases.Burst(what, absl::Seconds(seconds), count);
+  }
+  return absl::InvalidArgumentError("invalid command: " + line);
+}
+
+absl::Status Serve(Fleet& fleet, Phases& phases, const SteadyLoad& load) {
+  PINTLE_RETURN_IF_ERROR(fleet.IssueCertificates());
+  std::puts("{}");
+  std::fflush(stdout);
+  for (std::string line; std::getline(std::cin, line);) {
+    PINTLE_ASSIGN_OR_RETURN(const std::string result, Execute(line, load, phases));
+    std::puts(result.c_str());
+    std::fflush(stdout);
+  }
+  return absl::OkStatus();
+}
+
+[[noreturn]] void Exit(const absl::Status& status) {
+  if (!status.ok()) std::cerr << "pintle-fleet: " << status.message() << '\n';
+  std::_Exit(status.ok() ? 0 : 1);  // the kernel closes thousands of connections faster
+}
+
+int FleetMain(int argc, char** argv) {
+  FleetOptions options;
+  SteadyLoad load;
+  std::string servers;
+  std::string ca_file;
+  std::string ca_key_file;
+  double timeout = 60;
+  CLI::App app(kUsage, "pintle-fleet");
+  app.option_defaults()->always_capture_default();
+  app.add_option("--servers", servers, "API server URLs, comma separated")->required();
+  app.add_option("--client-ca-file", ca_file, "CA that signs the client certificates")
+      ->required()
+      ->check(CLI::ExistingFile);
+  app.add_option("--client-ca-key-file", ca_key_file)->required()->check(CLI::ExistingFile);
+  app.add_option("--directory", options.directory, "for the client certificates")
+      ->required()
+      ->check(CLI::ExistingDirectory);
+  app.add_option("--nodes", options.nodes)->check(CLI::Range(1, 99'999));
+  app.add_option("--pods-per-node", options.pods_per_node)->check(CLI::Range(1, 1000));
+  app.add_option("--informers", options.informers, "on all pods")->check(CLI::Range(0, 100));
+  app.add_option("--lease-period", load.lease_period_seconds)->check(CLI::Range(0.1, 3600.0));
+  app.add_option("--node-status-period", load.node_status_period_seconds)
+      ->check(CLI::Range(0.1, 3600.0));
+  app.add_option("--pod-changes", load.pod_changes, "per second")->check(CLI::Range(0.0, 1e5));
+  app.add_option("--lists", load.lists, "by node, per second")->check(CLI::Range(0.0, 1e5));
+  app.add_option("--timeout", timeout, "seconds without progress")->check(CLI::PositiveNumber);
+  CLI11_PARSE(app, argc, argv);
+  if (options.nodes * options.pods_per_node < kReplicas) {
+    Exit(absl::InvalidArgumentError("at least 30 pods are needed"));
+  }
+  absl::StatusOr<std::vector<net::Endpoint>> endpoints = net::ParseEndpoints(servers, {});
+  if (!endpoints.ok()) Exit(endpoints.status());
+  options.servers = *std::move(endpoints);
+  options.ca = {.certificate = ReadText(ca_file), .key = ReadText(ca_key_file)};
+
+  net::IoThreads threads(1);
+  Fleet fleet(threads.executor(0), std::move(options));
+  Phases phases(threads.executor(0), fleet, absl::Seconds(timeout));
+  Exit(Serve(fleet, phases, load));
+}
+
+}  // namespace
+}  // namespace pintle::bench
+
+int main(int argc, char** argv) { return pintle::bench::FleetMain(argc, argv); }

@@ -1,0 +1,31 @@
+#!/usr/bin/env python3
+"""bench/fleet at a small size: every kind of request succeeds, and no watch misses an event, also across a failover."""
+
+import os
+import subprocess
+import unittest
+
+from harness import ROOT, deploy, main
+
+
+class Fleet(unittest.TestCase):
+    def test_small_fleet(self) -> None:
+        done = subprocess.run(
+            [os.path.join(ROOT, "bench", "fleet"), "--nodes=9", "--seconds=1", "--pod-changes=20", "--burst-seconds=0.05",
+             "--failover-seconds=1", "--compaction-interval=0", "--timeout=200",
+             # No election under CPU load: a write that it interrupts would count as an error.
+             "--member-flag=--election-timeout=2500"],
+            env={**os.environ, "PINTLE_FLEET": os.path.join(os.path.dirname(deploy.BINARY), "pintle-fleet")},
+            capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        steady, failover = done.stdout.split("After SIGKILL")
+        self.assertIn("| pod delete | 4 | 0 |", steady)
+        self.assertIn("| list of one node's pods | 20 | 0 |", steady)
+        # Each of the 20 changes reaches its node and three informers.
+        self.assertRegex(steady, r"\| events \| (8\d|9\d) \|")
+        self.assertIn("| broken watches | 4 |", failover)
+        self.assertIn("| missed events | 0 |", failover)
+
+
+if __name__ == "__main__":
+    main()
