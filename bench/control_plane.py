@@ -5,6 +5,7 @@ import ctypes
 import os
 import re
 import resource
+import shutil
 import signal
 import ssl
 import subprocess
@@ -41,10 +42,10 @@ def run_main(main: Callable[[], None]) -> None:
 @contextlib.contextmanager
 def sandbox() -> Iterator[str]:
     """Enters a new network namespace, if permitted, and gives a temporary directory on the disk that holds build/."""
-    if ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0:
+    if shutil.which("ip") and ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0:
         run("ip", "link", "set", "lo", "up")
     else:
-        log("no permission for a network namespace: using the host's loopback interface")
+        log("cannot create a network namespace: using the host's loopback interface")
     _, max_files = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (max_files, max_files))
     os.makedirs(os.path.join(deploy.ROOT, "build"), exist_ok=True)

@@ -14,7 +14,7 @@ class Fleet(unittest.TestCase):
             [os.path.join(ROOT, "bench", "fleet"), "--nodes=9", "--seconds=1", "--pod-changes=20", "--burst-seconds=0.05",
              "--failover-seconds=1", "--compaction-interval=0", "--timeout=200",
              # No election under CPU load: a write that it interrupts would count as an error.
-             "--member-flag=--election-timeout=2500"],
+             "--member-flag=--election-timeout=10000"],
             env={**os.environ, "PINTLE_FLEET": os.path.join(os.path.dirname(deploy.BINARY), "pintle-fleet")},
             capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
@@ -22,7 +22,7 @@ class Fleet(unittest.TestCase):
         self.assertIn("| pod delete | 4 | 0 |", steady)
         self.assertIn("| list of one node's pods | 20 | 0 |", steady)
         # Each of the 20 changes reaches its node and three informers.
-        self.assertRegex(steady, r"\| events \| (8\d|9\d) \|")
+        self.assertIn("| events | 80 |", steady)
         self.assertIn("| broken watches | 4 |", failover)
         self.assertIn("| missed events | 0 |", failover)
 
