@@ -4,7 +4,7 @@ cmake_minimum_required(VERSION 3.25)
 project(pintle VERSION 0.1.0 LANGUAGES C CXX)
 
 option(PINTLE_TESTS "Build the tests" ON)
-option(PINTLE_BENCH "Build pintle-bench and the google-benchmark programs" ON)
+option(PINTLE_BENCH "Build pintle-bench and, with PINTLE_TESTS, the google-benchmark programs" ON)
 set(PINTLE_SANITIZER "" CACHE STRING "Sanitizers to build with: address (with UBSan; with clang also libFuzzer), thread, or empty")
 set(PINTLE_JOIN 1 CACHE STRING "How many sources are compiled as one (cmake/Targets.cmake)")
 

@@ -1,4 +1,4 @@
-# Everything comes from Debian 12's packages (docs/decisions/0002-dependencies.md says why each).
+# Everything comes from the packages of Debian 12 or 13 (docs/decisions/0002-dependencies.md has the reasons).
 find_package(Threads REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(absl REQUIRED CONFIG)
@@ -53,15 +53,23 @@ target_compile_definitions(pintle_asio PUBLIC ASIO_STANDALONE ASIO_SEPARATE_COMP
   ASIO_DISABLE_STD_ALIGNED_ALLOC)
 target_link_libraries(pintle_asio PUBLIC OpenSSL::SSL Threads::Threads)
 
-# llhttp has no library package: its generated C sources come with node-llhttp.
-set(LLHTTP_SOURCES /usr/share/llhttp CACHE PATH "Folder of llhttp.c, api.c and http.c")
-find_path(LLHTTP_INCLUDE llhttp.h PATHS /usr/share/include/llhttp NO_DEFAULT_PATH REQUIRED)
-add_library(pintle_llhttp STATIC ${LLHTTP_SOURCES}/llhttp.c ${LLHTTP_SOURCES}/api.c ${LLHTTP_SOURCES}/http.c)
-target_include_directories(pintle_llhttp SYSTEM PUBLIC $<BUILD_INTERFACE:${LLHTTP_INCLUDE}>)
+# Debian 12 has no llhttp library, only its generated C sources in node-llhttp.
+set(LLHTTP_SOURCES /usr/share/llhttp CACHE PATH "Directory of llhttp.c, api.c and http.c")
+if(EXISTS ${LLHTTP_SOURCES}/llhttp.c)
+  find_path(LLHTTP_INCLUDE llhttp.h PATHS /usr/share/include/llhttp NO_DEFAULT_PATH REQUIRED)
+  add_library(pintle_llhttp STATIC ${LLHTTP_SOURCES}/llhttp.c ${LLHTTP_SOURCES}/api.c ${LLHTTP_SOURCES}/http.c)
+  target_include_directories(pintle_llhttp SYSTEM PUBLIC $<BUILD_INTERFACE:${LLHTTP_INCLUDE}>)
+else()
+  find_library(LLHTTP_LIBRARY llhttp REQUIRED)
+  find_path(LLHTTP_INCLUDE llhttp.h REQUIRED)
+  add_library(pintle_llhttp INTERFACE)
+  target_include_directories(pintle_llhttp SYSTEM INTERFACE $<BUILD_INTERFACE:${LLHTTP_INCLUDE}>)
+  target_link_libraries(pintle_llhttp INTERFACE ${LLHTTP_LIBRARY})
+endif()
 
 if(PINTLE_TESTS)
   find_package(GTest REQUIRED CONFIG)
 endif()
-if(PINTLE_BENCH)
+if(PINTLE_TESTS AND PINTLE_BENCH)
   find_package(benchmark REQUIRED CONFIG)
 endif()

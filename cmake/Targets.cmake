@@ -84,6 +84,9 @@ endfunction()
 
 # pintle_microbench(<name> SOURCES … DEPS …): a google-benchmark program.
 function(pintle_microbench name)
+  if(NOT PINTLE_TESTS)
+    return()
+  endif()
   cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR})

@@ -33,6 +33,10 @@ endif()
 # Put on our own targets only: generated and foreign sources are not ours to warn about.
 set(PINTLE_WARNINGS -Wall -Wextra -Werror -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual
     -Wno-missing-field-initializers)
+# CI uses gcc 12. A warning that another version adds must not stop a user's build.
+if(NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\.")
+  list(REMOVE_ITEM PINTLE_WARNINGS -Werror)
+endif()
 # Joined sources (cmake/Targets.cmake) are included, and gcc takes what is included for a header.
 if(PINTLE_JOIN GREATER 1)
   list(APPEND PINTLE_WARNINGS -Wno-subobject-linkage)
