@@ -16,6 +16,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "base/advice.h"
+#include "base/architecture.h"
 #include "client/controllers/controllers_main.h"
 #include "server/backup/snapshot_main.h"
 #include "server/config/config.h"
@@ -24,6 +25,7 @@
 #include "server/keyring/certs_main.h"
 #include "server/keyring/join_main.h"
 #include "server/kube/kube_face.h"
+#include "server/kube/request/build_commit.h"
 #include "server/logging/logging.h"
 #include "server/server.h"
 #include "server/startup/notify.h"
@@ -76,12 +78,12 @@ int FailBeforeStart(const absl::Status& status) {
   return kExitFailure;
 }
 
-// As etcd prints it: tools parse the first line.
+// etcd's four lines, then ours: tools parse the first line.
 void PrintVersion() {
   std::printf(
       "etcd Version: %s\nGit SHA: pintle\nGo Version: none (Pintle is C++)\nGo OS/Arch: "
-      "linux/amd64\n",
-      ReportedVersion().c_str());
+      "linux/%s\nPintle Version: %s\n",
+      ReportedVersion().c_str(), base::kArchitecture, kube::BuildCommit());
 }
 
 // Why the member has to end for good; then main is woken by the signal that it waits for.

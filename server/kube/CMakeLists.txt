@@ -22,7 +22,7 @@ endif()
 file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/build_commit.cc @ONLY CONTENT
 "#include \"server/kube/request/build_commit.h\"
 
-const char* pintle::server::kube::BuildCommit() { return \"@commit@\"; }
+const char* pintle::server::kube::BuildCommit() { return \"pintle-@PROJECT_VERSION@+@commit@\"; }
 ")
 pintle_library(pintle_kube_commit SOURCES ${CMAKE_CURRENT_BINARY_DIR}/build_commit.cc)
 

@@ -174,7 +174,8 @@ class CommandLine(unittest.TestCase):
 
     def test_version_and_help(self):
         done = subprocess.run([deploy.BINARY, "--version"], capture_output=True, text=True, timeout=30, check=True)
-        self.assertRegex(done.stdout, r"^etcd Version: \d+\.\d+\.\d+\nGit SHA: .*\nGo Version: .*\nGo OS/Arch: .*\n$")
+        self.assertRegex(done.stdout, r"^etcd Version: \d+\.\d+\.\d+\nGit SHA: .*\nGo Version: .*\nGo OS/Arch: linux/\w+\n"
+                                      r"Pintle Version: pintle-\d+\.\d+\.\d+\+[0-9a-f]{40}\n$")
         for flag in ("-h", "--help"):
             done = subprocess.run([deploy.BINARY, flag], capture_output=True, text=True, timeout=30, check=True)
             self.assertIn("--listen-client-urls 'http://localhost:2379'", done.stdout)

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/architecture.h"
 #include "client/controllers/framework/pod_util.h"
 
 namespace pintle::client::controllers {
@@ -141,9 +142,9 @@ Json SimulatedNode(const SimulatedNodeIdentity& identity, absl::Time now) {
                       {"labels",
                        {{"kubernetes.io/hostname", identity.name},
                         {"kubernetes.io/os", "linux"},
-                        {"kubernetes.io/arch", "amd64"},
+                        {"kubernetes.io/arch", base::kArchitecture},
                         {"beta.kubernetes.io/os", "linux"},
-                        {"beta.kubernetes.io/arch", "amd64"}}},
+                        {"beta.kubernetes.io/arch", base::kArchitecture}}},
                       {"annotations", {{std::string(kSimulatedAnnotation), "true"}}}};
   node["spec"] = {{"podCIDR", range}, {"podCIDRs", Json::array({range})}};
   node["status"] = SimulatedNodeStatus(identity, Json(), now);
@@ -182,7 +183,7 @@ Json SimulatedNodeStatus(const SimulatedNodeIdentity& identity, const Json& curr
         {"kubeletVersion", identity.version},
         {"kubeProxyVersion", identity.version},
         {"operatingSystem", "linux"},
-        {"architecture", "amd64"}}}};
+        {"architecture", base::kArchitecture}}}};
 }
 
 bool NeedsRunning(const Json& pod) {

@@ -1,4 +1,5 @@
-// The commit that this binary was built from; server/kube/CMakeLists.txt generates the definition.
+// The release and commit that this binary was built from, as "pintle-0.1.0+<40 hex digits>".
+// server/kube/CMakeLists.txt generates the definition.
 #pragma once
 
 namespace pintle::server::kube {

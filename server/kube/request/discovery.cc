@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/architecture.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/request/build_commit.h"
 #include "server/kube/request/media.h"
@@ -123,7 +124,7 @@ Json VersionDocument() {
           {"buildDate", "1970-01-01T00:00:00Z"},
           {"goVersion", "none"},
           {"compiler", "gcc"},
-          {"platform", "linux/amd64"}};
+          {"platform", std::string("linux/") + base::kArchitecture}};
 }
 
 Json ApiVersions(std::string_view advertised_address) {
