@@ -2,6 +2,7 @@
 pintle_library(pintle_client
   SOURCES
     api_request.cc
+    certificate_expiry.cc
     cluster_config.cc
     config_file.cc
     connection.cc

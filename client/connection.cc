@@ -44,6 +44,7 @@ absl::StatusOr<Connection> Connect(const ClusterConfig& config) {
   net::ClientTlsFlags tls{.skip_verify = config.insecure_skip_tls_verify};
   PINTLE_ASSIGN_OR_RETURN(tls.ca_file, PathOfPem(config.certificate_authority, connection));
   PINTLE_ASSIGN_OR_RETURN(tls.cert_file, PathOfPem(config.client_certificate, connection));
+  connection.client_certificate_file = tls.cert_file;
   PINTLE_ASSIGN_OR_RETURN(tls.key_file, PathOfPem(config.client_key, connection));
   if (tls.skip_verify && !tls.ca_file.empty()) {
     return absl::InvalidArgumentError(

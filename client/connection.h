@@ -21,6 +21,7 @@ struct Connection {
   std::string tls_server_name{};
   std::string token{};  // with a token_file, its content at the start
   std::string token_file{};
+  std::string client_certificate_file{};
   std::vector<std::shared_ptr<net::MemoryFile>> inline_pems{};  // TLS reads them by path
 };
 

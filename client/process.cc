@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "client/certificate_expiry.h"
 #include "net/server.h"
 #include "spdlog/spdlog.h"
 
@@ -45,10 +46,20 @@ void RaiseOpenFileLimit() {
   setrlimit(RLIMIT_NOFILE, &limit);
 }
 
+// Meanwhile checks the client certificate: at once, and then every hour.
+int WaitForStopSignal(const sigset_t& signals, const Connection& connection) {
+  const timespec interval = absl::ToTimespec(absl::Hours(1));
+  while (true) {
+    const auto warning = CertificateExpiryWarning(connection.client_certificate_file, absl::Now());
+    if (warning) spdlog::warn("{}", *warning);
+    if (const int number = sigtimedwait(&signals, nullptr, &interval); number > 0) return number;
+  }
+}
+
 }  // namespace
 
 void RunUntilSignal(const Connection& connection, const MakeRunnable& make) {
-  // Blocked in every thread, so that sigwait below is the one to get them.
+  // Blocked in every thread, so that the wait below is the one to get them.
   sigset_t signals;
   sigemptyset(&signals);
   sigaddset(&signals, SIGTERM);
@@ -68,8 +79,7 @@ void RunUntilSignal(const Connection& connection, const MakeRunnable& make) {
     running->runnable->Start();
   });
 
-  int number = 0;
-  sigwait(&signals, &number);
+  const int number = WaitForStopSignal(signals, connection);
   spdlog::info("{}: giving the lease up and stopping", strsignal(number));
   std::promise<void> stopped;
   executor.Post([&] { running->runnable->Stop([&] { stopped.set_value(); }); });
