@@ -82,6 +82,7 @@ struct Arguments {
   std::string folder = ".";
   std::string keyring;
   std::string rotate;
+  std::vector<std::string> removed;
   std::string etcd_client;
   bool upstream_controllers = false;
   std::string user;
@@ -143,6 +144,7 @@ absl::StatusOr<std::vector<Keyring>> KeyringsFor(
   if (arguments.keyring.empty()) return MakeKeyrings(members, absl::Now());
   PINTLE_ASSIGN_OR_RETURN(const Keyring there, ReadKeyring(arguments.keyring));
   WarnOfDroppedHosts(there.members, members);
+  if (!arguments.removed.empty()) return KeyringsAfterRemoval(there, arguments.removed, members);
   if (arguments.rotate.empty()) return MoreKeyrings(there, members);
   return Rotate(there, RotationSteps().at(arguments.rotate), members, absl::Now());
 }
@@ -314,6 +316,12 @@ int CertsMain(int argc, char** argv) {
       ->expected(1)
       ->needs("--upstream-controllers")
       ->type_name("URL");
+  app.add_option("--remove", arguments.removed,
+                 "Member to drop from the list; writes new keyrings for all the others")
+      ->allow_extra_args(false)  // what follows is a member to add
+      ->needs("--keyring")
+      ->excludes("--user", "--etcd-client", "--rotate", "--upstream-controllers")
+      ->type_name("NAME");
   app.get_formatter()->column_width(42);
   if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
   if (arguments.upstream_controllers) return Finish(MakeUpstreamControllerFiles(arguments));

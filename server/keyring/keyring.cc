@@ -154,6 +154,18 @@ absl::StatusOr<std::vector<Keyring>> MoreKeyrings(
   return all;
 }
 
+absl::StatusOr<std::vector<Keyring>> KeyringsAfterRemoval(Keyring keyring,
+                                                          const std::vector<std::string>& removed,
+                                                          const Members& added) {
+  for (const std::string& name : removed) {
+    if (keyring.members.erase(name) > 0) continue;
+    return absl::InvalidArgumentError(absl::StrCat("the keyring lists no member '", name, "'"));
+  }
+  for (const auto& [name, hosts] : added) keyring.members[name] = hosts;
+  if (keyring.members.empty()) return absl::InvalidArgumentError("cannot remove every member");
+  return MoreKeyrings(keyring, keyring.members);
+}
+
 std::string ToText(const Keyring& keyring) {
   json object = ToJson(keyring.current);
   object["pintle-keyring"] = keyring.next || keyring.previous ? kVersionDuringRotation : kVersion;

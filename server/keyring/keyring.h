@@ -60,6 +60,12 @@ absl::StatusOr<std::vector<Keyring>> MakeKeyrings(
 absl::StatusOr<std::vector<Keyring>> MoreKeyrings(
     const Keyring& keyring, const std::map<std::string, std::vector<std::string>>& members);
 
+// New keyrings for all members after `removed` have left and `added` have joined. INVALID_ARGUMENT:
+// a removed name is not in `keyring`, or no member would remain.
+absl::StatusOr<std::vector<Keyring>> KeyringsAfterRemoval(Keyring keyring,
+                                                          const std::vector<std::string>& removed,
+                                                          const Members& added);
+
 std::string ToText(const Keyring& keyring);
 absl::StatusOr<Keyring> ReadKeyring(const std::string& path);  // one line for the operator
 

@@ -69,6 +69,21 @@ TEST_F(KeyringTest, ServesMembersThatJoinLater) {
   EXPECT_EQ(more->back().current.sealing_key, first.current.sealing_key);
 }
 
+TEST_F(KeyringTest, DropsARemovedMemberFromEveryKeyring) {
+  const Keyring first = MakeKeyrings({{"m1", {"a"}}, {"m2", {"b", "lb"}}}, now_)->front();
+  const auto after = KeyringsAfterRemoval(first, {"m1"}, {{"m3", {"c"}}});
+  ASSERT_TRUE(after.ok()) << after.status();
+  ASSERT_EQ(after->size(), 2U);
+  EXPECT_EQ(after->front().member, "m2");
+  EXPECT_EQ(after->back().member, "m3");
+  for (const Keyring& keyring : *after) {
+    EXPECT_EQ(keyring.members, (Members{{"m2", {"b", "lb"}}, {"m3", {"c"}}}));
+    EXPECT_EQ(keyring.current.sealing_key, first.current.sealing_key);
+  }
+  EXPECT_FALSE(KeyringsAfterRemoval(first, {"m9"}, {}).ok());
+  EXPECT_FALSE(KeyringsAfterRemoval(first, {"m1", "m2"}, {}).ok());
+}
+
 TEST_F(KeyringTest, GivesNoClientTheNameOfAMemberOrOfTheFrontProxy) {
   const Keyring keyring = MakeKeyrings({{"m1", {"a"}}}, now_)->front();
   const auto issues = [&](const char* name) {
