@@ -11,3 +11,5 @@ pintle_test(leveldb_backend_test
 # ThreadSanitizer sees the key comparisons in Debian's LevelDB, but not the atomics of its lock-free memtable.
 set_tests_properties(leveldb_backend_test PROPERTIES
   ENVIRONMENT_MODIFICATION TSAN_OPTIONS=string_append::intercept_memcmp=0)
+
+pintle_test(leveldb_assumptions_test SOURCES leveldb_assumptions_test.cc DEPS pintle_server_leveldb pintle_leveldb)
