@@ -121,16 +121,18 @@ def wait_for(what, check, seconds=30.0, progress=None):
             return value
         waited = time.monotonic() - start
         if waited > seconds:
-            raise ClusterError(f"waited {seconds:.0f} s in vain for {what}")
+            raise ClusterError(f"timed out after {seconds:.0f} s waiting for {what}")
         if progress:
             progress(what, waited)
         time.sleep(0.05)
 
 
 def http_get(url, timeout=3.0, tls=None):
-    """(status, body text); (0, reason) when nobody answers. `tls`: an ssl.SSLContext."""
+    """(status, body text); (0, reason) without a response. `tls`: an ssl.SSLContext."""
+    # Unlike Go's clients, urllib would send requests for loopback to HTTPS_PROXY.
+    handlers = [urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=tls)]
     try:
-        with urllib.request.urlopen(url, timeout=timeout, context=tls) as answer:
+        with urllib.request.build_opener(*handlers).open(url, timeout=timeout) as answer:
             return answer.status, answer.read().decode()
     except urllib.error.HTTPError as error:
         return error.code, error.read().decode()
@@ -215,7 +217,7 @@ class Cluster:
                 self.layout = json.load(f)
             if members is not None and members != len(self.layout["client"]):
                 raise ClusterError(f"{self.folder} holds a cluster of {len(self.layout['client'])}: "
-                                   "forget it first with deploy/down --wipe")
+                                   "delete it first with deploy/down --wipe")
         else:
             members = members or 3
             free = free_ports(3 * members)
@@ -314,7 +316,7 @@ class Cluster:
     def wait_healthy(self, i, seconds=30.0, progress=None):
         def healthy():
             if self.members[i].pid() is None:
-                raise ClusterError(f"{self.members[i].name} ended at its start; its log says:\n"
+                raise ClusterError(f"{self.members[i].name} exited during startup; the end of its log:\n"
                                    + self.members[i].log_tail())
             return http_get(self.client_url(i) + "/health", tls=self.tls())[0] == 200
         wait_for(f"{self.members[i].name} to be healthy", healthy, seconds, progress)

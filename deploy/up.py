@@ -17,7 +17,7 @@ SIMULATED = """
   The nodes are simulated: pods are shown as Running, but no container runs.
   deploy/up --nodes 2    replaces them with real nodes (as root; docs/nodes.md)"""
 REAL = f"""
-  deploy/node import IMAGE.tar        (puts a file of `docker save` on the nodes; localhost/busybox:1 is there)
+  deploy/node import IMAGE.tar        (imports a `docker save` archive; localhost/busybox:1 is preloaded)
   deploy/node --help                  (a shell on a node, a power cut)
   kubectl, the nodes and the controllers reach the members through haproxy, at {load_balancer.URL}"""
 
@@ -77,7 +77,7 @@ def open_cluster(arguments):
 def start_with_real_nodes(arguments, count):
     if arguments.insecure or arguments.controllers == "embedded":
         raise ClusterError("real nodes need TLS and upstream's controllers, so not --insecure or --controllers embedded"
-                           + ("" if arguments.nodes else "; deploy/down --wipe forgets the cluster that has them"))
+                           + ("" if arguments.nodes else "; deploy/down --wipe deletes the cluster that has them"))
     requirements.check_machine(FOLDER)
     if not node_count(FOLDER):
         network.check_host_routes()  # before a working cluster is converted
@@ -144,10 +144,10 @@ def wanted(cluster):
 
 def page_of(cluster):
     if not cluster.secure:
-        return f"{cluster.api_url(0)}/            (in a browser: the members and the workloads, live)"
+        return f"{cluster.api_url(0)}/            (the web UI)"
     return (f"{os.path.relpath(BINARY, os.getcwd())} page --keyring {os.path.relpath(cluster.keyring(0), os.getcwd())} "
             f"--server {cluster.api_url(0)}\n"
-            "                                      (a link to open in a browser: the members and the workloads, live)")
+            "                                      (prints a sign-in link for the web UI)")
 
 
 def print_how_to(cluster, env):
@@ -163,22 +163,22 @@ def print_how_to(cluster, env):
   kubectl scale deployment my-app --replicas=5 && kubectl rollout status deployment my-app
   {page_of(cluster)}
 
-  deploy/down            stops it and keeps the data; deploy/up continues
-  deploy/down --wipe     stops it and forgets it""")
+  deploy/down            stops it and keeps the data; deploy/up restarts it
+  deploy/down --wipe     stops it and deletes the data""")
 
 
 def main():
     parser = argparse.ArgumentParser(prog="deploy/up", description="Starts a Pintle cluster on this machine.")
-    parser.add_argument("--members", type=int, choices=(1, 3, 5), help="how many members (default 3, or what is there)")
-    parser.add_argument("--client-ports", type=ports, help="comma separated; default: free ones")
+    parser.add_argument("--members", type=int, choices=(1, 3, 5), help="number of members (default: 3, or that of the existing cluster)")
+    parser.add_argument("--client-ports", type=ports, help="comma-separated; default: free ports")
     parser.add_argument("--peer-ports", type=ports)
     parser.add_argument("--api-ports", type=ports)
     parser.add_argument("--insecure", action="store_true",
-                        help="plain HTTP, and an API that serves everybody on this machine")
+                        help="plain HTTP, and no authentication for local clients")
     parser.add_argument("--no-example", action="store_true", help="do not apply deploy/examples/my-app.yaml")
     parser.add_argument("--controllers", choices=("embedded", "upstream"), help="default: embedded, or the last choice")
     parser.add_argument("--programs", metavar="DIRECTORY", type=callers_path,
-                        help="where kube-controller-manager and kube-scheduler are; with --nodes also kubelet and kube-proxy")
+                        help="directory of kube-controller-manager and kube-scheduler; with --nodes also kubelet and kube-proxy")
     parser.add_argument("--nodes", type=number_of_nodes, metavar="N", help="real nodes in namespaces; needs root")
     parser.add_argument("--egress", action="store_true", help="give the real nodes a route to the outside")
     arguments = parser.parse_args()
