@@ -41,7 +41,8 @@ def layer(files: Files) -> bytes:
 
 def build(path: Path, names: Sequence[str], files: Files, command: Sequence[str]) -> Path:
     content = layer(files)
-    config = {"architecture": "amd64", "os": "linux", "config": {"Env": ["PATH=/bin:/usr/bin:/usr/sbin"], "Cmd": command},
+    architecture = run(["dpkg", "--print-architecture"]).strip().replace("ppc64el", "ppc64le")  # as Go names it
+    config = {"architecture": architecture, "os": "linux", "config": {"Env": ["PATH=/bin:/usr/bin:/usr/sbin"], "Cmd": command},
               "rootfs": {"type": "layers", "diff_ids": [f"sha256:{hashlib.sha256(content).hexdigest()}"]}}
     manifest = [{"Config": "config.json", "Layers": ["layer.tar"], "RepoTags": names}]
     with tarfile.open(path, "w") as archive:

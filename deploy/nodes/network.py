@@ -3,9 +3,11 @@
 The host gets one link to that bridge, with routes to pods and Services. The gateway has no default route, so the host
 forwards nothing and needs no firewall rule or sysctl."""
 
+import glob
 import ipaddress
 import json
 import os
+import sysconfig
 from pathlib import Path
 
 from cluster import ClusterError, Process
@@ -93,9 +95,10 @@ class Network:
 
     def slirp(self, root: str) -> Process:
         """NAT in user space. It runs on the host, with the libraries that were unpacked for it."""
-        libraries = f"{root}/usr/lib/x86_64-linux-gnu"
+        libraries = f"{root}/usr/lib/{sysconfig.get_config_var('MULTIARCH')}"
+        loader = min(glob.glob(f"{libraries}/ld*.so.*"), default="")  # stop() also works once the root is deleted
         return Process("slirp4netns", str(self.gateway.directory), [
-            f"{libraries}/ld-linux-x86-64.so.2", "--library-path", libraries, f"{root}/usr/bin/slirp4netns", "--configure",
+            loader, "--library-path", libraries, f"{root}/usr/bin/slirp4netns", "--configure",
             "--disable-host-loopback", str(self.gateway.pid()), "tap0"])
 
     def start_egress(self, tools: Tools) -> None:

@@ -32,8 +32,6 @@ def require_root() -> None:
 def check_machine(directory: str) -> None:
     """`directory`: where the nodes' disks will be."""
     require_root()
-    if os.uname().machine != "x86_64":
-        raise ClusterError(f"real nodes need amd64, and this machine is {os.uname().machine}")
     existing = next(path for path in (Path(directory), *Path(directory).parents) if path.exists())
     if run(["stat", "--file-system", "--format=%T", str(existing)]).strip() == "overlayfs":
         raise ClusterError(f"containerd cannot store images in {directory}, which is on overlayfs: mount a volume there")
