@@ -1,28 +1,25 @@
-# What an installed Pintle consists of: the one list, for `cmake --install` on any system and for deploy/package.
-# The C++ client library is a component of its own (InstallClient.cmake).
+# The files of an installation, for `cmake --install` on any system and for deploy/package.
+# The C++ client library is a separate component (InstallClient.cmake).
+set(from ${CMAKE_SOURCE_DIR}/deploy/install)
 install(TARGETS pintle RUNTIME DESTINATION bin)
+if(TARGET pintle-bench)
+  install(TARGETS pintle-bench RUNTIME DESTINATION bin OPTIONAL)
+endif()
+install(PROGRAMS ${from}/backup DESTINATION libexec/pintle)
 file(GLOB manual ${PROJECT_SOURCE_DIR}/docs/*.md)
 install(FILES LICENSE ${manual} DESTINATION share/doc/pintle)
 
-# What depends on the prefix or on the program's own words is made when it is installed.
-set(from ${CMAKE_SOURCE_DIR}/deploy/install)
+# Units depend on the prefix, and manual pages on the program's --help, so both are generated at install time.
 set(made ${CMAKE_BINARY_DIR}/install)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 install(CODE "
-  set(program \"\${CMAKE_INSTALL_PREFIX}/bin/pintle\")
-  set(settings \"\${CMAKE_INSTALL_PREFIX}/etc/pintle/pintle.yaml\")
-  if(CMAKE_INSTALL_PREFIX STREQUAL \"/usr\")
-    set(settings /etc/pintle/pintle.yaml)
-  endif()
+  set(from \"${from}\")
+  set(made \"${made}\")
   file(REMOVE_RECURSE \"${made}\")
-  configure_file(\"${from}/pintle.service.in\" \"${made}/pintle.service\" @ONLY)
+  include(\"${CMAKE_CURRENT_LIST_DIR}/InstallUnits.cmake\")
   execute_process(COMMAND \"${Python3_EXECUTABLE}\" \"${from}/manual.py\" \"$<TARGET_FILE:pintle>\" \"${made}\"
-    COMMAND_ERROR_IS_FATAL ANY)
-  if(NOT EXISTS \"\$ENV{DESTDIR}\${settings}\")  # what the operator changed stays
-    cmake_path(GET settings PARENT_PATH folder)
-    file(INSTALL \"${from}/pintle.yaml\" DESTINATION \"\${folder}\")
-  endif()")
-install(FILES ${made}/pintle.service DESTINATION lib/systemd/system)
+    COMMAND_ERROR_IS_FATAL ANY)")
+install(DIRECTORY ${made}/system DESTINATION lib/systemd)
 install(DIRECTORY ${made}/man1 DESTINATION share/man)
 install(FILES ${made}/bash/pintle DESTINATION share/bash-completion/completions)
 install(FILES ${made}/zsh/_pintle DESTINATION share/zsh/site-functions)

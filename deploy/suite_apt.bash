@@ -6,7 +6,7 @@
 debian_mirror() {
   (cat /etc/apt/sources.list /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources 2>/dev/null || true) |
     awk '!found && $1 == "URIs:" && /debian/ && !/security/ {print $2; found = 1}
-         !found && $1 == "deb" && /bookworm/ && !/security/ {for (i = 2; i <= NF; i++) if ($i ~ /:\/\//) {print $i; found = 1; break}}'
+         !found && $1 == "deb" && / (bookworm|trixie) / && !/security/ {for (i = 2; i <= NF; i++) if ($i ~ /:\/\//) {print $i; found = 1; break}}'
 }
 
 suite_apt() {

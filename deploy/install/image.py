@@ -1,41 +1,39 @@
 #!/usr/bin/env python3
-"""Makes a container image of the Debian package: what the package holds below /usr, the libraries that the program needs, as
-they lie on this machine, and nothing else. The program is there under the name etcd, too.
+"""Makes a container image from the Debian package: the package's files under /usr, this machine's copies of the libraries
+that they need, and nothing else. The program is also installed as etcd.
 
   deploy/install/image.py PACKAGE.deb IMAGE.tar    writes an OCI archive (`ctr image import`) and prints its name
 
 The same package on the same machine gives the same bytes.
 """
 
+import glob
 import gzip
 import hashlib
 import io
 import json
 import os
-import re
-import subprocess
 import sys
 import tarfile
 import tempfile
 
+sys.dont_write_bytecode = True
+from libraries import copyright_file, libraries, owner, run  # noqa: E402
+
 NAME = "localhost/pintle/etcd"  # kubeadm wants the last part to be "etcd"
+GO_ARCHITECTURES = {"ppc64el": "ppc64le"}  # where Debian's name differs
 ACCOUNTS = {"etc/passwd": "root:x:0:0:root:/root:/sbin/nologin\n", "etc/group": "root:x:0:\n"}
 FOLDERS = {"tmp": 0o1777, "var/lib/etcd": 0o700}
 LINKS = {"bin": "usr/bin", "lib": "usr/lib", "lib64": "usr/lib64", "usr/bin/etcd": "pintle"}
 
 
-def run(*command: str) -> str:
-    return subprocess.run(command, check=True, capture_output=True, text=True).stdout
-
-
-def libraries(program: str) -> dict[str, str]:
-    """Name in the image → file here: what the loader would load, the loader, and their licences."""
-    files = {"usr" + path.removeprefix("/usr"): os.path.realpath(path)
-             for path in re.findall(r"(/\S+) \(0x", run("ldd", program))}
-    names = [name for file in files for name in ("/" + file, file.removeprefix("usr"))]  # packages have one or the other
-    owners = subprocess.run(["dpkg", "-S", *names], capture_output=True, text=True, check=False).stdout
-    for package in set(re.findall(r"^([^:\s]+):", owners, re.M)):
-        files[f"usr/share/doc/{package}/copyright"] = os.path.realpath(f"/usr/share/doc/{package}/copyright")
+def library_files(programs: list[str]) -> dict[str, str]:
+    """Path in the image → file on this machine, for the libraries, the loader and their licenses."""
+    files = {}
+    for library in libraries(*programs):
+        files["usr" + library.removeprefix("/usr")] = os.path.realpath(library)
+        if package := owner(library):
+            files[f"usr/share/doc/{package}/copyright"] = copyright_file(package)
     return files
 
 
@@ -70,7 +68,7 @@ def make_layer(root: str) -> bytes:
         layer.add(name, 0o777, tarfile.SYMTYPE, link=target)
     for name, text in ACCOUNTS.items():
         layer.add(name, 0o644, tarfile.REGTYPE, text.encode())
-    files = libraries(os.path.join(root, "usr/bin/pintle"))
+    files = library_files(glob.glob(f"{root}/usr/bin/*"))
     for folder, _, names in os.walk(os.path.join(root, "usr")):
         files |= {os.path.relpath(os.path.join(folder, name), root): os.path.join(folder, name) for name in names}
     for name in sorted(files):
@@ -83,7 +81,7 @@ def digest(data: bytes) -> str:
     return "sha256:" + hashlib.sha256(data).hexdigest()
 
 
-def write_image(archive: str, layer: bytes, name: str) -> None:
+def write_image(archive: str, layer: bytes, name: str, architecture: str) -> None:
     """https://github.com/opencontainers/image-spec: layout, index, manifest, configuration, layer."""
     out = Layer()
 
@@ -91,7 +89,7 @@ def write_image(archive: str, layer: bytes, name: str) -> None:
         out.add("blobs/" + digest(data).replace(":", "/"), 0o644, tarfile.REGTYPE, data)
         return {"mediaType": f"application/vnd.oci.image.{kind}", "digest": digest(data), "size": len(data)}
 
-    platform: dict[str, object] = {"architecture": "amd64", "os": "linux"}
+    platform: dict[str, object] = {"architecture": architecture, "os": "linux"}
     config = {**platform, "rootfs": {"type": "layers", "diff_ids": [digest(layer)]},
               "config": {"Env": ["PATH=/usr/local/bin:/usr/bin:/bin"], "Cmd": ["etcd"], "WorkingDir": "/var/lib/etcd",
                          "ExposedPorts": {"2379/tcp": {}, "2380/tcp": {}}}}
@@ -114,9 +112,10 @@ def main() -> int:
         return 2
     package, archive = sys.argv[1:]
     version = run("dpkg-deb", "-f", package, "Version").strip().replace("+", "-")  # no "+" in tags
+    architecture = run("dpkg-deb", "-f", package, "Architecture").strip()
     with tempfile.TemporaryDirectory() as root:
         run("dpkg-deb", "-x", package, root)
-        write_image(archive, make_layer(root), f"{NAME}:{version}")
+        write_image(archive, make_layer(root), f"{NAME}:{version}", GO_ARCHITECTURES.get(architecture, architecture))
     print(archive)
     return 0
 
