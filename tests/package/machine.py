@@ -1,10 +1,12 @@
-"""A Debian 12 machine with systemd, in namespaces of its own: for tests that install things. Nothing of it outlives the process.
+"""A Debian machine with systemd, in namespaces of its own, for tests that install things. Nothing of it outlives the process.
 
-It has its own processes, mounts and network, where only loopback is, and its disk is memory. Needs root, cgroup2, and once a
-package source, for the archive that every machine begins as (build/tools/debian-12.tar).
+It has its own processes, mounts and network (only loopback), and its disk is in memory. Needs root, cgroup2, and once a
+package source, for the archive of the root file system (build/tools/debian-RELEASE.tar).
 """
 
+import itertools
 import os
+import platform
 import shlex
 import shutil
 import subprocess
@@ -14,7 +16,7 @@ import tempfile
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "deploy"))
 from cluster import ROOT, ClusterError, wait_for  # noqa: E402
 
-BASE = os.path.join(ROOT, "build", "tools", "debian-12.tar")
+SUITES = {12: "bookworm", 13: "trixie"}
 ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root",
                "DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C.UTF-8"}
 APT = 'APT::Get::Assume-Yes "true";\n'  # what a person would answer
@@ -22,7 +24,7 @@ APT = 'APT::Get::Assume-Yes "true";\n'  # what a person would answer
 MAKE_BASE = """
 . deploy/suite_apt.bash
 mount -t tmpfs tmpfs /mnt
-TMPDIR=/mnt mmdebstrap --variant=minbase --include=systemd,systemd-sysv,dbus --format=tar bookworm "$0" "$(debian_mirror)"
+TMPDIR=/mnt mmdebstrap --variant=minbase --include=systemd,systemd-sysv,dbus --format=tar "$1" "$0" "$(debian_mirror)"
 """
 BOOT = r"""
 mount -t tmpfs -o mode=755 tmpfs "$0"
@@ -44,16 +46,25 @@ exec env -i container=test /sbin/init
 """
 
 
-def base() -> str:
-    """The root's archive, made at the first time."""
-    if not os.path.exists(BASE):
-        os.makedirs(os.path.dirname(BASE), exist_ok=True)
-        done = subprocess.run(["unshare", "--mount", "bash", "-ec", MAKE_BASE, BASE + ".new"], cwd=ROOT, capture_output=True,
-                              text=True, check=False)
+def host_release() -> int:
+    """Of Debian: a package that is built here installs only on this one."""
+    release = platform.freedesktop_os_release().get("VERSION_ID", "")
+    if release not in map(str, SUITES):
+        raise ClusterError("this machine is not Debian 12 or 13")
+    return int(release)
+
+
+def base(release: int) -> str:
+    """The archive of the root file system, made on first use."""
+    archive = os.path.join(ROOT, "build", "tools", f"debian-{release}.tar")
+    if not os.path.exists(archive):
+        os.makedirs(os.path.dirname(archive), exist_ok=True)
+        done = subprocess.run(["unshare", "--mount", "bash", "-ec", MAKE_BASE, archive + ".new", SUITES[release]], cwd=ROOT,
+                              capture_output=True, text=True, check=False)
         if done.returncode != 0:
-            raise ClusterError(f"mmdebstrap made no Debian 12: {done.stderr[-2000:]}")
-        os.replace(BASE + ".new", BASE)
-    return BASE
+            raise ClusterError(f"mmdebstrap failed for Debian {release}: {done.stderr[-2000:]}")
+        os.replace(archive + ".new", archive)
+    return archive
 
 
 def cgroup2() -> str:
@@ -66,8 +77,8 @@ def cgroup2() -> str:
 
 
 class Machine:
-    def __init__(self) -> None:
-        archive = base()
+    def __init__(self, release: int) -> None:
+        archive = base(release)
         self.place = tempfile.mkdtemp(prefix="pintle-machine-")  # others see it empty
         self.group = os.path.join(cgroup2(), os.path.basename(self.place))
         os.mkdir(self.group)
@@ -113,9 +124,19 @@ class Machine:
             raise AssertionError(f"{script}\nended with {done.returncode}:\n{done.stdout}")
         return done.stdout
 
+    def shell(self, commands: str) -> str:
+        """Runs commands as in one root shell: exported variables last from call to call. Only apt reaches the outside."""
+        output = ""
+        for is_apt, lines in itertools.groupby(commands.splitlines(), lambda line: line.startswith("apt ")):
+            script = ["touch /run/exported", ". /run/exported", *lines, "export -p >/run/exported"]
+            output += self.run("\n".join(script), network=is_apt)
+        return output
+
     def stop(self) -> None:
+        if not os.path.exists(self.place):
+            return
         self.process.kill()  # and with it everything in its namespaces, files too
-        self.process.wait()
+        self.process.communicate()
         for folder, _, _ in os.walk(self.group, topdown=False):
             wait_for(f"{folder} to be empty", lambda folder=folder: remove_group(folder))
         os.rmdir(self.place)

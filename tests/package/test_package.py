@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What docs/install.md promises, on a bare Debian 12 with systemd as its first process: its commands are run as they stand there.
+"""What docs/install.md promises, on a bare Debian with systemd as its first process: its commands are run as written.
 
 PINTLE_BUILD names the build that is packaged (default: build/release). Needs root and a package source; ends 77 without.
 The methods are steps, and run in the order of their names.
@@ -18,7 +18,8 @@ import unittest
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, "..", "e2e")]
-from machine import ROOT, ClusterError, Machine, base, wait_for  # noqa: E402
+import guide  # noqa: E402
+from machine import ROOT, ClusterError, Machine, base, host_release, wait_for  # noqa: E402
 from tls_cluster import Authority  # noqa: E402
 
 BUILD = os.environ.get("PINTLE_BUILD", os.path.join(ROOT, "build", "release"))
@@ -33,47 +34,24 @@ zpty -r z out '*status*' && print $out
 """
 
 
-def examples(heading: str, language: str = "sh") -> list[str]:
-    """The blocks below a heading of docs/install.md."""
-    with open(os.path.join(ROOT, "docs", "install.md"), encoding="utf-8") as file:
-        part = file.read().split(f"\n## {heading}\n")[1].split("\n## ")[0]
-    return re.findall(rf"^```{language}\n(.*?)^```", part, re.M | re.S)
-
-
-def later(package: str, version: str) -> None:
-    """Makes the same package again, under a later version."""
-    with tempfile.TemporaryDirectory() as folder:
-        subprocess.run(["dpkg-deb", "-R", package, folder], check=True)
-        with open(folder + "/DEBIAN/control", "r+", encoding="utf-8") as control:
-            text = re.sub(r"^Version: .*", "Version: " + version, control.read(), flags=re.M)
-            control.seek(0)
-            control.write(text)
-        os.remove(package)
-        subprocess.run(["dpkg-deb", "-Zgzip", "-z1", "--root-owner-group", "-b", folder, package], check=True, capture_output=True)
-
-
 class PackageTest(unittest.TestCase):
     machine: Machine
     package: str
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.machine = Machine()
+        cls.machine = Machine(host_release())
         cls.addClassCleanup(cls.machine.stop)
         folder = tempfile.mkdtemp(prefix="pintle-package-")
         cls.addClassCleanup(shutil.rmtree, folder)
-        done = subprocess.run([os.path.join(ROOT, "deploy", "package"), "--build", BUILD, "--image", "--out", folder], check=True,
-                              capture_output=True, text=True)
-        for file in done.stdout.splitlines()[-2:]:
+        for file in guide.build_package(BUILD, folder, "--image"):
             shutil.copy(file, cls.machine.root + "/root")
         cls.package, = glob.glob(cls.machine.root + "/root/pintle_*.deb")
         cls.machine.run("apt-get update", network=True)
 
     def follow(self, heading: str) -> str:
         """Runs a chapter's commands; what they print."""
-        lines = [line for block in examples(heading) for line in block.splitlines()]
-        self.assertTrue(lines)
-        return "".join(self.machine.run(line, network=line.startswith("apt ")) for line in lines)
+        return "".join(self.machine.shell(block) for block in guide.blocks("install.md", heading))
 
     def show(self, setting: str) -> str:
         return self.machine.run(f"systemctl show --value --property {setting} pintle").strip()
@@ -94,6 +72,24 @@ class PackageTest(unittest.TestCase):
         self.assertIn("CapBnd:\t0000000000000000", status)
         self.assertEqual(self.machine.run("stat -c '%U %a' /var/lib/pintle").strip(), "pintle 700")
         self.assertIn("\nauto-compaction-retention: 1h\n", self.machine.run("cat /etc/pintle/pintle.yaml"))
+        self.machine.run("pintle-bench --help")
+        self.assertNotIn("enabled ", self.machine.run("systemctl list-unit-files 'pintle-*'"))
+
+    def test_02_backups_are_rotated_only_after_a_success(self) -> None:
+        def files() -> list[str]:
+            return sorted(os.listdir(self.machine.root + "/var/backups/pintle"))
+        old = [f"pintle-200{year}0101T000000Z.db" for year in (1, 2, 3)]
+        self.machine.run("systemctl start pintle-backup; cd /var/backups/pintle; pintle snapshot status pintle-*.db\n"
+                         f"rm pintle-*.db; touch mine.db {' '.join(old)}")
+        for wrong in ("PINTLE_BACKUP_KEEP=0", "PINTLE_BACKUP_KEEP=2\nETCDCTL_ENDPOINTS=http://127.0.0.1:1"):
+            self.machine.write("/etc/pintle/backup.env", wrong + "\n")
+            self.machine.run("! systemctl start pintle-backup")
+            self.assertEqual(files(), ["mine.db", *old])
+        self.machine.write("/etc/pintle/backup.env", "PINTLE_BACKUP_KEEP=2\nETCDCTL_ENDPOINTS=http://127.0.0.1:1,localhost:2379\n")
+        self.machine.run("systemctl start pintle-backup; rm /etc/pintle/backup.env")
+        *kept, new = files()
+        self.assertEqual(kept, ["mine.db", old[-1]])
+        self.machine.run(f"pintle snapshot status /var/backups/pintle/{new}")
 
     def test_02_comes_back_when_killed(self) -> None:
         killed = self.show("MainPID")
@@ -118,7 +114,7 @@ class PackageTest(unittest.TestCase):
         self.assertIn("pintle snapshot status", self.machine.run(f"timeout 20 zsh -c {shlex.quote(ZSH)}"))
 
     def test_05_three_members(self) -> None:
-        first, = examples("Three members", "yaml")
+        first, = guide.blocks("install.md", "Three members", "yaml")
         addresses = {f"m{i}": f"10.0.0.{i}" for i in (1, 2, 3)}
         units = []
         for name, address in addresses.items():
@@ -137,7 +133,7 @@ class PackageTest(unittest.TestCase):
 
     def test_06_upgrade(self) -> None:
         version, before = self.version() + ".later", self.show("MainPID")
-        later(self.package, version)
+        guide.make_later_version(self.package)
         self.follow("Upgrade")
         self.assertEqual(self.version(), version)
         self.assertNotIn(self.show("MainPID"), ("0", before))
@@ -145,18 +141,19 @@ class PackageTest(unittest.TestCase):
         self.assertIn("\nauto-compaction-retention: 1h\n", self.machine.run("cat /etc/pintle/pintle.yaml"))
 
     def test_07_remove(self) -> None:
-        remove, purge = examples("Remove")[0].splitlines()
+        remove, purge = guide.blocks("install.md", "Remove")[0].splitlines()
         self.machine.run(remove)
         self.assertEqual(self.machine.run("grep -slx pintle /proc/[0-9]*/comm", check=False), "")
         self.machine.run("test -d /var/lib/pintle/member -a -f /etc/pintle/pintle.yaml -a ! -e /usr/bin/pintle")
-        self.machine.run(purge)
-        self.machine.run("test ! -e /var/lib/pintle -a ! -e /etc/pintle")
+        self.machine.write("/etc/pintle/keyring", "secret")
+        self.assertRegex(self.machine.run(purge), "(?s)/etc/pintle/keyring was not removed.*/var/backups/pintle were not removed")
+        self.machine.run("rm /etc/pintle/keyring /var/backups/pintle/*.db; rmdir /etc/pintle; test ! -e /var/lib/pintle")
         self.assertEqual(self.machine.run("systemctl --failed --no-legend"), "")
 
     def test_08_takes_over_etcds_data(self) -> None:
-        self.machine.run("apt install ./pintle_*_amd64.deb etcd-server", network=True)
+        self.machine.run("apt install ./pintle_*.deb etcd-server", network=True)
         self.machine.run("etcdctl put greeting 'from etcd'")
-        self.follow("Take over etcd's data")
+        self.follow("Migrate from etcd")
         self.assertEqual(self.get("greeting"), "from etcd")
         self.machine.run("apt purge pintle etcd-server; rm -rf /var/lib/etcd")
 
@@ -188,7 +185,7 @@ class PackageTest(unittest.TestCase):
                            env={**os.environ, "DESTDIR": folder})
             shutil.copytree(folder + "/usr/local", self.machine.root + "/usr/local", dirs_exist_ok=True)
         self.machine.run("userdel pintle")
-        self.follow("Other systems")
+        self.follow("Install from source")
         self.machine.run("etcdctl put greeting elsewhere")
         self.assertEqual(self.get("greeting"), "elsewhere")
         self.assertIn("/usr/local/bin/pintle", self.machine.run("cat /proc/$(systemctl show --value -p MainPID pintle)/cmdline"))
@@ -211,7 +208,7 @@ def main() -> int:
         print("SKIPPED: nothing was installed, that needs root")
         return SKIPPED
     try:
-        base()
+        base(host_release())
     except (ClusterError, OSError) as error:
         print(f"SKIPPED: nothing was installed: {error}")
         return SKIPPED

@@ -1,0 +1,50 @@
+#!/usr/bin/env python3
+"""deploy/up installs only what it needs, and does not send its own requests to a proxy."""
+
+import os
+import select
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+DEPLOY = Path(__file__).resolve().parents[2] / "deploy"
+
+
+class UpTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="pintle-up-")))
+
+    def packages(self, *flags: str) -> set[str]:
+        """What deploy/setup would install on a machine that has nothing."""
+        (self.directory / "dpkg-query").write_text("#!/bin/sh\nexit 1\n")
+        (self.directory / "dpkg-query").chmod(0o755)
+        done = subprocess.run([DEPLOY / "setup", "--check", *flags], capture_output=True, text=True,
+                              env={"PATH": f"{self.directory}:{os.environ['PATH']}"})
+        self.assertEqual(done.returncode, 1)
+        return set(done.stdout.splitlines()[0].removeprefix("[setup] missing packages: ").split())
+
+    def test_installs_no_test_tools(self) -> None:
+        everything = self.packages()
+        test_tools = {"chromium-headless-shell", "clang", "valgrind", "libgtest-dev", "mmdebstrap"}
+        self.assertLess(test_tools, everything)
+        for scope in ("--cluster", "--nodes", "--build"):
+            self.assertLess(self.packages(scope), everything - test_tools, scope)
+        self.assertLess({"g++", "libleveldb-dev", "etcd-client"}, self.packages("--cluster"))
+
+    def test_bypasses_the_proxy(self) -> None:
+        proxy = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        url = f"http://127.0.0.1:{proxy.getsockname()[1]}"
+        environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
+        environment |= {"HTTPS_PROXY": url, "http_proxy": url, "PINTLE_CLUSTER": str(self.directory / "cluster")}
+        self.addCleanup(subprocess.run, [sys.executable, DEPLOY / "down"], env=environment, check=True, capture_output=True)
+        done = subprocess.run([sys.executable, DEPLOY / "up.py", "--members", "1", "--no-example"], env=environment,
+                              capture_output=True, text=True)
+        self.assertEqual(select.select([proxy], [], [], 0)[0], [], "the proxy received a connection")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
