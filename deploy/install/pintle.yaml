@@ -1,35 +1,35 @@
-# Configuration of the Pintle member that systemd runs. The keys are etcd's, and an etcd configuration file works unchanged.
-# Commented values are the defaults, unless marked as examples. Run `systemctl restart pintle` after a change.
-# pintle(1) describes every setting.
+# Configuration of the Pintle member that systemd runs. The keys are etcd's, so an etcd configuration file works too.
+# Commented-out values are defaults unless marked as examples. Apply changes with `systemctl restart pintle`.
+# pintle(1) explains every setting.
 #
 # To use etcd's ETCD_* environment variables instead, put them in /etc/default/pintle after the line ETCD_CONFIG_FILE=
-# A member reads either a file or the variables, never both.
+# A member reads its settings from a file or from environment variables, never from both.
 
-# The member's name and data directory. The WAL can be on a separate disk.
+# Member name and data directory. The WAL can be placed on a separate disk.
 name: default
 data-dir: /var/lib/pintle
 #wal-dir: /srv/pintle-log                       # example
 
 # Listen addresses, and the addresses advertised to clients and peers.
-# To serve other machines, listen on http://0.0.0.0:2379 and advertise an address that they can reach.
+# To serve other machines, listen on http://0.0.0.0:2379 and set advertise-client-urls to an address they can reach.
 listen-client-urls: http://localhost:2379
 advertise-client-urls: http://localhost:2379
 listen-peer-urls: http://localhost:2380
 initial-advertise-peer-urls: http://localhost:2380
 #listen-metrics-urls: http://localhost:2381     # example
 
-# Membership at the first start. Later starts read it from data-dir, and `etcdctl member` changes it.
-# All members have the same list, for example: m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380
+# Initial membership, used at the first start only. After that it is stored in data-dir and changed with `etcdctl member`.
+# Every member needs the same list: m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380
 initial-cluster: default=http://localhost:2380
-#initial-cluster-state: new                     # or existing, to join a running cluster
+#initial-cluster-state: new                     # "existing" to join a running cluster
 #initial-cluster-token: etcd-cluster
 
-# Quota and history. Kubernetes compacts the history itself; for other clients, set a retention.
+# Quota and history. Kubernetes compacts automatically; for other workloads, set a retention.
 #quota-backend-bytes: 2147483648
 #auto-compaction-mode: periodic
 #auto-compaction-retention: 0                   # 1h keeps one hour
 
-# In milliseconds. Raise both if the latency between members is high.
+# In milliseconds. Increase both if the latency between members is high.
 #heartbeat-interval: 100
 #election-timeout: 1000
 
@@ -47,13 +47,13 @@ initial-cluster: default=http://localhost:2380
 #  client-cert-auth: true                       # example
 #  trusted-ca-file: /etc/pintle/ca.crt          # example
 
-# A keyring from `pintle certs`. It provides the name, URLs, membership and TLS: remove those settings above.
+# This member's keyring from `pintle certs`. It replaces the URL, membership and TLS settings above: remove them.
 #keyring: /etc/pintle/keyring                   # example
 
-# The Kubernetes API. Without a keyring it serves only this machine, without authentication.
+# The Kubernetes API. Without a keyring it is limited to this machine and has no authentication.
 #api-listen-url: http://127.0.0.1:6443          # example
 
-# The API's audit log, which is off without a path. The default of maxbackup would keep every rotated file of 100 MB.
+# API audit log, disabled unless a path is set. Files rotate at 100 MB; without maxbackup all are kept.
 #api-audit-log-path: /var/lib/pintle/audit/audit.log  # example
 api-audit-log-maxbackup: 10
 
