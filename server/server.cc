@@ -337,6 +337,7 @@ void Server::Impl::MakePage(const Config& config) {
   overview = std::make_unique<page::Overview>(
       page::OverviewOptions{.sources = Sources(config),
                             .data_dir = config.data_dir,
+                            .wal_dir = config.wal_dir,
                             .peer_tls = tls.peers,
                             .api_port = api_urls.empty() ? uint16_t{0} : api_urls.front().port,
                             .api_secure = !api_urls.empty() && api_urls.front().tls()},

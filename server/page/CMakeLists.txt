@@ -1,17 +1,30 @@
-# The page in the browser. Its files are read into the binary when CMake runs, which it does again when one changes.
-set(files index.html page.css page.js dom.js workloads.js icon.svg)
+# The web UI. Its files are embedded when CMake runs, which it does again when one changes.
+find_file(CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js NO_DEFAULT_PATH
+          DOC "Chart.js 3 as one script (Debian: libjs-chart.js)")
+if(NOT CHART_JS)
+  message(FATAL_ERROR "Chart.js 3 was not found: install libjs-chart.js, or set CHART_JS to its chart.min.js")
+endif()
+
 set(PAGE_FILES)
-foreach(file ${files})
+function(embed name file)
   file(READ ${file} text)
-  cmake_path(GET file EXTENSION kind)
+  cmake_path(GET name EXTENSION LAST_ONLY kind)
   string(SUBSTRING ${kind} 1 -1 kind)
-  string(APPEND PAGE_FILES "    {\"/page/${file}\", \"${kind}\", R\"pintle_page(${text})pintle_page\"},\n")
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${file})
+  set(PAGE_FILES "${PAGE_FILES}    {\"/page/${name}\", \"${kind}\", R\"pintle_page(${text})pintle_page\"sv},\n" PARENT_SCOPE)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
+endfunction()
+
+set(assets ${CMAKE_CURRENT_SOURCE_DIR}/assets)
+file(GLOB names CONFIGURE_DEPENDS RELATIVE ${assets} assets/*.css assets/*.js assets/*.svg)
+foreach(name index.html ${names})
+  embed(${name} ${assets}/${name})
 endforeach()
+embed(chart.min.js ${CHART_JS})
 configure_file(page_files.cc.in page_files.cc @ONLY)
 
 pintle_library(pintle_server_page
-  SOURCES api_pages.cc client_pages.cc key_sizes.cc other_members.cc overview.cc page_answers.cc sign_ins.cc
+  SOURCES api_pages.cc api_paths.cc api_request_stats.cc client_pages.cc disk_usage.cc history.cc key_sizes.cc
+          name_search.cc other_members.cc overview.cc page_answers.cc request_totals.cc sign_ins.cc
           ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc
   DEPS pintle_base pintle_net pintle_kv pintle_watch pintle_server_admin absl::any_invocable absl::time
   PRIVATE_DEPS pintle_server_crypto pintle_server_peers nlohmann_json::nlohmann_json absl::strings)

@@ -1,8 +1,5 @@
 #include "server/page/api_pages.h"
 
-#include <algorithm>
-#include <array>
-#include <chrono>
 #include <nlohmann/json.hpp>
 #include <string_view>
 #include <utility>
@@ -10,12 +7,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/bounded_json.h"
+#include "server/page/api_paths.h"
+#include "server/page/name_search.h"
 #include "server/page/page_answers.h"
 
 namespace pintle::server::page {
 namespace {
 
 constexpr std::string_view kLinksPath = "/page/links";
+constexpr std::string_view kSearchPath = "/page/search";
 constexpr std::string_view kSignInPath = "/page/sign-in";
 constexpr std::string_view kSignOutPath = "/page/sign-out";
 
@@ -52,12 +52,6 @@ class Answer final : public net::HttpExchange {
   std::string body_;
 };
 
-bool IsPlainWord(std::string_view word) {
-  return !word.empty() && word != "." && word != ".." && std::ranges::all_of(word, [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '.';
-  });
-}
-
 Credentials CredentialsOf(const net::HttpRequest& request) {
   Credentials credentials{.user = {}, .certificate = request.certificate, .headers = {}};
   for (const auto& [name, value] : request.headers.fields()) {
@@ -82,25 +76,13 @@ net::Headers Redirect(std::string_view place) {
 
 }  // namespace
 
-bool IsShownByPage(std::string_view path) {
-  constexpr std::array<std::string_view, 4> kCore = {"events", "namespaces", "nodes", "pods"};
-  constexpr std::array<std::string_view, 4> kApps = {"daemonsets", "deployments", "replicasets",
-                                                     "statefulsets"};
-  const bool core = path.starts_with("/api/v1/");
-  const std::string_view start = core ? "/api/v1/" : "/apis/apps/v1/";
-  if (!path.starts_with(start)) return false;
-  std::vector<std::string> words = absl::StrSplit(std::string(path.substr(start.size())), '/');
-  if (words.size() == 3 && words[0] == "namespaces" && IsPlainWord(words[1])) {
-    words.erase(words.begin(), words.begin() + 2);
-  }
-  return words.size() == 1 && std::ranges::count(core ? kCore : kApps, words[0]) > 0;
-}
-
 void ApiPages::Handle(net::HttpRequest request, ExchangePtr exchange) {
   if (AnswerFile(request, *exchange)) return;
   const std::string_view path = request.path;
   if (path == kOverviewPath && request.method == "GET") {
     AnswerOverview(std::move(request), exchange);
+  } else if (path.starts_with(kSearchPath) && request.method == "GET") {
+    Search(std::move(request), exchange);
   } else if (path == kLinksPath && request.method == "POST") {
     MakeLink(request, exchange);
   } else if (path == kSignInPath && request.method == "GET") {
@@ -113,13 +95,39 @@ void ApiPages::Handle(net::HttpRequest request, ExchangePtr exchange) {
 }
 
 void ApiPages::Pass(net::HttpRequest request, ExchangePtr exchange) {
-  if (request.query.find("watch=") == std::string::npos) {
-    exchange->OnClose([this, begun = std::chrono::steady_clock::now()] {
-      overview_.api_times().Observe(absl::FromChrono(std::chrono::steady_clock::now() - begun));
-    });
+  if (request.method == "GET" && request.headers.Has("cookie") && IsShownByPage(request.path)) {
+    LendCredentials(request);
   }
-  if (request.method == "GET" && IsShownByPage(request.path)) LendCredentials(request);
+  exchange = overview_.api_requests().Count(request, std::move(exchange));
   api_.Handle(std::move(request), std::move(exchange));
+}
+
+// The API server decides: a user may search the collections that the user may list.
+void ApiPages::Search(net::HttpRequest request, const ExchangePtr& exchange) {
+  if (RefuseForeign(request, options_.names, *exchange)) return;
+  constexpr std::string_view kName = "name=";
+  constexpr size_t kMaxNameBytes = 253;
+  request.path.erase(0, kSearchPath.size());
+  std::optional<CollectionKeys> keys = KeysOfCollection(request.path);
+  if (!keys) return AnswerText(*exchange, 404, "This collection cannot be searched.\n");
+  std::string text;
+  if (!request.query.starts_with(kName) ||
+      !net::PercentDecode(request.query.substr(kName.size()), /*plus_is_space=*/true, text) ||
+      text.empty() || text.size() > kMaxNameBytes) {
+    return AnswerText(*exchange, 400, "The parameter name must have 1 to 253 bytes.\n");
+  }
+  LendCredentials(request);
+  request.query = "limit=1&resourceVersion=0";  // needs no quorum
+  api_.Handle(
+      std::move(request),
+      std::make_shared<Answer>(
+          exchange->executor(), [this, exchange, keys = *std::move(keys), text = std::move(text)](
+                                    int status, net::Headers headers, std::string body) {
+            if (status != 200) {
+              return exchange->Respond(status, std::move(headers), std::move(body));
+            }
+            SearchNames(overview_.member(), keys, text, exchange);
+          }));
 }
 
 // Whether he may is the API's to say: it has no such page, and says so to nobody but who might read
@@ -136,8 +144,8 @@ void ApiPages::AnswerOverview(net::HttpRequest request, const ExchangePtr& excha
                     }
                     if (!options_.knows_users && overview_.member().auth_enabled()) {
                       return AnswerText(*exchange, 403,
-                                        "etcd's authentication is on, and this API knows no "
-                                        "users.\n");
+                                        "etcd authentication is enabled, but Kubernetes API "
+                                        "authentication is not.\n");
                     }
                     exchange->Respond(200, PageHeaders("json"),
                                       overview_.Json(Overview::Port::kApi, user));
@@ -150,7 +158,7 @@ void ApiPages::MakeLink(const net::HttpRequest& request, const ExchangePtr& exch
   if (!options_.knows_users) return AnswerText(*exchange, 200, page + "\n");
   Credentials credentials = CredentialsOf(request);
   if (credentials.certificate == nullptr && !credentials.headers.Has("authorization")) {
-    return AnswerText(*exchange, 401, "Show a certificate or a token to get a link.\n");
+    return AnswerText(*exchange, 401, "A sign-in link requires a client certificate or a token.\n");
   }
   net::HttpRequest review{.method = "POST",
                           .path = "/apis/authentication.k8s.io/v1/selfsubjectreviews",
@@ -177,7 +185,8 @@ void ApiPages::MakeLink(const net::HttpRequest& request, const ExchangePtr& exch
 
 void ApiPages::SignIn(const net::HttpRequest& request, net::HttpExchange& exchange) {
   // A browser that looks ahead does not use the link up.
-  if (request.headers.Has("sec-purpose")) return AnswerText(exchange, 503, "Not yet.\n");
+  if (request.headers.Has("sec-purpose"))
+    return AnswerText(exchange, 503, "Sign-in links cannot be prefetched.\n");
   constexpr std::string_view kLink = "link=";
   std::optional<std::string> cookie;
   if (request.query.starts_with(kLink)) cookie = sign_ins_.Open(request.query.substr(kLink.size()));
@@ -220,6 +229,8 @@ std::string ApiPages::LendCredentials(net::HttpRequest& request) {
   if (!options_.knows_users || request.headers.Has("authorization") || !IsFromThisPage(request)) {
     return "";
   }
+  // Another site can read a WebSocket's messages, and its handshake may lack Sec-Fetch-Site.
+  if (request.headers.Has("upgrade")) return "";
   const std::string cookie = CookieOf(request);
   if (cookie.empty()) return "";
   const std::optional<Credentials> credentials = sign_ins_.Find(cookie);

@@ -9,6 +9,7 @@
 //   POST /page/links             who shows credentials gets a link
 //   GET  /page/sign-in?link=…    makes it a cookie
 //   POST /page/sign-out
+//   GET  /page/search/api/v1/pods?name=…   and so for other collections (name_search.h)
 //
 // Owner: Server. Threads: the connections'. The others outlive it.
 #pragma once
@@ -22,10 +23,6 @@
 #include "server/page/sign_ins.h"
 
 namespace pintle::server::page {
-
-// A list of objects that the page shows. Only such a path has one spelling, so that what is decided
-// here is what the API reads.
-bool IsShownByPage(std::string_view path);
 
 class ApiPages final : public net::HttpHandler {
  public:
@@ -44,6 +41,7 @@ class ApiPages final : public net::HttpHandler {
 
   void Pass(net::HttpRequest request, ExchangePtr exchange);
   void AnswerOverview(net::HttpRequest request, const ExchangePtr& exchange);
+  void Search(net::HttpRequest request, const ExchangePtr& exchange);
   void MakeLink(const net::HttpRequest& request, const ExchangePtr& exchange);
   void SignIn(const net::HttpRequest& request, net::HttpExchange& exchange);
   void SignOut(const net::HttpRequest& request, net::HttpExchange& exchange);

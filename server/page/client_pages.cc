@@ -15,8 +15,8 @@ void ClientPages::Handle(net::HttpRequest request, std::shared_ptr<net::HttpExch
   if (overview_.member().auth_enabled()) {
     return AnswerText(
         *exchange, 403,
-        "etcd's authentication is on, and a browser cannot sign in at this port. Open "
-        "the page at the Kubernetes API's port.\n");
+        "etcd authentication is enabled, and a browser cannot sign in on this port. Open the web "
+        "UI on the Kubernetes API port.\n");
   }
   exchange->Respond(200, PageHeaders("json"), overview_.Json(Overview::Port::kEtcd));
 }

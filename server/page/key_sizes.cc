@@ -130,6 +130,8 @@ KeySizes::KeySizes(replica::LocalMember& member) : count_(std::make_shared<Count
 std::shared_ptr<const KeySizes::Sizes> KeySizes::Read() {
   const std::lock_guard lock(count_->mutex);
   if (!count_->counting && absl::Now() >= count_->not_before) {
+    // Overdue by this much, the last count is from before the last browser left.
+    if (absl::Now() - count_->not_before > kLeastPause) count_->newest = nullptr;
     count_->counting = true;
     count_->member.RunInBackground([count = count_] { count->Step(); });
   }

@@ -34,7 +34,7 @@ class KeySizes {
   using Sizes = std::vector<Prefix>;  // the largest first
 
   explicit KeySizes(replica::LocalMember& member);
-  // The newest that is known; null: nothing yet.
+  // The newest that is known; null: nothing yet, or nothing recent.
   std::shared_ptr<const Sizes> Read();
 
  private:

@@ -40,6 +40,7 @@ std::map<uint64_t, OtherMembers::Facts> OtherMembers::Read() {
     asked_ = now;
     executor_.Post([this] { AskAll(); });
   }
+  std::erase_if(known_, [now](const auto& entry) { return now - entry.second.time > kMaxAge; });
   return known_;
 }
 
@@ -67,20 +68,19 @@ void OtherMembers::AskAll() {
 }
 
 void OtherMembers::Note(uint64_t id, const absl::StatusOr<net::HttpClientResponse>& answer) {
-  const uint64_t committed = member_.status().committed_index;
-  const std::lock_guard lock(mutex_);
-  Facts& facts = known_[id];
-  facts.answers = answer.ok();
-  if (answer.ok()) {
-    // An older release has no such page.
-    const nlohmann::json said = answer->status == 200 ? base::ParseJson(answer->body) : nullptr;
-    if (!said.is_object()) return;
-    facts.applied_index = Number(said, "applied");
-    facts.db_size_bytes = static_cast<int64_t>(Number(said, "dbSize"));
+  Facts facts{.time = absl::Now(), .answers = answer.ok()};
+  const nlohmann::json said =
+      answer.ok() && answer->status == 200 ? base::ParseJson(answer->body) : nullptr;
+  if (said.is_object()) {
+    const uint64_t committed = member_.status().committed_index;
     const auto version = said.find("version");
-    if (version != said.end() && version->is_string()) facts.version = version->get<std::string>();
+    const bool has_version = version != said.end() && version->is_string();
+    facts.status = Status{.behind = committed - std::min(committed, Number(said, "applied")),
+                          .db_size_bytes = static_cast<int64_t>(Number(said, "dbSize")),
+                          .version = has_version ? version->get<std::string>() : ""};
   }
-  facts.behind = committed > facts.applied_index ? committed - facts.applied_index : 0;
+  const std::lock_guard lock(mutex_);
+  known_[id] = std::move(facts);
 }
 
 }  // namespace pintle::server::page

@@ -30,12 +30,18 @@ class OtherMembers {
   static constexpr absl::Duration kPause = absl::Milliseconds(1500);
   static constexpr absl::Duration kPatience = absl::Milliseconds(1400);
 
-  struct Facts {
-    bool answers = false;  // the last time
-    uint64_t applied_index = 0;
+  // Older facts are from before the last browser left, and are not shown as current.
+  static constexpr absl::Duration kMaxAge = absl::Seconds(10);
+
+  struct Status {
     uint64_t behind = 0;  // entries that were committed here and not applied there
     int64_t db_size_bytes = 0;
     std::string version{};
+  };
+  struct Facts {
+    absl::Time time;
+    bool answers = false;
+    std::optional<Status> status{};  // nullopt: no response, or that of an older release
   };
 
   // `tls`: of the members; may be null.
@@ -43,7 +49,7 @@ class OtherMembers {
                net::Executor& executor)
       : member_(member), tls_(std::move(tls)), executor_(executor) {}
 
-  // The newest that is known, by id; who is not in it has not been asked yet.
+  // The newest that is known, by id; who is not in it has not been asked lately.
   std::map<uint64_t, Facts> Read();
 
  private:

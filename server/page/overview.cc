@@ -1,7 +1,8 @@
 #include "server/page/overview.h"
 
 #include <algorithm>
-#include <filesystem>
+#include <array>
+#include <cmath>
 #include <nlohmann/json.hpp>
 #include <utility>
 #include <vector>
@@ -15,11 +16,40 @@ namespace {
 using Facts = nlohmann::ordered_json;
 using Members = std::map<uint64_t, OtherMembers::Facts>;
 
-constexpr size_t kMostPrefixesShown = 15;
+constexpr size_t kMaxPrefixesShown = 10;
+constexpr auto kWalSyncEdges = base::Edges<admin::kDiskBuckets>(0.001, 2);
 
-// As the page reads them: none is ever null.
-Facts Histogram(const auto& edges, const auto& counts) {
-  return {{"edges", edges}, {"counts", counts}};
+// The codes that etcd's alerts on failed requests count.
+constexpr std::array kServerErrors = {
+    absl::StatusCode::kUnknown,           absl::StatusCode::kFailedPrecondition,
+    absl::StatusCode::kResourceExhausted, absl::StatusCode::kInternal,
+    absl::StatusCode::kUnavailable,       absl::StatusCode::kDataLoss,
+    absl::StatusCode::kDeadlineExceeded};
+
+std::vector<RequestTotals> EtcdTotals(const net::GrpcRouter& methods) {
+  std::vector<RequestTotals> kinds;
+  for (const auto& [path, entry] : methods.unary()) {
+    const net::GrpcMethodStats::Numbers numbers = entry.stats->Read();
+    if (numbers.started == 0) continue;
+    RequestTotals totals{.name = path.substr(path.rfind('/') + 1),
+                         .edges = net::GrpcMethodStats::kEdges};
+    for (size_t i = 0; i < numbers.took_ok.size(); ++i) {
+      totals.counts.push_back(numbers.took_ok[i] + numbers.took_failed[i]);
+    }
+    for (size_t code = 1; code < numbers.handled.size(); ++code) {
+      const bool error = std::ranges::count(kServerErrors, static_cast<absl::StatusCode>(code)) > 0;
+      (error ? totals.errors : totals.rejected) += numbers.handled[code];
+    }
+    kinds.push_back(std::move(totals));
+  }
+  return kinds;
+}
+
+// Keeps the JSON short.
+double Rounded(double value) { return std::round(value * 1e5) / 1e5; }
+
+Facts RoundedOrNull(const std::optional<double>& value) {
+  return value ? Facts(Rounded(*value)) : Facts();
 }
 
 Facts MembersOf(const replica::LocalMember& member, const Members& others) {
@@ -39,44 +69,62 @@ Facts MembersOf(const replica::LocalMember& member, const Members& others) {
       facts["version"] = ReportedVersion();
     } else if (const auto known = others.find(each.id); known != others.end()) {
       facts["answers"] = known->second.answers;
-      facts["behind"] = known->second.behind;
-      facts["dbSize"] = known->second.db_size_bytes;
-      facts["version"] = known->second.version;
+      if (const auto& status = known->second.status) {
+        facts["behind"] = status->behind;
+        facts["dbSize"] = status->db_size_bytes;
+        facts["version"] = status->version;
+      }
     }
   }
   return all;
 }
 
-Facts CallsOf(const net::GrpcRouter& methods) {
-  Facts calls = Facts::array();
-  for (const auto& [path, entry] : methods.unary()) {
-    const net::GrpcMethodStats::Numbers numbers = entry.stats->Read();
-    if (numbers.started == 0) continue;
-    auto took = numbers.took_ok;
-    uint64_t failed = 0;
-    for (size_t i = 0; i < took.size(); ++i) {
-      took[i] += numbers.took_failed[i];
-      failed += numbers.took_failed[i];
-    }
-    Facts& facts = calls.emplace_back(Histogram(net::GrpcMethodStats::kEdges, took));
-    facts["name"] = path.substr(path.rfind('/') + 1);
-    facts["failed"] = failed;
+Facts RequestsOf(const std::vector<RequestTotals>& kinds) {
+  Facts all = Facts::array();
+  for (const RequestTotals& kind : kinds) {
+    all.push_back({{"name", kind.name},
+                   {"count", kind.count()},
+                   {"errors", kind.errors},
+                   {"rejected", kind.rejected},
+                   {"p50", RoundedOrNull(kind.Quantile(0.5))},
+                   {"p99", RoundedOrNull(kind.Quantile(0.99))},
+                   {"range", {Rounded(kind.edges.front()), Rounded(kind.edges.back())}}});
   }
-  return calls;
+  return all;
 }
 
-Facts StoreOf(const admin::MetricsSources& sources, const std::string& data_dir) {
-  const auto view = sources.member.view();
+// One array for each series.
+Facts SeriesOf(const std::vector<History::Point>& points) {
+  const auto series = [&points](auto value_of) {
+    Facts values = Facts::array();
+    for (const History::Point& point : points) values.push_back(value_of(point));
+    return values;
+  };
+  using Point = History::Point;
+  const auto traffic = [&series](History::Traffic Point::*of) -> Facts {
+    return {{"rate", series([of](const Point& p) { return Rounded((p.*of).per_second); })},
+            {"errors", series([of](const Point& p) { return Rounded((p.*of).errors_per_second); })},
+            {"p99", series([of](const Point& p) { return RoundedOrNull((p.*of).p99_seconds); })}};
+  };
+  return {
+      {"seconds", series([](const Point& p) { return Rounded(p.seconds); })},
+      {"etcd", traffic(&Point::etcd)},
+      {"api", traffic(&Point::api)},
+      {"syncP99", series([](const Point& p) { return RoundedOrNull(p.wal_syncs.p99_seconds); })},
+      {"storeBytes", series([](const Point& p) { return p.store_bytes; })},
+      {"diskBytes",
+       series([](const Point& p) { return p.disk_bytes ? Facts(*p.disk_bytes) : Facts(); })}};
+}
+
+Facts StoreOf(const admin::MetricsSources& sources, const std::optional<DiskUsage::Space>& disk) {
   Facts store = {{"bytes", sources.member.status().db_size_bytes},
                  {"quota", sources.quota_bytes},
-                 {"diskBytes", sources.store_disk_bytes()},
-                 {"revision", view->revision()},
+                 {"revision", sources.member.view()->revision()},
                  {"usable", sources.member.store_usable()}};
-  std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(data_dir, error);
-  if (!error) {
-    store["diskFree"] = space.available;
-    store["diskCapacity"] = space.capacity;
+  if (disk) {
+    store["diskBytes"] = disk->used_bytes;
+    store["diskFree"] = disk->free_bytes;
+    store["diskCapacity"] = disk->capacity_bytes;
   }
   return store;
 }
@@ -91,7 +139,7 @@ Facts AlarmsOf(const kv::ReadView& view) {
 
 Facts PrefixesOf(const KeySizes::Sizes& sizes) {
   Facts all = Facts::array();
-  for (size_t i = 0; i < std::min(sizes.size(), kMostPrefixesShown); ++i) {
+  for (size_t i = 0; i < std::min(sizes.size(), kMaxPrefixesShown); ++i) {
     all.push_back({{"text", sizes[i].text}, {"keys", sizes[i].keys}, {"bytes", sizes[i].bytes}});
   }
   return all;
@@ -99,24 +147,53 @@ Facts PrefixesOf(const KeySizes::Sizes& sizes) {
 
 }  // namespace
 
+Overview::Overview(OverviewOptions options, net::Executor& executor)
+    : options_(std::move(options)),
+      executor_(executor),
+      others_(options_.sources.member, options_.peer_tls, executor),
+      key_sizes_(options_.sources.member),
+      disk_(options_.sources.member, {options_.data_dir, options_.wal_dir}) {
+  executor_.Post([this] { TakeSample(); });
+}
+
+double Overview::UptimeSeconds() const {
+  return std::chrono::duration<double>(std::chrono::steady_clock::now() - begun_).count();
+}
+
+void Overview::TakeSample() {
+  const admin::MetricsSources& sources = options_.sources;
+  const auto syncs = sources.log().syncs.counts;
+  const std::optional<DiskUsage::Space> disk = disk_.Read();
+  history_.Add({.seconds = UptimeSeconds(),
+                .etcd = EtcdTotals(sources.methods),
+                .api = api_requests_.Read(),
+                .wal_syncs = {{.edges = kWalSyncEdges, .counts = {syncs.begin(), syncs.end()}}},
+                .store_bytes = sources.member.status().db_size_bytes,
+                .disk_bytes = disk ? std::optional(disk->used_bytes) : std::nullopt,
+                .lagging_watches = static_cast<uint64_t>(sources.member.hub().stats().behind)});
+  next_sample_ = executor_.After(History::kInterval, [this] { TakeSample(); });
+}
+
 std::string Overview::Json(Port port, const std::string& user) {
   const admin::MetricsSources& sources = options_.sources;
   const replica::MemberStatus status = sources.member.status();
-  const watch::Hub::Stats watches = sources.member.hub().stats();
-  const admin::LogFacts log = sources.log();
-  const std::chrono::duration<double> now = std::chrono::steady_clock::now() - begun_;
-  Facts facts = {{"seconds", now.count()},
-                 {"member", admin::HexId(status.member_id)},
-                 {"cluster", admin::HexId(status.cluster_id)},
-                 {"leader", status.leader_id == 0 ? "" : admin::HexId(status.leader_id)},
-                 {"leaderChanges", status.leader_changes},
-                 {"members", MembersOf(sources.member, others_.Read())},
-                 {"calls", CallsOf(sources.methods)},
-                 {"api", Histogram(api_times_.edges(), api_times_.counts())},
-                 {"syncs", Histogram(base::Edges<admin::kDiskBuckets>(0.001, 2), log.syncs.counts)},
-                 {"store", StoreOf(sources, options_.data_dir)},
-                 {"alarms", AlarmsOf(*sources.member.view())},
-                 {"watches", {{"open", watches.watches}, {"slow", watches.behind}}}};
+  const History::Window window = history_.window();
+  Facts facts = {
+      {"seconds", UptimeSeconds()},
+      {"member", admin::HexId(status.member_id)},
+      {"cluster", admin::HexId(status.cluster_id)},
+      {"leader", status.leader_id == 0 ? "" : admin::HexId(status.leader_id)},
+      {"leaderChanges", status.leader_changes},
+      {"members", MembersOf(sources.member, others_.Read())},
+      {"requests",
+       {{"seconds", window.seconds},
+        {"etcd", RequestsOf(window.etcd)},
+        {"api", RequestsOf(window.api)}}},
+      {"history", SeriesOf(history_.points())},
+      {"store", StoreOf(sources, disk_.Read())},
+      {"alarms", AlarmsOf(*sources.member.view())},
+      {"watches", {{"open", sources.member.hub().stats().watches}, {"slow", window.slow_watches}}},
+      {"servesApi", port == Port::kApi}};
   if (const auto sizes = key_sizes_.Read(); sizes != nullptr)
     facts["prefixes"] = PrefixesOf(*sizes);
   if (!user.empty()) facts["user"] = user;

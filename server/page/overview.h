@@ -1,12 +1,8 @@
-// Overview: what the page shows of a member and its cluster, as JSON: a few facts of /metrics, and
-// what has to be asked for or counted first (other_members.h, key_sizes.h). Never waits: what is
-// not known yet is left out, and is there a moment later.
+// Overview: /page/overview, the JSON behind the web UI's view of a member and its cluster. It never
+// waits: a value that is not known yet, or no longer current, is left out.
 //
-// Numbers that grow (requests, by how long they took) are told as they are; the page makes rates
-// and quantiles of two answers.
-//
-// Owner: Server. Threads: any. What `sources` refers to outlives this; the executor's thread has
-// stopped before it is destroyed.
+// Owner: Server. Threads: any; samples are taken on the executor, whose thread has stopped before
+// this is destroyed. What `sources` refers to outlives this.
 #pragma once
 
 #include <chrono>
@@ -14,8 +10,10 @@
 #include <memory>
 #include <string>
 
-#include "base/counters.h"
 #include "server/admin/metrics.h"
+#include "server/page/api_request_stats.h"
+#include "server/page/disk_usage.h"
+#include "server/page/history.h"
 #include "server/page/key_sizes.h"
 #include "server/page/other_members.h"
 
@@ -24,6 +22,7 @@ namespace pintle::server::page {
 struct OverviewOptions {
   admin::MetricsSources sources;
   std::string data_dir;
+  std::string wal_dir;                       // empty: inside data_dir
   std::shared_ptr<net::TlsPolicy> peer_tls;  // null: the members speak without
   // Where a page of etcd's port finds the workloads; 0: there is no such API.
   uint16_t api_port = 0;
@@ -32,27 +31,28 @@ struct OverviewOptions {
 
 class Overview {
  public:
-  Overview(OverviewOptions options, net::Executor& executor)
-      : options_(std::move(options)),
-        others_(options_.sources.member, options_.peer_tls, executor),
-        key_sizes_(options_.sources.member) {}
+  Overview(OverviewOptions options, net::Executor& executor);
 
   // For a page of that port. `user`: who is signed in; empty: nobody has to be.
   enum class Port { kEtcd, kApi };
   std::string Json(Port port, const std::string& user = {});
 
   const replica::LocalMember& member() const { return options_.sources.member; }
-
-  // Answers of the Kubernetes API, but for watches.
-  using ApiTimes = base::SharedHistogram<20>;
-  ApiTimes& api_times() { return api_times_; }
+  ApiRequestStats& api_requests() { return api_requests_; }
 
  private:
+  void TakeSample();
+  double UptimeSeconds() const;
+
   const OverviewOptions options_;
+  net::Executor& executor_;
+  const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
   OtherMembers others_;
   KeySizes key_sizes_;
-  ApiTimes api_times_{0.0001, 2};
-  const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
+  DiskUsage disk_;
+  ApiRequestStats api_requests_;
+  History history_;
+  std::unique_ptr<net::Executor::Timer> next_sample_;
 };
 
 }  // namespace pintle::server::page

@@ -73,13 +73,14 @@ bool IsAskedByOwnName(const net::HttpRequest& request, const std::vector<std::st
 bool RefuseForeign(const net::HttpRequest& request, const std::vector<std::string>& names,
                    net::HttpExchange& exchange) {
   if (!IsFromThisPage(request)) {
-    AnswerText(exchange, 403, "Another site's page may not ask for this.\n");
+    AnswerText(exchange, 403, "Cross-site requests are not allowed.\n");
     return true;
   }
   if (IsAskedByOwnName(request, names)) return false;
-  AnswerText(exchange, 421,
-             "Without TLS the page is served under the member's address, localhost, and the names "
-             "in --advertise-client-urls and --host-whitelist.\n");
+  AnswerText(
+      exchange, 421,
+      "Without TLS, the web UI is served only for IP addresses, localhost, and the host names "
+      "in --advertise-client-urls and --host-whitelist.\n");
   return true;
 }
 

@@ -1,5 +1,4 @@
-// What the page is made of: the files of this folder, as they are in the binary. Immutable; any
-// thread.
+// The web UI's files as embedded in the binary: assets/ and Chart.js. Immutable; any thread.
 #pragma once
 
 #include <span>

@@ -1,31 +1,44 @@
 #!/usr/bin/env python3
-"""The page in the browser, as a user has it: Debian's chromium, real members. PINTLE_PICTURES=1 renews docs/pictures."""
+"""The web UI in Debian's Chromium, against real members. PINTLE_PICTURES=1 renews docs/pictures."""
 
 import base64
 import functools
 import http.client
+import http.server
 import json
+import math
 import os
+import random
 import re
 import socket
+import ssl
 import subprocess
 import sys
 import threading
+import time
 import unittest
 import urllib.error
+import urllib.parse
 import urllib.request
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from browser import Browser  # noqa: E402
 from harness import ROOT, ClusterTest, deploy, main  # noqa: E402
+from tls_cluster import Authority  # noqa: E402
 
 EXAMPLE = os.path.join(ROOT, "deploy", "examples", "my-app.yaml")
 PICTURES = os.path.join(ROOT, "docs", "pictures")
+# The values of a chart's series.
+CHART = """(Chart.getChart(document.querySelector("#{} canvas"))?.data.datasets.find((each) => each.label === "{}")?.data ?? [])
+    .map((point) => point.y)"""
+IN_SYNC = "3 of 3 in sync"
+# New pods fit on no node, while the old ones stay ready.
+STUCK = json.dumps({"spec": {"progressDeadlineSeconds": 1, "template": {"spec": {"nodeSelector": {"disk": "ssd"}}}}})
 
 
 def post(url, path, body):
     request = urllib.request.Request(url + path, json.dumps(body).encode(), {"Content-Type": "application/json"})
-    with urllib.request.urlopen(request, timeout=10) as answer:
+    with urllib.request.urlopen(request, timeout=60) as answer:
         return json.load(answer)
 
 
@@ -38,15 +51,9 @@ def get(url, accept="*/*"):
         return error.code, error.headers, error.read().decode()
 
 
-def work(url, number, done):
-    """Some load, until `done`."""
-    connection = http.client.HTTPConnection(url.removeprefix("http://"))
-    key = base64.b64encode(f"/shop/carts/{number}".encode()).decode()
-    while not done.is_set():
-        for path, body in (("put", {"key": key, "value": base64.b64encode(os.urandom(300)).decode()}), ("range", {"key": key}), ("range", {"key": key})):
-            connection.request("POST", f"/v3/kv/{path}", json.dumps(body))
-            connection.getresponse().read()
-    connection.close()
+def pod(name, **spec):
+    return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name},
+            "spec": {"containers": [{"name": "app", "image": "app:1"}], **spec}}
 
 
 class BrowserTest(ClusterTest):
@@ -61,7 +68,7 @@ class BrowserTest(ClusterTest):
         self.addCleanup(page.close)
         return page
 
-    def reads(self, page, selector, pattern, seconds=30):
+    def reads(self, page, selector, pattern, seconds=20):
         """Waits until the text that a user sees there matches."""
         def look():
             look.text = page.text(selector)
@@ -70,6 +77,34 @@ class BrowserTest(ClusterTest):
             return deploy.wait_for("it", look, seconds)
         except deploy.ClusterError:
             return self.fail(f"{selector} never matched {pattern!r}. At last it was:\n{look.text}")
+
+    def click(self, page, text):
+        page.wait(f"the link {text}", f"""[...document.querySelectorAll("a")]
+            .filter((link) => new RegExp({json.dumps(text)}).test(link.textContent)).some((link) => link.click() ?? true)""")
+
+    def enter(self, page, field, text):
+        page.run(f"document.querySelector('input[name={field}]').select()")
+        page.ask("Input.insertText", text=text)
+        page.press("Enter")
+
+    def create(self, thing):
+        self.cluster.kubectl("create", "-f", "-", stdin=json.dumps(thing))
+
+    def repeat(self, work):
+        """Calls `work` on a thread until the returned function is called, or the test ends."""
+        done = threading.Event()
+
+        def run():
+            while not done.is_set():
+                work()
+
+        def stop():
+            done.set()
+            thread.join()
+        thread = threading.Thread(target=run)
+        thread.start()
+        self.addCleanup(stop)
+        return stop
 
     def is_clean(self, page, url):
         """The console is empty, and nobody else was asked for anything."""
@@ -81,32 +116,35 @@ class BrowserTest(ClusterTest):
 class PageTest(BrowserTest):
     controllers = True
 
-    def test_says_who_leads_and_who_follows(self):
+    def test_shows_the_leader_and_the_members(self):
         url = self.cluster.api_url(0)
         page = self.open(url)
-        leader = self.cluster.members[self.leader()].name
-        self.reads(page, "#state", f"^{leader} leads; 3 of 3 members in step$")
-        rows = dict(re.findall(r"^(m\d)\s+(\w+)\s+in step", page.text("#members"), re.M))
-        self.assertEqual(rows, {name: "leader" if name == leader else "follower" for name in ("m1", "m2", "m3")})
+        leader = self.reads(page, "#state", f"^Leader (m.) · {IN_SYNC}$")[1]
+        self.assertEqual(leader, self.cluster.members[self.leader()].name)
+        self.reads(page, "#members", r"\s+".join(
+            rf"{name}\s+{'leader' if name == leader else 'follower'}\s+In sync\s+[\d.]+ .?B\s+[\d.]+" for name in ("m1", "m2", "m3")))
         self.assertEqual(page.run("document.title"), "m1 – Pintle")
         self.is_clean(page, url)
 
-    def test_asks_nothing_while_nobody_looks(self):
-        page = self.open(self.cluster.api_url(0))
-        self.reads(page, "#tree", "default")
+    def test_a_hidden_tab_sends_nothing_and_its_data_is_marked_as_old(self):
+        page = self.open(self.cluster.api_url(0) + "/#/nodes")
+        self.reads(page, "#list", r"simulated-node-1\s+Ready")
         page.run("Object.defineProperty(document, 'hidden', {value: true, configurable: true})")
-        page.run("new Promise((done) => setTimeout(done, 2500))")  # what was due is asked
+        self.reads(page, "#list .age", "Out of date: as of")
+        self.reads(page, "#state", "Status unknown")
         before = len(page.requests)
-        page.run("new Promise((done) => setTimeout(done, 5000))")
+        page.run("new Promise((done) => setTimeout(done, 2500))")
         self.assertEqual(page.requests[before:], [])
         page.run("delete document.hidden; document.dispatchEvent(new Event('visibilitychange'))")
-        self.eventually("a question", lambda: page.run("true") and len(page.requests) > before)
+        self.reads(page, "#list .age", "Updated")
+        self.reads(page, "#state", IN_SYNC)
 
-    def test_is_on_etcds_port_too_and_points_to_the_workloads(self):
+    def test_is_on_the_etcd_port_too_and_links_to_the_workloads(self):
         url = self.cluster.client_url(1)
         page = self.open(url)
-        self.reads(page, "#state", "3 of 3 members in step")
+        self.reads(page, "#state", IN_SYNC)
         self.assertEqual(page.run("document.querySelector('#workloads a').href"), self.cluster.api_url(1) + "/")
+        self.assertEqual(page.text("#tabs"), "")
         self.is_clean(page, url)
 
     def test_whoever_does_not_ask_for_html_gets_what_he_got(self):
@@ -117,56 +155,80 @@ class PageTest(BrowserTest):
         self.assertEqual(headers["Content-Type"], "text/html; charset=utf-8")
         self.assertIsNone(headers["Access-Control-Allow-Origin"])
 
-    def test_a_member_that_stops_is_missed_and_its_return_is_seen(self):
-        other = (self.leader() + 1) % 3
-        seen_from = next(i for i in range(3) if i != other)
-        page = self.open(self.cluster.api_url(seen_from))
-        self.reads(page, "#state", "3 of 3")
-        name = self.cluster.members[other].name
-        self.cluster.members[other].stop()
-        self.reads(page, "#members", rf"{name}\s+follower\s+does not answer")
-        self.reads(page, "#problems", f"{name} does not answer m{seen_from + 1}. Start it")
-        self.reads(page, "#state", "2 of 3 members in step")
-        self.cluster.start_member(other)
-        self.reads(page, "#state", "3 of 3 members in step")
-        self.assertEqual(page.text("#problems"), "")
+    def test_an_outage_from_one_member_down_to_all(self):
+        url = self.cluster.api_url(0)
+        page, nodes = self.open(url), self.open(url + "/#/nodes")
+        self.reads(page, "#state", IN_SYNC)
+        self.reads(nodes, "#list", "simulated-node-1")
+        self.addCleanup(self.cluster.start)
 
-    def test_without_a_quorum_and_without_the_member_it_says_so(self):
-        page = self.open(self.cluster.api_url(0))
-        self.reads(page, "#state", "3 of 3")
-        for i in (1, 2):
-            self.cluster.members[i].stop()
-        try:
-            self.reads(page, "#problems", "No leader. Nothing can be written")
-            self.cluster.members[0].stop()
-            self.reads(page, "#state", "has not answered since")
-        finally:
-            self.cluster.start()
-        self.reads(page, "#state", "3 of 3 members in step")
+        self.cluster.members[2].stop()
+        self.reads(page, "#members", r"m3\s+voter\s+Unreachable\s+–\s+–")
+        self.reads(page, "#alerts", "m3 is unreachable from m1")
+        self.reads(page, "#state", "2 of 3 in sync")
 
-    def test_an_alarm_comes_with_its_advice(self):
-        page = self.open(self.cluster.api_url(0))
-        self.reads(page, "#state", "3 of 3")
+        def write():
+            with self.assertRaises(urllib.error.HTTPError):
+                post(url, "/api/v1/namespaces/default/configmaps", {"metadata": {"name": "lost"}})
+            time.sleep(0.1)
+        self.cluster.members[1].stop()
+        stop_writing = self.repeat(write)
+        self.reads(page, "#alerts", "No leader. Writes fail.*own copy")
+        self.assertNotIn("In sync", page.text("#members"))
+        self.reads(page, "#requests", r"Kubernetes write\s.* m?s\s+[1-9]\d*\s+\d+\n")
+        page.wait("errors in the chart", CHART.format("errors", "Kubernetes") + ".some((value) => value > 0)", 90)
+        self.reads(page, "#alerts", r"requests? to this member failed")
+        self.click(nodes, "simulated-node-2")
+        self.reads(nodes, "#details", r"(?s)Read from the local copy.*hostname=simulated-node-2")
+        stop_writing()
+
+        self.cluster.members[0].stop()
+        self.reads(page, "#alerts", r"Member status is out of date: last updated at [\d:]+\. The member is unreachable")
+        self.reads(nodes, "#details", r"(?s)Out of date: as of.*The member is unreachable.*hostname=simulated-node-2")
+        self.click(nodes, "^Jobs$")
+        self.reads(nodes, "#list", r"The member is unreachable\.\s*$")  # and not "No Jobs found"
+
+        self.cluster.start()
+        self.reads(page, "#state", IN_SYNC)
+        self.reads(nodes, "#list .age", "Updated")
+        self.assertNotIn("unreachable", nodes.text("#list"))
+
+    def test_an_alarm_comes_with_its_remedy(self):
+        page = self.open(self.cluster.client_url(0))
         member = post(self.cluster.client_url(1), "/v3/maintenance/status", {})["header"]["member_id"]
         post(self.cluster.client_url(1), "/v3/maintenance/alarm", {"action": "ACTIVATE", "alarm": "NOSPACE", "memberID": member})
         self.addCleanup(self.cluster.etcdctl, "alarm", "disarm")
-        self.reads(page, "#problems", r"NOSPACE, raised by m2\. .*Delete what is not needed and compact, or raise "
-                                      "--quota-backend-bytes; then run etcdctl alarm disarm")
+        self.reads(page, "#alerts", r"NOSPACE alarm, raised by m2\. .*then run etcdctl alarm disarm")
+        self.assertEqual(page.run("document.querySelector('#state .badge').className"), "badge bad")
         self.cluster.etcdctl("alarm", "disarm")
-        self.reads(page, "#problems", "^$")
+        self.reads(page, "#alerts", r"(?s)^(?!.*NOSPACE)")
 
-    def test_requests_and_the_largest_keys_are_counted(self):
-        page = self.open(self.cluster.client_url(0))
+    def test_charts_show_what_happened_before_the_page_was_opened(self):
+        url = self.cluster.client_url(0)
         for i in range(5):
-            self.cluster.etcdctl("put", f"/shop/orders/{i}", stdin="x" * 200_000, endpoints=self.cluster.client_url(0))
-        self.reads(page, "#requests", r"Put\s+[\d.]+\s+[\d.]+ m?s\s+[\d.]+ m?s\s+0")
-        self.reads(page, "#prefixes", r"/shop/orders/\s+5\s+1\.0 MB")
-        self.reads(page, "#quota-text", r"MB of the quota of 2\.1 GB")
-        for i in range(5):  # too many groups to be told apart
+            self.cluster.etcdctl("put", f"/shop/orders/{i}", stdin="x" * 200_000, endpoints=url)
+        for i in range(5):  # too many prefixes to list them apart
             self.put_many(f"/users/{i}{j}/name" for j in range(100))
+        page = self.open(url)
+        for chart, series, least in (("throughput", "etcd", 0), ("latency", "fsync", 0), ("size", "Store", 1e6), ("size", "On disk", 1e6)):
+            page.wait(f"{series} in {chart}", CHART.format(chart, series) + f".some((value) => value > {least})", 90)
+        self.reads(page, "#prefixes", r"/shop/orders/\s+5\s+1 MB")
         self.reads(page, "#prefixes", r"/users/\s+500\s")
+        self.reads(page, "#storage", r"MB of the 2\.15 GB quota")
+        self.repeat(lambda: self.cluster.etcdctl("put", "busy", "x", endpoints=url))
+        self.reads(page, "#requests", r"etcd Put\s+[\d.]+(\s+(≤ )?[\d.]+ m?s){2}\s+0\s+0")
+        self.is_clean(page, url)
 
-    def test_a_watch_that_is_not_read_is_named(self):
+    def test_size_on_disk_is_that_of_du(self):
+        page = self.open(self.cluster.client_url(0))
+
+        def agrees():
+            shown = float(self.reads(page, "#storage", r"On disk\s+([\d.]+) MB")[1]) * 1e6
+            du = subprocess.run(["du", "-sB1", self.cluster.data_dir(0)], capture_output=True, text=True, check=False)
+            return abs(shown / int(du.stdout.split()[0]) - 1) < 0.02
+        self.eventually("the size that du reports", agrees, 90)
+
+    def test_a_watch_that_is_not_read_raises_an_alert(self):
         page = self.open(self.cluster.client_url(0))
         host, port = self.cluster.client_url(0).removeprefix("http://").split(":")
         body = json.dumps({"create_request": {"key": "c2xvdw=="}})  # "slow"
@@ -174,9 +236,9 @@ class PageTest(BrowserTest):
             client.sendall(f"POST /v3/watch HTTP/1.1\r\nHost: {host}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
             for _ in range(400):
                 post(self.cluster.client_url(0), "/v3/kv/put", {"key": "c2xvdw==", "value": "eHh4" * 20_000})
-            self.reads(page, "#problems", "1 of the watches lags behind: the client does not read")
-            self.assertRegex(page.text("#watches"), "1 slow")
-        self.reads(page, "#problems", "^$")
+            self.reads(page, "#alerts", "1 watch is falling behind")
+            self.assertRegex(page.text("#requests"), "1 slow")
+        self.reads(page, "#requests", "0 slow")
         self.cluster.etcdctl("del", "slow")
 
     def put_many(self, keys):
@@ -185,7 +247,7 @@ class PageTest(BrowserTest):
 
     def test_markup_in_names_is_text(self):
         name = "<img src=x onerror=alert(1)>"
-        self.cluster.etcdctl("put", name + "/a/", stdin="x" * 300_000)
+        self.cluster.etcdctl("put", name + "/a/", stdin="x" * 900_000)
         page = self.open(self.cluster.client_url(2))
         self.reads(page, "#prefixes", re.escape(name))
         self.assertEqual(page.run("document.querySelectorAll('#prefixes img').length"), 0)
@@ -206,58 +268,118 @@ class PageTest(BrowserTest):
             document.documentElement.append(frame); }})"""), True)
         self.assertTrue(any("frame" in complaint.lower() for complaint in page.complaints), page.complaints)
 
-    def test_pods_come_and_go_before_the_eyes_by_keyboard_alone(self):
+    def test_a_stuck_rollout_is_red_and_leads_to_its_cause(self):
         self.cluster.kubectl("apply", "-f", EXAMPLE)
-        self.cluster.kubectl("rollout", "status", "deployment", "my-app")
+        self.cluster.kubectl("expose", "deployment", "my-app", "--port=80")
         url = self.cluster.api_url(0)
-        page = self.open(url)
-        self.reads(page, "#tree", r"my-app\s+3/3 ready")
-        focused = "document.activeElement.innerText"
-        for _ in range(20):
-            page.press("Tab")
-            if page.run(focused).startswith("Nodes"):
-                break
-        page.press("ArrowDown")
-        self.assertRegex(page.run(focused), r"Namespace\s+default")
-        page.press("ArrowRight")  # it is open: on to what is in it
-        self.assertRegex(page.run(focused), r"Deployment\s+my-app")
-        page.press("Enter")
-        self.reads(page, "#tree", r"ReplicaSet\s+my-app-\w+\s+3/3 ready")
-        page.press("ArrowDown")
-        page.press("ArrowRight")
-        pods = "[...document.querySelectorAll('#tree .kind')].filter((kind) => kind.textContent === 'Pod').length"
-        page.wait("three pods", f"{pods} === 3")
-        self.cluster.kubectl("scale", "deployment", "my-app", "--replicas=5")
-        page.wait("five pods", f"{pods} === 5")
-        self.reads(page, "#tree", r"my-app\s+5/5 ready")
-        self.assertRegex(page.run(focused), "^ReplicaSet")  # which has stayed where it was
-        page.press("ArrowDown")
-        page.press(" ")
-        self.reads(page, "#tree", r"Event\s+Scheduled")
-        self.cluster.kubectl("scale", "deployment", "my-app", "--replicas=1")
-        page.wait("one pod", f"{pods} === 1")
-        page.press("ArrowLeft")
+        page = self.open(url + "/#/deployments")
+        self.reads(page, "#list", r"my-app\s+default\s+Available\s+3/3")
+        page.run("document.querySelector('#list td a').focus()")
+        self.cluster.kubectl("patch", "deployment", "my-app", "-p", STUCK)
+        self.reads(page, "#list", r"my-app\s+default\s+Rollout stuck\s+3/3")
+        self.assertEqual(page.text("#list .badge.bad"), "Rollout stuck")
+
+        page.press("Enter")  # the refreshes have kept the focus
+        self.reads(page, "#details", "ProgressDeadlineExceeded")
+        self.reads(page, "#events", "ScalingReplicaSet")
+        self.reads(page, "#replicasets", r"Unavailable\s+0\s+1")
+        self.click(page, self.reads(page, "#pods", r"(my-app-\S+)\s+Unschedulable")[1])
+        self.reads(page, "#details", r"(?s)Unschedulable\s+0/2 nodes are available.*ReplicaSet/my-app-")
+        self.reads(page, "#events", "FailedScheduling")
+
+        self.click(page, "^Overview$")
+        self.reads(page, "#workloads", r"Deployment my-app\s+default\s+Rollout stuck")
+        self.click(page, "^Services$")
+        self.reads(page, "#list", r"my-app\s+ClusterIP\s+[\d.]+\s+80/TCP")
+        self.click(page, "^my-app$")
+        self.reads(page, "#endpoints", "3 of 3 endpoints ready")
         self.is_clean(page, url)
 
-    def test_many_pods_come_in_parts(self):
-        self.cluster.kubectl("create", "deployment", "many", "--image=x", "--replicas=130")
-        self.addCleanup(self.cluster.kubectl, "delete", "deployment", "many")
-        self.cluster.kubectl("rollout", "status", "deployment", "many", "--timeout=60s")
-        page = self.open(self.cluster.api_url(2))
-        self.reads(page, "#tree", "many")
-        page.run("[...document.querySelectorAll('#tree .name')].find((name) => name.textContent === 'All pods')"
-                 ".closest('details').open = true")
-        self.reads(page, "#tree", r"\b\d+ more\.")
-        shown = "document.querySelectorAll('#tree details details li').length"
-        self.assertEqual(page.run(shown), 100)
-        page.run("[...document.querySelectorAll('#tree button')].find((button) => !button.hidden).click()")
-        page.wait("all pods", f"{shown} >= 130")
+    def test_health_of_objects(self):
+        def workload(spec=None, **status):
+            return {"metadata": {"generation": 2}, "spec": {"replicas": 3, **(spec or {})},
+                    "status": {"observedGeneration": 2, "replicas": 3, "updatedReplicas": 3, "availableReplicas": 3, **status}}
+
+        def having(condition, value="True", **status):
+            return {"metadata": {}, "spec": {}, "status": {"conditions": [{"type": condition, "status": value}], **status}}
+        old = {"currentRevision": "a", "updateRevision": "b", "updatedReplicas": 1}
+        cases = [
+            ("deployment", workload(), "good Available"),
+            ("deployment", workload(observedGeneration=1), "warn Not reconciled"),
+            ("deployment", workload(replicas=4, updatedReplicas=1), "warn Rolling out"),
+            ("deployment", workload(replicas=4), "warn Rolling out"),
+            ("deployment", workload({"paused": True}, updatedReplicas=0), "warn Rollout paused"),
+            ("deployment", workload(availableReplicas=2), "warn Degraded"),
+            ("deployment", workload(availableReplicas=0), "bad Unavailable"),
+            ("replicaSet", workload(conditions=[{"type": "ReplicaFailure", "status": "True"}]), "bad Cannot create pods"),
+            ("statefulSet", workload(**old), "warn Rolling out"),
+            ("statefulSet", workload({"updateStrategy": {"rollingUpdate": {"partition": 2}}}, **old), "good Available"),
+            ("daemonSet", workload(desiredNumberScheduled=3, numberAvailable=3, updatedNumberScheduled=1), "warn Rolling out"),
+            ("job", having("Failed"), "bad Failed"),
+            ("job", having("Complete", failed=1), "good Complete"),
+            ("job", having("Suspended", "False", failed=1, active=1), "warn Retrying"),
+            ("pod", having("Ready"), "good Running"),
+            ("pod", having("Ready", "False"), "warn Not ready"),
+            ("node", having("Ready", "Unknown"), "bad NotReady"),
+            ("service", {"metadata": {}, "spec": {"type": "LoadBalancer"}}, "warn LoadBalancer pending"),
+        ]
+        states = self.open(self.cluster.client_url(0)).run(f"""import("/page/health.js").then((health) => {json.dumps(cases)}
+            .map(([kind, object]) => health[kind]({{object, cells: {{Status: "Running"}}}})).map(({{level, text}}) => `${{level}} ${{text}}`))""")
+        self.assertEqual(states, [expected for _, _, expected in cases])
+
+    def test_many_pods_are_paged_filtered_and_searched(self):
+        url = self.cluster.api_url(2)
+        self.cluster.kubectl("create", "namespace", "many")
+        self.cluster.kubectl("create", "job", "worker-129-report", "--image=x", "-n", "many")
+        for i in range(130):
+            post(url, "/api/v1/namespaces/many/pods", pod(f"worker-{i:03}", schedulerName="none"))
+        page = self.open(url + "/#/pods")
+        self.reads(page, "#list", "Showing")
+        self.enter(page, "namespace", "many")
+        self.reads(page, "#list", r"(?s)Age\s+worker-000.*worker-099.*Showing 100 Pods. 30 more follow")
+        self.click(page, "Next page")
+        self.reads(page, "#list", r"(?s)Age\s+worker-100.*Showing 30 Pods")
+        self.cluster.kubectl("delete", "pod", "worker-100", "-n", "many")
+        self.reads(page, "#list", "Showing 29 Pods")  # a later page is as current as the first
+
+        self.cluster.kubectl("label", "pod", "worker-129", "tier=last", "-n", "many")
+        self.enter(page, "labels", "tier in last")
+        self.reads(page, "#list", "Error 400")
+        self.enter(page, "labels", "tier=last")
+        self.reads(page, "#list", r"(?s)worker-129.*Showing 1 Pod\.")
+        page.run("document.querySelector('input[name=problems]').click()")
+        self.reads(page, "#list", "Checked 1 Pod: 1 with problems")
+
+        self.enter(page, "q", "KER-")
+        self.reads(page, "#search", r"(?s)130 matches.*Jobs 1.*Pods first 50 of 129")
+        self.enter(page, "q", "129")
+        self.reads(page, "#search", "2 matches")
+        self.click(page, "worker-129-report")
+        self.reads(page, "#details", r"(?s)Job worker-129-report.*Not started")
+        lists = [request for request in page.requests if re.search(r"(pods|events)\?", request) and "/page/search/" not in request]
+        self.assertEqual([request for request in lists if "limit=" not in request or "watch=" in request], [])
+
+    def test_search_finds_every_kind(self):
+        url = self.cluster.api_url(0)
+        template = {"metadata": {"labels": {"app": "needle"}}, "spec": pod("", nodeSelector={"no": "node"})["spec"]}
+        for kind in ("Deployment", "StatefulSet", "DaemonSet", "ReplicaSet"):
+            spec = {"selector": {"matchLabels": {"app": "needle"}}, "template": template}
+            post(url, f"/apis/apps/v1/namespaces/kube-public/{kind.lower()}s",
+                 {"metadata": {"name": "a-needle-z"}, "spec": spec if kind == "DaemonSet" else {**spec, "replicas": 0}})
+        post(url, "/api/v1/namespaces/kube-public/services", {"metadata": {"name": "a-needle-z"}, "spec": {"ports": [{"port": 1}]}})
+        page = self.open(url + "/#/search?q=needle")
+        self.reads(page, "#search", r"(?s)Deployments 1.*StatefulSets 1.*DaemonSets 1.*ReplicaSets \d.*Services 1")
+        self.enter(page, "q", "simulated")
+        self.reads(page, "#search", "Nodes 2")
+        for path, status in (("/api/v1/secrets?name=a", 404), ("/api/v1/pods", 400), ("/api/v1/pods?name=" + "a" * 254, 400)):
+            self.assertEqual(get(url + "/page/search" + path)[0], status, path)
 
     def test_fits_a_phone_and_is_readable_in_dark_and_light(self):
-        for dark in (False, True):
-            page = self.open(self.cluster.api_url(0), width=360, height=800, dark=dark)
-            self.reads(page, "#state", "3 of 3")
-            self.reads(page, "#tree", "default")
+        for dark, route, selector in ((False, "", "#workloads .counts"), (True, "", "#workloads .counts"),
+                                      (True, "nodes/simulated-node-1", "#pods .body")):
+            page = self.open(f"{self.cluster.api_url(0)}/#/{route}", width=360, height=800, dark=dark)
+            self.reads(page, "#state", IN_SYNC)
+            self.reads(page, selector, "Nodes|Pods|Name")
             self.assertEqual(page.run("document.documentElement.scrollWidth"), 360)
             # WCAG's contrast of every text against what is behind it.
             low = page.run("""(() => {
@@ -282,8 +404,22 @@ class PageTest(BrowserTest):
             self.assertEqual(low, [], f"dark: {dark}")
 
 
+class Kubelet(http.server.BaseHTTPRequestHandler):
+    """Its logs repeat the request."""
+
+    def do_GET(self):
+        url = urllib.parse.urlsplit(self.path)
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(f"<b>{url.path}</b>\n\x1b[31m{url.query}\x1b[0m\n".encode())
+
+    def log_message(self, *_):
+        pass
+
+
 class SignInTest(BrowserTest):
     cluster_type = functools.partial(deploy.Cluster, secure=True)
+    members = 1
 
     def link(self, *arguments):
         done = subprocess.run([deploy.BINARY, "page", f"--keyring={self.cluster.keyring(0)}", f"--server={self.cluster.api_url(0)}",
@@ -293,62 +429,93 @@ class SignInTest(BrowserTest):
 
     def sign_out(self, page):
         page.run("document.querySelector('#sign-out').click()")
-        self.reads(page, "#state", "You are not signed in")
+        self.reads(page, "#state", "Not signed in")
+
+    def start_kubelet(self):
+        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Kubelet))
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(*Authority(self.folder, "kubelets").sign("kubelet", "kubelet", "IP:127.0.0.1"))
+        server.socket = tls.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        self.create({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n1"},
+                     "status": {"addresses": [{"type": "InternalIP", "address": "127.0.0.1"}],
+                                "daemonEndpoints": {"kubeletEndpoint": {"Port": server.server_port}}}})
 
     def test_a_link_signs_in_once(self):
         url = self.cluster.api_url(0)
         stranger = self.open(url)
         self.reads(stranger, "#sign-in", "pintle page --keyring")
-        self.assertEqual(stranger.text("#overview") + stranger.text("#workloads"), "")
+        self.assertEqual(stranger.text("#view") + stranger.text("#tabs"), "")
 
         link = self.link()
         page = self.open(link)
-        self.reads(page, "#state", r"m\d leads; 3 of 3 members in step")
+        self.reads(page, "#state", "Leader m1 · 1 of 1 in sync")
         self.reads(page, "#user", "kubernetes-admin")
-        self.reads(page, "#tree", "default")
+        self.reads(page, "#workloads", "Services")
         self.assertEqual(page.run("location.href"), url + "/")
         self.assertEqual(page.run("document.cookie"), "")
         self.is_clean(page, url)
         self.sign_out(page)
 
         again = self.open(link)
-        self.reads(again, "#sign-in", "That link is used up, or more than a minute old")
+        self.reads(again, "#sign-in", "That link was already used, or is more than a minute old")
 
     def test_the_cookie_reads_what_is_shown_and_no_more(self):
         page = self.open(self.link())
-        self.reads(page, "#tree", "default")
+        self.reads(page, "#workloads", "Services")
         status = "fetch('{}', {{method: '{}', body: {}}}).then((answer) => answer.status)"
         self.assertEqual(page.run(status.format("/api/v1/namespaces/default/pods", "GET", "undefined")), 200)
-        for path in ("/api/v1/secrets", "/api/v1/namespaces/default/configmaps", "/api/v1/namespaces/default", "/metrics"):
+        for path in ("/api/v1/secrets", "/api/v1/namespaces/default/configmaps", "/api/v1/namespaces/default", "/metrics",
+                     "/api/v1/namespaces/default/pods/web/proxy", "/api/v1/namespaces/default/pods/web/exec"):
             self.assertEqual(page.run(status.format(path, "GET", "undefined")), 403, path)
         body = "JSON.stringify({apiVersion: 'v1', kind: 'Pod', metadata: {name: 'no'}})"
         self.assertEqual(page.run(status.format("/api/v1/namespaces/default/pods", "POST", body)), 403)
         self.assertEqual(page.run(status.format("/api/v1/namespaces/default/pods", "DELETE", "undefined")), 403)
         self.assertEqual(page.run(status.format("/page/links", "POST", "''")), 401)
+        self.assertEqual(page.run("""new Promise((done) => Object.assign(new WebSocket(`wss://${location.host}/api/v1/pods?watch=1`),
+            {onopen: () => done("open"), onerror: () => done("denied")}))"""), "denied")
         self.sign_out(page)
-        self.assertEqual(page.run(status.format("/api/v1/namespaces/default/pods", "GET", "undefined")), 403)
+        for path in ("/api/v1/namespaces/default/pods", "/page/search/api/v1/pods?name=a"):
+            self.assertEqual(page.run(status.format(path, "GET", "undefined")), 403, path)
 
-    def test_everybody_sees_what_he_may(self):
+    def test_lists_search_and_logs_follow_the_users_permissions(self):
+        self.start_kubelet()
         self.cluster.kubectl("create", "namespace", "dev")
-        self.cluster.kubectl("create", "rolebinding", "jane", "--clusterrole=view", "--user=jane", "-n", "dev")
-        self.cluster.kubectl("create", "deployment", "shop", "--image=x", "-n", "dev")
+        self.cluster.kubectl("create", "role", "reader", "--verb=get,list", "--resource=pods", "-n", "dev")
+        self.cluster.kubectl("create", "rolebinding", "reader", "--role=reader", "--user=jane", "-n", "dev")
+        for namespace in ("dev", "default"):
+            shop = pod(f"shop-{namespace}", nodeName="n1", initContainers=[{"name": "setup", "image": "setup:1"}])
+            self.create({**shop, "metadata": {**shop["metadata"], "namespace": namespace}})
         page = self.open(self.link("--user=jane", "--group=dev"))
-        self.reads(page, "#problems", 'You may not see how the members are: .*"jane" cannot get path "/page/overview"')
-        self.reads(page, "#workloads-note", "You may not list namespaces. Name one:")
-        self.assertEqual(page.text("#overview"), "")
-        page.run("document.querySelector('#namespace-form input').value = 'dev'")
-        page.run("document.querySelector('#namespace-form button').click()")
-        self.reads(page, "#tree", r"Deployment\s+shop\s+0/1 ready")
-        page.run("document.querySelector('#namespace-form input').value = 'kube-system'")
-        page.run("document.querySelector('#namespace-form button').click()")
-        self.reads(page, "#tree", 'User "jane" cannot list resource')
+        self.reads(page, "#alerts", 'Member status is not available: .*"jane" cannot get path "/page/overview"')
+        self.reads(page, "#workloads", 'Error 403: .*"jane" cannot list.* Enter a namespace above')
+        self.assertEqual(page.text("#members") + page.text("#throughput"), "")
+        self.enter(page, "q", "shop")
+        self.reads(page, "#search", "Error 403")
+        self.enter(page, "namespace", "dev")
+        self.reads(page, "#search", r"(?s)1 match in Pods\..*Deployments were not searched. Error 403.*shop-dev")
+        self.assertNotIn("shop-default", page.text())
+        self.click(page, "shop-dev")
+        self.reads(page, "#details", r"app\s+Waiting")
+        self.reads(page, "#events", 'Error 403: .*cannot list resource "events"')
+        self.reads(page, "#logs", 'Error 403: .*cannot get resource "pods/log"')
+
+        self.cluster.kubectl("create", "rolebinding", "viewer", "--clusterrole=view", "--user=jane", "-n", "dev")
+        page.run("document.querySelector('input[name=previous]').click()")
+        self.reads(page, "#logs pre", "^<b>/containerLogs/dev/shop-dev/app</b>\nprevious=true&timestamps=true&tailLines=500&limitBytes=1000000\n")
+        page.run("""Object.assign(document.querySelector("select[name=container]"), {value: "setup"})
+            .dispatchEvent(new Event("change", {bubbles: true}))""")
+        self.reads(page, "#logs pre", "/shop-dev/setup")
+        self.cluster.kubectl("delete", "pod", "shop-dev", "-n", "dev", "--force", "--grace-period=0")
+        self.reads(page, "#details", r'Error 404: pods "shop-dev" not found\s*$')
         self.sign_out(page)
 
     def test_kubectl_gets_a_link_too(self):
         for arguments, user in ((), "kubernetes-admin"), (("--as=joe", "--as-group=system:masters"), "joe"):
             page = self.open(self.cluster.kubectl(*arguments, "create", "--raw", "/page/links", "-f", "/dev/null").stdout.strip())
             self.reads(page, "#user", user)
-            self.reads(page, "#tree", "default")
+            self.reads(page, "#workloads", "Services")
             self.sign_out(page)
 
     def test_who_shows_nothing_gets_no_link(self):
@@ -366,49 +533,57 @@ class AuthTest(BrowserTest):
         for arguments in (("user", "add", "root:root"), ("user", "grant-role", "root", "root"), ("auth", "enable")):
             self.cluster.etcdctl(*arguments)
         self.addCleanup(self.cluster.etcdctl, "--user=root:root", "auth", "disable")
-        for url, why in ((self.cluster.client_url(0), "a browser cannot sign in at this port"),
-                         (self.cluster.api_url(0), "this API knows no users")):
+        for url, why in ((self.cluster.client_url(0), "and a browser cannot sign in on this port"),
+                         (self.cluster.api_url(0), "but Kubernetes API authentication is not")):
             page = self.open(url)
-            self.reads(page, "#problems", f"You may not see how the members are: etcd's authentication is on, and {why}")
-            self.assertEqual(page.text("#overview"), "")
+            self.reads(page, "#alerts", f"Member status is not available: etcd authentication is enabled, {why}")
+            self.assertEqual(page.text("#members") + page.text("#throughput"), "")
 
 
 @unittest.skipUnless(os.environ.get("PINTLE_PICTURES"), "renews the pictures of the README; PINTLE_PICTURES=1 asks for it")
 class Pictures(BrowserTest):
     controllers = True
 
+    def load(self, member, seconds):
+        """Waves of requests on both ports."""
+        def client(url):
+            connection = http.client.HTTPConnection(url.removeprefix("http://"))
+            self.addCleanup(connection.close)
+
+            def send(method, path, body=None):
+                connection.request(method, path, body and json.dumps(body), {"Content-Type": "application/json"})
+                connection.getresponse().read()
+                time.sleep(0.004 + 0.001 * math.sin(time.monotonic() / 12))
+            return send
+        etcd, api = client(self.cluster.client_url(member)), client(self.cluster.api_url(member))
+
+        def use_etcd():
+            key = base64.b64encode(f"/shop/carts/{random.randrange(2000)}".encode()).decode()
+            etcd("POST", "/v3/kv/put", {"key": key, "value": base64.b64encode(os.urandom(900)).decode()})
+            for _ in range(3):
+                etcd("POST", "/v3/kv/range", {"key": key})
+        self.repeat(use_etcd)
+        self.repeat(lambda: api("GET", "/api/v1/namespaces/default/pods") or time.sleep(0.008))
+        time.sleep(seconds)
+
     def test_pictures(self):
         self.cluster.kubectl("apply", "-f", EXAMPLE)
-        for name, replicas in (("shop", 4), ("search", 2)):
+        for name, replicas in (("shop", 3), ("search", 2)):
             self.cluster.kubectl("create", "deployment", name, f"--image={name}:1", f"--replicas={replicas}")
-        for name in ("my-app", "shop", "search"):
+            self.cluster.kubectl("expose", "deployment", name, "--port=80")
             self.cluster.kubectl("rollout", "status", "deployment", name)
-        self.cluster.kubectl("set", "image", "deployment", "shop", "shop=shop:2")
-        self.cluster.kubectl("rollout", "status", "deployment", "shop")
-        url = self.cluster.api_url((self.leader() + 1) % 3)
-        done = threading.Event()
-        for i in range(4):
-            thread = threading.Thread(target=work, args=(self.cluster.client_url((self.leader() + 1) % 3), i, done))
-            thread.start()
-            self.addCleanup(thread.join)
-        self.addCleanup(done.set)
-        os.makedirs(PICTURES, exist_ok=True)
-        for name, options in (("page", {"width": 1100, "height": 640}), ("page-phone", {"width": 360, "height": 700, "dark": True})):
-            page = self.open(url, **options)
-            self.reads(page, "#tree", "search")
-            for kind, which in (("Deployment", 2), ("ReplicaSet", 0), ("Pod", 0)):
-                page.wait(kind, f"""(() => {{
-                  const found = [...document.querySelectorAll("#tree .kind")].filter((one) => one.textContent === "{kind}")[{which}];
-                  if (found) found.closest("details").open = true;
-                  return Boolean(found); }})()""")
-            self.reads(page, "#tree", "Scheduled")
-            self.reads(page, "#requests", r"Put\s+[\d,]+")
-            self.reads(page, "#prefixes", "/registry/pods/")
-            if name == "page-phone":
-                page.run("window.scrollTo(0, 0)")
+        self.cluster.kubectl("patch", "deployment", "shop", "-p", STUCK)
+        member = (self.leader() + 1) % 3
+        self.load(member, 150)
+        for name, route, options in (("page", "", {"width": 1280, "height": 800}),
+                                     ("page-phone", "", {"width": 375, "height": 778, "dark": True}),
+                                     ("page-details", "deployments/shop?namespace=default", {"width": 1280, "height": 1120})):
+            page = self.open(f"{self.cluster.api_url(member)}/#/{route}", **options)
+            self.reads(page, "#state", IN_SYNC)
+            self.reads(page, "#view", r"(?s)^(?!.*(Loading|Counting)).*Rollout stuck")
             file = os.path.join(PICTURES, f"{name}.png")
             page.picture(file)
-            self.assertLess(os.path.getsize(file), 150_000)
+            self.assertLess(os.path.getsize(file), 200_000)
 
 
 if __name__ == "__main__":

@@ -3,11 +3,18 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
 #include <map>
 #include <string>
 #include <vector>
 
-#include "server/page/api_pages.h"
+#include "server/page/api_paths.h"
+#include "server/page/api_request_stats.h"
+#include "server/page/disk_usage.h"
+#include "server/page/history.h"
 #include "server/page/key_sizes.h"
 #include "server/page/page_answers.h"
 #include "server/page/page_files.h"
@@ -73,7 +80,9 @@ TEST(PageTest, ACookieReadsWhatThePageShowsAndNothingElse) {
   for (const char* path :
        {"/api/v1/nodes", "/api/v1/namespaces", "/api/v1/pods", "/api/v1/namespaces/default/pods",
         "/api/v1/namespaces/a-1/events", "/apis/apps/v1/deployments",
-        "/apis/apps/v1/namespaces/default/replicasets"}) {
+        "/apis/apps/v1/namespaces/default/replicasets", "/api/v1/nodes/n1.example",
+        "/api/v1/services", "/apis/batch/v1/namespaces/default/jobs/backup",
+        "/api/v1/namespaces/default/pods/web", "/api/v1/namespaces/default/pods/web/log"}) {
     EXPECT_TRUE(IsShownByPage(path)) << path;
   }
   for (const char* path : {"/",
@@ -83,7 +92,14 @@ TEST(PageTest, ACookieReadsWhatThePageShowsAndNothingElse) {
                            "/api/v1/secrets",
                            "/api/v1/namespaces/default",
                            "/api/v1/namespaces/default/secrets",
-                           "/api/v1/namespaces/default/pods/web",
+                           "/api/v1/namespaces/default/pods/web/exec",
+                           "/api/v1/namespaces/default/pods/web/proxy",
+                           "/api/v1/namespaces/default/pods/web/log/x",
+                           "/api/v1/namespaces/default/pods/../log",
+                           "/api/v1/namespaces/default/services/web/log",
+                           "/api/v1/namespaces/default/secrets/pods",
+                           "/api/v1/nodes/n1/proxy",
+                           "/api/v1/pods/web",
                            "/api/v1/namespaces/default/pods/",
                            "/api/v1/namespaces//pods",
                            "/api/v1/namespaces/../pods",
@@ -98,6 +114,85 @@ TEST(PageTest, ACookieReadsWhatThePageShowsAndNothingElse) {
                            "/apis/apps/v1/namespaces/default/deployments/web/scale"}) {
     EXPECT_FALSE(IsShownByPage(path)) << path;
   }
+}
+
+TEST(PageTest, SearchStaysInTheNamespaceOfItsPath) {
+  EXPECT_EQ(KeysOfCollection("/api/v1/namespaces/dev/pods")->prefix, "/registry/pods/dev/");
+  EXPECT_EQ(KeysOfCollection("/api/v1/pods")->prefix, "/registry/pods/");
+  EXPECT_FALSE(KeysOfCollection("/api/v1/namespaces/dev/pods/web"));
+  EXPECT_FALSE(KeysOfCollection("/api/v1/secrets"));
+}
+
+constexpr std::array kTestEdges = {0.001, 0.002, 0.004};
+
+RequestTotals Puts(std::vector<uint64_t> counts, uint64_t errors = 0) {
+  return {.name = "Put", .edges = kTestEdges, .counts = std::move(counts), .errors = errors};
+}
+
+TEST(RequestTotalsTest, QuantilesStayWithinWhatTheBucketsTell) {
+  EXPECT_EQ(Puts({0, 0, 0, 0}).Quantile(0.5), std::nullopt);
+  EXPECT_EQ(Puts({10, 0, 0, 0}).Quantile(0.5), 0.001);
+  EXPECT_DOUBLE_EQ(*Puts({0, 0, 10, 0}).Quantile(0.5), 0.003);
+  EXPECT_EQ(Puts({90, 0, 0, 10}).Quantile(0.99), 0.004);
+}
+
+TEST(HistoryTest, PointsDescribeTheirOwnInterval) {
+  History history;
+  history.Add({.seconds = 0, .etcd = {Puts({100, 0, 0, 0}, 7)}});
+  EXPECT_TRUE(history.points().empty());
+  history.Add({.seconds = 2, .etcd = {Puts({100, 0, 0, 10}, 11)}, .api = {Puts({2, 0, 0, 0})}});
+  history.Add({.seconds = 6, .etcd = {Puts({100, 0, 0, 10}, 11)}, .api = {Puts({4, 0, 0, 0})}});
+  const std::vector<History::Point> points = history.points();
+  ASSERT_EQ(points.size(), 2);
+  EXPECT_EQ(points[0].etcd.per_second, 5);
+  EXPECT_EQ(points[0].etcd.errors_per_second, 2);
+  EXPECT_EQ(points[0].etcd.p99_seconds, 0.004);
+  EXPECT_EQ(points[0].api.per_second, 1);
+  EXPECT_EQ(points[1].etcd.p99_seconds, std::nullopt);
+  EXPECT_EQ(points[1].api.per_second, 0.5);
+  EXPECT_EQ(history.window().seconds, 6);
+  EXPECT_EQ(history.window().etcd.at(0).errors, 4);
+}
+
+TEST(HistoryTest, IsBoundedAndCountsOnlyWatchesThatKeepLagging) {
+  History history;
+  for (uint64_t i = 0; i < 1000; ++i) {
+    history.Add({.seconds = 2.0 * static_cast<double>(i), .lagging_watches = 1 + i % 2});
+  }
+  EXPECT_EQ(history.points().size(), History::kMaxPoints);
+  EXPECT_EQ(history.points().back().seconds, 1998);
+  EXPECT_EQ(history.window().seconds, 10);
+  EXPECT_EQ(history.window().slow_watches, 1);
+}
+
+TEST(ApiRequestStatsTest, ServerErrorsAndOverloadAreFailuresAndClientErrorsAreNot) {
+  ApiRequestStats stats;
+  for (const int status : {201, 403, 409, 429, 500, 503, 504}) {
+    stats.Observe(ApiRequestStats::Kind::kWrite, status, absl::Milliseconds(1));
+  }
+  const std::vector<RequestTotals> kinds = Since(stats.Read(), {});
+  ASSERT_EQ(kinds.size(), 1);
+  EXPECT_EQ(kinds[0].name, "write");
+  EXPECT_EQ(kinds[0].count(), 7);
+  EXPECT_EQ(kinds[0].errors, 4);
+  EXPECT_EQ(kinds[0].rejected, 2);
+}
+
+TEST(DiskUsageTest, CountsAWalDirectoryOnceWhereverItIs) {
+  std::string root = testing::TempDir() + "disk-usage-XXXXXX";
+  ASSERT_NE(mkdtemp(root.data()), nullptr);
+  for (const char* name : {"/data", "/data/wal", "/wal"}) {
+    std::filesystem::create_directory(root + name);
+    std::ofstream(root + name + "/file") << std::string(100'000, 'x');
+  }
+  const auto used = [&root](const std::string& wal) {
+    return DiskUsage::Measure(std::vector{root + "/data", wal}).value().used_bytes;
+  };
+  EXPECT_GE(used(""), 200'000);
+  EXPECT_EQ(used(root + "/data/wal"), used(""));
+  EXPECT_GE(used(root + "/wal"), used("") + 100'000);
+  EXPECT_FALSE(DiskUsage::Measure(std::vector{root + "/missing"}));
+  std::filesystem::remove_all(root);
 }
 
 TEST(PageTest, KeysAreCountedByTheBeginningsThatTheyShare) {

@@ -1,0 +1,90 @@
+// One object, with its events, the objects that belong to it, and a pod's logs.
+import { get, list } from "/page/api.js";
+import { h } from "/page/dom.js";
+import { plural } from "/page/format.js";
+import { Deployment, EndpointSlice, Event, Node, Pod, ReplicaSet, Service } from "/page/kinds.js";
+import { logsPanel } from "/page/logs_panel.js";
+import { objectSummary, selectorOf } from "/page/object_summary.js";
+import { eventTable, objectTable } from "/page/object_table.js";
+import { panel } from "/page/panel.js";
+import { href } from "/page/router.js";
+import { badge, note } from "/page/widgets.js";
+
+const MAX_RELATED = 25;
+const MAX_EVENTS = 100;
+const MAX_SLICES = 100;
+
+function eventsPanel(kind, { namespace, name, uid }, signal) {
+  // A kubelet puts the node's name in place of its UID.
+  const fieldSelector = kind === Node ? `involvedObject.kind=Node,involvedObject.name=${name}` : `involvedObject.uid=${uid}`;
+  return panel({
+    id: "events", title: "Events", signal,
+    load: () => list(Event, { namespace, fieldSelector, limit: MAX_EVENTS }),
+    view: ({ rows, next }) => [
+      rows.length > 0 ? eventTable(rows, {}) : note("No recent events."),
+      next && note(`Only ${MAX_EVENTS} events were read. kubectl describe shows all.`),
+    ],
+  });
+}
+
+// `filter`: {namespace, labels} or {node}, as the list view takes them.
+function relatedPanel(kind, filter, signal) {
+  const { namespace, labels, node } = filter;
+  return panel({
+    id: kind.plural, title: kind.title, signal,
+    load: () => list(kind, { namespace, labelSelector: labels, fieldSelector: node && `spec.nodeName=${node}`, limit: MAX_RELATED }),
+    view: ({ rows, next }) => [
+      rows.length > 0 ? objectTable(kind, rows, { withNamespace: !namespace }) : note(`No ${kind.title} found.`),
+      next && note(`Showing the first ${MAX_RELATED}. `, h("a", { href: href([kind.plural], filter) }, "Show all")),
+    ],
+  });
+}
+
+function endpointsPanel({ namespace, name }, signal) {
+  return panel({
+    id: "endpoints", title: "Endpoints", signal,
+    load: () => list(EndpointSlice, { namespace, labelSelector: `kubernetes.io/service-name=${name}`, limit: MAX_SLICES }),
+    view({ rows, next }) {
+      const endpoints = rows.flatMap((row) => row.object.endpoints ?? []);
+      const ready = endpoints.filter((endpoint) => endpoint.conditions?.ready !== false).length;
+      const level = ready === 0 ? "bad" : ready < endpoints.length ? "warn" : "good";
+      const text = endpoints.length === 0 ? "No endpoints" : `${ready} of ${plural(endpoints.length, "endpoint")} ready`;
+      return h("p", {}, badge({ level, text }), next && ` in the first ${MAX_SLICES} EndpointSlices`);
+    },
+  });
+}
+
+function dependentPanels(kind, object, signal) {
+  const { metadata } = object;
+  const selected = { namespace: metadata.namespace, labels: selectorOf(object) };
+  return [
+    kind === Service && object.spec.type !== "ExternalName" && endpointsPanel(metadata, signal),
+    kind === Deployment && relatedPanel(ReplicaSet, selected, signal),
+    selected.labels && relatedPanel(Pod, selected, signal),
+    kind === Node && relatedPanel(Pod, { node: metadata.name }, signal),
+    eventsPanel(kind, metadata, signal),
+    kind === Pod && logsPanel(object, signal),
+  ].filter(Boolean);
+}
+
+export function detailsView(kind, name, { namespace }, signal) {
+  const dependents = h("div", { class: "stack" });
+  let identity;
+  let polls;
+  signal.addEventListener("abort", () => polls?.abort());
+  const summary = panel({
+    id: "details", title: [h("span", { class: "muted" }, kind.name), " ", name], signal,
+    load: () => get(kind, namespace, name),
+    view: (row) => objectSummary(kind, row),
+    // The name may come to mean a new object, and a Service's selector may change.
+    onShown({ object }) {
+      const current = `${object.metadata.uid} ${selectorOf(object)}`;
+      if (current === identity) return;
+      identity = current;
+      polls?.abort();
+      polls = new AbortController();
+      dependents.replaceChildren(...dependentPanels(kind, object, polls.signal));
+    },
+  });
+  return h("div", { class: "stack" }, summary, dependents);
+}

@@ -1,0 +1,53 @@
+#include "server/page/history.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace pintle::server::page {
+namespace {
+
+History::Traffic TrafficSince(std::span<const RequestTotals> now,
+                              std::span<const RequestTotals> before, double seconds) {
+  const RequestTotals all = Sum(Since(now, before));
+  return {.per_second = static_cast<double>(all.count()) / seconds,
+          .errors_per_second = static_cast<double>(all.errors) / seconds,
+          .p99_seconds = all.Quantile(0.99)};
+}
+
+}  // namespace
+
+void History::Add(Sample sample) {
+  const std::lock_guard lock(mutex_);
+  if (!samples_.empty()) {
+    const Sample& last = samples_.back();
+    const double elapsed = sample.seconds - last.seconds;
+    points_.push_back({.seconds = sample.seconds,
+                       .etcd = TrafficSince(sample.etcd, last.etcd, elapsed),
+                       .api = TrafficSince(sample.api, last.api, elapsed),
+                       .wal_syncs = TrafficSince(sample.wal_syncs, last.wal_syncs, elapsed),
+                       .store_bytes = sample.store_bytes,
+                       .disk_bytes = sample.disk_bytes});
+  }
+  samples_.push_back(std::move(sample));
+  if (points_.size() > kMaxPoints) points_.pop_front();
+  if (samples_.size() > kWindowSamples) samples_.pop_front();
+}
+
+std::vector<History::Point> History::points() const {
+  const std::lock_guard lock(mutex_);
+  return {points_.begin(), points_.end()};
+}
+
+History::Window History::window() const {
+  const std::lock_guard lock(mutex_);
+  if (samples_.size() < 2) return {};
+  const Sample& first = samples_.front();
+  const Sample& last = samples_.back();
+  const auto least = std::ranges::min_element(samples_, {}, &Sample::lagging_watches);
+  return {.seconds = last.seconds - first.seconds,
+          .etcd = Since(last.etcd, first.etcd),
+          .api = Since(last.api, first.api),
+          .slow_watches = least->lagging_watches};
+}
+
+}  // namespace pintle::server::page
