@@ -40,14 +40,22 @@ def member(operation: str) -> Counts:
         return {"instructions": instructions([*program, f"{folder}/b"]), **counts}
 
 
-def instructions(program: list[str]) -> float:
+def instructions(program: list[str], count: int = COUNT) -> float:
     with tempfile.TemporaryDirectory() as folder:
         counted = run(["valgrind", "--tool=callgrind", "--collect-atstart=no", "--toggle-collect=Measured",
                        f"--callgrind-out-file={folder}/out", *program])
     collected = re.search(r"Collected : (\d+)", counted.stderr)
     if collected is None:
         sys.exit(f"callgrind has counted nothing: {counted.stderr}")
-    return round(int(collected[1]) / COUNT)
+    return round(int(collected[1]) / count)
+
+
+def api_request(operation: str) -> Counts:
+    """With every node watching its pods during a status patch. Growth is the cost among ten times the pods and nodes."""
+    count = 200
+    small, large = (instructions([os.path.join(BUILD, "face_cost"), operation, str(count), str(pods)], count)
+                    for pods in (100, 1000))
+    return {"instructions": large, "growth": round(large / small, 2)}
 
 
 def lone_put() -> Counts:
@@ -67,7 +75,8 @@ def lone_put() -> Counts:
 
 def main(words: list[str]) -> int:
     found = {operation: member(operation) for operation in ("put", "get", "event")}
-    found["create a pod, façade"] = {"instructions": instructions([os.path.join(BUILD, "face_cost"), str(COUNT)])}
+    for operation in ("create", "list-node", "list-label", "status"):
+        found[f"pods: {operation}"] = api_request(operation)
     found["lone put, three members"] = lone_put()
     if words == ["--write"]:
         with open(EXPECTED, "w", encoding="utf-8") as file:

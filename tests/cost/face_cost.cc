@@ -1,7 +1,8 @@
 // What a request costs the façade, counted and not timed: the real KubeFace in one thread, over a
 // member whose store is real and has no disk.
 //
-//   face_cost COUNT     creates so many pods
+//   face_cost OPERATION COUNT PODS   runs the operation COUNT times among PODS pods, 10 to a node and
+//                                    to a label; OPERATION is create, list-node, list-label or status
 //
 // cost_test.py runs it under callgrind, which counts the instructions of Measured().
 #include <cstdio>
@@ -19,7 +20,7 @@ namespace {
 // What a Deployment's pod has.
 constexpr std::string_view kPod =
     R"({"kind":"Pod","apiVersion":"v1","metadata":{"name":"web-$","labels":)"
-    R"({"app":"web","pod-template-hash":"5d59d67564"}},"spec":{"automountServiceAccountToken":false,)"
+    R"({"app":"web","group":"g#","pod-template-hash":"5d59d67564"}},"spec":{"nodeName":"n#","automountServiceAccountToken":false,)"
     R"("containers":[{"name":"web","image":"nginx:1.25","ports":[{"containerPort":80}],)"
     R"("resources":{"requests":{"cpu":"100m","memory":"64Mi"},"limits":{"memory":"128Mi"}},)"
     R"("env":[{"name":"SETTING_0","value":"value-0"},{"name":"SETTING_1","value":"value-1"},)"
@@ -31,17 +32,52 @@ constexpr std::string_view kPod =
 class Bench final : public FaceTest {
  public:
   Bench() { SetUp(); }
+  ~Bench() override { TearDown(); }
   void TestBody() override {}
 
   void Create(int i) {
     std::string body(kPod);
     body.replace(body.find('$'), 1, absl::StrCat(i));
-    const auto exchange = Begin("POST", kPods, std::move(body),
-                                {{"content-type", "application/json"},
-                                 {"accept", "application/json"},
-                                 {"user-agent", "bench"}});
+    for (size_t at; (at = body.find('#')) != std::string::npos;)
+      body.replace(at, 1, absl::StrCat(i / kPodsPerNode));
+    Request(201, "POST", kPods, std::move(body));
+  }
+
+  void List(std::string_view selector, int i) {
+    Request(200, "GET", absl::StrCat(kPods, "?", std::string(selector), i % kBusyNodes));
+  }
+
+  void PatchStatus(int i) {
+    Request(200, "PATCH", absl::StrCat(kPods, "/web-", i % (kBusyNodes * kPodsPerNode), "/status"),
+            absl::StrCat(R"({"status":{"message":"m)", i, R"("}})"),
+            "application/strategic-merge-patch+json");
+  }
+
+  void WatchEveryNode(int pods) {
+    const std::string version = Version(Must(200, "GET", absl::StrCat(kPods, "?limit=1")));
+    for (int i = 0; i < pods / kPodsPerNode; ++i)
+      Watch(absl::StrCat(kPods, "?watch=1&resourceVersion=", version, "&fieldSelector=spec.nodeName%3Dn", i));
+  }
+
+  void Run(std::string_view operation, int i, int pods) {
+    if (operation == "create") return Create(pods + i);
+    if (operation == "list-node") return List("fieldSelector=spec.nodeName%3Dn", i);
+    if (operation == "list-label") return List("labelSelector=app%3Dweb,group%3Dg", i);
+    PINTLE_CHECK(operation == "status", "unknown operation");
+    PatchStatus(i);
+  }
+
+ private:
+  static constexpr int kPodsPerNode = 10;
+  static constexpr int kBusyNodes = 10;
+
+  void Request(int status, const std::string& method, const std::string& target,
+               std::string body = "", const char* content_type = "application/json") {
+    const auto exchange = Begin(
+        method, target, std::move(body),
+        {{"content-type", content_type}, {"accept", "application/json"}, {"user-agent", "bench"}});
     executor_.Run();
-    PINTLE_CHECK(exchange->status() == 201, exchange->body());
+    PINTLE_CHECK(exchange->status() == status, exchange->body());
   }
 };
 
@@ -51,18 +87,23 @@ class Bench final : public FaceTest {
 using pintle::server::kube::testing::Bench;
 
 // A name that callgrind can be told.
-extern "C" __attribute__((noinline)) void Measured(Bench& bench, int count) {
-  for (int i = 0; i < count; ++i) bench.Create(i + 1);
+extern "C" __attribute__((noinline)) void Measured(Bench& bench, std::string_view operation, int count, int pods) {
+  for (int i = 1; i <= count; ++i) bench.Run(operation, i, pods);
 }
 
 int main(int argc, char** argv) {
-  int count = 0;
-  if (argc != 2 || !absl::SimpleAtoi(argv[1], &count) || count <= 0) {
-    std::fputs("usage: face_cost COUNT\n", stderr);
+  int count = 0, pods = 0;
+  if (argc != 4 || !absl::SimpleAtoi(argv[2], &count) || !absl::SimpleAtoi(argv[3], &pods)) {
+    std::fputs("usage: face_cost OPERATION COUNT PODS\n", stderr);
     return 2;
   }
+  const std::string_view operation = argv[1];
   Bench bench;
-  bench.Create(0);
-  Measured(bench, count);
+  for (int i = 0; i < pods; ++i) bench.Create(i);
+  if (operation == "status") bench.WatchEveryNode(pods);
+  // The first builds the index, and the second sorts it by the selected values.
+  bench.Run(operation, 0, pods);
+  if (operation != "create") bench.Run(operation, 0, pods);
+  Measured(bench, operation, count, pods);
   return 0;
 }
