@@ -1,10 +1,12 @@
 #include "kv/mvcc/quick.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <variant>
 
 #include "kv/index/key_index.h"
+#include "kv/mvcc/txn.h"
 
 namespace pintle::kv {
 namespace {
@@ -29,18 +31,22 @@ class Look {
   bool operator()(const std::shared_ptr<TxnRequest>& txn) {
     return txn != nullptr && (*this)(*txn);
   }
-  // Of both branches: which of them is taken is not known yet.
   bool operator()(const TxnRequest& txn) {
     for (const Compare& compare : txn.compares) {
       if (!IsSmall(compare.range)) return false;
       if (compare.target == Compare::Target::kValue && !Holds(compare.range)) return false;
     }
-    for (const auto* branch : {&txn.success, &txn.failure}) {
-      for (const TxnOp& op : *branch) {
-        if (!std::visit(*this, op)) return false;
-      }
-    }
-    return true;
+    const int64_t keys = keys_;
+    if (AreQuick(txn.success) && AreQuick(txn.failure)) return true;
+    // Kubernetes' updates read the key only if their compare fails, and it seldom does.
+    const auto is_nested = [](const TxnOp& op) {
+      return std::holds_alternative<std::shared_ptr<TxnRequest>>(op);
+    };
+    if (std::ranges::any_of(txn.success, is_nested) || std::ranges::any_of(txn.failure, is_nested))
+      return false;
+    keys_ = keys;
+    const absl::StatusOr<TxnPath> path = ChooseBranches(state_.Source(state_.revision), txn);
+    return path.ok() && AreQuick(path->front() ? txn.success : txn.failure);
   }
   bool operator()(const LeaseGrantRequest&) { return true; }
   bool operator()(const LeaseCheckpointRequest&) { return true; }
@@ -51,6 +57,9 @@ class Look {
   }
 
  private:
+  bool AreQuick(const std::vector<TxnOp>& ops) {
+    return std::ranges::all_of(ops, [this](const TxnOp& op) { return std::visit(*this, op); });
+  }
   bool IsSmall(const KeyRange& range) {
     keys_ += range.single() ? 1 : CountLive(state_.keys.root(), range);
     return keys_ <= kMostKeys;

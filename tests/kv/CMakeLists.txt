@@ -12,6 +12,7 @@ pintle_test(kv_test
     mvcc/alarm_test.cc
     mvcc/compaction_test.cc
     mvcc/lease_test.cc
+    mvcc/quick_test.cc
     mvcc/range_test.cc
     mvcc/txn_test.cc
     record/record_test.cc
