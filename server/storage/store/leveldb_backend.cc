@@ -204,7 +204,8 @@ absl::Status LeveldbBackend::OpenTables() {
   options.write_buffer_size = options_.write_buffer_bytes;
   // One merge rewrites up to ten times this before it frees anything, also on a full disk.
   options.max_file_size = size_t{2} << 20;
-  options.block_size = size_t{16} << 10;
+  // A read of one object checks and decompresses its whole block.
+  options.block_size = size_t{4} << 10;
   options.max_open_files = options_.max_open_files;
   leveldb::DB* db = nullptr;
   const leveldb::Status opened = leveldb::DB::Open(options, options_.directory, &db);
