@@ -47,6 +47,10 @@ class CreateOperation final : public WriteOperation {
     return Done{};
   }
 
+  bool RespondNeedsObject(const Call& call, const WritePlan& plan) const override {
+    return !RespondsWithStoredValue(call, plan);
+  }
+
  private:
   const Call& call_;
   Json object_;

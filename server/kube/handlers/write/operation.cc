@@ -6,6 +6,12 @@
 
 namespace pintle::server::kube {
 
+// The object is the last thing that a plan puts.
+bool WriteOperation::RespondsWithStoredValue(const Call& call, const WritePlan& plan) {
+  return !plan.txn.puts.empty() && plan.txn.deletes.empty() &&
+         call.resource().converter == nullptr && call.form.transform == Transform::kNone;
+}
+
 void WriteOperation::Respond(const CallPtr& call, WritePlan plan) {
   const Resource& resource = call->resource();
   const bool tells = plan.http_status == 201;
@@ -18,14 +24,10 @@ void WriteOperation::Respond(const CallPtr& call, WritePlan plan) {
   }
   if (plan.object.value("kind", "") == "Status" && plan.object.value("apiVersion", "") == "v1")
     return call->reply.Send(plan.http_status, plan.object);
-  // What was stored is answered as it stands: the object is the last thing that a plan puts.
-  const std::vector<StoreTxn::Put>& puts = plan.txn.puts;
-  const bool is_stored = plan.revision > 0 && !puts.empty() && plan.txn.deletes.empty() &&
-                         resource.converter == nullptr;
-  if (!is_stored || call->form.transform != Transform::kNone)
+  if (plan.revision == 0 || !RespondsWithStoredValue(*call, plan))
     return SendObject(*call, plan.http_status, std::move(plan.object));
   std::string text;
-  AppendObject(resource, puts.back().value, plan.revision, text);
+  AppendObject(resource, plan.txn.puts.back().value, plan.revision, text);
   call->reply.SendText(plan.http_status, std::move(text));
 }
 

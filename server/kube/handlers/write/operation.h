@@ -24,6 +24,14 @@ class WriteOperation {
   virtual Result<Done> Plan(WriteAttempt& attempt) = 0;
   // After the write, or instead of it in a dry run. By default with plan.object.
   virtual void Respond(const CallPtr& call, WritePlan plan);
+  // False: once `plan` is written, Respond needs no more of plan.object than its name.
+  virtual bool RespondNeedsObject(const Call& /*call*/, const WritePlan& /*plan*/) const {
+    return true;
+  }
+
+ protected:
+  // Whether the default Respond sends the value that the plan stores.
+  static bool RespondsWithStoredValue(const Call& call, const WritePlan& plan);
 };
 
 // Decodes the request; call.info.options is set by then.

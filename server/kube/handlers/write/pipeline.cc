@@ -38,6 +38,19 @@ void ReportUnreadableGuard(FaceContext& face, const StatusError& error) {
   spdlog::error("rejecting writes: {}", error.message);
 }
 
+// Leaves it empty. nlohmann's destructor would first move every value to a stack on the heap, as a
+// guard against depths that no object here has.
+void Discard(Json& value) {
+  if (value.is_object()) {
+    for (auto& [name, member] : value.get_ref<Json::object_t&>()) Discard(member);
+  } else if (value.is_array()) {
+    for (Json& item : value.get_ref<Json::array_t&>()) Discard(item);
+  } else {
+    return;
+  }
+  value.clear();
+}
+
 // An attempt computes a transaction from one view of the store, guarded by the revisions of what it
 // has read. When a guard breaks, the next attempt starts from OpenView.
 class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
@@ -167,7 +180,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     WritePlan& plan = attempt_->plan;
     if (plan.txn.empty() && !linearizable_) return Retry();
     if (plan.txn.empty() || info_.options.dry_run) return Finish(std::move(plan));
-    view_.reset();  // it would keep old versions of the index alive while the write waits
+    ReleaseDocuments();
     ProposePlan(face_.member, call_->reply.exchange, std::move(plan),
                 [self = shared_from_this()](Result<std::optional<WritePlan>> outcome) {
                   self->OnProposed(std::move(outcome));
@@ -323,6 +336,19 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     face_.metrics->RecordAdmissionStep(std::exchange(admission_step_, {}),
                                        OperationName(attempt_->operation), rejected,
                                        call_->now() - admission_start_);
+  }
+
+  // While the write waits, its view would keep old versions of the index alive, and its documents
+  // would leave the CPU's caches. Freed now, their memory is still cached for the next request.
+  void ReleaseDocuments() {
+    view_.reset();
+    attempt_->old = nullptr;
+    if (attempt_->stored) Discard(attempt_->stored->object);
+    Json& object = attempt_->plan.object;
+    if (operation_.RespondNeedsObject(*call_, attempt_->plan)) return;
+    std::string name = Name(object);
+    Discard(object);
+    object["metadata"]["name"] = std::move(name);
   }
 
   void AddWarnings(const std::vector<std::string>& warnings) {

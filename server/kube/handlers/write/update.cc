@@ -35,6 +35,10 @@ class UpdateOperation final : public WriteOperation {
     return Done{};
   }
 
+  bool RespondNeedsObject(const Call& call, const WritePlan& plan) const override {
+    return !RespondsWithStoredValue(call, plan);
+  }
+
  private:
   bool MayCreate(const WriteAttempt& attempt) const {
     const RequestInfo& info = attempt.context.info;
