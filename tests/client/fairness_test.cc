@@ -81,7 +81,8 @@ TEST_F(FairnessTest, EveryPodBecomesAvailableAfterMinReadySeconds) {
   Merge(ReplicaSets(), "web", {{"spec", {{"minReadySeconds", 30}}}});
   StartControllers({"replicaset"});
   for (const Json& pod : server_.All(Pods())) {
-    const Json ready{{"type", "Ready"}, {"status", "True"}, {"lastTransitionTime", Rfc3339(v_.loop.now())}};
+    const Json ready{
+        {"type", "Ready"}, {"status", "True"}, {"lastTransitionTime", Rfc3339(v_.loop.now())}};
     Merge(Pods(), std::string(Name(pod)), {{"status", {{"conditions", Json::array({ready})}}}});
     Pass(10);
   }

@@ -1,8 +1,10 @@
 // What a request costs the façade, counted and not timed: the real KubeFace in one thread, over a
 // member whose store is real and has no disk.
 //
-//   face_cost OPERATION COUNT PODS   runs the operation COUNT times among PODS pods, 10 to a node and
-//                                    to a label; OPERATION is create, list-node, list-label or status
+//   face_cost OPERATION COUNT PODS   runs the operation COUNT times among PODS pods, 10 to a node
+//   and
+//                                    to a label; OPERATION is create, list-node, list-label or
+//                                    status
 //
 // cost_test.py runs it under callgrind, which counts the instructions of Measured().
 #include <cstdio>
@@ -56,7 +58,8 @@ class Bench final : public FaceTest {
   void WatchEveryNode(int pods) {
     const std::string version = Version(Must(200, "GET", absl::StrCat(kPods, "?limit=1")));
     for (int i = 0; i < pods / kPodsPerNode; ++i)
-      Watch(absl::StrCat(kPods, "?watch=1&resourceVersion=", version, "&fieldSelector=spec.nodeName%3Dn", i));
+      Watch(absl::StrCat(kPods, "?watch=1&resourceVersion=", version,
+                         "&fieldSelector=spec.nodeName%3Dn", i));
   }
 
   void Run(std::string_view operation, int i, int pods) {
@@ -87,7 +90,8 @@ class Bench final : public FaceTest {
 using pintle::server::kube::testing::Bench;
 
 // A name that callgrind can be told.
-extern "C" __attribute__((noinline)) void Measured(Bench& bench, std::string_view operation, int count, int pods) {
+extern "C" __attribute__((noinline)) void Measured(Bench& bench, std::string_view operation,
+                                                   int count, int pods) {
   for (int i = 1; i <= count; ++i) bench.Run(operation, i, pods);
 }
 

@@ -17,6 +17,7 @@ class SelectionTest : public FaceTest {
       const std::string name = StrCat("p", 10'000 + i);
       Json pod = Pod(name, {{"group", StrCat("g", i % 1000)}});
       pod["metadata"]["namespace"] = "default";
+      FindResource("", "v1", "pods")->set_defaults(pod);
       puts.emplace_back(
           kv::PutRequest{.key = "/registry/pods/default/" + name, .value = pod.dump()});
     }
