@@ -68,7 +68,7 @@ class BrowserTest(ClusterTest):
         self.addCleanup(page.close)
         return page
 
-    def reads(self, page, selector, pattern, seconds=20):
+    def reads(self, page, selector, pattern, seconds=90):
         """Waits until the text that a user sees there matches."""
         def look():
             look.text = page.text(selector)

@@ -5,6 +5,7 @@ import { card } from "/page/widgets.js";
 
 const MINUTE_MS = 60000;
 const MAX_SPAN_MS = 10 * MINUTE_MS;
+const LABEL_PX = 50; // an axis label with its margin
 
 // A series is [label, the CSS class and variable of its color, history => values].
 const byProtocol = (name) => [["etcd", "series-1", (history) => history.etcd[name]], ["Kubernetes", "series-2", (history) => history.api[name]]];
@@ -20,14 +21,15 @@ const CHARTS = [
 
 const color = (name) => getComputedStyle(document.documentElement).getPropertyValue(`--${name}`);
 
-// Ticks on whole minutes.
+// Ticks on whole minutes, as many as fit, and none so far right that its label would stick out.
 function setTimeTicks(axis) {
-  const step = MINUTE_MS * Math.ceil((axis.max - axis.min) / (4 * MINUTE_MS));
+  const labelMs = ((axis.max - axis.min) * LABEL_PX) / Math.max(axis.chart.width - LABEL_PX, LABEL_PX);
+  const step = MINUTE_MS * Math.max(1, Math.ceil(labelMs / MINUTE_MS));
   axis.ticks = [];
-  for (let value = Math.ceil(axis.min / step) * step; value <= axis.max; value += step) axis.ticks.push({ value });
+  for (let value = Math.ceil(axis.min / step) * step; value <= axis.max - labelMs / 3; value += step) axis.ticks.push({ value });
 }
 
-// Without a neighbour a value is on no line.
+// Without a neighbor a value is on no line.
 const isIsolated = ({ dataset: { data }, dataIndex: i }) => (data[i - 1]?.y ?? null) === null && (data[i + 1]?.y ?? null) === null;
 
 function chartOptions({ format, leastTop }) {
@@ -40,7 +42,7 @@ function chartOptions({ format, leastTop }) {
     elements: { line: { borderWidth: 1.5 }, point: { radius: (point) => (point.dataset && isIsolated(point) ? 1.5 : 0) } },
     scales: {
       x: { type: "linear", grid: { display: false, drawBorder: false }, afterBuildTicks: setTimeTicks,
-        ticks: { ...ticks, align: "inner", callback: (time) => clock(time).slice(0, 5) } },
+        ticks: { ...ticks, autoSkip: false, callback: (time) => clock(time).slice(0, 5) } },
       y: { min: 0, suggestedMax: leastTop, grid,
         ticks: { ...ticks, padding: 6, maxTicksLimit: 5, callback: (value) => (value === 0 ? "0" : format(value)) } },
     },
