@@ -69,6 +69,21 @@ TEST_F(KeyringTest, ServesMembersThatJoinLater) {
   EXPECT_EQ(more->back().current.sealing_key, first.current.sealing_key);
 }
 
+TEST_F(KeyringTest, DropsARemovedMemberFromEveryKeyring) {
+  const Keyring first = MakeKeyrings({{"m1", {"a"}}, {"m2", {"b", "lb"}}}, now_)->front();
+  const auto after = KeyringsAfterRemoval(first, {"m1"}, {{"m3", {"c"}}});
+  ASSERT_TRUE(after.ok()) << after.status();
+  ASSERT_EQ(after->size(), 2U);
+  EXPECT_EQ(after->front().member, "m2");
+  EXPECT_EQ(after->back().member, "m3");
+  for (const Keyring& keyring : *after) {
+    EXPECT_EQ(keyring.members, (Members{{"m2", {"b", "lb"}}, {"m3", {"c"}}}));
+    EXPECT_EQ(keyring.current.sealing_key, first.current.sealing_key);
+  }
+  EXPECT_FALSE(KeyringsAfterRemoval(first, {"m9"}, {}).ok());
+  EXPECT_FALSE(KeyringsAfterRemoval(first, {"m1", "m2"}, {}).ok());
+}
+
 TEST_F(KeyringTest, GivesNoClientTheNameOfAMemberOrOfTheFrontProxy) {
   const Keyring keyring = MakeKeyrings({{"m1", {"a"}}}, now_)->front();
   const auto issues = [&](const char* name) {
@@ -85,15 +100,15 @@ TEST_F(KeyringTest, SaysWhatIsWrong) {
   const auto why = [this](const std::string& text) {
     return std::string(ReadKeyring(Write(text)).status().message());
   };
-  EXPECT_THAT(why("{}"), HasSubstr("pintle certs makes one"));
-  EXPECT_THAT(why("-----BEGIN"), HasSubstr("no keyring"));
-  EXPECT_THAT(why(R"({"pintle-keyring":3})"), HasSubstr("later version"));
-  EXPECT_THAT(why(R"({"pintle-keyring":1,"member":5})"), HasSubstr("damaged"));
+  EXPECT_THAT(why("{}"), HasSubstr("create one for each member with pintle certs"));
+  EXPECT_THAT(why("-----BEGIN"), HasSubstr("not a keyring"));
+  EXPECT_THAT(why(R"({"pintle-keyring":3})"), HasSubstr("newer version"));
+  EXPECT_THAT(why(R"({"pintle-keyring":1,"member":5})"), HasSubstr("corrupt"));
   EXPECT_THAT(std::string(ReadKeyring(folder_ + "/none").status().message()),
               HasSubstr("cannot read the keyring"));
   const std::string text = ToText(MakeKeyrings({{"m1", {"a"}}}, now_)->front());
   EXPECT_THAT(why(absl::StrReplaceAll(text, {{"\"member\": \"m1\"", "\"member\": \"m2\""}})),
-              HasSubstr("damaged"));
+              HasSubstr("corrupt"));
   for (const char* name : {"", "a b", "a=b", "a/b"}) {
     EXPECT_FALSE(MakeKeyrings({{name, {"a"}}}, now_).ok()) << name;
   }

@@ -127,6 +127,14 @@ Result<Json> DecodeStored(const Resource& resource, const kv::KeyValueView& pair
   return object;
 }
 
+Result<Json> DecodeStoredPart(const Resource& resource, const kv::KeyValueView& pair,
+                              const JsonProjection& projection) {
+  const std::optional<std::string> part = projection.Apply(pair.value);
+  kv::KeyValueView projected = pair;
+  if (part) projected.value = *part;
+  return DecodeStored(resource, projected);
+}
+
 StoredCut::StoredCut(const Resource& resource) {
   const bool is_turned = resource.from_stored != nullptr ||
                          (resource.converter != nullptr && !resource.stored_api_version.empty());
@@ -188,7 +196,8 @@ Result<std::optional<Stored>> ReadObject(const kv::ReadView& view, const Resourc
   KUBE_ASSIGN_OR_RETURN(kv::EncodedKeyValue pair, ReadPair(view, StorageKey(resource, key)));
   if (pair == nullptr) return std::optional<Stored>();
   kv::KeyValueView parsed;
-  if (!kv::ParseKeyValue(*pair, parsed)) return InternalError("unreadable pair in the store");
+  if (!kv::ParseKeyValue(*pair, parsed))
+    return InternalError("unreadable key-value pair in the store");
   KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource, parsed));
   return std::optional<Stored>(Stored{std::move(object), parsed.mod_revision});
 }
