@@ -23,6 +23,10 @@ FLAGS = ["--remote-debugging-port=0", "--remote-allow-origins=*", "--no-sandbox"
 KEYS = {"Tab": 9, "Enter": 13, " ": 32, "ArrowLeft": 37, "ArrowUp": 38, "ArrowRight": 39, "ArrowDown": 40}
 
 
+class ProtocolError(RuntimeError):
+    """The browser rejected a command, as it does while a page is being replaced."""
+
+
 class Browser:
     """One profile; pages share their cookies."""
 
@@ -101,7 +105,7 @@ class Page:
             message = json.loads(self.socket.message())
             if message.get("id") == self.last:
                 if "error" in message:
-                    raise RuntimeError(f"{method}: {message['error']}")
+                    raise ProtocolError(f"{method}: {message['error']}")
                 return message["result"]
             self.note(message.get("method"), message.get("params", {}))
 
@@ -122,12 +126,21 @@ class Page:
             raise RuntimeError(f"{script}: {result['exceptionDetails']}")
         return result["result"].get("value")
 
-    def wait(self, what, script, seconds=30):
-        return wait_for(what, lambda: self.run(script), seconds)
+    def read(self, script):
+        """Like run, for a script without side effects: it is repeated if a navigation interrupts it."""
+        def attempt():
+            try:
+                return [self.run(script)]
+            except ProtocolError:
+                return None
+        return wait_for("the page to accept a script", attempt, 60)[0]
+
+    def wait(self, what, script, seconds=90):
+        return wait_for(what, lambda: self.read(script), seconds)
 
     def text(self, selector="body"):
         """As it is seen: what is hidden is not in it."""
-        return self.run(f"[...document.querySelectorAll({json.dumps(selector)})].map((node) => node.checkVisibility() ? node.innerText : '').join('\\n')")
+        return self.read(f"[...document.querySelectorAll({json.dumps(selector)})].map((node) => node.checkVisibility() ? node.innerText : '').join('\\n')")
 
     def press(self, key):
         text = {"Enter": "\r", " ": " "}.get(key)

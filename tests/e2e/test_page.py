@@ -176,7 +176,7 @@ class PageTest(BrowserTest):
         self.reads(page, "#alerts", "No leader. Writes fail.*own copy")
         self.assertNotIn("In sync", page.text("#members"))
         self.reads(page, "#requests", r"Kubernetes write\s.* m?s\s+[1-9]\d*\s+\d+\n")
-        page.wait("errors in the chart", CHART.format("errors", "Kubernetes") + ".some((value) => value > 0)", 90)
+        page.wait("errors in the chart", CHART.format("errors", "Kubernetes") + ".some((value) => value > 0)")
         self.reads(page, "#alerts", r"requests? to this member failed")
         self.click(nodes, "simulated-node-2")
         self.reads(nodes, "#details", r"(?s)Read from the local copy.*hostname=simulated-node-2")
@@ -199,7 +199,7 @@ class PageTest(BrowserTest):
         post(self.cluster.client_url(1), "/v3/maintenance/alarm", {"action": "ACTIVATE", "alarm": "NOSPACE", "memberID": member})
         self.addCleanup(self.cluster.etcdctl, "alarm", "disarm")
         self.reads(page, "#alerts", r"NOSPACE alarm, raised by m2\. .*then run etcdctl alarm disarm")
-        self.assertEqual(page.run("document.querySelector('#state .badge').className"), "badge bad")
+        self.reads(page, "#state .badge.bad", IN_SYNC)
         self.cluster.etcdctl("alarm", "disarm")
         self.reads(page, "#alerts", r"(?s)^(?!.*NOSPACE)")
 
@@ -211,7 +211,7 @@ class PageTest(BrowserTest):
             self.put_many(f"/users/{i}{j}/name" for j in range(100))
         page = self.open(url)
         for chart, series, least in (("throughput", "etcd", 0), ("latency", "fsync", 0), ("size", "Store", 1e6), ("size", "On disk", 1e6)):
-            page.wait(f"{series} in {chart}", CHART.format(chart, series) + f".some((value) => value > {least})", 90)
+            page.wait(f"{series} in {chart}", CHART.format(chart, series) + f".some((value) => value > {least})")
         self.reads(page, "#prefixes", r"/shop/orders/\s+5\s+1 MB")
         self.reads(page, "#prefixes", r"/users/\s+500\s")
         self.reads(page, "#storage", r"MB of the 2\.15 GB quota")
