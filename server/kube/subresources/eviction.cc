@@ -36,8 +36,8 @@ void SetCondition(Json& status, Json condition, absl::Time now) {
   if (!conditions.is_array()) conditions = Json::array();
   condition["lastTransitionTime"] = Rfc3339Seconds(now);
   for (Json& each : conditions) {
-    if (StringAt(each, {"type"}) != condition["type"]) continue;
-    if (each.value("status", "") == condition["status"] && each.contains("lastTransitionTime"))
+    if (condition["type"] != StringAt(each, {"type"})) continue;
+    if (condition["status"] == each.value("status", "") && each.contains("lastTransitionTime"))
       condition["lastTransitionTime"] = each["lastTransitionTime"];
     each = std::move(condition);
     return;
