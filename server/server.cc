@@ -337,6 +337,7 @@ void Server::Impl::MakePage(const Config& config) {
   overview = std::make_unique<page::Overview>(
       page::OverviewOptions{.sources = Sources(config),
                             .data_dir = config.data_dir,
+                            .wal_dir = config.wal_dir,
                             .peer_tls = tls.peers,
                             .api_port = api_urls.empty() ? uint16_t{0} : api_urls.front().port,
                             .api_secure = !api_urls.empty() && api_urls.front().tls()},
@@ -372,6 +373,7 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   PINTLE_ASSIGN_OR_RETURN(kube::KubeOptions kube_options, KubeOptionsOf(config));
   if (encryption_file != nullptr) kube_options.encryption = encryption_file->encryption();
   kube_options.connections = connections;
+  kube_options.add_process_metrics = admin::AddProcess;
   api_workers = std::make_unique<net::IoThreads>(kApiWorkers);
   for (int i = 0; i < kApiWorkers; ++i) kube_options.workers.push_back(&api_workers->executor(i));
   PINTLE_ASSIGN_OR_RETURN(kube_face,

@@ -9,7 +9,7 @@ FILE_LIMIT = 800
 FUNCTION_LIMIT = 70
 LINE_LIMIT = 120  # clang-format keeps code at 100; long strings and comments may run over a little
 
-# ARCHITECTURE.md, "Who may include whom". First match of the including file's folder wins.
+# ARCHITECTURE.md, "Source layout and include rules". First match of the including file's folder wins.
 MAY_INCLUDE = [
     ("base/", ["base/"]),
     ("raft/", ["base/", "raft/"]),
@@ -41,7 +41,7 @@ MAY_INCLUDE = [
                              "server/kube/meta/text.h"]),
     ("server/kube/ownership/", ["base/", "server/kube/openapi/", "server/kube/ownership/", "server/kube/resources/"]),
     ("server/kube/", ["base/", "kv/", "watch/", "proto/", "net/", "server/crypto/", "server/replica/", "server/kube/",
-                      "server/version.h"]),
+                      "server/admin/page.h", "server/version.h"]),
     ("server/admin/", ["base/", "kv/", "watch/", "net/", "server/replica/", "server/admin/",
                        "server/etcd/face_counters.h", "server/version.h"]),
     ("server/page/", ["base/", "kv/", "watch/", "net/", "server/admin/", "server/crypto/", "server/replica/", "server/page/",
@@ -70,8 +70,8 @@ LAYERS = {
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],
     # After k8s.io/apiserver. MAY_INCLUDE has the rules between those of the first layer.
     "server/kube/": [("resources", "openapi", "formats", "cel", "custom", "ownership", "meta"), "flowcontrol", "request", "storage",
-                     "response", "allocator", "apiextensions", "authentication", "authorization", "audit",
-                     ("registry", "admission"), "handlers", "subresources", "controlplane", "."],
+                     "selection", "response", "metrics", "allocator", "apiextensions", "authentication", "authorization",
+                     "audit", ("registry", "admission"), "handlers", "subresources", "controlplane", "."],
     "server/kube/resources/": [".", "pod", "core", "apps", "batch", "autoscaling", "networking", "storage", "scheduling",
                                "auth", "structural", "apiserver"],
 }
@@ -126,7 +126,7 @@ def check_layers(path, text):
         out.append(f"{path}: json::parse has no depth limit: use base::ParseJson (base/bounded_json.h)")
     for inc in includes(text):
         if inc.startswith(roots) and not any(inc.startswith(a) for a in allowed):
-            out.append(f"{path}: may not include {inc} (ARCHITECTURE.md, who may include whom)")
+            out.append(f"{path}: may not include {inc} (see the include rules in ARCHITECTURE.md)")
         for pattern, where in THIRD_PARTY:
             if pattern.search(inc) and not inc.startswith(roots) and not path.startswith(where):
                 out.append(f"{path}: {inc} is confined to {', '.join(where)}")
