@@ -6,6 +6,8 @@
 #include <string_view>
 #include <utility>
 
+#include "net/http/forwarding_exchange.h"
+
 namespace pintle::server::page {
 namespace {
 
@@ -24,49 +26,31 @@ ApiRequestStats::Kind KindOf(const net::HttpRequest& request) {
   return request.method == "GET" || request.method == "HEAD" ? Kind::kRead : Kind::kWrite;
 }
 
-class CountedExchange final : public net::HttpExchange {
+class CountedExchange final : public net::ForwardingExchange {
  public:
   CountedExchange(ApiRequestStats& stats, ApiRequestStats::Kind kind,
                   std::shared_ptr<net::HttpExchange> inner)
-      : stats_(stats), kind_(kind), inner_(std::move(inner)) {}
+      : ForwardingExchange(std::move(inner)), stats_(stats), kind_(kind) {}
 
   void Respond(int status, net::Headers headers, std::string body) override {
     Observe(status);
-    inner_->Respond(status, std::move(headers), std::move(body));
+    inner().Respond(status, std::move(headers), std::move(body));
   }
   void Start(int status, net::Headers headers) override {
     started_status_ = status;
     if (kind_ == ApiRequestStats::Kind::kStream) Observe(status);
-    inner_->Start(status, std::move(headers));
+    inner().Start(status, std::move(headers));
   }
   void Finish() override {
     Observe(started_status_);
-    inner_->Finish();
+    inner().Finish();
   }
   bool Upgrade(net::Headers headers, absl::AnyInvocable<void(std::string)> on_message) override {
-    return ObserveUpgrade(inner_->Upgrade(std::move(headers), std::move(on_message)));
+    return ObserveUpgrade(inner().Upgrade(std::move(headers), std::move(on_message)));
   }
   bool SwitchProtocols(std::string_view protocol, const net::Headers& headers,
                        absl::AnyInvocable<void(std::string)> on_bytes) override {
-    return ObserveUpgrade(inner_->SwitchProtocols(protocol, headers, std::move(on_bytes)));
-  }
-
-  bool Write(std::string chunk) override { return inner_->Write(std::move(chunk)); }
-  bool WritePieces(net::ByteQueue chunk) override { return inner_->WritePieces(std::move(chunk)); }
-  size_t unsent_bytes() const override { return inner_->unsent_bytes(); }
-  bool WantsMore(size_t max_unsent_bytes) override { return inner_->WantsMore(max_unsent_bytes); }
-  void OnDrain(absl::AnyInvocable<void()> callback) override {
-    inner_->OnDrain(std::move(callback));
-  }
-  void OnClose(absl::AnyInvocable<void()> callback) override {
-    inner_->OnClose(std::move(callback));
-  }
-  net::Executor& executor() override { return inner_->executor(); }
-  void UseBinaryMessages() override { inner_->UseBinaryMessages(); }
-  void SetReadingPaused(bool paused) override { inner_->SetReadingPaused(paused); }
-  bool HasRoom(size_t answer_bytes) const override { return inner_->HasRoom(answer_bytes); }
-  void OnRoom(size_t answer_bytes, absl::AnyInvocable<void()> work) override {
-    inner_->OnRoom(answer_bytes, std::move(work));
+    return ObserveUpgrade(inner().SwitchProtocols(protocol, headers, std::move(on_bytes)));
   }
 
  private:
@@ -81,7 +65,6 @@ class CountedExchange final : public net::HttpExchange {
 
   ApiRequestStats& stats_;
   const ApiRequestStats::Kind kind_;
-  const std::shared_ptr<net::HttpExchange> inner_;
   const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
   int started_status_ = 0;
   bool observed_ = false;

@@ -145,6 +145,23 @@ Facts PrefixesOf(const KeySizes::Sizes& sizes) {
   return all;
 }
 
+// Totals since the start. The web UI does not read them, but scripts may.
+void AddTotals(const admin::MetricsSources& sources, const ApiRequestStats& api, Facts& facts) {
+  const auto histogram = [](const auto& edges, const auto& counts) {
+    return Facts{{"edges", std::vector(edges.begin(), edges.end())}, {"counts", counts}};
+  };
+  Facts& calls = facts["calls"] = Facts::array();
+  for (const RequestTotals& method : EtcdTotals(sources.methods)) {
+    if (method.count() == 0) continue;
+    Facts& call = calls.emplace_back(histogram(method.edges, method.counts));
+    call["name"] = method.name;
+    call["failed"] = method.errors + method.rejected;
+  }
+  const RequestTotals requests = Sum(api.Read());
+  facts["api"] = histogram(requests.edges, requests.counts);
+  facts["syncs"] = histogram(kWalSyncEdges, sources.log().syncs.counts);
+}
+
 }  // namespace
 
 Overview::Overview(OverviewOptions options, net::Executor& executor)
@@ -194,6 +211,7 @@ std::string Overview::Json(Port port, const std::string& user) {
       {"alarms", AlarmsOf(*sources.member.view())},
       {"watches", {{"open", sources.member.hub().stats().watches}, {"slow", window.slow_watches}}},
       {"servesApi", port == Port::kApi}};
+  AddTotals(sources, api_requests(), facts);
   if (const auto sizes = key_sizes_.Read(); sizes != nullptr)
     facts["prefixes"] = PrefixesOf(*sizes);
   if (!user.empty()) facts["user"] = user;

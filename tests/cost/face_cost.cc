@@ -22,7 +22,8 @@ namespace {
 // What a Deployment's pod has.
 constexpr std::string_view kPod =
     R"({"kind":"Pod","apiVersion":"v1","metadata":{"name":"web-$","labels":)"
-    R"({"app":"web","group":"g#","pod-template-hash":"5d59d67564"}},"spec":{"nodeName":"n#","automountServiceAccountToken":false,)"
+    R"({"app":"web","group":"g#","pod-template-hash":"5d59d67564"}},"spec":{"nodeName":"n#",)"
+    R"("automountServiceAccountToken":false,)"
     R"("containers":[{"name":"web","image":"nginx:1.25","ports":[{"containerPort":80}],)"
     R"("resources":{"requests":{"cpu":"100m","memory":"64Mi"},"limits":{"memory":"128Mi"}},)"
     R"("env":[{"name":"SETTING_0","value":"value-0"},{"name":"SETTING_1","value":"value-1"},)"

@@ -259,6 +259,7 @@ class PageTest(BrowserTest):
         page = self.open(self.cluster.api_url(1) + "/version")
         url = self.cluster.api_url(0) + "/page/overview"
         self.assertIn('"leader"', get(url)[2])
+        self.assertLessEqual({"calls", "api", "syncs"}, set(json.loads(get(url)[2])))  # for scripts
         for options in ("{}", "{mode: 'no-cors'}"):
             self.assertEqual(page.run(f"fetch('{url}', {options}).then((answer) => answer.text(), () => '')"), "")
         self.assertEqual(page.run(f"""new Promise((done) => {{

@@ -236,7 +236,8 @@ def check_namespace(path, text):
         shared.append("pintle::server::kube::cel")
     if folder in [f"pintle::server::{part}" for part in ("config", "logging", "startup")]:
         shared.append("pintle::server")
-    top = re.findall(r"^namespace (pintle[\w:]*)", text, re.M)
+    without_declarations = re.sub(r"^namespace [\w:]+ \{\n(class \w+;\n)+\}", "", text, flags=re.M)
+    top = re.findall(r"^namespace (pintle[\w:]*)", without_declarations, re.M)
     wrong = [n for n in top if n != folder and n not in shared and not n.startswith(folder + "::")
              and not (folder == "pintle::server" and n == "pintle")]
     return [f"{path}: namespace {n}, but the folder says {folder}" for n in wrong]

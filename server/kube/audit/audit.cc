@@ -2,13 +2,13 @@
 
 #include <utility>
 
+#include "net/http/forwarding_exchange.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/openapi/scalars.h"
 #include "server/kube/resources/resource.h"
-#include "server/kube/response/forwarding_exchange.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -56,7 +56,7 @@ std::string WithoutPort(const std::string& address) {
   return host;
 }
 
-class AuditedExchange final : public ForwardingExchange {
+class AuditedExchange final : public net::ForwardingExchange {
  public:
   AuditedExchange(std::shared_ptr<net::HttpExchange> inner, std::shared_ptr<AuditRecord> record,
                   std::shared_ptr<AuditSink> sink, std::function<absl::Time()> now)

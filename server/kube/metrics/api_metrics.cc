@@ -4,9 +4,9 @@
 #include <set>
 #include <utility>
 
+#include "net/http/forwarding_exchange.h"
 #include "server/admin/page.h"
 #include "server/kube/meta/text.h"
-#include "server/kube/response/forwarding_exchange.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
@@ -32,7 +32,7 @@ std::string_view BoolLabel(bool value) { return value ? "true" : "false"; }
 
 }  // namespace
 
-class ApiMetrics::MeasuredExchange final : public ForwardingExchange {
+class ApiMetrics::MeasuredExchange final : public net::ForwardingExchange {
  public:
   // It counts in `gauge` while it lasts; null: in none.
   MeasuredExchange(std::shared_ptr<net::HttpExchange> inner, std::shared_ptr<ApiMetrics> metrics,

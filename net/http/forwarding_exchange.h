@@ -8,21 +8,18 @@
 
 #include "net/http/http.h"
 
-namespace pintle::server::kube {
+namespace pintle::net {
 
-class ForwardingExchange : public net::HttpExchange {
+class ForwardingExchange : public HttpExchange {
  public:
-  explicit ForwardingExchange(std::shared_ptr<net::HttpExchange> inner)
-      : inner_(std::move(inner)) {}
+  explicit ForwardingExchange(std::shared_ptr<HttpExchange> inner) : inner_(std::move(inner)) {}
 
-  void Respond(int status, net::Headers headers, std::string body) override {
+  void Respond(int status, Headers headers, std::string body) override {
     inner_->Respond(status, std::move(headers), std::move(body));
   }
-  void Start(int status, net::Headers headers) override {
-    inner_->Start(status, std::move(headers));
-  }
+  void Start(int status, Headers headers) override { inner_->Start(status, std::move(headers)); }
   bool Write(std::string chunk) override { return inner_->Write(std::move(chunk)); }
-  bool WritePieces(net::ByteQueue chunk) override { return inner_->WritePieces(std::move(chunk)); }
+  bool WritePieces(ByteQueue chunk) override { return inner_->WritePieces(std::move(chunk)); }
   void Finish() override { inner_->Finish(); }
   size_t unsent_bytes() const override { return inner_->unsent_bytes(); }
   bool WantsMore(size_t most_unsent_bytes) override { return inner_->WantsMore(most_unsent_bytes); }
@@ -32,11 +29,11 @@ class ForwardingExchange : public net::HttpExchange {
   void OnClose(absl::AnyInvocable<void()> callback) override {
     inner_->OnClose(std::move(callback));
   }
-  net::Executor& executor() override { return inner_->executor(); }
-  bool Upgrade(net::Headers headers, absl::AnyInvocable<void(std::string)> on_message) override {
+  Executor& executor() override { return inner_->executor(); }
+  bool Upgrade(Headers headers, absl::AnyInvocable<void(std::string)> on_message) override {
     return inner_->Upgrade(std::move(headers), std::move(on_message));
   }
-  bool SwitchProtocols(std::string_view protocol, const net::Headers& headers,
+  bool SwitchProtocols(std::string_view protocol, const Headers& headers,
                        absl::AnyInvocable<void(std::string)> on_bytes) override {
     return inner_->SwitchProtocols(protocol, headers, std::move(on_bytes));
   }
@@ -48,10 +45,10 @@ class ForwardingExchange : public net::HttpExchange {
   }
 
  protected:
-  net::HttpExchange& inner() const { return *inner_; }
+  HttpExchange& inner() const { return *inner_; }
 
  private:
-  const std::shared_ptr<net::HttpExchange> inner_;
+  const std::shared_ptr<HttpExchange> inner_;
 };
 
-}  // namespace pintle::server::kube
+}  // namespace pintle::net
