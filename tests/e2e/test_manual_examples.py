@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The commands in the manual, as they stand there: every block marked ```sh of these pages, on a cluster of three with TLS."""
+"""The commands in the manual, as written: the ```sh blocks of these pages and sections, on a cluster of three with TLS."""
 
 import functools
 import os
@@ -9,7 +9,9 @@ import tempfile
 
 from harness import ROOT, ClusterTest, deploy, main
 
-PAGES = ("operations", "backup", "kubernetes-api", "page")
+# These run on the host. Sections that manage services or reach other machines belong to tests/package/guides.
+SECTIONS = (("operations", "Check the cluster's health"), ("operations", "No space"), ("backup", "Take a backup"),
+            ("kubernetes-api", None), ("page", None))
 
 
 class Manual(ClusterTest):
@@ -20,9 +22,12 @@ class Manual(ClusterTest):
     def test_every_command(self) -> None:
         environment = self.cluster.environment()
         environment["PATH"] = f"{os.path.dirname(deploy.BINARY)}:{os.path.dirname(deploy.KUBECTL)}:{environment['PATH']}"
-        for page in PAGES:
+        for page, heading in SECTIONS:
             with open(os.path.join(ROOT, "docs", page + ".md"), encoding="utf-8") as file:
-                blocks = re.findall(r"^```sh\n(.*?)^```", file.read(), re.M | re.S)
+                text = file.read()
+            if heading:
+                text = text.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+            blocks = re.findall(r"^```sh\n(.*?)^```", text, re.M | re.S)
             self.assertTrue(blocks, page)
             folder = tempfile.mkdtemp(dir=self.folder)
             for block in blocks:

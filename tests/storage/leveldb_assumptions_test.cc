@@ -49,7 +49,7 @@ class RecordingEnv final : public leveldb::EnvWrapper {
   leveldb::Status NewWritableFile(const std::string& name, leveldb::WritableFile** file) override {
     if (fail_new_tables_ && name.ends_with(".ldb")) return leveldb::Status::IOError("disk full");
     Record("create", name);
-    const leveldb::Status status = target()->NewWritableFile(name, file);
+    leveldb::Status status = target()->NewWritableFile(name, file);
     if (status.ok()) *file = new RecordedFile(*this, name, *file);
     return status;
   }
