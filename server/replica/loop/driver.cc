@@ -222,7 +222,7 @@ raft::MemberId Driver::SuccessorWithSpace() const {
   raft::PeerStatus best;
   for (const raft::PeerStatus& peer : status.peers) {
     const bool in_sync = peer.state == raft::ProgressState::kReplicate && peer.recently_active &&
-                         !peer.store_needs_snapshot;
+                         !peer.store_needs_snapshot && !peer.behind_log;
     if (!in_sync || !raft::IsVoter(status.conf_state, peer.id) || parts_.is_full(peer.id)) continue;
     if (peer.match_index > best.match_index) best = peer;
   }
