@@ -47,4 +47,4 @@ pintle_library(pintle_net
 pintle_library(pintle_net_http2_client
   SOURCES client/http2_client.cc
   DEPS pintle_net
-  PRIVATE_DEPS pintle_asio OpenSSL::SSL absl::flat_hash_map absl::inlined_vector)
+  PRIVATE_DEPS pintle_asio pintle_llhttp OpenSSL::SSL absl::flat_hash_map absl::inlined_vector)

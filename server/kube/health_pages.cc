@@ -67,7 +67,7 @@ class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
   void Start() {
     if (!Needs(Condition::kQuorum) && !Needs(Condition::kVote) && !Needs(Condition::kBootstrapped))
       return Respond();
-    face_.member.LinearizableRead([self = shared_from_this()](absl::StatusOr<ViewPtr> view) {
+    face_.member.LinearizableRead([self = shared_from_this()](const absl::StatusOr<ViewPtr>& view) {
       self->reply_.exchange->executor().Post(
           [self, status = view.status()] { self->OnRead(status); });
     });

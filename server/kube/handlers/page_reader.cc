@@ -32,7 +32,7 @@ void PageReader::Read(Request request, Finished done) {
       ObjectsIn(request.range) <= kAlwaysScanned)
     return Scan(request, std::move(done));
   net::Executor& executor = call_->reply.exchange->executor();
-  const std::shared_ptr<CollectionIndex> index = call_->face.indexes->Of(call_->resource());
+  std::shared_ptr<CollectionIndex> index = call_->face.indexes->Of(call_->resource());
   index->RunOn(executor);
   CollectionIndex::Lookup lookup =
       index->Find(matcher_.requirements(), request.range, request.revision,
@@ -66,7 +66,7 @@ void PageReader::Scan(const Request& request, Finished done) {
                 done = std::move(done)](Result<Pairs> converted) mutable {
                  if (!converted.ok()) return done(std::move(converted).error());
                  scanned.kvs = *std::move(converted);
-                 done(PageOfScan(matcher_, std::move(scanned), wanted));
+                 done(PageOfScan(matcher_, scanned, wanted));
                });
 }
 

@@ -110,7 +110,8 @@ void ChangeFeed::AddPastCandidates(Requirements requirements, const kv::KeyRange
   }
   if (sorted.size() == known) return;
   std::ranges::sort(sorted, {}, &Candidates::Candidate::key);
-  sorted.erase(std::ranges::unique(sorted, {}, &Candidates::Candidate::key).begin(), sorted.end());
+  const auto same_key = [](const auto& left, const auto& right) { return left.key == right.key; };
+  sorted.erase(std::unique(sorted.begin(), sorted.end(), same_key), sorted.end());
   if (sorted.size() <= limit) return;
   candidates.next_key = std::move(sorted[limit].key);
   sorted.resize(limit);

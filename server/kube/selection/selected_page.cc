@@ -27,7 +27,8 @@ std::string KeyAfter(std::string_view key) { return std::string(key) + '\0'; }
 
 }  // namespace
 
-Result<SelectedPage> PageOfScan(const Matcher& matcher, kv::RangeResult scanned, size_t wanted) {
+Result<SelectedPage> PageOfScan(const Matcher& matcher, const kv::RangeResult& scanned,
+                                size_t wanted) {
   constexpr size_t kPrefetchDistance = 8;  // in a large list no object is in the CPU's caches
   const std::vector<kv::EncodedKeyValue>& pairs = scanned.kvs;
   SelectedPage page;

@@ -20,7 +20,8 @@ struct SelectedPage {
 };
 
 // Both stop after `wanted` matches, and fail at an object that cannot be read.
-Result<SelectedPage> PageOfScan(const Matcher& matcher, kv::RangeResult scanned, size_t wanted);
+Result<SelectedPage> PageOfScan(const Matcher& matcher, const kv::RangeResult& scanned,
+                                size_t wanted);
 Result<SelectedPage> PageOfCandidates(const Matcher& matcher, const kv::ReadView& view,
                                       int64_t revision, Candidates candidates, size_t wanted);
 

@@ -229,8 +229,8 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
   void CheckOneList(Rng& random) {
     const Query query = Query::Random(random);
     const Matcher matcher(ModelPods(), query.Parse());
-    const int64_t revision =
-        std::max<int64_t>(1, member().view()->revision() - Below(random, 2) * Below(random, 30));
+    const int64_t revision = std::max<int64_t>(
+        1, member().view()->revision() - int64_t{Below(random, 2)} * Below(random, 30));
     const auto index = indexes_->Of(ModelPods());
     index->RunOn(io_.executor(0));
     if (Below(random, 4) == 0) index->BlockUntil(revision);

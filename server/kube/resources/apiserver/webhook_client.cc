@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_split.h"
 #include "server/kube/formats/url.h"
+#include "server/kube/meta/text.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
@@ -43,7 +44,7 @@ void ValidateHookPath(const std::string& path, const std::string& field, FieldEr
       continue;
     }
     for (const std::string& complaint : CheckDns1123Subdomain(segments[i])) {
-      AddInvalid(errors, field, path, name + ": " + complaint);
+      AddInvalid(errors, field, path, StrCat(name, ": ", complaint));
     }
   }
 }
