@@ -84,10 +84,13 @@ def start_generator(plane: ControlPlane, flags: Sequence[str]) -> Iterator[Gener
         raise deploy.ClusterError(f"{PROGRAM} is missing: cmake --preset release && cmake --build --preset release")
     clients = os.path.join(plane.directory, "clients")
     os.mkdir(clients)
+    # Kubelets are Go programs and offer X25519. A host's OpenSSL configuration may make the generator offer P-384 instead,
+    # which triples the cost of a handshake on both sides. The servers keep the host's configuration.
+    environment = {**os.environ, "OPENSSL_CONF": os.devnull}
     child = deploy.start_child(
         [PROGRAM, "--servers=" + ",".join(plane.urls), f"--client-ca-file={plane.client_ca}.crt",
          f"--client-ca-key-file={plane.client_ca}.key", f"--directory={clients}", *flags],
-        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=environment)
     with child:
         try:
             if deploy.End.asked:
