@@ -19,7 +19,7 @@ export function panel({ id, title, controls, view, onShown, deniedHint = "", ...
       section.classList.toggle("stale", Boolean(stale));
       const label = stale ? "Out of date: as of" : readsLocally() ? "Read from the local copy at" : "Updated";
       render(age, data !== undefined && `${label} ${clock(time)}`);
-      render(notice, error && h("p", { class: "notice bad" }, describeError(error), error.denied && ` ${deniedHint}`));
+      render(notice, error && h("p", { class: "notice bad" }, describeError(error), error.denied && deniedHint && `. ${deniedHint}`));
       if (data === undefined) {
         if (error) render(body);
       } else if (data !== shown) {
