@@ -40,7 +40,7 @@ absl::StatusOr<EncodedKeyValue> StoredRecords::Get(Revision revision) const {
         absl::StrCat("stored record ", Printable(key), " does not match its revision"));
   }
   auto encoded = std::make_shared<const std::string>(*std::move(bytes));
-  cache_.Put(revision, encoded);
+  cache_.Offer(revision, encoded);
   return encoded;
 }
 

@@ -8,6 +8,9 @@ namespace {
 // Slot, hash entry, string and control block of one pair, with malloc's share.
 constexpr size_t kOverheadBytes = 160;
 
+constexpr size_t kOffersPerAdmission = 8;
+constexpr size_t kMaxOfferedBytes = size_t{32} << 10;  // larger values are always admitted
+
 // Both halves in one word. Two revisions that collide (more than 2^20 changes in one request) evict
 // each other: Get compares the whole revision.
 uint64_t KeyOf(Revision revision) {
@@ -30,7 +33,15 @@ void ValueCache::Shard::Evict(size_t slot) {
   free.push_back(static_cast<uint32_t>(slot));
 }
 
+EncodedKeyValue ValueCache::Shard::TakeOffered(Revision revision) {
+  for (Slot& slot : offered) {
+    if (slot.revision == revision) return std::exchange(slot, {}).pair;
+  }
+  return nullptr;
+}
+
 void ValueCache::Shard::Erase(Revision revision) {
+  TakeOffered(revision);
   const auto it = slot_of.find(KeyOf(revision));
   if (it != slot_of.end() && slots[it->second].revision == revision) Evict(it->second);
 }
@@ -45,36 +56,51 @@ void ValueCache::Shard::MakeRoom(size_t budget) {
   }
 }
 
-void ValueCache::Put(Revision revision, EncodedKeyValue pair) {
+void ValueCache::Shard::Insert(Revision revision, EncodedKeyValue pair, size_t budget) {
   const size_t cost = pair->size() + kOverheadBytes;
-  if (cost > shard_budget_) return;
+  if (cost > budget) return;
+  if (auto it = slot_of.find(KeyOf(revision)); it != slot_of.end()) Evict(it->second);
+  MakeRoom(budget - cost);
+  uint32_t slot = 0;
+  if (free.empty()) {
+    slot = static_cast<uint32_t>(slots.size());
+    slots.emplace_back();
+  } else {
+    slot = free.back();
+    free.pop_back();
+  }
+  slots[slot] = {revision, std::move(pair), static_cast<uint32_t>(cost), false};
+  slot_of[KeyOf(revision)] = slot;
+  bytes += cost;
+}
+
+void ValueCache::Put(Revision revision, EncodedKeyValue pair) {
   ShardOf(revision).With([&](Shard& shard) {
-    if (auto it = shard.slot_of.find(KeyOf(revision)); it != shard.slot_of.end()) {
-      shard.Evict(it->second);
-    }
-    shard.MakeRoom(shard_budget_ - cost);
-    uint32_t slot = 0;
-    if (shard.free.empty()) {
-      slot = static_cast<uint32_t>(shard.slots.size());
-      shard.slots.emplace_back();
-    } else {
-      slot = shard.free.back();
-      shard.free.pop_back();
-    }
-    shard.slots[slot] = {revision, std::move(pair), static_cast<uint32_t>(cost), false};
-    shard.slot_of[KeyOf(revision)] = slot;
-    shard.bytes += cost;
+    shard.TakeOffered(revision);
+    shard.Insert(revision, std::move(pair), shard_budget_);
+  });
+}
+
+void ValueCache::Offer(Revision revision, EncodedKeyValue pair) {
+  ShardOf(revision).With([&](Shard& shard) {
+    shard.TakeOffered(revision);
+    const bool has_room = shard.bytes + pair->size() + kOverheadBytes <= shard_budget_;
+    if (has_room || pair->size() > kMaxOfferedBytes || ++shard.offers % kOffersPerAdmission == 0)
+      return shard.Insert(revision, std::move(pair), shard_budget_);
+    shard.offered[shard.offers % shard.offered.size()] = {revision, std::move(pair)};
   });
 }
 
 EncodedKeyValue ValueCache::Get(Revision revision) {
   return ShardOf(revision).With([&](Shard& shard) -> EncodedKeyValue {
-    auto it = shard.slot_of.find(KeyOf(revision));
-    if (it == shard.slot_of.end()) return nullptr;
-    Slot& slot = shard.slots[it->second];
-    if (slot.revision != revision) return nullptr;
-    slot.used = true;
-    return slot.pair;
+    const auto it = shard.slot_of.find(KeyOf(revision));
+    if (it != shard.slot_of.end() && shard.slots[it->second].revision == revision) {
+      shard.slots[it->second].used = true;
+      return shard.slots[it->second].pair;
+    }
+    EncodedKeyValue pair = shard.TakeOffered(revision);
+    if (pair != nullptr) shard.Insert(revision, pair, shard_budget_);
+    return pair;
   });
 }
 

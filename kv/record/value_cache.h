@@ -4,6 +4,9 @@
 // sets a bit. What is put in is never changed, so a pair handed out stays valid when its slot is
 // evicted. Pairs whose key has a newer one are hardly read again, but by watchers who want to know
 // what was there before: of those only the last few stay.
+//
+// Reading a set that is larger than the cache must not evict each value just before its next use.
+// A full cache therefore admits only a sample of what is offered, and whatever is used again soon.
 #pragma once
 
 #include <array>
@@ -25,8 +28,9 @@ class ValueCache {
   static constexpr size_t kMostOutdatedBytes = size_t{8} << 20;
 
   void Put(Revision revision, EncodedKeyValue pair);
-  void Outdate(Revision revision, size_t pair_bytes);  // its key has a newer one
-  EncodedKeyValue Get(Revision revision);              // null: not here
+  void Offer(Revision revision, EncodedKeyValue pair);  // after a miss
+  void Outdate(Revision revision, size_t pair_bytes);   // its key has a newer one
+  EncodedKeyValue Get(Revision revision);               // null: not here
   void Erase(Revision revision);
   size_t bytes() const;
 
@@ -42,6 +46,8 @@ class ValueCache {
     size_t cost = 0;
   };
   struct Shard {
+    void Insert(Revision revision, EncodedKeyValue pair, size_t budget);
+    EncodedKeyValue TakeOffered(Revision revision);
     void Evict(size_t slot);
     void MakeRoom(size_t budget);
     void Erase(Revision revision);
@@ -53,6 +59,8 @@ class ValueCache {
     size_t bytes = 0;
     std::deque<Outdated> outdated;  // as they became it; some may have gone by themselves
     size_t outdated_bytes = 0;
+    std::array<Slot, 3> offered;  // the last that were not admitted; small, and outside the budget
+    size_t offers = 0;
   };
   static constexpr size_t kShards = 16;
 

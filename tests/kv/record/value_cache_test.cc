@@ -4,7 +4,10 @@
 #include <gtest/gtest.h>
 
 #include <memory>
+#include <random>
 #include <string>
+#include <thread>
+#include <vector>
 
 namespace pintle::kv {
 namespace {
@@ -46,6 +49,67 @@ TEST(ValueCache, OutdatedPairsDoNotPushOutTheOthers) {
   cache.Put(calm, Pair());
   Rewrite(cache, 100'000);
   EXPECT_NE(cache.Get(calm), nullptr);
+}
+
+// Returns the number of hits.
+int64_t ReadThrough(ValueCache& cache, int64_t first, int64_t count) {
+  int64_t hits = 0;
+  for (int64_t main = first; main < first + count; ++main) {
+    if (cache.Get({main, 0}) != nullptr) {
+      ++hits;
+    } else {
+      cache.Offer({main, 0}, Pair());
+    }
+  }
+  return hits;
+}
+
+TEST(ValueCache, RepeatedScansOfTwiceItsSizeStillHit) {
+  constexpr int64_t kScanned = 2 * kBudgetBytes / kPairBytes;
+  ValueCache cache(kBudgetBytes);
+  for (int round = 0; round < 3; ++round) ReadThrough(cache, 1, kScanned);
+  EXPECT_GT(ReadThrough(cache, 1, kScanned), kScanned / 3);
+  EXPECT_LE(cache.bytes(), kBudgetBytes);
+}
+
+TEST(ValueCache, AFullCacheAdmitsWhatIsUsedAgain) {
+  ValueCache cache(kBudgetBytes);
+  ReadThrough(cache, 1, 100'000);
+  EXPECT_EQ(ReadThrough(cache, 200'000, 16), 0);
+  EXPECT_EQ(ReadThrough(cache, 200'000, 16), 16) << "at once";
+  for (int round = 0; round < 40; ++round) ReadThrough(cache, 300'000, 2000);
+  EXPECT_GT(ReadThrough(cache, 300'000, 2000), 1900) << "after a while";
+}
+
+// The simple version is no cache at all: a hit must be the value of that revision.
+TEST(ValueCache, ThreadsGetOnlyWhatWasStoredAndNotErased) {
+  constexpr int kThreads = 4;
+  constexpr size_t kSmallBudget = size_t{64} << 10;
+  ValueCache cache(kSmallBudget);
+  const auto run = [&](int thread) {
+    std::mt19937 random(thread);
+    std::vector<bool> stored(300);
+    for (int step = 0; step < 20'000; ++step) {
+      const size_t index = random() % stored.size();
+      const Revision revision{static_cast<int64_t>(index) + 1, thread};
+      const auto value = std::make_shared<const std::string>(std::to_string(index * kThreads + thread));
+      const auto action = random() % 8;
+      if (action == 0) cache.Erase(revision);
+      if (action == 1) cache.Put(revision, value);
+      if (action == 2 || action == 3) cache.Offer(revision, value);
+      if (action <= 3) {
+        stored[index] = action != 0;
+      } else if (const EncodedKeyValue hit = cache.Get(revision)) {
+        ASSERT_TRUE(stored[index]);
+        ASSERT_EQ(*hit, *value);
+      }
+    }
+  };
+  std::vector<std::thread> threads;
+  threads.reserve(kThreads);
+  for (int i = 0; i < kThreads; ++i) threads.emplace_back(run, i);
+  for (std::thread& thread : threads) thread.join();
+  EXPECT_LE(cache.bytes(), kSmallBudget);
 }
 
 }  // namespace
