@@ -92,6 +92,9 @@ KINDS = [
         "metadata.annotations.kubernetes~io/config~mirror": ["x", None],
         "metadata.annotations.container~apparmor~security~beta~kubernetes~io/c": ["unconfined"],
         "status.phase": ["Running", "Failed"], "status.conditions": [condition("Ready")],
+        "status.podIP": ["10.0.0.1", "x"], "status.hostIP": ["10.0.0.1"],
+        **{f"status.{name}": [[{"ip": ip} for ip in ips] for ips in (["10.0.0.1", "fd00::1"], ["10.0.0.2", "10.0.0.3"])]
+           for name in ("podIPs", "hostIPs")},
     }, ("status", "eviction", "binding"), weight=8),
     Kind("v1", "Pod", "pods", {"spec": {**POD_SPEC, "containers": [{**CONTAINER, "resources": {"requests": {"cpu": "2"}}}]}}, {
         "spec.containers.0.resources.requests.cpu": ["1", "200000", None], "spec.containers.0.image": ["image:2"],

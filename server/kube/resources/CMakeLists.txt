@@ -63,6 +63,7 @@ pintle_library(pintle_kube_resources
     pod/ephemeral_containers.cc
     pod/label_keys.cc
     pod/pod.cc
+    pod/pod_addresses.cc
     pod/pod_affinity.cc
     pod/pod_resize.cc
     pod/pod_resources.cc

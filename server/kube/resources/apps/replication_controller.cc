@@ -57,6 +57,7 @@ Resource ReplicationControllerRow() {
   row.set_defaults = SetReplicationControllerDefaults;
   row.validate = ValidateReplicationController;
   PrintReplicas(row, FormatLabels);
+  row.field_labels = ReplicaSetRow().field_labels;
   return row;
 }
 

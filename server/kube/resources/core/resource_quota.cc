@@ -13,7 +13,8 @@ namespace {
 
 // What a scope can count; everything else with it is a mistake.
 bool ScopeFits(std::string_view scope, std::string_view name) {
-  if (scope == "VolumeAttributesClass") return name == "persistentvolumeclaims";
+  if (scope == "VolumeAttributesClass")
+    return name == "persistentvolumeclaims" || name == "requests.storage";
   if (name == "pods" || scope == "BestEffort") return name == "pods";
   for (const char* prefix : {"limits.", "requests."}) {
     if (name.starts_with(prefix)) name.remove_prefix(std::string_view(prefix).size());

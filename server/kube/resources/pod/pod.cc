@@ -1,6 +1,7 @@
 #include "server/kube/openapi/scalars.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
+#include "server/kube/resources/pod/pod_addresses.h"
 #include "server/kube/resources/pod/pod_row.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/row_parts.h"
@@ -14,7 +15,7 @@ void SetPodDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
   SetPodSpecDefaults(spec);
   SetPodOnlyDefaults(spec);
-  MakeObject(object, "status");
+  SyncPodIps(MakeObject(object, "status"));
 }
 
 // Null: the annotation names none.
@@ -83,6 +84,7 @@ void ValidatePod(const Json& object, const Json* old, FieldErrors& errors) {
     AddInvalid(errors, Keyed("metadata.annotations", kMirrorAnnotation), mirror,
                "must set spec.nodeName if mirror pod annotation is set");
   }
+  ValidatePodAddresses(At(object, {"status"}), errors);
   if (old != nullptr) {
     ValidatePodAnnotationsUpdate(object, *old, errors);
     if (!same_spec) ValidatePodSpecUpdate(spec, At(*old, {"spec"}), errors);
@@ -163,6 +165,7 @@ Resource PodRow() {
   row.columns = PodColumns();
   row.row = PodCells;
   row.field_labels = {SpecLabel("nodeName"),
+                      {"spec.host", SpecLabel("nodeName").value, {"spec.nodeName"}},
                       SpecLabel("restartPolicy"),
                       SpecLabel("schedulerName"),
                       SpecLabel("serviceAccountName"),

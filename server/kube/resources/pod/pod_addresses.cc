@@ -1,0 +1,50 @@
+#include "server/kube/resources/pod/pod_addresses.h"
+
+#include <set>
+#include <string>
+#include <utility>
+
+#include "server/kube/resources/field_error.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+void ValidateOneIpPerFamily(const Json& list, const std::string& field, FieldErrors& errors) {
+  std::set<bool> families;
+  Json shown = Json::array();
+  for (const Json& entry : list) {
+    const std::string ip = StringAt(entry, {"ip"});
+    if (!IsIpAddress(ip)) ValidateIpAddress(ip, Indexed(field, shown.size()), errors);
+    families.insert(ip.find('.') == std::string::npos);
+    shown.push_back({{"IP", ip}});
+  }
+  if (families.size() < shown.size())
+    AddInvalid(errors, field, shown, "may specify no more than one IP for each IP family");
+}
+
+}  // namespace
+
+void SyncPodIps(Json& status) {
+  const std::string ip = StringAt(status, {"podIP"});
+  const Json& list = At(status, {"podIPs"});
+  std::string first = list.is_array() && !list.empty() ? StringAt(list[0], {"ip"}) : "";
+  if (ip == first) return;
+  if (ip.empty()) {
+    status["podIP"] = std::move(first);
+  } else {
+    status["podIPs"] = Json::array({{{"ip", ip}}});
+  }
+}
+
+void ValidatePodAddresses(const Json& status, FieldErrors& errors) {
+  ValidateOneIpPerFamily(At(status, {"podIPs"}), "status.podIPs", errors);
+  const Json& hosts = At(status, {"hostIPs"});
+  if (!hosts.is_array() || hosts.empty()) return;
+  if (const std::string first = StringAt(hosts[0], {"ip"}); first != StringAt(status, {"hostIP"}))
+    AddInvalid(errors, "status.hostIPs[0].ip", first, "must be equal to `hostIP`");
+  ValidateOneIpPerFamily(hosts, "status.hostIPs", errors);
+}
+
+}  // namespace pintle::server::kube
