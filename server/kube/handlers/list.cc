@@ -53,22 +53,15 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   net::HttpExchange& exchange() const { return *call_->reply.exchange; }
 
   void BeginAt(const kv::ReadView& view) {
-    const int64_t asked =
-        std::max(options_.exact_revision(), options_.resource_version.value_or(0));
-    if (asked > view.revision()) return Fail(TooLargeResourceVersion(asked, view.revision()));
-    revision_ = options_.exact_revision() > 0 ? options_.exact_revision() : view.revision();
+    const Result<int64_t> revision = options_.RevisionIn(view);
+    if (!revision.ok()) return Fail(revision.error());
+    revision_ = *revision;
     Begin();
   }
 
   void Begin() {
     taken_ = 0;
-    range_ = whole_;
-    if (options_.token) {
-      // The client writes the token: it may narrow the authorized range, never move it.
-      if (range_.single()) range_.end = range_.key + '\0';
-      range_.key = std::clamp(StrCat(call_->resource().storage_prefix, "/", options_.token->start),
-                              whole_.key, range_.end);
-    }
+    range_ = options_.RestOf(call_->resource(), whole_);
     body_->Begin(measured_);
     Step();
   }
@@ -103,7 +96,8 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   void GoOn(bool more, bool last) {
     all_seen_ = last;
     // Once measured it stays as it is.
-    if (last && metadata_.is_null()) metadata_ = Metadata(more);
+    if (last && metadata_.is_null())
+      metadata_ = ListMetadata(*call_, options_, revision_, more ? &range_ : nullptr);
     if (last) body_->End(metadata_);
     if (way_ == Way::kKeep) {
       if (last && body_->size() <= net::Room::kSmallAnswerBytes) return Answer();
@@ -166,32 +160,6 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
     call_->reply.SendError(error);
   }
 
-  // `more`: there are keys of the range that were not looked at.
-  Json Metadata(bool more) const {
-    Json metadata = {{"resourceVersion", StrCat(revision_)}};
-    if (!more) return metadata;
-    metadata["continue"] = NextToken(revision_).Encode();
-    if (options_.selection.empty()) metadata["remainingItemCount"] = CountLeft();
-    return metadata;
-  }
-
-  // Asked of the newest state where that is what was read: the store keeps a view in mind of which
-  // a page was cut, and the next pages are cheap.
-  int64_t CountLeft() const {
-    const ViewPtr view = call_->face.member.view();
-    kv::RangeRequest request;
-    request.range = range_;
-    request.revision = revision_ == view->revision() ? 0 : revision_;
-    request.limit = 1;
-    request.keys_only = true;
-    const absl::StatusOr<kv::RangeResult> left = view->Range(request);
-    return left.ok() ? std::max<int64_t>(left->count, 1) : 1;
-  }
-
-  ContinueToken NextToken(int64_t revision) const {
-    return {revision, range_.key.substr(call_->resource().storage_prefix.size() + 1)};
-  }
-
   // A page whose revision is compacted away: the client may go on, at the price of consistency.
   StatusError Explained(StatusError error) const {
     if (error.code == 410 && options_.token) {
@@ -201,7 +169,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
           "response to retrieve the remainder of the results. Continuing with the provided token "
           "results in an inconsistent list - objects that were created, modified, or deleted "
           "between the time the first chunk was returned and now may show up in the list.";
-      error.continue_token = NextToken(-1).Encode();
+      error.continue_token = ContinueToken::At(call_->resource(), -1, range_.key).Encode();
     }
     return error;
   }

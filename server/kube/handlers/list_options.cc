@@ -100,7 +100,31 @@ bool IsCleanKey(std::string_view start) {
   return true;
 }
 
+// 0: any that is recent enough.
+int64_t ExactRevision(const ListOptions& options) {
+  if (options.token) return std::max<int64_t>(0, options.token->revision);
+  const bool is_exact = options.match == VersionMatch::kExact ||
+                        (options.match == VersionMatch::kUnset && options.limit > 0);
+  return is_exact ? options.resource_version.value_or(0) : 0;
+}
+
+// Asked of the newest state where that is what was read: the store keeps a view in mind of which
+// a page was cut, and the next pages are cheap.
+int64_t CountLeft(const kv::ReadView& view, const kv::KeyRange& rest, int64_t revision) {
+  kv::RangeRequest request;
+  request.range = rest;
+  request.revision = revision == view.revision() ? 0 : revision;
+  request.limit = 1;
+  request.keys_only = true;
+  const absl::StatusOr<kv::RangeResult> left = view.Range(request);
+  return left.ok() ? std::max<int64_t>(left->count, 1) : 1;
+}
+
 }  // namespace
+
+ContinueToken ContinueToken::At(const Resource& resource, int64_t revision, std::string_view key) {
+  return {revision, std::string(key.substr(resource.storage_prefix.size() + 1))};
+}
 
 std::string ContinueToken::Encode() const {
   const Json token = {{"v", "meta.k8s.io/v1"}, {"rv", revision}, {"start", start}};
@@ -151,12 +175,29 @@ kv::KeyRange TakeRange(const RequestInfo& info, Selection& selection) {
   return {StorageKey(resource, {info.name_space, name}), ""};
 }
 
-int64_t ListOptions::exact_revision() const {
-  if (token) return std::max<int64_t>(0, token->revision);
-  const int64_t version = resource_version.value_or(0);
-  if (match == VersionMatch::kExact) return version;
-  if (match == VersionMatch::kUnset && limit > 0) return version;
-  return 0;
+Result<int64_t> ListOptions::RevisionIn(const kv::ReadView& view) const {
+  const int64_t exact = ExactRevision(*this);
+  const int64_t asked = std::max(exact, resource_version.value_or(0));
+  if (asked > view.revision()) return TooLargeResourceVersion(asked, view.revision());
+  return exact > 0 ? exact : view.revision();
+}
+
+kv::KeyRange ListOptions::RestOf(const Resource& resource, const kv::KeyRange& whole) const {
+  if (!token) return whole;
+  // The client writes the token: it may narrow the authorized range, never move it.
+  std::string end = whole.single() ? whole.key + '\0' : whole.end;
+  std::string key = std::clamp(StrCat(resource.storage_prefix, "/", token->start), whole.key, end);
+  return {std::move(key), std::move(end)};
+}
+
+Json ListMetadata(const Call& call, const ListOptions& options, int64_t revision,
+                  const kv::KeyRange* rest) {
+  Json metadata = {{"resourceVersion", StrCat(revision)}};
+  if (rest == nullptr) return metadata;
+  metadata["continue"] = ContinueToken::At(call.resource(), revision, rest->key).Encode();
+  if (options.selection.empty())
+    metadata["remainingItemCount"] = CountLeft(*call.face.member.view(), *rest, revision);
+  return metadata;
 }
 
 std::optional<int64_t> ListOptions::least_revision() const {

@@ -18,6 +18,7 @@ struct ContinueToken {
   int64_t revision = 0;  // -1: whatever is newest
   std::string start;     // key, relative to the kind's prefix
 
+  static ContinueToken At(const Resource& resource, int64_t revision, std::string_view key);
   std::string Encode() const;
   // 400 `invalid continue token: …`.
   static Result<ContinueToken> Parse(std::string_view text);
@@ -32,8 +33,10 @@ struct ListOptions {
   std::optional<int64_t> resource_version;  // unset: most recent
   VersionMatch match = VersionMatch::kUnset;
 
-  // The revision to read at; 0: the view's own.
-  int64_t exact_revision() const;
+  // The revision to read at, given a view that is recent enough.
+  Result<int64_t> RevisionIn(const kv::ReadView& view) const;
+  // What the continue token leaves of `whole`.
+  kv::KeyRange RestOf(const Resource& resource, const kv::KeyRange& whole) const;
   // A view of this revision or a later one will do, without a round to the leader; nullopt: only
   // the most recent.
   std::optional<int64_t> least_revision() const;
@@ -59,8 +62,12 @@ kv::KeyRange TakeRange(const RequestInfo& info, Selection& selection);
 // `resourceVersion`: empty is nullopt; 400 when it is no number.
 Result<std::optional<int64_t>> ParseResourceVersion(const QueryParameters& query);
 
-// All that is selected of the newest state as a List object (read_collection.cc). `done` on the
+// The metadata of a list at `revision`. `rest`: the keys after its limit; null: there are none.
+Json ListMetadata(const Call& call, const ListOptions& options, int64_t revision,
+                  const kv::KeyRange* rest);
+
+// What a list with these options returns, as a List object (read_collection.cc). `done` on the
 // exchange's thread.
-void ReadCollection(CallPtr call, Selection selection, absl::AnyInvocable<void(Result<Json>)> done);
+void ReadCollection(CallPtr call, ListOptions options, absl::AnyInvocable<void(Result<Json>)> done);
 
 }  // namespace pintle::server::kube

@@ -15,8 +15,12 @@ class CollectionReader : public std::enable_shared_from_this<CollectionReader> {
  public:
   using Finished = absl::AnyInvocable<void(Result<Json>)>;
 
-  CollectionReader(CallPtr call, Selection selection, Finished done)
-      : call_(std::move(call)), reader_(call_, std::move(selection)), done_(std::move(done)) {}
+  CollectionReader(CallPtr call, ListOptions options, Finished done)
+      : call_(std::move(call)),
+        options_(std::move(options)),
+        rest_(options_.RestOf(call_->resource(), TakeRange(call_->info, options_.selection))),
+        reader_(call_, options_.selection),
+        done_(std::move(done)) {}
 
   void Start() {
     const bool waits = call_->face.large_reads.Enter(
@@ -24,8 +28,9 @@ class CollectionReader : public std::enable_shared_from_this<CollectionReader> {
           self->turn_ = std::move(turn);
           WithView(self->call_, false, [self](absl::StatusOr<ViewPtr> view) {
             if (!view.ok()) return self->done_(FromMember(view.status(), false));
-            self->revision_ = (*view)->revision();
-            self->rest_ = CollectionRange(self->call_->resource(), self->call_->info.name_space);
+            const Result<int64_t> revision = self->options_.RevisionIn(**view);
+            if (!revision.ok()) return self->done_(revision.error());
+            self->revision_ = *revision;
             self->Step();
           });
         });
@@ -33,8 +38,12 @@ class CollectionReader : public std::enable_shared_from_this<CollectionReader> {
   }
 
  private:
+  int64_t wanted() const {
+    return options_.limit > 0 ? options_.limit - std::ssize(items_) : INT64_MAX;
+  }
+
   void Step() {
-    reader_.Read({rest_, revision_, kPairsInTurn},
+    reader_.Read({rest_, revision_, kPairsInTurn, wanted()},
                  [self = shared_from_this()](Result<SelectedPage> page) {
                    if (!page.ok()) return self->done_(std::move(page).error());
                    self->TakePage(*std::move(page));
@@ -45,8 +54,9 @@ class CollectionReader : public std::enable_shared_from_this<CollectionReader> {
     for (const kv::EncodedKeyValue& encoded : page.pairs) {
       if (Result<Done> added = Add(*encoded); !added.ok()) return done_(added.error());
     }
-    if (!page.next_key) return Finish();
+    if (!page.next_key) return Finish(nullptr);
     rest_.key = *std::move(page.next_key);
+    if (wanted() == 0) return Finish(&rest_);
     call_->reply.exchange->executor().Post([self = shared_from_this()] { self->Step(); });
   }
 
@@ -60,29 +70,29 @@ class CollectionReader : public std::enable_shared_from_this<CollectionReader> {
     return Done{};
   }
 
-  void Finish() {
+  void Finish(const kv::KeyRange* rest) {
     const Resource& resource = call_->resource();
     done_(Json{{"kind", resource.ListKind()},
                {"apiVersion", resource.group_version()},
-               {"metadata", {{"resourceVersion", StrCat(revision_)}}},
+               {"metadata", ListMetadata(*call_, options_, revision_, rest)},
                {"items", std::move(items_)}});
   }
 
   const CallPtr call_;
+  ListOptions options_;
+  kv::KeyRange rest_;
   PageReader reader_;
   Finished done_;
   Turns::TurnPtr turn_;
   int64_t revision_ = 0;
-  kv::KeyRange rest_;
   Json items_ = Json::array();
 };
 
 }  // namespace
 
-void ReadCollection(CallPtr call, Selection selection,
+void ReadCollection(CallPtr call, ListOptions options,
                     absl::AnyInvocable<void(Result<Json>)> done) {
-  std::make_shared<CollectionReader>(std::move(call), std::move(selection), std::move(done))
-      ->Start();
+  std::make_shared<CollectionReader>(std::move(call), std::move(options), std::move(done))->Start();
 }
 
 }  // namespace pintle::server::kube

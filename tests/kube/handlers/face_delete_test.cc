@@ -135,6 +135,25 @@ TEST_F(FaceTest, CollectionsAreDeletedBySelector) {
   EXPECT_EQ(Must(200, "DELETE", kMaps)["items"].size(), 0u);
 }
 
+TEST_F(FaceTest, CollectionsAreDeletedAsTheyAreListed) {
+  const std::string maps = kMaps;
+  std::vector<std::string> versions;
+  for (int i = 10; i < 50; ++i)
+    versions.push_back(Version(Must(201, "POST", maps, ConfigMap("m" + std::to_string(i)))));
+  const Json first = Must(200, "DELETE", maps + "?limit=2");
+  EXPECT_EQ(first["items"].size(), 2U);
+  EXPECT_EQ(first["metadata"]["remainingItemCount"], 38);
+  const std::string token = Must(200, "GET", maps + "?limit=35")["metadata"]["continue"];
+  EXPECT_EQ(Must(200, "DELETE", maps + "?continue=" + token)["items"].size(), 3U);
+  Must(200, "DELETE", maps + "?resourceVersionMatch=Exact&resourceVersion=" + versions[4]);
+  Must(504, "DELETE", maps + "?resourceVersion=99999");
+  Must(200, "DELETE", maps + "?fieldSelector=metadata.name%3Dm20");
+  const Json left = Must(200, "GET", maps)["items"];
+  EXPECT_EQ(left.size(), 31U);
+  EXPECT_EQ(left.front()["metadata"]["name"], "m15");
+  EXPECT_EQ(left.back()["metadata"]["name"], "m46");
+}
+
 TEST_F(FaceTest, NamespacesAreThereFromTheStart) {
   const Json list = Must(200, "GET", "/api/v1/namespaces");
   std::vector<std::string> names;

@@ -63,7 +63,7 @@ void HandleDeleteCollection(const CallPtr& call) {
   call->info.options = *std::move(options);
   Result<ListOptions> list_options = ParseListOptions(call->resource(), call->info.query);
   if (!list_options.ok()) return call->reply.SendError(list_options.error());
-  ReadCollection(call, std::move(list_options->selection), [call](Result<Json> list) {
+  ReadCollection(call, *std::move(list_options), [call](Result<Json> list) {
     if (!list.ok()) return call->reply.SendError(list.error());
     std::make_shared<CollectionDeletion>(call, *std::move(list))->Start();
   });
