@@ -1,5 +1,6 @@
 #include "server/kube/kube_face.h"
 
+#include <algorithm>
 #include <atomic>
 #include <utility>
 
@@ -298,6 +299,11 @@ absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(
   if (options.bookmark_interval <= absl::ZeroDuration() ||
       options.default_watch_timeout <= absl::ZeroDuration())
     return absl::InvalidArgumentError("bookmark interval and watch timeout must be positive");
+  // History is kept for one compaction interval. A quiet watch can resume only from a bookmark
+  // that is younger than that.
+  if (const absl::Duration kept = options.compaction.interval; kept > absl::ZeroDuration())
+    options.bookmark_interval =
+        std::min(options.bookmark_interval, std::max(kept / 2, absl::Seconds(5)));
   PINTLE_ASSIGN_OR_RETURN(const AdmissionPlugins admission,
                           AdmissionPlugins::Create(options.enabled_admission_plugins,
                                                    options.disabled_admission_plugins,
