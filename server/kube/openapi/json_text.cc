@@ -164,7 +164,11 @@ std::string StrictProblems::StrictError() const {
 }
 
 absl::StatusOr<Json> ParseJsonBody(std::string_view text, StrictProblems* problems) {
-  simdjson::dom::parser parser;
+  // A parser allocates about fifteen times the size of its text, so only small ones are kept.
+  constexpr size_t kMaxReusedBytes = size_t{64} << 10;
+  thread_local simdjson::dom::parser reused;
+  simdjson::dom::parser fresh;
+  simdjson::dom::parser& parser = text.size() <= kMaxReusedBytes ? reused : fresh;
   simdjson::dom::element document;
   if (parser.parse(text.data(), text.size()).get(document) == simdjson::SUCCESS) {
     Builder builder(problems);
