@@ -65,7 +65,8 @@ class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
   }
 
   void Start() {
-    if (!Needs(Condition::kQuorum) && !Needs(Condition::kVote) && !Needs(Condition::kBootstrapped))
+    const bool awaits_bootstrap = Needs(Condition::kBootstrapped) && !bootstrap_.done();
+    if (!Needs(Condition::kQuorum) && !Needs(Condition::kVote) && !awaits_bootstrap)
       return Respond();
     face_.member.LinearizableRead([self = shared_from_this()](const absl::StatusOr<ViewPtr>& view) {
       self->reply_.exchange->executor().Post(

@@ -204,8 +204,9 @@ void ApiMetrics::AddTo(admin::Page& page, const Registry& registry,
     family->AddTo(page);
   std::set<std::string_view> counted;  // the versions of a resource share their objects
   for (const Resource* resource : registry.resources()) {
-    if (resource->storage_prefix.empty() || !counted.insert(resource->storage_prefix).second)
-      continue;
+    const bool is_stored = resource->handler == SubresourceHandler::kNone && !resource->is_review &&
+                           resource->make_all == nullptr;
+    if (!is_stored || !counted.insert(resource->storage_prefix).second) continue;
     const auto stored = view.Range({.range = CollectionRange(*resource, ""), .count_only = true});
     const auto count = static_cast<double>(stored.ok() ? stored->count : -1);
     page.Gauge("apiserver_storage_objects", "Stored objects; -1 if they cannot be counted.", count,
