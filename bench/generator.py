@@ -14,6 +14,8 @@ from control_plane import ControlPlane, cpu_seconds, log
 
 PROGRAM = os.environ.get("PINTLE_FLEET", os.path.join(deploy.ROOT, "build", "release", "pintle-fleet"))
 FAULTS = ("missed_events", "wrong_events", "unfinished", "not_watching")
+IDLE_CORES = 0.25
+MAX_IDLE_WAIT_SECONDS = 60
 
 
 @dataclass
@@ -72,6 +74,15 @@ class Generator:
             self.plane.pids()  # a server that exited explains more
             raise deploy.ClusterError(f"{command}: {'; '.join(faults)}")
         return phase
+
+    def wait_until_idle(self) -> None:
+        """Background work, such as what follows a compaction, would be charged to the next phase's requests."""
+        for _ in range(MAX_IDLE_WAIT_SECONDS * 2):
+            before = sum(self.server_cpu().values())
+            time.sleep(0.5)
+            if sum(self.server_cpu().values()) - before < IDLE_CORES * 0.5:
+                return
+        log("the servers do not become idle")
 
     def load(self) -> float:
         """Creates the nodes and their running pods; returns the seconds that it took."""
