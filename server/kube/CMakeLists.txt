@@ -179,6 +179,7 @@ pintle_library(pintle_server_kube
     storage/store_follower.cc
     storage/store_txn.cc
     storage/stored_form.cc
+    storage/upstream_versions.cc
     storage/write_plan.cc
     subresources/backends.cc
     subresources/binding.cc

@@ -32,9 +32,11 @@ class Response:
 class Server:
     """Requests are the administrator's, unless their headers impersonate another user."""
 
-    def __init__(self, name, port):
+    def __init__(self, name, port, secure=True, etcd_url=None):
         self.name = name
-        self.connection = http.client.HTTPSConnection("127.0.0.1", port, timeout=60, context=ssl._create_unverified_context())
+        self.etcd_url = etcd_url
+        self.connection = (http.client.HTTPSConnection("127.0.0.1", port, timeout=60, context=ssl._create_unverified_context())
+                           if secure else http.client.HTTPConnection("127.0.0.1", port, timeout=60))
 
     def request(self, method, path, body=None, content_type=JSON, headers=()):
         if body is not None and not isinstance(body, bytes):
@@ -58,8 +60,7 @@ class Server:
             return False
 
 
-def upstream_processes(program, directory, port, tokens):
-    client, peer = (f"http://127.0.0.1:{each}" for each in deploy.free_ports(2))
+def upstream_processes(program, directory, port, tokens, client, peer):
     key = os.path.join(directory, "accounts.key")
     subprocess.run(["openssl", "genrsa", "-out", key, "2048"], check=True, capture_output=True)
     etcd = deploy.Process("etcd", directory, [
@@ -77,6 +78,14 @@ def upstream_processes(program, directory, port, tokens):
     return [etcd, apiserver]
 
 
+def start_member(stack, directory):
+    """A further Pintle cluster of one member, without TLS."""
+    cluster = deploy.Cluster(directory, 1)
+    stack.callback(cluster.members[0].stop, seconds=2)
+    cluster.start()
+    return cluster
+
+
 def start(stack, program, directory):
     """Upstream and Pintle, ready. `stack`, an ExitStack, stops them."""
     tokens = os.path.join(directory, "tokens")
@@ -84,12 +93,13 @@ def start(stack, program, directory):
         file.write(f"{TOKEN},admin,admin,system:masters\n")
     cluster = deploy.Cluster(directory, 1, secure=True, extra=[
         f"--api-token-auth-file={tokens}", "--api-enable-admission-plugins=TaintNodesByCondition,StorageObjectInUseProtection"])
-    port, = deploy.free_ports(1)
-    processes = [*upstream_processes(program, directory, port, tokens), *cluster.members]
+    port, *etcd_ports = deploy.free_ports(3)
+    client, peer = (f"http://127.0.0.1:{each}" for each in etcd_ports)
+    processes = [*upstream_processes(program, directory, port, tokens, client, peer), *cluster.members]
     for process in processes:
         stack.callback(process.stop, seconds=2)
         process.start()
-    servers = Server("upstream", port), Server("pintle", cluster.layout["api"][0])
+    servers = Server("upstream", port, etcd_url=client), Server("pintle", cluster.layout["api"][0])
 
     def ready():
         for process in processes:

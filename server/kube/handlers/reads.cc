@@ -12,7 +12,8 @@ namespace {
 void SendPair(const Call& call, const kv::KeyValueView& pair) {
   if (call.form.transform == Transform::kNone) {
     std::string body;
-    AppendObject(call.resource(), pair.value, pair.mod_revision, body);
+    if (const Result<Done> made = AppendObject(call.resource(), pair, body); !made.ok())
+      return call.reply.SendError(made.error());
     return call.reply.SendText(200, std::move(body));
   }
   Result<Json> object = DecodeStored(call.resource(), pair);

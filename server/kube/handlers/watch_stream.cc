@@ -245,6 +245,7 @@ void WatchStream::SendPage(const SelectedPage& page) {
     kv::KeyValueView pair;
     kv::ParseKeyValue(*page.pairs[sent], pair);
     SendInitial(pair);
+    if (finished_) return;
     initial_rest_.key.assign(pair.key).push_back('\0');
   }
   call_->face.metrics->RecordWatchEvents(call_->resource(), sent);
@@ -264,9 +265,10 @@ void WatchStream::SendPage(const SelectedPage& page) {
 
 void WatchStream::SendInitial(const kv::KeyValueView& pair) {
   if (initial_messages_ == nullptr)
-    return Send(MakeFrame("ADDED", pair, std::exchange(first_frame_, false)));
+    return SendUnshared("ADDED", pair, std::exchange(first_frame_, false));
   const Result<std::string> envelope = initial_messages_->EnvelopeOf(pair);
-  if (envelope.ok()) Send(ProtobufEventFrame("ADDED", *envelope));
+  if (!envelope.ok()) return SendError(envelope.error());
+  Send(ProtobufEventFrame("ADDED", *envelope));
 }
 
 void WatchStream::Rest() {
@@ -398,14 +400,21 @@ std::string WatchStream::MakeFrame(std::string_view type, const kv::KeyValueView
   return EventFrame(call_->form.encoding, type, std::move(object));
 }
 
+void WatchStream::SendUnshared(std::string_view type, const kv::KeyValueView& pair, bool first) {
+  std::string frame = MakeFrame(type, pair, first);
+  if (frame.empty()) return SendError(UndecodableError(pair));
+  Send(std::move(frame));
+}
+
 void WatchStream::SendObject(kv::Revision revision, std::string_view type,
                              const kv::KeyValueView& pair) {
   const bool first = std::exchange(first_frame_, false);
   const bool apart = first && call_->form.transform == Transform::kTable;
-  if (apart) return Send(MakeFrame(type, pair, first));
+  if (apart) return SendUnshared(type, pair, first);
   const std::shared_ptr<SharedEvent> shared = call_->face.events.Find(revision, pair.value.size());
   const std::shared_ptr<const std::string> frame =
       shared->frames.Get(StrCat(form_name_, type), [&] { return MakeFrame(type, pair, false); });
+  if (frame->empty()) return SendError(UndecodableError(pair));
   if (socket_) return Send(*frame);
   unsent_ += *frame;
 }

@@ -32,9 +32,9 @@ Result<kv::EncodedKeyValue> ObjectMessages::Of(const kv::KeyValueView& pair) {
   json_.clear();
   KUBE_RETURN_IF_ERROR(text_.AppendItem(pair, json_));
   const std::optional<std::string_view> message = transcoder_.Message(*definition_, json_);
-  if (!message) return InternalError(StrCat("unable to decode the value of ", pair.key));
+  if (!message) return UndecodableError(pair);
   auto made = std::make_shared<const std::string>(*message);
-  kept_.Put(place, made);
+  kept_.Offer(place, made);
   return kv::EncodedKeyValue(std::move(made));
 }
 

@@ -33,7 +33,7 @@ class ObjectText {
   Result<Done> AppendAlone(const kv::KeyValueView& pair, bool first, std::string& out) const;
 
  private:
-  void AppendMetadata(const kv::KeyValueView& pair, std::string& out) const;
+  Result<Done> AppendMetadata(const kv::KeyValueView& pair, std::string& out) const;
 
   const Resource& resource_;
   const ResponseForm& form_;

@@ -18,9 +18,9 @@ void AddTransition(kv::Event event, kv::EncodedKeyValue previous, bool was, bool
       {std::make_shared<const kv::Event>(std::move(event)), std::move(previous), nullptr});
 }
 
-bool IsInSelection(const Matcher& matcher, const kv::KeyValueView& pair) {
+bool IsInSelection(const Matcher& matcher, const kv::KeyValueView& pair, bool if_undecodable) {
   const Result<bool> matches = matcher.Matches(pair);
-  return matches.ok() && *matches;
+  return matches.ok() ? *matches : if_undecodable;
 }
 
 // False: the previous state is lost.
@@ -33,8 +33,10 @@ bool AddNarrowed(const Matcher& matcher, const watch::Delivered& delivered, watc
   const bool created = is_put && event.create_revision == event.revision.main;
   if (!existed && !created && event.previous.main != 0) return false;
   const bool exists = is_put && kv::ParseKeyValue(*event.kv, after);
-  AddTransition(event, delivered.prev_kv, existed && IsInSelection(matcher, before),
-                exists && (IsSealed(after.value) || IsInSelection(matcher, after)), batch);
+  // An undecodable value ends the watch with an error. It must not look like a deletion.
+  AddTransition(event, delivered.prev_kv,
+                existed && IsInSelection(matcher, before, /*if_undecodable=*/false),
+                exists && IsInSelection(matcher, after, /*if_undecodable=*/true), batch);
   return true;
 }
 

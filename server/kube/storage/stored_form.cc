@@ -5,6 +5,7 @@
 #include "server/kube/meta/text.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/protobuf_objects.h"
+#include "server/kube/storage/upstream_versions.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -28,14 +29,6 @@ void TurnToVersion(const Resource& resource, Json& object) {
   if (resource.from_stored != nullptr) resource.from_stored(object);
   object["kind"] = resource.kind;
   if (resource.converter == nullptr) object["apiVersion"] = resource.group_version();
-}
-
-Json ParseForeign(const Resource& resource, std::string_view stored) {
-  Json object = ParseStored(stored);
-  if (!object.is_object()) object = Json::object();
-  if (!object["metadata"].is_object()) object["metadata"] = Json::object();
-  TurnToVersion(resource, object);
-  return object;
 }
 
 void AppendMember(std::string_view name, const Json& value, std::string& out) {
@@ -91,9 +84,11 @@ std::string EncodeStored(const Json& object) {
 
 Json ParseStored(std::string_view stored) {
   absl::StatusOr<Json> decoded = stored.starts_with(kProtobufMagic)
-                                     ? DecodeProtobuf(BuiltInSchema(), nullptr, stored)
+                                     ? DecodeUpstreamProtobuf(stored)
                                      : ParseJsonBody(stored, nullptr);
-  return decoded.ok() ? *std::move(decoded) : Json();
+  if (!decoded.ok()) return Json();
+  UpgradeStoredCrd(*decoded);
+  return *std::move(decoded);
 }
 
 void SetResourceVersion(Json& object, int64_t revision) {
@@ -117,10 +112,14 @@ StatusError SealedError(const kv::KeyValueView& pair, bool for_list) {
   return InternalError(StrCat("unable to transform key ", Quoted(pair.key), ": ", why));
 }
 
+StatusError UndecodableError(const kv::KeyValueView& pair) {
+  return InternalError(StrCat("unable to decode the value of ", pair.key));
+}
+
 Result<Json> DecodeStored(const Resource& resource, const kv::KeyValueView& pair) {
   Json object = ParseStored(pair.value);
   if (!object.is_object() && IsSealed(pair.value)) return SealedError(pair, false);
-  if (!object.is_object()) return InternalError(StrCat("unable to decode the value of ", pair.key));
+  if (!object.is_object()) return UndecodableError(pair);
   if (!object["metadata"].is_object()) object["metadata"] = Json::object();
   TurnToVersion(resource, object);
   SetResourceVersion(object, pair.mod_revision);
@@ -148,33 +147,33 @@ std::string_view StoredCut::Rest(std::string_view stored) const {
   return rest.starts_with('"') ? rest : std::string_view();
 }
 
-void AppendObject(const Resource& resource, std::string_view stored, int64_t revision,
-                  std::string& out) {
-  const std::string_view rest = StoredCut(resource).Rest(stored);
+Result<Done> AppendObject(const Resource& resource, const kv::KeyValueView& pair,
+                          std::string& out) {
+  const std::string_view rest = StoredCut(resource).Rest(pair.value);
   if (rest.empty()) {
-    Json object = ParseForeign(resource, stored);
-    SetResourceVersion(object, revision);
-    out += Dump(object);
-    return;
+    KUBE_ASSIGN_OR_RETURN(const Json object, DecodeStored(resource, pair));
+    AppendJson(object, out);
+    return Done{};
   }
   StrAppend(&out, "{\"kind\":\"", resource.kind, "\",\"apiVersion\":\"", resource.group_version(),
-            "\",", kMetadataOpen, "\"resourceVersion\":\"", revision, "\",", rest);
+            "\",", kMetadataOpen, "\"resourceVersion\":\"", pair.mod_revision, "\",", rest);
+  return Done{};
 }
 
-void AppendListItem(const Resource& resource, std::string_view stored, int64_t revision,
-                    std::string& out) {
-  if (resource.shape != nullptr) return AppendObject(resource, stored, revision, out);
-  const std::string_view rest = StoredCut(resource).Rest(stored);
+Result<Done> AppendListItem(const Resource& resource, const kv::KeyValueView& pair,
+                            std::string& out) {
+  if (resource.shape != nullptr) return AppendObject(resource, pair, out);
+  const std::string_view rest = StoredCut(resource).Rest(pair.value);
   if (rest.empty()) {
-    Json object = ParseForeign(resource, stored);
-    SetResourceVersion(object, revision);
+    KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource, pair));
     object.erase("kind");
     object.erase("apiVersion");
-    out += Dump(object);
-    return;
+    AppendJson(object, out);
+    return Done{};
   }
-  AppendListItemHead(revision, out);
+  AppendListItemHead(pair.mod_revision, out);
   out += rest;
+  return Done{};
 }
 
 void AppendListItemHead(int64_t revision, std::string& out) {

@@ -45,17 +45,19 @@ bool IsSealed(std::string_view stored);
 std::string SealedBecause(std::string_view reason);  // such a value
 // `for_list`: a list has to name the object; otherwise it is known.
 StatusError SealedError(const kv::KeyValueView& pair, bool for_list);
+StatusError UndecodableError(const kv::KeyValueView& pair);
 // With metadata.resourceVersion set to the pair's revision. 500 when the bytes are no JSON object.
 Result<Json> DecodeStored(const Resource& resource, const kv::KeyValueView& pair);
 // The same, but only the projection's paths are sure to be there.
 Result<Json> DecodeStoredPart(const Resource& resource, const kv::KeyValueView& pair,
                               const JsonProjection& projection);
 
-// Wire forms. `revision` becomes metadata.resourceVersion.
-void AppendObject(const Resource& resource, std::string_view stored, int64_t revision,
-                  std::string& out);
-void AppendListItem(const Resource& resource, std::string_view stored, int64_t revision,
-                    std::string& out);  // with kind and apiVersion only if it is custom
+// Wire forms. The pair's revision becomes metadata.resourceVersion. A value that begins in our own
+// form is not parsed; others fail as in DecodeStored.
+Result<Done> AppendObject(const Resource& resource, const kv::KeyValueView& pair, std::string& out);
+// With kind and apiVersion only if it is custom.
+Result<Done> AppendListItem(const Resource& resource, const kv::KeyValueView& pair,
+                            std::string& out);
 // What such an item begins with. Behind it stands, as it is stored, the rest that StoredCut finds.
 void AppendListItemHead(int64_t revision, std::string& out);
 

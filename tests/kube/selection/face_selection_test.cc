@@ -54,6 +54,40 @@ TEST_F(SelectionTest, PagesStayAtTheirRevision) {
   EXPECT_NE(Must(410, "GET", last)["metadata"]["continue"], nullptr);
 }
 
+TEST_F(SelectionTest, AnUndecodableValueIsAnErrorAndNoDeletion) {
+  const std::string key = "/registry/pods/default/p10007";
+  for (const char* garbage : {"junk", "", "[]"}) {
+    StorePods(50);
+    const std::string watch =
+        StrCat(kPods, "?watch=1&resourceVersion=", member_.loop.revision());
+    const auto all = Watch(watch), selected = Watch(watch + "&labelSelector=group%3Dg7");
+    member_.loop.Apply({kv::Command(kv::PutRequest{.key = key, .value = garbage})});
+    executor_.Run();
+    for (const auto& stream : {all, selected, Watch(StrCat(kPods, "?watch=1"))}) {
+      const std::vector<Json> frames = stream->TakeFrames();
+      ASSERT_FALSE(frames.empty());
+      EXPECT_EQ(frames.back()["type"], "ERROR");
+      EXPECT_TRUE(stream->finished());
+    }
+    for (const char* suffix : {"", "/p10007", "?labelSelector=group%3Dg7"})
+      EXPECT_THAT(Must(500, "GET", StrCat(kPods, suffix))["message"], HasSubstr(key));
+  }
+}
+
+TEST_F(SelectionTest, FieldsThatOlderClientsSelectOn) {
+  StorePods(50);
+  Json pod = Pod("bound");
+  pod["spec"]["nodeName"] = "n";
+  Must(201, "POST", kPods, pod);
+  EXPECT_THAT(NamesIn(Must(200, "GET", StrCat(kPods, "?fieldSelector=spec.host%3Dn"))),
+              ElementsAre("bound"));
+  const Json ips = Json::array({{{"ip", "10.0.0.2"}}});
+  Patch(200, StrCat(kPods, "/bound/status"), "merge", {{"status", {{"podIPs", ips}}}});
+  EXPECT_THAT(NamesIn(Must(200, "GET", StrCat(kPods, "?fieldSelector=status.podIP%3D10.0.0.2"))),
+              ElementsAre("bound"));
+  Must(200, "GET", "/api/v1/replicationcontrollers?fieldSelector=status.replicas%3D0");
+}
+
 TEST_F(SelectionTest, WatchesResumeFromBeforeTheIndexWasMade) {
   StorePods(6000);
   const std::string version = Version(Must(200, "GET", StrCat(kPods, "?limit=1")));

@@ -27,7 +27,10 @@ void WriteOperation::Respond(const CallPtr& call, WritePlan plan) {
   if (plan.revision == 0 || !RespondsWithStoredValue(*call, plan))
     return SendObject(*call, plan.http_status, std::move(plan.object));
   std::string text;
-  AppendObject(resource, plan.txn.puts.back().value, plan.revision, text);
+  const auto& put = plan.txn.puts.back();
+  const Result<Done> made = AppendObject(
+      resource, {.key = put.key, .value = put.value, .mod_revision = plan.revision}, text);
+  if (!made.ok()) return call->reply.SendError(made.error());
   call->reply.SendText(plan.http_status, std::move(text));
 }
 
