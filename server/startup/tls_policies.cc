@@ -112,19 +112,18 @@ void WarnOfTimes(const std::string& path) {
                           : "check this machine's clock"}});
 }
 
-// `prefix`: of the flags that name the files.
+// `flags`: the flags that name the certificate, key and CA files, for the error message.
 absl::StatusOr<std::shared_ptr<net::TlsPolicy>> MakePolicy(net::TlsOptions options,
                                                            std::string_view endpoint,
-                                                           const std::string& prefix) {
+                                                           const char* flags) {
   const std::string certificate = options.cert_file;
   absl::StatusOr<std::shared_ptr<net::TlsPolicy>> policy =
       net::TlsPolicy::Create(std::move(options), LogEvents(endpoint));
   if (!policy.ok()) {
     return base::WithAdvice(
         policy.status(),
-        absl::StrCat(
-            "check ", prefix, "cert-file, ", prefix, "key-file and ", prefix,
-            "trusted-ca-file: all must be PEM files, and the key must match the certificate"));
+        absl::StrCat("check ", flags,
+                     ": all must be PEM files, and the key must match the certificate"));
   }
   if (!certificate.empty()) WarnOfTimes(certificate);
   return policy;
@@ -150,7 +149,7 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForClients(const Config& config)
         absl::StrCat("TLS key/cert (--cert-file, --key-file) must be provided for client url ",
                      first->text, " with HTTPS scheme"));
   }
-  return MakePolicy(std::move(options), "client", "--");
+  return MakePolicy(std::move(options), "client", "--cert-file, --key-file and --trusted-ca-file");
 }
 
 absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForPeers(const Config& config) {
@@ -168,7 +167,8 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForPeers(const Config& config) {
                                                       ": KeyFile and CertFile are not presented"));
   }
   // Also without a pair of our own: other members' URLs may be https.
-  return MakePolicy(std::move(options), "peer", "--peer-");
+  return MakePolicy(std::move(options), "peer",
+                    "--peer-cert-file, --peer-key-file and --peer-trusted-ca-file");
 }
 
 // Users say who they are in several ways, so that a certificate is asked for and not demanded.
@@ -179,7 +179,8 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForApi(const Config& config) {
     options.cert_file = config.client_tls.cert_file;
     options.key_file = config.client_tls.key_file;
   }
-  return MakePolicy(std::move(options), "api", "--api-tls-");
+  return MakePolicy(std::move(options), "api",
+                    "--api-tls-cert-file, --api-tls-private-key-file and --api-client-ca-file");
 }
 
 }  // namespace

@@ -82,6 +82,15 @@ class WrongStart(unittest.TestCase):
         self.refused(secure, "must be provided for client url", "--cert-file")
         self.refused([*secure, *pair("none.pem", key)], "none.pem: no such file", "--cert-file")
         self.refused([*secure, *pair(certificate, other.sign("x", "x")[1])], "key values mismatch", "--key-file")
+        # The advice names the flags of the endpoint that failed.
+        valid = [*secure, *pair(certificate, key)]
+        self.refused([*valid, "--trusted-ca-file=none.pem"], "none.pem: no such file",
+                     "check --cert-file, --key-file and --trusted-ca-file:")
+        self.refused([*valid, "--peer-trusted-ca-file=none.pem"], "none.pem: no such file",
+                     "check --peer-cert-file, --peer-key-file and --peer-trusted-ca-file:")
+        self.refused([*valid, "--api-listen-url=https://127.0.0.1:0", f"--api-tls-cert-file={certificate}",
+                      "--api-tls-private-key-file=none.pem"], "none.pem: no such file",
+                     "check --api-tls-cert-file, --api-tls-private-key-file and --api-client-ca-file:")
         # An old one is shown all the same, as by etcd, but not silently.
         with self.taken(self.client):
             old = authority.sign("old", "old", "IP:127.0.0.1", days=-1)
