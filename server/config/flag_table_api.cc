@@ -199,7 +199,8 @@ FlagField<int64_t> Rotation(int64_t LogRotation::*field) {
 std::vector<Flag> AuditFlags() {
   return {
       {"api-audit-log-path", "",
-       "Audit log file, with one JSON line per change made through the API; '-': standard output.",
+       "Audit log file, with one JSON line per API write, denied request and Secret read; '-': "
+       "standard output.",
        false, Text(Api(&ApiConfig::audit_log_path))},
       {"api-audit-log-maxsize", "100", "Size in megabytes at which the audit log is rotated.",
        false, Number(Rotation(&LogRotation::max_megabytes), 1, 1 << 20)},
