@@ -22,7 +22,8 @@ void Configurations::Append(std::span<const Entry> entries) {
   for (const Entry& entry : entries) {
     if (entry.kind != EntryKind::kConfChange) continue;
     ConfChange change;
-    PINTLE_CHECK(DecodeConfChange(entry.bytes(), change), "a conf change that nobody can read");
+    PINTLE_CHECK(DecodeConfChange(entry.bytes(), change),
+                 "cannot decode a configuration change entry");
     steps_.push_back({std::move(change.conf_state), entry.id.index});
     ++changes_;
   }

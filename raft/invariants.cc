@@ -48,10 +48,10 @@ absl::Status InvariantChecker::ObserveDisk(MemberId member, const HardState& har
                                            const LogStorage& log) {
   Disk& disk = disks_[member];
   const HardState before = std::exchange(disk.hard_state, hard_state);
-  if (hard_state.term < before.term) return Broken(member, "the term on the disk went back");
+  if (hard_state.term < before.term) return Broken(member, "the persisted term decreased");
   if (hard_state.term == before.term && before.vote != kNoMember &&
       hard_state.vote != before.vote) {
-    return Broken(member, "the vote on the disk changed within a term");
+    return Broken(member, "the persisted vote changed within a term");
   }
   const Index base = log.FirstIndex() - 1;
   const EntryId base_id{log.TermAt(base).value_or(Term{0}), base};
@@ -79,7 +79,7 @@ absl::Status InvariantChecker::CheckFloor(MemberId member, const HardState& befo
   if (disk.damaged) {
     disk.damaged = false;
     if (disk.log.last() < disk.promised.last() && floor < disk.promised.last()) {
-      return Broken(member, "has forgotten ", Text(disk.promised.last()), " and has no floor");
+      return Broken(member, "has lost ", Text(disk.promised.last()), " and has no vote floor");
     }
     return absl::OkStatus();
   }
@@ -91,10 +91,10 @@ absl::Status InvariantChecker::CheckFloor(MemberId member, const HardState& befo
       if (voter == member) continue;
       const auto told = disk.told.find(voter);
       if (told == disk.told.end()) {
-        return Broken(member, "lowers its floor without asking member ", voter.value());
+        return Broken(member, "lowers its vote floor without asking member ", voter.value());
       }
       if (told->second > floor && told->second > disk.log.last()) {
-        return Broken(member, "lowers its floor below what member ", voter.value(), " holds");
+        return Broken(member, "lowers its vote floor below the log of member ", voter.value());
       }
     }
   }
@@ -122,7 +122,7 @@ absl::Status InvariantChecker::CheckVote(const Message& message, MemberId vote) 
   const MemberId from = message.from;
   const Disk& disk = disks_[from];
   if (message.term == disk.hard_state.term && vote != disk.hard_state.vote) {
-    return Broken(from, "gives a vote that is not on its disk");
+    return Broken(from, "sends a vote that is not persisted");
   }
   std::map<MemberId, MemberId>& votes = votes_[message.term];
   DropOldTerms(votes_);
@@ -134,7 +134,8 @@ absl::Status InvariantChecker::CheckVote(const Message& message, MemberId vote) 
   if (term == candidates_.end()) return absl::OkStatus();
   const auto candidate = term->second.find(vote);
   if (candidate != term->second.end() && candidate->second < disk.hard_state.vote_floor) {
-    return Broken(from, "votes for less than its floor ", Text(disk.hard_state.vote_floor));
+    return Broken(from, "votes for a candidate below its vote floor ",
+                  Text(disk.hard_state.vote_floor));
   }
   return absl::OkStatus();
 }
@@ -147,7 +148,7 @@ absl::Status InvariantChecker::ObserveSent(const Message& message) {
   const bool asks_only = (request != nullptr && request->pre_vote) ||
                          (response != nullptr && response->pre_vote && response->granted);
   if (!asks_only && message.term > disk.hard_state.term) {
-    return Broken(from, "tells term ", message.term.value(), " that is not on its disk");
+    return Broken(from, "sends term ", message.term.value(), " that is not persisted");
   }
   if (response != nullptr) NoteAnswer(message, *response);
   if (request != nullptr && !request->pre_vote) {
@@ -165,7 +166,7 @@ absl::Status InvariantChecker::ObserveSent(const Message& message) {
   if (append != nullptr && !append->rejected && !is_of_old_term &&
       append->match_index > disk.log.last_index()) {
     return Broken(from, "acknowledges index ", append->match_index.value(),
-                  " that is not on its disk");
+                  " that is not persisted");
   }
   return absl::OkStatus();
 }
@@ -173,13 +174,13 @@ absl::Status InvariantChecker::ObserveSent(const Message& message) {
 absl::Status InvariantChecker::ObserveApplied(MemberId member, std::span<const Entry> entries) {
   for (const Entry& entry : entries) {
     Index& applied = applied_[member];
-    if (entry.id.index != applied + 1) return Broken(member, "applies with a gap or twice");
+    if (entry.id.index != applied + 1) return Broken(member, "applies entries with a gap or twice");
     applied = entry.id.index;
     if (applied > history_.committed_index()) {
-      return Broken(member, "applies ", Text(entry.id), " that nobody has committed");
+      return Broken(member, "applies ", Text(entry.id), " that is not committed");
     }
     if (!history_.IsCommitted(entry.id)) {
-      return Broken(member, "applies ", Text(entry.id), ", others ",
+      return Broken(member, "applies ", Text(entry.id), ", others committed ",
                     Text(history_.CommittedAt(applied)));
     }
     const EntryId previous =
@@ -194,12 +195,12 @@ absl::Status InvariantChecker::ObserveApplied(MemberId member, std::span<const E
 absl::Status InvariantChecker::ObserveRestored(MemberId member, const SnapshotMeta& meta) {
   applied_[member] = meta.last_entry.index;
   if (!history_.IsCommitted(meta.last_entry)) {
-    return Broken(member, "takes a snapshot up to ", Text(meta.last_entry),
-                  " that is not committed so");
+    return Broken(member, "installs a snapshot up to ", Text(meta.last_entry),
+                  " that is not in the committed history");
   }
   if (history_.Remembers(meta.last_entry.index) &&
       meta.conf_state != history_.ConfAt(meta.last_entry.index)) {
-    return Broken(member, "takes a snapshot with a wrong configuration");
+    return Broken(member, "installs a snapshot with a wrong configuration");
   }
   return absl::OkStatus();
 }
@@ -242,7 +243,8 @@ absl::Status InvariantChecker::CheckElection(const RawNode& node, const Seen& se
   const MemberId leader = leaders_.try_emplace(node.term(), node.id()).first->second;
   DropOldTerms(leaders_);
   if (leader != node.id()) {
-    return Broken(node.id(), "leads term ", node.term().value(), " like member ", leader.value());
+    return Broken(node.id(), "leads term ", node.term().value(), " at the same time as member ",
+                  leader.value());
   }
   const EntryId committed = history_.LastCommittedBefore(node.term());
   if (!seen.log.Holds(committed)) {
@@ -263,12 +265,12 @@ absl::Status InvariantChecker::CheckElection(const RawNode& node, const Seen& se
 }
 
 absl::Status InvariantChecker::CheckMonotony(const RawNode& node, const Seen& seen) {
-  if (node.term() < seen.term) return Broken(node.id(), "its term went back");
+  if (node.term() < seen.term) return Broken(node.id(), "its term decreased");
   if (node.commit_index() < seen.commit_index) {
-    return Broken(node.id(), "its commit index went back");
+    return Broken(node.id(), "its commit index decreased");
   }
   if (node.commit_index() > node.last_entry().index) {
-    return Broken(node.id(), "commits what it does not have");
+    return Broken(node.id(), "commits beyond the end of its log");
   }
   return absl::OkStatus();
 }
@@ -282,7 +284,8 @@ absl::Status InvariantChecker::MoveBase(const RawNode& node, SeenLog& log) {
   }
   const EntryId id{node.TermAt(base).value_or(Term{0}), base};
   if (!history_.IsCommitted(id)) {
-    return Broken(node.id(), "begins behind ", Text(id), " that is not committed so");
+    return Broken(node.id(), "has a log starting after ", Text(id),
+                  " that is not in the committed history");
   }
   if (base <= log.last_index() && log.At(base) == id) {
     log.DropTo(base);
@@ -294,7 +297,7 @@ absl::Status InvariantChecker::MoveBase(const RawNode& node, SeenLog& log) {
   // A member whose store is lost does not know, and does not campaign.
   const bool knows = node.last_entry() == id && !node.store_behind_log();
   if (knows && history_.Remembers(base) && node.conf_state() != history_.ConfAt(base)) {
-    return Broken(node.id(), "goes on from a snapshot with a wrong configuration");
+    return Broken(node.id(), "resumes from a snapshot with a wrong configuration");
   }
   return absl::OkStatus();
 }
@@ -309,7 +312,7 @@ absl::Status InvariantChecker::CheckLog(const RawNode& node, Seen& seen) {
   if (log.last() == last) return absl::OkStatus();
   PopReplaced(log, last.index, [&](Index index) { return node.TermAt(index); });
   if (led_before && log.last_index() < length_before) {
-    return Broken(node.id(), "a leader's log was cut");
+    return Broken(node.id(), "a leader's log was truncated");
   }
   std::vector<Entry> news;
   node.ReadLog({log.last_index() + 1, last.index}, news);
@@ -327,17 +330,18 @@ absl::Status InvariantChecker::CheckNewConf(const RawNode& node, const Seen& see
                                             const Entry& entry) {
   ConfChange change;
   if (!DecodeConfChange(entry.bytes(), change)) {
-    return Broken(node.id(), "appends a configuration that nobody can read");
+    return Broken(node.id(), "appends a configuration that cannot be decoded");
   }
   if (!AreNeighbours(seen.conf_state, change.conf_state)) {
     return Broken(node.id(), "appends ", Text(entry.id),
-                  ", a configuration whose quorums may miss those of the one before");
+                  ", a configuration whose quorums may not overlap with the previous one's");
   }
   if (seen.conf_index > node.commit_index()) {
-    return Broken(node.id(), "appends ", Text(entry.id), ", a second change under way");
+    return Broken(node.id(), "appends ", Text(entry.id),
+                  " while another configuration change is pending");
   }
   if (node.TermAt(node.commit_index()) != node.term()) {
-    return Broken(node.id(), "changes members before an entry of its term is committed");
+    return Broken(node.id(), "changes membership before an entry of its term is committed");
   }
   return absl::OkStatus();
 }
@@ -349,17 +353,17 @@ absl::Status InvariantChecker::CheckCommit(const RawNode& node, const Seen& seen
     if (commit <= seen.log.base().index || history_.IsCommitted(seen.log.At(commit))) {
       return absl::OkStatus();
     }
-    return Broken(node.id(), "commits ", Text(seen.log.At(commit)), ", others ",
+    return Broken(node.id(), "commits ", Text(seen.log.At(commit)), ", others committed ",
                   Text(history_.CommittedAt(commit)));
   }
   if (known > seen.log.base().index && !history_.IsCommitted(seen.log.At(known))) {
-    return Broken(node.id(), "commits ", Text(seen.log.At(known)), ", others ",
+    return Broken(node.id(), "commits ", Text(seen.log.At(known)), ", others committed ",
                   Text(history_.CommittedAt(known)));
   }
   PINTLE_RETURN_IF_ERROR(CheckQuorum(node, seen, commit));
   const EntryId last = seen.log.At(commit);
   if (node.soft_state().role == Role::kLeader && last.term != node.term()) {
-    return Broken(node.id(), "commits ", Text(last), " of an earlier term by counting");
+    return Broken(node.id(), "commits ", Text(last), " of an earlier term by counting replicas");
   }
   for (Index index = known + 1; index <= commit; ++index) {
     history_.Commit(seen.log.At(index), node.term());

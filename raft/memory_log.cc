@@ -18,7 +18,7 @@ void MemoryLog::Append(std::span<const Entry> entries) {
 }
 
 void MemoryLog::TruncateSuffix(Index last_kept) {
-  PINTLE_CHECK(last_kept >= base_.index, "truncates before the compaction point");
+  PINTLE_CHECK(last_kept >= base_.index, "truncation before the compaction point");
   while (LastIndex() > last_kept) {
     size_bytes_ -= entries_.back().cost_bytes();
     entries_.pop_back();
@@ -26,7 +26,7 @@ void MemoryLog::TruncateSuffix(Index last_kept) {
 }
 
 void MemoryLog::Compact(Index index) {
-  PINTLE_CHECK(index <= LastIndex(), "compacts beyond the end of the log");
+  PINTLE_CHECK(index <= LastIndex(), "compaction beyond the end of the log");
   while (base_.index < index) {
     base_ = entries_.front().id;
     size_bytes_ -= entries_.front().cost_bytes();
@@ -42,7 +42,7 @@ std::optional<Term> MemoryLog::TermAt(Index index) const {
 
 void MemoryLog::Entries(IndexRange range, size_t max_bytes, std::vector<Entry>& out) const {
   PINTLE_CHECK(range.first >= FirstIndex() && range.last <= LastIndex(),
-               "range outside of the log");
+               "range is outside the log");
   size_t bytes = 0;
   for (Index index = range.first; index <= range.last; ++index) {
     const Entry& entry = At(index);

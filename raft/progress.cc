@@ -7,7 +7,7 @@
 namespace pintle::raft {
 
 void Inflights::Add(Index last_index, size_t bytes) {
-  PINTLE_CHECK(!Full(), "sends beyond the window");
+  PINTLE_CHECK(!Full(), "send exceeds the in-flight window");
   messages_.push_back({last_index, bytes});
   bytes_ += bytes;
 }

@@ -61,7 +61,8 @@ void Raft::Start(const RestoredState& restored) {
   const bool behind_log = applied + 1 < core_.log.first_index();
   if (!behind_log &&
       (!held.has_value() || (restored.applied_term > Term{0} && *held != restored.applied_term))) {
-    PINTLE_CHECK(restored.applied_term > Term{0}, "the store is ahead of the log, by what entry?");
+    PINTLE_CHECK(restored.applied_term > Term{0},
+                 "the store is ahead of the log and its applied term is unknown");
     core_.Restore({{restored.applied_term, applied}, restored.conf_state});
   }
   // A damaged WAL may have lost the term; it can not be earlier than what the log or store tells.

@@ -10,7 +10,7 @@ namespace pintle::raft {
 RaftLog::RaftLog(const LogStorage& storage, Index commit_index)
     : storage_(storage), unstable_(storage.LastIndex()) {
   const std::optional<Term> last_term = storage_.TermAt(storage_.LastIndex());
-  PINTLE_CHECK(last_term.has_value(), "LogStorage does not know the term of its last entry");
+  PINTLE_CHECK(last_term.has_value(), "LogStorage has no term for its last entry");
   last_ = {*last_term, storage_.LastIndex()};
   // Before the first entry held everything is committed, or it would not have been compacted away.
   commit_index_ = std::clamp(commit_index, storage_.FirstIndex() - 1, last_.index);
@@ -55,7 +55,7 @@ EntryId RaftLog::LastPossibleMatch(EntryId bound) const {
 void RaftLog::Read(IndexRange range, size_t max_bytes, std::vector<Entry>& out) const {
   if (range.empty()) return;
   PINTLE_CHECK(range.first >= first_index() && range.last <= last_.index,
-               "reads outside of the log");
+               "read range is outside the log");
   size_t bytes = 0;
   Index index = range.first;
   if (index < unstable_.first_index()) {
@@ -75,20 +75,20 @@ void RaftLog::Read(IndexRange range, size_t max_bytes, std::vector<Entry>& out) 
 }
 
 void RaftLog::Append(Entry entry) {
-  PINTLE_CHECK(entry.id.term >= last_.term, "terms go back in the log");
+  PINTLE_CHECK(entry.id.term >= last_.term, "appended entry has a lower term than the last entry");
   last_ = entry.id;
   unstable_.Append(std::move(entry));
 }
 
 std::span<const Entry> RaftLog::Merge(EntryId previous, std::span<const Entry> entries) {
-  PINTLE_CHECK(Has(previous), "merges behind an entry that is not there");
+  PINTLE_CHECK(Has(previous), "the entry preceding the merged entries is missing");
   const auto news = std::ranges::find_if(entries, [this](const Entry& e) { return !Has(e.id); });
   if (news == entries.end()) return {};
   const Index last_kept = news->id.index - 1;
   if (last_kept < last_.index) {
     PINTLE_CHECK(last_kept >= commit_index_, "a committed entry would be replaced");
     const std::optional<Term> kept_term = TermAt(last_kept);
-    PINTLE_CHECK(kept_term.has_value(), "replaces compacted entries");
+    PINTLE_CHECK(kept_term.has_value(), "compacted entries would be replaced");
     unstable_.TruncateSuffix(last_kept);
     last_ = {*kept_term, last_kept};
   }
@@ -98,7 +98,7 @@ std::span<const Entry> RaftLog::Merge(EntryId previous, std::span<const Entry> e
 
 void RaftLog::CommitTo(Index index) {
   if (index <= commit_index_) return;
-  PINTLE_CHECK(index <= last_.index, "the commit index lies behind the end of the log");
+  PINTLE_CHECK(index <= last_.index, "the commit index is beyond the end of the log");
   commit_index_ = index;
 }
 
@@ -106,7 +106,7 @@ void RaftLog::Persisted(ReadyNumber number) {
   unstable_.Persisted(number);
   const Index persisted = unstable_.persisted_index();
   PINTLE_CHECK(persisted < first_index() || storage_.TermAt(persisted) == TermAt(persisted),
-               "LogStorage does not hold what was reported durable");
+               "LogStorage is missing entries that were reported durable");
 }
 
 }  // namespace pintle::raft

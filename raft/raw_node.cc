@@ -60,7 +60,8 @@ void RawNode::Restore(const SnapshotMeta& meta) {
 
 void RawNode::RewindApply(Index applied) {
   Core& core = raft_->core();
-  PINTLE_CHECK(applied <= core.log.commit_index(), "the store is ahead of what is committed");
+  PINTLE_CHECK(applied <= core.log.commit_index(),
+               "the applied index is ahead of the commit index");
   core.given_to_apply_index = applied;
   unapplied_ = ByteWindow(applied);
 }
@@ -77,7 +78,8 @@ void RawNode::Persisted(ReadyNumber number) {
 }
 
 void RawNode::AppliedUpTo(Index index) {
-  PINTLE_CHECK(index <= raft_->core().given_to_apply_index, "applied what was not given to apply");
+  PINTLE_CHECK(index <= raft_->core().given_to_apply_index,
+               "the applied index is beyond the entries handed out to apply");
   unapplied_.ReleaseTo(index);
 }
 

@@ -15,23 +15,23 @@ namespace pintle::bench {
 namespace {
 
 constexpr char kDescription[] =
-    "pintle-bench: load against a server of etcd's v3 API (Pintle or etcd).\n"
+    "pintle-bench: load generator for etcd v3 API servers (Pintle or etcd).\n"
     "\n"
     "  pintle-bench put   --endpoints 127.0.0.1:2379 --clients 64\n"
     "  pintle-bench range --endpoints … --keys 100000 [--serializable] [--limit 500]\n"
-    "  pintle-bench txn   --endpoints …      kube-apiserver's guarded updates\n"
+    "  pintle-bench txn   --endpoints …      kube-apiserver's compare-and-swap updates\n"
     "  pintle-bench watch --endpoints … --watchers 1000 --watch-connections 1 --clients 1\n"
     "  pintle-bench keepalive --endpoints … --leases 100000\n"
-    "  pintle-bench put --endpoints … --leases 50000 --lease-ttl 20   while so many expire\n"
+    "  pintle-bench put --endpoints … --leases 50000 --lease-ttl 20   while the leases expire\n"
     "  pintle-bench put --endpoints … --rate 2000 --fill 500000 --while catching-up\n"
     "\n"
-    "With --while puts are measured twice: alone, and beside something that hurts a store: the\n"
-    "deletion of old versions (compacting), a watcher that missed what --fill wrote "
-    "(catching-up),\n"
-    "all keys in one answer (listing), or what you do, from the first result on until you press\n"
-    "Enter (other).\n"
+    "With --while, the workload is measured twice: alone, then under background load:\n"
+    "  compacting    compaction of old revisions\n"
+    "  catching-up   a watcher that catches up on the writes of --fill\n"
+    "  listing       range requests that return all keys in one response\n"
+    "  other         your own load, from the first result until you press Enter\n"
     "\n"
-    "With --server-pids it also reports the servers' CPU per operation and their largest RSS.\n"
+    "With --server-pids, it also reports the servers' CPU time per operation and largest RSS.\n"
     "bench/compare runs it against Pintle and etcd in turn.";
 
 // `trouble`: what was going on beside, empty for nothing.
@@ -105,11 +105,12 @@ void LetServersGoFirst() {
 }
 
 void AddTlsFlags(CLI::App& app, net::ClientTlsFlags& tls) {
-  app.add_option("--cacert", tls.ca_file, "whom to believe under TLS, PEM")
+  app.add_option("--cacert", tls.ca_file, "CA bundle for verifying the servers (PEM)")
       ->envname("ETCDCTL_CACERT");
-  app.add_option("--cert", tls.cert_file, "to show under TLS, PEM")->envname("ETCDCTL_CERT");
-  app.add_option("--key", tls.key_file, "its key, PEM")->envname("ETCDCTL_KEY");
-  app.add_flag("--insecure-skip-tls-verify", tls.skip_verify, "believe any server")
+  app.add_option("--cert", tls.cert_file, "Client certificate file (PEM)")->envname("ETCDCTL_CERT");
+  app.add_option("--key", tls.key_file, "Client private key file (PEM)")->envname("ETCDCTL_KEY");
+  app.add_flag("--insecure-skip-tls-verify", tls.skip_verify,
+               "Do not verify the servers' certificates")
       ->envname("ETCDCTL_INSECURE_SKIP_TLS_VERIFY");
 }
 
@@ -121,44 +122,47 @@ int Main(int argc, char** argv) {
   double seconds = 10;
   double warmup = 1;
   CLI::App app(kDescription, "pintle-bench");
-  app.add_option("workload", options.workload, "put, range, txn, watch or keepalive")
+  app.add_option("workload", options.workload, "Workload: put, range, txn, watch or keepalive")
       ->required()
       ->check(CLI::IsMember({"put", "range", "txn", "watch", "keepalive"}));
-  app.add_option("--endpoints", endpoints, "host:port or URLs, comma separated")
+  app.add_option("--endpoints", endpoints, "Comma-separated endpoints (host:port or URL)")
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
   AddTlsFlags(app, tls);
-  app.add_option("--clients", options.clients, "calls in flight (watch: writers)")
+  app.add_option("--clients", options.clients, "Concurrent requests (watch: writers)")
       ->capture_default_str();
-  app.add_option("--connections", options.connections, "TCP connections for them")
+  app.add_option("--connections", options.connections, "TCP connections shared by the clients")
       ->capture_default_str();
-  app.add_option("--seconds", seconds, "measured time")->capture_default_str();
-  app.add_option("--warmup", warmup, "seconds before it")->capture_default_str();
-  app.add_option("--rate", options.rate, "calls a second that are due (default: when answered)");
-  app.add_option("--keys", options.keys, "size of the key space")->capture_default_str();
-  app.add_option("--fill", options.fill, "puts before the run (range: one for each key)");
-  app.add_option("--value-bytes", options.value_bytes, "random bytes per value")
+  app.add_option("--seconds", seconds, "Measurement duration in seconds")->capture_default_str();
+  app.add_option("--warmup", warmup, "Warm-up duration in seconds")->capture_default_str();
+  app.add_option("--rate", options.rate, "Total requests per second (default: unlimited)");
+  app.add_option("--keys", options.keys, "Size of the key space")->capture_default_str();
+  app.add_option("--fill", options.fill, "Puts before the run (range: at least one per key)");
+  app.add_option("--value-bytes", options.value_bytes, "Size of each random value in bytes")
       ->capture_default_str();
-  app.add_flag("--serializable", options.serializable, "range: read locally");
-  app.add_option("--limit", options.range_limit, "range: keys per answer")->capture_default_str();
-  app.add_option("--watchers", options.watchers, "watch: how many")->capture_default_str();
-  app.add_option("--watch-connections", options.watch_connections, "watch: streams")
+  app.add_flag("--serializable", options.serializable, "range: use serializable (local) reads");
+  app.add_option("--limit", options.range_limit, "range: keys per page")->capture_default_str();
+  app.add_option("--watchers", options.watchers, "watch: watcher count")->capture_default_str();
+  app.add_option("--watch-connections", options.watch_connections, "watch: number of streams")
       ->capture_default_str();
-  app.add_flag("--prev-kv-watch", options.prev_kv_watch, "keep a prev_kv watch on all keys open");
-  app.add_option("--leases", options.leases, "granted before the run (keepalive renews them)")
+  app.add_flag("--prev-kv-watch", options.prev_kv_watch, "Keep a prev_kv watch open on all keys");
+  app.add_option("--leases", options.leases, "Leases to grant first (keepalive renews them)")
       ->capture_default_str();
-  app.add_option("--lease-ttl", options.lease_ttl_seconds, "their TTL in seconds")
+  app.add_option("--lease-ttl", options.lease_ttl_seconds, "Lease TTL in seconds")
       ->capture_default_str();
-  app.add_flag("--lease-keys", options.lease_keys, "each with a key attached");
-  app.add_option("--while", options.trouble, "measure again, beside one of these")
+  app.add_flag("--lease-keys", options.lease_keys, "Attach one key to each lease");
+  app.add_option("--while", options.trouble, "Measure again under this background load")
       ->check(CLI::IsMember(Trouble::Kinds()));
-  app.add_option("--seed", options.seed)->capture_default_str();
-  app.add_option("--server-pids", options.server_pids, "processes whose CPU to count")
+  app.add_option("--seed", options.seed, "Random seed")->capture_default_str();
+  app.add_option("--server-pids", options.server_pids, "Server PIDs, for CPU and RSS figures")
       ->delimiter(',');
-  app.add_flag("--json", options.json, "one line of JSON");
+  app.add_flag("--json", options.json, "Print each result as one line of JSON");
   CLI11_PARSE(app, argc, argv);
   if (!IsSane(options) || seconds <= 0) {
-    std::fprintf(stderr, "pintle-bench: want positive numbers; see --help\n");
+    std::fprintf(
+        stderr,
+        "pintle-bench: a number is out of range, or the flags do not fit the workload (keepalive "
+        "needs --leases, catching-up needs --fill, watch excludes --prev-kv-watch); see --help\n");
     return 2;
   }
   absl::StatusOr<std::vector<net::Endpoint>> parsed = net::ParseEndpoints(endpoints, tls);

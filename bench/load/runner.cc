@@ -145,7 +145,7 @@ absl::Status Runner::GrantLeases() {
               [&](int64_t i) { return LeaseGrantMessage(i + 1, options_.lease_ttl_seconds); }));
   if (!options_.lease_keys) return absl::OkStatus();
   Values values(options_.value_bytes, options_.seed);
-  return CallAll("keys of leases", options_.leases, "/etcdserverpb.KV/Put", [&](int64_t i) {
+  return CallAll("leased keys", options_.leases, "/etcdserverpb.KV/Put", [&](int64_t i) {
     return LeasePutMessage(absl::StrCat("/leased/", i), values.Next(), i + 1);
   });
 }
@@ -179,7 +179,8 @@ absl::Status Runner::CallAll(const char* what, int64_t count, const std::string&
       std::fprintf(stderr, "\r%s: %ld of %ld", what, static_cast<long>(done),
                    static_cast<long>(count));
     }
-    if (absl::Now() > deadline) failure = absl::DeadlineExceededError("filling in took too long");
+    if (absl::Now() > deadline)
+      failure = absl::DeadlineExceededError("timed out creating the initial data");
   }
   if (show_progress) std::fprintf(stderr, "\n");
   return failure;
@@ -214,7 +215,7 @@ void Runner::OnKeepAlive(KeepAlives& client, std::string_view message) {
   if (stopping_) return;
   if (KeepAliveTtl(message) == 0) {
     ++result_.errors;
-    result_.first_error = "a lease is gone";
+    result_.first_error = "a lease has expired or was revoked";
   } else if (measuring_) {
     ++result_.operations;
     RecordSince(client.sent);
@@ -253,7 +254,7 @@ absl::Status Runner::OpenWatches() {
     absl::SleepFor(absl::Milliseconds(20));
     BlockOnThread([&] { created = watches_created_; });
     if (absl::Now() > deadline)
-      return absl::DeadlineExceededError("creating the watches took too long");
+      return absl::DeadlineExceededError("timed out creating the watches");
   }
   return absl::OkStatus();
 }

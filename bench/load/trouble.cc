@@ -80,7 +80,8 @@ class CatchingUp final : public Caller {
   }
   void OnMessage(int64_t first, int64_t last, std::string_view message) {
     const WatchSummary summary = ReadWatchResponse(message);
-    if (summary.canceled) return End(absl::OutOfRangeError("the history is gone"));
+    if (summary.canceled)
+      return End(absl::OutOfRangeError("the watch was canceled: its history has been compacted"));
     if (summary.events == 0) return;
     const int64_t seen = std::min(summary.last_revision, last) - first + 1;
     rounds_ = done_ + static_cast<double>(seen) / static_cast<double>(last - first + 1);

@@ -45,7 +45,7 @@ void ControllerSet::Start(const ControllerChoice& choice) {
   const auto& known = KnownControllers();
   for (const auto& controller : controllers_) {
     PINTLE_CHECK(std::find(known.begin(), known.end(), controller->name()) != known.end(),
-                 "controller_choice.cc does not know every controller");
+                 "controller_choice.cc does not list every controller");
   }
   std::erase_if(controllers_,
                 [&](const auto& controller) { return !IsChosen(controller->name(), choice); });

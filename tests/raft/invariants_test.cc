@@ -104,7 +104,7 @@ TEST_F(InvariantCheckerTest, CommittedTwice) {
 
 TEST_F(InvariantCheckerTest, Applied) {
   EXPECT_BROKEN(checker_.ObserveApplied(kOne, std::vector{MakeEntry(1, 1)}),
-                "nobody has committed");
+                "that is not committed");
   ASSERT_FINE(Disk(kTwo, {Term{1}, {}, {}}, {MakeEntry(1, 1)}));
   checker_.ObserveRestart(kOne, Index{0});
   ASSERT_FINE(Show(kOne, 1, {MakeEntry(1, 1)}, 1));
@@ -117,24 +117,23 @@ TEST_F(InvariantCheckerTest, Monotony) {
   ASSERT_FINE(Show(kOne, 3, {MakeEntry(1, 1)}, 1));
   MemoryLog log;
   log.Append(std::vector{MakeEntry(1, 1)});
-  EXPECT_BROKEN(ShowUnsynced(kOne, 2, log, 1), "term went back");
-  EXPECT_BROKEN(ShowUnsynced(kOne, 3, log, 0), "commit index went back");
+  EXPECT_BROKEN(ShowUnsynced(kOne, 2, log, 1), "its term decreased");
+  EXPECT_BROKEN(ShowUnsynced(kOne, 3, log, 0), "commit index decreased");
 }
 
 TEST_F(InvariantCheckerTest, DisksDoNotForget) {
   ASSERT_FINE(Disk(kOne, {Term{3}, kTwo, {}}, {MakeEntry(1, 1)}));
-  EXPECT_BROKEN(Disk(kOne, {Term{3}, kThree, {}}, {MakeEntry(1, 1)}), "vote on the disk changed");
-  EXPECT_BROKEN(Disk(kOne, {Term{2}, kTwo, {}}, {MakeEntry(1, 1)}), "term on the disk went back");
+  EXPECT_BROKEN(Disk(kOne, {Term{3}, kThree, {}}, {MakeEntry(1, 1)}), "persisted vote changed");
+  EXPECT_BROKEN(Disk(kOne, {Term{2}, kTwo, {}}, {MakeEntry(1, 1)}), "persisted term decreased");
   ASSERT_FINE(Disk(kTwo, {Term{3}, {}, {}}, {MakeEntry(1, 1)}));
   ASSERT_FINE(Show(kTwo, 3, {MakeEntry(1, 1)}, 1));
 }
 
 TEST_F(InvariantCheckerTest, Promises) {
   const RequestVoteResponse granted{.granted = true};
-  EXPECT_BROKEN(checker_.ObserveSent({kOne, kTwo, Term{1}, granted}), "tells term");
+  EXPECT_BROKEN(checker_.ObserveSent({kOne, kTwo, Term{1}, granted}), "sends term");
   ASSERT_FINE(Disk(kOne, {Term{1}, kThree, {}}));
-  EXPECT_BROKEN(checker_.ObserveSent({kOne, kTwo, Term{1}, granted}),
-                "vote that is not on its disk");
+  EXPECT_BROKEN(checker_.ObserveSent({kOne, kTwo, Term{1}, granted}), "vote that is not persisted");
   ASSERT_FINE(checker_.ObserveSent({kOne, kThree, Term{1}, granted}));
   ASSERT_FINE(Disk(kOne, {Term{2}, kNoMember, {}}));
   EXPECT_BROKEN(checker_.ObserveSent({kOne, kTwo, Term{1}, granted}), "votes twice");
@@ -168,7 +167,7 @@ TEST_F(InvariantCheckerTest, ElectionSafety) {
   ASSERT_FINE(Elect(kOne, 2));
   ASSERT_FINE(checker_.ObserveMember(*MakeLeader(kOne, 2, log, random_)));
   EXPECT_BROKEN(checker_.ObserveMember(*MakeLeader(kTwo, 2, log, random_)),
-                "leads term 2 like member 1");
+                "leads term 2 at the same time as member 1");
 }
 
 TEST_F(InvariantCheckerTest, LeaderCompleteness) {
@@ -187,13 +186,13 @@ TEST_F(InvariantCheckerTest, LeaderAppendOnly) {
   ASSERT_FINE(checker_.ObserveMember(*leader));
   MemoryLog shorter;
   shorter.Append(std::vector{MakeEntry(1, 1)});
-  EXPECT_BROKEN(ShowUnsynced(kOne, 2, shorter, 0), "leader's log was cut");
+  EXPECT_BROKEN(ShowUnsynced(kOne, 2, shorter, 0), "leader's log was truncated");
 }
 
 TEST_F(InvariantCheckerTest, DamagedDisksHaveAFloor) {
   ASSERT_FINE(Disk(kOne, {Term{1}, {}, {}}, {MakeEntry(1, 1), MakeEntry(1, 2)}));
   checker_.ObserveDamage(kOne);
-  EXPECT_BROKEN(Disk(kOne, {Term{1}, {}, {}}, {MakeEntry(1, 1)}), "has no floor");
+  EXPECT_BROKEN(Disk(kOne, {Term{1}, {}, {}}, {MakeEntry(1, 1)}), "has no vote floor");
 }
 
 TEST_F(InvariantCheckerTest, FloorsAreKept) {
@@ -205,7 +204,7 @@ TEST_F(InvariantCheckerTest, FloorsAreKept) {
   ASSERT_FINE(Disk(kOne, {Term{2}, kTwo, {}, floor}, {MakeEntry(1, 1)}));
   ASSERT_FINE(
       checker_.ObserveSent({kTwo, kOne, Term{2}, RequestVote{.last_entry = {Term{1}, Index{1}}}}));
-  EXPECT_BROKEN(checker_.ObserveSent({kOne, kTwo, Term{2}, granted}), "less than its floor");
+  EXPECT_BROKEN(checker_.ObserveSent({kOne, kTwo, Term{2}, granted}), "below its vote floor");
   // One of the others has not been asked.
   const RequestVoteResponse holds{.pre_vote = true, .intact_last = {Term{1}, Index{1}}};
   ASSERT_FINE(checker_.ObserveSent({kTwo, kOne, Term{2}, holds}));
@@ -227,7 +226,7 @@ TEST_F(InvariantCheckerTest, FloorsDoNotSinkBelowWhatOthersHold) {
   ASSERT_FINE(OthersSayThatTheyHold({Term{1}, Index{2}}));
   const HardState sunk{Term{1}, {}, {}, {Term{1}, Index{2}}};
   ASSERT_FINE(Disk(kOne, sunk, {MakeEntry(1, 1)}));
-  EXPECT_BROKEN(Disk(kOne, {Term{1}, {}, {}}, {MakeEntry(1, 1)}), "below what member 2 holds");
+  EXPECT_BROKEN(Disk(kOne, {Term{1}, {}, {}}, {MakeEntry(1, 1)}), "below the log of member 2");
 }
 
 // A floor that has sunk is all that is owed: more damage does not bring the old one back.
@@ -249,7 +248,7 @@ TEST_F(InvariantCheckerTest, Snapshots) {
   const ConfState conf{{kOne, kTwo, kThree}};
   ASSERT_FINE(checker_.ObserveRestored(kThree, {{Term{1}, Index{1}}, conf}));
   EXPECT_BROKEN(checker_.ObserveRestored(kThree, {{Term{2}, Index{1}}, conf}),
-                "is not committed so");
+                "is not in the committed history");
   EXPECT_BROKEN(checker_.ObserveRestored(kThree, {{Term{1}, Index{1}}, {{kOne}}}),
                 "wrong configuration");
 }
@@ -291,7 +290,7 @@ TEST_F(ConfCheckTest, OneAtATimeAndNeighboursOnly) {
   Persist();
   leader_->Step({kTwo, kOne, Term{2}, AppendEntriesResponse{.match_index = Index{2}}});
   ASSERT_FALSE(leader_->conf_state().joint());
-  EXPECT_BROKEN(checker_.ObserveMember(*leader_), "may miss those of the one before");
+  EXPECT_BROKEN(checker_.ObserveMember(*leader_), "may not overlap");
 }
 
 // Members 1 and 2 have entry 2; the joint configuration that follows would need 3 or 4 as well.

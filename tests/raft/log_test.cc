@@ -248,8 +248,8 @@ using RaftLogDeathTest = RaftLogTest;
 TEST_F(RaftLogDeathTest, BrokenInvariantsEndTheProcess) {
   RaftLog log = Make({1, 1, 2}, 2);
   EXPECT_DEATH(log.Merge({Term{1}, Index{1}}, MakeEntries(2, {3})), "committed entry");
-  EXPECT_DEATH(log.CommitTo(Index{4}), "behind the end");
-  EXPECT_DEATH(log.Append(SizedEntry(1, 4)), "terms go back");
+  EXPECT_DEATH(log.CommitTo(Index{4}), "beyond the end");
+  EXPECT_DEATH(log.Append(SizedEntry(1, 4)), "lower term than the last entry");
   log.Append(SizedEntry(2, 4));
   std::vector<Entry> lost;
   log.HandOut(ReadyNumber{1}, lost);

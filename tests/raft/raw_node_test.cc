@@ -387,7 +387,7 @@ using RawNodeDeathTest = RawNodeTest;
 TEST_F(RawNodeDeathTest, TheOwnersMistakesEndTheProcess) {
   Start(3);
   EXPECT_DEATH(node_->Persisted(ReadyNumber{1}), "never taken");
-  EXPECT_DEATH(node_->AppliedUpTo(Index{1}), "not given to apply");
+  EXPECT_DEATH(node_->AppliedUpTo(Index{1}), "handed out to apply");
   Config config;
   config.id = kSelf;
   EXPECT_DEATH(RawNode(config, RestoredState{{}, ConfState{{kSelf}}, Index{4}}, log_, random_),

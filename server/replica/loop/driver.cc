@@ -441,9 +441,11 @@ void Driver::OnSoftState(const raft::SoftState& state) {
       ++working_facts_.leader_changes;
       led_since_ = parts_.clock.Now();
     }
-    spdlog::info("{}",
-                 absl::StrFormat("raft: member %x at term %d: leader is %x", options_.self.value(),
-                                 parts_.replica->node().term().value(), state.leader.value()));
+    const std::string change = state.leader == raft::kNoMember
+                                   ? "lost the leader"
+                                   : absl::StrFormat("leader is %x", state.leader.value());
+    spdlog::info("{}", absl::StrFormat("raft: member %x at term %d: %s", options_.self.value(),
+                                       parts_.replica->node().term().value(), change));
   }
   soft_state_ = state;
   parts_.on_soft_state(state);
