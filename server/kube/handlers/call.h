@@ -58,10 +58,10 @@ struct FaceContext {
   const std::shared_ptr<ApiMetrics> metrics;
   UpstreamControllers upstream_controllers{};
   SharedEvents events{};
-  kv::ValueCache messages{size_t{32} << 20};  // object_messages.h
-  Turns large_reads{2};                       // how many whole collections are documents at a time
-  Turns kept_lists{4};                        // how many keep what they have, up to 32 MiB each
-  Turns address_writes{1};                    // writes of Services
+  kv::ValueCache messages{size_t{112} << 20};  // object_messages.h
+  Turns large_reads{2};                        // how many whole collections are documents at a time
+  Turns kept_lists{4};                         // how many keep what they have, up to 32 MiB each
+  Turns address_writes{1};                     // writes of Services
   // Requests of all sorts, and those whose bodies take long to work through (kube_face.cc).
   Turns requests{400};
   Turns large_requests{2};

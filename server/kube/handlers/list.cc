@@ -69,7 +69,10 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   void Step() {
     if (*gone_) return;
     const int64_t wanted = options_.limit > 0 ? options_.limit - taken_ : INT64_MAX;
-    reader_.Read({range_, revision_, slice_, wanted},
+    const auto find_cached = [body = body_.get()](std::string_view key, int64_t mod_revision) {
+      return body->FindCached(key, mod_revision);
+    };
+    reader_.Read({range_, revision_, slice_, wanted, find_cached},
                  [self = shared_from_this()](Result<SelectedPage> page) {
                    if (!page.ok()) return self->Fail(self->Explained(std::move(page).error()));
                    self->TakePage(*std::move(page));
@@ -78,7 +81,12 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
 
   void TakePage(SelectedPage page) {
     const size_t before = body_->size();
+    auto cached = page.cached.begin();
     for (const kv::EncodedKeyValue& encoded : page.pairs) {
+      if (encoded == nullptr) {
+        body_->AddCached(*cached++);
+        continue;
+      }
       kv::KeyValueView pair;
       kv::ParseKeyValue(*encoded, pair);
       if (Result<Done> added = body_->Add(encoded, pair); !added.ok()) return Fail(added.error());

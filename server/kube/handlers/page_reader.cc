@@ -39,8 +39,8 @@ void PageReader::Read(Request request, Finished done) {
                   static_cast<size_t>(std::min(request.max_read, request.wanted)));
   if (lookup.candidates)
     return done(PageOfCandidates(matcher_, *call_->face.member.view(), request.revision,
-                                 *std::move(lookup.candidates),
-                                 static_cast<size_t>(request.wanted)));
+                                 *std::move(lookup.candidates), static_cast<size_t>(request.wanted),
+                                 request.find_cached));
   if (!lookup.worth_waiting || ObjectsIn(request.range) <= kScannedWhileLoading)
     return Scan(request, std::move(done));
   const int64_t revision = request.revision;

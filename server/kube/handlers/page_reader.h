@@ -20,6 +20,7 @@ class PageReader {
     int64_t revision = 0;
     int64_t max_read = 0;        // objects that are read from the store
     int64_t wanted = INT64_MAX;  // matches
+    FindCached find_cached{};    // null: every object is read
   };
   using Finished = absl::AnyInvocable<void(Result<SelectedPage>)>;
 

@@ -164,6 +164,15 @@ class ProtobufList final : public ListBody {
 
   Result<Done> Add(const kv::EncodedKeyValue& /*encoded*/, const kv::KeyValueView& pair) override {
     KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue message, messages_.Of(pair));
+    AddCached(message);
+    return Done{};
+  }
+
+  kv::EncodedKeyValue FindCached(std::string_view key, int64_t mod_revision) const override {
+    return messages_.Cached(key, mod_revision);
+  }
+
+  void AddCached(const kv::EncodedKeyValue& message) override {
     text_ += kItemTag;
     base::AppendVarint(text_, message->size());
     if (size_ > 0) {
@@ -171,7 +180,6 @@ class ProtobufList final : public ListBody {
     } else {  // it is kept for a while: others have the same messages
       bytes_.Append(std::exchange(text_, std::string()), message, *message);
     }
-    return Done{};
   }
 
   // A message in pieces is read as one: here the list's metadata follow its items.

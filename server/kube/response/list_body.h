@@ -35,6 +35,11 @@ class ListBody {
   virtual void Begin(size_t size) = 0;
   // `pair` lies in `encoded`.
   virtual Result<Done> Add(const kv::EncodedKeyValue& encoded, const kv::KeyValueView& pair) = 0;
+  // The finished item for that version of an object, if this encoding caches items and has it.
+  virtual kv::EncodedKeyValue FindCached(std::string_view /*key*/, int64_t /*mod_revision*/) const {
+    return nullptr;
+  }
+  virtual void AddCached(const kv::EncodedKeyValue& /*item*/) {}
   // `metadata`: the list's.
   virtual void End(const Json& metadata) = 0;
 

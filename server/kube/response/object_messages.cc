@@ -25,9 +25,16 @@ ObjectMessages::ObjectMessages(const Resource& resource, const ResponseForm& for
       seed_(base::Hash64(StrCat(resource.group_version(), kind_), 0)),
       kept_(kept) {}
 
+kv::Revision ObjectMessages::PlaceOf(std::string_view key, int64_t mod_revision) const {
+  return {mod_revision, static_cast<int64_t>(base::Hash64(key, seed_) & kKeyBits)};
+}
+
+kv::EncodedKeyValue ObjectMessages::Cached(std::string_view key, int64_t mod_revision) const {
+  return kept_.Get(PlaceOf(key, mod_revision));
+}
+
 Result<kv::EncodedKeyValue> ObjectMessages::Of(const kv::KeyValueView& pair) {
-  const auto key = static_cast<int64_t>(base::Hash64(pair.key, seed_) & kKeyBits);
-  const kv::Revision place = {pair.mod_revision, key};
+  const kv::Revision place = PlaceOf(pair.key, pair.mod_revision);
   if (kv::EncodedKeyValue known = kept_.Get(place)) return known;
   json_.clear();
   KUBE_RETURN_IF_ERROR(text_.AppendItem(pair, json_));

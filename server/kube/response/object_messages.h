@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "kv/record/value_cache.h"
 #include "kv/types.h"
@@ -26,10 +27,14 @@ class ObjectMessages {
 
   // `pair` is as it was written: its mod_revision belongs to this very value. Never null.
   Result<kv::EncodedKeyValue> Of(const kv::KeyValueView& pair);
-  // The same in its envelope.
+  // Null if that version is not in the cache.
+  kv::EncodedKeyValue Cached(std::string_view key, int64_t mod_revision) const;
+  // As Of, in its envelope.
   Result<std::string> EnvelopeOf(const kv::KeyValueView& pair);
 
  private:
+  kv::Revision PlaceOf(std::string_view key, int64_t mod_revision) const;
+
   const std::string api_version_, kind_;  // as the client is told
   const ObjectText text_;
   const Definition* const definition_;

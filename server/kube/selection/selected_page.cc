@@ -25,6 +25,18 @@ Result<std::string_view> AddIfSelected(const Matcher& matcher, const kv::Encoded
 
 std::string KeyAfter(std::string_view key) { return std::string(key) + '\0'; }
 
+// The index has reached `revision`, so a version that it holds and that is no newer is the one.
+bool AddIfCached(const Candidates::Candidate& candidate, int64_t revision,
+                 const FindCached& find_cached, SelectedPage& page) {
+  const int64_t version = candidate.matching_revision;
+  if (find_cached == nullptr || version == 0 || version > revision) return false;
+  kv::EncodedKeyValue cached = find_cached(candidate.key, version);
+  if (cached == nullptr) return false;
+  page.pairs.emplace_back();
+  page.cached.push_back(std::move(cached));
+  return true;
+}
+
 }  // namespace
 
 Result<SelectedPage> PageOfScan(const Matcher& matcher, const kv::RangeResult& scanned,
@@ -45,20 +57,23 @@ Result<SelectedPage> PageOfScan(const Matcher& matcher, const kv::RangeResult& s
 }
 
 Result<SelectedPage> PageOfCandidates(const Matcher& matcher, const kv::ReadView& view,
-                                      int64_t revision, Candidates candidates, size_t wanted) {
+                                      int64_t revision, Candidates candidates, size_t wanted,
+                                      const FindCached& find_cached) {
   if (revision < view.compact_revision()) return FromMember(kv::ErrCompacted(), false);
   SelectedPage page{{}, std::move(candidates.next_key)};
   kv::RangeRequest request{.range = {}, .revision = revision};
   for (size_t i = 0; i < candidates.sorted.size(); ++i) {
-    request.range.key = std::move(candidates.sorted[i].key);
-    const absl::StatusOr<kv::RangeResult> found = view.Range(request);
-    if (!found.ok()) return FromMember(found.status(), false);
-    if (found->kvs.empty()) continue;  // created after the revision
-    KUBE_ASSIGN_OR_RETURN(
-        const std::string_view key,
-        AddIfSelected(matcher, found->kvs.front(), candidates.sorted[i].matching_revision, page));
+    const Candidates::Candidate& candidate = candidates.sorted[i];
+    if (!AddIfCached(candidate, revision, find_cached, page)) {
+      request.range.key = candidate.key;
+      const absl::StatusOr<kv::RangeResult> found = view.Range(request);
+      if (!found.ok()) return FromMember(found.status(), false);
+      if (found->kvs.empty()) continue;  // created after the revision
+      KUBE_RETURN_IF_ERROR(
+          AddIfSelected(matcher, found->kvs.front(), candidate.matching_revision, page));
+    }
     if (page.pairs.size() < wanted) continue;
-    if (page.next_key || i + 1 < candidates.sorted.size()) page.next_key = KeyAfter(key);
+    if (page.next_key || i + 1 < candidates.sorted.size()) page.next_key = KeyAfter(candidate.key);
     break;
   }
   return page;

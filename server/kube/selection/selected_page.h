@@ -4,8 +4,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "kv/read_view.h"
@@ -14,15 +16,22 @@
 
 namespace pintle::server::kube {
 
+// What the caller has cached for that version of an object, in any form; null: nothing.
+using FindCached = std::function<kv::EncodedKeyValue(std::string_view key, int64_t mod_revision)>;
+
 struct SelectedPage {
-  std::vector<kv::EncodedKeyValue> pairs;  // each can be parsed, and is not encrypted
-  std::optional<std::string> next_key;     // where the next page starts; nullopt: this is the last
+  // Each can be parsed, and is not encrypted. Null stands for the next one of `cached`.
+  std::vector<kv::EncodedKeyValue> pairs;
+  std::optional<std::string> next_key;  // where the next page starts; nullopt: this is the last
+  std::vector<kv::EncodedKeyValue> cached{};
 };
 
 // Both stop after `wanted` matches, and fail at an object that cannot be read.
 Result<SelectedPage> PageOfScan(const Matcher& matcher, const kv::RangeResult& scanned,
                                 size_t wanted);
+// An object that `find_cached` returns is not read from the store.
 Result<SelectedPage> PageOfCandidates(const Matcher& matcher, const kv::ReadView& view,
-                                      int64_t revision, Candidates candidates, size_t wanted);
+                                      int64_t revision, Candidates candidates, size_t wanted,
+                                      const FindCached& find_cached);
 
 }  // namespace pintle::server::kube

@@ -1,5 +1,6 @@
 // Selectors through the whole API server, on collections that are large enough for an index.
 #include "server/kube/meta/text.h"
+#include "server/kube/openapi/protobuf_objects.h"
 #include "tests/kube/harness.h"
 
 namespace pintle::server::kube::testing {
@@ -58,8 +59,7 @@ TEST_F(SelectionTest, AnUndecodableValueIsAnErrorAndNoDeletion) {
   const std::string key = "/registry/pods/default/p10007";
   for (const char* garbage : {"junk", "", "[]"}) {
     StorePods(50);
-    const std::string watch =
-        StrCat(kPods, "?watch=1&resourceVersion=", member_.loop.revision());
+    const std::string watch = StrCat(kPods, "?watch=1&resourceVersion=", member_.loop.revision());
     const auto all = Watch(watch), selected = Watch(watch + "&labelSelector=group%3Dg7");
     member_.loop.Apply({kv::Command(kv::PutRequest{.key = key, .value = garbage})});
     executor_.Run();
@@ -72,6 +72,28 @@ TEST_F(SelectionTest, AnUndecodableValueIsAnErrorAndNoDeletion) {
     for (const char* suffix : {"", "/p10007", "?labelSelector=group%3Dg7"})
       EXPECT_THAT(Must(500, "GET", StrCat(kPods, suffix))["message"], HasSubstr(key));
   }
+}
+
+TEST_F(SelectionTest, CachedProtobufItemsAreThoseOfTheListsRevision) {
+  StorePods(3000);
+  const auto check = [this](const std::string& options) {
+    const std::string list = StrCat(kPods, "?labelSelector=group%3Dg7", options);
+    const auto response =
+        Do("GET", list, nullptr, {{"accept", "application/vnd.kubernetes.protobuf"}});
+    const absl::StatusOr<Json> decoded = DecodeProtobuf(BuiltInSchema(), nullptr, response->body());
+    ASSERT_TRUE(decoded.ok()) << decoded.status();
+    const Json expected = Must(200, "GET", list)["items"];
+    ASSERT_EQ((*decoded)["items"].size(), expected.size());
+    for (size_t i = 0; i < expected.size(); ++i)
+      EXPECT_EQ((*decoded)["items"][i]["metadata"], expected[i]["metadata"]);
+  };
+  const std::string before =
+      StrCat("&resourceVersionMatch=Exact&resourceVersion=", member_.loop.revision());
+  check("");
+  Patch(200, StrCat(kPods, "/p11007"), "merge", {{"metadata", {{"labels", {{"new", "x"}}}}}});
+  Relabel("p10500", "g7");
+  for (const std::string& options : {std::string(), before, std::string("&limit=2"), std::string()})
+    check(options);
 }
 
 TEST_F(SelectionTest, FieldsThatOlderClientsSelectOn) {

@@ -234,16 +234,23 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
     const auto index = indexes_->Of(ModelPods());
     index->RunOn(io_.executor(0));
     if (Below(random, 4) == 0) index->BlockUntil(revision);
+    const FindCached find_cached = [&random](std::string_view key, int64_t mod_revision) {
+      return Below(random, 2) == 0
+                 ? nullptr
+                 : std::make_shared<const std::string>(StrCat(key, "@", mod_revision));
+    };
     Entries found;
     for (kv::KeyRange rest = query.range;;) {
       const size_t limit = 1 + Below(random, 20), wanted = 1 + Below(random, 20);
       CollectionIndex::Lookup lookup = index->Find(matcher.requirements(), rest, revision, limit);
       if (!lookup.candidates) return;
-      Result<SelectedPage> page = PageOfCandidates(matcher, *member().view(), revision,
-                                                   *std::move(lookup.candidates), wanted);
+      Result<SelectedPage> page = PageOfCandidates(
+          matcher, *member().view(), revision, *std::move(lookup.candidates), wanted, find_cached);
       if (!page.ok()) return;  // compacted, or the store has gone back
       EXPECT_LE(page->pairs.size(), wanted);
-      for (const kv::EncodedKeyValue& pair : page->pairs) found.push_back(EntryOf(pair));
+      auto cached = page->cached.begin();
+      for (const kv::EncodedKeyValue& pair : page->pairs)
+        found.push_back(pair == nullptr ? **cached++ : EntryOf(pair));
       if (!page->next_key || rest.single()) break;
       rest.key = *page->next_key;
     }
