@@ -9,7 +9,7 @@
 namespace pintle::server::kube {
 namespace {
 
-constexpr size_t kChangeBytes = 200;  // with its allocations and its place in the log
+constexpr size_t kChangeBytes = 232;  // with its allocations and its place in the log
 
 // An empty key is the route of the watchers that require no particular value.
 size_t RouteOfValue(std::string_view scope, std::string_view key, std::string_view value) {
@@ -20,6 +20,30 @@ size_t RouteOfValue(std::string_view scope, std::string_view key, std::string_vi
 size_t BytesOfChange(const ObjectChange& change) {
   const bool owns = change.before.values != nullptr && change.before.values != change.after.values;
   return kChangeBytes + change.key.size() + (owns ? change.before.values->bytes() : 0);
+}
+
+size_t BitOfValue(std::string_view key, std::string_view value) {
+  return absl::HashOf(key, value) % ValueBits().size();
+}
+
+ValueBits BitsOfState(const ObjectState& state) {
+  ValueBits bits;
+  if (state.is_opaque()) return bits.set();
+  if (state.exists)
+    state.values->ForEach(
+        [&](std::string_view key, std::string_view value) { bits.set(BitOfValue(key, value)); });
+  return bits;
+}
+
+// A change that concerns the watcher has a bit of each of these.
+std::vector<ValueBits> RequiredBits(const FeedWatcher& watcher) {
+  std::vector<ValueBits> required;
+  for (const LabelSelector::Requirement& requirement : watcher.requirements) {
+    if (requirement.op != LabelSelector::Operator::kIn) continue;
+    ValueBits& any = required.emplace_back();
+    for (const std::string& value : requirement.values) any.set(BitOfValue(requirement.key, value));
+  }
+  return required;
 }
 
 bool Concerns(const ObjectChange& change, const FeedWatcher& watcher) {
@@ -38,6 +62,7 @@ void WakeOnce(FeedWatcher& watcher) {
 
 void ChangeFeed::Append(ObjectChange change) {
   bytes_ += BytesOfChange(change);
+  change.bits = BitsOfState(change.before) | BitsOfState(change.after);
   const ChangePtr& added = log_.emplace_back(std::make_shared<ObjectChange>(std::move(change)));
   if (watchers_.empty()) return;
   if (added->before.is_opaque() || added->after.is_opaque()) {
@@ -174,6 +199,7 @@ bool ChangeFeed::Take(FeedWatcher& watcher, std::deque<ChangePtr>& changes) cons
     for (ChangePtr& change : std::exchange(watcher.queue, {})) changes.push_back(std::move(change));
   } else {
     if (watcher.next_revision <= base_revision_) return false;
+    const std::vector<ValueBits> required = RequiredBits(watcher);
     size_t examined = 0;
     int64_t revision = 0;
     for (auto each = FirstFrom(watcher.next_revision); each != log_.end(); ++each, ++examined) {
@@ -183,7 +209,9 @@ bool ChangeFeed::Take(FeedWatcher& watcher, std::deque<ChangePtr>& changes) cons
         watcher.next_revision = revision;
         return true;
       }
-      if (Concerns(**each, watcher)) changes.push_back(*each);
+      const auto is_present = [&each](const ValueBits& any) { return ((*each)->bits & any).any(); };
+      if (std::ranges::all_of(required, is_present) && Concerns(**each, watcher))
+        changes.push_back(*each);
     }
   }
   watcher.next_revision = std::max(watcher.next_revision, revision_ + 1);

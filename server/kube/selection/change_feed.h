@@ -3,6 +3,7 @@
 // of its values. It holds no objects: those are read from the store. Not synchronized.
 #pragma once
 
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -19,10 +20,14 @@
 
 namespace pintle::server::kube {
 
+// One bit for each label or field with its value. Different ones may share a bit.
+using ValueBits = std::bitset<256>;
+
 struct ObjectChange {
   std::string key;
   kv::Revision revision, previous;
   ObjectState before, after;
+  ValueBits bits{};  // of both states, set by Append; a search skips most changes by these alone
 };
 using ChangePtr = std::shared_ptr<const ObjectChange>;
 
