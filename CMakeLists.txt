@@ -1,5 +1,5 @@
 # Pintle: one library per folder, named pintle_<folder>; no globbing, so that the listing is the truth.
-# Who may include whom is held by tests/tidy (ARCHITECTURE.md, "Who may include whom").
+# tests/tidy checks the includes (ARCHITECTURE.md, "Source layout and include rules").
 cmake_minimum_required(VERSION 3.25)
 project(pintle VERSION 0.1.0 LANGUAGES C CXX)
 
