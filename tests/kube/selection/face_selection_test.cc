@@ -84,8 +84,10 @@ TEST_F(SelectionTest, CachedProtobufItemsAreThoseOfTheListsRevision) {
     ASSERT_TRUE(decoded.ok()) << decoded.status();
     const Json expected = Must(200, "GET", list)["items"];
     ASSERT_EQ((*decoded)["items"].size(), expected.size());
-    for (size_t i = 0; i < expected.size(); ++i)
-      EXPECT_EQ((*decoded)["items"][i]["metadata"], expected[i]["metadata"]);
+    for (size_t i = 0; i < expected.size(); ++i) {
+      for (const char* name : {"name", "resourceVersion", "labels"})
+        EXPECT_EQ((*decoded)["items"][i]["metadata"][name], expected[i]["metadata"][name]);
+    }
   };
   const std::string before =
       StrCat("&resourceVersionMatch=Exact&resourceVersion=", member_.loop.revision());

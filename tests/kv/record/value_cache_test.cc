@@ -92,7 +92,8 @@ TEST(ValueCache, ThreadsGetOnlyWhatWasStoredAndNotErased) {
     for (int step = 0; step < 20'000; ++step) {
       const size_t index = random() % stored.size();
       const Revision revision{static_cast<int64_t>(index) + 1, thread};
-      const auto value = std::make_shared<const std::string>(std::to_string(index * kThreads + thread));
+      const auto value =
+          std::make_shared<const std::string>(std::to_string(index * kThreads + thread));
       const auto action = random() % 8;
       if (action == 0) cache.Erase(revision);
       if (action == 1) cache.Put(revision, value);
