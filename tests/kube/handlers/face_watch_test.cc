@@ -244,6 +244,16 @@ TEST_F(FaceWatchTest, RestsAfterAnEvent) {
   EXPECT_TRUE(watch->finished());
 }
 
+TEST_F(FaceWatchTest, BookmarksComeMoreOftenThanCompactions) {
+  KubeOptions options;
+  options.compaction.interval = absl::Seconds(20);
+  Start(std::move(options));
+  const auto watch = Watch(std::string(kMaps) + "?watch=1&allowWatchBookmarks=true");
+  Must(201, "POST", kPods, Pod("unrelated"));
+  executor_.Advance(absl::Seconds(11));
+  EXPECT_THAT(Tell(watch->TakeFrames()), ElementsAre("BOOKMARK " + Revision()));
+}
+
 TEST_F(FaceWatchTest, ByWebSocket) {
   Must(201, "POST", kMaps, ConfigMap("a"));
   const auto offer = [&](HeaderList more) {

@@ -40,6 +40,7 @@ TEST_F(FaceTest, MetricsCountRequestsWatchesAndObjects) {
            R"(admission_duration_seconds_count{operation="CREATE",rejected="true",type="admit"} 1)",
            R"(verb="LIST",version="v1",le="60"} 1)"})
     EXPECT_THAT(page, HasSubstr(line));
+  EXPECT_THAT(page, Not(HasSubstr("tokenreviews")));
   watch->Close();
   executor_.Run();
   page = Do("GET", "/metrics")->body();
@@ -68,8 +69,10 @@ TEST_F(FaceTest, HealthChecksCanBeAskedAloneOrExcluded) {
   EXPECT_EQ(Do("GET", "/readyz/etcd")->body(), "internal server error: etcdserver: no leader\n");
   EXPECT_EQ(Do("GET", "/readyz/ping")->status(), 200);
   EXPECT_EQ(Do("GET", "/livez")->status(), 200);
+  const int reads = member_.reads;
   const auto excluded =
       Do("GET", "/readyz?verbose&exclude=etcd&exclude=etcd-readiness&exclude=foo");
+  EXPECT_EQ(member_.reads, reads) << "it would wait for a quorum";
   EXPECT_THAT(excluded->body(), HasSubstr("[+]etcd excluded: ok\n"));
   EXPECT_THAT(excluded->body(), Not(HasSubstr("[-]")));
   EXPECT_THAT(excluded->body(),

@@ -128,6 +128,9 @@ TEST(ResourceQuotas, AreCheckedAndPrinted) {
          "quota"}},
        {R"({"spec":{"hard":{"pods":"500m"}}})",
         {"spec.hard[pods]: Invalid value: \"500m\": must be an integer"}},
+       {R"({"spec":{"hard":{"pods":null,"requests.cpu":null,
+            "requests.storage":"1Gi"},"scopes":["VolumeAttributesClass"]}})",
+        {}},
        {R"({"spec":{"scopes":["BestEffort"]}})",
         {"spec.scopes: Invalid value: []string{\"BestEffort\"}: unsupported scope applied to "
          "resource"}},
