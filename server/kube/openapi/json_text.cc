@@ -170,7 +170,8 @@ absl::StatusOr<Json> ParseJsonBody(std::string_view text, StrictProblems* proble
   simdjson::dom::parser fresh;
   simdjson::dom::parser& parser = text.size() <= kMaxReusedBytes ? reused : fresh;
   simdjson::dom::element document;
-  if (parser.parse(text.data(), text.size()).get(document) == simdjson::SUCCESS) {
+  // An empty view may be null, which simdjson would pass to memcpy.
+  if (!text.empty() && parser.parse(text.data(), text.size()).get(document) == simdjson::SUCCESS) {
     Builder builder(problems);
     if (Tell(document, builder)) return std::move(builder.root());
     return absl::InvalidArgumentError("exceeded max depth");

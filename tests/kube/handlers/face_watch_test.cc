@@ -249,6 +249,7 @@ TEST_F(FaceWatchTest, BookmarksComeMoreOftenThanCompactions) {
   options.compaction.interval = absl::Seconds(20);
   Start(std::move(options));
   const auto watch = Watch(std::string(kMaps) + "?watch=1&allowWatchBookmarks=true");
+  watch->TakeFrames();
   Must(201, "POST", kPods, Pod("unrelated"));
   executor_.Advance(absl::Seconds(11));
   EXPECT_THAT(Tell(watch->TakeFrames()), ElementsAre("BOOKMARK " + Revision()));
