@@ -1,7 +1,7 @@
 // PINTLE_CHECK(condition, "message"): a broken invariant ends the process, in every build.
 //
 // For bugs only. Expected failures are returned values; bad input is an error with a code.
-// (Debian's Abseil has no absl/log, so this is its CHECK: see STYLE.md, "Three kinds of wrong".)
+// (Debian's Abseil has no absl/log, so this is its CHECK: see STYLE.md, "Error handling".)
 #pragma once
 
 #include <cstdio>

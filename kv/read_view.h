@@ -1,6 +1,6 @@
 // ReadView: the whole store as it was after one apply batch. Immutable; any thread; held by
 // shared_ptr for as long as a reader needs it. (Never called a snapshot: that word is raft's.
-// STYLE.md, "Words".)
+// STYLE.md, "Names".)
 //
 // A view answers for every revision in [compact_revision(), revision()]. It pins key-index roots,
 // not values: values come from the cache or from the backend (which blocks for a disk read on a
