@@ -62,7 +62,10 @@ void WakeOnce(FeedWatcher& watcher) {
 
 void ChangeFeed::Append(ObjectChange change) {
   bytes_ += BytesOfChange(change);
-  change.bits = BitsOfState(change.before) | BitsOfState(change.after);
+  change.bits = BitsOfState(change.after);
+  // Most updates change no selector value, and then both states share one pointer.
+  if (change.before.values == nullptr || change.before.values != change.after.values)
+    change.bits |= BitsOfState(change.before);
   const ChangePtr& added = log_.emplace_back(std::make_shared<ObjectChange>(std::move(change)));
   if (watchers_.empty()) return;
   if (added->before.is_opaque() || added->after.is_opaque()) {

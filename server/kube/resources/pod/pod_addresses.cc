@@ -13,15 +13,17 @@ namespace {
 
 void ValidateOneIpPerFamily(const Json& list, const std::string& field, FieldErrors& errors) {
   std::set<bool> families;
-  Json shown = Json::array();
+  size_t count = 0;
   for (const Json& entry : list) {
     const std::string ip = StringAt(entry, {"ip"});
-    if (!IsIpAddress(ip)) ValidateIpAddress(ip, Indexed(field, shown.size()), errors);
+    if (!IsIpAddress(ip)) ValidateIpAddress(ip, Indexed(field, count), errors);
     families.insert(ip.find('.') == std::string::npos);
-    shown.push_back({{"IP", ip}});
+    ++count;
   }
-  if (families.size() < shown.size())
-    AddInvalid(errors, field, shown, "may specify no more than one IP for each IP family");
+  if (families.size() == count) return;
+  Json shown = Json::array();
+  for (const Json& entry : list) shown.push_back({{"IP", StringAt(entry, {"ip"})}});
+  AddInvalid(errors, field, shown, "may specify no more than one IP for each IP family");
 }
 
 }  // namespace
