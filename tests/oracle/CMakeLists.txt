@@ -2,7 +2,4 @@
 if(NOT PINTLE_BENCH OR NOT TARGET pintle)
   return()
 endif()
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-add_test(NAME oracle COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run --seed 1)
-set_tests_properties(oracle PROPERTIES TIMEOUT 1200 LABELS e2e SKIP_RETURN_CODE 77
-  ENVIRONMENT "PINTLE_BINARY=$<TARGET_FILE:pintle>;PYTHONDONTWRITEBYTECODE=1")
+pintle_process_test(oracle LABELS apiserver TIMEOUT 1200 COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run --seed 1)

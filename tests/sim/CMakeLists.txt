@@ -14,11 +14,11 @@ pintle_test(sim_test
 
 # Fixed seeds; one in twenty is run twice, and must give the same history.
 add_test(NAME sim_seeds COMMAND pintle-sim --seeds 400 --minutes 5)
-set_tests_properties(sim_seeds PROPERTIES TIMEOUT 600 LABELS sim)
+set_tests_properties(sim_seeds PROPERTIES TIMEOUT 600 LABELS "sim;short")
 # The same seed in two processes.
 add_test(NAME sim_same_seed_same_hash
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/same_seed_same_hash $<TARGET_FILE:pintle-sim>)
-set_tests_properties(sim_same_seed_same_hash PROPERTIES TIMEOUT 300 LABELS sim)
+set_tests_properties(sim_same_seed_same_hash PROPERTIES TIMEOUT 300 LABELS "sim;short")
 # The command that runs fresh ones, on a program that breaks in every way.
 add_test(NAME sim_soak_command COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/soak_test.py)
 set_tests_properties(sim_soak_command PROPERTIES TIMEOUT 120 LABELS sim)
