@@ -15,7 +15,6 @@ pintle_library(pintle_net
     http/http1_exchange.cc
     http/http1_session.cc
     http/http_text.cc
-    http/percent.cc
     http/websocket.cc
     http2/connection.cc
     http2/exchange.cc

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "base/percent.h"
 #include "net/grpc/grpc.h"
 #include "net/io/concat.h"
 
@@ -105,33 +106,25 @@ std::string FormatGrpcTimeout(absl::Duration timeout) {
 }
 
 std::string EncodeGrpcMessage(std::string_view message) {
-  static constexpr char kHex[] = "0123456789ABCDEF";
   std::string out;
   out.reserve(message.size());
   for (const char c : message) {
     if (c >= 0x20 && c <= 0x7e && c != '%') {
       out.push_back(c);
     } else {
-      out.push_back('%');
-      out.push_back(kHex[static_cast<unsigned char>(c) >> 4]);
-      out.push_back(kHex[static_cast<unsigned char>(c) & 15]);
+      out += base::PercentEncode({&c, 1});
     }
   }
   return out;
 }
 
 std::string DecodeGrpcMessage(std::string_view text) {
-  const auto hex = [](char c) {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    return -1;
-  };
   std::string out;
   out.reserve(text.size());
+  std::string byte;
   for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '%' && i + 2 < text.size() && hex(text[i + 1]) >= 0 && hex(text[i + 2]) >= 0) {
-      out.push_back(static_cast<char>(hex(text[i + 1]) * 16 + hex(text[i + 2])));
+    if (text[i] == '%' && base::PercentDecode(text.substr(i, 3), /*plus_is_space=*/false, byte)) {
+      out += byte;
       i += 2;
     } else {
       out.push_back(text[i]);

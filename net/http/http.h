@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "base/percent.h"
 #include "net/io/byte_queue.h"
 #include "net/io/executor.h"
 #include "net/io/peer_identity.h"
@@ -130,9 +131,8 @@ class HttpHandler {
   virtual void Handle(HttpRequest request, std::shared_ptr<HttpExchange> exchange) = 0;
 };
 
-// Percent-decoding for paths (plus_is_space=false) and query values (true). False: malformed
-// escape.
-bool PercentDecode(std::string_view in, bool plus_is_space, std::string& out);
-std::string PercentEncode(std::string_view in);  // all but RFC 3986 unreserved characters
+// Programs that use the installed client library know them by these names.
+using base::PercentDecode;
+using base::PercentEncode;
 
 }  // namespace pintle::net

@@ -3,32 +3,13 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "base/percent.h"
 #include "server/etcd/http/http_replies.h"
 
 namespace pintle::server::etcd {
-namespace {
-
-// What a path may hold as it is.
-std::string PercentEncode(std::string_view path) {
-  constexpr std::string_view kAsIs = "-_.~$&+,/:;=@";
-  std::string out;
-  for (const char c : path) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (absl::ascii_isalnum(byte) || kAsIs.find(c) != std::string_view::npos) {
-      out.push_back(c);
-    } else {
-      absl::StrAppendFormat(&out, "%%%02X", byte);
-    }
-  }
-  return out;
-}
-
-}  // namespace
 
 std::string CleanPath(std::string_view path) {
   std::vector<std::string> pieces;
@@ -46,12 +27,12 @@ std::string CleanPath(std::string_view path) {
 
 void CleanPaths::Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange) {
   std::string path;
-  if (net::PercentDecode(request.path, /*plus_is_space=*/false, path)) {
+  if (base::PercentDecode(request.path, /*plus_is_space=*/false, path)) {
     request.path = std::move(path);
   }
   const std::string clean = CleanPath(request.path);
   if (clean == request.path) return inner_.Handle(std::move(request), std::move(exchange));
-  std::string location = PercentEncode(clean);
+  std::string location = base::PercentEncode(clean, base::kKeptInPaths);
   if (!request.query.empty()) absl::StrAppend(&location, "?", request.query);
   RespondMoved(*exchange, request.method, std::move(location));
 }

@@ -4,8 +4,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
-#include "absl/strings/str_format.h"
+#include "base/percent.h"
 #include "base/status_macros.h"
 #include "server/kube/meta/text.h"
 
@@ -27,36 +26,21 @@ std::string_view CutSuffix(std::string_view& text, char separator) {
   return suffix;
 }
 
-absl::StatusOr<std::string> PercentDecode(std::string_view text) {
+absl::StatusOr<std::string> DecodeUrlPart(std::string_view text) {
   std::string decoded;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      decoded += text[i];
-      continue;
-    }
-    const std::string digits(text.substr(i + 1, 2));
-    if (digits.size() != 2 || !std::ranges::all_of(digits, absl::ascii_isxdigit))
-      return absl::InvalidArgumentError(StrCat("invalid URL escape \"%", digits, "\""));
-    decoded += absl::HexStringToBytes(digits);
-    i += 2;
-  }
-  return decoded;
+  if (base::PercentDecode(text, /*plus_is_space=*/false, decoded)) return decoded;
+  size_t at = text.find('%');
+  while (base::PercentDecode(text.substr(at, 3), /*plus_is_space=*/false, decoded))
+    at = text.find('%', at + 1);
+  return absl::InvalidArgumentError(StrCat("invalid URL escape \"", text.substr(at, 3), "\""));
 }
 
 // A path that needs no further escapes is kept as it was written.
 absl::StatusOr<std::string> EscapePath(std::string_view path) {
-  PINTLE_ASSIGN_OR_RETURN(const std::string decoded, PercentDecode(path));
+  PINTLE_ASSIGN_OR_RETURN(const std::string decoded, DecodeUrlPart(path));
   if (std::ranges::all_of(path, [](char c) { return IsAlnumOr(c, "-_.~!$&'()*+,;=:@[]%/"); }))
     return std::string(path);
-  std::string escaped;
-  for (const char c : decoded) {
-    if (IsAlnumOr(c, "-_.~$&+,/:;=@")) {
-      escaped += c;
-    } else {
-      absl::StrAppendFormat(&escaped, "%%%02X", static_cast<unsigned char>(c));
-    }
-  }
-  return escaped;
+  return base::PercentEncode(decoded, base::kKeptInPaths);
 }
 
 // Where ":port" begins, or the end.
@@ -70,7 +54,7 @@ absl::Status ParseAuthority(std::string_view host, Url& url) {
     const std::string_view user = host.substr(0, at);
     if (!std::ranges::all_of(user, [](char c) { return IsAlnumOr(c, "-._:~!$&'()*+,;=%@"); }))
       return absl::InvalidArgumentError("net/url: invalid userinfo");
-    PINTLE_ASSIGN_OR_RETURN(url.user_info, PercentDecode(user));
+    PINTLE_ASSIGN_OR_RETURN(url.user_info, DecodeUrlPart(user));
     host.remove_prefix(at + 1);
   }
   if (host.starts_with('[') && host.find(']') == kNotFound)
@@ -85,7 +69,7 @@ absl::Status ParseAuthority(std::string_view host, Url& url) {
       return absl::InvalidArgumentError(
           StrCat("invalid character \"", host.substr(i, 1), "\" in host name"));
   }
-  PINTLE_ASSIGN_OR_RETURN(url.host, PercentDecode(host));
+  PINTLE_ASSIGN_OR_RETURN(url.host, DecodeUrlPart(host));
   return absl::OkStatus();
 }
 
@@ -134,7 +118,7 @@ absl::StatusOr<Url> Url::Parse(std::string_view text) {
   std::string_view reference = text;
   url.fragment = CutSuffix(reference, '#');
   PINTLE_RETURN_IF_ERROR(NamingUrl(reference, ParseReference(reference, false, url)));
-  PINTLE_RETURN_IF_ERROR(NamingUrl(text, PercentDecode(url.fragment).status()));
+  PINTLE_RETURN_IF_ERROR(NamingUrl(text, DecodeUrlPart(url.fragment).status()));
   return url;
 }
 
@@ -158,8 +142,8 @@ std::map<std::string, std::vector<std::string>> Url::QueryValues() const {
   std::map<std::string, std::vector<std::string>> values;
   for (std::string_view pair : Split(spaced, '&')) {
     if (pair.empty() || pair.find(';') != kNotFound) continue;
-    absl::StatusOr<std::string> value = PercentDecode(CutSuffix(pair, '='));
-    const absl::StatusOr<std::string> key = PercentDecode(pair);
+    absl::StatusOr<std::string> value = DecodeUrlPart(CutSuffix(pair, '='));
+    const absl::StatusOr<std::string> key = DecodeUrlPart(pair);
     if (key.ok() && value.ok()) values[*key].push_back(*std::move(value));
   }
   return values;

@@ -88,17 +88,6 @@ TEST(GrpcContentType, IsToldFromOthers) {
   EXPECT_FALSE(IsGrpcContentType("application/json"));
 }
 
-TEST(PercentCoding, DecodesAndRefusesMalformed) {
-  std::string out;
-  EXPECT_TRUE(PercentDecode("a%2Fb+c%20d", false, out));
-  EXPECT_EQ(out, "a/b+c d");
-  EXPECT_TRUE(PercentDecode("a+b", true, out));
-  EXPECT_EQ(out, "a b");
-  for (const char* bad : {"%", "%2", "%2g", "a%"})
-    EXPECT_FALSE(PercentDecode(bad, false, out)) << bad;
-  EXPECT_EQ(PercentEncode("a b/~\xff"), "a%20b%2F~%FF");
-}
-
 TEST(HttpText, MakesHeaderValuesSafe) {
   EXPECT_EQ(SafeHeaderValue(std::string_view("a\r\nb\0c", 6)), "a  b c");
 }

@@ -1,9 +1,6 @@
-#include <string>
-#include <string_view>
+#include "base/percent.h"
 
-#include "net/http/http.h"
-
-namespace pintle::net {
+namespace pintle::base {
 namespace {
 
 int HexValue(char c) {
@@ -40,12 +37,12 @@ bool PercentDecode(std::string_view in, bool plus_is_space, std::string& out) {
   return true;
 }
 
-std::string PercentEncode(std::string_view in) {
+std::string PercentEncode(std::string_view in, std::string_view also_kept) {
   static constexpr char kHex[] = "0123456789ABCDEF";
   std::string out;
   out.reserve(in.size());
   for (const char c : in) {
-    if (IsUnreserved(c)) {
+    if (IsUnreserved(c) || also_kept.find(c) != std::string_view::npos) {
       out.push_back(c);
     } else {
       out.push_back('%');
@@ -56,4 +53,4 @@ std::string PercentEncode(std::string_view in) {
   return out;
 }
 
-}  // namespace pintle::net
+}  // namespace pintle::base
