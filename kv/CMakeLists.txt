@@ -1,11 +1,10 @@
 pintle_library(pintle_kv
   SOURCES
     auth/auth_record.cc
-    auth/auth_state.cc
     auth/auth_table.cc
     auth/authorize.cc
-    auth/errors.cc
-    auth/key_intervals.cc
+    auth_errors.cc
+    auth_state.cc
     errors.cc
     hash/content_hash.cc
     hash/hash_chain.cc
@@ -14,6 +13,7 @@ pintle_library(pintle_kv
     index/key_entry.cc
     index/key_index.cc
     index/key_loader.cc
+    key_intervals.cc
     mvcc/alarm_set.cc
     mvcc/compaction.cc
     mvcc/lease_table.cc

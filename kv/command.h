@@ -13,7 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "kv/auth/request.h"
+#include "kv/auth_request.h"
 #include "kv/types.h"
 
 namespace pintle::kv {

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "kv/auth/auth_state.h"
+#include "kv/auth_state.h"
 #include "kv/command.h"
 #include "kv/types.h"
 

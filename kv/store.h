@@ -27,7 +27,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "kv/auth/types.h"
+#include "kv/auth_types.h"
 #include "kv/backend.h"
 #include "kv/byte_source.h"
 #include "kv/command.h"

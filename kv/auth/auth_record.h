@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "kv/auth/auth_state.h"
-#include "kv/auth/types.h"
+#include "kv/auth_state.h"
+#include "kv/auth_types.h"
 
 namespace pintle::kv::auth {
 

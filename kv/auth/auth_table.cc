@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/status_macros.h"
-#include "kv/auth/errors.h"
+#include "kv/auth_errors.h"
 
 namespace pintle::kv::auth {
 namespace {

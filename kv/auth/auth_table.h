@@ -15,8 +15,8 @@
 
 #include "absl/status/status.h"
 #include "kv/auth/auth_record.h"
-#include "kv/auth/auth_state.h"
-#include "kv/auth/request.h"
+#include "kv/auth_request.h"
+#include "kv/auth_state.h"
 #include "kv/backend.h"
 
 namespace pintle::kv::auth {

@@ -10,7 +10,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "kv/auth/auth_state.h"
+#include "kv/auth_state.h"
 #include "kv/command.h"
 
 namespace pintle::kv::auth {

@@ -26,7 +26,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "kv/auth/types.h"
+#include "kv/auth_types.h"
 #include "kv/backend.h"
 #include "kv/command.h"
 #include "kv/read_view.h"

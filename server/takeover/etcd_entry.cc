@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/byte_codec.h"
-#include "kv/auth/types.h"
+#include "kv/auth_types.h"
 #include "server/replica/apply/proposal_codec.h"
 
 namespace pintle::server::takeover {

@@ -64,7 +64,7 @@ MAY_INCLUDE = [
 # Inside these directories a layer includes only itself and the layers before it. "." is the directory's own files, and a
 # tuple is one layer.
 LAYERS = {
-    "kv/": [(".", "auth"), "record", "hash", "index", "mvcc"],
+    "kv/": [".", "auth", "record", "hash", "index", "mvcc"],
     "net/": ["io", "tls", "http", "http2", "grpc", ".", "client"],
     "client/controllers/": ["framework", "deployment", "replicaset", "disruption", "endpoints", "garbagecollector",
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],

@@ -34,7 +34,7 @@ class RulesCanFail(unittest.TestCase):
         self.fails(rules.check_inner_layers, "kv/x.h", '#include "kv/mvcc/txn.h"\n')
         self.fails(rules.check_inner_layers, "net/unlisted/x.cc", "")
         self.passes(rules.check_inner_layers, "net/client/x.cc", '#include "net/server.h"\n#include "net/io/dial.h"\n')
-        self.passes(rules.check_inner_layers, "kv/x.h", '#include "kv/auth/types.h"\n')
+        self.passes(rules.check_inner_layers, "kv/auth/x.h", '#include "kv/types.h"\n')
 
     def test_sizes(self):
         self.fails(rules.check_sizes, "kv/x.cc", "\n" * 801)

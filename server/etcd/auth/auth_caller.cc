@@ -6,7 +6,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/time/clock.h"
-#include "kv/auth/errors.h"
+#include "kv/auth_errors.h"
 #include "server/etcd/auth/auth_jwt.h"
 
 namespace pintle::server::etcd {

@@ -13,7 +13,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "kv/auth/types.h"
+#include "kv/auth_types.h"
 #include "kv/read_view.h"
 #include "net/grpc/grpc.h"
 #include "server/etcd/auth/auth_rules.h"

@@ -15,7 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "kv/auth/types.h"
+#include "kv/auth_types.h"
 
 namespace pintle::server::etcd {
 

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "kv/auth/errors.h"
+#include "kv/auth_errors.h"
 #include "server/etcd/auth/auth_jwt.h"
 #include "server/etcd/auth/auth_passwords.h"
 #include "server/etcd/kv/replies.h"

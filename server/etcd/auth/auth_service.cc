@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "absl/strings/escaping.h"
-#include "kv/auth/errors.h"
+#include "kv/auth_errors.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/etcd/auth/auth_caller.h"
 #include "server/etcd/auth/auth_login.h"

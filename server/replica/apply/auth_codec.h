@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "kv/auth/request.h"
+#include "kv/auth_request.h"
 #include "server/replica/local_member.h"
 
 namespace pintle::server::replica {

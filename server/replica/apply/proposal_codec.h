@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "kv/auth/types.h"
+#include "kv/auth_types.h"
 #include "raft/entry.h"
 #include "server/replica/local_member.h"
 

@@ -5,9 +5,9 @@
 
 #include "kv/auth/auth_record.h"
 #include "kv/auth/authorize.h"
-#include "kv/auth/errors.h"
-#include "kv/auth/key_intervals.h"
+#include "kv/auth_errors.h"
 #include "kv/hash/content_hash.h"
+#include "kv/key_intervals.h"
 #include "tests/kv/store_fixture.h"
 
 namespace pintle::kv::testing {

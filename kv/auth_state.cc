@@ -1,10 +1,10 @@
-#include "kv/auth/auth_state.h"
+#include "kv/auth_state.h"
 
 #include <algorithm>
 #include <utility>
 #include <vector>
 
-#include "kv/auth/errors.h"
+#include "kv/auth_errors.h"
 
 namespace pintle::kv::auth {
 namespace {

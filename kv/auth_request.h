@@ -7,7 +7,7 @@
 #include <string>
 #include <variant>
 
-#include "kv/auth/types.h"
+#include "kv/auth_types.h"
 
 namespace pintle::kv::auth {
 

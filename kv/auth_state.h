@@ -13,8 +13,8 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "kv/auth/key_intervals.h"
-#include "kv/auth/types.h"
+#include "kv/auth_types.h"
+#include "kv/key_intervals.h"
 
 namespace pintle::kv::auth {
 

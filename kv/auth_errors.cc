@@ -1,4 +1,4 @@
-#include "kv/auth/errors.h"
+#include "kv/auth_errors.h"
 
 namespace pintle::kv::auth {
 

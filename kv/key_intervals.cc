@@ -1,4 +1,4 @@
-#include "kv/auth/key_intervals.h"
+#include "kv/key_intervals.h"
 
 #include <algorithm>
 #include <utility>
