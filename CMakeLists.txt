@@ -16,6 +16,7 @@ include(Targets)
 enable_testing()
 
 add_subdirectory(base)
+add_subdirectory(object)
 add_subdirectory(proto)
 add_subdirectory(raft)
 add_subdirectory(kv)

@@ -5,7 +5,7 @@ pintle_program(pintle-bench SOURCES load/main.cc DEPS pintle_bench_load CLI11::C
 pintle_program(pintle-fleet
   SOURCES kubelets/api_client.cc kubelets/fleet.cc kubelets/main.cc kubelets/objects.cc kubelets/phases.cc
     kubelets/reflector.cc kubelets/tally.cc
-  DEPS pintle_bench_load pintle_net_http2_client absl::strings CLI11::CLI11)
+  DEPS pintle_bench_load pintle_net_http2_client pintle_object absl::strings CLI11::CLI11)
 pintle_program(put-floor SOURCES floor/put_floor.cc DEPS pintle_bench_load CLI11::CLI11)
 
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/micro/CMakeLists.txt)

@@ -16,10 +16,9 @@ pintle_library(pintle_client
     kube_client.cc
     leader_election.cc
     process.cc
-    selectors.cc
     transport.cc
     work_queue.cc
-  DEPS pintle_net absl::status absl::statusor absl::strings absl::time absl::any_invocable
+  DEPS pintle_net pintle_object absl::status absl::statusor absl::strings absl::time absl::any_invocable
     nlohmann_json::nlohmann_json
   PRIVATE_DEPS spdlog::spdlog yaml-cpp)
 
@@ -59,7 +58,6 @@ pintle_library(pintle_client_controllers
     controllers/scheduler/matching.cc
     controllers/scheduler/pod_affinity.cc
     controllers/scheduler/pod_requests.cc
-    controllers/scheduler/quantity.cc
     controllers/scheduler/scheduler.cc
     controllers/scheduler/scheduling.cc
     controllers/scheduler/topology_spread.cc

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "client/config_file.h"
 #include "net/tls/certificates.h"
+#include "object/times.h"
 
 namespace pintle::client {
 
@@ -16,8 +17,7 @@ std::optional<std::string> CertificateExpiryWarning(const std::string& file, abs
   // Short-lived certificates, which something else renews, would otherwise always be reported.
   if (end - now >= std::min(kMaxNotice, (end - net::BeginningOf(pem)) / 3)) return std::nullopt;
   return absl::StrCat("the client certificate ", end < now ? "expired" : "expires", " at ",
-                      absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", end, absl::UTCTimeZone()),
-                      ": issue a new one and restart this process");
+                      Rfc3339Seconds(end), ": issue a new one and restart this process");
 }
 
 }  // namespace pintle::client

@@ -3,24 +3,14 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/bounded_json.h"
+#include "object/path.h"
 
 namespace pintle::client {
 namespace {
 
-const Json& Null() {
+const Json& Absent() {
   static const Json& null = *new Json();
   return null;
-}
-
-const Json& Member(const Json& object, std::string_view key) {
-  if (!object.is_object()) return Null();
-  const auto found = object.find(key);
-  return found == object.end() ? Null() : *found;
-}
-
-std::string_view View(const Json& value) {
-  const auto* text = value.get_ptr<const std::string*>();
-  return text == nullptr ? std::string_view() : std::string_view(*text);
 }
 
 bool IsEmpty(const Json& value) {
@@ -29,57 +19,16 @@ bool IsEmpty(const Json& value) {
 
 }  // namespace
 
-const Json& At(const Json& object, std::string_view path) {
-  const Json* at = &object;
-  while (!path.empty()) {
-    const size_t dot = path.find('.');
-    at = &Member(*at, path.substr(0, dot));
-    if (dot == std::string_view::npos) break;
-    path.remove_prefix(dot + 1);
-  }
-  return *at;
-}
-
-std::string_view Str(const Json& object, std::string_view path) { return View(At(object, path)); }
-
-int64_t Int(const Json& object, std::string_view path, int64_t fallback) {
-  const Json& value = At(object, path);
-  return value.is_number_integer() ? value.get<int64_t>() : fallback;
-}
-
-bool Bool(const Json& object, std::string_view path) {
-  const Json& value = At(object, path);
-  return value.is_boolean() && value.get<bool>();
-}
-
-const Json& Array(const Json& object, std::string_view path) {
-  static const Json& empty = *new Json(Json::array());
-  const Json& value = At(object, path);
-  return value.is_array() ? value : empty;
-}
-
-void Set(Json& object, std::string_view path, Json value) {
-  Json* at = &object;
-  while (true) {
-    const size_t dot = path.find('.');
-    if (!at->is_object()) *at = Json::object();
-    at = &(*at)[std::string(path.substr(0, dot))];
-    if (dot == std::string_view::npos) break;
-    path.remove_prefix(dot + 1);
-  }
-  *at = std::move(value);
-}
-
 std::string_view Name(const Json& object) { return Str(object, "metadata.name"); }
 std::string_view Namespace(const Json& object) { return Str(object, "metadata.namespace"); }
 std::string_view Uid(const Json& object) { return Str(object, "metadata.uid"); }
 
 std::string_view Label(const Json& object, std::string_view key) {
-  return View(Member(At(object, "metadata.labels"), key));
+  return Str(object::At(object, {"metadata", "labels", key}), "");
 }
 
 std::string_view Annotation(const Json& object, std::string_view key) {
-  return View(Member(At(object, "metadata.annotations"), key));
+  return Str(object::At(object, {"metadata", "annotations", key}), "");
 }
 
 uint64_t ResourceVersion(const Json& object) {
@@ -92,7 +41,7 @@ bool Deleting(const Json& object) { return At(object, "metadata.deletionTimestam
 
 bool HasFinalizer(const Json& object, std::string_view finalizer) {
   for (const Json& entry : Array(object, "metadata.finalizers")) {
-    if (View(entry) == finalizer) return true;
+    if (Str(entry, "") == finalizer) return true;
   }
   return false;
 }
@@ -121,7 +70,7 @@ const Json& ControllerRef(const Json& object) {
   for (const Json& owner : Array(object, "metadata.ownerReferences")) {
     if (Bool(owner, "controller")) return owner;
   }
-  return Null();
+  return Absent();
 }
 
 Json MakeControllerRef(std::string_view api_version, std::string_view kind, const Json& owner) {
@@ -134,29 +83,11 @@ Json MakeControllerRef(std::string_view api_version, std::string_view kind, cons
 }
 
 const Json& FindCondition(const Json& conditions, std::string_view type) {
-  if (!conditions.is_array()) return Null();
+  if (!conditions.is_array()) return Absent();
   for (const Json& condition : conditions) {
     if (Str(condition, "type") == type) return condition;
   }
-  return Null();
-}
-
-std::string Rfc3339(absl::Time time) {
-  return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", time, absl::UTCTimeZone());
-}
-
-std::string Rfc3339Micro(absl::Time time) {
-  return absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", time, absl::UTCTimeZone());
-}
-
-std::optional<absl::Time> ParseTime(std::string_view text) {
-  absl::Time time;
-  std::string error;
-  if (text.empty() ||
-      !absl::ParseTime(absl::RFC3339_full, {text.data(), text.size()}, &time, &error)) {
-    return std::nullopt;
-  }
-  return time;
+  return Absent();
 }
 
 Json Pruned(const Json& value) {

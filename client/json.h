@@ -14,20 +14,21 @@
 
 #include "absl/time/time.h"
 #include "nlohmann/json.hpp"
+#include "object/dotted_path.h"
+#include "object/json.h"
+#include "object/times.h"
 
 namespace pintle::client {
 
-using Json = nlohmann::json;
+using object::Json;
 using ObjectPtr = std::shared_ptr<const Json>;
 
-const Json& At(const Json& object, std::string_view path);  // a null when absent
-std::string_view Str(const Json& object, std::string_view path);
-int64_t Int(const Json& object, std::string_view path, int64_t fallback = 0);
-bool Bool(const Json& object, std::string_view path);
-const Json& Array(const Json& object, std::string_view path);  // an empty array when absent
-
-// Sets a value below a dotted path, making the objects on the way.
-void Set(Json& object, std::string_view path, Json value);
+using object::Array;
+using object::At;
+using object::Bool;
+using object::Int;
+using object::Set;
+using object::Str;
 
 std::string_view Name(const Json& object);
 std::string_view Namespace(const Json& object);
@@ -56,9 +57,9 @@ Json MakeControllerRef(std::string_view api_version, std::string_view kind, cons
 const Json& FindCondition(const Json& conditions, std::string_view type);
 
 // RFC 3339 in UTC, whole seconds (Time) or six decimals (MicroTime).
-std::string Rfc3339(absl::Time time);
-std::string Rfc3339Micro(absl::Time time);
-std::optional<absl::Time> ParseTime(std::string_view text);
+inline std::string Rfc3339(absl::Time time) { return Rfc3339Seconds(time); }
+inline std::string Rfc3339Micro(absl::Time time) { return Rfc3339Micros(time); }
+using object::ParseTime;
 
 // A copy without nulls, empty objects and empty arrays: how Go's structs compare, whatever was
 // written out.

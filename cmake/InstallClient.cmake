@@ -23,7 +23,7 @@ function(pintle_install_headers directory)
     list(POP_FRONT waiting header)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${header})
     file(READ ${PROJECT_SOURCE_DIR}/${header} text)
-    string(REGEX MATCHALL "#include \"(base|client|net)/[^\"]+\"" lines "${text}")
+    string(REGEX MATCHALL "#include \"(base|client|net|object)/[^\"]+\"" lines "${text}")
     foreach(line ${lines})
       string(REGEX REPLACE ".*\"(.+)\"" "\\1" included "${line}")
       pintle_installed_name(name ${included})
@@ -43,7 +43,7 @@ pintle_install_headers(${CMAKE_BINARY_DIR}/include)
 
 set_target_properties(pintle_client PROPERTIES EXPORT_NAME client)
 target_compile_features(pintle_client INTERFACE $<INSTALL_INTERFACE:cxx_std_20>)
-install(TARGETS pintle_client pintle_net pintle_base pintle_asio pintle_llhttp pintle_xxhash
+install(TARGETS pintle_client pintle_net pintle_object pintle_base pintle_asio pintle_llhttp pintle_xxhash
   EXPORT PintleTargets ARCHIVE DESTINATION lib/pintle COMPONENT client INCLUDES DESTINATION include)
 install(EXPORT PintleTargets NAMESPACE Pintle:: DESTINATION lib/cmake/Pintle COMPONENT client)
 

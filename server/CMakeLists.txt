@@ -29,7 +29,7 @@ pintle_library(pintle_server_config
     logging/rotating_file.cc
     startup/file_limits.cc
     startup/notify.cc
-  DEPS pintle_base pintle_net pintle_server_keyring absl::time spdlog::spdlog
+  DEPS pintle_object pintle_base pintle_net pintle_server_keyring absl::time spdlog::spdlog
   PRIVATE_DEPS nlohmann_json::nlohmann_json yaml-cpp)
 
 # What stands before the HTTP of the client and the metrics URLs.

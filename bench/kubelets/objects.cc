@@ -7,6 +7,7 @@
 #include "absl/time/clock.h"
 #include "base/byte_codec.h"
 #include "bench/load/messages.h"
+#include "object/times.h"
 
 namespace pintle::bench {
 namespace {
@@ -59,10 +60,6 @@ std::string Digest(int64_t seed) {
 
 std::string Address(int network, int64_t host) {
   return absl::StrCat("10.", network + host / 65536 % 64, ".", host / 256 % 256, ".", host % 256);
-}
-
-std::string Timestamp(absl::Time time) {
-  return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", time, absl::UTCTimeZone());
 }
 
 std::string WebContainer() {
@@ -175,8 +172,8 @@ std::string PodObject(const PodId& pod) {
 }
 
 std::string NodeStatusPatch(int64_t sequence) {
-  const std::string heartbeat =
-      R"(","lastHeartbeatTime":")" + Timestamp(absl::FromUnixSeconds(1'700'000'000 + sequence));
+  const std::string heartbeat = R"(","lastHeartbeatTime":")" +
+                                Rfc3339Seconds(absl::FromUnixSeconds(1'700'000'000 + sequence));
   std::string order;
   std::string conditions;
   for (const char* type : {"MemoryPressure", "DiskPressure", "PIDPressure", "Ready"}) {
@@ -189,7 +186,7 @@ std::string NodeStatusPatch(int64_t sequence) {
 }
 
 std::string PodStartedPatch(const PodId& pod) {
-  const std::string now = Timestamp(absl::Now());
+  const std::string now = Rfc3339Seconds(absl::Now());
   const std::string host = Address(0, pod.node);
   const std::string own = Address(128, pod.serial);
   std::string out = R"({"status":{"conditions":[)";
@@ -205,7 +202,7 @@ std::string PodStartedPatch(const PodId& pod) {
 }
 
 std::string PodRestartedPatch(const PodId& pod, int64_t sequence) {
-  const std::string now = Timestamp(absl::Now());
+  const std::string now = Rfc3339Seconds(absl::Now());
   return absl::StrCat(R"({"status":{"conditions":[)", TrueCondition("Ready", now), ",",
                       TrueCondition("ContainersReady", now), "],",
                       ContainerStatuses(pod, sequence, now), "}}");

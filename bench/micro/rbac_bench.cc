@@ -7,9 +7,9 @@
 #include <memory>
 #include <string>
 
+#include "object/text.h"
 #include "server/kube/authorization/node_pods.h"
 #include "server/kube/authorization/rbac_index.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -11,12 +12,10 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/status_macros.h"
+#include "object/durations.h"
 
 namespace pintle::server {
 namespace {
-
-// 64 bits of nanoseconds.
-constexpr absl::Duration kLongestOfGo = absl::Nanoseconds(INT64_MAX);
 
 absl::Status Bad(std::string why) { return absl::InvalidArgumentError(std::move(why)); }
 
@@ -173,14 +172,9 @@ absl::StatusOr<int64_t> ParseGoNumber(std::string_view text) {
 }
 
 absl::StatusOr<absl::Duration> ParseGoDuration(std::string_view text) {
-  absl::Duration duration;
-  const std::string ascii =
-      absl::StrReplaceAll(std::string(text), {{"\u00b5s", "us"}, {"\u03bcs", "us"}});
-  if (ascii.empty() || !absl::ParseDuration(ascii, &duration) ||
-      absl::AbsDuration(duration) > kLongestOfGo) {
-    return ErrParse();
-  }
-  return duration;
+  const std::optional<int64_t> nanos = object::ParseGoDuration(text);
+  if (!nanos) return ErrParse();
+  return absl::Nanoseconds(*nanos);
 }
 
 absl::StatusOr<bool> ParseGoTruth(std::string_view text) {

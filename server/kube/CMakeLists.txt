@@ -6,8 +6,6 @@ add_subdirectory(openapi)
 add_subdirectory(custom)
 add_subdirectory(ownership)
 
-pintle_library(pintle_kube_text SOURCES meta/text.cc)
-
 # gitCommit of /version: zeros outside a checkout. A new commit re-runs CMake, and compiles only this file.
 execute_process(COMMAND git rev-parse HEAD --git-path logs/HEAD WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
   OUTPUT_VARIABLE git_output ERROR_QUIET)
@@ -124,9 +122,7 @@ pintle_library(pintle_server_kube
     health_pages.cc
     issuer_pages.cc
     kube_face.cc
-    meta/field_selector.cc
     meta/json_patch.cc
-    meta/label_selector.cc
     meta/object_meta.cc
     meta/patch.cc
     meta/random.cc
@@ -190,7 +186,7 @@ pintle_library(pintle_server_kube
     subresources/proxy.cc
     subresources/scale.cc
     subresources/token_request.cc
-  DEPS pintle_kube_custom pintle_kube_openapi pintle_kube_ownership pintle_kube_resources pintle_kube_text pintle_kv pintle_server_crypto
+  DEPS pintle_kube_custom pintle_kube_openapi pintle_kube_ownership pintle_kube_resources pintle_object pintle_kv pintle_server_crypto
        pintle_watch pintle_net pintle_base
        nlohmann_json::nlohmann_json absl::any_invocable absl::btree absl::flat_hash_map absl::random_random absl::statusor absl::strings absl::time
   PRIVATE_DEPS pintle_kube_commit pintle_metrics_page spdlog::spdlog yaml-cpp)

@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "object/text.h"
 #include "server/admin/page.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/metrics/api_metrics.h"
 #include "server/kube/selection/index_set.h"
 

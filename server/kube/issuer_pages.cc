@@ -1,7 +1,7 @@
 // What others need to check tokens of service accounts: who issues them, and the public keys
 // (OpenID Connect discovery).
+#include "object/text.h"
 #include "server/kube/authentication/service_account_tokens.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/meta_pages.h"
 
 namespace pintle::server::kube {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "object/text.h"
 #include "server/kube/admission/quota_count.h"
 #include "server/kube/authentication/request_authenticator.h"
 #include "server/kube/authorization/default_policy.h"
@@ -19,7 +20,6 @@
 #include "server/kube/health_pages.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/meta/status_error.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/meta_pages.h"
 #include "server/kube/metrics/api_metrics.h"
 #include "server/kube/request/websocket.h"

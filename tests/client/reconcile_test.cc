@@ -10,10 +10,9 @@
 #include "client/controllers/garbagecollector/garbage_reconcile.h"
 #include "client/controllers/namespace/namespaces.h"
 #include "client/controllers/replicaset/replica_set_reconcile.h"
-#include "client/controllers/scheduler/quantity.h"
+#include "client/controllers/scheduler/pod_requests.h"
 #include "client/controllers/simulated/pod_completion.h"
 #include "client/controllers/simulated/simulated_objects.h"
-#include "client/selectors.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
@@ -32,35 +31,23 @@ Json J(const char* text) {
 }
 ObjectPtr P(Json object) { return std::make_shared<const Json>(std::move(object)); }
 
-TEST(Quantity, ReadsEverySuffix) {
+Amount Counted(const Json& quantity) { return AmountsOf({{"cpu", quantity}}).at("cpu"); }
+
+TEST(Amounts, ReadEverySuffix) {
   const std::vector<std::pair<const char*, int64_t>> table = {
       {"1", 1000},        {"500m", 500},          {"0.5", 500},       {"1k", 1'000'000},
       {"1Ki", 1'024'000}, {"2Mi", 2'097'152'000}, {"1e3", 1'000'000}, {"1u", 1},
       {"0", 0},           {"110", 110'000}};
-  for (const auto& [text, expected] : table) EXPECT_EQ(ParseQuantity(text), expected) << text;
+  for (const auto& [text, expected] : table) EXPECT_EQ(Counted(text), expected) << text;
   for (const char* bad : {"", "m", "1x", "1.2.3", "ten"}) {
-    EXPECT_EQ(ParseQuantity(bad), std::nullopt) << bad;
+    EXPECT_EQ(Counted(bad), 0) << bad;
   }
+  EXPECT_EQ(Counted(1.5), 1500);
 }
 
-TEST(Selectors, MatchAsKubernetesDoes) {
-  const Json labels = J(R"({"app":"web","tier":"front","n":"5"})");
-  const std::vector<std::pair<const char*, bool>> table = {
-      {R"({})", true},
-      {R"({"matchLabels":{"app":"web"}})", true},
-      {R"({"matchLabels":{"app":"db"}})", false},
-      {R"({"matchExpressions":[{"key":"app","operator":"In","values":["web","x"]}]})", true},
-      {R"({"matchExpressions":[{"key":"app","operator":"NotIn","values":["web"]}]})", false},
-      {R"({"matchExpressions":[{"key":"absent","operator":"NotIn","values":["web"]}]})", true},
-      {R"({"matchExpressions":[{"key":"tier","operator":"Exists"}]})", true},
-      {R"({"matchExpressions":[{"key":"tier","operator":"DoesNotExist"}]})", false},
-      {R"({"matchExpressions":[{"key":"n","operator":"Gt","values":["4"]}]})", true},
-      {R"({"matchExpressions":[{"key":"n","operator":"Lt","values":["4"]}]})", false},
-      {R"({"matchExpressions":[{"key":"n","operator":"Near","values":["4"]}]})", false}};
-  for (const auto& [selector, expected] : table) {
-    EXPECT_EQ(MatchesLabelSelector(J(selector), labels), expected) << selector;
-  }
-  EXPECT_FALSE(MatchesLabelSelector(Json(), labels)) << "null selects nothing";
+TEST(Amounts, AreExactBeyondTheDigitsOfADouble) {
+  EXPECT_EQ(Counted("9007199254740993"), Amount(9'007'199'254'740'993) * 1000);
+  EXPECT_EQ(Counted("1n"), 1);
 }
 
 TEST(Ownership, AdoptsReleasesAndLeavesOthersAlone) {

@@ -22,8 +22,8 @@
 
 #include "absl/strings/escaping.h"
 #include "base/check.h"
+#include "object/times.h"
 #include "server/kube/openapi/protobuf_objects.h"
-#include "server/kube/openapi/scalars.h"
 #include "server/kube/openapi/transcoder.h"
 
 namespace pintle::server::kube {

@@ -31,7 +31,6 @@ pintle_test(kube_test
     handlers/face_zero_values_test.cc
     handlers/write_pipeline_test.cc
     meta/patch_test.cc
-    meta/selectors_test.cc
     openapi/json_write_test.cc
     openapi/protobuf_test.cc
     openapi/transcoder_test.cc

@@ -105,7 +105,7 @@ class InstalledClient(ClusterTest):
         self.assertGreater(len(files), 10)
         for path in files:
             with open(path) as file:
-                self.assertNotRegex(file.read(), rf'{re.escape(ROOT)}/|#include "(base|client|net)/', path)
+                self.assertNotRegex(file.read(), rf'{re.escape(ROOT)}/|#include "(base|client|net|object)/', path)
 
 
 if __name__ == "__main__":

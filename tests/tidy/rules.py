@@ -12,12 +12,13 @@ LINE_LIMIT = 120  # clang-format keeps code at 100; long strings and comments ma
 # ARCHITECTURE.md, "Source layout and include rules". First match of the including file's folder wins.
 MAY_INCLUDE = [
     ("base/", ["base/"]),
+    ("object/", ["base/", "object/"]),
     ("raft/", ["base/", "raft/"]),
     ("kv/", ["base/", "kv/"]),
     ("watch/", ["base/", "kv/", "watch/"]),
     ("net/", ["base/", "net/"]),
     ("proto/", ["proto/"]),
-    ("client/", ["base/", "proto/", "net/", "client/"]),
+    ("client/", ["base/", "object/", "proto/", "net/", "client/"]),
     ("server/backup/", ["base/", "raft/", "kv/", "proto/", "net/", "server/storage/", "server/replica/",
                         "server/backup/", "server/config/config.h", "server/config/flag_setters.h", "server/startup/membership.h",
                         "server/config/parse_tool.h"]),
@@ -31,16 +32,16 @@ MAY_INCLUDE = [
     ("server/crypto/", ["base/", "net/tls/openssl_pointer.h", "server/crypto/"]),
     ("server/etcd/", ["base/", "kv/", "watch/", "proto/", "net/", "server/replica/", "server/backup/", "server/crypto/",
                       "server/etcd/", "server/version.h"]),
-    ("server/kube/openapi/", ["base/", "server/kube/openapi/", "server/kube/resources/", "server/version.h"]),
-    ("server/kube/formats/", ["base/", "server/kube/formats/", "server/kube/meta/text.h"]),
-    ("server/kube/cel/", ["base/", "server/kube/cel/", "server/kube/formats/", "server/kube/meta/text.h",
+    ("server/kube/openapi/", ["base/", "object/", "server/kube/openapi/", "server/kube/resources/", "server/version.h"]),
+    ("server/kube/formats/", ["base/", "object/", "server/kube/formats/", "server/kube/meta/text.h"]),
+    ("server/kube/cel/", ["base/", "object/", "server/kube/cel/", "server/kube/formats/", "server/kube/meta/text.h",
                           "server/kube/openapi/json_", "server/kube/resources/quantity.h", "server/kube/resources/validation.h"]),
-    ("server/kube/resources/", ["base/", "server/kube/cel/", "server/kube/formats/", "server/kube/meta/text.h",
+    ("server/kube/resources/", ["base/", "object/", "server/kube/cel/", "server/kube/formats/", "server/kube/meta/text.h",
                                 "server/kube/openapi/", "server/kube/resources/"]),
-    ("server/kube/custom/", ["base/", "server/kube/custom/", "server/kube/openapi/", "server/kube/resources/",
+    ("server/kube/custom/", ["base/", "object/", "server/kube/custom/", "server/kube/openapi/", "server/kube/resources/",
                              "server/kube/meta/text.h"]),
-    ("server/kube/ownership/", ["base/", "server/kube/openapi/", "server/kube/ownership/", "server/kube/resources/"]),
-    ("server/kube/", ["base/", "kv/", "watch/", "proto/", "net/", "server/crypto/", "server/replica/", "server/kube/",
+    ("server/kube/ownership/", ["base/", "object/", "server/kube/openapi/", "server/kube/ownership/", "server/kube/resources/"]),
+    ("server/kube/", ["base/", "object/", "kv/", "watch/", "proto/", "net/", "server/crypto/", "server/replica/", "server/kube/",
                       "server/admin/page.h", "server/version.h"]),
     ("server/admin/", ["base/", "kv/", "watch/", "net/", "server/replica/", "server/admin/",
                        "server/etcd/face_counters.h", "server/version.h"]),
@@ -50,14 +51,14 @@ MAY_INCLUDE = [
                          "server/inspect/", "server/config/parse_tool.h"]),
     ("server/envtest/", ["base/", "net/tls/certificates.h", "server/config/", "server/envtest/", "server/version.h",
                          "client/controllers/controller_choice.h"]),
-    ("server/config/", ["base/", "net/", "server/config/", "server/keyring/", "server/kube/authentication/options.h"]),
+    ("server/config/", ["base/", "object/", "net/", "server/config/", "server/keyring/", "server/kube/authentication/options.h"]),
     ("server/logging/", ["base/", "net/", "server/config/", "server/logging/", "server/kube/audit/audit.h"]),
     ("server/startup/", ["base/", "kv/", "raft/", "net/", "server/config/", "server/logging/", "server/startup/",
                          "server/inspect/", "server/keyring/", "server/kube/", "server/replica/", "server/storage/",
                          "server/takeover/", "server/crypto/public_keys.h"]),
-    ("server/", ["base/", "kv/", "watch/", "raft/", "proto/", "net/", "server/", "client/controllers/"]),
-    ("bench/micro/", ["base/", "raft/", "kv/", "watch/", "proto/", "net/", "server/", "bench/"]),
-    ("bench/", ["base/", "proto/", "net/", "client/", "bench/"]),
+    ("server/", ["base/", "object/", "kv/", "watch/", "raft/", "proto/", "net/", "server/", "client/controllers/"]),
+    ("bench/micro/", ["base/", "object/", "raft/", "kv/", "watch/", "proto/", "net/", "server/", "bench/"]),
+    ("bench/", ["base/", "object/", "proto/", "net/", "client/", "bench/"]),
     ("tests/", [""]),
 ]
 
@@ -88,7 +89,7 @@ THIRD_PARTY = [
     (re.compile(r"^openssl/sha"), ("net/", "tests/net/", "server/replica/membership/member_ids")),
     (re.compile(r"^leveldb/"), ("server/storage/", "tests/")),
     (re.compile(r"^google/protobuf|\.pb\.h$"), ("server/", "client/", "bench/", "tests/", "proto/")),
-    (re.compile(r"^(nlohmann|simdjson)"), ("server/", "client/", "bench/", "tests/", "base/bounded_json.h")),
+    (re.compile(r"^(nlohmann|simdjson)"), ("server/", "client/", "bench/", "tests/", "object/", "base/bounded_json.h")),
 ]
 
 # What would let a clock, chance or a thread into the deterministic core.
@@ -122,7 +123,7 @@ def check_layers(path, text):
     out = []
     if path.startswith("server/kube/") and "/json_write." not in path and re.search(r"(\.|->)dump\(", text):
         out.append(f"{path}: dump() throws on invalid UTF-8: use Dump (server/kube/openapi/json_write.h)")
-    if path.startswith(("server/", "client/")) and re.search(r'[Jj]son::parse\((?!R?")', text):
+    if path.startswith(("server/", "client/", "object/")) and re.search(r'[Jj]son::parse\((?!R?")', text):
         out.append(f"{path}: json::parse has no depth limit: use base::ParseJson (base/bounded_json.h)")
     for inc in includes(text):
         if inc.startswith(roots) and not any(inc.startswith(a) for a in allowed):
@@ -237,7 +238,7 @@ def check_namespace(path, text):
     if folder in [f"pintle::server::{part}" for part in ("config", "logging", "startup")]:
         shared.append("pintle::server")
     without_declarations = re.sub(r"^namespace [\w:]+ \{\n(class \w+;\n)+\}", "", text, flags=re.M)
-    top = re.findall(r"^namespace (pintle[\w:]*)", without_declarations, re.M)
+    top = re.findall(r"^namespace (pintle[\w:]*)", without_declarations.replace("::inline object", "::object"), re.M)
     wrong = [n for n in top if n != folder and n not in shared and not n.startswith(folder + "::")
              and not (folder == "pintle::server" and n == "pintle")]
     return [f"{path}: namespace {n}, but the folder says {folder}" for n in wrong]

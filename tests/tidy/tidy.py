@@ -13,7 +13,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import rules  # noqa: E402
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-MODULES = ["raft", "kv", "watch", "net", "server", "client", "base", "proto", "bench", "tests", "deploy"]
+MODULES = ["raft", "kv", "watch", "net", "server", "client", "base", "object", "proto", "bench", "tests", "deploy"]
 
 
 def tracked():

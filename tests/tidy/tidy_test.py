@@ -22,6 +22,8 @@ class RulesCanFail(unittest.TestCase):
 
     def test_layers(self):
         self.fails(rules.check_layers, "raft/x.cc", '#include "kv/store.h"\n')
+        self.fails(rules.check_layers, "net/x.cc", '#include "object/path.h"\n')
+        self.fails(rules.check_layers, "object/x.cc", '#include "net/http/http.h"\n')
         self.fails(rules.check_layers, "kv/x.cc", "#include <asio.hpp>\n")
         self.fails(rules.check_layers, "kv/x.cc", "#include <leveldb/db.h>\n")
         self.fails(rules.check_layers, "client/x.cc", '#include "server/replica/local_member.h"\n')

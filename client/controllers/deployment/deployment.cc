@@ -6,7 +6,7 @@
 #include "client/controllers/deployment/deployment_reconcile.h"
 #include "client/controllers/framework/indexes.h"
 #include "client/controllers/framework/ownership.h"
-#include "client/selectors.h"
+#include "object/json_selectors.h"
 
 namespace pintle::client::controllers {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "client/selectors.h"
+#include "object/json_selectors.h"
 
 namespace pintle::client::controllers {
 

@@ -4,7 +4,7 @@
 
 #include "client/controllers/endpoints/endpoints_reconcile.h"
 #include "client/controllers/endpoints/slices_reconcile.h"
-#include "client/selectors.h"
+#include "object/json_selectors.h"
 
 namespace pintle::client::controllers {
 namespace {

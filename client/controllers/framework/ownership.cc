@@ -1,6 +1,6 @@
 #include "client/controllers/framework/ownership.h"
 
-#include "client/selectors.h"
+#include "object/json_selectors.h"
 
 namespace pintle::client::controllers {
 namespace {

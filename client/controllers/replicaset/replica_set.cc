@@ -8,7 +8,7 @@
 #include "client/controllers/framework/indexes.h"
 #include "client/controllers/framework/ownership.h"
 #include "client/controllers/framework/pod_util.h"
-#include "client/selectors.h"
+#include "object/json_selectors.h"
 
 namespace pintle::client::controllers {
 namespace {

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "client/controllers/deployment/deployment_status.h"
 #include "client/controllers/framework/pod_util.h"
-#include "client/selectors.h"
+#include "object/json_selectors.h"
 
 namespace pintle::client::controllers {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "client/controllers/framework/taints.h"
-#include "client/selectors.h"
+#include "object/json_selectors.h"
 
 namespace pintle::client::controllers {
 namespace {

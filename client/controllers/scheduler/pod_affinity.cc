@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "client/controllers/scheduler/matching.h"
-#include "client/selectors.h"
+#include "object/json_selectors.h"
 
 namespace pintle::client::controllers {
 namespace {

@@ -3,9 +3,16 @@
 #include <algorithm>
 
 #include "client/controllers/framework/pod_util.h"
+#include "object/quantity.h"
 
 namespace pintle::client::controllers {
 namespace {
+
+Amount AmountOf(const Json& value) {
+  const absl::StatusOr<Quantity> quantity =
+      value.is_number() ? Quantity::Parse(Dump(value)) : Quantity::Parse(Str(value, ""));
+  return quantity.ok() ? quantity->Thousandths() : 0;
+}
 
 void AddAmounts(ResourceAmounts& sum, const ResourceAmounts& more) {
   for (const auto& [name, amount] : more) sum[name] += amount;
@@ -33,7 +40,7 @@ ResourceAmounts ContainerRequests(const Json& pod, const Json& container, const 
 ResourceAmounts AmountsOf(const Json& resource_list) {
   ResourceAmounts amounts;
   if (!resource_list.is_object()) return amounts;
-  for (const auto& [name, quantity] : resource_list.items()) amounts[name] = QuantityOf(quantity);
+  for (const auto& [name, quantity] : resource_list.items()) amounts[name] = AmountOf(quantity);
   return amounts;
 }
 

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/row_parts.h"
+#include "object/path.h"
+#include "object/text.h"
 
 namespace pintle::server::kube {
 namespace {

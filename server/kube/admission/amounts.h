@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "server/kube/resources/quantity.h"
+#include "object/quantity.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {

@@ -3,8 +3,8 @@
 // once more, and nobody has to guard that there is no rule.
 #include <string>
 
+#include "object/path.h"
 #include "server/kube/admission/steps.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 

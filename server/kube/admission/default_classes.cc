@@ -1,7 +1,7 @@
 // DefaultStorageClass and DefaultIngressClass: the class of claims and ingresses that name none.
+#include "object/path.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

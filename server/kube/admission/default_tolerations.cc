@@ -1,8 +1,8 @@
 // DefaultTolerationSeconds: a pod stays five minutes on a node that has failed.
 #include <algorithm>
 
+#include "object/path.h"
 #include "server/kube/admission/steps.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 

@@ -3,9 +3,9 @@
 #include <memory>
 #include <utility>
 
+#include "object/selectors.h"
+#include "object/text.h"
 #include "server/kube/authorization/authorizer.h"
-#include "server/kube/meta/selectors.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -31,8 +31,8 @@ cel::AccessDecision DecideFor(const PlanContext& context, const cel::AccessQuest
                     .path = question.path};
   // Only the node authorizer looks at a selector.
   if (!question.field_selector.empty() && question.resource == "pods") {
-    const Result<FieldSelector> selector =
-        FieldSelector::Parse(*FindResource("", "v1", "pods"), question.field_selector);
+    const absl::StatusOr<FieldSelector> selector =
+        FieldSelector::Parse(FindResource("", "v1", "pods")->field_labels, question.field_selector);
     if (selector.ok()) wanted.node = selector->RequiredValue("spec.nodeName");
   }
   Decision decision = context.authorizer->Authorize(wanted);

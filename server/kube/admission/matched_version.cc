@@ -2,10 +2,10 @@
 
 #include <utility>
 
+#include "object/path.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/ownership/managers.h"
 #include "server/kube/registry/owners.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {

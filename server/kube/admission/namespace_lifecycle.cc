@@ -3,10 +3,10 @@
 #include <string>
 #include <utility>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

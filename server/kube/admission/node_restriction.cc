@@ -6,12 +6,12 @@
 #include <utility>
 #include <vector>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/authorizer.h"
 #include "server/kube/authorization/node_authorizer.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {

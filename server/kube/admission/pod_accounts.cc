@@ -6,15 +6,15 @@
 #include <utility>
 #include <vector>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/node_pods.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/random.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/openapi/schema.h"
 #include "server/kube/registry/server_write.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -8,12 +8,12 @@
 #include <utility>
 #include <vector>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/admission/pod_standards.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

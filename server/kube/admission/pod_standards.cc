@@ -1,6 +1,6 @@
 #include "server/kube/admission/pod_standards.h"
 
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 
 namespace pintle::server::kube {
 

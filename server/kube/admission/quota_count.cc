@@ -7,9 +7,10 @@
 #include <variant>
 #include <vector>
 
+#include "object/path.h"
+#include "object/quantity.h"
 #include "server/kube/admission/quota_usage.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/storage/store_txn.h"
 
 namespace pintle::server::kube {

@@ -6,10 +6,11 @@
 #include <set>
 #include <vector>
 
-#include "server/kube/meta/text.h"
+#include "object/path.h"
+#include "object/quantity.h"
+#include "object/text.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/resource_names.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

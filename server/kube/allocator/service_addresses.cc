@@ -7,12 +7,12 @@
 #include <set>
 #include <utility>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/allocator/range_allocation.h"
 #include "server/kube/allocator/service_families.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

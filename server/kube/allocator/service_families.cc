@@ -2,10 +2,10 @@
 
 #include <string>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

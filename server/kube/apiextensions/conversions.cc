@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <functional>
 
-#include "server/kube/meta/text.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/structural/custom_shape.h"
 #include "server/kube/resources/validation.h"
 

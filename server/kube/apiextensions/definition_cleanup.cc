@@ -7,11 +7,11 @@
 #include <variant>
 
 #include "net/io/guarded_executor.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/apiextensions/definition_status.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/storage/store_txn.h"
 #include "server/kube/storage/stored_form.h"
 

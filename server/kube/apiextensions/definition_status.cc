@@ -5,11 +5,10 @@
 #include <string>
 #include <utility>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/status_error.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/openapi/scalars.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

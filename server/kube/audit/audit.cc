@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "net/http/forwarding_exchange.h"
+#include "object/text.h"
+#include "object/times.h"
 #include "server/kube/authentication/claims.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
-#include "server/kube/openapi/scalars.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "object/path.h"
 #include "server/kube/meta/user.h"
 #include "server/kube/resources/resource.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 

@@ -6,12 +6,12 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/crypto/public_keys.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/authentication/provider_document.h"
 #include "server/kube/formats/https_url.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

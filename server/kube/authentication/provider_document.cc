@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "net/client/http_pool.h"
+#include "object/text.h"
 #include "server/kube/formats/https_url.h"
 #include "server/kube/meta/status_error.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
 
 namespace pintle::server::kube {

@@ -4,9 +4,9 @@
 
 #include "absl/strings/escaping.h"
 #include "base/status_macros.h"
+#include "object/text.h"
 #include "server/crypto/signed_token.h"
 #include "server/kube/authentication/bootstrap_tokens.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/request/websocket.h"
 
 namespace pintle::server::kube {

@@ -4,12 +4,13 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "object/path.h"
+#include "object/text.h"
+#include "object/times.h"
 #include "server/crypto/digest.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/random.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

@@ -6,8 +6,8 @@
 #include "absl/status/status.h"
 #include "base/line_ends.h"
 #include "base/status_macros.h"
+#include "object/text.h"
 #include "server/crypto/digest.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/request/yaml_text.h"
 
 namespace pintle::server::kube {

@@ -6,11 +6,11 @@
 #include "absl/strings/escaping.h"
 #include "base/bounded_json.h"
 #include "base/status_macros.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/crypto/digest.h"
 #include "server/crypto/sealed.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_write.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

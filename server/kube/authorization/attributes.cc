@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "server/kube/meta/selectors.h"
-#include "server/kube/meta/text.h"
+#include "object/selectors.h"
+#include "object/text.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -13,7 +13,8 @@ namespace {
 void NarrowBySelector(const RequestInfo& info, Attributes& attributes) {
   const std::string_view text = info.query.Get("fieldSelector");
   if (text.empty()) return;
-  const Result<FieldSelector> selector = FieldSelector::Parse(*info.resource, text);
+  const absl::StatusOr<FieldSelector> selector =
+      FieldSelector::Parse(info.resource->field_labels, text);
   if (!selector.ok()) return;  // the list refuses it
   if (info.verb != Verb::kDeleteCollection)
     attributes.name = selector->RequiredValue("metadata.name");

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/text.h"
 #include "server/kube/authorization/policy_rule.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/kube/meta/text.h"
+#include "object/path.h"
+#include "object/selectors.h"
+#include "object/text.h"
 #include "server/kube/openapi/json_scan.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/selection/index_set.h"
 #include "server/kube/storage/stored_form.h"
 

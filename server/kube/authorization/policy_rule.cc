@@ -5,9 +5,9 @@
 #include <set>
 #include <utility>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/meta/status_error.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -4,7 +4,7 @@
 #include <mutex>
 #include <utility>
 
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

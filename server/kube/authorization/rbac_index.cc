@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/json_selectors.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/authorization/policy_rule.h"
 #include "server/kube/meta/status_error.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -30,5 +30,5 @@ pintle_library(pintle_kube_cel
     library/time.cc
     library/urls.cc
     utf8.cc
-  DEPS pintle_kube_formats pintle_kube_json pintle_kube_scalars pintle_kube_text pintle_base nlohmann_json::nlohmann_json
+  DEPS pintle_kube_formats pintle_kube_json pintle_object pintle_base nlohmann_json::nlohmann_json
        absl::function_ref absl::status absl::statusor absl::str_format absl::strings absl::time PkgConfig::RE2)

@@ -4,11 +4,11 @@
 #include <string>
 #include <utility>
 
+#include "object/text.h"
 #include "server/kube/cel/library/messages.h"
 #include "server/kube/cel/library/overload.h"
 #include "server/kube/cel/parser.h"
 #include "server/kube/cel/unifier.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

@@ -6,9 +6,9 @@
 #include <string>
 #include <utility>
 
+#include "object/text.h"
 #include "server/kube/cel/json_values.h"
 #include "server/kube/cel/library/conversions.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_write.h"
 
 namespace pintle::server::kube::cel {

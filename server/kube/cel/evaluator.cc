@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
+#include "object/text.h"
 #include "server/kube/cel/comparison.h"
 #include "server/kube/cel/library/lists.h"
 #include "server/kube/cel/library/messages.h"
 #include "server/kube/cel/library/overload.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

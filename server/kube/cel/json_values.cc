@@ -6,15 +6,14 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "object/json.h"
+#include "object/text.h"
 #include "server/kube/cel/library/conversions.h"
 #include "server/kube/formats/times.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
 
 namespace pintle::server::kube::cel {
 namespace {
-
-using Json = nlohmann::json;
 
 constexpr uint64_t kBytesPerJsonValue = 100;
 

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "object/text.h"
 #include "server/kube/cel/utf8.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

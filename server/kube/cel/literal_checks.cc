@@ -6,10 +6,10 @@
 #include <string>
 #include <utility>
 
+#include "object/text.h"
 #include "server/kube/cel/evaluator.h"
 #include "server/kube/cel/library/regex.h"
 #include "server/kube/cel/library/string_format.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "object/text.h"
 #include "server/kube/cel/checker.h"
 #include "server/kube/cel/cost_estimate.h"
 #include "server/kube/cel/evaluator.h"
@@ -11,7 +12,6 @@
 #include "server/kube/cel/literal_checks.h"
 #include "server/kube/cel/parser.h"
 #include "server/kube/cel/utf8.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

@@ -2,9 +2,9 @@
 
 #include <utility>
 
+#include "object/text.h"
 #include "server/kube/handlers/aggregation/proxy.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/registry/server_write.h"
 

@@ -5,11 +5,11 @@
 #include <utility>
 #include <vector>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/random.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
 #include "server/kube/storage/read_range.h"
 

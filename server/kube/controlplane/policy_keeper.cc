@@ -3,13 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/path.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/default_policy.h"
 #include "server/kube/authorization/policy_rule.h"
 #include "server/kube/handlers/call.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/server_write.h"
-#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_replace.h"
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/openapi/json_limits.h"
 
 namespace pintle::server::kube {

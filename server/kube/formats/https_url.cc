@@ -1,7 +1,7 @@
 #include "server/kube/formats/https_url.h"
 
+#include "object/text.h"
 #include "server/kube/formats/url.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 
 namespace pintle::server::kube {
 
@@ -22,7 +22,7 @@ std::string IpAddress::ToString() const {
   char text[INET6_ADDRSTRLEN] = {};
   inet_ntop(is_v6 ? AF_INET6 : AF_INET, bytes.data(), text, sizeof text);
   // glibc prints the deprecated IPv4-compatible range with dots.
-  if (is_v6 && !is_v4_mapped() && kube::Contains(text, "."))
+  if (is_v6 && !is_v4_mapped() && object::Contains(text, "."))
     return absl::StrCat("::", absl::Hex(bytes[12] << 8 | bytes[13]), ":",
                         absl::Hex(bytes[14] << 8 | bytes[15]));
   return text;

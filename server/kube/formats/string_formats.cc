@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "object/text.h"
 #include "server/kube/formats/ip_address.h"
 #include "server/kube/formats/times.h"
 #include "server/kube/formats/url.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -9,9 +9,8 @@
 
 namespace pintle::server::kube {
 
-// Nanoseconds. "1h30m", "-1.5s".
-std::optional<int64_t> ParseGoDuration(std::string_view text);
-// The same, or what the schema format `duration` accepts beyond it: "3 days", "1w".
+// Nanoseconds. A Go duration, or what the schema format `duration` accepts beyond it: "3 days",
+// "1w".
 std::optional<int64_t> ParseSchemaDuration(std::string_view text);
 
 std::optional<absl::Time> ParseDate(std::string_view text);  // "2006-01-02"

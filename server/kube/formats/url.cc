@@ -6,7 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "base/percent.h"
 #include "base/status_macros.h"
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -1,12 +1,12 @@
 // Who may do what, asked by POST: the same answer as the request itself would get.
 #include <utility>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/authorization/policy_rule.h"
 #include "server/kube/handlers/filters/access.h"
 #include "server/kube/handlers/reviews.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -4,9 +4,9 @@
 #include <string>
 #include <utility>
 
+#include "object/path.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/resources/apiserver/webhook_client.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

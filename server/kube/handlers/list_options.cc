@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "absl/strings/escaping.h"
-#include "server/kube/meta/text.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -81,10 +81,11 @@ Result<Selection> ParseSelection(const Resource& resource, const QueryParameters
   const std::string_view fields = query.Get("fieldSelector");
   if (labels.size() > kMaxSelector || fields.size() > kMaxSelector)
     return BadRequest("the selector is too long");
-  Selection selection;
-  KUBE_ASSIGN_OR_RETURN(selection.labels, LabelSelector::Parse(labels));
-  KUBE_ASSIGN_OR_RETURN(selection.fields, FieldSelector::Parse(resource, fields));
-  return selection;
+  absl::StatusOr<LabelSelector> by_labels = LabelSelector::Parse(labels);
+  if (!by_labels.ok()) return BadRequest(std::string(by_labels.status().message()));
+  absl::StatusOr<FieldSelector> by_fields = FieldSelector::Parse(resource.field_labels, fields);
+  if (!by_fields.ok()) return BadRequest(std::string(by_fields.status().message()));
+  return Selection{*std::move(by_labels), *std::move(by_fields)};
 }
 
 // "a/b" as it is; "../x", "a//b", "/a" are not clean.

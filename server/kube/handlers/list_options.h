@@ -8,8 +8,8 @@
 #include <string_view>
 
 #include "absl/functional/any_invocable.h"
+#include "object/selectors.h"
 #include "server/kube/handlers/call.h"
-#include "server/kube/meta/selectors.h"
 
 namespace pintle::server::kube {
 

@@ -1,10 +1,10 @@
 // Kinds whose objects are made for each answer (Resource::make_all): get and list of a few.
 #include <utility>
 
+#include "object/text.h"
 #include "server/kube/handlers/call.h"
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/response/table.h"
 
 namespace pintle::server::kube {

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "object/selectors.h"
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/selection/index_set.h"
 

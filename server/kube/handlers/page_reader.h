@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "absl/functional/any_invocable.h"
+#include "object/selectors.h"
 #include "server/kube/handlers/call.h"
 #include "server/kube/selection/matcher.h"
 #include "server/kube/selection/selected_page.h"

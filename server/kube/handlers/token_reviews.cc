@@ -1,9 +1,9 @@
 // Who asks, and whose a token is, asked by POST.
 #include <utility>
 
+#include "object/path.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/handlers/reviews.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -1,7 +1,8 @@
 #include "server/kube/handlers/unreconciled.h"
 
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/row_parts.h"
+#include "object/path.h"
+#include "object/text.h"
+#include "object/times.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "object/text.h"
 #include "server/kube/meta/random.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/metrics/api_metrics.h"
 #include "server/kube/request/websocket.h"
 #include "server/kube/resources/structural/custom_shape.h"

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "absl/strings/str_replace.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/meta/patch.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -4,11 +4,11 @@
 #include <set>
 #include <vector>
 
+#include "object/path.h"
+#include "object/text.h"
+#include "object/times.h"
 #include "server/kube/meta/random.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/openapi/scalars.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {

@@ -1,8 +1,7 @@
 #include "server/kube/meta/status_error.h"
 
-#include "absl/strings/str_format.h"
 #include "kv/errors.h"
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -225,28 +224,6 @@ StatusError FromMember(const absl::Status& status, bool was_write) {
   StatusError error = InternalError(message);
   error.lease_gone = says("requested lease not found");
   return error;
-}
-
-std::string Quoted(std::string_view text) {
-  std::string out = "\"";
-  for (char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (c == '"' || c == '\\') {
-      out += '\\';
-      out += c;
-    } else if (c == '\n') {
-      out += "\\n";
-    } else if (c == '\t') {
-      out += "\\t";
-    } else if (c == '\r') {
-      out += "\\r";
-    } else if (byte < 0x20 || byte == 0x7f) {
-      out += absl::StrFormat("\\x%02x", byte);
-    } else {
-      out += c;
-    }
-  }
-  return out + "\"";
 }
 
 }  // namespace pintle::server::kube

@@ -64,8 +64,6 @@ Json SuccessStatus(Json details, int code);
 // {name, group, kind: <resource>, uid} without what is empty.
 Json DetailsOf(const Resource& resource, std::string_view name, std::string_view uid = {});
 
-std::string Quoted(std::string_view text);  // as Go's %q does
-
 template <typename T>
 class [[nodiscard]] Result {
  public:

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "object/text.h"
 #include "server/kube/meta/patch.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_write.h"
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "net/http/forwarding_exchange.h"
+#include "object/text.h"
 #include "server/admin/page.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "object/text.h"
 #include "server/admin/page.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube {
 

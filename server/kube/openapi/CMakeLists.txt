@@ -23,10 +23,10 @@ const std::vector<std::string_view>& DefinitionTexts() {
 # The parts that do not depend on resources/, which uses them.
 pintle_library(pintle_kube_json
   SOURCES json_limits.cc json_write.cc
-  DEPS nlohmann_json::nlohmann_json)
+  DEPS pintle_object nlohmann_json::nlohmann_json)
 pintle_library(pintle_kube_schema
-  SOURCES decode.cc message_table.cc scalars.cc schema.cc schema_parser.cc ${CMAKE_CURRENT_BINARY_DIR}/definition_texts.cc
-  DEPS pintle_base pintle_kube_json pintle_kube_scalars nlohmann_json::nlohmann_json absl::status absl::statusor absl::time)
+  SOURCES base64.cc decode.cc message_table.cc schema.cc schema_parser.cc ${CMAKE_CURRENT_BINARY_DIR}/definition_texts.cc
+  DEPS pintle_base pintle_kube_json pintle_object nlohmann_json::nlohmann_json absl::status absl::statusor absl::time)
 
 pintle_library(pintle_kube_openapi
   SOURCES

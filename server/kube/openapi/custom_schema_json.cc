@@ -2,8 +2,8 @@
 #include <utility>
 
 #include "base/bounded_json.h"
+#include "object/path.h"
 #include "server/kube/openapi/schema_json.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {

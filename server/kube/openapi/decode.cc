@@ -7,14 +7,14 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "object/json.h"
+#include "object/quantity.h"
+#include "object/times.h"
+#include "server/kube/openapi/base64.h"
 #include "server/kube/openapi/json_write.h"
-#include "server/kube/openapi/scalars.h"
-#include "server/kube/resources/quantity.h"
 
 namespace pintle::server::kube {
 namespace {
-
-using Json = nlohmann::json;
 
 std::string_view PackageAlias(const Definition& definition) {
   // "io.k8s.api.core.v1.Pod": Go names the package by its last element.

@@ -3,12 +3,11 @@
 #include <utility>
 #include <vector>
 
+#include "object/json.h"
 #include "server/kube/openapi/decode.h"
 
 namespace pintle::server::kube {
 namespace {
-
-using Json = nlohmann::json;
 
 // Builds the document while it is read, so that depth and duplicate keys are seen.
 class Builder : public nlohmann::json_sax<Json> {

@@ -4,10 +4,10 @@
 #include <cstdint>
 #include <cstring>
 
+#include "object/json.h"
+
 namespace pintle::server::kube {
 namespace {
-
-using Json = nlohmann::json;
 
 // Eight bytes at a time: none of them is a control character, a quotation mark, a backslash, or
 // beyond ASCII.

@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
+#include "object/json.h"
+
 namespace pintle::server::kube {
 namespace {
-
-using Json = nlohmann::json;
 
 struct Parameter {
   const char* name;

@@ -5,9 +5,10 @@
 #include "absl/time/time.h"
 #include "base/byte_codec.h"
 #include "base/status_macros.h"
+#include "object/json.h"
+#include "object/times.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/protobuf_objects.h"
-#include "server/kube/openapi/scalars.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -15,7 +16,6 @@ namespace {
 using base::ByteReader;
 using base::NextField;
 using base::WireField;
-using Json = nlohmann::json;
 
 constexpr uint32_t kBytesType = 2;
 

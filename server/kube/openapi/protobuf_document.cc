@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "base/byte_codec.h"
+#include "object/json.h"
 #include "server/kube/openapi/json_write.h"
 
 namespace pintle::server::kube {
@@ -11,7 +12,6 @@ namespace {
 using base::AppendBytesField;
 using base::AppendMessageField;
 using base::AppendVarintField;
-using Json = nlohmann::json;
 
 void AppendText(std::string& out, uint32_t field, const Json& object, const char* name) {
   const auto it = object.find(name);

@@ -2,10 +2,10 @@
 
 #include <utility>
 
+#include "object/json.h"
+
 namespace pintle::server::kube {
 namespace {
-
-using Json = nlohmann::json;
 
 constexpr std::string_view kQuantity = "io.k8s.apimachinery.pkg.api.resource.Quantity";
 constexpr std::string_view kIntOrString = "io.k8s.apimachinery.pkg.util.intstr.IntOrString";

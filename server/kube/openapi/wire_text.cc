@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/time/time.h"
+#include "object/times.h"
 #include "server/kube/openapi/json_scan.h"
 
 namespace pintle::server::kube {
@@ -105,11 +106,10 @@ const char* ReadStoredTime(const char* at, Moment& moment) {
 }
 
 bool ReadOtherTime(const std::string& text, Moment& moment) {
-  absl::Time time;
-  std::string error;
-  if (!absl::ParseTime(absl::RFC3339_full, text, &time, &error)) return false;
-  moment.seconds = absl::ToUnixSeconds(time);
-  moment.nanos = absl::ToInt64Nanoseconds(time - absl::FromUnixSeconds(moment.seconds));
+  const std::optional<absl::Time> time = ParseTime(text);
+  if (!time) return false;
+  moment.seconds = absl::ToUnixSeconds(*time);
+  moment.nanos = absl::ToInt64Nanoseconds(*time - absl::FromUnixSeconds(moment.seconds));
   return true;
 }
 

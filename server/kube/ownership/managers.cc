@@ -5,10 +5,10 @@
 #include <tuple>
 #include <utility>
 
+#include "object/path.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/ownership/merge.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube::ownership {
 namespace {

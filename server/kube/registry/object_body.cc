@@ -1,8 +1,8 @@
 #include "server/kube/registry/object_body.h"
 
-#include "server/kube/meta/text.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/openapi/decode.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {

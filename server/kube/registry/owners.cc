@@ -2,13 +2,13 @@
 
 #include <utility>
 
-#include "server/kube/meta/text.h"
+#include "object/path.h"
+#include "object/text.h"
+#include "object/times.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_write.h"
-#include "server/kube/openapi/scalars.h"
 #include "server/kube/ownership/creator.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {

@@ -3,11 +3,11 @@
 #include <optional>
 #include <string>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/authorization/authorizer.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

@@ -6,7 +6,6 @@
 #include "server/kube/registry/object_body.h"
 #include "server/kube/registry/param_access.h"
 #include "server/kube/registry/plans.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {

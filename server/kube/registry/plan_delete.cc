@@ -1,11 +1,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/path.h"
+#include "object/text.h"
+#include "object/times.h"
 #include "server/kube/apiextensions/definition_status.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/registry/plans.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -91,10 +92,8 @@ bool ContinueDeletion(const DeleteInput& input, Json& object) {
   if (left > 0 && !shorter) return false;
   if (shorter) {
     const int64_t grace = std::max<int64_t>(0, *asked);
-    absl::Time until;
-    if (!absl::ParseTime(absl::RFC3339_full, StringAt(object, {"metadata", "deletionTimestamp"}),
-                         &until, nullptr))
-      until = input.context.now + absl::Seconds(left);
+    const absl::Time until = TimeOf(At(object, {"metadata", "deletionTimestamp"}))
+                                 .value_or(input.context.now + absl::Seconds(left));
     MarkDeleted(object, until - absl::Seconds(left - grace), grace);
   }
   ApplyPropagation(input, object);

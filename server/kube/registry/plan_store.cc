@@ -2,12 +2,12 @@
 #include <string>
 #include <utility>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/admission/quotas.h"
 #include "server/kube/allocator/service_addresses.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/registry/plans.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {

@@ -1,17 +1,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/allocator/service_addresses.h"
 #include "server/kube/apiextensions/definition_status.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/registry/escalation.h"
 #include "server/kube/registry/object_body.h"
 #include "server/kube/registry/owners.h"
 #include "server/kube/registry/param_access.h"
 #include "server/kube/registry/plans.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
 #include "server/kube/storage/encryption/open_member.h"
 

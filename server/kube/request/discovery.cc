@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/architecture.h"
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/request/build_commit.h"
 #include "server/kube/request/media.h"
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/protobuf_objects.h"
 

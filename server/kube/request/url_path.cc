@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "net/http/http.h"
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 
 namespace pintle::server::kube {
 

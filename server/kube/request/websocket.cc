@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 
 namespace pintle::server::kube {
 

@@ -1,13 +1,13 @@
 #include "server/kube/request/write_options.h"
 
 #include "absl/strings/str_format.h"
-#include "server/kube/meta/text.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/schema.h"
 #include "server/kube/request/media.h"
 #include "server/kube/request/request.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

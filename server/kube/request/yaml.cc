@@ -9,7 +9,7 @@
 
 #include "base/line_ends.h"
 #include "net/http/http.h"
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/request/media.h"

@@ -8,7 +8,7 @@
 #include <limits>
 
 #include "absl/strings/escaping.h"
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/request/yaml_text.h"
 

@@ -1,10 +1,5 @@
-# What CEL and the decoder need, which this directory uses in turn.
-pintle_library(pintle_kube_scalars SOURCES names.cc quantity.cc
-  DEPS nlohmann_json::nlohmann_json absl::int128 absl::statusor absl::strings absl::time)
-
 pintle_library(pintle_kube_resources
   SOURCES
-    age.cc
     apiserver/admission_expressions.cc
     apiserver/admission_policies.cc
     apiserver/admission_rules.cc
@@ -104,4 +99,4 @@ pintle_library(pintle_kube_resources
     table.cc
     typed_equal.cc
     validation.cc
-  DEPS pintle_kube_cel pintle_kube_json pintle_kube_schema pintle_kube_scalars nlohmann_json::nlohmann_json absl::flat_hash_map absl::status absl::statusor absl::strings absl::time PkgConfig::RE2)
+  DEPS pintle_kube_cel pintle_kube_json pintle_kube_schema pintle_object nlohmann_json::nlohmann_json absl::flat_hash_map absl::status absl::statusor absl::strings absl::time PkgConfig::RE2)

@@ -37,7 +37,7 @@ void WrapFunctions(Resource& row, TurnObject from, TurnObject to) {
   row.row = [to, stored = row.row](const Json& object, absl::Time now) {
     return stored(Turned(to, object), now);
   };
-  for (Resource::FieldLabel& label : row.field_labels) {
+  for (FieldLabel& label : row.field_labels) {
     label.value = [to, stored = label.value](const Json& object) {
       return stored(Turned(to, object));
     };

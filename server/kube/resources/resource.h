@@ -17,11 +17,12 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "object/field_label.h"
+#include "object/json.h"
+#include "object/names.h"
 #include "server/kube/resources/error_list.h"
 
 namespace pintle::server::kube {
-
-using Json = nlohmann::json;
 
 struct Column {
   std::string name;    // "Ready"
@@ -86,9 +87,6 @@ struct Subresource {
 
 // Who acts on objects of a kind in an upstream cluster.
 enum class Reconciler { kApiServer, kControllerManager /* or the scheduler */, kAddOn };
-
-// How names are checked: as RFC 1123 and RFC 1035 have them, or as one segment of a path.
-enum class NameRule { kDns1123Subdomain, kDns1123Label, kDns1035Label, kPathSegment };
 
 class CustomShape;  // structural/custom_shape.h
 struct CustomDefinition;
@@ -173,12 +171,6 @@ struct Resource {
   std::function<std::vector<Json>(const Json& object, absl::Time now)> row;
 
   // Field selector paths beyond metadata.name and metadata.namespace, and how to read them.
-  struct FieldLabel {
-    std::string path;  // "spec.nodeName"
-    std::function<std::string(const Json& object)> value;
-    // The dotted paths in the stored object that `value` depends on, if they are not just `path`.
-    std::vector<std::string> reads{};
-  };
   std::vector<FieldLabel> field_labels;
 
   const Subresource* FindSubresource(std::string_view name) const;

@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <iterator>
 
+#include "object/names.h"
+#include "object/quantity.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/quantity.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {

@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "server/kube/resources/age.h"
+#include "object/durations.h"
+#include "object/path.h"
+#include "object/times.h"
 
 namespace pintle::server::kube {
 
@@ -100,100 +102,6 @@ std::vector<Json> NameAndAgeCells(const Json& object, absl::Time now) {
   return {StringAt(object, {"metadata", "name"}), ObjectAge(object, now)};
 }
 
-const Json& At(const Json& object, std::initializer_list<std::string_view> path) {
-  static const Json kNull;
-  const Json* value = &object;
-  for (std::string_view name : path) {
-    if (!value->is_object()) return kNull;
-    const auto it = value->find(name);
-    if (it == value->end()) return kNull;
-    value = &*it;
-  }
-  return *value;
-}
-
-std::string StringAt(const Json& object, std::initializer_list<std::string_view> path) {
-  const Json& value = At(object, path);
-  return value.is_string() ? value.get_ref<const std::string&>() : std::string();
-}
-
-int64_t IntAt(const Json& object, std::initializer_list<std::string_view> path, int64_t otherwise) {
-  const Json& value = At(object, path);
-  return value.is_number() ? value.get<int64_t>() : otherwise;
-}
-
-bool SetDefault(Json& object, const char* name, Json value) {
-  if (!object.is_object()) return false;
-  Json& slot = object[name];
-  if (!slot.is_null()) return false;
-  slot = std::move(value);
-  return true;
-}
-
-Json& MakeObject(Json& object, const char* name) {
-  Json& slot = object[name];
-  if (!slot.is_object()) slot = Json::object();
-  return slot;
-}
-
-namespace {
-
-bool IsEmptyValue(const Json& value) {
-  switch (value.type()) {
-    case Json::value_t::null:
-      return true;
-    case Json::value_t::boolean:
-      return !value.get<bool>();
-    case Json::value_t::string:
-      return value.get_ref<const std::string&>().empty();
-    case Json::value_t::number_integer:
-    case Json::value_t::number_unsigned:
-    case Json::value_t::number_float:
-      return value == 0;
-    case Json::value_t::array:
-      return value.empty();
-    case Json::value_t::object:
-      for (const Json& member : value) {
-        if (!IsEmptyValue(member)) return false;
-      }
-      return true;
-    default:
-      return false;
-  }
-}
-
-bool MembersEqual(const Json& left, const Json& right) {
-  for (const auto& [name, value] : left.items()) {
-    const auto it = right.find(name);
-    if (it == right.end() ? !IsEmptyValue(value) : !SemanticEqual(value, *it)) return false;
-  }
-  for (const auto& [name, value] : right.items()) {
-    if (!left.contains(name) && !IsEmptyValue(value)) return false;
-  }
-  return true;
-}
-
-}  // namespace
-
-std::set<std::string> ValuesOf(const Json& list, std::string_view field) {
-  std::set<std::string> values;
-  for (const Json& each : list) values.insert(StringAt(each, {field}));
-  return values;
-}
-
-bool SemanticEqual(const Json& left, const Json& right) {
-  if (left.is_object() && right.is_object()) return MembersEqual(left, right);
-  if (left.is_array() && right.is_array()) {
-    if (left.size() != right.size()) return false;
-    for (size_t i = 0; i < left.size(); ++i) {
-      if (!SemanticEqual(left[i], right[i])) return false;
-    }
-    return true;
-  }
-  if (left == right) return true;
-  return IsEmptyValue(left) && IsEmptyValue(right);
-}
-
 std::string NameWithDefault(const Json& object, const char* annotation) {
   const bool is_default = At(object, {"metadata", "annotations", annotation}) == "true";
   return StringAt(object, {"metadata", "name"}) + (is_default ? " (default)" : "");
@@ -210,16 +118,6 @@ std::string LoadBalancerAddresses(const Json& object) {
 }
 
 std::string OrNone(std::string text) { return text.empty() ? "<none>" : text; }
-
-std::optional<absl::Time> TimeOf(const Json& timestamp) {
-  absl::Time time;
-  if (!timestamp.is_string() ||
-      !absl::ParseTime(absl::RFC3339_full, timestamp.get_ref<const std::string&>(), &time,
-                       nullptr)) {
-    return std::nullopt;
-  }
-  return time;
-}
 
 std::string TimeSince(const Json& timestamp, absl::Time now) {
   const std::optional<absl::Time> time = TimeOf(timestamp);

@@ -1,11 +1,7 @@
-// The parts that rows share: verbs, common subresources, common columns and cells, reading fields
-// of an object.
+// The parts that rows share: verbs, common subresources, common columns and cells.
 #pragma once
 
-#include <optional>
-#include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -40,36 +36,6 @@ Column AgeColumn();
 Column TextColumn(std::string name, std::string description);
 Column WideColumn(std::string name, std::string type, std::string description);
 
-// --- Reading
-// -----------------------------------------------------------------------------------------------------
-// The value at a chain of member names, or null. Never throws; whatever is not an object has no
-// members.
-const Json& At(const Json& object, std::initializer_list<std::string_view> path);
-// The string there, or empty; the integer there, or `otherwise`.
-std::string StringAt(const Json& object, std::initializer_list<std::string_view> path);
-int64_t IntAt(const Json& object, std::initializer_list<std::string_view> path,
-              int64_t otherwise = 0);
-// Sets object[name] = value unless a value is there; true when it did.
-bool SetDefault(Json& object, const char* name, Json value);
-// object[name] as an object, made when absent.
-Json& MakeObject(Json& object, const char* name);
-// Calls `visit` for each object in the list object[name].
-template <typename Visit>
-void ForEach(Json& object, const char* name, Visit visit) {
-  const auto it = object.find(name);
-  if (it == object.end() || !it->is_array()) return;
-  for (Json& item : *it) {
-    if (item.is_object()) visit(item);
-  }
-}
-// One string field of every element of a list.
-std::set<std::string> ValuesOf(const Json& list, std::string_view field);
-// Equal, where an absent value equals an empty one (null, "", 0, false, [], {}): Go's omitempty
-// makes no difference between them.
-bool SemanticEqual(const Json& left, const Json& right);
-
-// A time of an object; nothing when it is not there, or not one.
-std::optional<absl::Time> TimeOf(const Json& timestamp);
 std::string TimeSince(const Json& timestamp, absl::Time now);
 std::string ObjectAge(const Json& object, absl::Time now);
 // The name, with " (default)" behind it when the annotation says so.

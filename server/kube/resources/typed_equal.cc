@@ -4,11 +4,46 @@
 #include <string>
 
 #include "base/check.h"
+#include "object/path.h"
 #include "server/kube/openapi/schema.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {
+
+bool IsEmptyValue(const Json& value) {
+  switch (value.type()) {
+    case Json::value_t::null:
+      return true;
+    case Json::value_t::boolean:
+      return !value.get<bool>();
+    case Json::value_t::string:
+      return value.get_ref<const std::string&>().empty();
+    case Json::value_t::number_integer:
+    case Json::value_t::number_unsigned:
+    case Json::value_t::number_float:
+      return value == 0;
+    case Json::value_t::array:
+      return value.empty();
+    case Json::value_t::object:
+      for (const Json& member : value) {
+        if (!IsEmptyValue(member)) return false;
+      }
+      return true;
+    default:
+      return false;
+  }
+}
+
+bool MembersEqual(const Json& left, const Json& right) {
+  for (const auto& [name, value] : left.items()) {
+    const auto it = right.find(name);
+    if (it == right.end() ? !IsEmptyValue(value) : !SemanticEqual(value, *it)) return false;
+  }
+  for (const auto& [name, value] : right.items()) {
+    if (!left.contains(name) && !IsEmptyValue(value)) return false;
+  }
+  return true;
+}
 
 bool StructsEqual(const Definition& definition, const Json& left, const Json& right);
 
@@ -48,6 +83,19 @@ const Definition& BuiltInType(std::string_view type) {
 }
 
 }  // namespace
+
+bool SemanticEqual(const Json& left, const Json& right) {
+  if (left.is_object() && right.is_object()) return MembersEqual(left, right);
+  if (left.is_array() && right.is_array()) {
+    if (left.size() != right.size()) return false;
+    for (size_t i = 0; i < left.size(); ++i) {
+      if (!SemanticEqual(left[i], right[i])) return false;
+    }
+    return true;
+  }
+  if (left == right) return true;
+  return IsEmptyValue(left) && IsEmptyValue(right);
+}
 
 // SemanticEqual also covers stored fields that the schema does not know.
 bool TypedEqual(std::string_view type, const Json& left, const Json& right) {

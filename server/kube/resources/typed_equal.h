@@ -1,8 +1,8 @@
 // Equality of built-in types as their Go structs compare, for checks of immutable fields.
 //
-// Unlike SemanticEqual, it tells an absent value from a zero where the API does: optional scalars
-// (runAsUser: 0), map entries (key: "") and label selectors ({} selects everything). Pure; any
-// thread.
+// Unlike SemanticEqual, TypedEqual tells an absent value from a zero where the API does: optional
+// scalars (runAsUser: 0), map entries (key: "") and label selectors ({} selects everything). Pure;
+// any thread.
 #pragma once
 
 #include <string_view>
@@ -10,6 +10,10 @@
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
+
+// Equal, where an absent value equals an empty one (null, "", 0, false, [], {}): Go's omitempty
+// makes no difference between them.
+bool SemanticEqual(const Json& left, const Json& right);
 
 // `type` names a definition of the built-in schema; "io.k8s.api." may be left out:
 // "core.v1.PodSpec".

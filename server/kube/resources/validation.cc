@@ -6,9 +6,10 @@
 #include <cstdint>
 
 #include "absl/strings/ascii.h"
+#include "object/names.h"
+#include "object/path.h"
+#include "object/quantity.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/quantity.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {
@@ -187,22 +188,7 @@ void ValidateLabelSelector(const Json& selector, const std::string& field, Field
   }
 }
 
-bool IsEmptySelector(const Json& selector) {
-  return At(selector, {"matchLabels"}).empty() && At(selector, {"matchExpressions"}).empty();
-}
-
 namespace {
-
-bool ExpressionMatches(const Json& expression, const Json& labels) {
-  const std::string op = StringAt(expression, {"operator"});
-  const Json& value = At(labels, {StringAt(expression, {"key"})});
-  const Json& values = At(expression, {"values"});
-  const bool listed = std::find(values.begin(), values.end(), value) != values.end();
-  if (op == "In") return !value.is_null() && listed;
-  if (op == "NotIn") return value.is_null() || !listed;
-  if (op == "Exists") return !value.is_null();
-  return op == "DoesNotExist" && value.is_null();
-}
 
 // Other programs might read it as another range. `cidr` is one.
 const char* AmbiguityOf(const std::string& cidr) {
@@ -224,19 +210,6 @@ const char* AmbiguityOf(const std::string& cidr) {
 }
 
 }  // namespace
-
-bool SelectorMatches(const Json& selector, const Json& labels) {
-  const Json& wanted = At(selector, {"matchLabels"});
-  if (wanted.is_object()) {
-    for (const auto& [key, value] : wanted.items()) {
-      if (At(labels, {key}) != value) return false;
-    }
-  }
-  for (const Json& expression : At(selector, {"matchExpressions"})) {
-    if (!ExpressionMatches(expression, labels)) return false;
-  }
-  return true;
-}
 
 std::string FormatLabelSelector(const Json& selector) {
   std::vector<std::string> parts;

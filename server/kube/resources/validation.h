@@ -1,4 +1,4 @@
-// Checks that several kinds share: names, labels, ports, selectors. Texts are Kubernetes' own
+// Checks that several kinds share: metadata, labels, ports, selectors. Texts are Kubernetes' own
 // (apimachinery's validation package). Pure; any thread.
 #pragma once
 
@@ -8,24 +8,11 @@
 #include <string_view>
 #include <vector>
 
+#include "object/names.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
 
-// Each gives the complaints about one value; none when it is fine.
-using Complaints = std::vector<std::string>;
-
-Complaints CheckName(NameRule rule, std::string_view name);
-Complaints CheckDns1123Label(std::string_view value);
-Complaints CheckDns1123Subdomain(std::string_view value);
-Complaints CheckDns1035Label(std::string_view value);
-Complaints CheckWildcardSubdomain(std::string_view value);  // "*.example.com"
-// "[prefix/]name": keys of labels, annotations, resources.
-Complaints CheckQualifiedName(std::string_view value);
-Complaints CheckLabelValue(std::string_view value);
-Complaints CheckConfigKey(std::string_view value);
-Complaints CheckPortName(std::string_view value);
-Complaints CheckEnvName(std::string_view value);
 bool IsIpAddress(std::string_view value);
 bool IsCidr(std::string_view value);  // "10.9.8.0/24"
 
@@ -48,9 +35,6 @@ void ValidateEmbeddedMeta(const Json& object, const std::string& path, FieldErro
 
 // A LabelSelector's operators, keys and values.
 void ValidateLabelSelector(const Json& selector, const std::string& field, FieldErrors& errors);
-bool IsEmptySelector(const Json& selector);
-// `labels` may be null.
-bool SelectorMatches(const Json& selector, const Json& labels);
 // "a=b,c in (d,e)": how tables and the Scale subresource print a selector.
 std::string FormatLabelSelector(const Json& selector);
 // "a=b,c=d" of a plain map; "<none>" when empty.

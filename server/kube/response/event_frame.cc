@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/byte_codec.h"
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/openapi/protobuf_objects.h"
 
 namespace pintle::server::kube {

@@ -7,7 +7,7 @@
 
 #include "base/bounded_json.h"
 #include "base/byte_codec.h"
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/openapi/json_scan.h"
 #include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/openapi/transcoder.h"

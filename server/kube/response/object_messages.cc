@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/hash64.h"
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/openapi/protobuf_objects.h"
 
 namespace pintle::server::kube {

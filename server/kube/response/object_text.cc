@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/openapi/json_scan.h"
 #include "server/kube/response/table.h"
 

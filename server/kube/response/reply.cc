@@ -1,7 +1,7 @@
 #include "server/kube/response/reply.h"
 
 #include "base/bounded_json.h"
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/openapi/json_scan.h"
 #include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/request/yaml_text.h"

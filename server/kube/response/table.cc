@@ -1,7 +1,7 @@
 #include "server/kube/response/table.h"
 
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/row_parts.h"
+#include "object/path.h"
+#include "object/text.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/hash/hash.h"
+#include "object/selectors.h"
 
 namespace pintle::server::kube {
 namespace {

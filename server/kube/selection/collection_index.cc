@@ -6,7 +6,8 @@
 #include "absl/cleanup/cleanup.h"
 #include "kv/errors.h"
 #include "net/io/guarded_executor.h"
-#include "server/kube/meta/text.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

@@ -18,6 +18,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "net/io/executor.h"
+#include "server/kube/resources/resource.h"
 #include "server/kube/selection/change_feed.h"
 #include "server/kube/selection/object_table.h"
 #include "server/replica/local_member.h"

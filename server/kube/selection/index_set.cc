@@ -4,7 +4,7 @@
 
 #include "absl/time/clock.h"
 #include "kv/errors.h"
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {

@@ -5,8 +5,10 @@
 #include <vector>
 
 #include "kv/types.h"
-#include "server/kube/meta/selectors.h"
+#include "object/selectors.h"
+#include "server/kube/meta/status_error.h"
 #include "server/kube/openapi/json_projection.h"
+#include "server/kube/resources/resource.h"
 #include "server/kube/selection/selector_values.h"
 
 namespace pintle::server::kube {

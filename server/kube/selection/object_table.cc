@@ -4,6 +4,8 @@
 #include <queue>
 #include <utility>
 
+#include "object/selectors.h"
+
 namespace pintle::server::kube {
 namespace {
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "kv/errors.h"
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

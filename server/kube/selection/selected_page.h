@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "kv/read_view.h"
+#include "server/kube/meta/status_error.h"
 #include "server/kube/selection/matcher.h"
 #include "server/kube/selection/object_table.h"
 

@@ -5,8 +5,8 @@
 #include <cstring>
 #include <utility>
 
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/row_parts.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
@@ -34,7 +34,7 @@ std::string FieldKey(const Resource& resource, std::string_view path) {
   if (path == kNamePath) return key + 'n';
   if (path == kNamespacePath) return key + 's';
   const auto& fields = resource.field_labels;
-  return StrCat(key, std::ranges::find(fields, path, &Resource::FieldLabel::path) - fields.begin());
+  return StrCat(key, std::ranges::find(fields, path, &FieldLabel::path) - fields.begin());
 }
 
 bool IsFieldKey(std::string_view key) { return key.starts_with(kFieldMark); }
@@ -71,7 +71,7 @@ void SelectorValues::ForEach(
 
 void ProjectField(const Resource& resource, std::string_view path, JsonProjection& projection) {
   projection.Add("apiVersion");  // selects the schema that defaults a custom resource
-  const auto field = std::ranges::find(resource.field_labels, path, &Resource::FieldLabel::path);
+  const auto field = std::ranges::find(resource.field_labels, path, &FieldLabel::path);
   if (field == resource.field_labels.end() || field->reads.empty()) return projection.Add(path);
   for (const std::string& each : field->reads) projection.Add(each);
 }
@@ -80,7 +80,7 @@ ValuesReader::ValuesReader(const Resource& resource) : resource_(resource) {
   projection_.Add("metadata.labels");
   projection_.Add(kNamePath);
   projection_.Add(kNamespacePath);
-  for (const Resource::FieldLabel& field : resource.field_labels)
+  for (const FieldLabel& field : resource.field_labels)
     ProjectField(resource, field.path, projection_);
 }
 
@@ -93,7 +93,7 @@ ValuesPtr ValuesReader::Read(const kv::KeyValueView& pair) const {
     fits = fits && values.bytes() + key.size() + value.size() <= kMaxBytes;
     if (fits) values.Add(key, value);
   };
-  for (const Resource::FieldLabel& field : resource_.field_labels)
+  for (const FieldLabel& field : resource_.field_labels)
     add(FieldKey(resource_, field.path), field.value(*object));
   add(FieldKey(resource_, kNamePath), StringAt(*object, {"metadata", "name"}));
   add(FieldKey(resource_, kNamespacePath), StringAt(*object, {"metadata", "namespace"}));

@@ -11,8 +11,9 @@
 
 #include "absl/functional/function_ref.h"
 #include "kv/types.h"
-#include "server/kube/meta/selectors.h"
+#include "object/selectors.h"
 #include "server/kube/openapi/json_projection.h"
+#include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/storage/upstream_versions.h"

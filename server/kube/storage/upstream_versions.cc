@@ -7,10 +7,10 @@
 
 #include "base/byte_codec.h"
 #include "base/status_macros.h"
-#include "server/kube/meta/text.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/resources/other_version.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

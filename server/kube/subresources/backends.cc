@@ -4,11 +4,11 @@
 #include <utility>
 #include <vector>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/formats/ip_address.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/random.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -2,11 +2,11 @@
 // second is refused.
 #include <utility>
 
+#include "object/path.h"
+#include "object/text.h"
+#include "object/times.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/openapi/scalars.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/subresources/posted_operation.h"
 #include "server/kube/subresources/subresources.h"
 

@@ -4,11 +4,11 @@
 #include <utility>
 #include <vector>
 
+#include "object/json_selectors.h"
+#include "object/path.h"
+#include "object/text.h"
+#include "object/times.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/openapi/scalars.h"
-#include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/validation.h"
 #include "server/kube/storage/read_range.h"
 #include "server/kube/subresources/posted_operation.h"
 #include "server/kube/subresources/subresources.h"

@@ -5,13 +5,13 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "object/path.h"
+#include "object/text.h"
+#include "object/times.h"
 #include "server/kube/formats/times.h"
 #include "server/kube/handlers/proxy/relay.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/openapi/scalars.h"
 #include "server/kube/request/websocket.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/subresources/backends.h"
 #include "server/kube/subresources/subresources.h"
 

@@ -4,10 +4,10 @@
 #include <utility>
 #include <vector>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/handlers/proxy/forwarding.h"
 #include "server/kube/handlers/proxy/relay.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/subresources/backends.h"
 #include "server/kube/subresources/connect.h"
 #include "server/kube/subresources/subresources.h"

@@ -3,12 +3,12 @@
 #include <optional>
 #include <utility>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/handlers/proxy/forwarding.h"
 #include "server/kube/handlers/proxy/links.h"
 #include "server/kube/handlers/proxy/relay.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/request/url_path.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/subresources/backends.h"
 #include "server/kube/subresources/connect.h"
 #include "server/kube/subresources/subresources.h"

@@ -2,13 +2,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/handlers/write/change.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/registry/owners.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
 #include "server/kube/subresources/subresources.h"
 

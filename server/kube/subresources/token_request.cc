@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/path.h"
+#include "object/text.h"
+#include "object/times.h"
 #include "server/kube/authentication/service_account_tokens.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/openapi/scalars.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/subresources/posted_operation.h"
 #include "server/kube/subresources/subresources.h"
 

@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "net/io/guarded_executor.h"
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "tests/fuzz/kube_api/cost.h"
 #include "tests/fuzz/kube_api/requests.h"
 #include "tests/kube/harness.h"

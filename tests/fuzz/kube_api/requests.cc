@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "absl/strings/str_format.h"
-#include "server/kube/meta/text.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/request/media.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube::fuzz {
 namespace {

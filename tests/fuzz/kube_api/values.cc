@@ -4,7 +4,7 @@
 #include <iterator>
 #include <limits>
 
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/openapi/json_limits.h"
 
 namespace pintle::server::kube::fuzz {

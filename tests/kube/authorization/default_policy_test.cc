@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "object/text.h"
 #include "server/kube/controlplane/bootstrap.h"
 #include "tests/kube/authorization/rbac_harness.h"
 

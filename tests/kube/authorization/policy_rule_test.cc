@@ -7,7 +7,7 @@
 #include <memory>
 #include <numeric>
 
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 
 namespace pintle::server::kube {
 namespace {

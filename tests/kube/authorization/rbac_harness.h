@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "object/text.h"
 #include "server/kube/authentication/authenticator.h"
-#include "server/kube/meta/text.h"
 #include "tests/kube/harness.h"
 
 namespace pintle::server::kube::testing {

@@ -5,9 +5,9 @@
 #include <fstream>
 #include <functional>
 
+#include "object/text.h"
 #include "server/kube/cel/library/overload.h"
 #include "server/kube/cel/program.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/resources/structural/object_validation.h"
 #include "server/kube/resources/structural/schema_validation.h"
 

@@ -1,5 +1,5 @@
 // No write gets past admission, and admission that cannot be read rejects.
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "tests/kube/harness.h"
 
 namespace pintle::server::kube::testing {

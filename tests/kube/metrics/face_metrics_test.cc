@@ -1,6 +1,6 @@
 // Labels and texts are those that kube-apiserver 1.34 gives for the same requests.
+#include "object/text.h"
 #include "server/admin/page.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/metrics/metric_family.h"
 #include "tests/kube/harness.h"
 

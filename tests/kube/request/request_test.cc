@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "object/text.h"
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/request/media.h"
 #include "server/kube/resources/field_error.h"

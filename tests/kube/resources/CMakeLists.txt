@@ -1,7 +1,6 @@
 pintle_test(kube_resources_test
   SOURCES
     admission_kinds_test.cc
-    age_test.cc
     control_kinds_test.cc
     decode_test.cc
     defaults_test.cc
@@ -11,7 +10,6 @@ pintle_test(kube_resources_test
     network_kinds_test.cc
     pod_parts_test.cc
     policy_kinds_test.cc
-    quantity_test.cc
     rbac_test.cc
     rows_test.cc
     schema_test.cc

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "object/json_selectors.h"
+#include "object/selectors.h"
 #include "tests/kube/resources/kinds.h"
 
 namespace pintle::server::kube {

@@ -2,7 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "server/kube/meta/text.h"
+#include "object/selectors.h"
+#include "object/text.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -1,5 +1,5 @@
 // Selectors through the whole API server, on collections that are large enough for an index.
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/openapi/protobuf_objects.h"
 #include "tests/kube/harness.h"
 

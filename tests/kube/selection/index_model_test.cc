@@ -12,7 +12,8 @@
 #include <thread>
 
 #include "net/server.h"
-#include "server/kube/meta/text.h"
+#include "object/selectors.h"
+#include "object/text.h"
 #include "server/kube/selection/selected_page.h"
 #include "server/kube/selection/selected_watch.h"
 #include "server/kube/storage/encryption/open_member.h"
@@ -60,7 +61,7 @@ struct Query {
     return query;
   }
   Selection Parse() const {
-    return {*LabelSelector::Parse(labels), *FieldSelector::Parse(ModelPods(), fields)};
+    return {*LabelSelector::Parse(labels), *FieldSelector::Parse(ModelPods().field_labels, fields)};
   }
 };
 

@@ -2,8 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "object/selectors.h"
+#include "object/text.h"
 #include "server/kube/admission/quota_usage.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/openapi/schema.h"
 #include "server/kube/selection/matcher.h"
 #include "server/kube/storage/stored_form.h"
@@ -42,13 +43,14 @@ TEST(Projection, KeepsWhatEveryFieldSelectorReads) {
     const kv::KeyValueView pair{.key = "k", .value = value, .lease = {}};
     const Json whole = *DecodeStored(resource, pair);
     const ValuesPtr values = ValuesReader(resource).Read(pair);
-    for (const Resource::FieldLabel& field : resource.field_labels) {
+    for (const FieldLabel& field : resource.field_labels) {
       SCOPED_TRACE(resource.qualified() + " " + field.path);
       const std::string expected = field.value(whole);
       EXPECT_NE(expected, "");
       EXPECT_EQ(values->Find(FieldKey(resource, field.path)), expected);
-      const Matcher matcher(resource,
-                            {{}, *FieldSelector::Parse(resource, field.path + "=" + expected)});
+      const Matcher matcher(
+          resource,
+          {{}, *FieldSelector::Parse(resource.field_labels, field.path + "=" + expected)});
       EXPECT_TRUE(*matcher.Matches(pair));
       ++checked;
     }

@@ -1,6 +1,6 @@
 // pods/resize, pods/ephemeralcontainers and bindings. Statuses and messages are those of
 // kube-apiserver 1.34.
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "tests/kube/harness.h"
 
 namespace pintle::server::kube::testing {

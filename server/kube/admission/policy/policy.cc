@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/kube/resources/row_parts.h"
+#include "object/path.h"
 
 namespace pintle::server::kube {
 

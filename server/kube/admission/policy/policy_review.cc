@@ -5,17 +5,17 @@
 
 #include "base/bounded_json.h"
 #include "base/status_macros.h"
+#include "object/json_selectors.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/admission/webhook/admission_review.h"
 #include "server/kube/cel/json_values.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/patch.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/ownership/merge.h"
 #include "server/kube/registry/object_body.h"
 #include "server/kube/request/registry.h"
-#include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/validation.h"
 #include "server/kube/storage/read_range.h"
 
 namespace pintle::server::kube {

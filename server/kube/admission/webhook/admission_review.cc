@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/authentication/claims.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_limits.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

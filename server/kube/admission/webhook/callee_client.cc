@@ -4,11 +4,11 @@
 
 #include "base/status_macros.h"
 #include "net/tls/memory_file.h"
-#include "server/kube/meta/text.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/request/url_path.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "object/path.h"
 #include "server/kube/resources/apiserver/webhook_client.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 

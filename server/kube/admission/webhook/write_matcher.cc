@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/validation.h"
+#include "object/json_selectors.h"
+#include "object/path.h"
 
 namespace pintle::server::kube {
 namespace {

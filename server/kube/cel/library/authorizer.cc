@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "object/text.h"
 #include "server/kube/cel/library/overload.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

@@ -6,10 +6,11 @@
 #include <string>
 
 #include "absl/strings/numbers.h"
+#include "object/durations.h"
+#include "object/text.h"
 #include "server/kube/cel/library/overload.h"
 #include "server/kube/cel/utf8.h"
 #include "server/kube/formats/times.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {
@@ -84,7 +85,7 @@ Value ParseBool(const Call& call) {
 }
 
 Value ParseDuration(const Call& call) {
-  const std::optional<int64_t> nanos = ParseGoDuration(call.Scan(0));
+  const std::optional<int64_t> nanos = object::ParseGoDuration(call.Scan(0));
   return nanos ? Value::Duration(*nanos) : ConversionError(call[0], Kind::kDuration);
 }
 

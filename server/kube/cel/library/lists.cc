@@ -4,9 +4,9 @@
 #include <bit>
 #include <utility>
 
+#include "object/text.h"
 #include "server/kube/cel/comparison.h"
 #include "server/kube/cel/library/overload.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

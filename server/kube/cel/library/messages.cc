@@ -5,9 +5,9 @@
 #include <string>
 #include <utility>
 
+#include "object/text.h"
 #include "server/kube/cel/comparison.h"
 #include "server/kube/cel/json_values.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

@@ -3,10 +3,10 @@
 #include <string>
 #include <utility>
 
+#include "object/names.h"
 #include "server/kube/cel/library/overload.h"
 #include "server/kube/formats/string_formats.h"
 #include "server/kube/formats/url.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube::cel {
 namespace {

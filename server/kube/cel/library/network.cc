@@ -1,9 +1,9 @@
 // Kubernetes' libraries for IP addresses and CIDRs.
 #include <string>
 
+#include "object/text.h"
 #include "server/kube/cel/library/overload.h"
 #include "server/kube/formats/ip_address.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

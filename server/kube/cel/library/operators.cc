@@ -3,11 +3,11 @@
 #include <cmath>
 #include <compare>
 
+#include "object/text.h"
 #include "server/kube/cel/comparison.h"
 #include "server/kube/cel/library/conversions.h"
 #include "server/kube/cel/library/overload.h"
 #include "server/kube/cel/utf8.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

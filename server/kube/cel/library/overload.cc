@@ -7,7 +7,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "base/check.h"
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

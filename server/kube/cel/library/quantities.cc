@@ -1,8 +1,8 @@
 // Kubernetes' quantity library.
 #include <string>
 
+#include "object/quantity.h"
 #include "server/kube/cel/library/overload.h"
-#include "server/kube/resources/quantity.h"
 
 namespace pintle::server::kube::cel {
 namespace {

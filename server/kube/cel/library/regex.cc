@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
+#include "object/text.h"
 #include "server/kube/cel/library/overload.h"
 #include "server/kube/cel/utf8.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

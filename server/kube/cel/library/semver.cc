@@ -8,8 +8,8 @@
 #include <tuple>
 #include <vector>
 
+#include "object/text.h"
 #include "server/kube/cel/library/overload.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

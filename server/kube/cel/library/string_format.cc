@@ -11,9 +11,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
+#include "object/text.h"
 #include "server/kube/cel/library/conversions.h"
 #include "server/kube/cel/utf8.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

@@ -5,10 +5,10 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
+#include "object/text.h"
 #include "server/kube/cel/library/overload.h"
 #include "server/kube/cel/library/string_format.h"
 #include "server/kube/cel/utf8.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

@@ -2,9 +2,9 @@
 #include <memory>
 #include <string>
 
+#include "object/text.h"
 #include "server/kube/cel/library/overload.h"
 #include "server/kube/formats/url.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/strings/str_replace.h"
+#include "object/text.h"
 #include "server/kube/handlers/proxy/forwarding.h"
 #include "server/kube/handlers/proxy/relay.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube {
 namespace {

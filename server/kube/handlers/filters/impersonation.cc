@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "object/names.h"
+#include "object/text.h"
 #include "server/kube/handlers/filters/access.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {

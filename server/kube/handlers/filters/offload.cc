@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "net/io/guarded_executor.h"
+#include "object/text.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/request/websocket.h"
 
 namespace pintle::server::kube {

@@ -1,8 +1,8 @@
 #include "server/kube/handlers/proxy/node_clients.h"
 
 #include "base/status_macros.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/row_parts.h"
+#include "object/path.h"
+#include "object/text.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "net/io/guarded_executor.h"
+#include "object/text.h"
 #include "server/kube/handlers/proxy/forwarding.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube {
 namespace {

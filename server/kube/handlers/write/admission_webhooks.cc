@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "object/text.h"
 #include "server/kube/admission/expression_input.h"
 #include "server/kube/admission/webhook/admission_review.h"
 #include "server/kube/handlers/conversion_webhook.h"

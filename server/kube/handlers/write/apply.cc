@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/ownership/merge.h"
 #include "server/kube/registry/owners.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

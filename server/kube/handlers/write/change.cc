@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/text.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/openapi/decode.h"
 
 namespace pintle::server::kube {

@@ -2,10 +2,10 @@
 #include <utility>
 #include <vector>
 
+#include "object/path.h"
 #include "server/kube/handlers/write/operation.h"
 #include "server/kube/registry/object_body.h"
 #include "server/kube/registry/owners.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -1,6 +1,6 @@
 // Delete of one object.
+#include "object/path.h"
 #include "server/kube/handlers/write/operation.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

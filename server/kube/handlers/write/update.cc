@@ -2,13 +2,13 @@
 #include <string>
 #include <utility>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/handlers/write/change.h"
 #include "server/kube/handlers/write/operation.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/registry/escalation.h"
 #include "server/kube/registry/owners.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -2,10 +2,9 @@
 
 #include <utility>
 
+#include "object/text.h"
 #include "server/kube/cel/library/authorizer.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

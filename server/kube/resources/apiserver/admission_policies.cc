@@ -5,6 +5,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
+#include "object/names.h"
+#include "object/path.h"
 #include "server/kube/resources/apiserver/admission_rules.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"

@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <set>
 
+#include "object/names.h"
+#include "object/path.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {

@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
+#include "object/names.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/formats/url.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/resources/apiserver/webhook_client.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"

@@ -4,10 +4,11 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
+#include "object/names.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/formats/url.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {

@@ -3,6 +3,8 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
+#include "object/names.h"
+#include "object/path.h"
 #include "server/kube/resources/apiserver/admission_rules.h"
 #include "server/kube/resources/apiserver/webhook_client.h"
 #include "server/kube/resources/field_error.h"

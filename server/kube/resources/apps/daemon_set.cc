@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "object/path.h"
 #include "server/kube/resources/apps/workload.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"

@@ -1,3 +1,4 @@
+#include "object/path.h"
 #include "server/kube/resources/apps/workload.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_spec.h"

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <map>
 
+#include "object/path.h"
 #include "server/kube/resources/apps/workload.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"

@@ -5,11 +5,13 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_split.h"
-#include "server/kube/resources/age.h"
+#include "object/durations.h"
+#include "object/names.h"
+#include "object/path.h"
+#include "object/times.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -139,7 +141,7 @@ void ValidateSigningRequest(const Json& object, const Json* old, FieldErrors& er
 }
 
 void DateConditions(Json& request, const Json& old, absl::Time now) {
-  const std::string time = absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", now, absl::UTCTimeZone());
+  const std::string time = Rfc3339Seconds(now);
   const auto status = request.find("status");
   if (status == request.end() || !status->is_object()) return;
   ForEach(*status, "conditions", [&](Json& condition) {

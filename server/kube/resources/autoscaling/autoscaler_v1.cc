@@ -6,11 +6,11 @@
 #include <string_view>
 #include <utility>
 
+#include "object/path.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/other_version.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

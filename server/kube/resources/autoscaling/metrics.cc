@@ -2,6 +2,8 @@
 
 #include <string_view>
 
+#include "object/names.h"
+#include "object/path.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/row_parts.h"

@@ -1,8 +1,12 @@
 #include <optional>
 #include <string>
 
+#include "object/durations.h"
+#include "object/json_selectors.h"
+#include "object/names.h"
+#include "object/path.h"
+#include "object/times.h"
 #include "server/kube/openapi/json_write.h"
-#include "server/kube/resources/age.h"
 #include "server/kube/resources/apps/workload.h"
 #include "server/kube/resources/batch/job_spec.h"
 #include "server/kube/resources/field_error.h"

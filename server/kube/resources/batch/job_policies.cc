@@ -5,9 +5,10 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
+#include "object/names.h"
+#include "object/path.h"
 #include "server/kube/resources/batch/job_spec.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {

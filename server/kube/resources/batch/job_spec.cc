@@ -1,8 +1,8 @@
 #include "server/kube/resources/batch/job_spec.h"
 
+#include "object/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_spec.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {

@@ -1,5 +1,6 @@
 #include "absl/strings/ascii.h"
-#include "server/kube/resources/age.h"
+#include "object/names.h"
+#include "object/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
@@ -61,15 +62,6 @@ void ValidateEvent(const Json& object, const Json*, FieldErrors& errors) {
   if (newer) ValidateNewer(object, errors);
 }
 
-std::string Since(const Json& time, absl::Time now) {
-  absl::Time then;
-  if (!time.is_string() ||
-      !absl::ParseTime(absl::RFC3339_full, time.get_ref<const std::string&>(), &then, nullptr)) {
-    return "<unknown>";
-  }
-  return HumanDuration(now - then);
-}
-
 const Json& FirstOf(const Json& object, const char* preferred, const char* other) {
   const Json& first = At(object, {preferred});
   return first.is_null() ? At(object, {other}) : first;
@@ -110,11 +102,11 @@ std::vector<Column> EventColumns() {
 }
 
 std::vector<Json> EventCells(const Json& event, absl::Time now) {
-  std::string last = Since(FirstOf(event, "lastTimestamp", "eventTime"), now);
+  std::string last = TimeSince(FirstOf(event, "lastTimestamp", "eventTime"), now);
   int64_t count = IntAt(event, {"count"});
   const Json& series = At(event, {"series"});
   if (series.is_object()) {
-    last = Since(At(series, {"lastObservedTime"}), now);
+    last = TimeSince(At(series, {"lastObservedTime"}), now);
     count = IntAt(series, {"count"});
   } else if (count == 0) {
     count = 1;
@@ -128,13 +120,13 @@ std::vector<Json> EventCells(const Json& event, absl::Time now) {
           StringAt(event, {"involvedObject", "fieldPath"}),
           Source(event),
           message,
-          Since(FirstOf(event, "firstTimestamp", "eventTime"), now),
+          TimeSince(FirstOf(event, "firstTimestamp", "eventTime"), now),
           count,
           StringAt(event, {"metadata", "name"})};
 }
 
-std::vector<Resource::FieldLabel> FieldLabels() {
-  std::vector<Resource::FieldLabel> labels;
+std::vector<FieldLabel> FieldLabels() {
+  std::vector<FieldLabel> labels;
   for (const char* name :
        {"kind", "namespace", "name", "uid", "apiVersion", "resourceVersion", "fieldPath"}) {
     labels.push_back({std::string("involvedObject.") + name, [name](const Json& event) {

@@ -1,10 +1,12 @@
 // events.k8s.io/v1: the events of the core group with other field names, and stricter rules.
 #include <string>
 
+#include "object/names.h"
+#include "object/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/other_version.h"
-#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
@@ -81,7 +83,7 @@ Resource EventV1Row() {
     if (old == nullptr) return ValidateNewEvent(object, errors);
     ValidateChangedEvent(object, *old, errors);
   };
-  for (Resource::FieldLabel& label : row.field_labels) {
+  for (FieldLabel& label : row.field_labels) {
     label.reads = {label.path};
     if (label.path.starts_with("involvedObject.")) {
       label.path.replace(0, std::string_view("involvedObject").size(), "regarding");
@@ -89,8 +91,7 @@ Resource EventV1Row() {
       label.path = "reportingController";
     }
   }
-  std::erase_if(row.field_labels,
-                [](const Resource::FieldLabel& label) { return label.path == "source"; });
+  std::erase_if(row.field_labels, [](const FieldLabel& label) { return label.path == "source"; });
   return row;
 }
 

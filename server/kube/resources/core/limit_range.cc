@@ -1,9 +1,11 @@
 #include <set>
 #include <string>
 
+#include "object/names.h"
+#include "object/path.h"
+#include "object/quantity.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
-#include "server/kube/resources/quantity.h"
 #include "server/kube/resources/resource_names.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"

@@ -1,3 +1,4 @@
+#include "object/path.h"
 #include "server/kube/resources/core/service_network.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"

@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "server/kube/resources/row_parts.h"
+#include "object/path.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -1,11 +1,10 @@
 #include <string>
 
+#include "object/path.h"
+#include "object/quantity.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_parts.h"
-#include "server/kube/resources/quantity.h"
 #include "server/kube/resources/resource_names.h"
-#include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {

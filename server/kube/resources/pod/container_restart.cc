@@ -1,9 +1,9 @@
 // What becomes of one container of a pod when it ends.
 #include <string>
 
+#include "object/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_parts.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

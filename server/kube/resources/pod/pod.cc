@@ -1,4 +1,5 @@
-#include "server/kube/openapi/scalars.h"
+#include "object/path.h"
+#include "object/times.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_addresses.h"
@@ -100,13 +101,13 @@ void ValidatePod(const Json& object, const Json* old, FieldErrors& errors) {
   }
 }
 
-Resource::FieldLabel SpecLabel(const char* name) {
+FieldLabel SpecLabel(const char* name) {
   return {std::string("spec.") + name, [name](const Json& object) {
             return StringAt(object, {"spec", name});
           }};
 }
 
-Resource::FieldLabel StatusLabel(const char* name) {
+FieldLabel StatusLabel(const char* name) {
   return {std::string("status.") + name, [name](const Json& object) {
             return StringAt(object, {"status", name});
           }};

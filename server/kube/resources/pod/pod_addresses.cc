@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "object/path.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {

@@ -2,9 +2,9 @@
 #include <string>
 #include <utility>
 
+#include "object/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_spec.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {

@@ -3,12 +3,12 @@
 #include <map>
 #include <string>
 
+#include "object/path.h"
+#include "object/quantity.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/pod_spec.h"
-#include "server/kube/resources/quantity.h"
 #include "server/kube/resources/resource_names.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

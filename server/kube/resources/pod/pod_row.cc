@@ -4,7 +4,9 @@
 #include <optional>
 #include <string>
 
-#include "server/kube/resources/age.h"
+#include "object/durations.h"
+#include "object/path.h"
+#include "object/times.h"
 #include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
@@ -40,10 +42,10 @@ std::string InitialReason(const Json& pod) {
 
 void CountRestarts(const Json& status, PodSummary& summary) {
   summary.restarts += IntAt(status, {"restartCount"});
-  const std::string finished = StringAt(status, {"lastState", "terminated", "finishedAt"});
-  absl::Time time;
-  if (finished.empty() || !absl::ParseTime(absl::RFC3339_full, finished, &time, nullptr)) return;
-  if (!summary.last_restart || *summary.last_restart < time) summary.last_restart = time;
+  const std::optional<absl::Time> time =
+      TimeOf(At(status, {"lastState", "terminated", "finishedAt"}));
+  if (!time) return;
+  if (!summary.last_restart || *summary.last_restart < *time) summary.last_restart = time;
 }
 
 // Why a container ended, when it gave no reason.

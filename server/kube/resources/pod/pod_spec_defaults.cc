@@ -1,9 +1,9 @@
 #include <string_view>
 
+#include "object/path.h"
+#include "object/quantity.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/pod_spec.h"
-#include "server/kube/resources/quantity.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

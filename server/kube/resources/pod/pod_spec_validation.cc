@@ -3,10 +3,12 @@
 #include <set>
 #include <string>
 
+#include "object/json_selectors.h"
+#include "object/names.h"
+#include "object/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/pod_spec.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {

@@ -3,12 +3,13 @@
 #include <string>
 
 #include "absl/strings/str_split.h"
+#include "object/names.h"
+#include "object/path.h"
+#include "object/quantity.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/storage_systems.h"
 #include "server/kube/resources/pod/volumes.h"
-#include "server/kube/resources/quantity.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {

@@ -1,6 +1,7 @@
 #include <string>
 
 #include "absl/strings/numbers.h"
+#include "object/path.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"

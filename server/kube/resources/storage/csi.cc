@@ -3,10 +3,12 @@
 #include <set>
 #include <string>
 
+#include "object/names.h"
+#include "object/path.h"
+#include "object/quantity.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/volumes.h"
-#include "server/kube/resources/quantity.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
 

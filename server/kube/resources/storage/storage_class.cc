@@ -2,6 +2,8 @@
 #include <set>
 #include <string>
 
+#include "object/names.h"
+#include "object/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/volumes.h"

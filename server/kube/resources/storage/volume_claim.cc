@@ -1,11 +1,13 @@
 #include <algorithm>
 #include <string>
 
+#include "object/names.h"
+#include "object/path.h"
+#include "object/quantity.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/volumes.h"
-#include "server/kube/resources/quantity.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"

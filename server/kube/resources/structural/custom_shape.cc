@@ -1,7 +1,7 @@
 #include "server/kube/resources/structural/custom_shape.h"
 
+#include "object/path.h"
 #include "server/kube/openapi/json_write.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/structural/merge_definition.h"
 #include "server/kube/resources/structural/rules.h"
 #include "server/kube/resources/structural/values.h"

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/resources/field_error.h"
 
 namespace pintle::server::kube {

@@ -3,11 +3,12 @@
 #include <algorithm>
 #include <map>
 
-#include "server/kube/meta/text.h"
+#include "object/names.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/structural/values.h"
 #include "server/kube/resources/validation.h"
 

@@ -3,8 +3,8 @@
 #include <optional>
 
 #include "absl/strings/str_format.h"
+#include "object/text.h"
 #include "server/kube/cel/library/overload.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/structural/field_path.h"
 #include "server/kube/resources/structural/object_validation.h"

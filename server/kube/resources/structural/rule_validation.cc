@@ -1,9 +1,9 @@
 // x-kubernetes-validations: each rule sees the value that it stands at, and the one before.
 #include <string>
 
-#include "server/kube/meta/text.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/structural/field_path.h"
 #include "server/kube/resources/structural/object_validation.h"
 #include "server/kube/resources/structural/rules.h"

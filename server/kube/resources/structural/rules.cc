@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "object/text.h"
 #include "server/kube/cel/library/overload.h"
-#include "server/kube/meta/text.h"
 
 namespace pintle::server::kube {
 namespace {

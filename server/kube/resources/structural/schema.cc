@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/cel/library/regex.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

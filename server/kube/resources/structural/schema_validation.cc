@@ -8,9 +8,9 @@
 #include <initializer_list>
 #include <set>
 
+#include "object/path.h"
 #include "server/kube/cel/library/regex.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/structural/rule_checks.h"
 #include "server/kube/resources/validation.h"
 

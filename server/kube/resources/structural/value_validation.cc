@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "object/text.h"
 #include "server/kube/cel/utf8.h"
-#include "server/kube/meta/text.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/structural/object_validation.h"

@@ -4,10 +4,10 @@
 #include <limits>
 #include <utility>
 
-#include "server/kube/meta/text.h"
+#include "object/path.h"
+#include "object/text.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_limits.h"
-#include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {
 namespace {

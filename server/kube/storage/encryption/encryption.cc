@@ -3,7 +3,7 @@
 #include <functional>
 #include <utility>
 
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {

@@ -11,7 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "base/line_ends.h"
 #include "base/status_macros.h"
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/request/media.h"
 #include "server/kube/request/yaml_text.h"
 #include "server/kube/storage/encryption/encryption.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 #include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/storage/stored_form.h"
 

@@ -13,7 +13,7 @@
 #include "absl/numeric/int128.h"
 #include "absl/status/statusor.h"
 
-namespace pintle::server::kube {
+namespace pintle::inline object {
 
 class Quantity {
  public:
@@ -24,6 +24,7 @@ class Quantity {
 
   std::string Canonical() const;
   void RoundUpToMilli();
+  absl::int128 Thousandths() const;  // rounded away from zero
   double AsDouble() const;
   std::optional<int64_t> AsInteger() const;  // nothing: it has a fraction, or was cut
 
@@ -47,4 +48,4 @@ class Quantity {
   Format format_ = Format::kDecimal;
 };
 
-}  // namespace pintle::server::kube
+}  // namespace pintle::inline object

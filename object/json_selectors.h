@@ -1,25 +1,23 @@
-// Label selectors and node selectors, as Kubernetes evaluates them.
+// The label selectors and node selectors in objects, as Kubernetes evaluates them. `labels` may be
+// null. Pure; any thread.
 #pragma once
 
-#include <string>
-#include <string_view>
+#include "object/json.h"
 
-#include "client/json.h"
-
-namespace pintle::client {
+namespace pintle::inline object {
 
 // A LabelSelector {matchLabels, matchExpressions} against a map of labels. An empty selector
 // matches everything, null nothing; an operator that is not known matches nothing.
 bool MatchesLabelSelector(const Json& selector, const Json& labels);
+// The same where a null selector matches everything, as in webhook configurations.
+bool SelectorMatches(const Json& selector, const Json& labels);
 bool IsEmptySelector(const Json& selector);
 
 // A plain map (Service.spec.selector, nodeSelector): every pair must be there.
 bool MatchesMap(const Json& wanted, const Json& labels);
 
-// One requirement {key, operator, values} with In, NotIn, Exists, DoesNotExist, Gt and Lt.
+// A NodeSelectorRequirement {key, operator, values} with In, NotIn, Exists, DoesNotExist, Gt and
+// Lt.
 bool MatchesRequirement(const Json& requirement, const Json& labels);
 
-// "a=b,c=d" for a query parameter.
-std::string MapToSelector(const Json& labels);
-
-}  // namespace pintle::client
+}  // namespace pintle::inline object

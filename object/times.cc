@@ -1,10 +1,11 @@
-#include "server/kube/openapi/scalars.h"
+#include "object/times.h"
 
 #include <cstdint>
+#include <nlohmann/json.hpp>
 
 #include "absl/strings/ascii.h"
 
-namespace pintle::server::kube {
+namespace pintle::inline object {
 namespace {
 
 constexpr std::string_view kSecondsLayout = "2006-01-02T15:04:05Z07:00";
@@ -155,26 +156,18 @@ absl::Status CanonicalMicroTime(std::string& text) {
   return status;
 }
 
-absl::Status CanonicalBase64(std::string& text) {
-  std::string clean;
-  clean.reserve(text.size());
-  size_t padding = 0;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i];
-    if (c == '\r' || c == '\n') continue;
-    const bool fits = c == '=' ? clean.size() % 4 >= 2 && ++padding <= 2
-                               : padding == 0 && (absl::ascii_isalnum(c) || c == '+' || c == '/');
-    if (!fits) {
-      return absl::InvalidArgumentError("illegal base64 data at input byte " + std::to_string(i));
-    }
-    clean.push_back(c);
+std::optional<absl::Time> ParseTime(std::string_view text) {
+  absl::Time time;
+  if (text.empty() ||
+      !absl::ParseTime(absl::RFC3339_full, {text.data(), text.size()}, &time, nullptr)) {
+    return std::nullopt;
   }
-  if (clean.size() % 4 != 0) {
-    return absl::InvalidArgumentError("illegal base64 data at input byte " +
-                                      std::to_string(text.size()));
-  }
-  text = std::move(clean);
-  return absl::OkStatus();
+  return time;
 }
 
-}  // namespace pintle::server::kube
+std::optional<absl::Time> TimeOf(const Json& timestamp) {
+  if (!timestamp.is_string()) return std::nullopt;
+  return ParseTime(timestamp.get_ref<const std::string&>());
+}
+
+}  // namespace pintle::inline object

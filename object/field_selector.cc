@@ -1,10 +1,12 @@
 #include <algorithm>
+#include <nlohmann/json.hpp>
 
-#include "server/kube/meta/selectors.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/row_parts.h"
+#include "base/status_macros.h"
+#include "object/path.h"
+#include "object/selectors.h"
+#include "object/text.h"
 
-namespace pintle::server::kube {
+namespace pintle::inline object {
 namespace {
 
 // At commas that no backslash stands before.
@@ -42,50 +44,53 @@ bool SplitTerm(std::string_view term, TermParts& split) {
   return false;
 }
 
-Result<std::string> Unescape(std::string_view text) {
+absl::StatusOr<std::string> Unescape(std::string_view text) {
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
     if (text[i] != '\\') {
       if (text[i] == ',' || text[i] == '=')
-        return BadRequest(
+        return absl::InvalidArgumentError(
             StrCat("invalid field selector: unescaped character in value: ", text.substr(i, 1)));
       out += text[i];
       continue;
     }
     ++i;
     if (i == text.size() || std::string_view("\\,=").find(text[i]) == std::string_view::npos)
-      return BadRequest(
+      return absl::InvalidArgumentError(
           StrCat("invalid field selector: invalid escape sequence: ", text.substr(i - 1, 2)));
     out += text[i];
   }
   return out;
 }
 
-StatusError UnknownPath(const Resource& resource, std::string_view path) {
-  if (!resource.field_labels.empty())
-    return BadRequest(StrCat("field label not supported: ", path));
-  return BadRequest(StrCat(Quoted(path),
-                           " is not a known field selector: only \"metadata.name\", "
-                           "\"metadata.namespace\""));
+absl::Status UnknownPath(std::span<const FieldLabel> labels, std::string_view path) {
+  if (!labels.empty())
+    return absl::InvalidArgumentError(StrCat("field label not supported: ", path));
+  return absl::InvalidArgumentError(
+      StrCat(Quoted(path),
+             " is not a known field selector: only \"metadata.name\", "
+             "\"metadata.namespace\""));
 }
 
 }  // namespace
 
-Result<FieldSelector> FieldSelector::Parse(const Resource& resource, std::string_view text) {
+absl::StatusOr<FieldSelector> FieldSelector::Parse(std::span<const FieldLabel> labels,
+                                                   std::string_view text) {
   FieldSelector selector;
   for (std::string_view piece : SplitTerms(text)) {
     if (piece.empty()) continue;
     TermParts split;
     if (!SplitTerm(piece, split))
-      return BadRequest(StrCat("invalid selector: '", text, "'; can't understand '", piece, "'"));
-    KUBE_ASSIGN_OR_RETURN(std::string value, Unescape(split.right));
+      return absl::InvalidArgumentError(
+          StrCat("invalid selector: '", text, "'; can't understand '", piece, "'"));
+    PINTLE_ASSIGN_OR_RETURN(std::string value, Unescape(split.right));
     Term term{std::string(split.left), std::move(value), split.op != "!=", nullptr};
     const bool known = term.path == "metadata.name" || term.path == "metadata.namespace";
     if (!known) {
-      const auto label =
-          std::find_if(resource.field_labels.begin(), resource.field_labels.end(),
-                       [&](const Resource::FieldLabel& each) { return each.path == term.path; });
-      if (label == resource.field_labels.end()) return UnknownPath(resource, term.path);
+      const auto label = std::find_if(labels.begin(), labels.end(), [&](const FieldLabel& each) {
+        return each.path == term.path;
+      });
+      if (label == labels.end()) return UnknownPath(labels, term.path);
       term.label = &*label;
     }
     selector.terms_.push_back(std::move(term));
@@ -125,4 +130,4 @@ bool Selection::Matches(const Json& object) const {
          (fields.empty() || fields.Matches(object));
 }
 
-}  // namespace pintle::server::kube
+}  // namespace pintle::inline object

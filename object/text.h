@@ -8,7 +8,7 @@
 #include <type_traits>
 #include <vector>
 
-namespace pintle::server::kube {
+namespace pintle::inline object {
 
 namespace text_internal {
 inline void Append(std::string& out, std::string_view piece) { out += piece; }
@@ -35,9 +35,10 @@ std::string Join(const std::vector<std::string>& pieces, std::string_view separa
 std::string_view Trim(std::string_view text);  // white space at both ends
 std::string Lower(std::string_view text);
 bool Contains(std::string_view text, std::string_view part);
+std::string Quoted(std::string_view text);  // as Go's %q does
 
 // Decimal, with an optional sign, and nothing else.
 bool ParseInteger(std::string_view text, int64_t& number);
 bool ParseNumber(std::string_view text, double& number);
 
-}  // namespace pintle::server::kube
+}  // namespace pintle::inline object

@@ -1,8 +1,8 @@
-#include "server/kube/resources/quantity.h"
+#include "object/quantity.h"
 
 #include <gtest/gtest.h>
 
-namespace pintle::server::kube {
+namespace pintle::inline object {
 namespace {
 
 TEST(Quantity, HasOneCanonicalText) {
@@ -91,4 +91,4 @@ TEST(Quantity, RoundsUpToMilli) {
 }
 
 }  // namespace
-}  // namespace pintle::server::kube
+}  // namespace pintle::inline object

@@ -2,21 +2,24 @@
 // labels/selector.go and fields/selector.go). Immutable values; any thread.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "server/kube/meta/status_error.h"
-#include "server/kube/resources/resource.h"
+#include "absl/status/statusor.h"
+#include "object/field_label.h"
+#include "object/json.h"
 
-namespace pintle::server::kube {
+namespace pintle::inline object {
 
 class LabelSelector {
  public:
-  // 400 `unable to parse requirement: found '=', expected: identifier` and its kin.
-  static Result<LabelSelector> Parse(std::string_view text);
+  // InvalidArgument: `unable to parse requirement: found '=', expected: identifier` and its kin.
+  static absl::StatusOr<LabelSelector> Parse(std::string_view text);
 
   bool empty() const { return requirements_.empty(); }
   // `labels`: metadata.labels, or null.
@@ -40,8 +43,9 @@ class LabelSelector {
 
 class FieldSelector {
  public:
-  // Paths that the row does not know are refused with 400.
-  static Result<FieldSelector> Parse(const Resource& resource, std::string_view text);
+  // InvalidArgument for a path that is not in `labels`, which must outlive the selector.
+  static absl::StatusOr<FieldSelector> Parse(std::span<const FieldLabel> labels,
+                                             std::string_view text);
 
   bool empty() const { return terms_.empty(); }
   bool Matches(const Json& object) const;
@@ -55,7 +59,7 @@ class FieldSelector {
     std::string path;
     std::string value;
     bool equal = true;
-    const Resource::FieldLabel* label = nullptr;  // null: metadata.name or metadata.namespace
+    const FieldLabel* label = nullptr;  // null: metadata.name or metadata.namespace
   };
   const std::vector<Term>& terms() const { return terms_; }
 
@@ -72,4 +76,4 @@ struct Selection {
   bool Matches(const Json& object) const;
 };
 
-}  // namespace pintle::server::kube
+}  // namespace pintle::inline object

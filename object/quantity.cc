@@ -1,4 +1,4 @@
-#include "server/kube/resources/quantity.h"
+#include "object/quantity.h"
 
 #include <cstdint>
 #include <limits>
@@ -9,7 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 
-namespace pintle::server::kube {
+namespace pintle::inline object {
 namespace {
 
 using Int128 = absl::int128;
@@ -89,7 +89,7 @@ struct Pieces {
   std::string_view suffix;
 };
 
-bool Split(std::string_view text, Pieces& pieces) {
+bool SplitQuantity(std::string_view text, Pieces& pieces) {
   if (!text.empty() && (text[0] == '+' || text[0] == '-')) {
     pieces.negative = text[0] == '-';
     text.remove_prefix(1);
@@ -113,7 +113,7 @@ bool Split(std::string_view text, Pieces& pieces) {
 
 absl::StatusOr<Quantity> Quantity::Parse(std::string_view text) {
   Pieces pieces;
-  if (text.size() > 256 || !Split(text, pieces)) {
+  if (text.size() > 256 || !SplitQuantity(text, pieces)) {
     return absl::InvalidArgumentError(std::string(kWrongFormat));
   }
   Suffix suffix;
@@ -194,6 +194,12 @@ void Quantity::RoundUpToMilli() {
   nanos_ += rest > 0 ? kMilli : -kMilli;
 }
 
+absl::int128 Quantity::Thousandths() const {
+  Quantity rounded = *this;
+  rounded.RoundUpToMilli();
+  return rounded.nanos_ / (kNano / 1000);
+}
+
 std::string Quantity::Canonical() const {
   if (nanos_ == 0) return "0";
   const std::string sign = nanos_ < 0 ? "-" : "";
@@ -214,4 +220,4 @@ std::string Quantity::Canonical() const {
   return absl::StrCat(sign, Digits(value), kSuffixes[(exponent + 9) / 3]);
 }
 
-}  // namespace pintle::server::kube
+}  // namespace pintle::inline object

@@ -1,8 +1,10 @@
-#include "server/kube/meta/text.h"
+#include "object/text.h"
 
 #include <charconv>
 
-namespace pintle::server::kube {
+#include "absl/strings/str_format.h"
+
+namespace pintle::inline object {
 namespace {
 
 std::string_view WithoutPlus(std::string_view text) {
@@ -60,4 +62,26 @@ bool Contains(std::string_view text, std::string_view part) {
 bool ParseInteger(std::string_view text, int64_t& number) { return ParseAll(text, number); }
 bool ParseNumber(std::string_view text, double& number) { return ParseAll(text, number); }
 
-}  // namespace pintle::server::kube
+std::string Quoted(std::string_view text) {
+  std::string out = "\"";
+  for (char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (c == '"' || c == '\\') {
+      out += '\\';
+      out += c;
+    } else if (c == '\n') {
+      out += "\\n";
+    } else if (c == '\t') {
+      out += "\\t";
+    } else if (c == '\r') {
+      out += "\\r";
+    } else if (byte < 0x20 || byte == 0x7f) {
+      out += absl::StrFormat("\\x%02x", byte);
+    } else {
+      out += c;
+    }
+  }
+  return out + "\"";
+}
+
+}  // namespace pintle::inline object

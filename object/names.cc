@@ -1,9 +1,10 @@
+#include "object/names.h"
+
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
-#include "server/kube/resources/validation.h"
 
-namespace pintle::server::kube {
+namespace pintle::inline object {
 namespace {
 
 constexpr std::string_view kLabelText =
@@ -193,4 +194,4 @@ Complaints CheckEnvName(std::string_view value) {
       "than '='"};
 }
 
-}  // namespace pintle::server::kube
+}  // namespace pintle::inline object

@@ -1,10 +1,12 @@
 #include <algorithm>
+#include <nlohmann/json.hpp>
 
-#include "server/kube/meta/selectors.h"
-#include "server/kube/meta/text.h"
-#include "server/kube/resources/validation.h"
+#include "base/status_macros.h"
+#include "object/names.h"
+#include "object/selectors.h"
+#include "object/text.h"
 
-namespace pintle::server::kube {
+namespace pintle::inline object {
 namespace {
 
 using Operator = LabelSelector::Operator;
@@ -92,7 +94,7 @@ class Parser {
  public:
   explicit Parser(std::string_view text) : lexemes_(Scan(text)) {}
 
-  Result<std::vector<Requirement>> Parse() {
+  absl::StatusOr<std::vector<Requirement>> Parse() {
     std::vector<Requirement> requirements;
     while (true) {
       const Lexeme& first = Peek();
@@ -115,7 +117,9 @@ class Parser {
   }
 
  private:
-  static StatusError Fail(std::string message) { return BadRequest(std::move(message)); }
+  static absl::Status Fail(const std::string& message) {
+    return absl::InvalidArgumentError(message);
+  }
 
   // "in" and "notin" are ordinary words wherever no operator is expected.
   static Token Value(const Lexeme& lexeme) {
@@ -272,8 +276,8 @@ bool LabelSelector::Requirement::IsSatisfiedBy(std::optional<std::string_view> v
   return false;
 }
 
-Result<LabelSelector> LabelSelector::Parse(std::string_view text) {
-  KUBE_ASSIGN_OR_RETURN(std::vector<Requirement> requirements, Parser(text).Parse());
+absl::StatusOr<LabelSelector> LabelSelector::Parse(std::string_view text) {
+  PINTLE_ASSIGN_OR_RETURN(std::vector<Requirement> requirements, Parser(text).Parse());
   LabelSelector selector;
   selector.requirements_ = std::move(requirements);
   return selector;
@@ -287,4 +291,4 @@ bool LabelSelector::Matches(const Json& labels) const {
   });
 }
 
-}  // namespace pintle::server::kube
+}  // namespace pintle::inline object

@@ -1,13 +1,15 @@
-#include "server/kube/meta/selectors.h"
+#include "object/selectors.h"
 
 #include <gtest/gtest.h>
 
-namespace pintle::server::kube {
+#include <nlohmann/json.hpp>
+
+namespace pintle::inline object {
 namespace {
 
 bool Matches(const char* selector, const Json& labels) {
-  Result<LabelSelector> parsed = LabelSelector::Parse(selector);
-  EXPECT_TRUE(parsed.ok()) << selector << ": " << (parsed.ok() ? "" : parsed.error().message);
+  absl::StatusOr<LabelSelector> parsed = LabelSelector::Parse(selector);
+  EXPECT_TRUE(parsed.ok()) << selector << ": " << parsed.status();
   return parsed.ok() && parsed->Matches(labels);
 }
 
@@ -40,38 +42,48 @@ TEST(LabelSelector, RefusesInKubernetesWords) {
        "the "
        "value must be an integer"}};
   for (const auto& [selector, message] : cases) {
-    Result<LabelSelector> parsed = LabelSelector::Parse(selector);
+    absl::StatusOr<LabelSelector> parsed = LabelSelector::Parse(selector);
     ASSERT_FALSE(parsed.ok()) << selector;
-    EXPECT_EQ(parsed.error().message, message) << selector;
-    EXPECT_EQ(parsed.error().code, 400);
+    EXPECT_EQ(parsed.status().message(), message) << selector;
+    EXPECT_TRUE(absl::IsInvalidArgument(parsed.status()));
   }
   EXPECT_FALSE(LabelSelector::Parse("-a=b").ok());
   EXPECT_FALSE(LabelSelector::Parse("a=-b-").ok());
 }
 
+std::vector<FieldLabel> PodFields() {
+  return {{"spec.nodeName",
+           [](const Json& pod) {
+             return StringAt(pod, {"spec", "nodeName"});
+           }},
+          {"status.phase", [](const Json& pod) {
+             return StringAt(pod, {"status", "phase"});
+           }}};
+}
+
 TEST(FieldSelector, ReadsPathsOfTheRow) {
-  const Resource& pods = *FindResource("", "v1", "pods");
+  const std::vector<FieldLabel> pods = PodFields();
   const Json pod = {{"metadata", {{"name", "p"}, {"namespace", "ns"}}},
                     {"spec", {{"nodeName", "n1"}}},
                     {"status", {{"phase", "Running"}}}};
   for (const char* yes : {"", "metadata.name=p", "metadata.name==p,spec.nodeName=n1",
                           "status.phase!=Succeeded,status.phase!=Failed"}) {
-    Result<FieldSelector> parsed = FieldSelector::Parse(pods, yes);
+    absl::StatusOr<FieldSelector> parsed = FieldSelector::Parse(pods, yes);
     ASSERT_TRUE(parsed.ok()) << yes;
     EXPECT_TRUE(parsed->Matches(pod)) << yes;
   }
   for (const char* no :
        {"metadata.name!=p", "spec.nodeName=", "metadata.namespace=x", "metadata.name=p\\,q"}) {
-    Result<FieldSelector> parsed = FieldSelector::Parse(pods, no);
+    absl::StatusOr<FieldSelector> parsed = FieldSelector::Parse(pods, no);
     ASSERT_TRUE(parsed.ok()) << no;
     EXPECT_FALSE(parsed->Matches(pod)) << no;
   }
 }
 
 TEST(FieldSelector, GivesItsNameAway) {
-  const Resource& pods = *FindResource("", "v1", "pods");
+  const std::vector<FieldLabel> pods = PodFields();
   const auto take = [&](std::string_view text) {
-    Result<FieldSelector> selector = FieldSelector::Parse(pods, text);
+    absl::StatusOr<FieldSelector> selector = FieldSelector::Parse(pods, text);
     const std::string name = selector->TakeName();
     return name + (selector->empty() ? "" : " and more");
   };
@@ -83,16 +95,16 @@ TEST(FieldSelector, GivesItsNameAway) {
 }
 
 TEST(FieldSelector, RefusesUnknownPaths) {
-  const Resource& maps = *FindResource("", "v1", "configmaps");
-  EXPECT_EQ(FieldSelector::Parse(maps, "foo=1").error().message,
+  const std::vector<FieldLabel> maps;
+  EXPECT_EQ(FieldSelector::Parse(maps, "foo=1").status().message(),
             "\"foo\" is not a known field selector: only \"metadata.name\", "
             "\"metadata.namespace\"");
-  EXPECT_EQ(FieldSelector::Parse(*FindResource("", "v1", "pods"), "foo=1").error().message,
+  EXPECT_EQ(FieldSelector::Parse(PodFields(), "foo=1").status().message(),
             "field label not supported: foo");
-  EXPECT_EQ(FieldSelector::Parse(maps, "metadata.name").error().message,
+  EXPECT_EQ(FieldSelector::Parse(maps, "metadata.name").status().message(),
             "invalid selector: 'metadata.name'; can't understand 'metadata.name'");
   EXPECT_FALSE(FieldSelector::Parse(maps, "metadata.name=a\\z").ok());
 }
 
 }  // namespace
-}  // namespace pintle::server::kube
+}  // namespace pintle::inline object

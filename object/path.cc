@@ -1,0 +1,111 @@
+#include "object/path.h"
+
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "object/dotted_path.h"
+
+namespace pintle::inline object {
+namespace {
+
+const Json& Null() {
+  static const Json& null = *new Json();
+  return null;
+}
+
+const Json& Member(const Json& object, std::string_view key) {
+  if (!object.is_object()) return Null();
+  const auto found = object.find(key);
+  return found == object.end() ? Null() : *found;
+}
+
+std::string_view View(const Json& value) {
+  const auto* text = value.get_ptr<const std::string*>();
+  return text == nullptr ? std::string_view() : std::string_view(*text);
+}
+
+}  // namespace
+
+const Json& At(const Json& object, std::initializer_list<std::string_view> path) {
+  const Json* value = &object;
+  for (std::string_view name : path) {
+    if (!value->is_object()) return Null();
+    const auto it = value->find(name);
+    if (it == value->end()) return Null();
+    value = &*it;
+  }
+  return *value;
+}
+
+std::string StringAt(const Json& object, std::initializer_list<std::string_view> path) {
+  const Json& value = At(object, path);
+  return value.is_string() ? value.get_ref<const std::string&>() : std::string();
+}
+
+int64_t IntAt(const Json& object, std::initializer_list<std::string_view> path, int64_t otherwise) {
+  const Json& value = At(object, path);
+  return value.is_number() ? value.get<int64_t>() : otherwise;
+}
+
+bool SetDefault(Json& object, const char* name, Json value) {
+  if (!object.is_object()) return false;
+  Json& slot = object[name];
+  if (!slot.is_null()) return false;
+  slot = std::move(value);
+  return true;
+}
+
+Json& MakeObject(Json& object, const char* name) {
+  Json& slot = object[name];
+  if (!slot.is_object()) slot = Json::object();
+  return slot;
+}
+
+std::set<std::string> ValuesOf(const Json& list, std::string_view field) {
+  std::set<std::string> values;
+  for (const Json& each : list) values.insert(StringAt(each, {field}));
+  return values;
+}
+
+const Json& At(const Json& object, std::string_view path) {
+  const Json* at = &object;
+  while (!path.empty()) {
+    const size_t dot = path.find('.');
+    at = &Member(*at, path.substr(0, dot));
+    if (dot == std::string_view::npos) break;
+    path.remove_prefix(dot + 1);
+  }
+  return *at;
+}
+
+std::string_view Str(const Json& object, std::string_view path) { return View(At(object, path)); }
+
+int64_t Int(const Json& object, std::string_view path, int64_t fallback) {
+  const Json& value = At(object, path);
+  return value.is_number_integer() ? value.get<int64_t>() : fallback;
+}
+
+bool Bool(const Json& object, std::string_view path) {
+  const Json& value = At(object, path);
+  return value.is_boolean() && value.get<bool>();
+}
+
+const Json& Array(const Json& object, std::string_view path) {
+  static const Json& empty = *new Json(Json::array());
+  const Json& value = At(object, path);
+  return value.is_array() ? value : empty;
+}
+
+void Set(Json& object, std::string_view path, Json value) {
+  Json* at = &object;
+  while (true) {
+    const size_t dot = path.find('.');
+    if (!at->is_object()) *at = Json::object();
+    at = &(*at)[std::string(path.substr(0, dot))];
+    if (dot == std::string_view::npos) break;
+    path.remove_prefix(dot + 1);
+  }
+  *at = std::move(value);
+}
+
+}  // namespace pintle::inline object
