@@ -1,8 +1,9 @@
-# The façade: kinds (resources), their shapes and documents (openapi), and the machinery over both.
+# The façade: kinds (resources), their shapes (openapi) and documents (apidocs), and the machinery over both.
 add_subdirectory(formats)
+add_subdirectory(openapi)
 add_subdirectory(cel)
 add_subdirectory(resources)
-add_subdirectory(openapi)
+add_subdirectory(apidocs)
 add_subdirectory(custom)
 add_subdirectory(ownership)
 
@@ -89,23 +90,23 @@ pintle_library(pintle_server_kube
     controlplane/face_addresses.cc
     controlplane/policy_keeper.cc
     flowcontrol/turns.cc
+    handlers/access.cc
     handlers/access_reviews.cc
     handlers/aggregation/proxy.cc
-    handlers/aggregation/remote_apis.cc
     handlers/conversion_webhook.cc
-    handlers/filters/access.cc
     handlers/filters/impersonation.cc
     handlers/filters/offload.cc
     handlers/list.cc
     handlers/list_options.cc
     handlers/made_objects.cc
+    handlers/node_clients.cc
     handlers/page_reader.cc
     handlers/proxy/forwarding.cc
     handlers/proxy/links.cc
-    handlers/proxy/node_clients.cc
     handlers/proxy/relay.cc
     handlers/read_collection.cc
     handlers/reads.cc
+    handlers/remote_apis.cc
     handlers/reviews.cc
     handlers/token_reviews.cc
     handlers/unreconciled.cc
@@ -132,7 +133,6 @@ pintle_library(pintle_server_kube
     metrics/api_metrics.cc
     metrics/metric_family.cc
     registry/escalation.cc
-    registry/object_body.cc
     registry/owners.cc
     registry/param_access.cc
     registry/plan_create.cc
@@ -142,6 +142,7 @@ pintle_library(pintle_server_kube
     registry/server_write.cc
     request/discovery.cc
     request/media.cc
+    request/object_body.cc
     request/registry.cc
     request/request.cc
     request/url_path.cc
@@ -186,7 +187,7 @@ pintle_library(pintle_server_kube
     subresources/proxy.cc
     subresources/scale.cc
     subresources/token_request.cc
-  DEPS pintle_kube_custom pintle_kube_openapi pintle_kube_ownership pintle_kube_resources pintle_object pintle_kv pintle_server_crypto
+  DEPS pintle_kube_apidocs pintle_kube_custom pintle_kube_openapi pintle_kube_ownership pintle_kube_resources pintle_object pintle_kv pintle_server_crypto
        pintle_watch pintle_net pintle_base
        nlohmann_json::nlohmann_json absl::any_invocable absl::btree absl::flat_hash_map absl::random_random absl::statusor absl::strings absl::time
   PRIVATE_DEPS pintle_kube_commit pintle_metrics_page spdlog::spdlog yaml-cpp)

@@ -4,8 +4,8 @@
 
 #include <string_view>
 
+#include "server/kube/apidocs/document.h"
 #include "server/kube/handlers/call.h"
-#include "server/kube/openapi/document.h"
 
 namespace pintle::server::kube {
 

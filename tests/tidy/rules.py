@@ -32,15 +32,9 @@ MAY_INCLUDE = [
     ("server/crypto/", ["base/", "net/tls/openssl_pointer.h", "server/crypto/"]),
     ("server/etcd/", ["base/", "kv/", "watch/", "proto/", "net/", "server/replica/", "server/backup/", "server/crypto/",
                       "server/etcd/", "server/version.h"]),
-    ("server/kube/openapi/", ["base/", "object/", "server/kube/openapi/", "server/kube/resources/", "server/version.h"]),
-    ("server/kube/formats/", ["base/", "object/", "server/kube/formats/", "server/kube/meta/text.h"]),
-    ("server/kube/cel/", ["base/", "object/", "server/kube/cel/", "server/kube/formats/", "server/kube/meta/text.h",
-                          "server/kube/openapi/json_", "server/kube/resources/quantity.h", "server/kube/resources/validation.h"]),
-    ("server/kube/resources/", ["base/", "object/", "server/kube/cel/", "server/kube/formats/", "server/kube/meta/text.h",
-                                "server/kube/openapi/", "server/kube/resources/"]),
-    ("server/kube/custom/", ["base/", "object/", "server/kube/custom/", "server/kube/openapi/", "server/kube/resources/",
-                             "server/kube/meta/text.h"]),
-    ("server/kube/ownership/", ["base/", "object/", "server/kube/openapi/", "server/kube/ownership/", "server/kube/resources/"]),
+    # Pure functions of objects: no store and no network.
+    *((f"server/kube/{pure}/", ["base/", "object/", "server/kube/"])
+      for pure in ("formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership")),
     ("server/kube/", ["base/", "object/", "kv/", "watch/", "proto/", "net/", "server/crypto/", "server/replica/", "server/kube/",
                       "server/admin/page.h", "server/version.h"]),
     ("server/admin/", ["base/", "kv/", "watch/", "net/", "server/replica/", "server/admin/",
@@ -62,17 +56,22 @@ MAY_INCLUDE = [
     ("tests/", [""]),
 ]
 
-# Inside these directories a layer includes only itself and the layers before it. "." is the directory's own files, and a
-# tuple is one layer.
+# Inside these directories a layer includes only itself and the layers before it. "." is the directory's own files.
+# Every layer is one directory, so no two directories include each other.
 LAYERS = {
     "kv/": [".", "auth", "record", "hash", "index", "mvcc"],
     "net/": ["io", "tls", "http", "http2", "grpc", ".", "client"],
     "client/controllers/": ["framework", "deployment", "replicaset", "disruption", "endpoints", "garbagecollector",
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],
-    # After k8s.io/apiserver. MAY_INCLUDE has the rules between those of the first layer.
-    "server/kube/": [("resources", "openapi", "formats", "cel", "custom", "ownership", "meta"), "flowcontrol", "request", "storage",
-                     "selection", "response", "metrics", "allocator", "apiextensions", "authentication", "authorization",
-                     "audit", ("registry", "admission"), "handlers", "subresources", "controlplane", "."],
+    # After k8s.io/apiserver.
+    "server/kube/": ["formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership", "meta", "flowcontrol",
+                     "request", "storage", "selection", "response", "metrics", "allocator", "apiextensions",
+                     "authentication", "authorization", "audit", "admission", "registry", "handlers", "subresources",
+                     "controlplane", "."],
+    "server/kube/admission/": [".", "webhook", "policy"],
+    "server/kube/cel/": [".", "library", "program"],
+    "server/kube/handlers/": [".", "filters", "proxy", "aggregation", "write"],
+    "server/kube/storage/": [".", "encryption"],
     "server/kube/resources/": [".", "pod", "core", "apps", "batch", "autoscaling", "networking", "storage", "scheduling",
                                "auth", "structural", "apiserver"],
 }
@@ -138,8 +137,7 @@ def layer_of(root, path):
     """The position of `path` in LAYERS[root]; None: it is in a directory that is not listed."""
     rest = path[len(root):].split("/")
     directory = rest[0] if len(rest) > 1 else "."
-    layers = [layer if isinstance(layer, tuple) else (layer,) for layer in LAYERS[root]]
-    return next((i for i, layer in enumerate(layers) if directory in layer), None)
+    return LAYERS[root].index(directory) if directory in LAYERS[root] else None
 
 
 def check_inner_layers(path, text):

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Shows that every rule of rules.py can fail, and that it leaves good code alone."""
 
+import itertools
 import os
 import sys
 import unittest
@@ -37,6 +38,12 @@ class RulesCanFail(unittest.TestCase):
         self.fails(rules.check_inner_layers, "net/unlisted/x.cc", "")
         self.passes(rules.check_inner_layers, "net/client/x.cc", '#include "net/server.h"\n#include "net/io/dial.h"\n')
         self.passes(rules.check_inner_layers, "kv/auth/x.h", '#include "kv/types.h"\n')
+
+    def test_no_two_directories_may_include_each_other(self):
+        for root, layers in rules.LAYERS.items():
+            for pair in itertools.combinations(layers, 2):
+                lower, higher = (os.path.normpath(f"{root}{layer}/x.h") for layer in pair)
+                self.fails(rules.check_inner_layers, lower, f'#include "{higher}"\n')
 
     def test_sizes(self):
         self.fails(rules.check_sizes, "kv/x.cc", "\n" * 801)

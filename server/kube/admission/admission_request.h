@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "kv/read_view.h"
+#include "server/kube/admission/plan_context.h"
 #include "server/kube/apiextensions/conversions.h"
-#include "server/kube/registry/plan_context.h"
 #include "server/kube/storage/stored_form.h"
 #include "server/kube/storage/write_plan.h"
 

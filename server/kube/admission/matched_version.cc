@@ -3,9 +3,10 @@
 #include <utility>
 
 #include "object/path.h"
+#include "server/kube/meta/object_meta.h"
 #include "server/kube/openapi/json_limits.h"
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/ownership/managers.h"
-#include "server/kube/registry/owners.h"
 #include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "server/kube/admission/admission_request.h"
-#include "server/kube/registry/object_body.h"
+#include "server/kube/request/object_body.h"
 
 namespace pintle::server::kube {
 

@@ -14,7 +14,6 @@
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/openapi/schema.h"
-#include "server/kube/registry/server_write.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -29,12 +28,11 @@ constexpr int kReadableByAll = 0644;
 // same transaction.
 Result<Json> AddDefaultAccount(AdmissionRequest& request, const Resource& accounts) {
   const PlanContext& asked = request.context;
-  const ServerWrite write(accounts, {asked.info.name_space, kDefaultAccount}, *asked.addresses,
-                          asked.now);
   Json account = {{"kind", accounts.kind},
                   {"apiVersion", accounts.group_version()},
                   {"metadata", {{"name", kDefaultAccount}}}};
-  KUBE_ASSIGN_OR_RETURN(WritePlan plan, write.Create(std::move(account), request.view));
+  KUBE_ASSIGN_OR_RETURN(
+      WritePlan plan, asked.plan_server_create(asked, accounts, std::move(account), request.view));
   request.plan.txn.Add(std::move(plan.txn));
   return std::move(plan.object);
 }

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "kv/read_view.h"
-#include "server/kube/registry/plan_context.h"
+#include "server/kube/admission/plan_context.h"
 #include "server/kube/storage/store_txn.h"
 
 namespace pintle::server::kube {

@@ -1,18 +1,14 @@
 pintle_library(pintle_kube_cel
   SOURCES
     budget.cc
-    checker.cc
     comparison.cc
-    cost_estimate.cc
-    evaluator.cc
     json_values.cc
     lexer.cc
-    literal_checks.cc
     parser.cc
-    program.cc
     type.cc
     unifier.cc
     value.cc
+    value_text.cc
     library/authorizer.cc
     library/conversions.cc
     library/lists.cc
@@ -29,6 +25,11 @@ pintle_library(pintle_kube_cel
     library/strings.cc
     library/time.cc
     library/urls.cc
+    program/checker.cc
+    program/cost_estimate.cc
+    program/evaluator.cc
+    program/literal_checks.cc
+    program/program.cc
     utf8.cc
-  DEPS pintle_kube_formats pintle_kube_json pintle_object pintle_base nlohmann_json::nlohmann_json
+  DEPS pintle_kube_formats pintle_kube_openapi pintle_object pintle_base nlohmann_json::nlohmann_json
        absl::function_ref absl::status absl::statusor absl::str_format absl::strings absl::time PkgConfig::RE2)

@@ -8,7 +8,7 @@
 
 #include "object/text.h"
 #include "server/kube/cel/json_values.h"
-#include "server/kube/cel/library/conversions.h"
+#include "server/kube/cel/value_text.h"
 #include "server/kube/openapi/json_write.h"
 
 namespace pintle::server::kube::cel {

@@ -8,7 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "object/json.h"
 #include "object/text.h"
-#include "server/kube/cel/library/conversions.h"
+#include "server/kube/cel/value_text.h"
 #include "server/kube/formats/times.h"
 #include "server/kube/openapi/json_limits.h"
 

@@ -7,8 +7,8 @@
 
 #include <memory>
 
-#include "server/kube/handlers/aggregation/remote_apis.h"
 #include "server/kube/handlers/call.h"
+#include "server/kube/handlers/remote_apis.h"
 
 namespace pintle::server::kube {
 

@@ -5,7 +5,7 @@
 #include "object/text.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/authorization/policy_rule.h"
-#include "server/kube/handlers/filters/access.h"
+#include "server/kube/handlers/access.h"
 #include "server/kube/handlers/reviews.h"
 
 namespace pintle::server::kube {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/kube/registry/object_body.h"
+#include "server/kube/request/object_body.h"
 #include "server/kube/request/write_options.h"
 
 namespace pintle::server::kube {

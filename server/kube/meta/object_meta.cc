@@ -148,6 +148,19 @@ void MarkDeleted(Json& object, absl::Time when, int64_t grace_seconds) {
   metadata["deletionGracePeriodSeconds"] = grace_seconds;
 }
 
+Json TakeOwners(Json& object) {
+  Json& metadata = object["metadata"];
+  const auto found = metadata.find("managedFields");
+  if (found == metadata.end()) return Json();
+  Json owners = std::move(*found);
+  metadata.erase(found);
+  return owners;
+}
+
+void PutOwners(Json& object, Json owners) {
+  if (!owners.empty()) object["metadata"]["managedFields"] = std::move(owners);
+}
+
 std::string Name(const Json& object) { return StringAt(object, {"metadata", "name"}); }
 std::string Uid(const Json& object) { return StringAt(object, {"metadata", "uid"}); }
 

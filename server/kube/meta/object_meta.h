@@ -35,6 +35,10 @@ void MarkDeleted(Json& object, absl::Time when, int64_t grace_seconds);
 void SetCondition(Json& object, const std::string& type, bool holds, const std::string& reason,
                   const std::string& message, absl::Time now);
 
+// managedFields out of metadata and back again. Comparing and copying goes without it meanwhile.
+Json TakeOwners(Json& object);
+void PutOwners(Json& object, Json owners);
+
 std::string Name(const Json& object);
 std::string Uid(const Json& object);
 

@@ -20,26 +20,21 @@ const std::vector<std::string_view>& DefinitionTexts() {
 }  // namespace pintle::server::kube
 ")
 
-# The parts that do not depend on resources/, which uses them.
-pintle_library(pintle_kube_json
-  SOURCES json_limits.cc json_write.cc
-  DEPS pintle_object nlohmann_json::nlohmann_json)
-pintle_library(pintle_kube_schema
-  SOURCES base64.cc decode.cc message_table.cc schema.cc schema_parser.cc ${CMAKE_CURRENT_BINARY_DIR}/definition_texts.cc
-  DEPS pintle_base pintle_kube_json pintle_object nlohmann_json::nlohmann_json absl::status absl::statusor absl::time)
-
 pintle_library(pintle_kube_openapi
   SOURCES
-    custom_schema_json.cc
-    document.cc
+    base64.cc
+    decode.cc
+    json_limits.cc
     json_projection.cc
     json_scan.cc
     json_text.cc
-    operations.cc
+    json_write.cc
+    message_table.cc
     protobuf_decode.cc
-    protobuf_document.cc
     protobuf_encode.cc
-    schema_json.cc
+    schema.cc
+    schema_parser.cc
     transcoder.cc
     wire_text.cc
-  DEPS pintle_base pintle_kube_json pintle_kube_resources pintle_kube_schema nlohmann_json::nlohmann_json simdjson::simdjson absl::status absl::statusor absl::time)
+    ${CMAKE_CURRENT_BINARY_DIR}/definition_texts.cc
+  DEPS pintle_base pintle_object nlohmann_json::nlohmann_json simdjson::simdjson absl::status absl::statusor absl::time)

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "server/kube/registry/plan_context.h"
+#include "server/kube/admission/plan_context.h"
 
 namespace pintle::server::kube {
 

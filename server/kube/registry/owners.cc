@@ -5,6 +5,7 @@
 #include "object/path.h"
 #include "object/text.h"
 #include "object/times.h"
+#include "server/kube/meta/object_meta.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/ownership/creator.h"
@@ -104,19 +105,6 @@ void OwnNewObject(const PlanContext& context, Json& object) {
       {context.info.options.field_manager, context.info.resource->group_version(),
        Rfc3339Seconds(context.now), context.definition, !context.info.resource->has_status});
   if (!owners.empty()) object["metadata"]["managedFields"] = WrittenJson(owners);
-}
-
-Json TakeOwners(Json& object) {
-  Json& metadata = object["metadata"];
-  const auto found = metadata.find("managedFields");
-  if (found == metadata.end()) return Json();
-  Json owners = std::move(*found);
-  metadata.erase(found);
-  return owners;
-}
-
-void PutOwners(Json& object, Json owners) {
-  if (!owners.empty()) object["metadata"]["managedFields"] = std::move(owners);
 }
 
 Result<Done> RecordOwners(WriteAttempt& attempt, Json& object) {

@@ -29,10 +29,6 @@ class OwnedWrite {
 // in what it decides (addresses, ids): that is nobody's.
 void OwnNewObject(const PlanContext& context, Json& object);
 
-// The list out of metadata and back again. Comparing and copying goes without it meanwhile.
-Json TakeOwners(Json& object);
-void PutOwners(Json& object, Json owners);
-
 // Sets the managedFields of `object`, which is to replace attempt.stored. It comes before
 // admission, whose changes are nobody's. Managers that the client sent count, and [{}] clears the
 // list.

@@ -3,9 +3,9 @@
 #include "server/kube/apiextensions/definition_status.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/escalation.h"
-#include "server/kube/registry/object_body.h"
 #include "server/kube/registry/param_access.h"
 #include "server/kube/registry/plans.h"
+#include "server/kube/request/object_body.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "server/kube/admission/steps.h"
+#include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/owners.h"
 
 namespace pintle::server::kube {
@@ -47,6 +48,13 @@ Result<WritePlan> ServerWrite::Remove(const kv::ReadView& view) const {
   attempt.effect = WriteAttempt::Effect::kRemove;
   KUBE_RETURN_IF_ERROR(PlanStore(attempt, view));
   return std::move(attempt.plan);
+}
+
+Result<WritePlan> PlanServerCreate(const PlanContext& context, const Resource& resource,
+                                   Json object, const kv::ReadView& view) {
+  const ServerWrite write(resource, {context.info.name_space, Name(object)}, *context.addresses,
+                          context.now);
+  return write.Create(std::move(object), view);
 }
 
 }  // namespace pintle::server::kube

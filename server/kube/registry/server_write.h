@@ -31,4 +31,8 @@ class ServerWrite {
   PlanContext context_;
 };
 
+// For PlanContext::plan_server_create.
+Result<WritePlan> PlanServerCreate(const PlanContext& context, const Resource& resource,
+                                   Json object, const kv::ReadView& view);
+
 }  // namespace pintle::server::kube

@@ -10,7 +10,7 @@
 #include <tuple>
 #include <vector>
 
-#include "server/kube/openapi/document.h"
+#include "server/kube/apidocs/document.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {

@@ -99,4 +99,4 @@ pintle_library(pintle_kube_resources
     table.cc
     typed_equal.cc
     validation.cc
-  DEPS pintle_kube_cel pintle_kube_json pintle_kube_schema pintle_object nlohmann_json::nlohmann_json absl::flat_hash_map absl::status absl::statusor absl::strings absl::time PkgConfig::RE2)
+  DEPS pintle_kube_cel pintle_kube_openapi pintle_object nlohmann_json::nlohmann_json absl::flat_hash_map absl::status absl::statusor absl::strings absl::time PkgConfig::RE2)

@@ -7,7 +7,7 @@
 
 #include "kv/read_view.h"
 #include "net/client/http_pool.h"
-#include "server/kube/handlers/proxy/node_clients.h"
+#include "server/kube/handlers/node_clients.h"
 #include "server/kube/request/request.h"
 #include "server/kube/storage/stored_form.h"
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "server/kube/handlers/write/operation.h"
-#include "server/kube/registry/object_body.h"
+#include "server/kube/request/object_body.h"
 
 namespace pintle::server::kube {
 

@@ -1,5 +1,7 @@
 // Who asks: certificates, tokens of a file, of service accounts and of identity providers, and
 // asking as somebody else.
+#include <set>
+
 #include "net/tls/certificates.h"
 #include "server/crypto/public_keys.h"
 #include "server/crypto/sealed.h"

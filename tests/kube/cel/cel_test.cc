@@ -7,7 +7,7 @@
 
 #include "object/text.h"
 #include "server/kube/cel/library/overload.h"
-#include "server/kube/cel/program.h"
+#include "server/kube/cel/program/program.h"
 #include "server/kube/resources/structural/object_validation.h"
 #include "server/kube/resources/structural/schema_validation.h"
 

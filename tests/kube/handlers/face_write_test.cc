@@ -1,4 +1,6 @@
 // Writes through the whole façade: create, update, patch, apply, status, scale, binding.
+#include <set>
+
 #include "server/kube/storage/stored_form.h"
 #include "tests/kube/harness.h"
 

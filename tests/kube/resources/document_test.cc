@@ -1,4 +1,4 @@
-#include "server/kube/openapi/document.h"
+#include "server/kube/apidocs/document.h"
 
 #include <gtest/gtest.h>
 

@@ -14,7 +14,7 @@
 #include "server/kube/meta/patch.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/ownership/merge.h"
-#include "server/kube/registry/object_body.h"
+#include "server/kube/request/object_body.h"
 #include "server/kube/request/registry.h"
 #include "server/kube/storage/read_range.h"
 

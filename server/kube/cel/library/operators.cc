@@ -5,9 +5,9 @@
 
 #include "object/text.h"
 #include "server/kube/cel/comparison.h"
-#include "server/kube/cel/library/conversions.h"
 #include "server/kube/cel/library/overload.h"
 #include "server/kube/cel/utf8.h"
+#include "server/kube/cel/value_text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

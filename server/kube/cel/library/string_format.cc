@@ -12,8 +12,8 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "object/text.h"
-#include "server/kube/cel/library/conversions.h"
 #include "server/kube/cel/utf8.h"
+#include "server/kube/cel/value_text.h"
 
 namespace pintle::server::kube::cel {
 namespace {

@@ -5,8 +5,8 @@
 // (proxy/relay.h). Thread: the exchange's.
 #pragma once
 
-#include "server/kube/handlers/aggregation/remote_apis.h"
 #include "server/kube/handlers/call.h"
+#include "server/kube/handlers/remote_apis.h"
 #include "server/kube/meta/user.h"
 
 namespace pintle::server::kube {

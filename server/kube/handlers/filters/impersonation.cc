@@ -7,7 +7,7 @@
 
 #include "object/names.h"
 #include "object/text.h"
-#include "server/kube/handlers/filters/access.h"
+#include "server/kube/handlers/access.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "server/kube/handlers/call.h"
-#include "server/kube/registry/object_body.h"
 #include "server/kube/registry/plans.h"
+#include "server/kube/request/object_body.h"
 
 namespace pintle::server::kube {
 

@@ -4,8 +4,8 @@
 
 #include "object/path.h"
 #include "server/kube/handlers/write/operation.h"
-#include "server/kube/registry/object_body.h"
 #include "server/kube/registry/owners.h"
+#include "server/kube/request/object_body.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -18,7 +18,8 @@
 #include "server/kube/handlers/write/admission_webhooks.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/metrics/api_metrics.h"
-#include "server/kube/registry/object_body.h"
+#include "server/kube/registry/server_write.h"
+#include "server/kube/request/object_body.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -68,7 +69,8 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
                  .registry = call_->registry.get(),
                  .authorizer = face_.authorizer.get(),
                  .admission = &face_.admission,
-                 .audit_notes = call_->audit == nullptr ? nullptr : &audit_notes_} {}
+                 .audit_notes = call_->audit == nullptr ? nullptr : &audit_notes_,
+                 .plan_server_create = PlanServerCreate} {}
 
   void Start() { GoTo(&WritePipeline::AcquireLease); }
 

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "server/kube/cel/program.h"
+#include "server/kube/cel/program/program.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {

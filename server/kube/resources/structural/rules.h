@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/kube/cel/program.h"
+#include "server/kube/cel/program/program.h"
 #include "server/kube/resources/structural/schema.h"
 
 namespace pintle::server::kube {

@@ -1,4 +1,4 @@
-#include "server/kube/openapi/schema_json.h"
+#include "server/kube/apidocs/schema_json.h"
 
 #include <utility>
 

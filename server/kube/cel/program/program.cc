@@ -1,16 +1,16 @@
-#include "server/kube/cel/program.h"
+#include "server/kube/cel/program/program.h"
 
 #include <algorithm>
 #include <string>
 #include <utility>
 
 #include "object/text.h"
-#include "server/kube/cel/checker.h"
-#include "server/kube/cel/cost_estimate.h"
-#include "server/kube/cel/evaluator.h"
 #include "server/kube/cel/lexer.h"
-#include "server/kube/cel/literal_checks.h"
 #include "server/kube/cel/parser.h"
+#include "server/kube/cel/program/checker.h"
+#include "server/kube/cel/program/cost_estimate.h"
+#include "server/kube/cel/program/evaluator.h"
+#include "server/kube/cel/program/literal_checks.h"
 #include "server/kube/cel/utf8.h"
 
 namespace pintle::server::kube::cel {

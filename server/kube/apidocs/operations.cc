@@ -1,4 +1,4 @@
-#include "server/kube/openapi/operations.h"
+#include "server/kube/apidocs/operations.h"
 
 #include <algorithm>
 #include <initializer_list>

@@ -1,4 +1,4 @@
-#include "server/kube/handlers/filters/access.h"
+#include "server/kube/handlers/access.h"
 
 #include <utility>
 

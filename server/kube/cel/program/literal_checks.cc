@@ -1,4 +1,4 @@
-#include "server/kube/cel/literal_checks.h"
+#include "server/kube/cel/program/literal_checks.h"
 
 #include <re2/re2.h>
 
@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "object/text.h"
-#include "server/kube/cel/evaluator.h"
 #include "server/kube/cel/library/regex.h"
 #include "server/kube/cel/library/string_format.h"
+#include "server/kube/cel/program/evaluator.h"
 
 namespace pintle::server::kube::cel {
 namespace {

@@ -1,4 +1,4 @@
-#include "server/kube/registry/object_body.h"
+#include "server/kube/request/object_body.h"
 
 #include "object/path.h"
 #include "object/text.h"

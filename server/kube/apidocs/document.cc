@@ -1,4 +1,4 @@
-#include "server/kube/openapi/document.h"
+#include "server/kube/apidocs/document.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -6,10 +6,10 @@
 #include <set>
 #include <utility>
 
+#include "server/kube/apidocs/operations.h"
+#include "server/kube/apidocs/protobuf_document.h"
+#include "server/kube/apidocs/schema_json.h"
 #include "server/kube/openapi/json_write.h"
-#include "server/kube/openapi/operations.h"
-#include "server/kube/openapi/protobuf_document.h"
-#include "server/kube/openapi/schema_json.h"
 
 namespace pintle::server::kube {
 namespace {

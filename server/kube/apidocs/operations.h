@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "server/kube/apidocs/schema_json.h"
 #include "server/kube/openapi/schema.h"
-#include "server/kube/openapi/schema_json.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {

@@ -2,10 +2,12 @@
 #pragma once
 
 #include "absl/time/time.h"
+#include "kv/read_view.h"
 #include "kv/types.h"
 #include "server/kube/audit/audit.h"
 #include "server/kube/openapi/schema.h"
 #include "server/kube/request/request.h"
+#include "server/kube/storage/write_plan.h"
 
 namespace pintle::server::kube {
 
@@ -23,6 +25,10 @@ struct PlanContext {
   Authorizer* authorizer = nullptr;             // null: everything is allowed
   const AdmissionPlugins* admission = nullptr;  // null: none is enabled
   AuditNotes* audit_notes = nullptr;            // null: there is no audit log
+  // Plans the creation of a further object in the request's namespace, as the server's own write.
+  // Set whenever `admission` is.
+  Result<WritePlan> (*plan_server_create)(const PlanContext& context, const Resource& resource,
+                                          Json object, const kv::ReadView& view) = nullptr;
 };
 
 }  // namespace pintle::server::kube

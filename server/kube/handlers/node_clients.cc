@@ -1,4 +1,4 @@
-#include "server/kube/handlers/proxy/node_clients.h"
+#include "server/kube/handlers/node_clients.h"
 
 #include "base/status_macros.h"
 #include "object/path.h"

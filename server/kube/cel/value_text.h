@@ -1,9 +1,11 @@
-// Conversions between the built-in types. Pure; any thread.
+// Values as strings, and the error of a failed conversion. Pure; any thread.
 #pragma once
 
 #include "server/kube/cel/value.h"
 
 namespace pintle::server::kube::cel {
+
+Value ConversionError(const Value& from, Kind to);
 
 // string(value). An error, which has a text too, for what is no scalar.
 Value ToStringValue(const Value& value);

@@ -1,4 +1,4 @@
-#include "server/kube/cel/checker.h"
+#include "server/kube/cel/program/checker.h"
 
 #include <algorithm>
 #include <string>

@@ -1,4 +1,4 @@
-#include "server/kube/handlers/aggregation/remote_apis.h"
+#include "server/kube/handlers/remote_apis.h"
 
 #include <algorithm>
 #include <utility>

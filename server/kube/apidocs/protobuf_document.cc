@@ -1,4 +1,4 @@
-#include "server/kube/openapi/protobuf_document.h"
+#include "server/kube/apidocs/protobuf_document.h"
 
 #include <string_view>
 

@@ -1,4 +1,4 @@
-#include "server/kube/cel/evaluator.h"
+#include "server/kube/cel/program/evaluator.h"
 
 #include <algorithm>
 #include <utility>

@@ -3,7 +3,7 @@
 
 #include "base/bounded_json.h"
 #include "object/path.h"
-#include "server/kube/openapi/schema_json.h"
+#include "server/kube/apidocs/schema_json.h"
 #include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {

@@ -1,4 +1,4 @@
-#include "server/kube/cel/cost_estimate.h"
+#include "server/kube/cel/program/cost_estimate.h"
 
 #include <algorithm>
 #include <map>
