@@ -14,6 +14,10 @@
 
 namespace pintle::client {
 
+// The Accept header that asks for a list with only the metadata of its objects.
+inline constexpr char kMetadataAccept[] =
+    "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
+
 // Which collection of the API an object lives in.
 struct ResourceType {
   std::string group;  // "" for the core group

@@ -16,9 +16,6 @@ constexpr absl::Duration kFirstListBackoff = absl::Milliseconds(100);
 constexpr absl::Duration kMaxListBackoff = absl::Seconds(5);
 constexpr size_t kRoundsBeforeTakingOlderList = 5;
 
-constexpr std::string_view kMetadataAccept =
-    "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
-
 }  // namespace
 
 Informer::Informer(Loop& loop, KubeClient& client, ResourceType type, InformerOptions options)

@@ -61,6 +61,13 @@ Json& MakeObject(Json& object, const char* name) {
   return slot;
 }
 
+bool HasCondition(const Json& object, std::string_view type) {
+  for (const Json& condition : At(object, {"status", "conditions"})) {
+    if (StringAt(condition, {"type"}) == type) return StringAt(condition, {"status"}) == "True";
+  }
+  return false;
+}
+
 std::set<std::string> ValuesOf(const Json& list, std::string_view field) {
   std::set<std::string> values;
   for (const Json& each : list) values.insert(StringAt(each, {field}));

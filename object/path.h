@@ -32,6 +32,8 @@ void ForEach(std::same_as<Json> auto& object, const char* name, Visit visit) {
     if (item.is_object()) visit(item);
   }
 }
+// status.conditions has one of that type whose status is "True".
+bool HasCondition(const Json& object, std::string_view type);
 // One string field of every element of a list.
 std::set<std::string> ValuesOf(const Json& list, std::string_view field);
 

@@ -12,8 +12,6 @@ constexpr absl::Duration kBeforeSweep = absl::Seconds(5);  // upstream's
 constexpr absl::Duration kLookAgain = absl::Seconds(1);
 constexpr absl::Duration kLookAtFinalizersAgain = absl::Seconds(5);
 constexpr int kMostListed = 500;  // what is beyond is counted, not read
-constexpr const char* kMetadataAccept =
-    "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 
 bool Waiting(const Json& name_space) {
   if (!Deleting(name_space)) return false;

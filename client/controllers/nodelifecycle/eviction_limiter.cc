@@ -31,7 +31,7 @@ struct NodeCensus {
   }
 };
 
-std::string ZoneOf(const Json& node) {
+std::string ZoneKeyOf(const Json& node) {
   std::string zone;
   for (const std::string level : {"region", "zone"}) {
     const std::string_view value = Label(node, "topology.kubernetes.io/" + level);
@@ -49,7 +49,7 @@ void EvictionLimiter::Observe(const std::vector<Observation>& nodes, absl::Time 
   std::map<std::string, NodeCensus> by_zone;
   for (const Observation& seen : nodes) {
     cluster.Count(seen);
-    by_zone[ZoneOf(*seen.node)].Count(seen);
+    by_zone[ZoneKeyOf(*seen.node)].Count(seen);
   }
   const double threshold = limits_.unhealthy_threshold;
   std::erase_if(zones_, [&](const auto& entry) { return !by_zone.contains(entry.first); });
@@ -65,7 +65,7 @@ void EvictionLimiter::Observe(const std::vector<Observation>& nodes, absl::Time 
     const Json& node = *seen.node;
     if (IsReady(node) && !seen.silent) continue;
     if (HasEvictionTaint(node)) continue;
-    const std::string zone_name = ZoneOf(node);
+    const std::string zone_name = ZoneKeyOf(node);
     Zone& zone = zones_.at(zone_name);
     const NodeCensus& census = by_zone.at(zone_name);
     if (zone.suspended || cluster.Reaches(cluster.suspect, threshold) ||
@@ -81,7 +81,7 @@ void EvictionLimiter::Observe(const std::vector<Observation>& nodes, absl::Time 
 }
 
 Evictions EvictionLimiter::For(const Json& node) const {
-  const auto zone = zones_.find(ZoneOf(node));
+  const auto zone = zones_.find(ZoneKeyOf(node));
   if (zone != zones_.end() && zone->second.suspended) return Evictions::kSuspended;
   return allowed_.contains(KeyOf(node)) ? Evictions::kAllowed : Evictions::kDeferred;
 }

@@ -26,7 +26,7 @@ struct AdmissionStep {
   }
 };
 
-constexpr AdmissionStep<Json> kChanges[] = {
+constexpr AdmissionStep<Json> kMutatingSteps[] = {
     {Plugin::kLimitRanger, "", "pods", SetDefaultLimits},
     {Plugin::kLimitRanger, "", "pods", SetDefaultLimits, SubresourceHandler::kResize},
     {Plugin::kServiceAccountName, "", "pods", NameDefaultAccount},
@@ -43,7 +43,7 @@ constexpr AdmissionStep<Json> kChanges[] = {
     {Plugin::kResourceQuota, "", "resourcequotas", KeepQuotaStatus, SubresourceHandler::kStatus},
 };
 
-constexpr AdmissionStep<const Json> kChecks[] = {
+constexpr AdmissionStep<const Json> kValidatingSteps[] = {
     {Plugin::kLimitRanger, "", "pods", CheckPodLimits},
     {Plugin::kLimitRanger, "", "pods", CheckPodLimits, SubresourceHandler::kResize},
     {Plugin::kLimitRanger, "", "persistentvolumeclaims", CheckClaimLimits},
@@ -90,13 +90,15 @@ Result<Done> RunMutatingPlugins(AdmissionRequest& request) {
   request.plan.txn = {};
   request.limit_ranges.reset();
   KUBE_RETURN_IF_ERROR(CheckNamespaceLifecycle(request));
-  if (!request.reinvocation.is_second_pass()) return RunSteps(kChanges, request);
+  if (!request.reinvocation.is_second_pass()) return RunSteps(kMutatingSteps, request);
   const Json before = request.object;
-  KUBE_RETURN_IF_ERROR(RunSteps(kChanges, request));
+  KUBE_RETURN_IF_ERROR(RunSteps(kMutatingSteps, request));
   if (request.object != before) request.reinvocation.NoteChange();
   return Done{};
 }
 
-Result<Done> RunValidatingPlugins(AdmissionRequest& request) { return RunSteps(kChecks, request); }
+Result<Done> RunValidatingPlugins(AdmissionRequest& request) {
+  return RunSteps(kValidatingSteps, request);
+}
 
 }  // namespace pintle::server::kube

@@ -58,7 +58,7 @@ std::string AgainstName(const std::string& node, const PlanContext& context,
   return {};
 }
 
-bool IsWithin(std::string_view domain, std::string_view outer) {
+bool IsWithinDomain(std::string_view domain, std::string_view outer) {
   if (!domain.ends_with(outer)) return false;
   domain.remove_suffix(outer.size());
   return domain.empty() || domain.ends_with('.');
@@ -69,9 +69,10 @@ bool IsProtectedLabel(std::string_view label) {
   const size_t slash = label.find('/');
   if (slash == std::string_view::npos) return false;
   const std::string_view domain = label.substr(0, slash);
-  if (IsWithin(domain, "node-restriction.kubernetes.io")) return true;
-  if (!IsWithin(domain, "kubernetes.io") && !IsWithin(domain, "k8s.io")) return false;
-  if (IsWithin(domain, "kubelet.kubernetes.io") || IsWithin(domain, "node.kubernetes.io"))
+  if (IsWithinDomain(domain, "node-restriction.kubernetes.io")) return true;
+  if (!IsWithinDomain(domain, "kubernetes.io") && !IsWithinDomain(domain, "k8s.io")) return false;
+  if (IsWithinDomain(domain, "kubelet.kubernetes.io") ||
+      IsWithinDomain(domain, "node.kubernetes.io"))
     return false;
   return std::find(std::begin(kLabelsOfNodes), std::end(kLabelsOfNodes), label) ==
          std::end(kLabelsOfNodes);

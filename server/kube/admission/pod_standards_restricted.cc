@@ -14,7 +14,7 @@ bool RunsOnWindows(const PodToCheck& pod) {
   return pod.minor >= 25 && StringAt(pod.spec, {"os", "name"}) == "windows";
 }
 
-std::vector<std::string> ListOf(const std::set<std::string>& values) {
+std::vector<std::string> ListedValues(const std::set<std::string>& values) {
   return {values.begin(), values.end()};
 }
 
@@ -53,7 +53,8 @@ RuleResult CheckDroppedCapabilities(const PodToCheck& pod) {
         StrCat(ContainersText(keeping), " must set securityContext.capabilities.drop=[\"ALL\"]"));
   if (!adding.empty())
     details.push_back(StrCat(ContainersText(adding), " must not include ",
-                             QuotedList(ListOf(added)), " in securityContext.capabilities.add"));
+                             QuotedList(ListedValues(added)),
+                             " in securityContext.capabilities.add"));
   if (details.empty()) return std::nullopt;
   return Violation{"unrestricted capabilities", Join(details, "; ")};
 }
@@ -77,7 +78,7 @@ RuleResult CheckVolumeTypes(const PodToCheck& pod) {
       StrCat(Plural(bad.size(), "volume ", "volumes "), QuotedList(bad),
              Plural(bad.size(), " uses ", " use "),
              Plural(types.size(), "restricted volume type ", "restricted volume types "),
-             QuotedList(ListOf(types)))};
+             QuotedList(ListedValues(types)))};
 }
 
 RuleResult CheckNonRoot(const PodToCheck& pod) {
@@ -131,7 +132,7 @@ RuleResult CheckSeccompIsSet(const PodToCheck& pod) {
   if (const std::string setters = SettersText(by_pod == false, bad); !setters.empty())
     return Violation{"seccompProfile",
                      StrCat(setters, " must not set securityContext.seccompProfile.type to ",
-                            QuotedList(ListOf(types)))};
+                            QuotedList(ListedValues(types)))};
   if (silent.empty()) return std::nullopt;
   return Violation{"seccompProfile",
                    StrCat("pod or ", ContainersText(silent),

@@ -27,13 +27,13 @@ bool ParseIp(std::string_view text, uint32_t& address) {
   return true;
 }
 
-std::string Type(const Json& service) {
+std::string ServiceTypeOf(const Json& service) {
   const std::string type = StringAt(service, {"spec", "type"});
   return type.empty() ? "ClusterIP" : type;
 }
-bool WantsIp(const Json& service) { return Type(service) != "ExternalName"; }
+bool WantsIp(const Json& service) { return ServiceTypeOf(service) != "ExternalName"; }
 bool WantsNodePorts(const Json& service) {
-  const std::string type = Type(service);
+  const std::string type = ServiceTypeOf(service);
   return type == "NodePort" || type == "LoadBalancer";
 }
 std::string ClusterIp(const Json& service) { return StringAt(service, {"spec", "clusterIP"}); }
@@ -44,12 +44,12 @@ void SetClusterIp(Json& service, const std::string& ip) {
 }
 
 bool HasHealthCheckPort(const Json& service) {
-  return Type(service) == "LoadBalancer" &&
+  return ServiceTypeOf(service) == "LoadBalancer" &&
          StringAt(service, {"spec", "externalTrafficPolicy"}) == "Local";
 }
 // A load balancer may reach the pods without; who asks for one gets it all the same.
 bool GetsNodePorts(const Json& service) {
-  return Type(service) == "NodePort" ||
+  return ServiceTypeOf(service) == "NodePort" ||
          At(service, {"spec", "allocateLoadBalancerNodePorts"}) != false;
 }
 

@@ -35,10 +35,12 @@ OpenApiDocuments::Body MakeBody(std::string bytes) {
   return body;
 }
 
-Json Info(const std::string& version) { return {{"title", "Kubernetes"}, {"version", version}}; }
+Json DocumentInfo(const std::string& version) {
+  return {{"title", "Kubernetes"}, {"version", version}};
+}
 
 // [{group,version}…] of what is served, each once.
-Json GroupVersions(const std::vector<const Resource*>& resources) {
+Json ServedGroupVersions(const std::vector<const Resource*>& resources) {
   Json all = Json::array();
   for (const Resource* resource : resources) {
     const Json one = {{"group", resource->group}, {"version", resource->version}};
@@ -54,8 +56,8 @@ OpenApiDocuments::OpenApiDocuments(std::vector<const Resource*> resources, const
     : resources_(std::move(resources)), schema_(schema), version_(std::move(version)) {}
 
 Json OpenApiDocuments::MakeV2() const {
-  Json document = {{"swagger", "2.0"}, {"info", Info(version_)}};
-  const Json group_versions = GroupVersions(resources_);
+  Json document = {{"swagger", "2.0"}, {"info", DocumentInfo(version_)}};
+  const Json group_versions = ServedGroupVersions(resources_);
   Json& definitions = document["definitions"] = ScalarSchemas();
   for (const Definition* definition : schema_.definitions()) {
     definitions[definition->name] =
@@ -82,7 +84,7 @@ const OpenApiDocuments::Body& OpenApiDocuments::V2Protobuf() {
 }
 
 Json OpenApiDocuments::MakeV3(const std::string& group_version_path) const {
-  Json document = {{"openapi", "3.0.0"}, {"info", Info(version_)}};
+  Json document = {{"openapi", "3.0.0"}, {"info", DocumentInfo(version_)}};
   Json& paths = document["paths"] = Json::object();
   std::set<std::string> names = {std::string(kPatchDefinition)};
   const auto collect = [&](const Definition* definition) {
@@ -106,7 +108,7 @@ Json OpenApiDocuments::MakeV3(const std::string& group_version_path) const {
       collect(schema_.FindByKind(subresource.group, subresource.version, subresource.kind));
     }
   }
-  const Json group_versions = GroupVersions(resources_);
+  const Json group_versions = ServedGroupVersions(resources_);
   const Json scalars = ScalarSchemas();
   for (const std::string& name : names) {
     const Definition* definition = schema_.Find(name);

@@ -8,9 +8,10 @@ namespace pintle::server::kube {
 namespace {
 
 constexpr std::string_view kQuantity = "io.k8s.apimachinery.pkg.api.resource.Quantity";
-constexpr std::string_view kIntOrString = "io.k8s.apimachinery.pkg.util.intstr.IntOrString";
-constexpr std::string_view kTime = "io.k8s.apimachinery.pkg.apis.meta.v1.Time";
-constexpr std::string_view kMicroTime = "io.k8s.apimachinery.pkg.apis.meta.v1.MicroTime";
+constexpr std::string_view kIntOrStringDefinition =
+    "io.k8s.apimachinery.pkg.util.intstr.IntOrString";
+constexpr std::string_view kTimeDefinition = "io.k8s.apimachinery.pkg.apis.meta.v1.Time";
+constexpr std::string_view kMicroTimeDefinition = "io.k8s.apimachinery.pkg.apis.meta.v1.MicroTime";
 constexpr std::string_view kRawExtension = "io.k8s.apimachinery.pkg.runtime.RawExtension";
 constexpr std::string_view kFieldsV1 = "io.k8s.apimachinery.pkg.apis.meta.v1.FieldsV1";
 
@@ -28,11 +29,11 @@ std::string_view ReferenceOf(const Field& field) {
     case FieldKind::kQuantity:
       return kQuantity;
     case FieldKind::kIntOrString:
-      return kIntOrString;
-    case FieldKind::kTime:
-      return kTime;
-    case FieldKind::kMicroTime:
-      return kMicroTime;
+      return kIntOrStringDefinition;
+    case FieldKind::kTimeDefinition:
+      return kTimeDefinition;
+    case FieldKind::kMicroTimeDefinition:
+      return kMicroTimeDefinition;
     case FieldKind::kRaw:
       return field.name == "fieldsV1" ? kFieldsV1 : kRawExtension;
     default:
@@ -128,10 +129,11 @@ Json ScalarSchemas() {
       "A number with a unit, exact to a billionth: 500m, 2, 1.5Gi, 1e3. Suffixes: n u m k M G T P "
       "E, Ki Mi Gi Ti Pi "
       "Ei, and decimal exponents.");
-  add(kIntOrString, Typed("string", "int-or-string"),
+  add(kIntOrStringDefinition, Typed("string", "int-or-string"),
       "An integer, or a string such as 25% or a port name.");
-  add(kTime, Typed("string", "date-time"), "An RFC 3339 timestamp with second precision.");
-  add(kMicroTime, Typed("string", "date-time"),
+  add(kTimeDefinition, Typed("string", "date-time"),
+      "An RFC 3339 timestamp with second precision.");
+  add(kMicroTimeDefinition, Typed("string", "date-time"),
       "An RFC 3339 timestamp with microsecond precision.");
   // Without a type: a default or an enum's value in a custom resource's schema may be anything.
   add(kRawExtension, Json::object(), "Arbitrary JSON, preserved as is.");

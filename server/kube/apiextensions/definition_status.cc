@@ -74,13 +74,6 @@ void RememberStoredVersion(Json& definition) {
 
 }  // namespace
 
-bool HasCondition(const Json& definition, std::string_view type) {
-  for (const Json& condition : At(definition, {"status", "conditions"})) {
-    if (StringAt(condition, {"type"}) == type) return StringAt(condition, {"status"}) == "True";
-  }
-  return false;
-}
-
 void BeginDefinitionDeletion(Json& definition, absl::Time now) {
   Json& finalizers = definition["metadata"]["finalizers"];
   const Json cleanup = kDefinitionCleanup;

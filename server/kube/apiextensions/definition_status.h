@@ -20,6 +20,4 @@ void SettleDefinitionStatus(const Registry& registry, Json& definition, absl::Ti
 // Adds the finalizer that keeps it until its objects are gone (definition_cleanup.h).
 void BeginDefinitionDeletion(Json& definition, absl::Time now);
 
-bool HasCondition(const Json& definition, std::string_view type);  // and it is true
-
 }  // namespace pintle::server::kube

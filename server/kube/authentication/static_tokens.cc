@@ -14,7 +14,7 @@ namespace pintle::server::kube {
 namespace {
 
 // One line of comma separated values; what stands in quotes may have commas, and "" for a quote.
-absl::StatusOr<std::vector<std::string>> Fields(std::string_view line) {
+absl::StatusOr<std::vector<std::string>> CsvFields(std::string_view line) {
   std::vector<std::string> fields(1);
   bool quoted = false;
   for (size_t i = 0; i < line.size(); ++i) {
@@ -33,7 +33,7 @@ absl::StatusOr<std::vector<std::string>> Fields(std::string_view line) {
   return fields;
 }
 
-absl::StatusOr<User> UserOf(const std::vector<std::string>& fields) {
+absl::StatusOr<User> StaticTokenUser(const std::vector<std::string>& fields) {
   if (fields.size() < 3)
     return absl::InvalidArgumentError("expected token,user,uid,\"group1,group2\"");
   if (fields[0].empty()) return absl::InvalidArgumentError("the token is empty");
@@ -69,8 +69,8 @@ absl::StatusOr<StaticTokens> StaticTokens::Parse(std::string_view text) {
     ++number;
     line = Trim(line);
     if (line.empty() || line.starts_with('#')) continue;
-    const absl::StatusOr<std::vector<std::string>> fields = Fields(line);
-    const absl::StatusOr<User> user = fields.ok() ? UserOf(*fields) : fields.status();
+    const absl::StatusOr<std::vector<std::string>> fields = CsvFields(line);
+    const absl::StatusOr<User> user = fields.ok() ? StaticTokenUser(*fields) : fields.status();
     if (!user.ok()) {
       const std::string why(user.status().message());
       return absl::InvalidArgumentError(StrCat("line ", number, ": ", why));

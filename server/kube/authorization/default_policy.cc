@@ -20,7 +20,7 @@ std::vector<std::string> WordsOf(std::string_view line) {
 }
 
 // "read,create" → create, get, list, watch: sorted, as upstream has them.
-std::vector<std::string> ListOf(std::string_view text) {
+std::vector<std::string> ListFromText(std::string_view text) {
   std::vector<std::string> list;
   const auto add = [&](std::initializer_list<const char*> more) {
     list.insert(list.end(), more.begin(), more.end());
@@ -40,10 +40,11 @@ std::vector<std::string> ListOf(std::string_view text) {
 
 PolicyRule RuleOf(const std::vector<std::string>& words) {
   if (words[0] == "events") return RuleOf({"create,patch,update", "core,events.k8s.io", words[0]});
-  if (words.size() == 2) return {.verbs = ListOf(words[0]), .paths = ListOf(words[1])};
-  PolicyRule rule{
-      .verbs = ListOf(words[0]), .groups = ListOf(words[1]), .resources = ListOf(words[2])};
-  if (words.size() > 3) rule.names = ListOf(words[3]);
+  if (words.size() == 2) return {.verbs = ListFromText(words[0]), .paths = ListFromText(words[1])};
+  PolicyRule rule{.verbs = ListFromText(words[0]),
+                  .groups = ListFromText(words[1]),
+                  .resources = ListFromText(words[2])};
+  if (words.size() > 3) rule.names = ListFromText(words[3]);
   return rule;
 }
 

@@ -17,7 +17,7 @@ constexpr std::string_view kClaims = "persistentvolumeclaims/";
 constexpr const char* kSourcesWithSecretRef[] = {"cephfs", "cinder",  "flexVolume", "iscsi",
                                                  "rbd",    "scaleIO", "storageos"};
 
-const Resource& PodRow() {
+const Resource& ServedPods() {
   static const Resource& row = *FindResource("", "v1", "pods");
   return row;
 }
@@ -141,12 +141,12 @@ std::shared_ptr<const NodePods::Pod> NodePods::Read(const kv::ReadView& view,
 
 bool NodePods::Visit(const std::string& node, absl::FunctionRef<bool(const std::string&)> use) {
   constexpr int kMaxAttempts = 3;  // a compaction can end an index that lags
-  const LabelSelector::Requirement on_node[] = {{.key = FieldKey(PodRow(), "spec.nodeName"),
+  const LabelSelector::Requirement on_node[] = {{.key = FieldKey(ServedPods(), "spec.nodeName"),
                                                  .op = LabelSelector::Operator::kIn,
                                                  .values = {node}}};
-  kv::KeyRange rest = CollectionRange(PodRow(), "");
+  kv::KeyRange rest = CollectionRange(ServedPods(), "");
   for (int failures = 0; failures < kMaxAttempts;) {
-    const std::shared_ptr<CollectionIndex> index = indexes_.Of(PodRow());
+    const std::shared_ptr<CollectionIndex> index = indexes_.Of(ServedPods());
     const std::shared_ptr<const kv::ReadView> view = member_.view();
     index->BlockUntil(view->revision());
     std::optional<Candidates> pods =
@@ -169,7 +169,7 @@ bool NodePods::Visit(const std::string& node, absl::FunctionRef<bool(const std::
 bool NodePods::Uses(const std::string& node, std::string_view object) {
   if (constexpr std::string_view kPods = "pods/"; object.starts_with(kPods)) {
     const Result<kv::EncodedKeyValue> found = ReadPair(
-        *member_.view(), StrCat(PodRow().storage_prefix, "/", object.substr(kPods.size())));
+        *member_.view(), StrCat(ServedPods().storage_prefix, "/", object.substr(kPods.size())));
     kv::KeyValueView pair;
     return found.ok() && *found != nullptr && kv::ParseKeyValue(**found, pair) &&
            NodeOfPod(pair.value) == node;

@@ -15,7 +15,7 @@ namespace {
 constexpr size_t kMostParts = 10'000;
 // Limits of one coverage check. Past them a rule counts as missing, whole.
 constexpr size_t kMaxComparisons = 100'000'000;  // as if no comparison ended early
-constexpr size_t kMaxPartBytes = size_t{8} << 20;
+constexpr size_t kMaxRulePartBytes = size_t{8} << 20;
 constexpr size_t kMaxDescriptionBytes = size_t{64} << 10;
 
 std::vector<std::string> StringsIn(const Json& object, std::string_view name) {
@@ -86,7 +86,7 @@ struct RuleSize {
   size_t part_bytes = 0;   // of its largest part
 };
 
-RuleSize SizeOf(const PolicyRule& rule) {
+RuleSize SizeOfRule(const PolicyRule& rule) {
   constexpr size_t kBytesPerComparison = 256;
   RuleSize size;
   for (const auto* list : {&rule.verbs, &rule.groups, &rule.resources, &rule.names, &rule.paths}) {
@@ -101,7 +101,7 @@ RuleSize SizeOf(const PolicyRule& rule) {
 }
 
 template <typename Visit>
-void ForEachPart(const PolicyRule& rule, Visit visit) {
+void ForEachRulePart(const PolicyRule& rule, Visit visit) {
   const std::vector<std::string> any_name = {""};
   for (const std::string& verb : rule.verbs) {
     for (const std::string& path : rule.paths) visit({.verbs = {verb}, .paths = {path}});
@@ -159,21 +159,21 @@ bool Allows(const PolicyRule& rule, const Attributes& wanted) {
 PolicyRules Missing(const PolicyRules& held, const PolicyRules& wanted) {
   PolicyRules missing;
   size_t held_size = 0;
-  for (const PolicyRule& rule : held) held_size += SizeOf(rule).comparisons;
+  for (const PolicyRule& rule : held) held_size += SizeOfRule(rule).comparisons;
   size_t comparisons = 0, parts = 0, part_bytes = 0;
   for (const PolicyRule& rule : wanted) {
-    const RuleSize size = SizeOf(rule);
+    const RuleSize size = SizeOfRule(rule);
     comparisons += held_size * size.comparisons;
     if (comparisons <= kMaxComparisons && AnyGives(held, rule)) continue;
     const size_t count = PartsOf(rule);
     parts += count;
     part_bytes += count * size.part_bytes;
     comparisons += count * held_size;
-    if (parts > kMostParts || part_bytes > kMaxPartBytes || comparisons > kMaxComparisons) {
+    if (parts > kMostParts || part_bytes > kMaxRulePartBytes || comparisons > kMaxComparisons) {
       missing.push_back(rule);
       continue;
     }
-    ForEachPart(rule, [&](PolicyRule part) {
+    ForEachRulePart(rule, [&](PolicyRule part) {
       if (!AnyGives(held, part)) missing.push_back(std::move(part));
     });
   }

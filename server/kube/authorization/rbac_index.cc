@@ -15,7 +15,7 @@ namespace {
 constexpr size_t kMostLostRoles = 10;  // that a refusal names
 
 // The name that requests of a service account come under.
-std::string AccountUser(std::string_view name_space, std::string_view name) {
+std::string AccountUserName(std::string_view name_space, std::string_view name) {
   return StrCat("system:serviceaccount:", name_space, ":", name);
 }
 
@@ -28,7 +28,8 @@ std::string AccountNamespace(const Json& subject, const std::string& of_binding)
 std::string SubjectKey(const Json& subject, const std::string& name_space) {
   const std::string name = StringAt(subject, {"name"});
   if (StringAt(subject, {"kind"}) == "ServiceAccount")
-    return StrCat(name_space, "/User ", AccountUser(AccountNamespace(subject, name_space), name));
+    return StrCat(name_space, "/User ",
+                  AccountUserName(AccountNamespace(subject, name_space), name));
   return StrCat(name_space, "/", StringAt(subject, {"kind"}), " ", name);
 }
 

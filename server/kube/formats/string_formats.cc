@@ -16,7 +16,7 @@ namespace pintle::server::kube {
 namespace {
 
 template <const char* Pattern>
-bool Fits(std::string_view text) {
+bool FitsFormat(std::string_view text) {
   static const re2::RE2& expression = *new re2::RE2(Pattern);
   return re2::RE2::FullMatch({text.data(), text.size()}, expression);
 }
@@ -52,12 +52,12 @@ constexpr char kIsbn13[] = "\\d{13}";
 
 template <const char* Version>
 bool IsUuidOfVersion(std::string_view text) {
-  return Fits<kUuid>(text) && Fits<Version>(text);
+  return FitsFormat<kUuid>(text) && FitsFormat<Version>(text);
 }
 
 // Leading zeros are allowed here, unlike in CEL.
 bool IsIpv4(std::string_view text) {
-  return Fits<kDottedQuad>(text) || (Contains(text, ".") && IpAddress::Parse(text));
+  return FitsFormat<kDottedQuad>(text) || (Contains(text, ".") && IpAddress::Parse(text));
 }
 
 bool IsIpv6(std::string_view text) { return Contains(text, ":") && IpAddress::Parse(text); }
@@ -72,7 +72,7 @@ bool IsCidrText(std::string_view text) {
 }
 
 bool IsHostname(std::string_view text) {
-  return text.size() <= 255 && (Fits<kSingleHost>(text) || Fits<kDottedHost>(text)) &&
+  return text.size() <= 255 && (FitsFormat<kSingleHost>(text) || FitsFormat<kDottedHost>(text)) &&
          std::ranges::all_of(Split(text, '.'), [](auto label) { return label.size() <= 63; });
 }
 
@@ -86,8 +86,8 @@ bool IsEmail(std::string_view text) {
   const std::string_view local = text.substr(0, at), domain = text.substr(at + 1);
   const bool is_literal = domain.starts_with('[') && domain.ends_with(']') &&
                           IpAddress::Parse(domain.substr(1, domain.size() - 2));
-  return (Fits<kAtoms>(local) || Fits<kQuotedLocalPart>(local)) &&
-         (Fits<kAtoms>(domain) || is_literal);
+  return (FitsFormat<kAtoms>(local) || FitsFormat<kQuotedLocalPart>(local)) &&
+         (FitsFormat<kAtoms>(domain) || is_literal);
 }
 
 std::string WithoutSeparators(std::string_view text) {
@@ -98,7 +98,7 @@ std::string WithoutSeparators(std::string_view text) {
 
 bool IsIsbn10(std::string_view text) {
   const std::string digits = WithoutSeparators(text);
-  if (!Fits<kIsbn10>(digits)) return false;
+  if (!FitsFormat<kIsbn10>(digits)) return false;
   int sum = 0, weight = 0;
   for (const char digit : digits) sum += ++weight * (digit == 'X' ? 10 : digit - '0');
   return sum % 11 == 0;
@@ -106,7 +106,7 @@ bool IsIsbn10(std::string_view text) {
 
 bool IsIsbn13(std::string_view text) {
   const std::string digits = WithoutSeparators(text);
-  if (!Fits<kIsbn13>(digits)) return false;
+  if (!FitsFormat<kIsbn13>(digits)) return false;
   int sum = 0, weight = 3;
   for (const char digit : digits) {
     weight = 4 - weight;
@@ -118,7 +118,7 @@ bool IsIsbn13(std::string_view text) {
 bool IsCreditCard(std::string_view text) {
   std::string digits(text);
   std::erase_if(digits, [](char c) { return !absl::ascii_isdigit(c); });
-  if (!Fits<kCardNumber>(digits)) return false;
+  if (!FitsFormat<kCardNumber>(digits)) return false;
   int sum = 0;
   for (size_t i = 0; i < digits.size(); ++i) {  // Luhn
     const int value = (digits[i] - '0') * ((digits.size() - i) % 2 == 0 ? 2 : 1);
@@ -129,34 +129,34 @@ bool IsCreditCard(std::string_view text) {
 
 bool IsDateTime(std::string_view text) {
   return text.size() > 11 && absl::ascii_tolower(text[10]) == 't' &&
-         ParseDate(text.substr(0, 10)) && Fits<kClock>(text.substr(11));
+         ParseDate(text.substr(0, 10)) && FitsFormat<kClock>(text.substr(11));
 }
 
 }  // namespace
 
 FormatCheck FindStringFormat(std::string_view name) {
   static constexpr std::pair<std::string_view, FormatCheck> kFormats[] = {
-      {"bsonobjectid", Fits<kObjectId>},
-      {"byte", Fits<kBase64>},
+      {"bsonobjectid", FitsFormat<kObjectId>},
+      {"byte", FitsFormat<kBase64>},
       {"cidr", IsCidrText},
       {"creditcard", IsCreditCard},
       {"date", [](std::string_view text) { return ParseDate(text).has_value(); }},
       {"datetime", IsDateTime},
       {"duration", [](std::string_view text) { return ParseSchemaDuration(text).has_value(); }},
       {"email", IsEmail},
-      {"hexcolor", Fits<kHexColor>},
+      {"hexcolor", FitsFormat<kHexColor>},
       {"hostname", IsHostname},
       {"ipv4", IsIpv4},
       {"ipv6", IsIpv6},
       {"isbn", [](std::string_view text) { return IsIsbn10(text) || IsIsbn13(text); }},
       {"isbn10", IsIsbn10},
       {"isbn13", IsIsbn13},
-      {"mac", Fits<kMac>},
+      {"mac", FitsFormat<kMac>},
       {"password", [](std::string_view) { return true; }},
-      {"rgbcolor", Fits<kRgbColor>},
-      {"ssn", Fits<kSsn>},
+      {"rgbcolor", FitsFormat<kRgbColor>},
+      {"ssn", FitsFormat<kSsn>},
       {"uri", [](std::string_view text) { return Url::CheckRequestUri(text).ok(); }},
-      {"uuid", Fits<kUuid>},
+      {"uuid", FitsFormat<kUuid>},
       {"uuid3", IsUuidOfVersion<kUuid3>},
       {"uuid4", IsUuidOfVersion<kUuid4>},
       {"uuid5", IsUuidOfVersion<kUuid5>}};

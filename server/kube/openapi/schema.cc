@@ -14,7 +14,7 @@ namespace pintle::server::kube {
 namespace {
 
 // In the order of the names themselves.
-uint64_t HeadOf(std::string_view name) {
+uint64_t NameHeadOf(std::string_view name) {
   uint64_t head = 0;
   for (size_t i = 0; i < std::min(name.size(), sizeof head); ++i)
     head |= uint64_t{static_cast<uint8_t>(name[i])} << (8 * (sizeof head - 1 - i));
@@ -27,13 +27,13 @@ void Definition::SortFields() {
   std::sort(fields.begin(), fields.end(),
             [](const Field& a, const Field& b) { return a.name < b.name; });
   heads.clear();
-  for (const Field& field : fields) heads.push_back(HeadOf(field.name));
+  for (const Field& field : fields) heads.push_back(NameHeadOf(field.name));
 }
 
 // Looks at names only where the heads agree: fields lie far apart, and each look is a miss.
 const Field* Definition::FindField(std::string_view field) const {
   PINTLE_CHECK(heads.size() == fields.size(), "fields that were not sorted");
-  const uint64_t head = HeadOf(field);
+  const uint64_t head = NameHeadOf(field);
   auto at = std::lower_bound(heads.begin(), heads.end(), head);
   for (; at != heads.end() && *at == head; ++at) {
     const Field& found = fields[static_cast<size_t>(at - heads.begin())];

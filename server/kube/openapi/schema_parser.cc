@@ -61,7 +61,7 @@ bool ScalarKind(std::string_view name, Field& field) {
 }
 
 // "8", "2.6", "2?"
-absl::Status ParseNumber(std::string_view text, Field& field) {
+absl::Status ParseFieldNumber(std::string_view text, Field& field) {
   field.keeps_zero = text.ends_with('?');
   if (field.keeps_zero) text.remove_suffix(1);
   const char* at = text.data();
@@ -95,7 +95,7 @@ absl::Status ParseAttribute(std::string_view word, Field& field) {
     field.default_value = base::ParseJson(value);
     if (field.default_value.is_discarded()) field.default_value = value;
   } else if (name == "pb") {
-    return ParseNumber(value, field);
+    return ParseFieldNumber(value, field);
   } else {
     return Malformed("unknown attribute", word);
   }

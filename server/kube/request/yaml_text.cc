@@ -93,7 +93,7 @@ bool IsYamlCharacter(uint32_t code) {
 }
 
 template <size_t N>
-bool IsOneOf(std::string_view text, const std::array<std::string_view, N>& words) {
+bool IsAmongWords(std::string_view text, const std::array<std::string_view, N>& words) {
   return std::find(words.begin(), words.end(), text) != words.end();
 }
 
@@ -205,9 +205,9 @@ Result<std::string> YamlAsUtf8(std::string_view text) {
 }
 
 Json PlainYamlScalar(const std::string& text) {
-  if (IsOneOf(text, kNullWords)) return nullptr;
-  if (IsOneOf(text, kTrueWords)) return true;
-  if (IsOneOf(text, kFalseWords)) return false;
+  if (IsAmongWords(text, kNullWords)) return nullptr;
+  if (IsAmongWords(text, kTrueWords)) return true;
+  if (IsAmongWords(text, kFalseWords)) return false;
   Json number;
   return ReadYamlNumber(text, number) ? number : Json(text);
 }

@@ -14,10 +14,10 @@ namespace {
 struct Escape {
   std::string_view bytes, written;
 };
-constexpr Escape kEscapes[] = {{"\x7F", "\\x7F"},           {"\xC2\x85", "\\N"},
-                               {"\xE2\x80\xA8", "\\L"},     {"\xE2\x80\xA9", "\\P"},
-                               {"\xEF\xBB\xBF", "\\uFEFF"}, {"\xEF\xBF\xBE", "\\uFFFE"},
-                               {"\xEF\xBF\xBF", "\\uFFFF"}};
+constexpr Escape kYamlEscapes[] = {{"\x7F", "\\x7F"},           {"\xC2\x85", "\\N"},
+                                   {"\xE2\x80\xA8", "\\L"},     {"\xE2\x80\xA9", "\\P"},
+                                   {"\xEF\xBB\xBF", "\\uFEFF"}, {"\xEF\xBF\xBE", "\\uFFFE"},
+                                   {"\xEF\xBF\xBF", "\\uFFFF"}};
 
 bool IsC1(std::string_view text, size_t at) {
   return text[at] == '\xC2' && at + 1 < text.size() && static_cast<uint8_t>(text[at + 1]) < 0xA0;
@@ -28,7 +28,7 @@ bool NeedsEscape(std::string_view text) {
     const auto byte = static_cast<uint8_t>(text[i]);
     if ((byte < 0x20 && byte != '\n' && byte != '\t') || IsC1(text, i)) return true;
   }
-  return std::any_of(std::begin(kEscapes), std::end(kEscapes),
+  return std::any_of(std::begin(kYamlEscapes), std::end(kYamlEscapes),
                      [&](const Escape& escape) { return Contains(text, escape.bytes); });
 }
 
@@ -38,9 +38,9 @@ std::string QuotedYaml(const std::string& text) {
   std::string out;
   for (size_t i = 0; i < json.size();) {
     const std::string_view rest = std::string_view(json).substr(i);
-    const auto* escape = std::find_if(std::begin(kEscapes), std::end(kEscapes),
+    const auto* escape = std::find_if(std::begin(kYamlEscapes), std::end(kYamlEscapes),
                                       [&](const Escape& e) { return rest.starts_with(e.bytes); });
-    if (escape != std::end(kEscapes)) {
+    if (escape != std::end(kYamlEscapes)) {
       out += escape->written;
       i += escape->bytes.size();
     } else if (IsC1(json, i)) {
@@ -55,7 +55,7 @@ std::string QuotedYaml(const std::string& text) {
 }
 
 // Whether it stands for itself without quotes. Rather too few than too many.
-bool IsPlain(const std::string& text) {
+bool IsPlainScalar(const std::string& text) {
   if (text.empty() || text.back() == ' ' || text.back() == ':' || text == "<<" ||
       text.starts_with(".."))
     return false;
@@ -103,7 +103,7 @@ class YamlWriter {
     for (const auto& [name, value] : object.items()) {
       if (!begun) Indent(indent);
       begun = false;
-      out_ += IsPlain(name) ? name : QuotedYaml(name);
+      out_ += IsPlainScalar(name) ? name : QuotedYaml(name);
       out_ += ':';
       // Lists stand under their key, not further in.
       Value(value, value.is_array() ? indent : indent + 2, false);
@@ -128,7 +128,7 @@ class YamlWriter {
     const bool block = text.find('\n') != std::string::npos && text[0] != '\n' && text[0] != ' ' &&
                        text[0] != '\t' && !NeedsEscape(text);
     if (!block) {
-      out_ += IsPlain(text) ? text : QuotedYaml(text);
+      out_ += IsPlainScalar(text) ? text : QuotedYaml(text);
       return;
     }
     out_ += text.ends_with("\n\n") ? "|+" : text.ends_with('\n') ? "|" : "|-";

@@ -7,7 +7,8 @@
 namespace pintle::server::kube {
 namespace {
 
-void Add(FieldErrors& errors, FieldError::Type type, std::string field, std::string message) {
+void AddFieldError(FieldErrors& errors, FieldError::Type type, std::string field,
+                   std::string message) {
   errors.Add({type, std::move(field), std::move(message)});
 }
 
@@ -48,7 +49,7 @@ std::string GoText(const Json& value) {
 void AddRequired(FieldErrors& errors, std::string field, std::string_view detail) {
   std::string message = "Required value";
   if (!detail.empty()) message.append(": ").append(detail);
-  Add(errors, FieldError::Type::kRequired, std::move(field), std::move(message));
+  AddFieldError(errors, FieldError::Type::kRequired, std::move(field), std::move(message));
 }
 
 void AddInvalid(FieldErrors& errors, std::string field, const Json& value,
@@ -60,7 +61,7 @@ void AddInvalidText(FieldErrors& errors, std::string field, std::string_view val
                     std::string_view detail) {
   std::string message = "Invalid value: " + std::string(value);
   if (!detail.empty()) message.append(": ").append(detail);
-  Add(errors, FieldError::Type::kInvalid, std::move(field), std::move(message));
+  AddFieldError(errors, FieldError::Type::kInvalid, std::move(field), std::move(message));
 }
 
 void AddNotSupported(FieldErrors& errors, std::string field, const Json& value,
@@ -71,31 +72,33 @@ void AddNotSupported(FieldErrors& errors, std::string field, const Json& value,
     message.append(separator).append("\"").append(one).append("\"");
     separator = ", ";
   }
-  Add(errors, FieldError::Type::kNotSupported, std::move(field), std::move(message));
+  AddFieldError(errors, FieldError::Type::kNotSupported, std::move(field), std::move(message));
 }
 
 void AddDuplicate(FieldErrors& errors, std::string field, const Json& value) {
-  Add(errors, FieldError::Type::kDuplicate, std::move(field),
-      "Duplicate value: " + Shown(errors, value));
+  AddFieldError(errors, FieldError::Type::kDuplicate, std::move(field),
+                "Duplicate value: " + Shown(errors, value));
 }
 
 void AddForbidden(FieldErrors& errors, std::string field, std::string_view detail) {
-  Add(errors, FieldError::Type::kForbidden, std::move(field), "Forbidden: " + std::string(detail));
+  AddFieldError(errors, FieldError::Type::kForbidden, std::move(field),
+                "Forbidden: " + std::string(detail));
 }
 
 void AddNotFound(FieldErrors& errors, std::string field, const Json& value) {
-  Add(errors, FieldError::Type::kNotFound, std::move(field), "Not found: " + Shown(errors, value));
+  AddFieldError(errors, FieldError::Type::kNotFound, std::move(field),
+                "Not found: " + Shown(errors, value));
 }
 
 void AddTooLong(FieldErrors& errors, std::string field, int max_bytes) {
-  Add(errors, FieldError::Type::kTooLong, std::move(field),
-      "Too long: may not be more than " + std::to_string(max_bytes) + " bytes");
+  AddFieldError(errors, FieldError::Type::kTooLong, std::move(field),
+                "Too long: may not be more than " + std::to_string(max_bytes) + " bytes");
 }
 
 void AddTooMany(FieldErrors& errors, std::string field, size_t items, size_t most) {
-  Add(errors, FieldError::Type::kTooMany, std::move(field),
-      "Too many: " + std::to_string(items) + ": must have at most " + std::to_string(most) +
-          " items");
+  AddFieldError(errors, FieldError::Type::kTooMany, std::move(field),
+                "Too many: " + std::to_string(items) + ": must have at most " +
+                    std::to_string(most) + " items");
 }
 
 std::string Indexed(std::string_view field, size_t index) {

@@ -31,7 +31,7 @@ void TurnToVersion(const Resource& resource, Json& object) {
   if (resource.converter == nullptr) object["apiVersion"] = resource.group_version();
 }
 
-void AppendMember(std::string_view name, const Json& value, std::string& out) {
+void AppendStoredMember(std::string_view name, const Json& value, std::string& out) {
   if (out.back() != '{') out += ',';
   AppendJsonString(name, out);
   out += ':';
@@ -40,17 +40,17 @@ void AppendMember(std::string_view name, const Json& value, std::string& out) {
 
 std::string EncodeAs(const Json& object, const std::string& api_version) {
   std::string out = "{";
-  AppendMember("kind", object.at("kind"), out);
-  AppendMember("apiVersion", api_version, out);
+  AppendStoredMember("kind", object.at("kind"), out);
+  AppendStoredMember("apiVersion", api_version, out);
   StrAppend(&out, ",", kMetadataOpen);
   const Json& metadata = object.at("metadata");
   for (auto it = metadata.begin(); it != metadata.end(); ++it) {
-    if (it.key() != "resourceVersion") AppendMember(it.key(), *it, out);
+    if (it.key() != "resourceVersion") AppendStoredMember(it.key(), *it, out);
   }
   out += '}';
   for (auto it = object.begin(); it != object.end(); ++it) {
     if (it.key() != "kind" && it.key() != "apiVersion" && it.key() != "metadata")
-      AppendMember(it.key(), *it, out);
+      AppendStoredMember(it.key(), *it, out);
   }
   return out + "}";
 }

@@ -31,7 +31,7 @@ StatusError WouldViolate(std::string why, int retry_after_seconds) {
 }
 
 // Sets the condition of that type; the time stays while the status does.
-void SetCondition(Json& status, Json condition, absl::Time now) {
+void SetDisruptionCondition(Json& status, Json condition, absl::Time now) {
   Json& conditions = status["conditions"];
   if (!conditions.is_array()) conditions = Json::array();
   condition["lastTransitionTime"] = Rfc3339Seconds(now);
@@ -101,13 +101,13 @@ Result<Done> Pay(Json& budget, const std::string& pod, absl::Time now) {
   status["disruptionsAllowed"] = allowed - 1;
   MakeObject(status, "disruptedPods")[pod] = Rfc3339Seconds(now);
   if (allowed == 1)
-    SetCondition(status,
-                 {{"type", "DisruptionAllowed"},
-                  {"status", "False"},
-                  {"reason", "InsufficientPods"},
-                  {"message", ""},
-                  {"observedGeneration", observed}},
-                 now);
+    SetDisruptionCondition(status,
+                           {{"type", "DisruptionAllowed"},
+                            {"status", "False"},
+                            {"reason", "InsufficientPods"},
+                            {"message", ""},
+                            {"observedGeneration", observed}},
+                           now);
   return Done{};
 }
 
@@ -180,12 +180,12 @@ class EvictionOperation final : public PostedOperation {
     PlanDeletion(attempt, options);
     if (attempt.effect == WriteAttempt::Effect::kPut) {
       // It stays for a while, and says why it goes.
-      SetCondition(MakeObject(attempt.plan.object, "status"),
-                   {{"type", "DisruptionTarget"},
-                    {"status", "True"},
-                    {"reason", "EvictionByEvictionAPI"},
-                    {"message", "Eviction API: evicting"}},
-                   attempt.context.now);
+      SetDisruptionCondition(MakeObject(attempt.plan.object, "status"),
+                             {{"type", "DisruptionTarget"},
+                              {"status", "True"},
+                              {"reason", "EvictionByEvictionAPI"},
+                              {"message", "Eviction API: evicting"}},
+                             attempt.context.now);
     }
     return Done{};
   }

@@ -14,9 +14,9 @@
 namespace pintle::server::kube {
 namespace {
 
-constexpr int64_t kShortest = 600;  // seconds
+constexpr int64_t kShortestToken = 600;  // seconds
 constexpr int64_t kDefault = 3600;
-constexpr int64_t kLongest = int64_t{1} << 32;
+constexpr int64_t kLongestToken = int64_t{1} << 32;
 
 StatusError NotIssued() {
   StatusError error;
@@ -35,8 +35,8 @@ FieldErrors WrongLifetime(const Json& spec) {
     errors.Add({FieldError::Type::kInvalid, "spec.expirationSeconds",
                 StrCat("Invalid value: ", seconds, ": ", why)});
   };
-  if (seconds < kShortest) add("may not specify a duration less than 10 minutes");
-  if (seconds > kLongest) add("may not specify a duration larger than 2^32 seconds");
+  if (seconds < kShortestToken) add("may not specify a duration less than 10 minutes");
+  if (seconds > kLongestToken) add("may not specify a duration larger than 2^32 seconds");
   return errors;
 }
 

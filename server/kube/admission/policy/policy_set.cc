@@ -9,7 +9,7 @@ namespace pintle::server::kube {
 namespace {
 
 template <typename Made>
-std::shared_ptr<const Made> Share(const Json& object) {
+std::shared_ptr<const Made> SharePolicyObject(const Json& object) {
   return std::make_shared<const Made>(Made::Of(object));
 }
 
@@ -17,8 +17,8 @@ std::shared_ptr<const Made> Share(const Json& object) {
 
 PolicySet::OneSort::OneSort(replica::LocalMember& member, const char* policies,
                             const char* bindings)
-    : policies_(member, kAdmissionGroup, policies, Share<AdmissionPolicy>),
-      bindings_(member, kAdmissionGroup, bindings, Share<PolicyBinding>) {}
+    : policies_(member, kAdmissionGroup, policies, SharePolicyObject<AdmissionPolicy>),
+      bindings_(member, kAdmissionGroup, bindings, SharePolicyObject<PolicyBinding>) {}
 
 void PolicySet::OneSort::CatchUp() {
   const bool policies_changed = policies_.CatchUp();

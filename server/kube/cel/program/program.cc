@@ -17,7 +17,7 @@ namespace pintle::server::kube::cel {
 namespace {
 
 // With its line, and a mark below the place.
-absl::Status Describe(std::string_view text, const CompileError& error) {
+absl::Status DescribeCompileError(std::string_view text, const CompileError& error) {
   const std::string_view before = text.substr(0, error.offset);
   const size_t line_start = before.rfind('\n') + 1;  // 0 if there is none
   const size_t column = CountCodePoints(before.substr(line_start));
@@ -39,17 +39,18 @@ absl::StatusOr<ProgramPtr> Program::Compile(std::string_view text, const Environ
         StrCat("ERROR: <input>:-1:0: expression code point size exceeds limit: size: ", size,
                ", limit ", kMaxCodePoints));
   std::vector<Token> tokens;
-  if (const auto error = Tokenize(text, tokens)) return Describe(text, *error);
+  if (const auto error = Tokenize(text, tokens)) return DescribeCompileError(text, *error);
   budget.tokens -= static_cast<int64_t>(tokens.size());
   if (budget.tokens < 0)
     return absl::InvalidArgumentError(StrCat("the expressions of this object have more than ",
                                              CompileBudget().tokens, " tokens"));
   const std::shared_ptr<Program> program(new Program);
   Node& root = *program->root_;
-  if (const auto error = Parse(tokens, root)) return Describe(text, *error);
+  if (const auto error = Parse(tokens, root)) return DescribeCompileError(text, *error);
   CheckResult checked = Check(environment, tokens.size(), root);
-  if (checked.error) return Describe(text, *checked.error);
-  if (const auto error = CheckLiterals(environment, budget, root)) return Describe(text, *error);
+  if (checked.error) return DescribeCompileError(text, *checked.error);
+  if (const auto error = CheckLiterals(environment, budget, root))
+    return DescribeCompileError(text, *error);
   program->used_ = std::move(checked.used);
   program->slots_ = checked.slots;
   program->is_stored_ = environment.is_stored;

@@ -12,9 +12,9 @@
 namespace pintle::server::kube {
 namespace {
 
-constexpr std::string_view kPrefix = "impersonate-";
+constexpr std::string_view kImpersonatePrefix = "impersonate-";
 constexpr std::string_view kExtra = "impersonate-extra-";
-constexpr std::string_view kAccount = "system:serviceaccount:";
+constexpr std::string_view kImpersonatedAccount = "system:serviceaccount:";
 constexpr size_t kMostWishes = 200;  // each is a decision
 
 struct Wishes {
@@ -39,8 +39,8 @@ struct AccountName {
 
 // Nothing: an ordinary user, also if its name only begins like a service account's.
 std::optional<AccountName> AccountOf(std::string_view user) {
-  if (!user.starts_with(kAccount)) return std::nullopt;
-  const std::vector<std::string_view> parts = Split(user.substr(kAccount.size()), ':');
+  if (!user.starts_with(kImpersonatedAccount)) return std::nullopt;
+  const std::vector<std::string_view> parts = Split(user.substr(kImpersonatedAccount.size()), ':');
   if (parts.size() != 2 || !CheckDns1123Label(parts[0]).empty() ||
       !CheckDns1123Subdomain(parts[1]).empty())
     return std::nullopt;
@@ -71,7 +71,7 @@ Result<Wishes> Read(const net::HttpRequest& request, const UserPtr& requester) {
   constexpr const char* kGroup = "authentication.k8s.io";
   Wishes wishes;
   for (const auto& [name, value] : request.headers.fields()) {
-    if (!name.starts_with(kPrefix)) continue;
+    if (!name.starts_with(kImpersonatePrefix)) continue;
     if (name == "impersonate-user") {
       if (!wishes.user.name.empty()) return BadRequest("only one user can be impersonated");
       AddUser(requester, value, wishes);
@@ -111,8 +111,9 @@ void AskFor(FaceContext& face, std::shared_ptr<const Wishes> wishes, size_t i, c
 void Impersonate(FaceContext& face, const net::HttpRequest& request, UserPtr requester,
                  const Reply& reply, absl::AnyInvocable<void(UserPtr)> next) {
   const auto& fields = request.headers.fields();
-  const bool any = std::any_of(fields.begin(), fields.end(),
-                               [](const auto& field) { return field.first.starts_with(kPrefix); });
+  const bool any = std::any_of(fields.begin(), fields.end(), [](const auto& field) {
+    return field.first.starts_with(kImpersonatePrefix);
+  });
   if (!any) return next(std::move(requester));
   Result<Wishes> wishes = Read(request, requester);
   if (!wishes.ok()) return reply.SendError(wishes.error());

@@ -80,7 +80,7 @@ void ValidateApiService(const Json& object, const Json*, FieldErrors& errors) {
   }
 }
 
-std::string Availability(const Json& object) {
+std::string AvailabilityCell(const Json& object) {
   for (const Json& condition : At(object, {"status", "conditions"})) {
     if (StringAt(condition, {"type"}) != "Available") continue;
     const std::string status = StringAt(condition, {"status"});
@@ -112,7 +112,7 @@ Resource APIServiceRow() {
             service.is_null()
                 ? "Local"
                 : StringAt(service, {"namespace"}) + "/" + StringAt(service, {"name"}),
-            Availability(object), ObjectAge(object, now)};
+            AvailabilityCell(object), ObjectAge(object, now)};
   };
   return row;
 }

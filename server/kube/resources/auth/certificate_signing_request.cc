@@ -194,7 +194,7 @@ Subresource ApprovalPart() {
   return part;
 }
 
-std::string Decision(const Json& request) {
+std::string DecisionCell(const Json& request) {
   std::string text = !ConditionsOf(request, "Denied").empty()     ? "Denied"
                      : !ConditionsOf(request, "Approved").empty() ? "Approved"
                                                                   : "Pending";
@@ -211,7 +211,7 @@ std::vector<Json> SigningRequestCells(const Json& object, absl::Time now) {
           OrNone(StringAt(spec, {"signerName"})),
           StringAt(spec, {"username"}),
           seconds.is_null() ? "<none>" : HumanDuration(absl::Seconds(seconds.get<int64_t>())),
-          Decision(object)};
+          DecisionCell(object)};
 }
 
 }  // namespace

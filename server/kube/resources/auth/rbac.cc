@@ -40,7 +40,7 @@ void ValidatePolicyRule(const Json& rule, bool namespaced, const std::string& fi
   }
 }
 
-void ValidateRules(const Json& role, bool namespaced, FieldErrors& errors) {
+void ValidateRoleRules(const Json& role, bool namespaced, FieldErrors& errors) {
   const Json& rules = At(role, {"rules"});
   for (size_t i = 0; i < rules.size(); ++i) {
     ValidatePolicyRule(rules[i], namespaced, Indexed("rules", i), errors);
@@ -48,7 +48,7 @@ void ValidateRules(const Json& role, bool namespaced, FieldErrors& errors) {
 }
 
 void ValidateClusterRole(const Json& role, const Json*, FieldErrors& errors) {
-  ValidateRules(role, /*namespaced=*/false, errors);
+  ValidateRoleRules(role, /*namespaced=*/false, errors);
   const Json& aggregation = At(role, {"aggregationRule"});
   if (aggregation.is_null()) return;
   const std::string at = "aggregationRule.clusterRoleSelectors";
@@ -154,7 +154,7 @@ Resource RbacRow(const char* kind, const char* plural, bool namespaced) {
   return row;
 }
 
-Resource BindingRow(const char* kind, const char* plural, bool namespaced) {
+Resource RbacBindingRow(const char* kind, const char* plural, bool namespaced) {
   Resource row = RbacRow(kind, plural, namespaced);
   row.set_defaults = SetBindingDefaults;
   row.validate = [namespaced](const Json& object, const Json* old, FieldErrors& errors) {
@@ -175,7 +175,7 @@ Resource BindingRow(const char* kind, const char* plural, bool namespaced) {
 Resource RoleRow() {
   Resource row = RbacRow("Role", "roles", /*namespaced=*/true);
   row.validate = [](const Json& object, const Json*, FieldErrors& errors) {
-    ValidateRules(object, /*namespaced=*/true, errors);
+    ValidateRoleRules(object, /*namespaced=*/true, errors);
   };
   PrintCreationTime(row);
   return row;
@@ -188,10 +188,12 @@ Resource ClusterRoleRow() {
   return row;
 }
 
-Resource RoleBindingRow() { return BindingRow("RoleBinding", "rolebindings", /*namespaced=*/true); }
+Resource RoleBindingRow() {
+  return RbacBindingRow("RoleBinding", "rolebindings", /*namespaced=*/true);
+}
 
 Resource ClusterRoleBindingRow() {
-  return BindingRow("ClusterRoleBinding", "clusterrolebindings", /*namespaced=*/false);
+  return RbacBindingRow("ClusterRoleBinding", "clusterrolebindings", /*namespaced=*/false);
 }
 
 }  // namespace pintle::server::kube

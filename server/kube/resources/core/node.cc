@@ -130,7 +130,7 @@ std::string Address(const Json& node, std::string_view type) {
   return "<none>";
 }
 
-std::string Info(const Json& node, std::string_view name) {
+std::string NodeInfoCell(const Json& node, std::string_view name) {
   const std::string text = StringAt(node, {"status", "nodeInfo", name});
   return text.empty() ? "<unknown>" : text;
 }
@@ -156,9 +156,9 @@ std::vector<Json> NodeCells(const Json& node, absl::Time now) {
           StringAt(node, {"status", "nodeInfo", "kubeletVersion"}),
           Address(node, "InternalIP"),
           Address(node, "ExternalIP"),
-          Info(node, "osImage"),
-          Info(node, "kernelVersion"),
-          Info(node, "containerRuntimeVersion")};
+          NodeInfoCell(node, "osImage"),
+          NodeInfoCell(node, "kernelVersion"),
+          NodeInfoCell(node, "containerRuntimeVersion")};
 }
 
 }  // namespace

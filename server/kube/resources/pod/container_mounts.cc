@@ -50,8 +50,8 @@ void ValidateSubPaths(const Json& mount, bool image, const std::string& field,
   }
 }
 
-void ValidateDevices(const Json& container, const std::string& field, const PodContext& pod,
-                     FieldErrors& errors) {
+void ValidateVolumeDevices(const Json& container, const std::string& field, const PodContext& pod,
+                           FieldErrors& errors) {
   const Json& devices = At(container, {"volumeDevices"});
   const Json& mounts = At(container, {"volumeMounts"});
   if (devices.empty()) return;
@@ -109,7 +109,7 @@ void ValidateMounts(const Json& container, const std::string& field, const PodCo
     ValidateSubPaths(mounts[i], image, at, list, errors);
     ValidatePropagation(mounts[i], privileged, list, errors);
   }
-  ValidateDevices(container, field, pod, errors);
+  ValidateVolumeDevices(container, field, pod, errors);
 }
 
 }  // namespace pintle::server::kube

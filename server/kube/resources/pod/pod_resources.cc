@@ -13,15 +13,15 @@
 namespace pintle::server::kube {
 namespace {
 
-using Amounts = std::map<std::string, Quantity>;
+using AmountsByResource = std::map<std::string, Quantity>;
 
 bool IsSharedResource(std::string_view name) {
   return name == "cpu" || name == "memory" || IsHugePages(name);
 }
 
 // What can be shared of container.resources[list].
-Amounts SharedAmounts(const Json& container, const char* list) {
-  Amounts amounts;
+AmountsByResource SharedAmounts(const Json& container, const char* list) {
+  AmountsByResource amounts;
   const Json& values = At(container, {"resources", list});
   if (!values.is_object()) return amounts;
   for (const auto& [name, value] : values.items()) {
@@ -32,7 +32,7 @@ Amounts SharedAmounts(const Json& container, const char* list) {
   return amounts;
 }
 
-void Add(const Amounts& more, Amounts& sum) {
+void AddSharedAmounts(const AmountsByResource& more, AmountsByResource& sum) {
   for (const auto& [name, amount] : more) {
     const auto [it, first] = sum.emplace(name, amount);
     if (!first) it->second += amount;
@@ -41,19 +41,20 @@ void Add(const Amounts& more, Amounts& sum) {
 
 // The most that the containers have at a time: all that run for good together, or one that runs
 // before them beside the sidecars that have been started by then.
-Amounts OfAllContainers(const Json& spec, const char* list) {
-  Amounts sum;
-  for (const Json& container : At(spec, {"containers"})) Add(SharedAmounts(container, list), sum);
-  Amounts sidecars;
-  Amounts most;
+AmountsByResource OfAllContainers(const Json& spec, const char* list) {
+  AmountsByResource sum;
+  for (const Json& container : At(spec, {"containers"}))
+    AddSharedAmounts(SharedAmounts(container, list), sum);
+  AmountsByResource sidecars;
+  AmountsByResource most;
   for (const Json& container : At(spec, {"initContainers"})) {
-    Amounts now = SharedAmounts(container, list);
+    AmountsByResource now = SharedAmounts(container, list);
     if (StringAt(container, {"restartPolicy"}) == "Always") {
-      Add(now, sum);
-      Add(now, sidecars);
+      AddSharedAmounts(now, sum);
+      AddSharedAmounts(now, sidecars);
       now = sidecars;
     } else {
-      Add(sidecars, now);
+      AddSharedAmounts(sidecars, now);
     }
     for (const auto& [name, amount] : now) {
       const auto [it, first] = most.emplace(name, amount);
@@ -88,7 +89,7 @@ void CheckSharedNames(const Json& amounts, const std::string& field, FieldErrors
 void CheckSum(const Json& spec, const std::string& field, FieldErrors& errors) {
   const Json& requests = At(spec, {"resources", "requests"});
   if (!requests.is_object()) return;
-  const Amounts sum = OfAllContainers(spec, "requests");
+  const AmountsByResource sum = OfAllContainers(spec, "requests");
   for (const auto& [name, value] : requests.items()) {
     const auto wanted = sum.find(name);
     const absl::StatusOr<Quantity> shared = Quantity::Parse(value.get_ref<const std::string&>());
@@ -102,7 +103,7 @@ void CheckSum(const Json& spec, const std::string& field, FieldErrors& errors) {
 // No container may use more than the pod.
 void CheckContainerLimits(const Json& spec, const char* list, const std::string& field,
                           FieldErrors& errors) {
-  const Amounts most = SharedAmounts(spec, "limits");
+  const AmountsByResource most = SharedAmounts(spec, "limits");
   const Json& containers = At(spec, {list});
   for (size_t i = 0; i < containers.size(); ++i) {
     for (const auto& [name, limit] : SharedAmounts(containers[i], "limits")) {

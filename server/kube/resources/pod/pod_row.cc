@@ -21,13 +21,6 @@ struct PodSummary {
   int64_t ready = 0;
 };
 
-bool HasCondition(const Json& pod, std::string_view type) {
-  for (const Json& condition : At(pod, {"status", "conditions"})) {
-    if (StringAt(condition, {"type"}) == type) return StringAt(condition, {"status"}) == "True";
-  }
-  return false;
-}
-
 std::string InitialReason(const Json& pod) {
   std::string reason = StringAt(pod, {"status", "reason"});
   if (reason.empty()) reason = StringAt(pod, {"status", "phase"});

@@ -12,7 +12,7 @@
 namespace pintle::server::kube {
 namespace {
 
-using Type = StructuralSchema::Type;
+using StructuralType = StructuralSchema::Type;
 
 const char* TypeNameOf(const Json& value) {
   if (value.is_object()) return "object";
@@ -23,21 +23,21 @@ const char* TypeNameOf(const Json& value) {
   return value.is_number_integer() ? "integer" : "number";
 }
 
-bool HasType(Type type, const Json& value) {
+bool HasType(StructuralType type, const Json& value) {
   switch (type) {
-    case Type::kAny:
+    case StructuralType::kAny:
       return true;
-    case Type::kObject:
+    case StructuralType::kObject:
       return value.is_object();
-    case Type::kArray:
+    case StructuralType::kArray:
       return value.is_array();
-    case Type::kString:
+    case StructuralType::kString:
       return value.is_string();
-    case Type::kInteger:
+    case StructuralType::kInteger:
       return value.is_number_integer();
-    case Type::kNumber:
+    case StructuralType::kNumber:
       return value.is_number();
-    case Type::kBoolean:
+    case StructuralType::kBoolean:
       return value.is_boolean();
   }
   return false;

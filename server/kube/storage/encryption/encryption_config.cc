@@ -86,7 +86,7 @@ absl::StatusOr<Json> ListAt(const std::string& where, const Json& object, const 
   return *found;
 }
 
-std::string TextOf(const Json& object, const char* name) {
+std::string ConfigText(const Json& object, const char* name) {
   const auto found = object.find(name);
   return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
 }
@@ -125,9 +125,9 @@ const ProviderSort kSorts[] = {
 absl::StatusOr<ValueProvider::Key> KeyOf(const std::string& where, Json object,
                                          const ProviderSort& sort) {
   PINTLE_RETURN_IF_ERROR(CheckFields(where, object, {"name", "secret"}));
-  const std::string name = TextOf(object, "name");
+  const std::string name = ConfigText(object, "name");
   if (name.empty()) return Wrong(StrCat(where, ".name"), "is required");
-  std::string packed = TextOf(object, "secret"), secret;
+  std::string packed = ConfigText(object, "secret"), secret;
   if (packed.empty()) return Wrong(StrCat(where, ".secret"), "is required");
   std::erase_if(packed, [](char c) { return c == '\n' || c == '\r'; });
   if (packed.size() % 4 != 0 || !absl::Base64Unescape(packed, &secret))
@@ -199,7 +199,8 @@ bool Covers(const GroupResource& rule, const GroupResource& kind) {
 }
 
 // Within one list each says something that the others do not.
-absl::StatusOr<std::vector<GroupResource>> KindsOf(const std::string& where, const Json& list) {
+absl::StatusOr<std::vector<GroupResource>> EncryptedKindsOf(const std::string& where,
+                                                            const Json& list) {
   std::vector<GroupResource> kinds;
   for (size_t i = 0; i < list.size(); ++i) {
     PINTLE_ASSIGN_OR_RETURN(const GroupResource kind, KindOf(StrCat(where, "[", i, "]"), list[i]));
@@ -215,7 +216,8 @@ absl::StatusOr<std::vector<GroupResource>> KindsOf(const std::string& where, con
 
 // Also as it was called in Kubernetes 1.7 to 1.12.
 bool IsEncryptionConfiguration(const Json& document) {
-  const std::string kind = TextOf(document, "kind"), version = TextOf(document, "apiVersion");
+  const std::string kind = ConfigText(document, "kind"),
+                    version = ConfigText(document, "apiVersion");
   return (kind == "EncryptionConfiguration" && version == "apiserver.config.k8s.io/v1") ||
          (kind == "EncryptionConfig" && version == "v1");
 }
@@ -230,7 +232,7 @@ absl::StatusOr<Json> ReadDocument(std::string_view text) {
                                                             : problems.yaml.front());
   if (!document->is_object() || !IsEncryptionConfiguration(*document))
     return AtField(
-        TextOf(*document, "kind") == "EncryptionConfiguration" ? "apiVersion" : "kind",
+        ConfigText(*document, "kind") == "EncryptionConfiguration" ? "apiVersion" : "kind",
         absl::InvalidArgumentError(
             "expected kind: EncryptionConfiguration and apiVersion: apiserver.config.k8s.io/v1"));
   PINTLE_RETURN_IF_ERROR(CheckFields(kTopLevel, *document, {"kind", "apiVersion", "resources"}));
@@ -247,7 +249,7 @@ absl::Status ReadEncryptionRules(std::string_view text, KeysByKind& by_kind) {
     PINTLE_RETURN_IF_ERROR(CheckFields(where, all[i], {"resources", "providers"}));
     PINTLE_ASSIGN_OR_RETURN(const Json resources, ListAt(where, all[i], "resources"));
     PINTLE_ASSIGN_OR_RETURN(const std::vector<GroupResource> kinds,
-                            KindsOf(StrCat(where, ".resources"), resources));
+                            EncryptedKindsOf(StrCat(where, ".resources"), resources));
     PINTLE_ASSIGN_OR_RETURN(const Json listed, ListAt(where, all[i], "providers"));
     std::vector<ValueProvider> providers;
     for (size_t j = 0; j < listed.size(); ++j) {
