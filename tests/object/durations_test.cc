@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace pintle::inline object {
+namespace pintle {
 namespace {
 
 TEST(GoDuration, TakesOnlyWhatGoTakes) {
@@ -47,4 +47,4 @@ TEST(HumanDuration, PrintsWhatKubectlUsersKnow) {
 }
 
 }  // namespace
-}  // namespace pintle::inline object
+}  // namespace pintle

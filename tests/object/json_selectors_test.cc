@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-namespace pintle::inline object {
+namespace pintle {
 namespace {
 
 TEST(Selectors, MatchAsKubernetesDoes) {
@@ -46,4 +46,4 @@ TEST(Selectors, CompareIntegersInNodeSelectors) {
 
 }  // namespace
 
-}  // namespace pintle::inline object
+}  // namespace pintle

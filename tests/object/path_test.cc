@@ -6,7 +6,7 @@
 
 #include "object/dotted_path.h"
 
-namespace pintle::inline object {
+namespace pintle {
 namespace {
 
 TEST(Path, SplitsAtDotsOnlyWhenDotted) {
@@ -27,4 +27,4 @@ TEST(Path, ReadsAnotherTypeAsAbsent) {
 
 }  // namespace
 
-}  // namespace pintle::inline object
+}  // namespace pintle

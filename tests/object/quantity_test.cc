@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace pintle::inline object {
+namespace pintle {
 namespace {
 
 TEST(Quantity, HasOneCanonicalText) {
@@ -91,4 +91,4 @@ TEST(Quantity, RoundsUpToMilli) {
 }
 
 }  // namespace
-}  // namespace pintle::inline object
+}  // namespace pintle

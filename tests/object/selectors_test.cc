@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-namespace pintle::inline object {
+namespace pintle {
 namespace {
 
 bool Matches(const char* selector, const Json& labels) {
@@ -107,4 +107,4 @@ TEST(FieldSelector, RefusesUnknownPaths) {
 }
 
 }  // namespace
-}  // namespace pintle::inline object
+}  // namespace pintle
