@@ -15,6 +15,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 
 import cluster as deploy
+from kube_apiserver import KubeApiserver
 
 QUOTA = "--quota-backend-bytes=8589934592"
 CLONE_NEWNET = 0x40000000
@@ -113,20 +114,13 @@ class ControlPlane:
     def use_kube_apiserver(self, program: str, store_program: str) -> None:
         """Replaces the members with one kube-apiserver on a store of one member."""
         store = Store(os.path.join(self.directory, "store"), store_program, 1, tls=True)
-        key = os.path.join(self.directory, "service-accounts.key")
-        run("openssl", "genrsa", "-out", key, "2048")
-        # It must advertise an address that is not loopback. This one is reserved for documentation, and nothing dials it.
-        apiserver = deploy.Process("kube-apiserver", self.directory, [
-            program, f"--etcd-servers={store.client_url(0)}",
+        apiserver = KubeApiserver(program, self.directory, [
             *store.tls_flags("--etcd-cafile", "--etcd-certfile", "--etcd-keyfile"),
-            "--bind-address=127.0.0.1", f"--secure-port={self.cluster.layout['api'][0]}", "--advertise-address=192.0.2.1",
-            "--endpoint-reconciler-type=none", f"--tls-cert-file={store.stem}.crt", f"--tls-private-key-file={store.stem}.key",
+            f"--tls-cert-file={store.stem}.crt", f"--tls-private-key-file={store.stem}.key",
             f"--client-ca-file={self.client_ca}.crt", "--authorization-mode=Node,RBAC",
-            "--enable-admission-plugins=NodeRestriction", "--service-cluster-ip-range=10.96.0.0/16",
-            "--service-account-issuer=https://kubernetes.default.svc", f"--service-account-key-file={key}",
-            f"--service-account-signing-key-file={key}"])
-        self.urls = self.urls[:1]
-        self.processes = [*store.members, apiserver]
+            "--enable-admission-plugins=NodeRestriction"], store.client_url(0))
+        self.urls = [apiserver.url]
+        self.processes = [*store.members, *apiserver.processes]
 
     @contextlib.contextmanager
     def running(self) -> Iterator[None]:

@@ -13,6 +13,7 @@ import tempfile
 import time
 
 from harness import deploy
+from kube_apiserver import required_flags
 from tls_cluster import Authority
 
 TIMEOUT = 60
@@ -92,18 +93,13 @@ class ControlPlane:
                 "sa-signer.key": self.signer.path("ca.key"),
             }.items():
                 shutil.copy(source, os.path.join(self.cert_dir, name))
+        signer = os.path.join(self.cert_dir, "sa-signer")
         return [
+            *required_flags(self.etcd_url, self.port, self.cert_dir, signer + ".crt", signer + ".key"),
             "--allow-privileged=true",
             "--authorization-mode=RBAC",
-            "--bind-address=127.0.0.1",
-            f"--cert-dir={self.cert_dir}",
             f"--client-ca-file={self.cert_dir}/client-cert-auth-ca.crt",
             "--disable-admission-plugins=ServiceAccount",
-            f"--etcd-servers={self.etcd_url}",
-            f"--secure-port={self.port}",
-            f"--service-account-issuer=https://127.0.0.1:{self.port}/",
-            f"--service-account-key-file={self.cert_dir}/sa-signer.crt",
-            f"--service-account-signing-key-file={self.cert_dir}/sa-signer.key",
             "--service-cluster-ip-range=10.0.0.0/24",
         ]
 

@@ -4,14 +4,13 @@ import http.client
 import json
 import os
 import ssl
-import subprocess
 import sys
 from dataclasses import dataclass
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
 from harness import deploy  # noqa: E402
+from kube_apiserver import TOKEN, KubeApiserver, write_token_file  # noqa: E402
 
-TOKEN = "oracle"
 JSON = "application/json"
 
 
@@ -60,24 +59,6 @@ class Server:
             return False
 
 
-def upstream_processes(program, directory, port, tokens, client, peer):
-    key = os.path.join(directory, "accounts.key")
-    subprocess.run(["openssl", "genrsa", "-out", key, "2048"], check=True, capture_output=True)
-    etcd = deploy.Process("etcd", directory, [
-        os.path.join(deploy.fetch_etcd("3.5"), "etcd"), f"--data-dir={directory}/etcd", "--unsafe-no-fsync",
-        f"--listen-client-urls={client}", f"--advertise-client-urls={client}", f"--listen-peer-urls={peer}",
-        f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=default={peer}"])
-    # It insists on advertising an address that is not loopback. This one is for documentation, and nothing dials it.
-    apiserver = deploy.Process("kube-apiserver", directory, [
-        program, f"--etcd-servers={client}", "--bind-address=127.0.0.1", f"--secure-port={port}",
-        "--advertise-address=192.0.2.1", "--endpoint-reconciler-type=none", f"--cert-dir={directory}/upstream-certs",
-        "--service-account-issuer=https://oracle", f"--service-account-key-file={key}",
-        f"--service-account-signing-key-file={key}", f"--token-auth-file={tokens}", "--authorization-mode=Node,RBAC",
-        "--enable-admission-plugins=NodeRestriction", "--allow-privileged", "--service-cluster-ip-range=10.96.0.0/16",
-        "--watch-cache=false"])
-    return [etcd, apiserver]
-
-
 def start_member(stack, directory):
     """A further Pintle cluster of one member, without TLS."""
     cluster = deploy.Cluster(directory, 1)
@@ -88,23 +69,16 @@ def start_member(stack, directory):
 
 def start(stack, program, directory):
     """Upstream and Pintle, ready. `stack`, an ExitStack, stops them."""
-    tokens = os.path.join(directory, "tokens")
-    with open(tokens, "w", encoding="ascii") as file:
-        file.write(f"{TOKEN},admin,admin,system:masters\n")
+    tokens = write_token_file(directory)
+    upstream = KubeApiserver(program, directory, [
+        f"--token-auth-file={tokens}", "--authorization-mode=Node,RBAC", "--enable-admission-plugins=NodeRestriction",
+        "--allow-privileged", "--watch-cache=false"])
+    upstream.start(stack)
     cluster = deploy.Cluster(directory, 1, secure=True, extra=[
         f"--api-token-auth-file={tokens}", "--api-enable-admission-plugins=TaintNodesByCondition,StorageObjectInUseProtection"])
-    port, *etcd_ports = deploy.free_ports(3)
-    client, peer = (f"http://127.0.0.1:{each}" for each in etcd_ports)
-    processes = [*upstream_processes(program, directory, port, tokens, client, peer), *cluster.members]
-    for process in processes:
-        stack.callback(process.stop, seconds=2)
-        process.start()
-    servers = Server("upstream", port, etcd_url=client), Server("pintle", cluster.layout["api"][0])
-
-    def ready():
-        for process in processes:
-            if process.pid() is None:
-                raise deploy.ClusterError(f"{process.name} ended:\n{process.log_tail()}")
-        return all(server.is_ready() for server in servers)
-    deploy.wait_for("both servers", ready, 240)
-    return servers
+    stack.callback(cluster.members[0].stop, seconds=2)
+    cluster.start()
+    pintle = Server("pintle", cluster.layout["api"][0])
+    upstream.wait_ready()
+    deploy.wait_for("Pintle's API", pintle.is_ready, 120)
+    return Server("upstream", upstream.port, etcd_url=upstream.etcd_url), pintle
