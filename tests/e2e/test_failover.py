@@ -10,14 +10,14 @@ import statistics
 import time
 
 from harness import main
-from test_failures import FailureTest, Writer
+from test_failures import Writer, WriterTest
 
 KILLS = int(os.environ.get("PINTLE_KILLS", "6"))
 # The goal is 300 ms at the median; three times that on a machine that others use, too.
 MEDIAN_LIMIT = 0.9
 
 
-class FailoverTest(FailureTest):
+class FailoverTest(WriterTest):
     def gap_after(self, writer, leader, number):
         """Seconds from the signal to the next acknowledgement of a put."""
         with open(writer.path, encoding="utf-8") as lines:

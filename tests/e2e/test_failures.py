@@ -39,7 +39,9 @@ class Writer:
         self.out.close()
 
 
-class FailureTest(ClusterTest):
+class WriterTest(ClusterTest):
+    """Has no tests, or every file that imports it would run them again."""
+
     def setUp(self):
         for i in range(self.cluster.size):
             self.cluster.start_member(i)
@@ -67,6 +69,8 @@ class FailureTest(ClusterTest):
         before = len(writer.acks())
         self.eventually("writes to resume", lambda: len(writer.acks()) >= before + count, seconds)
 
+
+class FailureTest(WriterTest):
     def test_kill_the_leader_under_a_writer(self):
         leader = self.leader()
         survivor = (leader + 1) % 3
