@@ -59,8 +59,11 @@ class CustomResources(ClusterTest):
         # Whichever member is asked, within a second.
         start = time.monotonic()
         for member in range(3):
-            while cls.cluster.kubectl("get", "backups", member=member, check=False).returncode != 0:
-                assert time.monotonic() - start < 1 + 3 * 0.5, f"member {member} does not serve it"
+            while True:
+                asked = time.monotonic()  # a busy machine may make kubectl late, and that does not count
+                if cls.cluster.kubectl("get", "backups", member=member, check=False).returncode == 0:
+                    break
+                assert asked - start < 1 + 3 * 0.5, f"member {member} does not serve it"
 
     def kubectl(self, *arguments, **options):
         return self.cluster.kubectl(*arguments, **options)

@@ -169,7 +169,7 @@ class EncryptionTest(ClusterTest):
         self.change_file(rule(self.first))
 
     def start_with(self, text: str, mode: int = 0o600) -> subprocess.CompletedProcess:
-        """A member of its own, which has two seconds."""
+        """A member of its own, until it exits or serves the API."""
         shutil.rmtree(f"{self.files}/bad.etcd", ignore_errors=True)
         file = os.path.join(self.files, "bad.yaml")
         with open(file, "w", encoding="utf-8") as f:
@@ -183,12 +183,12 @@ class EncryptionTest(ClusterTest):
                      f"--api-encryption-provider-config={file}"]
         with subprocess.Popen(arguments, stderr=subprocess.PIPE, text=True) as member:
             try:
-                _, log = member.communicate(timeout=2)
-            except subprocess.TimeoutExpired:
+                self.eventually("it to exit or to be ready", lambda: member.poll() is not None
+                                or deploy.http_get(f"http://127.0.0.1:{api}/readyz")[0] == 200, 60)
+            finally:
+                status = member.poll()
                 member.terminate()
-                _, log = member.communicate(timeout=20)
-                return subprocess.CompletedProcess(arguments, 0, stderr=log)
-            return subprocess.CompletedProcess(arguments, member.returncode, stderr=log)
+            return subprocess.CompletedProcess(arguments, status or 0, stderr=member.communicate(timeout=20)[1])
 
     def test_a_bad_file_ends_the_start_in_one_line(self) -> None:
         for text, says in (("", "the file is empty"),
