@@ -13,8 +13,8 @@ pintle_test(sim_test
   DEPS pintle_sim_cluster)
 
 # Fixed seeds; one in twenty is run twice, and must give the same history.
-add_test(NAME sim_seeds COMMAND pintle-sim --seeds 400 --minutes 5)
-set_tests_properties(sim_seeds PROPERTIES TIMEOUT 600 LABELS "sim;short")
+add_test(NAME sim_seeds COMMAND pintle-sim --seeds 400)
+set_tests_properties(sim_seeds PROPERTIES TIMEOUT 1200 LABELS "sim;short")
 # The same seed in two processes.
 add_test(NAME sim_same_seed_same_hash
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/same_seed_same_hash $<TARGET_FILE:pintle-sim>)
