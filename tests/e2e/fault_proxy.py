@@ -89,7 +89,7 @@ class FaultProxy:
             for link in [k for k in self._links if self._mode(k.sender)[0] == "refuse"]:
                 link.close()
                 self._links.remove(link)
-            with selectors.DefaultSelector() as selector:
+            with selectors.PollSelector() as selector:  # epoll would cost a system call for each socket
                 selector.register(self.listener, selectors.EVENT_READ, None)
                 for link in self._links:
                     if self._mode(link.sender)[0] != "stall":
