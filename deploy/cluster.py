@@ -116,6 +116,7 @@ def wait_for(what, check, seconds=30.0, progress=None):
     """Polls check() until it is truthy; ClusterError naming `what` after `seconds`."""
     start = time.monotonic()
     while True:
+        asked = time.monotonic()
         value = check()
         if value:
             return value
@@ -124,7 +125,9 @@ def wait_for(what, check, seconds=30.0, progress=None):
             raise ClusterError(f"timed out after {seconds:.0f} s waiting for {what}")
         if progress:
             progress(what, waited)
-        time.sleep(0.05)
+        # A check that starts kubectl would otherwise take a core from what it waits for.
+        check_seconds = start + waited - asked
+        time.sleep(max(0.05, min(2 * check_seconds, waited / 4, 0.5)))
 
 
 def http_get(url, timeout=3.0, tls=None):
