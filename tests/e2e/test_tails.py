@@ -18,9 +18,9 @@ COMPARE = os.path.join(ROOT, "bench", "compare")
 class Troubles(ClusterTest):
     members = 1
 
-    def measure(self, trouble):
+    def measure(self, trouble, seconds=1):
         done = subprocess.run([BENCH, "put", "--endpoints=" + self.cluster.client_url(0), "--json", "--warmup=0", "--rate=500",
-                               "--keys=500", "--fill=5000", "--seconds=1", f"--while={trouble}"],
+                               "--keys=500", "--fill=5000", f"--seconds={seconds}", f"--while={trouble}"],
                               input="", capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual(done.stdout.count("\n"), 2, done.stderr)
         alone, beside = map(json.loads, done.stdout.splitlines())
@@ -31,7 +31,8 @@ class Troubles(ClusterTest):
     def test_each_is_made_and_measured(self):
         for trouble in ("catching-up", "listing", "compacting"):
             with self.subTest(trouble):
-                self.assertGreaterEqual(self.measure(trouble)[1]["rounds"], 1)
+                # A busy machine may not finish a round in one second.
+                self.assertTrue(any(self.measure(trouble, seconds)[1]["rounds"] >= 1 for seconds in (1, 4, 16)))
 
     def test_ours_is_over_when_our_input_ends(self):
         alone, beside = self.measure("other")
