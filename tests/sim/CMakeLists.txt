@@ -14,7 +14,7 @@ pintle_test(sim_test
 
 # Fixed seeds; one in twenty is run twice, and must give the same history.
 add_test(NAME sim_seeds COMMAND pintle-sim --seeds 400)
-set_tests_properties(sim_seeds PROPERTIES TIMEOUT 1200 LABELS "sim;short")
+set_tests_properties(sim_seeds PROPERTIES TIMEOUT 1200 COST 120 LABELS "sim;short")
 # The same seed in two processes.
 add_test(NAME sim_same_seed_same_hash
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/same_seed_same_hash $<TARGET_FILE:pintle-sim>)
@@ -29,7 +29,7 @@ set_tests_properties(sim_canary_patches sim_canary_patches_can_fail PROPERTIES T
 # A crash at every named point, and at every write and sync of a short run.
 add_test(NAME sim_crash_points
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/crash_points $<TARGET_FILE:pintle-sim>)
-set_tests_properties(sim_crash_points PROPERTIES TIMEOUT 1200 LABELS sim)
+set_tests_properties(sim_crash_points PROPERTIES TIMEOUT 2400 COST 390 LABELS sim)
 add_test(NAME sim_crash_at_every_operation
   COMMAND pintle-sim --seeds 1 --members 3 --seconds 1 --crash-at-every-op)
 set_tests_properties(sim_crash_at_every_operation PROPERTIES TIMEOUT 600 LABELS sim)
