@@ -9,7 +9,6 @@
 #include "server/kube/apiextensions/definition_status.h"
 #include "server/kube/apiextensions/name_retry.h"
 #include "server/kube/custom/custom_rows.h"
-#include "server/kube/openapi/json_limits.h"
 #include "server/kube/resources/structural/custom_shape.h"
 #include "server/kube/storage/stored_form.h"
 
@@ -60,10 +59,9 @@ RegistryPtr CustomKinds::registry() {
 }
 
 void CustomKinds::Take(const kv::KeyValueView& pair) {
-  const Json object = ParseBoundedJson(pair.value);
-  const std::string name = StringAt(object, {"metadata", "name"});
+  const Json object = ParseStored(pair.value);  // kube-apiserver stores CRDs as v1beta1
   changed_ = true;
-  Definition& definition = definitions_[name];
+  Definition& definition = definitions_[std::string(NameInKey(pair.key))];
   definition = {pair.create_revision,
                 {},
                 !At(object, {"metadata", "deletionTimestamp"}).is_null(),

@@ -136,6 +136,27 @@ void AddSubresources(const Json& version, Resource& row) {
   };
 }
 
+void PreserveUnknownFields(Json& schema) {
+  if (!schema.is_object()) return;
+  schema["x-kubernetes-preserve-unknown-fields"] = true;
+  if (const auto properties = schema.find("properties"); properties != schema.end()) {
+    for (Json& property : *properties) PreserveUnknownFields(property);
+  }
+  for (const char* name : {"items", "additionalProperties"}) {
+    if (const auto part = schema.find(name); part != schema.end()) PreserveUnknownFields(*part);
+  }
+}
+
+// A CRD that was created as v1beta1 may have a partial schema, or none. Pruning by it would erase
+// the objects.
+std::shared_ptr<const CustomShape> MakeShape(const Json& schema, bool preserves_unknown_fields) {
+  if (schema.is_object() && !preserves_unknown_fields)
+    return std::make_shared<const CustomShape>(schema);
+  Json open = schema.is_object() ? schema : Json{{"type", "object"}};
+  PreserveUnknownFields(open);
+  return std::make_shared<const CustomShape>(open);
+}
+
 // Versions with the same schema share one shape.
 std::shared_ptr<const CustomDefinition> ReadDefinition(const Json& object, std::string key,
                                                        int64_t revision) {
@@ -151,7 +172,7 @@ std::shared_ptr<const CustomDefinition> ReadDefinition(const Json& object, std::
   for (const Json& version : At(object, {"spec", "versions"})) {
     const Json& schema = At(version, {"schema", "openAPIV3Schema"});
     if (previous_schema == nullptr || schema != *previous_schema)
-      shape = std::make_shared<const CustomShape>(schema);
+      shape = MakeShape(schema, At(object, {"spec", "preserveUnknownFields"}) == true);
     previous_schema = &schema;
     const std::string api_version =
         StrCat(StringAt(object, {"spec", "group"}), "/", StringAt(version, {"name"}));

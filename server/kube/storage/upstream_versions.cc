@@ -87,8 +87,15 @@ void UpgradeStoredCrd(Json& object) {
   object["apiVersion"] = "apiextensions.k8s.io/v1";
   if (!At(object, {"spec"}).is_object()) return;
   Json& spec = object["spec"];
-  spec.erase("version");  // the first of `versions`
-  if (At(spec, {"preserveUnknownFields"}) == false) spec.erase("preserveUnknownFields");
+  const Json first = TakeMember(spec, "version");
+  if (first.is_string() && At(spec, {"versions"}).empty())
+    spec["versions"] = Json::array({{{"name", first}, {"served", true}, {"storage", true}}});
+  // Its default is true in v1beta1 and false in v1.
+  if (At(spec, {"preserveUnknownFields"}) == false) {
+    spec.erase("preserveUnknownFields");
+  } else {
+    spec["preserveUnknownFields"] = true;
+  }
   MoveIntoVersions(spec);
   if (At(spec, {"conversion"}).is_object()) NestWebhook(spec["conversion"]);
 }

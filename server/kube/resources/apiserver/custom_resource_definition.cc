@@ -263,7 +263,9 @@ void ValidateCustomDefinition(const Json& object, const Json* old, FieldErrors& 
   ValidateGroup(object, errors);
   if (At(spec, {"scope"}).empty()) AddRequired(errors, "spec.scope");
   ValidateOneOf(spec, "scope", "spec", {"Cluster", "Namespaced"}, errors);
-  if (At(spec, {"preserveUnknownFields"}) == true)
+  // A CRD that was created as v1beta1 may keep it.
+  if (At(spec, {"preserveUnknownFields"}) == true &&
+      (old == nullptr || At(*old, {"spec", "preserveUnknownFields"}) != true))
     AddInvalid(errors, "spec.preserveUnknownFields", true,
                "cannot set to true, set x-kubernetes-preserve-unknown-fields to true in "
                "spec.versions[*].schema instead");
