@@ -43,6 +43,7 @@ pintle_library(pintle_server_etcd
     watch/watch_service.cc
     watch/watch_stream.cc
     worker_threads.cc
+    auth/ready_gate.cc
   DEPS pintle_base pintle_server_backup_file pintle_kv pintle_watch pintle_net pintle_proto pintle_server_command_codec pintle_server_crypto pintle_server_peer_questions absl::any_invocable
        absl::status absl::statusor absl::strings absl::synchronization absl::time
   PRIVATE_DEPS nlohmann_json::nlohmann_json OpenSSL::Crypto ${CRYPT_LIBRARY} absl::symbolize PkgConfig::PROFILER)

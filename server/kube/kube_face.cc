@@ -97,15 +97,9 @@ class KubeFace::Impl {
     asked->reply.exchange = std::move(exchange);
     if (face_.options.audit != nullptr) BeginAudit(request, *asked);
     asked->request = std::move(request);
-    Identify(face_, asked->request, asked->reply, [this, asked](UserPtr requester) {
-      if (asked->audit != nullptr) asked->audit->user = requester;
-      Impersonate(face_, asked->request, requester, asked->reply,
-                  [this, asked, requester](UserPtr user) {
-                    if (asked->audit != nullptr && user != requester)
-                      asked->audit->impersonated = user;
-                    HandleFor(std::move(user), asked);
-                  });
-    });
+    if (ApiPath path; !MemberIsReady() && SplitApiPath(asked->request.path, path))
+      return WaitForMember(std::move(asked));
+    Authenticate(asked);
   }
 
   // `authenticator`: instead of the one that the options ask for; may be null.
@@ -150,6 +144,35 @@ class KubeFace::Impl {
     std::shared_ptr<AuditRecord> audit;  // null: nobody wants to know
   };
   using AskedPtr = std::shared_ptr<Asked>;
+
+  bool MemberIsReady() {
+    if (!member_ready_ && member_.status().ready) member_ready_ = true;
+    return member_ready_;
+  }
+
+  // The store of a joining member passes through the cluster's history, with the permissions of
+  // those times and without etcd's authentication.
+  void WaitForMember(AskedPtr asked) {
+    member_.LinearizableRead([this, asked = std::move(asked)](const auto& view) mutable {
+      net::Executor& executor = asked->reply.exchange->executor();
+      executor.Post([this, asked = std::move(asked), status = view.status()] {
+        if (!status.ok()) return asked->reply.SendError(FromMember(status, /*was_write=*/false));
+        Authenticate(asked);
+      });
+    });
+  }
+
+  void Authenticate(const AskedPtr& asked) {
+    Identify(face_, asked->request, asked->reply, [this, asked](UserPtr requester) {
+      if (asked->audit != nullptr) asked->audit->user = requester;
+      Impersonate(face_, asked->request, requester, asked->reply,
+                  [this, asked, requester](UserPtr user) {
+                    if (asked->audit != nullptr && user != requester)
+                      asked->audit->impersonated = user;
+                    HandleFor(std::move(user), asked);
+                  });
+    });
+  }
 
   void BeginAudit(const net::HttpRequest& request, Asked& asked) {
     asked.audit = std::make_shared<AuditRecord>();
@@ -283,6 +306,7 @@ class KubeFace::Impl {
   Availability availability_;
   MetaPages pages_;
   std::atomic<size_t> next_worker_ = 0;
+  std::atomic<bool> member_ready_ = false;  // cached: status() takes a lock
 };
 
 absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(replica::LocalMember& member,

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "net/http/http.h"
+#include "server/replica/local_member.h"
 
 namespace pintle::server::page {
 
@@ -28,5 +29,8 @@ bool IsAskedByOwnName(const net::HttpRequest& request, const std::vector<std::st
 // Answers who is refused by one of the two.
 bool RefuseForeign(const net::HttpRequest& request, const std::vector<std::string>& names,
                    net::HttpExchange& exchange);
+
+// Sends 503 and returns true if the member has keys, but cannot know yet who may see them.
+bool RejectWhileJoining(const replica::LocalMember& member, net::HttpExchange& exchange);
 
 }  // namespace pintle::server::page

@@ -86,7 +86,22 @@ std::optional<std::string> Member::UserOfToken(std::string_view token) {
   return tokens_.Use(token, doors_.clock.Now());
 }
 
-void Member::LinearizableRead(ReadDone done) { ConfirmedRead(/*applied=*/true, std::move(done)); }
+void Member::LinearizableRead(ReadDone done) {
+  if (ready_) return ConfirmedRead(/*applied=*/true, std::move(done));
+  ConfirmedRead(/*applied=*/true, [this, done = std::move(done)](auto view) mutable {
+    if (view.ok()) ready_ = true;
+    done(std::move(view));
+  });
+}
+
+// A member publishes its name through the log. A store that has the name therefore has everything
+// that was committed before the member joined.
+void Member::UpdateReady(raft::Index applied) {
+  if (ready_ || applied < ready_index_) return;
+  const std::shared_ptr<const MemberList> list = cluster_->list();
+  const ClusterMember* self = list->Find(options_.member_id);
+  if (restored_ || (self != nullptr && !self->name.empty())) ready_ = true;
+}
 
 void Member::ConfirmedRead(bool applied, ReadDone done) {
   if (closed_) return done(ErrStopped());
@@ -122,7 +137,7 @@ MemberStatus Member::status() const {
   status.committed_index = facts.commit_index.value();
   status.applied_index = apply_worker_->applied_index().value();
   status.is_leader = facts.soft_state.role == raft::Role::kLeader;
-  status.ready = status.applied_index >= ready_index_.value();
+  status.ready = ready_;
   status.db_size_bytes = store_->size_bytes();
   status.leader_changes = facts.leader_changes;
   status.proposals_pending = static_cast<int64_t>(proposals_->size());

@@ -204,6 +204,7 @@ class Member final : public LocalMember {
 
   absl::Status Recover();
   absl::Status CheckMembership();
+  void UpdateReady(raft::Index applied);
   absl::Status AskMembers();
   absl::Status OpenBackend(const std::string& folder);
   absl::Status StartStoreAnew(const absl::Status& damage);
@@ -342,7 +343,9 @@ class Member final : public LocalMember {
   absl::Time publish_again_at_ = absl::InfinitePast();  // the driver's
   std::atomic<bool> is_learner_{false};
   std::atomic<bool> closed_{false};
-  raft::Index ready_index_;  // applied that far: what was committed at the start is there
+  raft::Index ready_index_;         // applied that far: what was committed at the start is there
+  bool restored_ = false;           // the store was made from a backup
+  std::atomic<bool> ready_{false};  // MemberStatus::ready
 
   std::atomic<bool> backlogged_{false};   // LogRetention::max_backlog_bytes
   std::atomic<bool> left_behind_{false};  // the others continue while this disk takes no entries

@@ -113,6 +113,8 @@ absl::Status Member::Recover() {
   if (!opened.ok()) PINTLE_RETURN_IF_ERROR(StartStoreAnew(opened));
   base::FaultPoint("member.store_opened");
   Assemble(contents);
+  restored_ = Origin().is_file();
+  UpdateReady(applied().index);
   return CheckMembership();
 }
 
@@ -286,6 +288,7 @@ void Member::Assemble(const storage::WalContents& contents) {
   apply_worker_ =
       std::make_unique<ApplyWorker>(*applier_, restored.applied_index, [this](raft::Index index) {
         repair_->AppliedUpTo(index);
+        UpdateReady(index);
         driver_->AppliedUpTo(index);
       });
   apply_worker_->SetBrakes(

@@ -3,11 +3,15 @@
 may and may not, and that it all is still there after restarts, with another leader, and on a member that got a snapshot."""
 
 import glob
+import http.client
+import json
 import os
 import signal
 import subprocess
+import time
 
 from harness import ClusterTest, deploy, main
+from test_membership import Extra
 
 BUILD = os.path.dirname(deploy.BINARY)
 DENIED = "etcdserver: permission denied"
@@ -191,6 +195,28 @@ class AuthTest(ClusterTest):
         for i in range(3):
             self.check_permissions(member=i)
         self.disable()
+
+    def test_a_joining_member_creates_no_watch_without_credentials(self):
+        self.enable()
+        self.addCleanup(self.disable)
+        ports = deploy.free_ports(2)
+        joiner = Extra(self.cluster, "joiner", ports)
+        add = ("member", "add", "joiner", "--peer-urls=" + joiner.peer_url)
+        self.eventually("the member is added", lambda: self.ctl(*add, user=ROOT).returncode == 0)
+        listed = self.must("member", "list", user=ROOT).splitlines()
+        self.addCleanup(joiner.stop)
+        self.addCleanup(self.must, "member", "remove", next(m for m in listed if joiner.peer_url in m).split(",")[0], user=ROOT)
+        joiner.start()
+        client = http.client.HTTPConnection("127.0.0.1", ports[0], timeout=30)
+        self.addCleanup(client.close)
+        deadline = time.monotonic() + 30
+        while client.sock is None:  # without pause: it joins within milliseconds
+            try:
+                client.connect()
+            except ConnectionRefusedError:
+                self.assertLess(time.monotonic(), deadline)
+        client.request("POST", "/v3/watch", json.dumps({"create_request": {"key": "YQ=="}}))
+        self.assertIn(b"user name is empty", client.getresponse().readline())
 
     def log(self, i):
         with open(os.path.join(self.folder, f"m{i + 1}.log"), encoding="utf-8", errors="replace") as f:

@@ -8,6 +8,7 @@
 #include "absl/time/clock.h"
 #include "kv/auth_errors.h"
 #include "server/etcd/auth/auth_jwt.h"
+#include "server/replica/errors.h"
 
 namespace pintle::server::etcd {
 namespace {
@@ -77,6 +78,9 @@ absl::StatusOr<Caller> CallerOf(const Service& service, const net::GrpcCall& cal
 }
 
 absl::Status CheckHttpRoot(const Service& service, const net::Headers& headers) {
+  if (!service.member.store_usable()) return replica::ErrStoreUnderRepair();
+  if (!service.member.status().ready)
+    return absl::UnavailableError("pintle: this member is catching up, try another member");
   if (!service.member.auth_enabled()) return absl::OkStatus();
   const auto view = service.member.view();
   const std::optional<std::string_view> token = TokenOf(headers);
