@@ -5,6 +5,7 @@
 #include "server/kube/handlers/call.h"
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/handlers/page_reader.h"
+#include "server/kube/handlers/wait_for_client.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -23,21 +24,32 @@ class CollectionReader : public std::enable_shared_from_this<CollectionReader> {
         done_(std::move(done)) {}
 
   void Start() {
-    const bool waits = call_->face.large_reads.Enter(
-        call_->reply.exchange->executor(), [self = shared_from_this()](Turns::TurnPtr turn) {
-          self->turn_ = std::move(turn);
-          WithView(self->call_, false, [self](absl::StatusOr<ViewPtr> view) {
-            if (!view.ok()) return self->done_(FromMember(view.status(), false));
-            const Result<int64_t> revision = self->options_.RevisionIn(**view);
-            if (!revision.ok()) return self->done_(revision.error());
-            self->revision_ = *revision;
-            self->Step();
-          });
-        });
-    if (!waits) done_(TooManyRequests("Too many requests, please try again later."));
+    WithView(call_, false, [self = shared_from_this()](const absl::StatusOr<ViewPtr>& view) {
+      if (!view.ok()) return self->done_(FromMember(view.status(), false));
+      self->Queue();
+    });
   }
 
  private:
+  void Queue() {
+    const bool waits = call_->face.large_reads.Enter(
+        call_->reply.exchange->executor(),
+        [self = shared_from_this()](Turns::TurnPtr turn) { self->Begin(std::move(turn)); });
+    if (!waits) done_(TooManyRequests("Too many requests, please try again later."));
+  }
+
+  void Begin(Turns::TurnPtr turn) {
+    // Without the turn: two clients that do not read would stop all others.
+    if (!call_->reply.exchange->HasRoom(0))
+      return WaitForClient(call_, 0, [self = shared_from_this()] { self->Queue(); });
+    turn_ = std::move(turn);
+    // At least as new as the view that Start confirmed.
+    const Result<int64_t> revision = options_.RevisionIn(*call_->face.member.view());
+    if (!revision.ok()) return done_(revision.error());
+    revision_ = *revision;
+    Step();
+  }
+
   int64_t wanted() const {
     return options_.limit > 0 ? options_.limit - std::ssize(items_) : INT64_MAX;
   }

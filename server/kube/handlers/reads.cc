@@ -4,6 +4,7 @@
 #include "server/kube/handlers/call.h"
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/list_options.h"
+#include "server/kube/handlers/wait_for_client.h"
 #include "server/kube/response/table.h"
 
 namespace pintle::server::kube {
@@ -34,9 +35,8 @@ void AnswerGet(const CallPtr& asked, const kv::ReadView& view, int64_t at_least)
   if (!kv::ParseKeyValue(**pair, parsed))
     return call.reply.SendError(InternalError("unreadable key-value pair in the store"));
   if (IsSealed(parsed.value)) return call.reply.SendError(SealedError(parsed, false));
-  net::HttpExchange& exchange = *call.reply.exchange;
-  if (!exchange.HasRoom(parsed.value.size()))
-    return exchange.OnRoom(parsed.value.size(), [asked, at_least] {
+  if (!call.reply.exchange->HasRoom(parsed.value.size()))
+    return WaitForClient(asked, parsed.value.size(), [asked, at_least] {
       AnswerGet(asked, *asked->face.member.view(), at_least);
     });
   if (resource.converter == nullptr) return SendPair(call, parsed);
@@ -85,17 +85,38 @@ void SendObject(const Call& call, int http_status, Json object) {
   call.reply.Send(http_status, *rendered);
 }
 
+void WaitForClient(const CallPtr& call, size_t bytes, absl::AnyInvocable<void()> next) {
+  net::HttpExchange& exchange = *call->reply.exchange;
+  if (call->turn == nullptr) return exchange.OnRoom(bytes, std::move(next));
+  call->turn.reset();
+  exchange.OnRoom(bytes, [call, bytes, next = std::move(next)]() mutable {
+    call->turn = call->face.requests.TryEnter();
+    if (call->turn != nullptr) return next();
+    const bool queued = call->face.requests.Enter(
+        call->reply.exchange->executor(),
+        [call, bytes, next = std::move(next)](Turns::TurnPtr turn) mutable {
+          call->turn = std::move(turn);
+          if (call->reply.exchange->HasRoom(bytes)) return next();
+          WaitForClient(call, bytes, std::move(next));
+        },
+        call->info.user->name);
+    if (!queued)
+      call->reply.SendError(TooManyRequests("Too many requests, please try again later."));
+  });
+}
+
 void WithView(const CallPtr& call, bool newest_local, UseView use) {
   replica::LocalMember& member = call->face.member;
   if (newest_local) return use(member.view());
   member.LinearizableRead([call, use = std::move(use)](absl::StatusOr<ViewPtr> view) mutable {
     net::HttpExchange& exchange = *call->reply.exchange;
-    exchange.executor().Post([call, &exchange, use = std::move(use),
-                              view = std::move(view)]() mutable {
-      if (!view.ok() || exchange.HasRoom(0)) return use(std::move(view));
-      // As good, by then, as the one that was confirmed.
-      exchange.OnRoom(0, [call, use = std::move(use)]() mutable { use(call->face.member.view()); });
-    });
+    exchange.executor().Post(
+        [call, &exchange, use = std::move(use), view = std::move(view)]() mutable {
+          if (!view.ok() || exchange.HasRoom(0)) return use(std::move(view));
+          // As good, by then, as the one that was confirmed.
+          WaitForClient(call, 0,
+                        [call, use = std::move(use)]() mutable { use(call->face.member.view()); });
+        });
   });
 }
 

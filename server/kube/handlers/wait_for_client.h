@@ -1,0 +1,17 @@
+// Backpressure for reads (net/io/room.h). Thread: the call's.
+#pragma once
+
+#include <cstddef>
+
+#include "absl/functional/any_invocable.h"
+#include "server/kube/handlers/call.h"
+
+namespace pintle::server::kube {
+
+// Runs `next` once the connection can take a response of `bytes` (0: not known yet). The client
+// decides how long that takes, so the call gives up its slot among the concurrent requests, and
+// queues for one again afterwards; a full queue ends it with 429. The caller must hold no other
+// slot.
+void WaitForClient(const CallPtr& call, size_t bytes, absl::AnyInvocable<void()> next);  // reads.cc
+
+}  // namespace pintle::server::kube
