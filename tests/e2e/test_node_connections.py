@@ -163,6 +163,10 @@ class NodeConnections(unittest.TestCase):
         response.begin()
         return response.status, response.read().decode(), response.headers
 
+    def assert_sandboxed(self, headers):
+        policies = [policy.split() for policy in headers.get_all("Content-Security-Policy", [])]
+        self.assertTrue(any(words[0] == "sandbox" and "allow-same-origin" not in words for words in policies), policies)
+
     def open_tunnel(self, path=PODS + "a/exec", after=b""):
         client = self.ask("POST", path, SPDY, after=after)
         kubelet = self.accept(self.kubelet)
@@ -192,6 +196,27 @@ class NodeConnections(unittest.TestCase):
             self.accept(self.app).send(b"HTTP/1.1 %d X\r\nContent-Length: 4\r\n\r\n%s" % (status, body))
             self.assertIn(str(status), client.read_head().line)
             self.assertEqual((client.headers["Content-Length"], client.file.read()), (length, body))
+
+    def test_a_backends_page_cannot_share_the_web_uis_origin(self):
+        node = "/api/v1/nodes/a/proxy/page"
+        self.cluster.kubectl("create", "clusterrole", "pages", "--verb=get", "--resource=nodes/proxy")
+        self.cluster.kubectl("create", "clusterrolebinding", "pages", "--clusterrole=pages", "--user=system:anonymous")
+        self.addCleanup(self.cluster.kubectl, "delete", "clusterrolebinding", "pages")
+
+        def headers_of(method, path, headers, status=200, kind=b"text/html"):
+            client = self.ask(method, path, headers)
+            self.accept(self.kubelet).send(
+                b"HTTP/1.1 %d X\r\nContent-Type: %s\r\nContent-Length: 1\r\nConnection: content-security-policy\r\n"
+                b"Content-Security-Policy: sandbox allow-same-origin\r\n\r\nx" % (status, kind)
+            )
+            return self.response(client)[2]
+
+        self.assert_sandboxed(headers_of("GET", node, {}))
+        self.assert_sandboxed(headers_of("GET", node, {}, 404, b"image/svg+xml"))
+        self.assert_sandboxed(headers_of("POST", PODS + "a/exec", SPDY, 403))
+        forwarded = {"X-Forwarded-For": "127.0.0.1"}
+        self.assert_sandboxed(headers_of("GET", node, {**forwarded, "Authorization": ""}))  # a load balancer
+        self.assertIsNone(headers_of("GET", node, forwarded)["Content-Security-Policy"])  # kubectl proxy
 
     def test_logs_arrive_as_they_are_written(self):
         client = self.ask("GET", PODS + "a/log?follow=1&tailLines=3&junk=1", {"Accept": "application/json"})
@@ -368,6 +393,7 @@ class NodeConnections(unittest.TestCase):
                 )
                 status, body, headers = self.response(client)
                 self.assertEqual((status, headers["Location"], body), (302, prefix + "/proxy/y", f'<a href="{prefix}/proxy/z">'))
+                self.assert_sandboxed(headers)
         for path, status in (
             (PODS + "a/proxy", 301),
             (PODS + "impostor/proxy/", 400),

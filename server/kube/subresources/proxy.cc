@@ -19,8 +19,10 @@ namespace {
 // Keeps a browser that follows links and redirects inside the proxy.
 class ApplicationPolicy final : public RelayPolicy {
  public:
-  ApplicationPolicy(ProxyBase base, bool head_only)
-      : base_(std::move(base)), head_only_(head_only) {}
+  ApplicationPolicy(ProxyBase base, bool head_only, bool skips_sandbox)
+      : base_(std::move(base)), head_only_(head_only), skips_sandbox_(skips_sandbox) {}
+
+  bool SkipsSandbox() const override { return skips_sandbox_; }
 
   Result<Body> OnHead(int /*status*/, net::Headers& headers) override {
     const net::Headers forwarded = ForwardedHeaders(headers, Cookies::kKeep);
@@ -41,7 +43,20 @@ class ApplicationPolicy final : public RelayPolicy {
  private:
   const ProxyBase base_;
   const bool head_only_;
+  const bool skips_sandbox_;
 };
+
+// The sandbox breaks applications that use cookies, storage or fetch, so it is left out where there
+// is no web UI session to protect: without authentication, and behind `kubectl proxy`, which has an
+// origin of its own. That sends X-Forwarded-For and its own credentials. A browser that navigates
+// sends no such header, and a load balancer has no credentials.
+bool IsAwayFromSessions(const Call& call) {
+  if (call.face.authenticator == nullptr) return true;
+  const net::HttpRequest& request = call.request;
+  return request.headers.Has("x-forwarded-for") &&
+         (request.certificate != nullptr ||
+          request.headers.Get("authorization").starts_with("Bearer "));
+}
 
 net::HttpClientRequest ProxiedRequest(const net::HttpRequest& from) {
   net::HttpClientRequest request = ForwardedRequest(from, Cookies::kKeep);
@@ -78,7 +93,8 @@ Result<Done> OpenProxy(const Call& call, const Json& options, const kv::ReadView
                  {backend.host, StrCat(backend.host, ":", backend.port),
                   std::string(from.headers.Get("host"))}};
   Relay(call.face, call.reply, backend, std::move(request),
-        std::make_unique<ApplicationPolicy>(std::move(base), from.method == "HEAD"));
+        std::make_unique<ApplicationPolicy>(std::move(base), from.method == "HEAD",
+                                            IsAwayFromSessions(call)));
   return Done{};
 }
 

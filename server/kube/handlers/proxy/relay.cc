@@ -15,6 +15,11 @@ constexpr size_t kMaxRelayHeldBytes = size_t{128} << 20;
 constexpr absl::Duration kRelayConnectTimeout = absl::Seconds(10);
 constexpr absl::Duration kRelayFlushTimeout = absl::Seconds(10);
 
+// Backends can belong to any tenant, and their pages are served from the web UI's origin. Without
+// allow-same-origin a browser gives them an origin of their own, which cannot use the session.
+constexpr std::string_view kRelaySandbox =
+    "sandbox allow-downloads allow-forms allow-modals allow-popups allow-scripts";
+
 // One relay's share of the request bodies and collected responses of the whole process. Their
 // backends can belong to users, and take as long as they like.
 class HeldBytes {
@@ -92,6 +97,8 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
     const Result<RelayPolicy::Body> body = policy_->OnHead(status, headers_);
     if (!body.ok()) return Fail(body.error());
     if (status == 101) return SwitchProtocols(headers.Get("upgrade"));
+    if (!policy_->SkipsSandbox())
+      headers_.Add("content-security-policy", std::string(kRelaySandbox));
     state_ = State::kCollecting;
     // Chunked framing is not allowed for a status that has no body.
     if (*body == RelayPolicy::Body::kStream && status != 204 && status != 304) StartStreaming();

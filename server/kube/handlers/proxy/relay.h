@@ -16,7 +16,7 @@
 
 namespace pintle::server::kube {
 
-// What differs between backends. The defaults pass the response on unchanged.
+// What differs between backends. The defaults pass the response's body on unchanged.
 class RelayPolicy {
  public:
   // A larger body is streamed after all.
@@ -29,6 +29,8 @@ class RelayPolicy {
   virtual StatusError Unreachable(std::string_view why) const;
   // `headers` are the backend's, to be filtered or changed. An error is sent instead.
   virtual Result<Body> OnHead(int status, net::Headers& headers);
+  // True only if a browser cannot get the response on the web UI's origin.
+  virtual bool SkipsSandbox() const { return false; }
 
   // kStream. Start returns false if it has sent an error instead.
   virtual bool Start(const Reply& reply, int status, net::Headers headers);
