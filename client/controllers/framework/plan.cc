@@ -11,6 +11,38 @@
 namespace pintle::client::controllers {
 namespace {
 
+// The writes of one plan to one object that no other client's write came between. Only a write that
+// names a resourceVersion proves that.
+class OwnWrites {
+ public:
+  struct Write {
+    bool is_update = false;  // PUT
+    std::string path;
+    std::string version;  // its precondition; empty: none
+  };
+
+  void Add(Write write, std::string new_version) {
+    if (write.version != latest_) writes_.clear();
+    writes_.push_back(std::move(write));
+    latest_ = std::move(new_version);
+  }
+
+  // The resourceVersion with which `update` overwrites nothing but this plan's earlier updates.
+  const std::string& VersionFor(const Write& update) const {
+    const auto unseen = std::ranges::find(writes_, update.version, &Write::version);
+    const bool is_safe =
+        unseen != writes_.end() && std::all_of(unseen, writes_.end(), [&](const Write& write) {
+          return (write.is_update && write.path == update.path) ||
+                 write.path == update.path + "/status" || update.path == write.path + "/status";
+        });
+    return is_safe ? latest_ : update.version;
+  }
+
+ private:
+  std::vector<Write> writes_;
+  std::string latest_;
+};
+
 class Runner : public std::enable_shared_from_this<Runner> {
  public:
   Runner(KubeClient& client, EventRecorder& events, Plan plan,
@@ -50,17 +82,24 @@ class Runner : public std::enable_shared_from_this<Runner> {
 
   void Start(Action action) {
     ++in_flight_;
-    if (action.request.method == "PUT") {
-      const auto newer = versions_.find(std::string(Uid(action.request.body)));
-      if (newer != versions_.end()) {
-        Set(action.request.body, "metadata.resourceVersion", newer->second);
-      }
-    }
     ApiRequest request = std::move(action.request);
-    client_.Send(std::move(request),
-                 [self = shared_from_this(), action = std::move(action)](ApiReply reply) mutable {
-                   self->Finished(std::move(action), reply);
-                 });
+    OwnWrites::Write write{
+        .is_update = request.method == "PUT", .path = request.path, .version = {}};
+    if (write.is_update || request.method == "PATCH")
+      write.version = Str(request.body, "metadata.resourceVersion");
+    const auto own = own_writes_.find(std::string(Uid(request.body)));
+    if (write.is_update && !write.version.empty() && own != own_writes_.end()) {
+      write.version = std::string(own->second.VersionFor(write));
+      Set(request.body, "metadata.resourceVersion", write.version);
+    }
+    client_.Send(std::move(request), [self = shared_from_this(), action = std::move(action),
+                                      write = std::move(write)](ApiReply reply) mutable {
+      if (reply.ok() && !write.version.empty() && !Uid(reply.body).empty()) {
+        self->own_writes_[std::string(Uid(reply.body))].Add(
+            std::move(write), std::string(Str(reply.body, "metadata.resourceVersion")));
+      }
+      self->Finished(std::move(action), reply);
+    });
   }
 
   void Finished(Action action, const ApiReply& reply) {
@@ -69,10 +108,6 @@ class Runner : public std::enable_shared_from_this<Runner> {
     const bool made_before = reply.AlreadyExists() && reply.retried;
     const bool ok = reply.ok() || made_before ||
                     std::count(action.tolerated.begin(), action.tolerated.end(), reply.code) > 0;
-    if (reply.ok() && !Uid(reply.body).empty()) {
-      versions_[std::string(Uid(reply.body))] =
-          std::string(Str(reply.body, "metadata.resourceVersion"));
-    }
     if (action.after) action.after(reply);
     std::optional<Action> next;
     if (action.follow_up) next = action.follow_up(reply);
@@ -105,7 +140,7 @@ class Runner : public std::enable_shared_from_this<Runner> {
   const bool independent_;
   std::deque<Action> waiting_;
   absl::AnyInvocable<void(PlanResult)> done_;
-  std::map<std::string, std::string> versions_;  // by uid
+  std::map<std::string, OwnWrites> own_writes_;  // by uid
   size_t in_flight_ = 0;
   size_t window_ = 1;
   bool finished_ = false;

@@ -4,8 +4,12 @@
 // plan, RunPlan sends it. Actions run in order, or, in a parallel plan, several at a time with a
 // slow start (1, 2, 4, … as successes come in). A plan keeps to one request while the client is
 // busy, so that plans share it evenly. After a failure that is not tolerated nothing further is
-// sent, unless the actions are `independent`. An update of an object that an earlier action of the
-// same plan has written goes out with the resourceVersion that write returned.
+// sent, unless the actions are `independent`.
+//
+// An update gets the resourceVersion that the plan's earlier writes of the object returned only if
+// each of them named a resourceVersion, and either was an update of the same path or wrote the
+// other one of the object and its status. Otherwise its body is stale, and it fails with a
+// conflict. To update after a patch, build the update from the patch's response in `follow_up`.
 #pragma once
 
 #include <functional>
