@@ -3,6 +3,7 @@
 
   tests/cost/cost_test.py           compares with expected.json
   tests/cost/cost_test.py --write   writes it
+  tests/cost/cost_test.py --only-counts | --only-switches   one part; only the context switches need an idle machine
 """
 
 import json
@@ -74,10 +75,13 @@ def lone_put() -> Counts:
 
 
 def main(words: list[str]) -> int:
-    found = {operation: member(operation) for operation in ("put", "get", "event")}
-    for operation in ("create", "list-node", "list-label", "status"):
-        found[f"pods: {operation}"] = api_request(operation)
-    found["lone put, three members"] = lone_put()
+    found: dict[str, Counts] = {}
+    if words != ["--only-switches"]:
+        found = {operation: member(operation) for operation in ("put", "get", "event")}
+        for operation in ("create", "list-node", "list-label", "status"):
+            found[f"pods: {operation}"] = api_request(operation)
+    if words != ["--only-counts"]:
+        found["lone put, three members"] = lone_put()
     if words == ["--write"]:
         with open(EXPECTED, "w", encoding="utf-8") as file:
             json.dump(found, file, indent=2, ensure_ascii=False)
