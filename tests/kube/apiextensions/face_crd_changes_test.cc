@@ -148,6 +148,62 @@ TEST_F(CrdChangeTest, AStoredRuleThatDoesNotCompileRejectsOnlyChangesToItsValues
   Define(Crd(R"({"size":{"type":"integer"}})"));
 }
 
+class StoredV1beta1CrdTest : public CrdChangeTest {
+ protected:
+  // The CRD with these fields in its spec, and one object, as kube-apiserver stores them.
+  void Store(const std::string& fields) {
+    Json crd = Json::parse(R"({"kind":"CustomResourceDefinition",
+      "apiVersion":"apiextensions.k8s.io/v1beta1",
+      "metadata":{"name":"boxes.example.com","uid":"1","generation":1},
+      "spec":{"group":"example.com","version":"v1","scope":"Cluster",
+        "names":{"plural":"boxes","singular":"box","kind":"Box","listKind":"BoxList"}},
+      "status":{"storedVersions":["v1"],"conditions":[
+        {"type":"NamesAccepted","status":"True"},{"type":"Established","status":"True"}]}})");
+    crd["status"]["acceptedNames"] = crd["spec"]["names"];
+    crd["spec"].update(Json::parse("{" + fields + "}"));
+    member_.loop.Apply({kv::PutRequest{
+        .key = "/registry/apiextensions.k8s.io/customresourcedefinitions/boxes.example.com",
+        .value = crd.dump()}});
+    member_.loop.Apply({kv::PutRequest{.key = "/registry/example.com/boxes/b",
+                                       .value = R"({"apiVersion":"example.com/v1","kind":"Box",
+          "metadata":{"name":"b","uid":"2"},"spec":{"size":2,"lids":[{"color":"red"}]}})"}});
+  }
+  Json SpecAfterLabel(const std::string& label) {
+    return Patch(200, kBox, "merge", {{"metadata", {{"labels", {{label, "x"}}}}}})["spec"];
+  }
+
+  const std::string schema_ = R"("validation":{"openAPIV3Schema":{"type":"object","properties":{
+    "status":{"type":"string"},"spec":{"type":"object","properties":{
+      "size":{"type":"integer","maximum":5},"lids":{"type":"array","items":{"type":"object"}}}}}}})";
+};
+
+TEST_F(StoredV1beta1CrdTest, KeepsItsSchemaSubresourcesAndColumns) {
+  Store(schema_ + R"(,"preserveUnknownFields":false,"subresources":{"status":{}},
+    "versions":[{"name":"v1","served":true,"storage":true}],
+    "additionalPrinterColumns":[{"name":"Size","type":"integer","JSONPath":".spec.size"}])");
+  EXPECT_EQ(SpecAfterLabel("a"), Json::parse(R"({"size":2,"lids":[{}]})"));
+  Change(422, R"({"spec":{"size":6}})");
+  Patch(200, std::string(kBox) + "/status", "merge", {{"status", "full"}});
+  const Json table =
+      Must(200, "GET", kBox, nullptr, {{"accept", "application/json;as=Table;v=v1;g=meta.k8s.io"}});
+  EXPECT_EQ(table["rows"][0]["cells"], Json::array({"b", 2}));
+}
+
+TEST_F(StoredV1beta1CrdTest, PrunesNothingUnlessItOptedIn) {
+  const Json whole = Json::parse(R"({"size":2,"lids":[{"color":"red"}]})");
+  for (const std::string& fields :
+       {std::string(), schema_, schema_ + R"(,"preserveUnknownFields":true)"}) {
+    SCOPED_TRACE(fields);
+    Store(fields);
+    EXPECT_EQ(SpecAfterLabel("a"), whole);
+    // This rewrites the CRD as v1.
+    Patch(200, kCrds + std::string("boxes.example.com"), "merge",
+          Json::parse(R"({"metadata":{"labels":{"a":"b"}}})"));
+    EXPECT_EQ(SpecAfterLabel("b"), whole);
+    Change(fields.empty() ? 200 : 422, R"({"spec":{"size":6}})");
+  }
+}
+
 TEST_F(CrdChangeTest, ReadsPruneAndAWriteStoresTheResult) {
   Define(Crd(R"({"old":{"type":"string"},"kept":{"type":"string"}})"));
   const Json created = ApplyBox(R"({"old":"x","kept":"y"})")->json();

@@ -179,6 +179,51 @@ TEST_F(FaceTest, LargeAnswersWaitForRoom) {
   }
 }
 
+TEST_F(FaceTest, RequestsThatWaitForTheirClientsBlockNoOthers) {
+  constexpr int kMoreThanRunAtOnce = 450;
+  const std::string maps = kMaps;
+  const std::string pods = kPods;
+  const std::string deployments = "/apis/apps/v1/namespaces/default/deployments";
+  Must(201, "POST", maps, ConfigMap("a"));
+  Must(201, "POST", pods, Pod("a"));
+  Must(201, "POST", deployments, Deployment("a"));
+  struct Case {
+    std::string method, target;
+    size_t room_bytes;  // 1: enough to start, but not for the object
+    int status;
+  };
+  for (const Case& each :
+       {Case{"GET", maps + "/a", 0, 200}, Case{"GET", maps + "/a", 1, 200},
+        Case{"GET", maps + "/a?resourceVersion=0", 1, 200}, Case{"GET", maps, 0, 200},
+        Case{"GET", deployments + "/a/scale", 0, 200}, Case{"GET", pods + "/a/log", 0, 204},
+        Case{"DELETE", maps + "?dryRun=All", 0, 200}}) {
+    SCOPED_TRACE(each.method + " " + each.target);
+    std::vector<std::shared_ptr<Exchange>> unread;
+    for (int i = 0; i < kMoreThanRunAtOnce; ++i) {
+      unread.push_back(std::make_shared<Exchange>(executor_));
+      unread.back()->room.bytes = each.room_bytes;
+      BeginOn(unread.back(), each.method, each.target);
+    }
+    executor_.Run();
+    EXPECT_EQ(unread.front()->status(), 0);
+    Must(each.status, each.method, each.target);
+    for (const auto& exchange : unread) exchange->room.Give();
+    executor_.Run();
+    for (const auto& exchange : unread) ASSERT_EQ(exchange->status(), each.status);
+  }
+}
+
+TEST_F(FaceTest, AJoiningMemberServesNoObjectsBeforeItHasCaughtUp) {
+  member_.facts.ready = false;
+  member_.refuse_reads = replica::ErrTimeout();
+  const std::string local = std::string(kMaps) + "?resourceVersion=0";
+  for (const std::string& target : {local, local + "&watch=1"})
+    EXPECT_GE(Do("GET", target)->status(), 500) << target;
+  Must(200, "GET", "/version");
+  member_.refuse_reads = absl::OkStatus();
+  Must(200, "GET", local);
+}
+
 TEST_F(FaceTest, ListsFollowTheResourceVersion) {
   const Json a = Must(201, "POST", kMaps, ConfigMap("a"));
   const Json b = Must(201, "POST", kMaps, ConfigMap("b"));
