@@ -30,9 +30,9 @@ std::string_view ReferenceOf(const Field& field) {
       return kQuantity;
     case FieldKind::kIntOrString:
       return kIntOrStringDefinition;
-    case FieldKind::kTimeDefinition:
+    case FieldKind::kTime:
       return kTimeDefinition;
-    case FieldKind::kMicroTimeDefinition:
+    case FieldKind::kMicroTime:
       return kMicroTimeDefinition;
     case FieldKind::kRaw:
       return field.name == "fieldsV1" ? kFieldsV1 : kRawExtension;
