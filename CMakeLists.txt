@@ -1,4 +1,4 @@
-# Pintle: one library per folder, named pintle_<folder>; no globbing, so that the listing is the truth.
+# Pintle: a library per top-level directory, named pintle_<directory> (server has four); no globbing, so that the listing is the truth.
 # tests/tidy checks the includes (ARCHITECTURE.md, "Source layout and include rules").
 cmake_minimum_required(VERSION 3.25)
 project(pintle VERSION 0.1.0 LANGUAGES C CXX)
@@ -6,12 +6,17 @@ project(pintle VERSION 0.1.0 LANGUAGES C CXX)
 option(PINTLE_TESTS "Build the tests" ON)
 option(PINTLE_BENCH "Build pintle-bench and, with PINTLE_TESTS, the google-benchmark programs" ON)
 set(PINTLE_SANITIZER "" CACHE STRING "Sanitizers to build with: address (with UBSan; with clang also libFuzzer), thread, or empty")
-set(PINTLE_JOIN 1 CACHE STRING "How many sources are compiled as one (cmake/Targets.cmake)")
+option(PINTLE_JOIN "Compile each target's sources as one or two units (cmake/Units.cmake)" ON)
+set(PINTLE_COLD_FLAGS "" CACHE STRING "Additional compiler flags for sources listed as COLD")
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(Toolchain)
 include(Dependencies)
+include(Units)
 include(Targets)
+if(PINTLE_TESTS)
+  include(Tests)
+endif()
 
 enable_testing()
 
@@ -22,9 +27,9 @@ add_subdirectory(raft)
 add_subdirectory(kv)
 add_subdirectory(watch)
 add_subdirectory(net)
-add_subdirectory(server)
 add_subdirectory(client)
-pintle_program(pintle SOURCES server/main.cc DEPS pintle_server pintle_server_inspect pintle_server_snapshot_verb pintle_server_certs_verb pintle_server_rollback_verb pintle_server_envtest pintle_client_controllers)
+add_subdirectory(server)
+pintle_program(pintle COLD server/main.cc DEPS pintle_server)
 if(PINTLE_BENCH)
   add_subdirectory(bench)
 endif()

@@ -91,6 +91,11 @@ bool ByteReader::TakeBigEndian64(uint64_t& value) {
 }
 
 bool ByteReader::TakeVarint(uint64_t& value) {
+  if (!rest_.empty() && static_cast<uint8_t>(rest_[0]) < 0x80) {  // most tags and lengths
+    value = static_cast<uint8_t>(rest_[0]);
+    rest_.remove_prefix(1);
+    return true;
+  }
   value = 0;
   for (size_t i = 0; i < rest_.size() && i < 10; ++i) {
     const auto byte = static_cast<uint8_t>(rest_[i]);
@@ -108,6 +113,14 @@ bool ByteReader::TakeBytes(size_t count, std::string_view& value) {
   if (!ok_ || rest_.size() < count) return Fail();
   value = rest_.substr(0, count);
   rest_.remove_prefix(count);
+  return true;
+}
+
+bool ByteReader::TakeText(std::string& text) {
+  uint32_t length = 0;
+  std::string_view bytes;
+  if (!TakeFixed32(length) || !TakeBytes(length, bytes)) return false;
+  text = std::string(bytes);
   return true;
 }
 

@@ -36,6 +36,8 @@ class ByteReader {
   bool TakeBytes(size_t count, std::string_view& value);
   // One length-delimited piece: varint length, then that many bytes.
   bool TakeDelimited(std::string_view& value);
+  // A fixed32 length, then that many bytes.
+  bool TakeText(std::string& text);
 
   std::string_view rest() const { return rest_; }
   bool empty() const { return rest_.empty(); }

@@ -8,6 +8,6 @@ pintle_program(pintle-fleet
   DEPS pintle_bench_load pintle_net_http2_client pintle_object absl::strings CLI11::CLI11)
 pintle_program(put-floor SOURCES floor/put_floor.cc DEPS pintle_bench_load CLI11::CLI11)
 
-if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/micro/CMakeLists.txt)
+if(benchmark_FOUND)
   add_subdirectory(micro)
 endif()

@@ -20,13 +20,12 @@ pintle_library(pintle_client
     work_queue.cc
   DEPS pintle_net pintle_object absl::status absl::statusor absl::strings absl::time absl::any_invocable
     nlohmann_json::nlohmann_json
-  PRIVATE_DEPS spdlog::spdlog yaml-cpp)
+  PRIVATE_DEPS yaml-cpp)
 
-pintle_library(pintle_client_controllers
+pintle_library(pintle_controllers
   SOURCES
     controllers/controller_choice.cc
     controllers/controller_set.cc
-    controllers/controllers_main.cc
     controllers/deployment/deployment.cc
     controllers/deployment/deployment_reconcile.cc
     controllers/deployment/deployment_status.cc
@@ -65,5 +64,4 @@ pintle_library(pintle_client_controllers
     controllers/simulated/pod_completion.cc
     controllers/simulated/simulated_nodes.cc
     controllers/simulated/simulated_objects.cc
-  DEPS pintle_client absl::int128
-  PRIVATE_DEPS spdlog::spdlog CLI11::CLI11)
+  DEPS pintle_client absl::int128)

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "spdlog/spdlog.h"
+#include "base/log.h"
 
 namespace pintle::client {
 
@@ -53,7 +53,7 @@ void EventRecorder::Create(const std::string& key, const EventNote& note) {
     if (reply.ok() || reply.AlreadyExists()) return;
     ForgetKey(key);
     if (!reply.NamespaceTerminating() && !reply.NotFound()) {
-      spdlog::debug("failed to record an event: {}", reply.message);
+      base::LogDebug("failed to record an event: {}", reply.message);
     }
   });
 }

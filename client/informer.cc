@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "spdlog/spdlog.h"
+#include "base/log.h"
 
 namespace pintle::client {
 namespace {
@@ -118,7 +118,7 @@ void Informer::OnListPage(ApiReply reply) {
   dial_.reset();
   list_failed_ = !reply.ok();
   if (!reply.ok()) {
-    spdlog::warn("listing {} failed: {}", type_.Id(), reply.message);
+    base::LogWarning("listing {} failed: {}", type_.Id(), reply.message);
     return Later(&Informer::List, NextBackoff());
   }
   for (Json& item : reply.body["items"]) listed_.push_back(Keep(std::move(item)));
@@ -137,8 +137,8 @@ bool Informer::RefuseOldList(uint64_t version) {
     client_.endpoints().Failed(client_.endpoints().current());
     return true;
   }
-  spdlog::warn("{}: resourceVersion went back from {} to {}; accepting the older list", type_.Id(),
-               last_version_, version);
+  base::LogWarning("{}: resourceVersion went back from {} to {}; accepting the older list",
+                   type_.Id(), last_version_, version);
   old_lists_refused_ = 0;
   return false;
 }
@@ -199,7 +199,7 @@ void Informer::OpenStream() {
   if (id != stream_id_) return;  // it ended at once
   stream_ = std::move(stream);
   watchdog_ = loop_.After(watch.timeout + kWatchdogGrace, [this] {
-    spdlog::warn("the watch of {} did not end at its timeout; restarting it", type_.Id());
+    base::LogWarning("the watch of {} did not end at its timeout; restarting it", type_.Id());
     OnStreamEnd(absl::DeadlineExceededError("the stream exceeded its timeout"));
   });
 }
@@ -237,7 +237,7 @@ void Informer::OnLine(std::string_view line) {
     const Json& status = At(*event, "object");
     relist_ = Int(status, "code") == 410;
     if (!relist_) {
-      spdlog::warn("watching {} failed: {}", type_.Id(), std::string(Str(status, "message")));
+      base::LogWarning("watching {} failed: {}", type_.Id(), std::string(Str(status, "message")));
     }
     return OnStreamEnd(absl::OkStatus());
   }
@@ -271,13 +271,13 @@ void Informer::OnStreamEnd(absl::Status status) {
   CloseStream();
   if (relist_) {
     const absl::Duration delay = NextBackoff();
-    spdlog::info("relisting {}: the watch from resourceVersion {} was rejected", type_.Id(),
-                 last_version_);
+    base::LogInfo("relisting {}: the watch from resourceVersion {} was rejected", type_.Id(),
+                  last_version_);
     return Later(&Informer::List, delay);
   }
   if (!status.ok()) {
-    spdlog::info("the watch of {} was interrupted ({}); resuming at {}", type_.Id(),
-                 std::string(status.message()), last_version_);
+    base::LogInfo("the watch of {} was interrupted ({}); resuming at {}", type_.Id(),
+                  std::string(status.message()), last_version_);
     client_.endpoints().Failed(endpoint);
   }
   Later(&Informer::Watch, NextBackoff());

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "spdlog/spdlog.h"
+#include "base/log.h"
 
 namespace pintle::client {
 
@@ -34,7 +34,7 @@ void LeaderElection::OnRead(ApiReply reply) {
     return Write(std::move(lease), /*create=*/true);
   }
   if (!reply.ok()) {
-    spdlog::warn("reading the leader lease failed: {}", reply.message);
+    base::LogWarning("reading the leader lease failed: {}", reply.message);
     return Again();
   }
   Observe(reply.body);
@@ -79,7 +79,7 @@ void LeaderElection::Write(Json lease, bool create) {
 void LeaderElection::OnWritten(ApiReply reply) {
   if (stopped_) return;
   if (!reply.ok()) {
-    if (reply.code != 409) spdlog::warn("writing the leader lease failed: {}", reply.message);
+    if (reply.code != 409) base::LogWarning("writing the leader lease failed: {}", reply.message);
     return Again();
   }
   Observe(reply.body);
@@ -87,7 +87,7 @@ void LeaderElection::OnWritten(ApiReply reply) {
   renewed_at_ = attempt_at_;
   if (!leading_) {
     leading_ = true;
-    spdlog::info("acquired the leader lease as {}", options_.identity);
+    base::LogInfo("acquired the leader lease as {}", options_.identity);
     callbacks_.on_acquired();
   }
   CheckDeadline();
@@ -118,8 +118,8 @@ void LeaderElection::CheckDeadline() {
   const absl::Duration left = renewed_at_ + options_.renew_deadline - loop_.now();
   if (left <= absl::ZeroDuration()) {
     leading_ = false;
-    spdlog::error("failed to renew the leader lease for {}; no longer the leader",
-                  absl::FormatDuration(options_.renew_deadline));
+    base::LogError("failed to renew the leader lease for {}; no longer the leader",
+                   absl::FormatDuration(options_.renew_deadline));
     return callbacks_.on_lost();
   }
   deadline_timer_ = loop_.After(left, [this] { CheckDeadline(); });
@@ -142,7 +142,7 @@ void LeaderElection::Release(std::function<void()> done) {
   ApiRequest request = UpdateObject(Leases(), std::move(lease));
   request.timeout = absl::Seconds(3);
   client_.Send(std::move(request), [done](ApiReply reply) {
-    if (!reply.ok()) spdlog::warn("releasing the leader lease failed: {}", reply.message);
+    if (!reply.ok()) base::LogWarning("releasing the leader lease failed: {}", reply.message);
     done();
   });
 }

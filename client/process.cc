@@ -12,9 +12,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "base/log.h"
 #include "client/certificate_expiry.h"
 #include "net/server.h"
-#include "spdlog/spdlog.h"
 
 namespace pintle::client {
 namespace {
@@ -51,7 +51,7 @@ int WaitForStopSignal(const sigset_t& signals, const Connection& connection) {
   const timespec interval = absl::ToTimespec(absl::Hours(1));
   while (true) {
     const auto warning = CertificateExpiryWarning(connection.client_certificate_file, absl::Now());
-    if (warning) spdlog::warn("{}", *warning);
+    if (warning) base::LogWarning("{}", *warning);
     if (const int number = sigtimedwait(&signals, nullptr, &interval); number > 0) return number;
   }
 }
@@ -80,7 +80,7 @@ void RunUntilSignal(const Connection& connection, const MakeRunnable& make) {
   });
 
   const int number = WaitForStopSignal(signals, connection);
-  spdlog::info("{}: releasing the lease and shutting down", strsignal(number));
+  base::LogInfo("{}: releasing the lease and shutting down", strsignal(number));
   std::promise<void> stopped;
   executor.Post([&] { running->runnable->Stop([&] { stopped.set_value(); }); });
   stopped.get_future().wait_for(kStopTimeout);

@@ -45,13 +45,13 @@ target_link_libraries(pintle_xxhash INTERFACE ${XXHASH_LIBRARY})
 
 find_library(CRYPT_LIBRARY crypt REQUIRED)  # libxcrypt: bcrypt
 
-# Standalone Asio, compiled once (base of net/ and the few files that own threads).
+# Standalone Asio, compiled once, in net/io/asio_impl.cc.
 find_path(ASIO_INCLUDE asio.hpp REQUIRED)
-add_library(pintle_asio STATIC cmake/asio_impl.cc)
+add_library(pintle_asio INTERFACE)
 # Asio looks for aligned_alloc before it has included anything, so files would disagree on who frees what: say no.
-target_compile_definitions(pintle_asio PUBLIC ASIO_STANDALONE ASIO_SEPARATE_COMPILATION ASIO_NO_DEPRECATED
+target_compile_definitions(pintle_asio INTERFACE ASIO_STANDALONE ASIO_SEPARATE_COMPILATION ASIO_NO_DEPRECATED
   ASIO_DISABLE_STD_ALIGNED_ALLOC)
-target_link_libraries(pintle_asio PUBLIC OpenSSL::SSL Threads::Threads)
+target_link_libraries(pintle_asio INTERFACE OpenSSL::SSL Threads::Threads)
 
 # Debian 12 has no llhttp library, only its generated C sources in node-llhttp.
 set(LLHTTP_SOURCES /usr/share/llhttp CACHE PATH "Directory of llhttp.c, api.c and http.c")
@@ -71,5 +71,5 @@ if(PINTLE_TESTS)
   find_package(GTest REQUIRED CONFIG)
 endif()
 if(PINTLE_TESTS AND PINTLE_BENCH)
-  find_package(benchmark REQUIRED CONFIG)
+  find_package(benchmark QUIET CONFIG)  # the short tests/run does not install it
 endif()

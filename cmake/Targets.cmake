@@ -1,95 +1,63 @@
-# pintle_join(<result> <name> <source>…): a target's sources as they are compiled. Most of the time goes into headers, so
-# PINTLE_JOIN sources at a time become one file that includes them and reads each header once. Names in anonymous
-# namespaces are therefore unique in a folder; -DPINTLE_JOIN=1000 shows every clash. (CMake's own UNITY_BUILD writes
-# absolute paths: misses for ccache in every other clone.)
-function(pintle_join result name)
-  if(PINTLE_JOIN LESS 2)
-    set(${result} ${ARGN} PARENT_SCOPE)
+# The kinds of targets. Each lists its sources as SOURCES, or as COLD if their speed does not matter: those are compiled
+# with less optimization (cmake/Units.cmake).
+
+# CMake wants a source for every target.
+set(PINTLE_EMPTY_SOURCE ${CMAKE_BINARY_DIR}/empty.cc)
+file(CONFIGURE OUTPUT ${PINTLE_EMPTY_SOURCE} CONTENT "")
+
+function(pintle_compile_as_ours target)
+  target_include_directories(${target} PUBLIC $<BUILD_INTERFACE:${CMAKE_SOURCE_DIR}>)
+  target_compile_options(${target} PRIVATE ${PINTLE_WARNINGS})
+endfunction()
+
+# pintle_sources(<library> [SOURCES …] [COLD …]): adds a directory's sources to a library that is defined later.
+function(pintle_sources library)
+  cmake_parse_arguments(ARG "" "" "SOURCES;COLD" ${ARGN})
+  foreach(kind SOURCES COLD)
+    foreach(source ${ARG_${kind}})
+      cmake_path(ABSOLUTE_PATH source NORMALIZE)
+      set_property(GLOBAL APPEND PROPERTY ${library}_${kind} ${source})
+    endforeach()
+  endforeach()
+endfunction()
+
+# pintle_library(<name> [SOURCES …] [COLD …] [DEPS …] [PRIVATE_DEPS …]): a static library.
+function(pintle_library name)
+  cmake_parse_arguments(ARG "" "" "SOURCES;COLD;DEPS;PRIVATE_DEPS" ${ARGN})
+  pintle_sources(${name} SOURCES ${ARG_SOURCES} COLD ${ARG_COLD})
+  get_property(hot GLOBAL PROPERTY ${name}_SOURCES)
+  get_property(cold GLOBAL PROPERTY ${name}_COLD)
+  pintle_join(hot ${name} ${hot})
+  pintle_join_cold(cold ${name} ${cold})
+  add_library(${name} STATIC ${cold})
+  pintle_compile_as_ours(${name})
+  target_link_libraries(${name} PUBLIC ${ARG_DEPS} PRIVATE ${ARG_PRIVATE_DEPS})
+  if(NOT hot OR NOT PINTLE_JOIN)
+    target_sources(${name} PRIVATE ${hot})
     return()
   endif()
-  set(files)
-  set(text)
-  set(count 0)
-  foreach(source ${ARGN})
-    cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} NORMALIZE)
-    cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${CMAKE_SOURCE_DIR})
-    string(APPEND text "#include \"${source}\"\n")
-    math(EXPR count "${count} + 1")
-    math(EXPR full "${count} % ${PINTLE_JOIN}")
-    list(LENGTH ARGN all)
-    if(full EQUAL 0 OR count EQUAL all)
-      set(file ${CMAKE_CURRENT_BINARY_DIR}/joined/${name}_${count}.cc)
-      file(CONFIGURE OUTPUT ${file} CONTENT "${text}" @ONLY)
-      list(APPEND files ${file})
-      set(text)
-    endif()
-  endforeach()
-  set(${result} ${files} PARENT_SCOPE)
+  # The linker keeps the first copy of a template or inline function. CMake puts object files before all libraries, so
+  # that copy is an optimized one, not that of a cold unit.
+  add_library(${name}_hot OBJECT ${hot})
+  pintle_compile_as_ours(${name}_hot)
+  target_link_libraries(${name}_hot PRIVATE ${ARG_DEPS} ${ARG_PRIVATE_DEPS})
+  target_sources(${name} PRIVATE $<TARGET_OBJECTS:${name}_hot>)
+  target_link_libraries(${name} INTERFACE $<BUILD_INTERFACE:$<TARGET_OBJECTS:${name}_hot>>)
 endfunction()
 
-# pintle_library(<name> SOURCES … [DEPS …]): a static library with the repository root as include path and our warnings.
-function(pintle_library name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS;PRIVATE_DEPS" ${ARGN})
-  pintle_join(files ${name} ${ARG_SOURCES})
-  add_library(${name} STATIC ${files})
-  target_include_directories(${name} PUBLIC $<BUILD_INTERFACE:${CMAKE_SOURCE_DIR}>)
-  target_compile_options(${name} PRIVATE ${PINTLE_WARNINGS})
-  target_link_libraries(${name} PUBLIC ${ARG_DEPS} PRIVATE ${ARG_PRIVATE_DEPS})
-endfunction()
-
-# pintle_program(<name> SOURCES … DEPS …): a program, built under build/<preset>/<name>.
+# pintle_program(<name> [SOURCES …] [COLD …] DEPS …): a program, built as build/<preset>/<name>.
 function(pintle_program name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
-  pintle_join(files ${name} ${ARG_SOURCES})
-  add_executable(${name} ${files})
-  target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR})
-  target_compile_options(${name} PRIVATE ${PINTLE_WARNINGS})
+  cmake_parse_arguments(ARG "" "" "SOURCES;COLD;DEPS" ${ARGN})
+  pintle_join(hot ${name} ${ARG_SOURCES})
+  if(ARG_COLD)  # in a library, so that it is linked after the optimized code
+    pintle_library(${name}_main COLD ${ARG_COLD} DEPS ${ARG_DEPS})
+    list(PREPEND ARG_DEPS ${name}_main)
+  endif()
+  add_executable(${name} ${hot} ${PINTLE_EMPTY_SOURCE})
+  pintle_compile_as_ours(${name})
   target_link_libraries(${name} PRIVATE ${ARG_DEPS})
   if(PINTLE_SANITIZER STREQUAL "")  # a sanitizer brings its own malloc
     target_link_libraries(${name} PRIVATE PkgConfig::TCMALLOC)
   endif()
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
-endfunction()
-
-# Everything that the sanitizer rounds of tests/run build and run.
-add_custom_target(unit_tests)
-add_custom_target(threaded_tests)
-
-# pintle_test(<name> SOURCES … DEPS … [ARGS …] [THREADED]): one GoogleTest program, one ctest entry named <name>,
-# labelled unit; THREADED adds it to the ThreadSanitizer round. It runs in the repository's root, which it finds as
-# PINTLE_SOURCE_DIR; the path is relative so that every clone's compilations are the same to ccache.
-function(pintle_test name)
-  cmake_parse_arguments(ARG "THREADED" "TIMEOUT" "SOURCES;DEPS;ARGS" ${ARGN})
-  if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 300)
-  endif()
-  pintle_join(files ${name} ${ARG_SOURCES})
-  add_executable(${name} ${files})
-  target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR})
-  target_compile_options(${name} PRIVATE ${PINTLE_WARNINGS})
-  target_compile_definitions(${name} PRIVATE PINTLE_SOURCE_DIR=".")
-  # Optimised, a test's own code takes twice as long to compile and saves nothing when it runs.
-  target_compile_options(${name} PRIVATE -O0)
-  target_link_libraries(${name} PRIVATE ${ARG_DEPS} GTest::gmock GTest::gtest_main)
-  add_test(NAME ${name} COMMAND ${name} ${ARG_ARGS} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set(labels unit)
-  add_dependencies(unit_tests ${name})
-  if(ARG_THREADED)
-    list(APPEND labels threaded)
-    add_dependencies(threaded_tests ${name})
-  endif()
-  set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${labels}"
-    ENVIRONMENT TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp)
-endfunction()
-
-# pintle_microbench(<name> SOURCES … DEPS …): a google-benchmark program.
-function(pintle_microbench name)
-  if(NOT PINTLE_TESTS)
-    return()
-  endif()
-  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
-  add_executable(${name} ${ARG_SOURCES})
-  target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR})
-  target_compile_options(${name} PRIVATE ${PINTLE_WARNINGS})
-  target_link_libraries(${name} PRIVATE ${ARG_DEPS} benchmark::benchmark_main)
 endfunction()

@@ -6,12 +6,24 @@ set(CMAKE_C_STANDARD 11)
 
 find_program(CCACHE ccache)
 if(CCACHE)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
-  set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
+  # Paths are made relative, so that one clone's compilations serve the next. Precompiled headers need the sloppiness.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+    CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
+  set(CMAKE_C_COMPILER_LAUNCHER ${CMAKE_CXX_COMPILER_LAUNCHER})
 endif()
 find_program(MOLD mold)
 if(MOLD)
   add_link_options(-fuse-ld=mold)
+endif()
+
+# Calls into shared libraries, such as memcpy and operator new, take one jump less.
+add_compile_options(-fno-plt)
+
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND PINTLE_JOIN)
+  # gcc's garbage collector first runs at 1.2 GB instead of 128 MB. The largest unit still needs less than 3 GB.
+  add_compile_options(--param=ggc-min-heapsize=1200000 --param=ggc-min-expand=40)
+  # Two passes that gain nothing here: the CPU schedules instructions itself, and folding only saves space.
+  add_compile_options(-fno-schedule-insns2 -fno-ipa-icf)
 endif()
 
 if(PINTLE_SANITIZER STREQUAL "address")
@@ -37,8 +49,8 @@ set(PINTLE_WARNINGS -Wall -Wextra -Werror -Wshadow -Wnon-virtual-dtor -Woverload
 if(NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\.")
   list(REMOVE_ITEM PINTLE_WARNINGS -Werror)
 endif()
-# Joined sources (cmake/Targets.cmake) are included, and gcc takes what is included for a header.
-if(PINTLE_JOIN GREATER 1)
+# Joined sources (cmake/Units.cmake) are included, and gcc takes what is included for a header.
+if(PINTLE_JOIN)
   list(APPEND PINTLE_WARNINGS -Wno-subobject-linkage)
 endif()
 # gcc's documentation says it: with sanitizers this warning sees ghosts (in std::variant, for one).

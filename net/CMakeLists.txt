@@ -21,6 +21,7 @@ pintle_library(pintle_net
     http2/frames.cc
     http2/header_blocks.cc
     http2/session.cc
+    io/asio_impl.cc
     io/backlog.cc
     io/byte_queue.cc
     io/dial.cc
@@ -41,7 +42,7 @@ pintle_library(pintle_net
   DEPS pintle_base absl::status absl::statusor absl::any_invocable absl::time
   PRIVATE_DEPS pintle_asio pintle_llhttp PkgConfig::NGHTTP2 OpenSSL::SSL ZLIB::ZLIB
     absl::flat_hash_map absl::inlined_vector absl::strings absl::core_headers
-    absl::flat_hash_set absl::function_ref spdlog::spdlog)
+    absl::flat_hash_set absl::function_ref)
 
 pintle_library(pintle_net_http2_client
   SOURCES client/http2_client.cc

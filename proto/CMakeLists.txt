@@ -11,6 +11,7 @@ set(protos
 set(generated_root ${CMAKE_BINARY_DIR}/generated)
 file(MAKE_DIRECTORY ${generated_root})
 set(generated)
+set(joined)
 foreach(proto ${protos})
   string(REGEX REPLACE "\\.proto$" "" stem ${proto})
   set(outputs ${generated_root}/proto/${stem}.pb.cc ${generated_root}/proto/${stem}.pb.h)
@@ -22,11 +23,17 @@ foreach(proto ${protos})
     COMMENT "protoc proto/${proto}"
     VERBATIM)
   list(APPEND generated ${outputs})
+  # Every generated file has these two static variables.
+  string(MAKE_C_IDENTIFIER ${stem} suffix)
+  string(APPEND joined "#define schemas schemas_${suffix}\n#define file_default_instances instances_${suffix}\n"
+    "#include <proto/${stem}.pb.cc>\n#undef schemas\n#undef file_default_instances\n")
 endforeach()
 
 # All that is generated, for who reads sources without compiling them (tests/tidy/clang_tidy).
 add_custom_target(pintle_generated DEPENDS ${generated})
 
-add_library(pintle_proto STATIC ${generated})
-target_include_directories(pintle_proto SYSTEM PUBLIC ${generated_root})
-target_link_libraries(pintle_proto PUBLIC protobuf::libprotobuf)
+add_library(pintle_proto_headers INTERFACE)
+add_dependencies(pintle_proto_headers pintle_generated)
+target_include_directories(pintle_proto_headers SYSTEM INTERFACE ${generated_root})
+file(CONFIGURE OUTPUT ${generated_root}/messages.cc CONTENT "${joined}")
+pintle_library(pintle_proto SOURCES ${generated_root}/messages.cc DEPS pintle_proto_headers protobuf::libprotobuf)

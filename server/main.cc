@@ -17,20 +17,20 @@
 #include "absl/strings/str_join.h"
 #include "base/advice.h"
 #include "base/architecture.h"
-#include "client/controllers/controllers_main.h"
-#include "server/backup/snapshot_main.h"
+#include "server/commands/certs_main.h"
+#include "server/commands/controllers_main.h"
+#include "server/commands/envtest_main.h"
+#include "server/commands/inspect_main.h"
+#include "server/commands/join_main.h"
+#include "server/commands/rollback_main.h"
+#include "server/commands/snapshot_main.h"
 #include "server/config/config.h"
-#include "server/envtest/envtest_main.h"
-#include "server/inspect/inspect.h"
-#include "server/keyring/certs_main.h"
-#include "server/keyring/join_main.h"
+#include "server/etcd/version.h"
 #include "server/kube/kube_face.h"
 #include "server/kube/request/build_commit.h"
 #include "server/logging/logging.h"
 #include "server/server.h"
 #include "server/startup/notify.h"
-#include "server/takeover/rollback_main.h"
-#include "server/version.h"
 
 extern char** environ;
 
@@ -83,7 +83,7 @@ void PrintVersion() {
   std::printf(
       "etcd Version: %s\nGit SHA: pintle\nGo Version: none (Pintle is C++)\nGo OS/Arch: "
       "linux/%s\nPintle Version: %s\n",
-      ReportedVersion().c_str(), base::kArchitecture, kube::BuildCommit());
+      etcd::ReportedVersion().c_str(), base::kArchitecture, kube::BuildCommit());
 }
 
 // Why the member has to end for good; then main is woken by the signal that it waits for.
@@ -142,7 +142,7 @@ int Serve(const Config& config, const envtest::ServeHooks& hooks) {
   if (const absl::Status status = OpenLog(config); !status.ok()) {
     return Fail("failed to open the log", status);
   }
-  if (!config.report_version.empty()) ReportedVersion() = config.report_version;
+  if (!config.report_version.empty()) etcd::ReportedVersion() = config.report_version;
   for (const auto& warning : config.warnings) Log(spdlog::level::warn, warning);
   sigset_t signals = BlockEndSignals();
   End end;
@@ -185,7 +185,7 @@ int Envtest(int argc, char** argv) {
     preload = std::jthread(kube::KubeFace::Preload);
     pthread_sigmask(SIG_SETMASK, &before, nullptr);
   }
-  return envtest::EnvtestMain(argc, argv, Serve);
+  return commands::EnvtestMain(argc, argv, Serve);
 }
 
 int Main(int argc, char** argv) {
@@ -195,18 +195,18 @@ int Main(int argc, char** argv) {
                     verb == "rollback" || verb == "join-command";
   OpenEarlyLog(tool ? LogReader::kPerson : LogReader::kMachine);
   if (verb == "controllers") {
-    return client::controllers::ControllersMain(argc - 1, argv + 1);
+    return commands::ControllersMain(argc - 1, argv + 1);
   }
-  if (verb == "certs") return keyring::CertsMain(argc - 1, argv + 1);
-  if (verb == "kubeconfig") return keyring::KubeconfigMain(argc - 1, argv + 1);
-  if (verb == "page") return keyring::PageMain(argc - 1, argv + 1);
-  if (verb == "join-command") return keyring::JoinCommandMain(argc - 1, argv + 1);
-  if (verb == "rollback") return takeover::RollbackMain(argc - 1, argv + 1);
+  if (verb == "certs") return commands::CertsMain(argc - 1, argv + 1);
+  if (verb == "kubeconfig") return commands::KubeconfigMain(argc - 1, argv + 1);
+  if (verb == "page") return commands::PageMain(argc - 1, argv + 1);
+  if (verb == "join-command") return commands::JoinCommandMain(argc - 1, argv + 1);
+  if (verb == "rollback") return commands::RollbackMain(argc - 1, argv + 1);
   if (verb == "inspect") {
-    return inspect::InspectMain(argc - 1, argv + 1);
+    return commands::InspectMain(argc - 1, argv + 1);
   }
   if (verb == "snapshot") {
-    return backup::SnapshotMain(argc - 1, argv + 1);
+    return commands::SnapshotMain(argc - 1, argv + 1);
   }
   if (verb == "envtest") return Envtest(argc - 1, argv + 1);
   std::vector<std::string> environment;

@@ -21,6 +21,7 @@
 #include "server/etcd/http/clean_paths.h"
 #include "server/etcd/http/gateway.h"
 #include "server/etcd/http/http_access.h"
+#include "server/etcd/version.h"
 #include "server/kube/kube_face.h"
 #include "server/logging/logging.h"
 #include "server/page/api_pages.h"
@@ -37,7 +38,6 @@
 #include "server/startup/membership.h"
 #include "server/startup/tls_policies.h"
 #include "server/storage/store/leveldb_backend.h"
-#include "server/version.h"
 
 namespace pintle::server {
 namespace {
@@ -478,7 +478,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   options.member.wal.before_append = std::bind_front(&takeover::Guard::BeforeAppend, own.guard);
   options.wait_for_room = std::move(wait);
   Log(spdlog::level::info, "starting an etcd server",
-      {{"name", config.name}, {"data-dir", config.data_dir}, {"etcd-version", ReportedVersion()}});
+      {{"name", config.name},
+       {"data-dir", config.data_dir},
+       {"etcd-version", etcd::ReportedVersion()}});
   const std::string peers = Addresses(config.listen_peer_urls);
   const std::string clients = Addresses(config.listen_client_urls);
   Log(spdlog::level::info, "configuring peer listeners", {{"listen-peer-urls", peers}});
@@ -539,7 +541,7 @@ void Server::SayReady(const Config& config) const {
                      absl::StrJoin(config.advertise_client_urls, " "), "]}")},
        {"cluster-id", absl::StrCat(absl::Hex(status.cluster_id))}});
   Log(spdlog::level::info, "enabled capabilities for version",
-      {{"cluster-version", ShortVersion(ReportedClusterVersion())}});
+      {{"cluster-version", etcd::ShortVersion(etcd::ReportedClusterVersion())}});
   Log(spdlog::level::info, "ready to serve client requests",
       {{"address", Addresses(config.listen_client_urls)}});
   const bool separate = !config.listen_client_http_urls.empty();

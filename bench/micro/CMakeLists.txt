@@ -1,7 +1,7 @@
 # google-benchmark programs, one per folder of the core. Run: build/release/bench/micro/<name>
 pintle_microbench(raft_bench SOURCES raft_bench.cc DEPS pintle_raft)
-pintle_microbench(kv_bench SOURCES kv_bench.cc DEPS pintle_kv pintle_server_leveldb)
+pintle_microbench(kv_bench SOURCES kv_bench.cc DEPS pintle_member)
 pintle_microbench(watch_bench SOURCES watch_bench.cc DEPS pintle_watch)
-pintle_microbench(recovery_bench SOURCES recovery_bench.cc DEPS pintle_server_leveldb)
-pintle_microbench(wal_bench SOURCES wal_bench.cc DEPS pintle_server_storage)
-pintle_microbench(rbac_bench SOURCES rbac_bench.cc DEPS pintle_server_kube pintle_server_command_codec)
+pintle_microbench(recovery_bench SOURCES recovery_bench.cc DEPS pintle_member)
+pintle_microbench(wal_bench SOURCES wal_bench.cc DEPS pintle_member)
+pintle_microbench(rbac_bench SOURCES rbac_bench.cc DEPS pintle_kube)

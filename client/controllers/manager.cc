@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "spdlog/spdlog.h"
+#include "base/log.h"
 
 namespace pintle::client::controllers {
 namespace {
@@ -47,7 +47,7 @@ void Manager::Start() {
   callbacks.on_acquired = [this] { Lead(); };
   callbacks.on_lost = [this] { controllers_.reset(); };
   callbacks.on_new_leader = [](const std::string& identity) {
-    spdlog::info("current leader: {}", identity.empty() ? "none" : identity);
+    base::LogInfo("current leader: {}", identity.empty() ? "none" : identity);
   };
   election_ = std::make_unique<LeaderElection>(loop_, election_client_, options_.election,
                                                std::move(callbacks));

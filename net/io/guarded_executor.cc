@@ -1,11 +1,10 @@
 #include "net/io/guarded_executor.h"
 
-#include <spdlog/spdlog.h>
-
 #include <exception>
 #include <optional>
 
 #include "absl/strings/escaping.h"
+#include "base/log.h"
 #include "net/io/few_per_second.h"
 
 namespace pintle::net {
@@ -24,7 +23,7 @@ void ReportException(std::string_view where, std::string_view what) {
   static FewPerSecond log_lines;
   ++contained_exceptions;
   if (!log_lines.Take()) return;
-  spdlog::error("unexpected exception in {}: {}", Loggable(where), Loggable(what));
+  base::LogError("unexpected exception in {}: {}", Loggable(where), Loggable(what));
 }
 
 std::optional<std::string> ExceptionOf(absl::FunctionRef<void()> work) {

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "kv/mvcc/alarm_set.h"
 #include "server/admin/process.h"
-#include "server/version.h"
+#include "server/etcd/version.h"
 
 namespace pintle::server::admin {
 namespace {
@@ -14,7 +14,7 @@ namespace {
 // "3.6"
 std::string ClusterVersion(const replica::LocalMember& member) {
   const std::string target = member.downgrade_target();
-  return ShortVersion(target.empty() ? ReportedClusterVersion() : target);
+  return etcd::ShortVersion(target.empty() ? etcd::ReportedClusterVersion() : target);
 }
 
 void AddRaft(Page& page, const replica::MemberStatus& status, bool learner) {
@@ -71,7 +71,7 @@ void AddServer(Page& page, const MetricsSources& sources) {
   page.Gauge("etcd_server_id", "ID of this member, as a label.", 1,
              {{"server_id", HexId(status.member_id)}});
   page.Gauge("etcd_server_version", "The etcd version reported to clients, as a label.", 1,
-             {{"server_version", ReportedVersion()}});
+             {{"server_version", etcd::ReportedVersion()}});
   page.Gauge("etcd_server_go_version", "Placeholder: Pintle is not written in Go.", 1,
              {{"server_go_version", "none"}});
   page.Gauge("etcd_cluster_version", "Cluster version agreed on by all members, as a label.", 1,

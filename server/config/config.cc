@@ -18,7 +18,7 @@
 #include "server/config/config_file.h"
 #include "server/config/default_host.h"
 #include "server/config/flags.h"
-#include "server/keyring/keyring_config.h"
+#include "server/config/keyring_config.h"
 
 namespace pintle::server {
 namespace {
@@ -256,7 +256,7 @@ std::vector<std::string> AdvertisedFor(const Url& listen, const char* otherwise)
 
 // `from_file`: then the default is advertised when nothing else is, as with etcd.
 absl::Status FillInAndCheck(Config& config, bool from_file) {
-  PINTLE_RETURN_IF_ERROR(keyring::ApplyKeyring(config));
+  PINTLE_RETURN_IF_ERROR(ApplyKeyring(config));
   PINTLE_RETURN_IF_ERROR(CheckLog(config));
   ExpandShortPeerAddresses(config);
   PINTLE_RETURN_IF_ERROR(CheckUrls(config));
@@ -266,7 +266,7 @@ absl::Status FillInAndCheck(Config& config, bool from_file) {
         "--advertise-client-urls is required when --listen-client-urls is set explicitly");
   }
   if (config.data_dir.empty()) config.data_dir = config.name + ".etcd";
-  keyring::UseKeyringCertificates(config);
+  UseKeyringCertificates(config);
   if (config.listen_client_urls.empty())
     config.listen_client_urls = MustParse({"http://localhost:2379"});
   if (config.listen_peer_urls.empty())

@@ -19,7 +19,7 @@
 #include "server/config/flag_setters.h"
 #include "server/envtest/files.h"
 #include "server/envtest/handover.h"
-#include "server/version.h"
+#include "server/etcd/version.h"
 
 namespace pintle::server::envtest {
 namespace {
@@ -151,7 +151,7 @@ absl::StatusOr<int> RunEtcd(const std::vector<std::string>& arguments, ServeFunc
     return 0;
   }
   if (invocation.kind == Invocation::Kind::kVersion) {
-    std::cout << "etcd Version: " << ReportedVersion() << '\n';
+    std::cout << "etcd Version: " << etcd::ReportedVersion() << '\n';
     return 0;
   }
   Config& config = invocation.config;

@@ -1,49 +1,49 @@
-pintle_library(pintle_server_etcd
+pintle_sources(pintle_etcd
   SOURCES
     auth/auth_caller.cc
+    auth/ready_gate.cc
+    cluster/snapshot_stream.cc
+    errors.cc
+    etcd_face.cc
+    face_counters.cc
+    http/clean_paths.cc
+    http/http_access.cc
+    kv/kv_service.cc
+    kv/range_stream.cc
+    kv/replies.cc
+    leases/keep_alive_stream.cc
+    leases/lease_service.cc
+    service.cc
+    watch/leader_watch.cc
+    watch/watch_messages.cc
+    watch/watch_service.cc
+    watch/watch_stream.cc
+    worker_threads.cc
+  COLD
     auth/auth_jwt.cc
     auth/auth_login.cc
     auth/auth_passwords.cc
     auth/auth_rules.cc
     auth/auth_service.cc
     cluster/cluster_service.cc
-    http/cpu_profile.cc
-    http/debug_vars.cc
-    locks/delete_wait.cc
     cluster/downgrade.cc
-    locks/election_observer.cc
-    locks/election_service.cc
-    errors.cc
-    face_counters.cc
-    etcd_face.cc
-    http/gateway.cc
-    http/gateway_call.cc
-    http/gateway_json.cc
     cluster/health_checks.cc
     cluster/health_service.cc
-    http/http_endpoints.cc
-    http/http_replies.cc
-    locks/inner_client.cc
-    leases/keep_alive_stream.cc
-    kv/kv_service.cc
-    watch/leader_watch.cc
-    leases/lease_service.cc
-    http/local_call.cc
-    locks/lock_service.cc
     cluster/maintenance_service.cc
     cluster/move_leader.cc
     cluster/peer_pages.cc
-    http/pprof.cc
-    kv/range_stream.cc
     cluster/replace_member.cc
-    kv/replies.cc
-    service.cc
-    cluster/snapshot_stream.cc
-    watch/watch_messages.cc
-    watch/watch_service.cc
-    watch/watch_stream.cc
-    worker_threads.cc
-    auth/ready_gate.cc
-  DEPS pintle_base pintle_server_backup_file pintle_kv pintle_watch pintle_net pintle_proto pintle_server_command_codec pintle_server_crypto pintle_server_peer_questions absl::any_invocable
-       absl::status absl::statusor absl::strings absl::synchronization absl::time
-  PRIVATE_DEPS nlohmann_json::nlohmann_json OpenSSL::Crypto ${CRYPT_LIBRARY} absl::symbolize PkgConfig::PROFILER)
+    http/cpu_profile.cc
+    http/debug_vars.cc
+    http/gateway.cc
+    http/gateway_call.cc
+    http/gateway_json.cc
+    http/http_endpoints.cc
+    http/http_replies.cc
+    http/local_call.cc
+    http/pprof.cc
+    locks/delete_wait.cc
+    locks/election_observer.cc
+    locks/election_service.cc
+    locks/inner_client.cc
+    locks/lock_service.cc)

@@ -24,8 +24,8 @@
 #include "server/etcd/auth/auth_jwt.h"
 #include "server/etcd/auth/auth_passwords.h"
 #include "server/etcd/face_counters.h"
+#include "server/etcd/version.h"
 #include "server/replica/local_member.h"
-#include "server/version.h"
 
 namespace pintle::server::etcd {
 

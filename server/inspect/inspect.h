@@ -33,7 +33,4 @@ absl::StatusOr<bool> InspectStore(storage::FileSystem& files, const std::string&
 absl::StatusOr<bool> InspectSnapshot(storage::FileSystem& files, const std::string& path,
                                      const InspectOptions& options, std::ostream& out);
 
-// The verb: argv[0] is "inspect". Exit status: 0 intact, 1 damaged or unreadable, 2 usage.
-int InspectMain(int argc, char** argv);
-
 }  // namespace pintle::server::inspect

@@ -4,8 +4,8 @@
 //   OpenLog(config);                       once, in main
 //   Log(spdlog::level::info, "ready to serve client requests", {{"address", "127.0.0.1:2379"}});
 //
-// Before OpenLog, and without --log-format, lines are JSON, wherever they go. Plain spdlog calls
-// (spdlog::warn("…")) come out in the same form, without fields. Any thread.
+// Before OpenLog, and without --log-format, lines are JSON, wherever they go. Those of
+// base/log.h come out in the same form, without fields. Any thread.
 #pragma once
 
 #include <spdlog/spdlog.h>

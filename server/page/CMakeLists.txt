@@ -22,9 +22,19 @@ endforeach()
 embed(chart.min.js ${CHART_JS})
 configure_file(page_files.cc.in page_files.cc @ONLY)
 
-pintle_library(pintle_server_page
-  SOURCES api_pages.cc api_paths.cc api_request_stats.cc client_pages.cc disk_usage.cc history.cc key_sizes.cc
-          name_search.cc other_members.cc overview.cc page_answers.cc request_totals.cc sign_ins.cc
-          ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc
-  DEPS pintle_base pintle_net pintle_kv pintle_watch pintle_server_admin absl::any_invocable absl::time
-  PRIVATE_DEPS pintle_server_crypto pintle_server_peers nlohmann_json::nlohmann_json absl::strings)
+pintle_sources(pintle_server
+  COLD
+    ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc
+    api_pages.cc
+    api_paths.cc
+    api_request_stats.cc
+    client_pages.cc
+    disk_usage.cc
+    history.cc
+    key_sizes.cc
+    name_search.cc
+    other_members.cc
+    overview.cc
+    page_answers.cc
+    request_totals.cc
+    sign_ins.cc)

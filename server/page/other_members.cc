@@ -6,8 +6,8 @@
 
 #include "absl/time/clock.h"
 #include "base/bounded_json.h"
+#include "server/etcd/version.h"
 #include "server/replica/peers/peer_address.h"
-#include "server/version.h"
 
 namespace pintle::server::page {
 namespace {
@@ -29,7 +29,7 @@ std::optional<replica::PeerPage> MemberPageAt(const replica::LocalMember& member
   const nlohmann::json facts = {
       {"applied", status.applied_index},
       {"dbSize", static_cast<uint64_t>(std::max<int64_t>(status.db_size_bytes, 0))},
-      {"version", ReportedVersion()}};
+      {"version", etcd::ReportedVersion()}};
   return replica::PeerPage{.body = facts.dump()};
 }
 

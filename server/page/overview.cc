@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "kv/mvcc/alarm_set.h"
-#include "server/version.h"
+#include "server/etcd/version.h"
 
 namespace pintle::server::page {
 namespace {
@@ -66,7 +66,7 @@ Facts MembersOf(const replica::LocalMember& member, const Members& others) {
       facts["answers"] = true;
       facts["behind"] = ahead ? own.committed_index - own.applied_index : 0;
       facts["dbSize"] = own.db_size_bytes;
-      facts["version"] = ReportedVersion();
+      facts["version"] = etcd::ReportedVersion();
     } else if (const auto known = others.find(each.id); known != others.end()) {
       facts["answers"] = known->second.answers;
       if (const auto& status = known->second.status) {

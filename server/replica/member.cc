@@ -1,7 +1,5 @@
 #include "server/replica/member.h"
 
-#include <spdlog/spdlog.h>
-
 #include <utility>
 
 #include "kv/errors.h"

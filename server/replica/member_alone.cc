@@ -1,11 +1,11 @@
 // Member, the part about --force-new-cluster: the last resort after a quorum was lost for good.
-#include <spdlog/spdlog.h>
 
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "raft/membership.h"
 #include "server/replica/apply/proposal_codec.h"
@@ -77,7 +77,7 @@ absl::StatusOr<bool> Member::IsToBeAlone() {
     return false;
   }
   if (!done) return true;
-  spdlog::warn(
+  base::LogWarning(
       "--force-new-cluster is ignored: it was already applied by an earlier start. Remove the "
       "flag; to apply it again, start the member once without it");
   return false;
@@ -121,8 +121,9 @@ absl::Status Member::BecomeAlone(storage::WalContents& contents, const absl::Sta
   PINTLE_RETURN_IF_ERROR(wal_->Append(hard_state, entries, /*sync=*/true));
   contents.hard_state = hard_state;
   contents.entries.insert(contents.entries.end(), entries.begin(), entries.end());
-  spdlog::warn("--force-new-cluster: member {:x} is the only member as of log entry {}; {} removed",
-               options_.member_id, entries.front().id.index.value(), found.ids.size() - 1);
+  base::LogWarning(
+      "--force-new-cluster: member {:x} is the only member as of log entry {}; {} removed",
+      options_.member_id, entries.front().id.index.value(), found.ids.size() - 1);
   return note_it();
 }
 

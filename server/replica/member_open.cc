@@ -1,11 +1,11 @@
 // Member::Open: from the data-dir to a member that can be stepped.
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/fault_point.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "raft/membership.h"
 #include "server/replica/member.h"
@@ -100,7 +100,7 @@ absl::Status Member::Recover() {
   PINTLE_ASSIGN_OR_RETURN(
       wal_, storage::Wal::Open(wal_files_ ? *wal_files_ : doors_.files, data_dir_->log_folder(),
                                data_dir_->identity(), std::move(wal), applied(), contents));
-  for (const std::string& finding : contents.findings) spdlog::warn("log: {}", finding);
+  for (const std::string& finding : contents.findings) base::LogWarning("log: {}", finding);
   PINTLE_ASSIGN_OR_RETURN(const bool forced, IsToBeAlone());
   if (forced) {
     PINTLE_RETURN_IF_ERROR(BecomeAlone(contents, opened));
@@ -156,7 +156,7 @@ absl::Status Member::OpenBackend(const std::string& folder) {
 // An empty store instead of the damaged one. The log fills it again, if it begins at 1; else a
 // snapshot of the leader's does.
 absl::Status Member::StartStoreAnew(const absl::Status& damage) {
-  spdlog::warn("rebuilding the store: {}", damage.ToString());
+  base::LogWarning("rebuilding the store: {}", damage.ToString());
   store_made_anew_ = true;
   PINTLE_ASSIGN_OR_RETURN(const std::string folder, data_dir_->NewStoreFolder());
   PINTLE_RETURN_IF_ERROR(OpenBackend(folder));
@@ -220,7 +220,7 @@ raft::ConfState Member::RecordedConfState(const storage::WalContents& contents) 
   if (store_ == nullptr) return recorded.conf_state;
   if (const auto bytes = store_->GetMeta(kConfStateMeta)) {
     if (!raft::DecodeConfChange(*bytes, recorded))
-      spdlog::error("the member list in the store is corrupt");
+      base::LogError("the member list in the store is corrupt");
   }
   return recorded.conf_state;
 }
@@ -275,8 +275,8 @@ void Member::Assemble(const storage::WalContents& contents) {
   const bool may_drop = CanSendSnapshot(store_.get());
   auto log = LogOf(contents, may_drop ? restored.applied_index : raft::Index{}, options_.retention);
   reads_->Applied(restored.applied_index);
-  spdlog::info("recovered {} log entries, store at index {}, revision {}", contents.entries.size(),
-               restored.applied_index.value(), store_->view()->revision());
+  base::LogInfo("recovered {} log entries, store at index {}, revision {}", contents.entries.size(),
+                restored.applied_index.value(), store_->view()->revision());
 
   const bool whole = log->FirstIndex() == raft::Index{1};
   log_writer_ = std::make_unique<LogWriter>(

@@ -1,5 +1,4 @@
 // Member, the part about a store that cannot be used as it is, and how that is found out.
-#include <spdlog/spdlog.h>
 
 #include <utility>
 

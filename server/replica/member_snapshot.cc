@@ -1,10 +1,10 @@
 // Member, the part about snapshots: from a store that stands still to a follower that has it.
-#include <spdlog/spdlog.h>
 
 #include <memory>
 #include <utility>
 
 #include "base/fault_point.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "raft/membership.h"
 #include "server/replica/errors.h"
@@ -39,7 +39,7 @@ SnapshotWorker::Doors Member::SnapshotDoors() {
           .drop_store =
               [this] {
                 if (const absl::Status dropped = data_dir_->DropNewStore(); !dropped.ok())
-                  spdlog::warn("failed to remove an unused store: {}", dropped.ToString());
+                  base::LogWarning("failed to remove an unused store: {}", dropped.ToString());
               },
           .answer =
               [this](raft::MemberId to, raft::InstallSnapshotResponse answer) {
@@ -152,8 +152,8 @@ absl::Status Member::InstallSnapshot(ReceivedStore received) {
   const uint64_t epoch = apply_worker_->Restored(received.meta);
   driver_->Restored(received.meta, epoch);
   for (auto& done : reads_->Applied(index)) done(store_->view());
-  spdlog::info("installed a snapshot: store at index {}, revision {}", index.value(),
-               store_->view()->revision());
+  base::LogInfo("installed a snapshot: store at index {}, revision {}", index.value(),
+                store_->view()->revision());
   return absl::OkStatus();
 }
 

@@ -1,9 +1,9 @@
 // Member, the part about the store's files: which of them count, who writes them, when they may go.
-#include <spdlog/spdlog.h>
 
 #include <memory>
 #include <utility>
 
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "kv/record/record.h"
 #include "server/replica/member.h"
@@ -117,7 +117,7 @@ bool Member::RemoveOldStores() {
     old_stores_closed_.clear();
   }
   if (const absl::Status removed = data_dir_->RemoveOldStores(); !removed.ok())
-    spdlog::warn("failed to remove the old store: {}", removed.ToString());
+    base::LogWarning("failed to remove the old store: {}", removed.ToString());
   return true;
 }
 

@@ -1,7 +1,5 @@
 #include "server/replica/replica_node.h"
 
-#include <spdlog/spdlog.h>
-
 #include <atomic>
 #include <chrono>
 #include <memory>
@@ -9,13 +7,14 @@
 #include <utility>
 
 #include "base/free_memory.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::replica {
 namespace {
 
-constexpr absl::Duration kLook = absl::Milliseconds(2);
+constexpr absl::Duration kPollInterval = absl::Milliseconds(2);
 // A disk that is full at the start is looked at again this often, and spoken of so often.
 constexpr absl::Duration kRoomWaitAtStart = absl::Milliseconds(500);
 constexpr absl::Duration kRoomSayEvery = absl::Seconds(10);
@@ -35,8 +34,8 @@ absl::Status ReplicaNode::OpenMember(const ReplicaOptions& options) {
     if (!absl::IsResourceExhausted(opened.status())) return opened.status();
     if (clock_.Now() - said >= kRoomSayEvery) {
       said = clock_.Now();
-      spdlog::error("no space left to start in {}: {}. Waiting for free space",
-                    options.member.data_dir, std::string(opened.status().message()));
+      base::LogError("no space left to start in {}: {}. Waiting for free space",
+                     options.member.data_dir, std::string(opened.status().message()));
     }
     if (!options.wait_for_room(kRoomWaitAtStart)) return opened.status();
   }
@@ -55,7 +54,7 @@ absl::StatusOr<std::unique_ptr<ReplicaNode>> ReplicaNode::Start(const ReplicaOpt
 
 void ReplicaNode::HandOver(absl::Duration limit) {
   if (!member_->status().is_leader) return;
-  spdlog::info("transferring leadership");
+  base::LogInfo("transferring leadership");
   // Shared: the answer may come after we have given up.
   const auto nobody_there = std::make_shared<std::atomic<bool>>(false);
   member_->driver().TransferLeadership(raft::kNoMember,
@@ -69,15 +68,15 @@ void ReplicaNode::HandOver(absl::Duration limit) {
     // Who is no member any more is not told who leads.
     const bool removed = !status.is_leader && !member_->is_member();
     if (led_by_another || removed || *nobody_there) return;
-    std::this_thread::sleep_for(absl::ToChronoMilliseconds(kLook));
+    std::this_thread::sleep_for(absl::ToChronoMilliseconds(kPollInterval));
   }
-  spdlog::warn("leadership transfer timed out");
+  base::LogWarning("leadership transfer timed out");
 }
 
 void ReplicaNode::WaitUntilAnswered(absl::Duration limit) {
   const absl::Time deadline = clock_.Now() + limit;
   while (member_->waiting() > 0 && clock_.Now() < deadline)
-    std::this_thread::sleep_for(absl::ToChronoMilliseconds(kLook));
+    std::this_thread::sleep_for(absl::ToChronoMilliseconds(kPollInterval));
 }
 
 void ReplicaNode::MoveLeader(uint64_t target, absl::AnyInvocable<void(absl::Status)> done) {

@@ -10,9 +10,9 @@
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "kv/record/record.h"
+#include "server/config/keyring_config.h"
 #include "server/inspect/overlay_file_system.h"
 #include "server/keyring/keyring.h"
-#include "server/keyring/keyring_config.h"
 #include "server/keyring/member_certificates.h"
 #include "server/logging/logging.h"
 #include "server/replica/membership/member_ids.h"
@@ -124,7 +124,7 @@ absl::Status CheckKeyringFitsData(const Config& config) {
   const bool same_token = lone->id == replica::MemberIdOf(lone->peer_urls, keys.cluster_token);
   const bool same_urls =
       std::ranges::is_permutation(lone->peer_urls, config.initial_advertise_peer_urls) ||
-      std::ranges::count(lone->peer_urls, keyring::PeerUrlOf(keys.hosts().front())) > 0;
+      std::ranges::count(lone->peer_urls, PeerUrlOf(keys.hosts().front())) > 0;
   const std::string last_bundle =
       files->ReadWhole(keyring::CertificateFolder(config.data_dir) + "/etcd-ca.crt").value_or("");
   const bool same_ca =

@@ -1,13 +1,12 @@
 #include "server/startup/membership.h"
 
-#include <spdlog/spdlog.h>
-
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "server/replica/membership/member_ids.h"
 #include "server/replica/peers/peer_greeting.h"
@@ -38,7 +37,7 @@ absl::StatusOr<Membership> Join(const Config& config, const std::shared_ptr<net:
       QuestionTo(config, tls, wait).AskWhoWeAre(config.initial_advertise_peer_urls, kJoinPatience));
   PINTLE_ASSIGN_OR_RETURN(const uint64_t self,
                           replica::JoinAs(facts, config.initial_advertise_peer_urls));
-  spdlog::info("joining cluster {:x} as member {:x}", facts.cluster_id, self);
+  base::LogInfo("joining cluster {:x} as member {:x}", facts.cluster_id, self);
   return Membership{.cluster_id = facts.cluster_id, .self = self};
 }
 
@@ -73,7 +72,7 @@ absl::StatusOr<Membership> MembershipOf(const Config& config,
   // Another member's data-dir is refused by DataDir::Claim.
   if (same && !existing && flags.self != 0) return flags;
   if (!same && config.initial_cluster_given && !existing && !config.force_new_cluster) {
-    spdlog::warn(
+    base::LogWarning(
         "the data directory {} belongs to member {:x} of cluster {:x}; ignoring --initial-cluster "
         "and its token, which describe a different one",
         config.data_dir, identity->member_id, identity->cluster_id);

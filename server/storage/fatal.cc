@@ -1,10 +1,10 @@
 #include "server/storage/fatal.h"
 
-#include <spdlog/spdlog.h>
-
 #include <cstdio>
 #include <cstdlib>
 #include <string>
+
+#include "base/log.h"
 
 namespace pintle::server::storage {
 namespace {
@@ -17,8 +17,7 @@ void SetFatalListener(FatalListener listener) { the_listener = listener; }
 
 void Fatal(std::string_view text) {
   if (the_listener != nullptr) return the_listener(text);
-  spdlog::critical("{}", text);
-  spdlog::default_logger_raw()->flush();
+  base::LogFatal(text);
   std::fprintf(stderr, "pintle: %.*s\n", static_cast<int>(text.size()), text.data());
   std::_Exit(1);  // no destructors: nothing may be written any more
 }

@@ -1,13 +1,12 @@
 #include "server/storage/peer_notes.h"
 
-#include <spdlog/spdlog.h>
-
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "server/storage/log/checked_text.h"
 
@@ -60,7 +59,7 @@ PeerNotes::PeerNotes(FileSystem& files, std::string path) : files_(files), path_
     Parse(*text, notes_, as_of_);
     return;
   }
-  spdlog::warn("{} is corrupt and will be rewritten", path_);
+  base::LogWarning("{} is corrupt and will be rewritten", path_);
   written_ = false;
 }
 

@@ -1,3 +1,3 @@
 pintle_test(backup_test
   SOURCES bolt_test.cc restore_test.cc
-  DEPS pintle_server_restore)
+  DEPS pintle_etcd)

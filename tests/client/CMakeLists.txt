@@ -3,4 +3,4 @@ pintle_test(client_test
           loopback_test.cc work_queue_test.cc controllers_test.cc disruption_test.cc slices_test.cc fake_api_server.cc
           cluster_config_test.cc fairness_test.cc garbage_collector_test.cc node_lifecycle_test.cc
           scheduler_test.cc scheduling_test.cc certificate_expiry_test.cc plan_test.cc
-  DEPS pintle_client_controllers pintle_client yaml-cpp)
+  DEPS pintle_controllers yaml-cpp)

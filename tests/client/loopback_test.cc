@@ -10,7 +10,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/check.h"
-#include "client/controllers/controllers_main.h"
 #include "client/controllers/framework/pod_util.h"
 #include "client/controllers/manager.h"
 #include "gmock/gmock.h"
@@ -161,46 +160,6 @@ TEST_F(LoopbackTest, ADeploymentRunsAndGoesOnWhenItsMemberIsGone) {
   EXPECT_TRUE(Eventually([&] { return stopped; }));
   const Json lease = server_->Find(Leases(), "kube-system/pintle-controllers");
   EXPECT_EQ(Str(lease, "spec.holderIdentity"), "") << "the lease was not given up";
-}
-
-int RunMain(std::vector<std::string> arguments) {
-  arguments.insert(arguments.begin(), "controllers");
-  std::vector<char*> argv;
-  for (std::string& argument : arguments) argv.push_back(argument.data());
-  return ControllersMain(static_cast<int>(argv.size()), argv.data());
-}
-
-TEST(ControllersMain, WrongFlagsAreOneLineAndAnExitCode) {
-  const std::vector<std::pair<std::vector<std::string>, std::string>> table = {
-      {{"--sever=http://a:1"}, "--sever"},
-      {{}, "--kubeconfig or --server is required"},
-      {{"--kubeconfig=/no/such/file"}, "/no/such/file"},
-      {{"--server=ftp://a:1"}, "must begin with http:// or https://"},
-      {{"--server=http://a"}, "must include a port"},
-      {{"--server=http://a:1", "--no-such-flag"}, "--no-such-flag"},
-      {{"--server=http://a:1", "--node-monitor-grace-period=soon"}, "is not a positive duration"},
-      {{"--server=http://a:1", "--node-monitor-grace-period=-1s"}, "is not a positive duration"},
-      {{"--server=http://a:1", "--simulated-nodes=-1"}, "--simulated-nodes"},
-      {{"--server=http://a:1", "--log-level=loud"}, "--log-level"},
-      {{"--server=http://a:1", "--leader-elect-renew-deadline=20s"}, "must be longer than"}};
-  for (const auto& [arguments, expected] : table) {
-    ::testing::internal::CaptureStderr();
-    EXPECT_EQ(RunMain(arguments), 2) << expected;
-    const std::string told = ::testing::internal::GetCapturedStderr();
-    EXPECT_THAT(told, ::testing::HasSubstr(expected));
-    EXPECT_EQ(std::count(told.begin(), told.end(), '\n'), 1) << told;
-  }
-}
-
-TEST(ControllersMain, HelpNamesEveryFlag) {
-  ::testing::internal::CaptureStdout();
-  EXPECT_EQ(RunMain({"--help"}), 0);
-  const std::string help = ::testing::internal::GetCapturedStdout();
-  for (const char* flag :
-       {"--kubeconfig", "--server", "--simulated-nodes", "--leader-elect", "--kube-api-qps",
-        "--node-monitor-grace-period", "--pod-eviction-timeout"}) {
-    EXPECT_THAT(help, ::testing::HasSubstr(flag));
-  }
 }
 
 }  // namespace

@@ -1,1 +1,1 @@
-pintle_test(crypto_test SOURCES keys_test.cc sealed_test.cc DEPS pintle_server_crypto pintle_net)
+pintle_test(crypto_test SOURCES keys_test.cc sealed_test.cc DEPS pintle_etcd)

@@ -3,9 +3,9 @@ if(NOT PINTLE_BENCH OR NOT TARGET pintle)
   return()
 endif()
 pintle_program(pintle-differential
-  SOURCES main.cc side.cc snapshot.cc method.cc names.cc comparison.cc watches.cc
+  COLD main.cc side.cc snapshot.cc method.cc names.cc comparison.cc watches.cc
     generator.cc generator_auth.cc generator_other.cc generator_damage.cc not_asked.cc differences.cc crashes.cc
-  DEPS pintle_server_backup_file pintle_net pintle_proto absl::strings absl::statusor absl::time CLI11::CLI11)
+  DEPS pintle_etcd absl::strings absl::statusor absl::time CLI11::CLI11)
 
 foreach(series 3.4 3.5)
   string(REPLACE . _ name differential_${series})

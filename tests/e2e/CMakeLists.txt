@@ -3,10 +3,10 @@
 if(NOT PINTLE_BENCH OR NOT TARGET pintle)
   return()
 endif()
-pintle_program(e2e_writer SOURCES writer.cc DEPS pintle_bench_load CLI11::CLI11)
-pintle_program(e2e_load SOURCES load.cc DEPS pintle_history pintle_bench_load CLI11::CLI11)
-pintle_program(e2e_rewrite_value SOURCES rewrite_value.cc DEPS pintle_server_leveldb pintle_kv)
-pintle_program(e2e_watch_load SOURCES watch_load/main.cc watch_load/watchers.cc watch_load/writer.cc
+pintle_program(e2e_writer COLD writer.cc DEPS pintle_bench_load CLI11::CLI11)
+pintle_program(e2e_load COLD load.cc DEPS pintle_history pintle_bench_load CLI11::CLI11)
+pintle_program(e2e_rewrite_value COLD rewrite_value.cc DEPS pintle_member)
+pintle_program(e2e_watch_load COLD watch_load/main.cc watch_load/watchers.cc watch_load/writer.cc
   DEPS pintle_history pintle_net pintle_proto)
 
 # The README's three uses: etcd for an existing cluster, a whole control plane, and envtest.

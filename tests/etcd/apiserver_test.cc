@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
-#include "server/version.h"
+#include "server/etcd/version.h"
 #include "tests/etcd/harness.h"
 
 namespace pintle::server::etcd::testing {

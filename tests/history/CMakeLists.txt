@@ -6,4 +6,4 @@ pintle_test(history_test
   SOURCES history_test.cc trace_test.cc watch_history_test.cc
   DEPS pintle_history)
 
-pintle_program(check_history SOURCES check_history.cc DEPS pintle_history)
+pintle_program(check_history COLD check_history.cc DEPS pintle_history)

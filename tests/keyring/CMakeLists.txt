@@ -1,1 +1,1 @@
-pintle_test(keyring_test SOURCES keyring_test.cc DEPS pintle_server_config pintle_server_keyring)
+pintle_test(keyring_test SOURCES keyring_test.cc DEPS pintle_server)

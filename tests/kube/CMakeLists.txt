@@ -42,7 +42,7 @@ pintle_test(kube_test
     subresources/face_eviction_test.cc
     subresources/pod_changes_test.cc
     subresources/proxy_test.cc
-  DEPS pintle_server_kube pintle_kube_ownership pintle_server_command_codec pintle_watch pintle_kv pintle_net)
+  DEPS pintle_kube)
 
 pintle_test(kube_selection_test
   SOURCES
@@ -51,4 +51,4 @@ pintle_test(kube_selection_test
     selection/face_selection_test.cc
     selection/index_model_test.cc
     selection/projection_test.cc
-  DEPS pintle_server_kube pintle_metrics_page pintle_server_command_codec pintle_watch pintle_kv pintle_net)
+  DEPS pintle_kube)

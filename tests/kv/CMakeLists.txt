@@ -20,4 +20,4 @@ pintle_test(kv_test
     record/value_cache_test.cc
     store_model_test.cc
     validate_test.cc
-  DEPS pintle_kv pintle_server_leveldb pintle_leveldb Threads::Threads)
+  DEPS pintle_member pintle_leveldb Threads::Threads)

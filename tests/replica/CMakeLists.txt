@@ -5,5 +5,5 @@ pintle_test(replica_test
     peer_transport_test.cc replica_node_test.cc room_watch_test.cc simple_tokens_test.cc snapshot_transfer_test.cc
     store_repair_test.cc virtual_cluster.cc virtual_member.cc waiting_test.cc ../base/fault_point_counts.cc index_keeper_test.cc
     defragmenter_test.cc
-  DEPS pintle_server_node pintle_server_peers pintle_server_replica pintle_server_leveldb pintle_proto pintle_asio absl::strings
+  DEPS pintle_member pintle_asio absl::strings
   THREADED)

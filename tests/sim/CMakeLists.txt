@@ -1,11 +1,10 @@
 pintle_library(pintle_sim_cluster
   SOURCES auditor.cc changed_values.cc clients.cc disk.cc disk_damage.cc fault_atlas.cc lease_users.cc network.cc operator.cc
     peer_book.cc raft_checks.cc settings.cc sim_member.cc simulation.cc simulation_end.cc watchers.cc
-  DEPS pintle_history pintle_server_replica pintle_server_peers pintle_server_leveldb pintle_proto absl::strings
-    absl::str_format absl::time)
+  DEPS pintle_history pintle_member absl::strings absl::str_format absl::time)
 
 pintle_program(pintle-sim
-  SOURCES main.cc fault_kinds.cc
+  COLD main.cc fault_kinds.cc
   DEPS pintle_sim_cluster spdlog::spdlog CLI11::CLI11)
 
 pintle_test(sim_test

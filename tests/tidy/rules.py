@@ -19,11 +19,9 @@ MAY_INCLUDE = [
     ("net/", ["base/", "net/"]),
     ("proto/", ["proto/"]),
     ("client/", ["base/", "object/", "proto/", "net/", "client/"]),
-    ("server/backup/", ["base/", "raft/", "kv/", "proto/", "net/", "server/storage/", "server/replica/",
-                        "server/backup/", "server/config/config.h", "server/config/flag_setters.h", "server/startup/membership.h",
-                        "server/config/parse_tool.h"]),
+    ("server/backup/", ["base/", "raft/", "kv/", "proto/", "net/", "server/storage/", "server/replica/", "server/backup/"]),
     ("server/takeover/", ["base/", "raft/", "kv/", "server/storage/", "server/replica/", "server/backup/",
-                          "server/takeover/", "server/inspect/overlay_file_system.h", "server/config/parse_tool.h"]),
+                          "server/takeover/", "server/inspect/overlay_file_system.h"]),
     ("server/storage/", ["base/", "proto/", "raft/types.h", "raft/entry.h", "raft/log_storage.h", "raft/memory_log.h",
                          "kv/backend.h", "kv/types.h", "server/storage/"]),
     ("server/replica/", ["base/", "raft/", "kv/", "watch/", "proto/", "net/io/event_loop.h", "net/io/executor.h", "net/io/listen.h",
@@ -31,26 +29,27 @@ MAY_INCLUDE = [
                          "server/storage/", "server/replica/"]),
     ("server/crypto/", ["base/", "net/tls/openssl_pointer.h", "server/crypto/"]),
     ("server/etcd/", ["base/", "kv/", "watch/", "proto/", "net/", "server/replica/", "server/backup/", "server/crypto/",
-                      "server/etcd/", "server/version.h"]),
+                      "server/etcd/"]),
     # Pure functions of objects: no store and no network.
     *((f"server/kube/{pure}/", ["base/", "object/", "server/kube/"])
       for pure in ("formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership")),
     ("server/kube/", ["base/", "object/", "kv/", "watch/", "proto/", "net/", "server/crypto/", "server/replica/", "server/kube/",
-                      "server/admin/page.h", "server/version.h"]),
+                      "server/admin/page.h"]),
     ("server/admin/", ["base/", "kv/", "watch/", "net/", "server/replica/", "server/admin/",
-                       "server/etcd/face_counters.h", "server/version.h"]),
+                       "server/etcd/face_counters.h", "server/etcd/version.h"]),
     ("server/page/", ["base/", "kv/", "watch/", "net/", "server/admin/", "server/crypto/", "server/replica/", "server/page/",
-                      "server/version.h"]),
+                      "server/etcd/version.h"]),
     ("server/inspect/", ["base/", "raft/types.h", "raft/entry.h", "kv/", "server/storage/", "server/backup/",
-                         "server/inspect/", "server/config/parse_tool.h"]),
-    ("server/envtest/", ["base/", "net/tls/certificates.h", "server/config/", "server/envtest/", "server/version.h",
+                         "server/inspect/"]),
+    ("server/envtest/", ["base/", "net/tls/certificates.h", "server/config/", "server/envtest/", "server/etcd/version.h",
                          "client/controllers/controller_choice.h"]),
     ("server/config/", ["base/", "object/", "net/", "server/config/", "server/keyring/", "server/kube/authentication/options.h"]),
     ("server/logging/", ["base/", "net/", "server/config/", "server/logging/", "server/kube/audit/audit.h"]),
     ("server/startup/", ["base/", "kv/", "raft/", "net/", "server/config/", "server/logging/", "server/startup/",
                          "server/inspect/", "server/keyring/", "server/kube/", "server/replica/", "server/storage/",
                          "server/takeover/", "server/crypto/public_keys.h"]),
-    ("server/", ["base/", "object/", "kv/", "watch/", "raft/", "proto/", "net/", "server/", "client/controllers/"]),
+    ("server/commands/", ["base/", "net/", "server/", "client/"]),
+    ("server/", ["base/", "object/", "kv/", "watch/", "raft/", "proto/", "net/", "server/"]),
     ("bench/micro/", ["base/", "object/", "raft/", "kv/", "watch/", "proto/", "net/", "server/", "bench/"]),
     ("bench/", ["base/", "object/", "proto/", "net/", "client/", "bench/"]),
     ("tests/", [""]),
@@ -63,6 +62,8 @@ LAYERS = {
     "net/": ["io", "tls", "http", "http2", "grpc", ".", "client"],
     "client/controllers/": ["framework", "deployment", "replicaset", "disruption", "endpoints", "garbagecollector",
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],
+    "server/": ["storage", "replica", "crypto", "backup", "inspect", "takeover", "etcd", "admin", "kube", "page", "keyring",
+                "config", "logging", "startup", "envtest", "commands", "."],
     # After k8s.io/apiserver.
     "server/kube/": ["formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership", "meta", "flowcontrol",
                      "request", "storage", "selection", "response", "metrics", "allocator", "apiextensions",
@@ -83,12 +84,14 @@ SHARED_NAMESPACES = ("kv", "net", "client::controllers", "server::kube", "server
 # Third-party headers that only these folders may see.
 THIRD_PARTY = [
     (re.compile(r"^(asio|nghttp2/|openssl/(?!sha)|llhttp)"),
-     ("net/", "cmake/", "tests/net/", "server/replica/loop/replica_loop", "server/replica/peers/",
+     ("net/", "tests/net/", "server/replica/loop/replica_loop", "server/replica/peers/",
       "server/backup/sha256", "tests/replica/peer_transport_test", "server/main.cc", "server/server.cc", "server/crypto/", "tests/etcd/auth_jwt_test", "tests/fuzz/credentials")),
     (re.compile(r"^openssl/sha"), ("net/", "tests/net/", "server/replica/membership/member_ids")),
+    (re.compile(r"^spdlog/"), ("base/log.cc", "server/logging/", "server/commands/", "tests/")),
+    (re.compile(r"^CLI/"), ("server/commands/", "bench/", "tests/")),
     (re.compile(r"^leveldb/"), ("server/storage/", "tests/")),
     (re.compile(r"^google/protobuf|\.pb\.h$"), ("server/", "client/", "bench/", "tests/", "proto/")),
-    (re.compile(r"^(nlohmann|simdjson)"), ("server/", "client/", "bench/", "tests/", "object/", "base/bounded_json.h")),
+    (re.compile(r"^(nlohmann|simdjson)"), ("server/", "client/", "bench/", "tests/", "object/", "base/bounded_json.")),
 ]
 
 # What would let a clock, chance or a thread into the deterministic core.
@@ -227,7 +230,7 @@ def check_core_is_pure(path, text):
 
 
 def check_namespace(path, text):
-    if not path.endswith(CODE) or path.startswith(("tests/", "bench/", "cmake/")):
+    if not path.endswith(CODE) or path.startswith(("tests/", "bench/")):
         return []
     folder = "::".join(["pintle"] + path.split("/")[:-1])
     shared = [f"pintle::{part}" for part in SHARED_NAMESPACES if folder.startswith(f"pintle::{part}::")]

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "spdlog/spdlog.h"
+#include "base/log.h"
 
 namespace pintle::client::controllers {
 
@@ -96,7 +96,7 @@ void Controller::Finished(const std::string& key, const PlanResult& result,
                           absl::Duration requeue_after) {
   --busy_;
   if (!result.ok) {
-    if (!result.quiet) spdlog::warn("{}: {}: {}", name_, key, result.error);
+    if (!result.quiet) base::LogWarning("{}: {}: {}", name_, key, result.error);
     queue_.AddRateLimited(key);
   } else {
     queue_.Forget(key);

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "base/log.h"
 #include "client/controllers/framework/indexes.h"
 #include "client/controllers/framework/ownership.h"
-#include "spdlog/spdlog.h"
 
 namespace pintle::client::controllers {
 namespace {
@@ -67,7 +67,7 @@ void ResourceMonitors::RunDiscovery() {
                                 const std::vector<ApiResource>& resources) {
     const bool complete = failure.empty();
     if (!complete && failing_since_ == absl::InfiniteFuture())
-      spdlog::warn("garbagecollector: {}", failure);
+      base::LogWarning("garbagecollector: {}", failure);
     failing_since_ = complete ? absl::InfiniteFuture() : std::min(failing_since_, last_discovery_);
     Apply(resources, complete);
     discovering_ = false;
@@ -101,8 +101,9 @@ void ResourceMonitors::Apply(const std::vector<ApiResource>& resources, bool com
 void ResourceMonitors::Watch(const ResourceType& type) {
   if (monitors_.contains(type.Id())) return;
   if (monitors_.size() >= kMaxMonitors) {
-    return spdlog::warn("garbagecollector: not monitoring {}: the limit of {} resources is reached",
-                        type.Id(), kMaxMonitors);
+    return base::LogWarning(
+        "garbagecollector: not monitoring {}: the limit of {} resources is reached", type.Id(),
+        kMaxMonitors);
   }
   Informer& informer = context_.informers.MetadataOf(type);
   informer.AddIndex(kByOwner, OwnerUids);

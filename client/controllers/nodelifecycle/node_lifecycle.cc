@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/log.h"
 #include "client/controllers/framework/indexes.h"
 #include "client/controllers/framework/pod_util.h"
-#include "spdlog/spdlog.h"
 
 namespace pintle::client::controllers {
 namespace {
@@ -80,8 +80,8 @@ void NodeLifecycle::LimitEvictions(const std::vector<EvictionLimiter::Observatio
   const bool was_suspended = limiter_.any_suspended();
   limiter_.Observe(nodes, now, options_.monitor_period);
   if (limiter_.any_suspended() == was_suspended) return;
-  if (was_suspended) return spdlog::info("enough nodes are Ready again; resuming evictions");
-  spdlog::warn(
+  if (was_suspended) return base::LogInfo("enough nodes are Ready again; resuming evictions");
+  base::LogWarning(
       "most nodes in the cluster or in a zone are not Ready; suspending evictions from them");
 }
 

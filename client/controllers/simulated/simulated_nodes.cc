@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/log.h"
 #include "client/controllers/framework/indexes.h"
 #include "client/controllers/framework/pod_util.h"
 #include "client/controllers/nodelifecycle/node_health.h"
 #include "client/controllers/simulated/pod_completion.h"
 #include "client/controllers/simulated/simulated_objects.h"
-#include "spdlog/spdlog.h"
 
 namespace pintle::client::controllers {
 namespace {
@@ -37,7 +37,8 @@ SimulatedNodes::SimulatedNodes(Context context, SimulatedNodesOptions options)
     const auto at = states_.find(KeyOf(*node));
     if (at == states_.end() || !at->second.registered) return;
     at->second.dismissed = true;
-    spdlog::warn("node {} was deleted; it will be recreated when this process restarts", at->first);
+    base::LogWarning("node {} was deleted; it will be recreated when this process restarts",
+                     at->first);
   };
   Read(nodes_, std::move(nodes));
   InformerHandler pods;
@@ -121,7 +122,7 @@ void SimulatedNodes::SyncNode(const std::string& name, State& state, Plan& plan)
     action.request = CreateObject(Nodes(), SimulatedNode(identity, now));
     action.tolerated = {409};  // there already: the cache will show it
   } else if (Annotation(*node, kSimulatedAnnotation) != "true") {
-    spdlog::error("node {} already exists and is not simulated; skipping it", name);
+    base::LogError("node {} already exists and is not simulated; skipping it", name);
     state.dismissed = true;
     return;
   } else if (!state.registered || !IsReady(*node) || now - state.status_told >= kTellStatusEvery) {

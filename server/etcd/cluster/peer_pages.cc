@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "server/etcd/cluster/downgrade.h"
-#include "server/version.h"
+#include "server/etcd/version.h"
 
 namespace pintle::server::etcd {
 namespace {

@@ -1,10 +1,9 @@
 #include "server/kube/authentication/oidc.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <utility>
 
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "object/path.h"
 #include "object/text.h"
@@ -167,10 +166,10 @@ absl::Status OidcTokens::UseKeySet(const std::string& url, const Json& set) {
 
 void OidcTokens::Finish(const absl::Status& status) {
   if (!status.ok() && status != last_fetch_) {
-    spdlog::error("cannot fetch the keys of the OIDC provider {}, retrying: {}",
-                  options_.issuer_url, std::string(status.message()));
+    base::LogError("cannot fetch the keys of the OIDC provider {}, retrying: {}",
+                   options_.issuer_url, std::string(status.message()));
   } else if (status.ok() && !last_fetch_.ok()) {
-    spdlog::info("fetched the keys of the OIDC provider {}", options_.issuer_url);
+    base::LogInfo("fetched the keys of the OIDC provider {}", options_.issuer_url);
   }
   last_fetch_ = status;
   timer_ = keeper_->After(status.ok() ? kRefresh : kAtMostEvery, [this] {

@@ -1,23 +1,22 @@
-pintle_library(pintle_kube_cel
+pintle_sources(pintle_kube
   SOURCES
     budget.cc
     comparison.cc
     json_values.cc
-    lexer.cc
-    parser.cc
-    type.cc
-    unifier.cc
+    library/operators.cc
+    library/overload.cc
+    program/evaluator.cc
+    utf8.cc
     value.cc
-    value_text.cc
+  COLD
+    lexer.cc
     library/authorizer.cc
     library/conversions.cc
     library/lists.cc
     library/messages.cc
     library/named_formats.cc
     library/network.cc
-    library/operators.cc
     library/optionals.cc
-    library/overload.cc
     library/quantities.cc
     library/regex.cc
     library/semver.cc
@@ -25,11 +24,11 @@ pintle_library(pintle_kube_cel
     library/strings.cc
     library/time.cc
     library/urls.cc
+    parser.cc
     program/checker.cc
     program/cost_estimate.cc
-    program/evaluator.cc
     program/literal_checks.cc
     program/program.cc
-    utf8.cc
-  DEPS pintle_kube_formats pintle_kube_openapi pintle_object pintle_base nlohmann_json::nlohmann_json
-       absl::function_ref absl::status absl::statusor absl::str_format absl::strings absl::time PkgConfig::RE2)
+    type.cc
+    unifier.cc
+    value_text.cc)

@@ -1,11 +1,10 @@
 #include "server/kube/controlplane/compactor.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <utility>
 #include <variant>
 
+#include "base/log.h"
 #include "kv/errors.h"
 #include "object/text.h"
 #include "server/kube/storage/stored_form.h"
@@ -51,7 +50,8 @@ StoreTxn CompactionMarkerIfMissing(const kv::ReadView& view) {
 }
 
 void WarnOfFailedCompaction(const absl::Status& status) {
-  spdlog::warn("periodic compaction failed and will be retried: {}", std::string(status.message()));
+  base::LogWarning("periodic compaction failed and will be retried: {}",
+                   std::string(status.message()));
 }
 
 }  // namespace
@@ -95,7 +95,7 @@ bool Compactor::MayCompact(const kv::ReadView& view) const {
   if (options_.is_explicit || ModRevisionOfKey(view, kCompactionMarkerKey) != 0 ||
       !HasOtherClientsKeys(view))
     return true;
-  spdlog::warn(
+  base::LogWarning(
       "history is not compacted, because the store holds keys of other clients outside /registry/; "
       "it will grow until the quota stops writes. Set --api-etcd-compaction-interval=5m or "
       "--auto-compaction-retention to compact all keys, or set either to 0 to keep all history");

@@ -1,5 +1,4 @@
-pintle_library(pintle_kube_custom
-  SOURCES
+pintle_sources(pintle_kube
+  COLD
     custom_rows.cc
-    json_path.cc
-  DEPS pintle_kube_openapi pintle_kube_resources pintle_object nlohmann_json::nlohmann_json absl::time PkgConfig::RE2)
+    json_path.cc)

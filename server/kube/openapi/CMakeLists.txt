@@ -20,7 +20,7 @@ const std::vector<std::string_view>& DefinitionTexts() {
 }  // namespace pintle::server::kube
 ")
 
-pintle_library(pintle_kube_openapi
+pintle_sources(pintle_kube
   SOURCES
     base64.cc
     decode.cc
@@ -36,5 +36,4 @@ pintle_library(pintle_kube_openapi
     schema_parser.cc
     transcoder.cc
     wire_text.cc
-    ${CMAKE_CURRENT_BINARY_DIR}/definition_texts.cc
-  DEPS pintle_base pintle_object nlohmann_json::nlohmann_json simdjson::simdjson absl::status absl::statusor absl::time)
+    ${CMAKE_CURRENT_BINARY_DIR}/definition_texts.cc)

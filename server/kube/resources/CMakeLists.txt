@@ -1,12 +1,43 @@
-pintle_library(pintle_kube_resources
+pintle_sources(pintle_kube
   SOURCES
+    apiserver/lease.cc
+    core/binding.cc
+    core/node.cc
+    field_error.cc
+    pod/container_environment.cc
+    pod/container_mounts.cc
+    pod/container_probes.cc
+    pod/container_resources.cc
+    pod/container_restart.cc
+    pod/container_validation.cc
+    pod/label_keys.cc
+    pod/pod.cc
+    pod/pod_addresses.cc
+    pod/pod_affinity.cc
+    pod/pod_resources.cc
+    pod/pod_spec_defaults.cc
+    pod/pod_spec_validation.cc
+    pod/pod_update.cc
+    pod/pod_volumes.cc
+    pod/security_validation.cc
+    pod/volumes.cc
+    resource_names.cc
+    row_parts.cc
+    structural/correlation.cc
+    structural/object_validation.cc
+    structural/rule_validation.cc
+    structural/value_validation.cc
+    structural/values.cc
+    table.cc
+    typed_equal.cc
+    validation.cc
+  COLD
     apiserver/admission_expressions.cc
     apiserver/admission_policies.cc
     apiserver/admission_rules.cc
     apiserver/api_service.cc
     apiserver/custom_resource_definition.cc
     apiserver/flow_control.cc
-    apiserver/lease.cc
     apiserver/webhook_client.cc
     apiserver/webhook_configurations.cc
     apps/controller_revision.cc
@@ -27,7 +58,6 @@ pintle_library(pintle_kube_resources
     batch/job.cc
     batch/job_policies.cc
     batch/job_spec.cc
-    core/binding.cc
     core/component_status.cc
     core/config_map.cc
     core/endpoints.cc
@@ -35,45 +65,24 @@ pintle_library(pintle_kube_resources
     core/event_v1.cc
     core/limit_range.cc
     core/namespace.cc
-    core/node.cc
     core/resource_quota.cc
     core/secret.cc
     core/service.cc
     core/service_account.cc
     core/service_network.cc
     core/service_validation.cc
-    field_error.cc
     networking/endpoint_slice.cc
     networking/ingress.cc
     networking/network_policy.cc
     networking/service_cidr.cc
     older_versions.cc
     other_version.cc
-    pod/container_environment.cc
-    pod/container_mounts.cc
-    pod/container_probes.cc
-    pod/container_resources.cc
-    pod/container_restart.cc
-    pod/container_validation.cc
     pod/ephemeral_containers.cc
-    pod/label_keys.cc
-    pod/pod.cc
-    pod/pod_addresses.cc
-    pod/pod_affinity.cc
     pod/pod_resize.cc
-    pod/pod_resources.cc
     pod/pod_row.cc
-    pod/pod_spec_defaults.cc
-    pod/pod_spec_validation.cc
     pod/pod_template.cc
-    pod/pod_update.cc
-    pod/pod_volumes.cc
-    pod/security_validation.cc
     pod/storage_systems.cc
-    pod/volumes.cc
     pod/windows_options.cc
-    resource_names.cc
-    row_parts.cc
     scheduling/device_claims.cc
     scheduling/pod_disruption_budget.cc
     scheduling/priority_class.cc
@@ -84,19 +93,10 @@ pintle_library(pintle_kube_resources
     storage/storage_class.cc
     storage/volume_attachment.cc
     storage/volume_claim.cc
-    structural/correlation.cc
     structural/custom_shape.cc
     structural/field_path.cc
     structural/merge_definition.cc
-    structural/object_validation.cc
     structural/rule_checks.cc
-    structural/rule_validation.cc
     structural/rules.cc
     structural/schema.cc
-    structural/schema_validation.cc
-    structural/value_validation.cc
-    structural/values.cc
-    table.cc
-    typed_equal.cc
-    validation.cc
-  DEPS pintle_kube_cel pintle_kube_openapi pintle_object nlohmann_json::nlohmann_json absl::flat_hash_map absl::status absl::statusor absl::strings absl::time PkgConfig::RE2)
+    structural/schema_validation.cc)

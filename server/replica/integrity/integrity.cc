@@ -1,12 +1,11 @@
 #include "server/replica/integrity/integrity.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/fault_point.h"
+#include "base/log.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -115,7 +114,7 @@ void Integrity::LookAtHashes(bool is_leader) {
   }
   if (verdict.kind == HashVotes::Verdict::Kind::kSplit) {
     base::FaultPoint("integrity.split");
-    spdlog::error("the members disagree on {}, and there is no majority", NameOf(verdict.own));
+    base::LogError("the members disagree on {}, and there is no majority", NameOf(verdict.own));
   }
   // Until it is raised: a leader may go before it is, but then the next one has seen the same.
   constexpr kv::Alarm kCorrupt{.member_id = 0, .type = kv::AlarmType::kCorrupt};

@@ -1,9 +1,8 @@
 #include "server/replica/integrity/store_repair.h"
 
-#include <spdlog/spdlog.h>
-
 #include "absl/strings/str_cat.h"
 #include "base/fault_point.h"
+#include "base/log.h"
 #include "server/storage/fatal.h"
 
 namespace pintle::server::replica {
@@ -33,7 +32,8 @@ void StoreRepair::WriteFailed(const absl::Status& why) {
 
 void StoreRepair::StartAnew(const absl::Status& why) {
   if (unsound()) return;
-  spdlog::error("rebuilding the store; requests are rejected until it is done: {}", why.ToString());
+  base::LogError("rebuilding the store; requests are rejected until it is done: {}",
+                 why.ToString());
   base::FaultPoint("repair.unsound");
   content_ = Content::kUnsound;
   filled_at_ = doors_.commit_index();
@@ -44,7 +44,7 @@ void StoreRepair::StartAnew(const absl::Status& why) {
 // Nobody has a better one, and most of it can be read.
 void StoreRepair::KeepDamaged(const absl::Status& why) {
   if (said_.size() >= kMostSaid || !said_.insert(why.ToString()).second) return;
-  spdlog::error(
+  base::LogError(
       "the store is corrupt and there is no source to rebuild it from; reads of corrupt data will "
       "fail: {}",
       why.ToString());
@@ -70,7 +70,7 @@ void StoreRepair::AppliedUpTo(raft::Index index) {
   if (content_ != Content::kFilling || index < filled_at_) return;
   base::FaultPoint("repair.filled");
   content_ = Content::kSound;
-  spdlog::info("the store has been rebuilt");
+  base::LogInfo("the store has been rebuilt");
 }
 
 }  // namespace pintle::server::replica

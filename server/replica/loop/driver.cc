@@ -1,12 +1,11 @@
 #include "server/replica/loop/driver.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_format.h"
 #include "base/fault_point.h"
+#include "base/log.h"
 #include "proto/etcd/rpc.pb.h"
 #include "raft/membership.h"
 #include "raft/quorum.h"
@@ -444,8 +443,8 @@ void Driver::OnSoftState(const raft::SoftState& state) {
     const std::string change = state.leader == raft::kNoMember
                                    ? "lost the leader"
                                    : absl::StrFormat("leader is %x", state.leader.value());
-    spdlog::info("{}", absl::StrFormat("raft: member %x at term %d: %s", options_.self.value(),
-                                       parts_.replica->node().term().value(), change));
+    base::LogInfo("{}", absl::StrFormat("raft: member %x at term %d: %s", options_.self.value(),
+                                        parts_.replica->node().term().value(), change));
   }
   soft_state_ = state;
   parts_.on_soft_state(state);

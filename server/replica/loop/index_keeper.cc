@@ -1,7 +1,5 @@
 #include "server/replica/loop/index_keeper.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <span>
 #include <string_view>
@@ -9,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "base/fault_point.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "kv/index/index_file.h"
 
@@ -133,7 +132,7 @@ absl::Status IndexKeeper::Finish(const Moment& moment) {
 }
 
 void IndexKeeper::GiveUp(const absl::Status& why) {
-  spdlog::warn("skipped saving the key index: {}", why.ToString());
+  base::LogWarning("skipped saving the key index: {}", why.ToString());
   if (writing_ == nullptr) return;
   (void)files_.Remove(UnfinishedIn(writing_->folder));
   writing_.reset();

@@ -1,12 +1,11 @@
 #include "server/replica/loop/log_writer.h"
 
-#include <spdlog/spdlog.h>
-
 #include <iterator>
 #include <utility>
 #include <vector>
 
 #include "base/fault_point.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "raft/membership.h"
 #include "server/storage/fatal.h"
@@ -47,9 +46,9 @@ void LogWriter::NoteRoom(bool room) {
   if (waits_for_room_ == !room) return;
   waits_for_room_ = !room;
   if (room) {
-    spdlog::info("disk space is available again; resuming WAL writes");
+    base::LogInfo("disk space is available again; resuming WAL writes");
   } else {
-    spdlog::error("no space left for the WAL; writes are not acknowledged until space is freed");
+    base::LogError("no space left for the WAL; writes are not acknowledged until space is freed");
   }
 }
 

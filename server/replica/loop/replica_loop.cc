@@ -44,7 +44,7 @@ void AskForSlices(std::chrono::nanoseconds slice) {
 }
 
 template <typename Work>
-std::thread Named(const char* name, Work work) {
+std::thread NamedThread(const char* name, Work work) {
   return std::thread([name, work] {
     pthread_setname_np(pthread_self(), name);
     work();
@@ -69,12 +69,12 @@ void ReplicaLoop::Start() {
     if (!loop_.OnThread()) loop_.Post([] {});  // the turn follows
   });
   loop_.SetBeforeWaiting([this] { return Turn(); });
-  log_thread_ = Named("log", [this] {
+  log_thread_ = NamedThread("log", [this] {
     AskForSlices(kShortSlice);
     RunWriter(member_.log_writer());
   });
-  store_thread_ = Named("store", [this] { RunWriter(member_.store_writer()); });
-  apply_thread_ = Named("apply", [this] { RunApply(); });
+  store_thread_ = NamedThread("store", [this] { RunWriter(member_.store_writer()); });
+  apply_thread_ = NamedThread("apply", [this] { RunApply(); });
   snapshot_thread_ = std::thread([this] {
     storage::WorkInBackground("snapshot");
     RunSnapshots();

@@ -1,11 +1,10 @@
 #include "server/replica/loop/store_writer.h"
 
-#include <spdlog/spdlog.h>
-
 #include <utility>
 
 #include "absl/status/statusor.h"
 #include "base/fault_point.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 
 namespace pintle::server::replica {
@@ -50,9 +49,9 @@ void StoreWriter::NoteRoom(bool room) {
   if (waits_for_room_ == !room) return;
   waits_for_room_ = !room;
   if (room) {
-    spdlog::info("disk space is available again; resuming store writes");
+    base::LogInfo("disk space is available again; resuming store writes");
   } else {
-    spdlog::error("no space left for the store; it will be written once space is freed");
+    base::LogError("no space left for the store; it will be written once space is freed");
     base::FaultPoint("store.no_room");
   }
 }

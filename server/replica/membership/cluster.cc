@@ -1,13 +1,12 @@
 #include "server/replica/membership/cluster.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_format.h"
 #include "base/byte_codec.h"
 #include "base/fault_point.h"
+#include "base/log.h"
 #include "server/replica/apply/downgrade_codec.h"
 #include "server/storage/fatal.h"
 
@@ -148,8 +147,8 @@ void Cluster::RaiseFeatureLevel(std::string_view body) {
 void Cluster::SetDowngrade(std::string_view body) {
   std::string target;
   if (!DecodeDowngrade(body, target) || target == downgrade_target()) return;
-  spdlog::info(target.empty() ? "The server is in downgrade cancellation state"
-                              : "The server is ready to downgrade");
+  base::LogInfo("{}", target.empty() ? "The server is in downgrade cancellation state"
+                                     : "The server is ready to downgrade");
   store_.PutMeta(kDowngradeMeta, target);
   const std::lock_guard lock(mutex_);
   downgrade_target_ = std::move(target);
@@ -166,7 +165,7 @@ void Cluster::FinishTakeOver(std::string_view passwords) {
   }
   store_.PutMeta(kTakenOverMeta, "");
   store_.BeginHashChain();
-  spdlog::info("finished the migration from etcd; all members now hold the same state");
+  base::LogInfo("finished the migration from etcd; all members now hold the same state");
   const std::lock_guard lock(mutex_);
   taking_over_ = false;
 }

@@ -22,14 +22,6 @@ void PutText(std::string& out, std::string_view text) {
   out += text;
 }
 
-bool TakeText(ByteReader& reader, std::string& text) {
-  uint32_t size = 0;
-  std::string_view bytes;
-  if (!reader.TakeFixed32(size) || !reader.TakeBytes(size, bytes)) return false;
-  text = std::string(bytes);
-  return true;
-}
-
 void PutTexts(std::string& out, const std::vector<std::string>& texts) {
   base::AppendFixed32(out, static_cast<uint32_t>(texts.size()));
   for (const std::string& text : texts) PutText(out, text);
@@ -39,7 +31,7 @@ bool TakeTexts(ByteReader& reader, std::vector<std::string>& texts) {
   uint32_t count = 0;
   if (!reader.TakeFixed32(count) || count > kMostUrls) return false;
   texts.assign(count, "");
-  return std::ranges::all_of(texts, [&](std::string& text) { return TakeText(reader, text); });
+  return std::ranges::all_of(texts, [&](std::string& text) { return reader.TakeText(text); });
 }
 
 bool TakeByte(ByteReader& reader, char& value) {
@@ -62,12 +54,12 @@ void PutMember(std::string& out, const ClusterMember& member) {
   PutTexts(out, member.client_urls);
 }
 
-bool TakeMember(ByteReader& reader, ClusterMember& member) {
+bool TakeClusterMember(ByteReader& reader, ClusterMember& member) {
   char flags = 0;
   if (!reader.TakeFixed64(member.id) || !TakeByte(reader, flags) ||
       !reader.TakeFixed64(member.replaces) || !reader.TakeFixed64(member.data_dir.high) ||
       !reader.TakeFixed64(member.data_dir.low) || !reader.TakeFixed32(member.feature_level) ||
-      !TakeText(reader, member.name) || !TakeTexts(reader, member.peer_urls) ||
+      !reader.TakeText(member.name) || !TakeTexts(reader, member.peer_urls) ||
       !TakeTexts(reader, member.client_urls)) {
     return false;
   }
@@ -121,7 +113,7 @@ bool DecodeMemberList(std::string_view bytes, MemberList& list) {
   }
   list.members.assign(count, {});
   for (ClusterMember& member : list.members) {
-    if (!TakeMember(reader, member)) return false;
+    if (!TakeClusterMember(reader, member)) return false;
   }
   if (!reader.TakeFixed32(count) || count > kMostRemoved) return false;
   list.removed.assign(count, 0);

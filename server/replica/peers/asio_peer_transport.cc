@@ -1,7 +1,6 @@
 #include "server/replica/peers/asio_peer_transport.h"
 
 #include <netinet/in.h>
-#include <spdlog/spdlog.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -16,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
 #include "base/check.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "net/io/listen.h"
 #include "server/replica/peers/peer_greeting.h"
@@ -145,7 +145,7 @@ void AsioPeerTransport::Accept(Acceptor& acceptor) {
           Welcome(std::move(socket), acceptor.address.tls);
           return Accept(acceptor);
         }
-        spdlog::warn("peers: accept: {}", error.message());
+        base::LogWarning("peers: accept: {}", error.message());
         acceptor.pause.expires_after(kAcceptPause);
         acceptor.pause.async_wait([this, &acceptor](const asio::error_code& stopped) {
           if (!stopped && open_) Accept(acceptor);
@@ -156,7 +156,7 @@ void AsioPeerTransport::Accept(Acceptor& acceptor) {
 void AsioPeerTransport::Welcome(PeerStream::Socket socket, bool tls) {
   if (sessions_.size() >= kMostSessions) {
     if (complaints_.IsNews("too many")) {
-      spdlog::warn("peers: rejected a connection: the limit of {} is reached", kMostSessions);
+      base::LogWarning("peers: rejected a connection: the limit of {} is reached", kMostSessions);
     }
     return;  // closes it
   }
@@ -265,8 +265,8 @@ void AsioPeerTransport::Send(std::vector<raft::Message> messages) {
     const size_t at = BeginFrame(frame, FrameKind::kMessage);
     EncodeMessage(message, frame);
     if (frame.size() - kFrameHeadBytes > options_.max_frame_bytes) {
-      spdlog::error("peer {:x}: dropped a message of {} bytes, which exceeds the size limit",
-                    message.to.value(), frame.size());
+      base::LogError("peer {:x}: dropped a message of {} bytes, which exceeds the size limit",
+                     message.to.value(), frame.size());
       continue;
     }
     FinishFrame(frame, at);

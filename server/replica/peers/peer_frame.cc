@@ -11,7 +11,7 @@ namespace {
 using base::ByteReader;
 
 constexpr std::string_view kMagic = "PINTLPRS";
-constexpr uint32_t kMostUrls = 16;
+constexpr uint32_t kMaxHandshakeUrls = 16;
 
 void PutAt(std::string& out, size_t at, uint32_t value) {
   std::string encoded;
@@ -26,19 +26,11 @@ bool TakeMemberId(ByteReader& reader, raft::MemberId& member) {
   return true;
 }
 
-bool TakeText(ByteReader& reader, std::string& text) {
-  uint32_t length = 0;
-  std::string_view bytes;
-  if (!reader.TakeFixed32(length) || !reader.TakeBytes(length, bytes)) return false;
-  text = std::string(bytes);
-  return true;
-}
-
 bool TakeUrls(ByteReader& reader, std::vector<std::string>& urls) {
   uint32_t count = 0;
-  if (!reader.TakeFixed32(count) || count > kMostUrls) return false;
+  if (!reader.TakeFixed32(count) || count > kMaxHandshakeUrls) return false;
   urls.assign(count, "");
-  return std::ranges::all_of(urls, [&](std::string& url) { return TakeText(reader, url); });
+  return std::ranges::all_of(urls, [&](std::string& url) { return reader.TakeText(url); });
 }
 
 void PutDataDir(std::string& out, const storage::DataDirId& id) {
@@ -104,7 +96,7 @@ std::string EncodeHello(const Hello& hello) {
   PutDataDir(out, hello.self.data_dir);
   base::AppendFixed32(out, hello.self.feature_level);
   const auto& urls = hello.self.peer_urls;
-  const auto count = std::min<size_t>(urls.size(), kMostUrls);
+  const auto count = std::min<size_t>(urls.size(), kMaxHandshakeUrls);
   base::AppendFixed32(out, static_cast<uint32_t>(count));
   for (size_t i = 0; i < count; ++i) {
     base::AppendFixed32(out, static_cast<uint32_t>(urls[i].size()));

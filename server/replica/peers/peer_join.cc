@@ -1,7 +1,5 @@
 #include "server/replica/peers/peer_join.h"
 
-#include <spdlog/spdlog.h>
-
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 #include <asio/read.hpp>
@@ -10,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "server/replica/peers/peer_dial.h"
 #include "server/replica/peers/peer_frame.h"
@@ -150,7 +149,7 @@ absl::StatusOr<JoinFacts> Join::Ask(absl::Duration patience,
     JoinAnswers answers;
     PINTLE_RETURN_IF_ERROR(AskAll(answers));
     if (is_enough(answers)) return *answers.newest();
-    if (said != problem_) spdlog::warn("cannot join yet: {}", problem_);
+    if (said != problem_) base::LogWarning("cannot join yet: {}", problem_);
     said = problem_;
     if (!wait_(kPause)) return absl::CancelledError("interrupted while waiting to join");
   } while (std::chrono::steady_clock::now() < deadline);

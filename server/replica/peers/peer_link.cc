@@ -2,7 +2,6 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <spdlog/spdlog.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -12,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/log.h"
 #include "server/replica/peers/peer_dial.h"
 
 namespace pintle::server::replica {
@@ -64,7 +64,7 @@ PeerLink::PeerLink(net::EventLoop& loop, const PeerOptions& options, Target targ
 
 void PeerLink::Start() {
   if (!addresses_.empty()) return Dial();
-  spdlog::error("peer {:x}: none of its peer URLs is valid", peer_.value());
+  base::LogError("peer {:x}: none of its peer URLs is valid", peer_.value());
 }
 
 void PeerLink::Stop() {
@@ -167,7 +167,7 @@ bool PeerLink::OnFrame(const ConnectionPtr& connection, const Frame& frame) {
   timer_.cancel();
   backoff_ = options_.redial_min;
   last_reason_.clear();
-  spdlog::info("peer {:x}: connected to {}", peer_.value(), address().text());
+  base::LogInfo("peer {:x}: connected to {}", peer_.value(), address().text());
   {
     const std::lock_guard lock(mutex_);
     accepting_ = true;
@@ -206,7 +206,7 @@ void PeerLink::Lose(const ConnectionPtr& connection, const std::string& reason) 
   }
   ++counters_->send_failures;
   if (reason != last_reason_) {
-    spdlog::warn("peer {:x} at {}: {}", peer_.value(), address().text(), reason);
+    base::LogWarning("peer {:x} at {}: {}", peer_.value(), address().text(), reason);
     last_reason_ = reason;
   }
   if (quick_dials_ > 0 && --quick_dials_ > 0) {
@@ -253,7 +253,7 @@ bool PeerLink::Enqueue(std::string frame) {
   if (!became_full) return true;
   asio::post(io_, [self = shared_from_this()] {
     if (self->stopped_) return;
-    spdlog::warn("peer {:x}: the queue is full, messages are dropped", self->peer_.value());
+    base::LogWarning("peer {:x}: the queue is full, messages are dropped", self->peer_.value());
     self->callbacks_.on_unreachable();
   });
   return false;

@@ -1,13 +1,12 @@
 #include "server/replica/peers/peer_session.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <asio/write.hpp>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "base/log.h"
 #include "server/replica/peers/peer_host_check.h"
 
 namespace pintle::server::replica {
@@ -83,7 +82,7 @@ bool PeerSession::IsNews(const std::string& what) const {
 }
 
 void PeerSession::Complain(const std::string& what) {
-  if (IsNews(what)) spdlog::warn("peer at {}: {}", remote_, what);
+  if (IsNews(what)) base::LogWarning("peer at {}: {}", remote_, what);
 }
 
 void PeerSession::Listen() {
@@ -111,7 +110,8 @@ bool PeerSession::OnFrame(const Frame& frame) {
   if (closed_) return false;
   if (peer_ != raft::kNoMember) {
     if (!callbacks_.on_frame(*this, frame)) {
-      spdlog::warn("peer {:x} at {}: malformed frame; connection closed", peer_.value(), remote_);
+      base::LogWarning("peer {:x} at {}: malformed frame; connection closed", peer_.value(),
+                       remote_);
       callbacks_.on_bad_frame(*this);
       Close();
     }

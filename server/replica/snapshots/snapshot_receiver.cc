@@ -1,10 +1,9 @@
 #include "server/replica/snapshots/snapshot_receiver.h"
 
-#include <spdlog/spdlog.h>
-
 #include <utility>
 
 #include "base/fault_point.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 
 namespace pintle::server::replica {
@@ -66,7 +65,7 @@ absl::Status SnapshotReceiver::Complete(const raft::SnapshotMeta& meta) {
 void SnapshotReceiver::StartAnew() {
   if (transfer_ && transfer_->installing) return;
   if (const absl::Status begun = Begin(raft::kNoMember, 0); !begun.ok()) {
-    spdlog::error("cannot create a new store: {}", begun.ToString());
+    base::LogError("cannot create a new store: {}", begun.ToString());
     return Drop();
   }
   transfer_->reader.reset();
@@ -84,7 +83,7 @@ void SnapshotReceiver::Installed(const absl::Status& result) {
 }
 
 void SnapshotReceiver::Fail(const absl::Status& why) {
-  spdlog::error("failed to install a snapshot: {}", why.ToString());
+  base::LogError("failed to install a snapshot: {}", why.ToString());
   doors_.answer(transfer_->from, {.transfer_id = transfer_->id, .failed = true});
   Drop();
 }

@@ -1,18 +1,17 @@
 #include "server/replica/snapshots/snapshot_sender.h"
 
-#include <spdlog/spdlog.h>
-
 #include <utility>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_format.h"
 #include "base/fault_point.h"
+#include "base/log.h"
 
 namespace pintle::server::replica {
 
 void SnapshotSender::Begin(raft::MemberId peer, FrozenStore frozen, uint64_t transfer_id) {
-  spdlog::info("{}", absl::StrFormat("sending a snapshot up to entry %d to member %x",
-                                     frozen.meta.last_entry.index.value(), peer.value()));
+  base::LogInfo("{}", absl::StrFormat("sending a snapshot up to entry %d to member %x",
+                                      frozen.meta.last_entry.index.value(), peer.value()));
   Transfer& transfer = transfers_[peer];
   if (transfer.frozen.content != nullptr) doors_.ended(peer, false);
   transfer = {};
@@ -48,8 +47,8 @@ void SnapshotSender::Send(raft::MemberId peer, Transfer& transfer) {
 }
 
 void SnapshotSender::Fail(raft::MemberId peer, Transfer& transfer, std::string_view why) {
-  spdlog::warn("{}", absl::StrFormat("failed to send a snapshot to member %x: %s", peer.value(),
-                                     std::string(why)));
+  base::LogWarning("{}", absl::StrFormat("failed to send a snapshot to member %x: %s", peer.value(),
+                                         std::string(why)));
   transfer.failed = true;
   transfer.ticks_since_sent = 0;
   transfer.writer.reset();

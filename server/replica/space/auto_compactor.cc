@@ -1,10 +1,9 @@
 #include "server/replica/space/auto_compactor.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <string>
 
+#include "base/log.h"
 #include "kv/errors.h"
 
 namespace pintle::server::replica {
@@ -63,7 +62,7 @@ void AutoCompactor::TickByRevision(absl::Time now, bool is_leader) {
 }
 
 void AutoCompactor::Compact(int64_t revision, absl::Time now) {
-  spdlog::info("starting auto compaction to revision {}", revision);
+  base::LogInfo("starting auto compaction to revision {}", revision);
   doors_.compact(revision, [this, revision, now](const absl::Status& status) {
     const std::lock_guard lock(mutex_);
     under_way_ = false;
@@ -71,8 +70,8 @@ void AutoCompactor::Compact(int64_t revision, absl::Time now) {
       last_revision_ = revision;
       last_success_ = now;
     } else {
-      spdlog::warn("auto compaction to revision {} failed and will be retried: {}", revision,
-                   std::string(status.message()));
+      base::LogWarning("auto compaction to revision {} failed and will be retried: {}", revision,
+                       std::string(status.message()));
     }
   });
 }

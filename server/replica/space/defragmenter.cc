@@ -1,11 +1,10 @@
 #include "server/replica/space/defragmenter.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
+#include "base/log.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::replica {
@@ -90,7 +89,8 @@ void Defragmenter::Finish() {
   }
   counters_.defragmenting = false;
   lock.unlock();
-  if (!pass.result.ok()) spdlog::warn("defragmentation is incomplete: {}", pass.result.ToString());
+  if (!pass.result.ok())
+    base::LogWarning("defragmentation is incomplete: {}", pass.result.ToString());
   for (Done& done : pass.requests) done(pass.result);
 }
 

@@ -1,8 +1,7 @@
 #include "server/replica/space/room_watch.h"
 
-#include <spdlog/spdlog.h>
-
 #include "absl/status/statusor.h"
+#include "base/log.h"
 
 namespace pintle::server::replica {
 
@@ -13,13 +12,13 @@ void RoomWatch::Look() {
     const absl::StatusOr<uint64_t> free = files_.FreeBytes(folder);
     if (!free.ok() || *free >= enough) continue;
     if (!low_.exchange(true)) {
-      spdlog::error(
+      base::LogError(
           "no space left: {} bytes are free in {}; the disk is considered full until {} are free",
           *free, folder, least_bytes_ + least_bytes_ / 2);
     }
     return;
   }
-  if (low_.exchange(false)) spdlog::info("disk space is available again");
+  if (low_.exchange(false)) base::LogInfo("disk space is available again");
 }
 
 }  // namespace pintle::server::replica

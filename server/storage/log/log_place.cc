@@ -13,7 +13,7 @@
 namespace pintle::server::storage {
 namespace {
 
-constexpr char kSuffix[] = ".wal";
+constexpr char kSegmentSuffix[] = ".wal";
 constexpr char kLock[] = "lock";
 
 // The note's one line, which may hold anything that a path may.
@@ -73,7 +73,7 @@ bool LogPlace::IsWithin(const std::string& entry) const {
 bool LogPlace::HasSegments(const std::string& folder) const {
   const absl::StatusOr<std::vector<std::string>> names = files_.List(folder);
   return names.ok() && std::any_of(names->begin(), names->end(),
-                                   [](const auto& name) { return name.ends_with(kSuffix); });
+                                   [](const auto& name) { return name.ends_with(kSegmentSuffix); });
 }
 
 bool LogPlace::HoldsLogOf(const WalIdentity& identity) const {
@@ -81,8 +81,8 @@ bool LogPlace::HoldsLogOf(const WalIdentity& identity) const {
   if (!names.ok()) return false;
   for (const std::string& name : *names) {
     uint64_t number = 0;
-    if (!name.ends_with(kSuffix) ||
-        !absl::SimpleHexAtoi(name.substr(0, name.size() - sizeof kSuffix + 1), &number)) {
+    if (!name.ends_with(kSegmentSuffix) ||
+        !absl::SimpleHexAtoi(name.substr(0, name.size() - sizeof kSegmentSuffix + 1), &number)) {
       continue;
     }
     const absl::StatusOr<std::unique_ptr<File>> file =

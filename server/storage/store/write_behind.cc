@@ -19,7 +19,7 @@ using kv::BackendBatch;
 using Visit = std::function<bool(std::string_view, std::string_view)>;
 
 constexpr size_t kBytesOfAnOp = 160;  // besides key and value
-constexpr std::string_view kBehindAllKeys = "\xff\xff\xff\xff\xff\xff\xff\xff";
+constexpr std::string_view kOverlayEnd = "\xff\xff\xff\xff\xff\xff\xff\xff";
 
 size_t BytesOf(const BackendBatch& batch) {
   size_t bytes = 0;
@@ -81,7 +81,7 @@ class WriteBehind::Frozen final : public kv::BackendReader {
         token_(std::move(moment.snapshot_token)),
         backend_(std::move(moment.backend)),
         content_(std::move(content)),
-        overlay_(std::move(moment.waiting), "", kBehindAllKeys) {}
+        overlay_(std::move(moment.waiting), "", kOverlayEnd) {}
 
   absl::StatusOr<std::string> Get(std::string_view key) const override {
     if (const auto waiting = overlay_.Find(key)) return ValueOf(*waiting, key);

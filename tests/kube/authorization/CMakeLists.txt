@@ -9,4 +9,4 @@ pintle_test(kube_authorization_test
     node_test.cc
     policy_rule_test.cc
     rbac_test.cc
-  DEPS pintle_server_kube pintle_server_command_codec pintle_watch pintle_kv pintle_net)
+  DEPS pintle_kube)

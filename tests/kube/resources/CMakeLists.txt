@@ -17,4 +17,4 @@ pintle_test(kube_resources_test
     update_test.cc
     validation_test.cc
     versions_test.cc
-  DEPS pintle_kube_apidocs pintle_kube_openapi pintle_kube_resources)
+  DEPS pintle_kube)

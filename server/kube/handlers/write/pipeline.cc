@@ -1,7 +1,5 @@
 #include "server/kube/handlers/write/pipeline.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <iterator>
 #include <memory>
@@ -9,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/log.h"
 #include "server/kube/admission/admission.h"
 #include "server/kube/admission/policy/policy_review.h"
 #include "server/kube/admission/quota_count.h"
@@ -36,7 +35,7 @@ void ReportUnreadableGuard(FaceContext& face, const StatusError& error) {
   const int64_t now = absl::ToUnixSeconds(face.options.now());
   if (now - face.unreadable_guard_logged_at.load() < kSecondsBetweenLogLines) return;
   face.unreadable_guard_logged_at = now;
-  spdlog::error("rejecting writes: {}", error.message);
+  base::LogError("rejecting writes: {}", error.message);
 }
 
 // Leaves it empty. nlohmann's destructor would first move every value to a stack on the heap, as a

@@ -1,4 +1,4 @@
-#include "server/keyring/keyring_config.h"
+#include "server/config/keyring_config.h"
 
 #include <algorithm>
 #include <string>
@@ -10,7 +10,7 @@
 #include "server/keyring/keyring.h"
 #include "server/keyring/member_certificates.h"
 
-namespace pintle::server::keyring {
+namespace pintle::server {
 namespace {
 
 constexpr uint16_t kPeerPort = 2380;
@@ -39,7 +39,7 @@ std::string PeerUrlOf(const std::string& host) { return UrlOf(host, kPeerPort); 
 
 absl::Status ApplyKeyring(Config& config) {
   if (config.keyring.empty()) return absl::OkStatus();
-  PINTLE_ASSIGN_OR_RETURN(const Keyring keyring, ReadKeyring(config.keyring));
+  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring, keyring::ReadKeyring(config.keyring));
   const Config defaults;
   if (config.name == defaults.name) config.name = keyring.member;
   const std::string& host = keyring.hosts().front();
@@ -65,13 +65,13 @@ absl::Status ApplyKeyring(Config& config) {
 
 void UseKeyringCertificates(Config& config) {
   if (config.keyring.empty()) return;
-  const std::string folder = CertificateFolder(config.data_dir);
+  const std::string folder = keyring::CertificateFolder(config.data_dir);
   UsePair(config.client_tls, folder + "/etcd");
   if (config.peer_tls.cert_file.empty() && config.peer_tls.allowed_hostnames.empty() &&
       config.peer_tls.allowed_common_names.empty()) {
     // The same authority vouches for clients, who have no business there. Where a member connects
     // from says less than that.
-    config.peer_tls.allowed_common_names = {kMemberCommonName};
+    config.peer_tls.allowed_common_names = {keyring::kMemberCommonName};
     config.peer_skip_client_san_verification = true;
   }
   UsePair(config.peer_tls, folder + "/etcd");
@@ -85,7 +85,7 @@ void UseKeyringCertificates(Config& config) {
   api.proxy_client_cert_file = folder + "/front-proxy.crt";
   api.proxy_client_key_file = folder + "/front-proxy.key";
   api.requestheader_client_ca_file = folder + "/front-proxy-ca.crt";
-  api.requestheader_allowed_names = {kProxyCommonName};
+  api.requestheader_allowed_names = {keyring::kProxyCommonName};
 }
 
-}  // namespace pintle::server::keyring
+}  // namespace pintle::server

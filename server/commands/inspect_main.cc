@@ -1,14 +1,16 @@
+#include "server/commands/inspect_main.h"
+
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <iostream>
 
-#include "server/config/parse_tool.h"
+#include "server/commands/parse_tool.h"
 #include "server/inspect/inspect.h"
 
-namespace pintle::server::inspect {
+namespace pintle::server::commands {
 namespace {
 
-constexpr char kAbout[] =
+constexpr char kAboutInspect[] =
     "Inspects a member's files. It is read-only and takes no lock, so concurrent writes by a\n"
     "running member can look like corruption.\n"
     "Exit status: 0 intact, 1 corrupt or unreadable, 2 usage error.";
@@ -23,10 +25,10 @@ CLI::App* AddVerb(CLI::App& app, const char* name, const char* about, std::strin
 }  // namespace
 
 int InspectMain(int argc, char** argv) {
-  CLI::App app(kAbout, "pintle inspect");
+  CLI::App app(kAboutInspect, "pintle inspect");
   app.require_subcommand(1);
   std::string path;
-  InspectOptions options;
+  inspect::InspectOptions options;
   CLI::App* wal = AddVerb(
       app, "wal",
       "Show the WAL: segments, writes, hard state, and the location and effect of any corruption",
@@ -50,10 +52,10 @@ int InspectMain(int argc, char** argv) {
       ->capture_default_str();
   if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
   const auto files = storage::MakePosixFileSystem();
-  const absl::StatusOr<bool> intact = wal->parsed() ? InspectWal(*files, path, options, std::cout)
-                                      : store->parsed()
-                                          ? InspectStore(*files, path, options, std::cout)
-                                          : InspectSnapshot(*files, path, options, std::cout);
+  const absl::StatusOr<bool> intact =
+      wal->parsed()     ? inspect::InspectWal(*files, path, options, std::cout)
+      : store->parsed() ? inspect::InspectStore(*files, path, options, std::cout)
+                        : inspect::InspectSnapshot(*files, path, options, std::cout);
   if (!intact.ok()) {
     std::fprintf(stderr, "pintle: %s\n", std::string(intact.status().message()).c_str());
     return 1;
@@ -61,4 +63,4 @@ int InspectMain(int argc, char** argv) {
   return *intact ? 0 : 1;
 }
 
-}  // namespace pintle::server::inspect
+}  // namespace pintle::server::commands

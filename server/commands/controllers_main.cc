@@ -1,4 +1,4 @@
-#include "client/controllers/controllers_main.h"
+#include "server/commands/controllers_main.h"
 
 #include <cstdio>
 #include <string>
@@ -7,20 +7,21 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "client/config_file.h"
 #include "client/controllers/manager.h"
+#include "server/commands/parse_tool.h"
 #include "spdlog/sinks/stdout_sinks.h"
 #include "spdlog/spdlog.h"
 
-namespace pintle::client::controllers {
+namespace pintle::server::commands {
 namespace {
 
-constexpr int kUsageError = 2;
 constexpr int kMaxSimulatedNodes = 1000;
 constexpr const char* kNodeVersion = "v1.33.0-pintle";
 
-constexpr const char* kAbout =
+constexpr const char* kAboutControllers =
     "Runs Pintle's controllers: Deployments, ReplicaSets, scheduling, Service endpoints,\n"
     "PodDisruptionBudgets, garbage collection, namespaces and node lifecycle. They are\n"
     "clients of the Kubernetes API and need only a kubeconfig or the API server URLs.\n"
@@ -31,10 +32,10 @@ struct Flags {
   std::string kubeconfig;
   std::string server;
   std::string controllers = "*";
-  ManagerOptions manager;
+  client::controllers::ManagerOptions manager;
   std::string log_level = "info";
   net::ClientTlsFlags tls;
-  Connection connection;
+  client::Connection connection;
 };
 
 // Durations as Go writes them: 40s, 5m, 1m30s.
@@ -74,11 +75,13 @@ void DefineConnectionFlags(CLI::App& app, Flags& flags) {
 
 void DefineFlags(CLI::App& app, Flags& flags) {
   DefineConnectionFlags(app, flags);
-  ManagerOptions& manager = flags.manager;
-  app.add_option("--controllers", flags.controllers,
-                 absl::StrCat("Controllers to run: * enables all, name enables one, -name disables "
-                              "one; empty: none. ",
-                              "Known:\n", absl::StrJoin(KnownControllers(), ", "), " (default *)"))
+  client::controllers::ManagerOptions& manager = flags.manager;
+  app.add_option(
+         "--controllers", flags.controllers,
+         absl::StrCat("Controllers to run: * enables all, name enables one, -name disables "
+                      "one; empty: none. ",
+                      "Known:\n", absl::StrJoin(client::controllers::KnownControllers(), ", "),
+                      " (default *)"))
       ->expected(0, 1)  // so that --controllers= is an empty list
       ->type_name("NAME,…");
   app.add_option("--simulated-nodes", manager.simulated_nodes.count,
@@ -119,10 +122,10 @@ void DefineFlags(CLI::App& app, Flags& flags) {
 }
 
 // The kubeconfig, with the connection flags on top.
-absl::StatusOr<ClusterConfig> ConfigOf(const Flags& flags) {
-  ClusterConfig config;
+absl::StatusOr<client::ClusterConfig> ClusterConfigOf(const Flags& flags) {
+  client::ClusterConfig config;
   if (!flags.kubeconfig.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(config, LoadKubeconfig({flags.kubeconfig}));
+    PINTLE_ASSIGN_OR_RETURN(config, client::LoadKubeconfig({flags.kubeconfig}));
   }
   if (!flags.server.empty()) config.servers = {flags.server};
   const net::ClientTlsFlags& tls = flags.tls;
@@ -136,13 +139,13 @@ absl::StatusOr<ClusterConfig> ConfigOf(const Flags& flags) {
 }
 
 absl::Status ResolveConnection(Flags& flags) {
-  PINTLE_ASSIGN_OR_RETURN(const ClusterConfig config, ConfigOf(flags));
-  PINTLE_ASSIGN_OR_RETURN(flags.connection, Connect(config));
-  const Pem ca =
-      flags.tls.ca_file.empty() ? config.certificate_authority : Pem{.file = flags.tls.ca_file};
+  PINTLE_ASSIGN_OR_RETURN(const client::ClusterConfig config, ClusterConfigOf(flags));
+  PINTLE_ASSIGN_OR_RETURN(flags.connection, client::Connect(config));
+  const client::Pem ca = flags.tls.ca_file.empty() ? config.certificate_authority
+                                                   : client::Pem{.file = flags.tls.ca_file};
   flags.manager.root_certificates = ca.data;
   if (ca.data.empty() && !ca.file.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(const std::string pem, ReadConfigFile(ca.file));
+    PINTLE_ASSIGN_OR_RETURN(const std::string pem, client::ReadConfigFile(ca.file));
     flags.manager.root_certificates = pem + "\n";
   }
   return absl::OkStatus();
@@ -155,8 +158,10 @@ std::string Validate(Flags& flags) {
     return std::string(status.message());
   }
   flags.manager.controllers = absl::StrSplit(flags.controllers, ',', absl::SkipEmpty());
-  if (std::string wrong = CheckChoice(flags.manager.controllers); !wrong.empty()) return wrong;
-  const LeaderElectionOptions& election = flags.manager.election;
+  if (std::string wrong = client::controllers::CheckChoice(flags.manager.controllers);
+      !wrong.empty())
+    return wrong;
+  const client::LeaderElectionOptions& election = flags.manager.election;
   if (election.lease_duration <= election.renew_deadline) {
     return "--leader-elect-lease-duration must be longer than --leader-elect-renew-deadline";
   }
@@ -171,12 +176,13 @@ std::string Validate(Flags& flags) {
 }
 
 void Run(const Flags& flags) {
-  ManagerOptions options = flags.manager;
+  client::controllers::ManagerOptions options = flags.manager;
   options.client.user_agent = "pintle-controllers";
   options.simulated_nodes.version = kNodeVersion;
-  RunUntilSignal(flags.connection, [&](Loop& loop, Transport& transport, EndpointSet& endpoints) {
-    options.election.identity = UniqueIdentity(loop);
-    return std::make_unique<Manager>(loop, transport, endpoints, options);
+  client::RunUntilSignal(flags.connection, [&](client::Loop& loop, client::Transport& transport,
+                                               client::EndpointSet& endpoints) {
+    options.election.identity = client::UniqueIdentity(loop);
+    return std::make_unique<client::controllers::Manager>(loop, transport, endpoints, options);
   });
 }
 
@@ -184,7 +190,7 @@ void Run(const Flags& flags) {
 
 int ControllersMain(int argc, char** argv) {
   Flags flags;
-  CLI::App app(kAbout, "pintle controllers");
+  CLI::App app(kAboutControllers, "pintle controllers");
   app.get_formatter()->column_width(42);
   DefineFlags(app, flags);
   try {
@@ -193,20 +199,20 @@ int ControllersMain(int argc, char** argv) {
     return app.exit(help);
   } catch (const CLI::ParseError& error) {
     std::fprintf(stderr, "pintle controllers: %s (see pintle controllers --help)\n", error.what());
-    return kUsageError;
+    return kExitUsage;
   }
   if (const std::string error = Validate(flags); !error.empty()) {
     std::fprintf(stderr, "pintle controllers: %s (see pintle controllers --help)\n", error.c_str());
-    return kUsageError;
+    return kExitUsage;
   }
   spdlog::set_default_logger(spdlog::stderr_logger_mt("controllers"));
   spdlog::set_level(spdlog::level::from_str(flags.log_level));
   spdlog::flush_on(spdlog::level::info);
 
-  spdlog::info("starting controllers with {} API server(s) and {} simulated node(s)",
-               flags.connection.endpoints.size(), flags.manager.simulated_nodes.count);
+  base::LogInfo("starting controllers with {} API server(s) and {} simulated node(s)",
+                flags.connection.endpoints.size(), flags.manager.simulated_nodes.count);
   Run(flags);
   return 0;
 }
 
-}  // namespace pintle::client::controllers
+}  // namespace pintle::server::commands

@@ -5,7 +5,7 @@
 #include "absl/status/status.h"
 #include "server/config/config.h"
 
-namespace pintle::server::keyring {
+namespace pintle::server {
 
 // Reads --keyring. Before defaults are filled in.
 absl::Status ApplyKeyring(Config& config);
@@ -14,4 +14,4 @@ std::string PeerUrlOf(const std::string& host);
 // Names the files that the member will make of it. Once the data-dir is known.
 void UseKeyringCertificates(Config& config);
 
-}  // namespace pintle::server::keyring
+}  // namespace pintle::server

@@ -1,4 +1,4 @@
-#include "server/keyring/join_main.h"
+#include "server/commands/join_main.h"
 
 #include <arpa/inet.h>
 
@@ -16,12 +16,12 @@
 #include "absl/time/clock.h"
 #include "base/bounded_json.h"
 #include "base/status_macros.h"
-#include "server/config/parse_tool.h"
+#include "server/commands/exit_status.h"
+#include "server/commands/parse_tool.h"
 #include "server/keyring/api_session.h"
-#include "server/keyring/exit_status.h"
 #include "server/keyring/join_objects.h"
 
-namespace pintle::server::keyring {
+namespace pintle::server::commands {
 namespace {
 
 constexpr char kAboutJoin[] =
@@ -62,7 +62,8 @@ bool IsCidr(const std::string& text) {
          absl::SimpleAtoi(text.substr(slash + 1), &bits) && bits <= 32;
 }
 
-absl::StatusOr<JoinSettings> SettingsOf(const JoinArguments& arguments, const Keyring& keyring) {
+absl::StatusOr<keyring::JoinSettings> SettingsOf(const JoinArguments& arguments,
+                                                 const keyring::Keyring& keyring) {
   absl::Duration ttl;
   if (!absl::ParseDuration(arguments.ttl, &ttl) || ttl <= absl::ZeroDuration() ||
       ttl > absl::Hours(24 * 365)) {
@@ -75,18 +76,18 @@ absl::StatusOr<JoinSettings> SettingsOf(const JoinArguments& arguments, const Ke
     return absl::InvalidArgumentError("--cluster-dns must be an IPv4 address");
   }
   std::string server =
-      arguments.server.empty() ? DefaultApiUrl(keyring.hosts().front()) : arguments.server;
+      arguments.server.empty() ? keyring::DefaultApiUrl(keyring.hosts().front()) : arguments.server;
   if (server.ends_with('/')) server.pop_back();
   if (!server.starts_with("https://") || server.find_first_of(",/?", 8) != std::string::npos) {
     return absl::InvalidArgumentError("--server must be one URL, https://HOST:PORT");
   }
-  return JoinSettings{.server = server,
-                      .ca_bundle = keyring.Bundle(&Secrets::kubernetes_authority),
-                      .pod_cidr = arguments.pod_cidr,
-                      .cluster_dns = arguments.cluster_dns,
-                      .token_id = RandomTokenPart(6),
-                      .token_secret = RandomTokenPart(16),
-                      .expiration = absl::Now() + ttl};
+  return keyring::JoinSettings{.server = server,
+                               .ca_bundle = keyring.Bundle(&keyring::Secrets::kubernetes_authority),
+                               .pod_cidr = arguments.pod_cidr,
+                               .cluster_dns = arguments.cluster_dns,
+                               .token_id = RandomTokenPart(6),
+                               .token_secret = RandomTokenPart(16),
+                               .expiration = absl::Now() + ttl};
 }
 
 absl::Status Rejected(const std::string& path, const net::HttpClientResponse& response) {
@@ -95,7 +96,7 @@ absl::Status Rejected(const std::string& path, const net::HttpClientResponse& re
 }
 
 // By convention the tenth address of the service range, whose first is the API's.
-absl::StatusOr<std::string> DefaultClusterDns(ApiSession& api) {
+absl::StatusOr<std::string> DefaultClusterDns(keyring::ApiSession& api) {
   const std::string path = "/api/v1/namespaces/default/services/kubernetes";
   PINTLE_ASSIGN_OR_RETURN(const net::HttpClientResponse response, api.Send({.target = path}));
   const nlohmann::json service = base::ParseJson(response.body);
@@ -111,7 +112,7 @@ absl::StatusOr<std::string> DefaultClusterDns(ApiSession& api) {
 }
 
 // False: it existed, and was left alone.
-absl::StatusOr<bool> WriteJoinObject(ApiSession& api, const JoinObject& wanted) {
+absl::StatusOr<bool> WriteJoinObject(keyring::ApiSession& api, const keyring::JoinObject& wanted) {
   const auto send = [&](const char* method, const std::string& path, const char* type) {
     net::HttpClientRequest request{
         .method = method, .target = path + "?fieldManager=pintle", .body = wanted.object.dump()};
@@ -131,16 +132,17 @@ absl::StatusOr<bool> WriteJoinObject(ApiSession& api, const JoinObject& wanted) 
 }
 
 absl::Status PrintJoinCommand(const JoinArguments& arguments) {
-  PINTLE_ASSIGN_OR_RETURN(const Keyring keyring, ReadKeyring(arguments.keyring));
-  PINTLE_ASSIGN_OR_RETURN(JoinSettings settings, SettingsOf(arguments, keyring));
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<ApiSession> api,
-                          ApiSession::Open(keyring, settings.server, "kubernetes-admin",
-                                           {"system:masters"}, absl::Hours(1)));
+  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring, keyring::ReadKeyring(arguments.keyring));
+  PINTLE_ASSIGN_OR_RETURN(keyring::JoinSettings settings, SettingsOf(arguments, keyring));
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<keyring::ApiSession> api,
+                          keyring::ApiSession::Open(keyring, settings.server, "kubernetes-admin",
+                                                    {"system:masters"}, absl::Hours(1)));
   if (settings.cluster_dns.empty()) {
     PINTLE_ASSIGN_OR_RETURN(settings.cluster_dns, DefaultClusterDns(*api));
   }
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<JoinObject> objects, JoinObjects(settings));
-  for (const JoinObject& each : objects) {
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<keyring::JoinObject> objects,
+                          keyring::JoinObjects(settings));
+  for (const keyring::JoinObject& each : objects) {
     PINTLE_ASSIGN_OR_RETURN(const bool written, WriteJoinObject(*api, each));
     const std::string name = each.object["metadata"]["name"];
     const bool ignores_flag = (name == "kubelet-config" && !arguments.cluster_dns.empty()) ||
@@ -151,7 +153,7 @@ absl::Status PrintJoinCommand(const JoinArguments& arguments) {
                    name.c_str());
     }
   }
-  PINTLE_ASSIGN_OR_RETURN(const std::string line, JoinCommandLine(settings));
+  PINTLE_ASSIGN_OR_RETURN(const std::string line, keyring::JoinCommandLine(settings));
   std::puts(line.c_str());
   return absl::OkStatus();
 }
@@ -178,4 +180,4 @@ int JoinCommandMain(int argc, char** argv) {
   return Finish(PrintJoinCommand(arguments));
 }
 
-}  // namespace pintle::server::keyring
+}  // namespace pintle::server::commands

@@ -1,4 +1,4 @@
-#include "server/keyring/certs_main.h"
+#include "server/commands/certs_main.h"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -15,13 +15,13 @@
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "net/tls/private_file.h"
-#include "server/config/parse_tool.h"
+#include "server/commands/exit_status.h"
+#include "server/commands/parse_tool.h"
 #include "server/keyring/api_session.h"
-#include "server/keyring/exit_status.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/rotation.h"
 
-namespace pintle::server::keyring {
+namespace pintle::server::commands {
 namespace {
 
 constexpr char kAboutCerts[] =
@@ -69,11 +69,11 @@ constexpr char kAboutPage[] =
     "\n"
     "Exit status: 0 success, 1 failure, 2 usage error.";
 
-const std::map<std::string, RotationStep>& RotationSteps() {
+const std::map<std::string, keyring::RotationStep>& RotationSteps() {
   static const auto* const kSteps =
-      new std::map<std::string, RotationStep>{{"start", RotationStep::kStart},
-                                              {"switch", RotationStep::kSwitch},
-                                              {"finish", RotationStep::kFinish}};
+      new std::map<std::string, keyring::RotationStep>{{"start", keyring::RotationStep::kStart},
+                                                       {"switch", keyring::RotationStep::kSwitch},
+                                                       {"finish", keyring::RotationStep::kFinish}};
   return *kSteps;
 }
 
@@ -128,7 +128,7 @@ absl::Status MakeFolder(const std::string& folder) {
   return absl::FailedPreconditionError(absl::StrCat(folder, ": ", error.message()));
 }
 
-void WarnOfDroppedHosts(const Members& before, const Members& after) {
+void WarnOfDroppedHosts(const keyring::Members& before, const keyring::Members& after) {
   for (const auto& [name, hosts] : after) {
     const auto known = before.find(name);
     if (known == before.end()) continue;
@@ -140,27 +140,30 @@ void WarnOfDroppedHosts(const Members& before, const Members& after) {
   }
 }
 
-absl::StatusOr<std::vector<Keyring>> KeyringsFor(
+absl::StatusOr<std::vector<keyring::Keyring>> KeyringsFor(
     const Arguments& arguments, const std::map<std::string, std::vector<std::string>>& members) {
-  if (arguments.keyring.empty()) return MakeKeyrings(members, absl::Now());
-  PINTLE_ASSIGN_OR_RETURN(const Keyring there, ReadKeyring(arguments.keyring));
+  if (arguments.keyring.empty()) return keyring::MakeKeyrings(members, absl::Now());
+  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring there, keyring::ReadKeyring(arguments.keyring));
   WarnOfDroppedHosts(there.members, members);
-  if (!arguments.removed.empty()) return KeyringsAfterRemoval(there, arguments.removed, members);
-  if (arguments.rotate.empty()) return MoreKeyrings(there, members);
-  return Rotate(there, RotationSteps().at(arguments.rotate), members, absl::Now());
+  if (!arguments.removed.empty())
+    return keyring::KeyringsAfterRemoval(there, arguments.removed, members);
+  if (arguments.rotate.empty()) return keyring::MoreKeyrings(there, members);
+  return keyring::Rotate(there, RotationSteps().at(arguments.rotate), members, absl::Now());
 }
 
 absl::Status MakeKeyringFiles(const Arguments& arguments) {
   PINTLE_ASSIGN_OR_RETURN(const auto members, MembersOf(arguments.members));
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<Keyring> keyrings, KeyringsFor(arguments, members));
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<keyring::Keyring> keyrings,
+                          KeyringsFor(arguments, members));
   PINTLE_RETURN_IF_ERROR(MakeFolder(arguments.folder));
-  const auto path = [&](const Keyring& keyring) {
+  const auto path = [&](const keyring::Keyring& keyring) {
     return absl::StrCat(arguments.folder, "/", keyring.member, ".keyring");
   };
   // All or none: files of two runs hold different secrets, and must not end up side by side.
-  for (const Keyring& keyring : keyrings) PINTLE_RETURN_IF_ERROR(CheckAbsent(path(keyring)));
-  for (const Keyring& keyring : keyrings) {
-    PINTLE_RETURN_IF_ERROR(WriteNew(path(keyring), ToText(keyring)));
+  for (const keyring::Keyring& keyring : keyrings)
+    PINTLE_RETURN_IF_ERROR(CheckAbsent(path(keyring)));
+  for (const keyring::Keyring& keyring : keyrings) {
+    PINTLE_RETURN_IF_ERROR(WriteNew(path(keyring), keyring::ToText(keyring)));
   }
   return absl::OkStatus();
 }
@@ -169,13 +172,15 @@ absl::Status MakeClientFiles(const Arguments& arguments) {
   if (arguments.keyring.empty()) {
     return absl::InvalidArgumentError("issuing a client certificate requires a member's --keyring");
   }
-  PINTLE_ASSIGN_OR_RETURN(const Keyring keyring, ReadKeyring(arguments.keyring));
+  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring, keyring::ReadKeyring(arguments.keyring));
   const bool etcd = !arguments.etcd_client.empty();
   const std::string& name = etcd ? arguments.etcd_client : arguments.user;
-  const auto authority = etcd ? &Secrets::etcd_authority : &Secrets::kubernetes_authority;
-  PINTLE_ASSIGN_OR_RETURN(const net::CertifiedKey made,
-                          MakeClientCertificate(keyring.newest().*authority, name, arguments.groups,
-                                                absl::Hours(24 * arguments.days), absl::Now()));
+  const auto authority =
+      etcd ? &keyring::Secrets::etcd_authority : &keyring::Secrets::kubernetes_authority;
+  PINTLE_ASSIGN_OR_RETURN(
+      const net::CertifiedKey made,
+      keyring::MakeClientCertificate(keyring.newest().*authority, name, arguments.groups,
+                                     absl::Hours(24 * arguments.days), absl::Now()));
   PINTLE_RETURN_IF_ERROR(MakeFolder(arguments.folder));
   std::string file = name;  // "system:kube-scheduler" is a good name for a file, "a/b" is not
   for (char& c : file) c = c == '/' ? '_' : c;
@@ -213,10 +218,12 @@ void BeAdministratorByDefault(Arguments& arguments) {
   if (arguments.groups.empty()) arguments.groups = {"system:masters"};
 }
 
-absl::StatusOr<std::string> MakeKubeconfig(const Keyring& keyring, const Arguments& arguments) {
+absl::StatusOr<std::string> MakeKubeconfig(const keyring::Keyring& keyring,
+                                           const Arguments& arguments) {
   std::map<std::string, std::string> servers;
   std::string first = keyring.member;
-  for (const auto& [name, hosts] : keyring.members) servers[name] = DefaultApiUrl(hosts.front());
+  for (const auto& [name, hosts] : keyring.members)
+    servers[name] = keyring::DefaultApiUrl(hosts.front());
   if (!arguments.servers.empty()) {
     servers.clear();
     for (const std::string& url : arguments.servers) {
@@ -226,16 +233,16 @@ absl::StatusOr<std::string> MakeKubeconfig(const Keyring& keyring, const Argumen
       servers[name] = url;
     }
   }
-  PINTLE_ASSIGN_OR_RETURN(
-      const net::CertifiedKey pair,
-      MakeClientCertificate(keyring.newest().kubernetes_authority, arguments.user, arguments.groups,
-                            absl::Hours(24 * arguments.days), absl::Now()));
+  PINTLE_ASSIGN_OR_RETURN(const net::CertifiedKey pair,
+                          keyring::MakeClientCertificate(
+                              keyring.newest().kubernetes_authority, arguments.user,
+                              arguments.groups, absl::Hours(24 * arguments.days), absl::Now()));
   return KubeconfigText(servers, first, arguments.user,
-                        keyring.Bundle(&Secrets::kubernetes_authority), pair);
+                        keyring.Bundle(&keyring::Secrets::kubernetes_authority), pair);
 }
 
 absl::Status PrintKubeconfig(Arguments arguments) {
-  PINTLE_ASSIGN_OR_RETURN(const Keyring keyring, ReadKeyring(arguments.keyring));
+  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring, keyring::ReadKeyring(arguments.keyring));
   BeAdministratorByDefault(arguments);
   PINTLE_ASSIGN_OR_RETURN(const std::string text, MakeKubeconfig(keyring, arguments));
   std::fputs(text.c_str(), stdout);
@@ -243,7 +250,7 @@ absl::Status PrintKubeconfig(Arguments arguments) {
 }
 
 absl::Status MakeUpstreamControllerFiles(Arguments arguments) {
-  PINTLE_ASSIGN_OR_RETURN(const Keyring keyring, ReadKeyring(arguments.keyring));
+  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring, keyring::ReadKeyring(arguments.keyring));
   const std::string directory = arguments.folder + "/";
   const net::CertifiedKey& signer = keyring.newest().kubernetes_authority;
   std::map<std::string, std::string> files = {
@@ -262,14 +269,15 @@ absl::Status MakeUpstreamControllerFiles(Arguments arguments) {
 }
 
 absl::Status PrintPageLink(Arguments arguments) {
-  PINTLE_ASSIGN_OR_RETURN(const Keyring keyring, ReadKeyring(arguments.keyring));
+  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring, keyring::ReadKeyring(arguments.keyring));
   BeAdministratorByDefault(arguments);
-  const std::string url = arguments.servers.empty() ? DefaultApiUrl(keyring.hosts().front())
-                                                    : arguments.servers.front();
+  const std::string url = arguments.servers.empty()
+                              ? keyring::DefaultApiUrl(keyring.hosts().front())
+                              : arguments.servers.front();
   // No longer than the browser is signed in.
   PINTLE_ASSIGN_OR_RETURN(
-      const std::unique_ptr<ApiSession> api,
-      ApiSession::Open(keyring, url, arguments.user, arguments.groups, absl::Hours(8)));
+      const std::unique_ptr<keyring::ApiSession> api,
+      keyring::ApiSession::Open(keyring, url, arguments.user, arguments.groups, absl::Hours(8)));
   PINTLE_ASSIGN_OR_RETURN(const net::HttpClientResponse answer,
                           api->Send({.method = "POST", .target = "/page/links"}));
   if (answer.status != 200) {
@@ -361,4 +369,4 @@ int PageMain(int argc, char** argv) {
   return Finish(PrintPageLink(arguments));
 }
 
-}  // namespace pintle::server::keyring
+}  // namespace pintle::server::commands

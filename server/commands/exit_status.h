@@ -5,9 +5,9 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "server/config/parse_tool.h"
+#include "server/commands/parse_tool.h"
 
-namespace pintle::server::keyring {
+namespace pintle::server::commands {
 
 // Prints the error, if there is one, and returns the exit status.
 inline int Finish(const absl::Status& done) {
@@ -16,4 +16,4 @@ inline int Finish(const absl::Status& done) {
   return absl::IsInvalidArgument(done) ? kExitUsage : 1;
 }
 
-}  // namespace pintle::server::keyring
+}  // namespace pintle::server::commands

@@ -1,4 +1,4 @@
-#include "server/backup/snapshot_main.h"
+#include "server/commands/snapshot_main.h"
 
 #include <unistd.h>
 
@@ -15,18 +15,18 @@
 #include "server/backup/restore.h"
 #include "server/backup/save.h"
 #include "server/backup/status_text.h"
+#include "server/commands/parse_tool.h"
 #include "server/config/config.h"
-#include "server/config/parse_tool.h"
 #include "server/startup/membership.h"
 
-namespace pintle::server::backup {
+namespace pintle::server::commands {
 namespace {
 
-constexpr char kAbout[] =
+constexpr char kAboutSnapshot[] =
     "Saves, inspects and restores backups, in a format that etcdctl and etcdutl also read.\nExit "
     "status: 0 success, 1 failure, 2 usage error.";
 
-struct Arguments {
+struct SnapshotArguments {
   std::string file;
   // save
   std::vector<std::string> endpoints{"127.0.0.1:2379"};
@@ -49,7 +49,7 @@ struct Arguments {
 };
 
 // On a terminal: one line that is overwritten, five times a second.
-Progress TerminalProgress() {
+backup::Progress TerminalProgress() {
   using Clock = std::chrono::steady_clock;
   return [last = Clock::time_point(), shown = isatty(STDERR_FILENO) != 0](
              const char* what, uint64_t done, uint64_t all) mutable {
@@ -58,12 +58,12 @@ Progress TerminalProgress() {
     const bool end = done >= all;
     if (!end && now - last < std::chrono::milliseconds(200)) return;
     last = now;
-    std::fprintf(stderr, "\r%s %s of %s\033[K%s", what, HumanBytes(done).c_str(),
-                 HumanBytes(all).c_str(), end ? "\n" : "");
+    std::fprintf(stderr, "\r%s %s of %s\033[K%s", what, backup::HumanBytes(done).c_str(),
+                 backup::HumanBytes(all).c_str(), end ? "\n" : "");
   };
 }
 
-absl::Status RunSave(const Arguments& arguments) {
+absl::Status RunSave(const SnapshotArguments& arguments) {
   if (arguments.endpoints.size() != 1) {
     return absl::InvalidArgumentError(
         absl::StrCat("snapshot must be requested to one selected node, not multiple [",
@@ -71,31 +71,33 @@ absl::Status RunSave(const Arguments& arguments) {
   }
   PINTLE_ASSIGN_OR_RETURN(const std::vector<net::Endpoint> endpoints,
                           net::ParseEndpoints(arguments.endpoints.front(), arguments.tls));
-  SaveOptions options{.member = endpoints.front(), .path = arguments.file};
-  PINTLE_ASSIGN_OR_RETURN(options.credentials, CredentialsOf(arguments.user, arguments.password));
+  backup::SaveOptions options{.member = endpoints.front(), .path = arguments.file};
+  PINTLE_ASSIGN_OR_RETURN(options.credentials,
+                          backup::CredentialsOf(arguments.user, arguments.password));
   const auto files = storage::MakePosixFileSystem();
-  PINTLE_RETURN_IF_ERROR(Save(*files, options, TerminalProgress()));
+  PINTLE_RETURN_IF_ERROR(backup::Save(*files, options, TerminalProgress()));
   std::printf("Snapshot saved at %s\n", arguments.file.c_str());
   return absl::OkStatus();
 }
 
-absl::Status RunStatus(const Arguments& arguments) {
+absl::Status RunStatus(const SnapshotArguments& arguments) {
   const auto files = storage::MakePosixFileSystem();
-  const Progress progress = TerminalProgress();
+  const backup::Progress progress = TerminalProgress();
   PINTLE_ASSIGN_OR_RETURN(
-      const std::unique_ptr<EtcdSnapshot> snapshot,
-      EtcdSnapshot::Open(*files, arguments.file, HashCheck::kIfPresent, progress));
-  PINTLE_ASSIGN_OR_RETURN(const SnapshotStatus status, StatusOf(*snapshot, progress));
-  std::string text = SimpleText(status);
-  if (arguments.write_out == "json") text = JsonText(status);
-  if (arguments.write_out == "table") text = TableText(status);
-  if (arguments.write_out == "fields") text = FieldsText(status);
+      const std::unique_ptr<backup::EtcdSnapshot> snapshot,
+      backup::EtcdSnapshot::Open(*files, arguments.file, backup::HashCheck::kIfPresent, progress));
+  PINTLE_ASSIGN_OR_RETURN(const backup::SnapshotStatus status,
+                          backup::StatusOf(*snapshot, progress));
+  std::string text = backup::SimpleText(status);
+  if (arguments.write_out == "json") text = backup::JsonText(status);
+  if (arguments.write_out == "table") text = backup::TableText(status);
+  if (arguments.write_out == "fields") text = backup::FieldsText(status);
   std::fputs(text.c_str(), stdout);
   return absl::OkStatus();
 }
 
 // The member's own checks of these flags.
-absl::StatusOr<Config> ConfigOf(const Arguments& arguments) {
+absl::StatusOr<Config> ConfigOf(const SnapshotArguments& arguments) {
   PINTLE_ASSIGN_OR_RETURN(
       Invocation invocation,
       ParseCommandLine({"--name=" + arguments.name, "--data-dir=" + arguments.data_dir,
@@ -107,31 +109,33 @@ absl::StatusOr<Config> ConfigOf(const Arguments& arguments) {
   return std::move(invocation.config);
 }
 
-absl::Status RunRestore(const Arguments& arguments) {
+absl::Status RunRestore(const SnapshotArguments& arguments) {
   if ((arguments.bump_revision > 0) != arguments.mark_compacted) {
     return absl::InvalidArgumentError("--mark-compacted required if --bump-revision > 0");
   }
   PINTLE_ASSIGN_OR_RETURN(const Config config, ConfigOf(arguments));
   Membership membership = InitialMembership(config);
   std::ranges::sort(membership.members, {}, &replica::ClusterMember::id);
-  RestoreOptions options{.data_dir = arguments.data_dir,
-                         .wal_dir = arguments.wal_dir,
-                         .cluster_id = membership.cluster_id,
-                         .member_id = membership.self,
-                         .members = std::move(membership.members),
-                         .bump_revision = arguments.bump_revision,
-                         .mark_compacted = arguments.mark_compacted};
+  backup::RestoreOptions options{.data_dir = arguments.data_dir,
+                                 .wal_dir = arguments.wal_dir,
+                                 .cluster_id = membership.cluster_id,
+                                 .member_id = membership.self,
+                                 .members = std::move(membership.members),
+                                 .bump_revision = arguments.bump_revision,
+                                 .mark_compacted = arguments.mark_compacted};
   std::random_device random;
   options.data_dir_id = {.high = uint64_t{random()} << 32 | random(),
                          .low = uint64_t{random()} << 32 | random()};
   const auto files = storage::MakePosixFileSystem();
-  const Progress progress = TerminalProgress();
+  const backup::Progress progress = TerminalProgress();
   PINTLE_ASSIGN_OR_RETURN(
-      const std::unique_ptr<EtcdSnapshot> snapshot,
-      EtcdSnapshot::Open(*files, arguments.file,
-                         arguments.skip_hash_check ? HashCheck::kSkipped : HashCheck::kRequired,
-                         progress));
-  PINTLE_ASSIGN_OR_RETURN(const Restored restored, Restore(*files, *snapshot, options, progress));
+      const std::unique_ptr<backup::EtcdSnapshot> snapshot,
+      backup::EtcdSnapshot::Open(
+          *files, arguments.file,
+          arguments.skip_hash_check ? backup::HashCheck::kSkipped : backup::HashCheck::kRequired,
+          progress));
+  PINTLE_ASSIGN_OR_RETURN(const backup::Restored restored,
+                          backup::Restore(*files, *snapshot, options, progress));
   std::printf(
       "restored %s into %s: revision %ld, %ld records, %ld leases, %ld users, %ld roles\n"
       "Restore every member from the same file, then start this one with --name=%s --data-dir=%s%s "
@@ -144,12 +148,12 @@ absl::Status RunRestore(const Arguments& arguments) {
   return absl::OkStatus();
 }
 
-void AddFile(CLI::App& verb, Arguments& arguments) {
+void AddFile(CLI::App& verb, SnapshotArguments& arguments) {
   verb.add_option("filename", arguments.file, "Snapshot file")->required();
 }
 
 // etcdctl's, with its variables.
-void AddSaveOptions(CLI::App& verb, Arguments& arguments) {
+void AddSaveOptions(CLI::App& verb, SnapshotArguments& arguments) {
   net::ClientTlsFlags& tls = arguments.tls;
   verb.add_option("--endpoints", arguments.endpoints,
                   "Endpoint of the member, as host:port or a URL")
@@ -173,7 +177,7 @@ void AddSaveOptions(CLI::App& verb, Arguments& arguments) {
       ->envname("ETCDCTL_PASSWORD");
 }
 
-void AddRestoreOptions(CLI::App& verb, Arguments& arguments) {
+void AddRestoreOptions(CLI::App& verb, SnapshotArguments& arguments) {
   verb.add_option("--data-dir", arguments.data_dir, "Path to the output data directory")
       ->required();
   verb.add_option("--name", arguments.name, "Human-readable name for this member")
@@ -204,9 +208,9 @@ void AddRestoreOptions(CLI::App& verb, Arguments& arguments) {
 }  // namespace
 
 int SnapshotMain(int argc, char** argv) {
-  CLI::App app(kAbout, "pintle snapshot");
+  CLI::App app(kAboutSnapshot, "pintle snapshot");
   app.require_subcommand(1);
-  Arguments arguments;
+  SnapshotArguments arguments;
   CLI::App* save = app.add_subcommand("save", "Save a member's snapshot to a file");
   AddFile(*save, arguments);
   AddSaveOptions(*save, arguments);
@@ -230,4 +234,4 @@ int SnapshotMain(int argc, char** argv) {
   return 1;
 }
 
-}  // namespace pintle::server::backup
+}  // namespace pintle::server::commands

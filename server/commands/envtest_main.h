@@ -6,9 +6,9 @@
 
 #include "server/envtest/serve.h"
 
-namespace pintle::server::envtest {
+namespace pintle::server::commands {
 
 // argv[0] is the command's name.
-int EnvtestMain(int argc, char** argv, ServeFunction serve);
+int EnvtestMain(int argc, char** argv, envtest::ServeFunction serve);
 
-}  // namespace pintle::server::envtest
+}  // namespace pintle::server::commands

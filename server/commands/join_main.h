@@ -1,9 +1,9 @@
 // pintle join-command: prepares a cluster for `kubeadm join`, and prints that command.
 #pragma once
 
-namespace pintle::server::keyring {
+namespace pintle::server::commands {
 
 // `argv[0]` is the verb. Returns the exit status.
 int JoinCommandMain(int argc, char** argv);
 
-}  // namespace pintle::server::keyring
+}  // namespace pintle::server::commands

@@ -1,4 +1,4 @@
-#include "server/envtest/envtest_main.h"
+#include "server/commands/envtest_main.h"
 
 #include <CLI/CLI.hpp>
 #include <iostream>
@@ -7,12 +7,12 @@
 #include <string_view>
 #include <vector>
 
-#include "server/config/parse_tool.h"
+#include "server/commands/parse_tool.h"
 #include "server/envtest/apiserver_program.h"
 #include "server/envtest/assets.h"
 #include "server/envtest/etcd_program.h"
 
-namespace pintle::server::envtest {
+namespace pintle::server::commands {
 namespace {
 
 constexpr char kDescription[] =
@@ -30,7 +30,7 @@ int PrintAssetsDirectory(int argc, char** argv) {
   app.add_option("--dir", directory,
                  "Output directory (default: under $XDG_CACHE_HOME/pintle or ~/.cache/pintle)");
   if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
-  const absl::StatusOr<std::string> written = WriteAssets(directory);
+  const absl::StatusOr<std::string> written = envtest::WriteAssets(directory);
   if (!written.ok()) {
     std::cerr << "pintle envtest: " << written.status().message() << '\n';
     return 1;
@@ -41,15 +41,16 @@ int PrintAssetsDirectory(int argc, char** argv) {
 
 }  // namespace
 
-int EnvtestMain(int argc, char** argv, ServeFunction serve) {
+int EnvtestMain(int argc, char** argv, envtest::ServeFunction serve) {
   const std::string_view program = argc > 1 ? argv[1] : "";
   if (program != "etcd" && program != "kube-apiserver") return PrintAssetsDirectory(argc, argv);
   const std::vector<std::string> arguments(argv + 2, argv + argc);
-  const absl::StatusOr<int> exit_status =
-      program == "etcd" ? RunEtcd(arguments, serve) : RunApiServer(arguments, serve);
+  const absl::StatusOr<int> exit_status = program == "etcd"
+                                              ? envtest::RunEtcd(arguments, serve)
+                                              : envtest::RunApiServer(arguments, serve);
   if (exit_status.ok()) return *exit_status;
   std::cerr << program << " (pintle envtest): " << exit_status.status().message() << '\n';
   return absl::IsInvalidArgument(exit_status.status()) ? kExitUsage : 1;
 }
 
-}  // namespace pintle::server::envtest
+}  // namespace pintle::server::commands

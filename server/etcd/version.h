@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace pintle::server {
+namespace pintle::server::etcd {
 
 inline constexpr std::string_view kEtcdVersion = "3.7.1";
 
@@ -26,4 +26,4 @@ inline std::string ShortVersion(const std::string& version) {
 // operators want to go back to (replica::LocalMember::downgrade_target) stands in its place.
 inline std::string ReportedClusterVersion() { return ShortVersion(ReportedVersion()) + ".0"; }
 
-}  // namespace pintle::server
+}  // namespace pintle::server::etcd

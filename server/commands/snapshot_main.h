@@ -1,9 +1,9 @@
 // pintle snapshot save|status|restore: backups, in the words of etcdctl and etcdutl.
 #pragma once
 
-namespace pintle::server::backup {
+namespace pintle::server::commands {
 
 // The verb: argv[0] is "snapshot". Exit status: 0 done, 1 failed, 2 usage.
 int SnapshotMain(int argc, char** argv);
 
-}  // namespace pintle::server::backup
+}  // namespace pintle::server::commands

@@ -1,4 +1,4 @@
-#include "server/takeover/rollback_main.h"
+#include "server/commands/rollback_main.h"
 
 #include <CLI/CLI.hpp>
 #include <iostream>
@@ -6,20 +6,20 @@
 #include <string>
 
 #include "base/status_macros.h"
-#include "server/config/parse_tool.h"
+#include "server/commands/parse_tool.h"
 #include "server/takeover/rollback.h"
 
-namespace pintle::server::takeover {
+namespace pintle::server::commands {
 namespace {
 
-absl::Status RunRollback(const Place& place, bool dry_run) {
+absl::Status RunRollback(const takeover::Place& place, bool dry_run) {
   const auto files = storage::MakePosixFileSystem();
   if (dry_run) {
-    PINTLE_RETURN_IF_ERROR(CheckRollBack(*files, place));
+    PINTLE_RETURN_IF_ERROR(takeover::CheckRollBack(*files, place));
     std::cout << place.data_dir << " can be rolled back\n";
     return absl::OkStatus();
   }
-  PINTLE_ASSIGN_OR_RETURN(const std::string previous, RollBack(*files, place));
+  PINTLE_ASSIGN_OR_RETURN(const std::string previous, takeover::RollBack(*files, place));
   std::cout << place.data_dir << " is now an etcd data directory; the previous files are in "
             << previous
             << "\n"
@@ -34,7 +34,7 @@ int RollbackMain(int argc, char** argv) {
       "Converts a member's data directory to etcd's format, including all writes. Stop all members "
       "first, then run it on each. Exit status: 0 success, 1 failure, 2 usage error.",
       "pintle rollback");
-  Place place;
+  takeover::Place place;
   bool dry_run = false;
   app.add_option("--data-dir", place.data_dir, "The member's --data-dir")
       ->required()
@@ -47,4 +47,4 @@ int RollbackMain(int argc, char** argv) {
   return done.ok() ? 0 : 1;
 }
 
-}  // namespace pintle::server::takeover
+}  // namespace pintle::server::commands

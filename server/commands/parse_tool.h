@@ -1,10 +1,10 @@
-// How the tools (pintle snapshot, inspect, certs, kubeconfig) read their arguments.
+// How the commands read their arguments.
 #pragma once
 
 #include <CLI/CLI.hpp>
 #include <optional>
 
-namespace pintle::server {
+namespace pintle::server::commands {
 
 inline constexpr int kExitUsage = 2;
 
@@ -22,4 +22,4 @@ inline std::optional<int> ParseTool(CLI::App& app, int argc, char** argv) {
   return std::nullopt;
 }
 
-}  // namespace pintle::server
+}  // namespace pintle::server::commands

@@ -1,0 +1,62 @@
+# The kinds of test targets.
+
+# What tests/run builds: for its short run, and for its rounds under sanitizers.
+add_custom_target(unit_tests)
+add_custom_target(threaded_tests)
+
+# pintle_compile_as_test(<target>): for code that uses GoogleTest. Tests run in the repository's root, which they find as
+# PINTLE_SOURCE_DIR; the path is relative so that every clone's compilations are the same to ccache.
+function(pintle_compile_as_test target)
+  pintle_compile_as_ours(${target})
+  target_compile_definitions(${target} PRIVATE PINTLE_SOURCE_DIR=".")
+  # Optimized, a test's own code takes twice as long to compile and saves nothing when it runs.
+  # Some dependencies add -pthread, on which a test and the precompiled header must agree.
+  target_compile_options(${target} PRIVATE -O0 -pthread)
+  if(PINTLE_FUZZ)  # only fuzz targets need the coverage counters
+    target_compile_options(${target} PRIVATE -fno-sanitize=fuzzer-no-link)
+  endif()
+  target_link_libraries(${target} PRIVATE GTest::gmock)
+  # Not in the dev preset, whose compile commands clangd and clang-tidy read. They cannot load gcc's format.
+  if(PINTLE_JOIN AND TARGET test_headers AND NOT target STREQUAL "test_headers")
+    target_precompile_headers(${target} REUSE_FROM test_headers)
+  endif()
+endfunction()
+
+if(PINTLE_JOIN AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  add_library(test_headers OBJECT ${PINTLE_EMPTY_SOURCE})
+  pintle_compile_as_test(test_headers)
+  target_precompile_headers(test_headers PRIVATE
+    <gmock/gmock.h> <gtest/gtest.h> <nlohmann/json.hpp> <absl/container/flat_hash_map.h> <absl/functional/any_invocable.h>
+    <absl/status/statusor.h> <absl/strings/str_cat.h> <absl/strings/str_join.h> <absl/strings/str_split.h>
+    <absl/time/time.h> <condition_variable> <deque> <filesystem> <fstream> <future> <random> <span> <thread> <variant>)
+endif()
+
+# pintle_test(<name> SOURCES … DEPS … [ARGS …] [TIMEOUT <seconds>] [THREADED]): one GoogleTest program and its ctest
+# entry, labelled unit and short. THREADED adds it to the ThreadSanitizer round.
+function(pintle_test name)
+  cmake_parse_arguments(ARG "THREADED" "TIMEOUT" "SOURCES;DEPS;ARGS" ${ARGN})
+  if(NOT ARG_TIMEOUT)
+    set(ARG_TIMEOUT 300)
+  endif()
+  pintle_join(files ${name} ${ARG_SOURCES})
+  add_executable(${name} ${files})
+  pintle_compile_as_test(${name})
+  target_link_libraries(${name} PRIVATE ${ARG_DEPS} GTest::gtest_main)
+  add_test(NAME ${name} COMMAND ${name} ${ARG_ARGS} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set(labels unit short)
+  add_dependencies(unit_tests ${name})
+  if(ARG_THREADED)
+    list(APPEND labels threaded)
+    add_dependencies(threaded_tests ${name})
+  endif()
+  set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${labels}"
+    ENVIRONMENT TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp)
+endfunction()
+
+# pintle_microbench(<name> SOURCES … DEPS …): a google-benchmark program.
+function(pintle_microbench name)
+  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
+  add_executable(${name} ${ARG_SOURCES})
+  pintle_compile_as_ours(${name})
+  target_link_libraries(${name} PRIVATE ${ARG_DEPS} benchmark::benchmark_main)
+endfunction()

@@ -1,0 +1,9 @@
+pintle_sources(pintle_server
+  COLD
+    certs_main.cc
+    controllers_main.cc
+    envtest_main.cc
+    inspect_main.cc
+    join_main.cc
+    rollback_main.cc
+    snapshot_main.cc)

@@ -1,0 +1,12 @@
+pintle_sources(pintle_server
+  COLD
+    api_urls.cc
+    config.cc
+    config_file.cc
+    default_host.cc
+    flag_setters.cc
+    flag_table.cc
+    flag_table_api.cc
+    flag_table_rest.cc
+    flags.cc
+    keyring_config.cc)

@@ -1,0 +1,11 @@
+pintle_sources(pintle_server
+  COLD
+    api_options.cc
+    encryption_file.cc
+    etcd_files.cc
+    file_limits.cc
+    keyring_check.cc
+    listeners.cc
+    membership.cc
+    notify.cc
+    tls_policies.cc)

@@ -1,9 +1,0 @@
-// The command `pintle rollback` (rollback.h). Exit status: 0 done, 1 failed, 2 usage.
-#pragma once
-
-namespace pintle::server::takeover {
-
-// argv[0] is the command's name.
-int RollbackMain(int argc, char** argv);
-
-}  // namespace pintle::server::takeover
