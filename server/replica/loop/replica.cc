@@ -12,6 +12,7 @@ constexpr size_t kMaxHeldMessages = 10000;
 
 template <typename T>
 void MoveTo(std::vector<T>& target, std::vector<T>&& source) {
+  if (source.empty()) return;
   if (target.empty()) {
     target = std::move(source);
   } else {
@@ -40,7 +41,9 @@ void Replica::DropOldEntries(raft::Index durable, const LogRetention& retention)
                           FirstNeeded(node_.GetStatus()), retention);
 }
 
-Work Replica::TakeWork() {
+// Flattened: most of a Ready's vectors are empty, and calling their destructors would cost more
+// than the rest.
+[[gnu::flatten]] Work Replica::TakeWork() {
   Work work;
   work.send = std::exchange(released_, {});
   while (node_.HasReady()) TakeReady(work);
