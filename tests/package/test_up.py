@@ -32,6 +32,7 @@ class UpTest(unittest.TestCase):
         self.assertLess(test_tools, everything)
         for scope in ("--cluster", "--nodes", "--build"):
             self.assertLess(self.packages(scope), everything - test_tools, scope)
+        self.assertEqual(self.packages("--tests") & test_tools, {"libgtest-dev"})
         self.assertLess({"g++", "libleveldb-dev", "etcd-client"}, self.packages("--cluster"))
 
     def test_bypasses_the_proxy(self) -> None:
