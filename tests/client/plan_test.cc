@@ -19,6 +19,7 @@ class PlanTest : public ClusterFixture {
     kPatchStatus,
     kGuardedPatch,
     kGuardedPatchStatus,
+    kGuardedFinalizerPatch,
     kUpdate,
     kUpdateStatus
   };
@@ -35,7 +36,9 @@ class PlanTest : public ClusterFixture {
     Json body = is_update ? cached : Json::object();
     Set(body, is_status ? "status.replicas" : "spec.replicas", number);
     if (is_update) return UpdateSubresource(Deployments(), std::move(body), subresource);
-    if (step == kGuardedPatch || step == kGuardedPatchStatus)
+    if (step == kGuardedFinalizerPatch)
+      Set(body, "metadata.finalizers", Json::array({"example.com/cleanup"}));
+    if (step == kGuardedPatch || step == kGuardedPatchStatus || step == kGuardedFinalizerPatch)
       Set(body, "metadata.resourceVersion", At(cached, "metadata.resourceVersion"));
     return PatchObject(Deployments(), "default", name, PatchType::kMerge, std::move(body),
                        subresource);
@@ -88,6 +91,7 @@ TEST_F(PlanTest, AnUpdateDoesNotUndoThePlansOwnPatch) {
   EXPECT_FALSE(Succeeds({kPatch, kUpdate}, std::nullopt));
   EXPECT_FALSE(Succeeds({kGuardedPatch, kUpdate}, std::nullopt));
   EXPECT_FALSE(Succeeds({kGuardedPatchStatus, kUpdateStatus}, std::nullopt));
+  EXPECT_FALSE(Succeeds({kGuardedFinalizerPatch, kUpdateStatus}, std::nullopt));
   EXPECT_FALSE(Succeeds({kGuardedPatch, kUpdateStatus, kUpdate}, std::nullopt));
 }
 

@@ -21,26 +21,36 @@ class OwnWrites {
     std::string version;  // its precondition; empty: none
   };
 
-  void Add(Write write, std::string new_version) {
+  void Add(Write write, const Json& response) {
     if (write.version != latest_) writes_.clear();
     writes_.push_back(std::move(write));
-    latest_ = std::move(new_version);
+    latest_ = Str(response, "metadata.resourceVersion");
+    metadata_ = WritableMetadata(response);
   }
 
   // The resourceVersion with which `update` overwrites nothing but this plan's earlier updates.
-  const std::string& VersionFor(const Write& update) const {
+  const std::string& VersionFor(const Write& update, const Json& body) const {
+    // For built-in kinds, the status subresource writes metadata too.
+    const bool keeps_metadata = WritableMetadata(body) == metadata_;
     const auto unseen = std::ranges::find(writes_, update.version, &Write::version);
     const bool is_safe =
         unseen != writes_.end() && std::all_of(unseen, writes_.end(), [&](const Write& write) {
-          return (write.is_update && write.path == update.path) ||
-                 write.path == update.path + "/status" || update.path == write.path + "/status";
+          if (write.path == update.path) return write.is_update;
+          return keeps_metadata &&
+                 (write.path == update.path + "/status" || update.path == write.path + "/status");
         });
     return is_safe ? latest_ : update.version;
   }
 
  private:
+  static Json WritableMetadata(const Json& object) {
+    return Json::array({At(object, "metadata.labels"), At(object, "metadata.annotations"),
+                        At(object, "metadata.finalizers"), At(object, "metadata.ownerReferences")});
+  }
+
   std::vector<Write> writes_;
   std::string latest_;
+  Json metadata_;  // at `latest_`
 };
 
 class Runner : public std::enable_shared_from_this<Runner> {
@@ -89,14 +99,13 @@ class Runner : public std::enable_shared_from_this<Runner> {
       write.version = Str(request.body, "metadata.resourceVersion");
     const auto own = own_writes_.find(std::string(Uid(request.body)));
     if (write.is_update && !write.version.empty() && own != own_writes_.end()) {
-      write.version = std::string(own->second.VersionFor(write));
+      write.version = std::string(own->second.VersionFor(write, request.body));
       Set(request.body, "metadata.resourceVersion", write.version);
     }
     client_.Send(std::move(request), [self = shared_from_this(), action = std::move(action),
                                       write = std::move(write)](ApiReply reply) mutable {
       if (reply.ok() && !write.version.empty() && !Uid(reply.body).empty()) {
-        self->own_writes_[std::string(Uid(reply.body))].Add(
-            std::move(write), std::string(Str(reply.body, "metadata.resourceVersion")));
+        self->own_writes_[std::string(Uid(reply.body))].Add(std::move(write), reply.body);
       }
       self->Finished(std::move(action), reply);
     });

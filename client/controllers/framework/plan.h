@@ -8,8 +8,9 @@
 //
 // An update gets the resourceVersion that the plan's earlier writes of the object returned only if
 // each of them named a resourceVersion, and either was an update of the same path or wrote the
-// other one of the object and its status. Otherwise its body is stale, and it fails with a
-// conflict. To update after a patch, build the update from the patch's response in `follow_up`.
+// other one of the object and its status and left the metadata as the update has it. Otherwise its
+// body is stale, and it fails with a conflict. To update after a patch, build the update from the
+// patch's response in `follow_up`.
 #pragma once
 
 #include <functional>
