@@ -3,7 +3,7 @@
 // Every change goes into the backend batch under way, and so into the entry that made it, the hash
 // chain and snapshots: members cannot decide differently. Reads are AuthState's.
 // Owner and thread: the store's apply thread; what state() gave is for anybody. Limits: kMostBytes
-// of records, then ErrTooMuchAuth. Errors: etcd's (kv/auth/errors.h), in etcd's order.
+// of records, then ErrTooMuchAuth. Errors: etcd's (kv/auth_errors.h), in etcd's order.
 #pragma once
 
 #include <cstddef>

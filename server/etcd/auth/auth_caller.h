@@ -3,7 +3,7 @@
 //
 // Thread: the call's. With authentication off all of this is one relaxed load. An error ends the
 // call: "etcdserver: invalid auth token" for a token that nobody has, and what the checks of
-// kv/auth/auth_state.h say.
+// kv/auth_state.h say.
 #pragma once
 
 #include <cstdint>
