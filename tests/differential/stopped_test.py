@@ -14,9 +14,17 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(FOLDER)), "deplo
 import cluster as deploy  # noqa: E402
 
 
+def is_built_here(pid):
+    try:
+        return os.path.samefile(os.path.dirname(os.readlink(f"/proc/{pid}/exe")), os.path.dirname(deploy.BINARY))
+    except OSError:
+        return False
+
+
 def children(pid):
+    """Only our programs: a wrapper around python3, such as pyenv's, has children before any signal handler is set."""
     with open(f"/proc/{pid}/task/{pid}/children", encoding="ascii") as f:
-        return [int(child) for child in f.read().split()]
+        return [int(child) for child in f.read().split() if is_built_here(child)]
 
 
 def runs(pid):

@@ -210,13 +210,16 @@ class AuthTest(ClusterTest):
         client = http.client.HTTPConnection("127.0.0.1", ports[0], timeout=30)
         self.addCleanup(client.close)
         deadline = time.monotonic() + 30
-        while client.sock is None:  # without pause: it joins within milliseconds
+        line = b""
+        while not line or b"no connection available" in line:  # without pause: it joins within milliseconds
+            self.assertLess(time.monotonic(), deadline)
             try:
-                client.connect()
-            except ConnectionRefusedError:
-                self.assertLess(time.monotonic(), deadline)
-        client.request("POST", "/v3/watch", json.dumps({"create_request": {"key": "YQ=="}}))
-        self.assertIn(b"user name is empty", client.getresponse().readline())
+                client.request("POST", "/v3/watch", json.dumps({"create_request": {"key": "YQ=="}}))
+                line = client.getresponse().readline()
+            except ConnectionError:
+                pass
+            client.close()
+        self.assertIn(b"user name is empty", line)
 
     def log(self, i):
         with open(os.path.join(self.folder, f"m{i + 1}.log"), encoding="utf-8", errors="replace") as f:
