@@ -10,8 +10,9 @@
 
 namespace pintle::base {
 
-[[noreturn]] inline void CheckFailed(const char* file, int line, const char* condition,
-                                     std::string_view message) {
+[[noreturn, gnu::cold, gnu::noinline]] inline void CheckFailed(const char* file, int line,
+                                                               const char* condition,
+                                                               std::string_view message) {
   std::fprintf(stderr, "%s:%d: invariant broken: %s: %.*s\n", file, line, condition,
                static_cast<int>(message.size()), message.data());
   std::fflush(stderr);

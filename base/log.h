@@ -15,7 +15,8 @@ namespace pintle::base {
 
 enum class LogLevel : uint8_t { kDebug, kInfo, kWarning, kError };
 
-void LogFormatted(LogLevel level, fmt::string_view format, fmt::format_args arguments);
+[[gnu::cold]] void LogFormatted(LogLevel level, fmt::string_view format,
+                                fmt::format_args arguments);
 
 template <typename... Arguments>
 void LogDebug(fmt::format_string<const Arguments&...> format, const Arguments&... arguments) {

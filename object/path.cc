@@ -13,10 +13,23 @@ const Json& Null() {
   return null;
 }
 
+// Ordered as strings are. Most member names differ in the first byte, which saves calling memcmp.
+struct MemberName {
+  std::string_view text;
+
+  static bool Less(std::string_view a, std::string_view b) {
+    if (a.empty() || b.empty() || a.front() == b.front()) return a < b;
+    return static_cast<unsigned char>(a.front()) < static_cast<unsigned char>(b.front());
+  }
+  friend bool operator<(const std::string& a, MemberName b) { return Less(a, b.text); }
+  friend bool operator<(MemberName a, const std::string& b) { return Less(a.text, b); }
+};
+
 const Json& Member(const Json& object, std::string_view key) {
-  if (!object.is_object()) return Null();
-  const auto found = object.find(key);
-  return found == object.end() ? Null() : *found;
+  const auto* members = object.get_ptr<const Json::object_t*>();
+  if (members == nullptr) return Null();
+  const auto found = members->find(MemberName{key});
+  return found == members->end() ? Null() : found->second;
 }
 
 std::string_view View(const Json& value) {
@@ -28,12 +41,7 @@ std::string_view View(const Json& value) {
 
 const Json& At(const Json& object, std::initializer_list<std::string_view> path) {
   const Json* value = &object;
-  for (std::string_view name : path) {
-    if (!value->is_object()) return Null();
-    const auto it = value->find(name);
-    if (it == value->end()) return Null();
-    value = &*it;
-  }
+  for (const std::string_view name : path) value = &Member(*value, name);
   return *value;
 }
 

@@ -1,5 +1,6 @@
 #include "object/text.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "absl/strings/str_format.h"
@@ -20,6 +21,27 @@ bool ParseAll(std::string_view text, Number& number) {
 }
 
 }  // namespace
+
+std::string_view TextPiece::Format(int64_t number) {
+  return {digits_, std::to_chars(digits_, std::end(digits_), number).ptr};
+}
+
+std::string_view TextPiece::Format(uint64_t number) {
+  return {digits_, std::to_chars(digits_, std::end(digits_), number).ptr};
+}
+
+void AppendPieces(std::string& out, std::initializer_list<std::string_view> pieces) {
+  for (const std::string_view piece : pieces) out += piece;
+}
+
+std::string JoinPieces(std::initializer_list<std::string_view> pieces) {
+  size_t size = 0;
+  for (const std::string_view piece : pieces) size += piece.size();
+  std::string out(size, '\0');
+  char* end = out.data();
+  for (const std::string_view piece : pieces) end = std::copy(piece.begin(), piece.end(), end);
+  return out;
+}
 
 std::vector<std::string_view> Split(std::string_view text, char separator) {
   std::vector<std::string_view> pieces;

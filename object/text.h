@@ -2,31 +2,46 @@
 // its own, so that its StrCat, StrSplit and SimpleAtoi do not take ours.
 #pragma once
 
+#include <concepts>
 #include <cstdint>
+#include <initializer_list>
 #include <string>
 #include <string_view>
-#include <type_traits>
 #include <vector>
 
 namespace pintle::inline object {
 
-namespace text_internal {
-inline void Append(std::string& out, std::string_view piece) { out += piece; }
-template <typename T>
-requires std::is_integral_v<T>
-void Append(std::string& out, T number) { out += std::to_string(number); }
-}  // namespace text_internal
+// One argument of StrCat, as text. It refers to the argument or holds its digits.
+class TextPiece {
+ public:
+  explicit TextPiece(std::string_view text) : text_(text) {}
+  template <std::signed_integral Number>
+  explicit TextPiece(Number number) : text_(Format(static_cast<int64_t>(number))) {}
+  template <std::unsigned_integral Number>
+  explicit TextPiece(Number number) : text_(Format(static_cast<uint64_t>(number))) {}
+  TextPiece(const TextPiece&) = delete;
 
-// Texts and integers, one behind the other.
+  std::string_view text() const { return text_; }
+
+ private:
+  std::string_view Format(int64_t number);
+  std::string_view Format(uint64_t number);
+
+  char digits_[20];
+  std::string_view text_;
+};
+// Out of line, because there are thousands of calls to compile.
+void AppendPieces(std::string& out, std::initializer_list<std::string_view> pieces);
+std::string JoinPieces(std::initializer_list<std::string_view> pieces);
+
+// Texts and integers, one behind the other. No piece may refer to `out`.
 template <typename... Pieces>
 void StrAppend(std::string* out, const Pieces&... pieces) {
-  (text_internal::Append(*out, pieces), ...);
+  AppendPieces(*out, {TextPiece(pieces).text()...});
 }
 template <typename... Pieces>
 std::string StrCat(const Pieces&... pieces) {
-  std::string out;
-  StrAppend(&out, pieces...);
-  return out;
+  return JoinPieces({TextPiece(pieces).text()...});
 }
 
 // At every `separator`; the pieces point into `text`. "" gives one empty piece.

@@ -83,10 +83,14 @@ std::optional<StoredLease> ParseLease(std::string_view value) {
   return lease;
 }
 
-std::string FormatKey() { return std::string(1, kMetaPrefix) + "format"; }
-std::string StateKey() { return std::string(1, kMetaPrefix) + "state"; }
-std::string ScheduledCompactionKey() { return std::string(1, kMetaPrefix) + "compact-scheduled"; }
-std::string FinishedCompactionKey() { return std::string(1, kMetaPrefix) + "compact-finished"; }
+std::string FormatKey() { return std::string(1, kMetaPrefix).append("format"); }
+std::string StateKey() { return std::string(1, kMetaPrefix).append("state"); }
+std::string ScheduledCompactionKey() {
+  return std::string(1, kMetaPrefix).append("compact-scheduled");
+}
+std::string FinishedCompactionKey() {
+  return std::string(1, kMetaPrefix).append("compact-finished");
+}
 
 std::string ServerKey(std::string_view name) {
   std::string key(1, kServerPrefix);

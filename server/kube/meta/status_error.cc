@@ -40,6 +40,18 @@ std::string_view CauseReason(FieldError::Type type) {
 
 }  // namespace
 
+// NOLINTBEGIN(cppcoreguidelines-owning-memory): this class is the owner
+ErrorBox::ErrorBox(StatusError&& error) : error_(new StatusError(std::move(error))) {}
+ErrorBox::ErrorBox(const StatusError& error) : error_(new StatusError(error)) {}
+StatusError* ErrorBox::Copy() const { return new StatusError(*error_); }
+void ErrorBox::Delete() { delete error_; }
+// NOLINTEND(cppcoreguidelines-owning-memory)
+
+StatusError& ErrorBox::Get() const {
+  PINTLE_CHECK(error_ != nullptr, "error() called on a Result that has none");
+  return *error_;
+}
+
 Json StatusError::ToJson() const {
   Json metadata = Json::object();
   if (!continue_token.empty()) metadata["continue"] = continue_token;

@@ -5,10 +5,10 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 
 #include "absl/status/status.h"
 #include "base/check.h"
@@ -64,32 +64,56 @@ Json SuccessStatus(Json details, int code);
 // {name, group, kind: <resource>, uid} without what is empty.
 Json DetailsOf(const Resource& resource, std::string_view name, std::string_view uid = {});
 
+// The error of a Result, or none. Its functions are out of line and cold: inlined, moving and
+// destroying a StatusError at every early return is much of a handler's code.
+class ErrorBox {
+ public:
+  ErrorBox() = default;
+  [[gnu::cold]] explicit ErrorBox(StatusError&& error);
+  [[gnu::cold]] explicit ErrorBox(const StatusError& error);
+  ErrorBox(const ErrorBox& other) : error_(other.error_ == nullptr ? nullptr : other.Copy()) {}
+  ErrorBox(ErrorBox&& other) noexcept : error_(std::exchange(other.error_, nullptr)) {}
+  ErrorBox& operator=(ErrorBox other) noexcept {
+    std::swap(error_, other.error_);
+    return *this;
+  }
+  ~ErrorBox() {
+    if (error_ != nullptr) Delete();
+  }
+
+  [[gnu::cold]] StatusError& Get() const;
+
+ private:
+  [[gnu::cold]] StatusError* Copy() const;
+  [[gnu::cold]] void Delete();
+
+  StatusError* error_ = nullptr;
+};
+
 template <typename T>
 class [[nodiscard]] Result {
  public:
-  Result(T value) : state_(std::move(value)) {}            // NOLINT: implicit by intent
-  Result(StatusError error) : state_(std::move(error)) {}  // NOLINT
+  Result(T value) : value_(std::move(value)) {}              // NOLINT: implicit by intent
+  Result(StatusError&& error) : error_(std::move(error)) {}  // NOLINT
+  Result(const StatusError& error) : error_(error) {}        // NOLINT
 
-  bool ok() const { return std::holds_alternative<T>(state_); }
+  bool ok() const { return value_.has_value(); }
   T& operator*() & { return Get(); }
   const T& operator*() const& { return const_cast<Result*>(this)->Get(); }
   T&& operator*() && { return std::move(Get()); }
   T* operator->() { return &Get(); }
   const T* operator->() const { return &const_cast<Result*>(this)->Get(); }
-  const StatusError& error() const& { return Error(); }
-  StatusError&& error() && { return std::move(const_cast<StatusError&>(Error())); }
+  const StatusError& error() const& { return error_.Get(); }
+  StatusError&& error() && { return std::move(error_.Get()); }
 
  private:
   T& Get() {
     PINTLE_CHECK(ok(), "value() called on a failed Result");
-    return *std::get_if<T>(&state_);
-  }
-  const StatusError& Error() const {
-    PINTLE_CHECK(!ok(), "error() called on a successful Result");
-    return *std::get_if<StatusError>(&state_);
+    return *value_;
   }
 
-  std::variant<T, StatusError> state_;
+  std::optional<T> value_;
+  ErrorBox error_;
 };
 
 struct Done {};  // Result<Done>: nothing but success

@@ -1,4 +1,5 @@
 // Makers of FieldErrors, worded as Kubernetes' field package words them.
+// They are cold, so that the code that builds their arguments is compiled for size.
 #pragma once
 
 #include <initializer_list>
@@ -10,18 +11,20 @@
 
 namespace pintle::server::kube {
 
-void AddRequired(FieldErrors& errors, std::string field, std::string_view detail = {});
-void AddInvalid(FieldErrors& errors, std::string field, const Json& value, std::string_view detail);
+[[gnu::cold]] void AddRequired(FieldErrors& errors, std::string field,
+                               std::string_view detail = {});
+[[gnu::cold]] void AddInvalid(FieldErrors& errors, std::string field, const Json& value,
+                              std::string_view detail);
 // For values that Go prints in a way of their own.
-void AddInvalidText(FieldErrors& errors, std::string field, std::string_view value,
-                    std::string_view detail);
-void AddNotSupported(FieldErrors& errors, std::string field, const Json& value,
-                     std::initializer_list<std::string_view> supported);
-void AddDuplicate(FieldErrors& errors, std::string field, const Json& value);
-void AddForbidden(FieldErrors& errors, std::string field, std::string_view detail);
-void AddNotFound(FieldErrors& errors, std::string field, const Json& value);
-void AddTooLong(FieldErrors& errors, std::string field, int max_bytes);
-void AddTooMany(FieldErrors& errors, std::string field, size_t items, size_t most);
+[[gnu::cold]] void AddInvalidText(FieldErrors& errors, std::string field, std::string_view value,
+                                  std::string_view detail);
+[[gnu::cold]] void AddNotSupported(FieldErrors& errors, std::string field, const Json& value,
+                                   std::initializer_list<std::string_view> supported);
+[[gnu::cold]] void AddDuplicate(FieldErrors& errors, std::string field, const Json& value);
+[[gnu::cold]] void AddForbidden(FieldErrors& errors, std::string field, std::string_view detail);
+[[gnu::cold]] void AddNotFound(FieldErrors& errors, std::string field, const Json& value);
+[[gnu::cold]] void AddTooLong(FieldErrors& errors, std::string field, int max_bytes);
+[[gnu::cold]] void AddTooMany(FieldErrors& errors, std::string field, size_t items, size_t most);
 
 // A value as Go prints it in such a message: "text", 5, map[string]string{"a":"b"}, []string{"x"}.
 std::string GoText(const Json& value);
