@@ -8,11 +8,13 @@ option(PINTLE_BENCH "Build pintle-bench and, with PINTLE_TESTS, the google-bench
 set(PINTLE_SANITIZER "" CACHE STRING "Sanitizers to build with: address (with UBSan; with clang also libFuzzer), thread, or empty")
 option(PINTLE_JOIN "Compile each target's sources as one or two units (cmake/Units.cmake)" ON)
 set(PINTLE_COLD_FLAGS "" CACHE STRING "Additional compiler flags for sources listed as COLD")
+set(PINTLE_COLD_LIBRARIES "" CACHE STRING "Libraries whose other sources get these flags too")
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(Toolchain)
 include(Dependencies)
 include(Units)
+include(PrecompiledHeaders)
 include(Targets)
 if(PINTLE_TESTS)
   include(Tests)

@@ -1,10 +1,6 @@
 # The kinds of targets. Each lists its sources as SOURCES, or as COLD if their speed does not matter: those are compiled
 # with less optimization (cmake/Units.cmake).
 
-# CMake wants a source for every target.
-set(PINTLE_EMPTY_SOURCE ${CMAKE_BINARY_DIR}/empty.cc)
-file(CONFIGURE OUTPUT ${PINTLE_EMPTY_SOURCE} CONTENT "")
-
 function(pintle_compile_as_ours target)
   target_include_directories(${target} PUBLIC $<BUILD_INTERFACE:${CMAKE_SOURCE_DIR}>)
   target_compile_options(${target} PRIVATE ${PINTLE_WARNINGS})
@@ -32,6 +28,9 @@ function(pintle_library name)
   add_library(${name} STATIC ${cold})
   pintle_compile_as_ours(${name})
   target_link_libraries(${name} PUBLIC ${ARG_DEPS} PRIVATE ${ARG_PRIVATE_DEPS})
+  if(cold)
+    pintle_use_precompiled(${name} cold_headers)
+  endif()
   if(NOT hot OR NOT PINTLE_JOIN)
     target_sources(${name} PRIVATE ${hot})
     return()
@@ -40,6 +39,12 @@ function(pintle_library name)
   # that copy is an optimized one, not that of a cold unit.
   add_library(${name}_hot OBJECT ${hot})
   pintle_compile_as_ours(${name}_hot)
+  if(name IN_LIST PINTLE_COLD_LIBRARIES)
+    target_compile_options(${name}_hot PRIVATE ${PINTLE_COLD_FLAGS})
+    pintle_use_precompiled(${name}_hot cold_headers)
+  else()
+    pintle_use_precompiled(${name}_hot hot_headers)
+  endif()
   target_link_libraries(${name}_hot PRIVATE ${ARG_DEPS} ${ARG_PRIVATE_DEPS})
   target_sources(${name} PRIVATE $<TARGET_OBJECTS:${name}_hot>)
   target_link_libraries(${name} INTERFACE $<BUILD_INTERFACE:$<TARGET_OBJECTS:${name}_hot>>)
@@ -55,6 +60,9 @@ function(pintle_program name)
   endif()
   add_executable(${name} ${hot} ${PINTLE_EMPTY_SOURCE})
   pintle_compile_as_ours(${name})
+  if(hot)
+    pintle_use_precompiled(${name} hot_headers)
+  endif()
   target_link_libraries(${name} PRIVATE ${ARG_DEPS})
   if(PINTLE_SANITIZER STREQUAL "")  # a sanitizer brings its own malloc
     target_link_libraries(${name} PRIVATE PkgConfig::TCMALLOC)

@@ -10,25 +10,17 @@ function(pintle_compile_as_test target)
   pintle_compile_as_ours(${target})
   target_compile_definitions(${target} PRIVATE PINTLE_SOURCE_DIR=".")
   # Optimized, a test's own code takes twice as long to compile and saves nothing when it runs.
-  # Some dependencies add -pthread, on which a test and the precompiled header must agree.
-  target_compile_options(${target} PRIVATE -O0 -pthread)
+  target_compile_options(${target} PRIVATE -O0)
   if(PINTLE_FUZZ)  # only fuzz targets need the coverage counters
     target_compile_options(${target} PRIVATE -fno-sanitize=fuzzer-no-link)
   endif()
   target_link_libraries(${target} PRIVATE GTest::gmock)
-  # Not in the dev preset, whose compile commands clangd and clang-tidy read. They cannot load gcc's format.
-  if(PINTLE_JOIN AND TARGET test_headers AND NOT target STREQUAL "test_headers")
-    target_precompile_headers(${target} REUSE_FROM test_headers)
-  endif()
+  pintle_use_precompiled(${target} test_headers)
 endfunction()
 
-if(PINTLE_JOIN AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  add_library(test_headers OBJECT ${PINTLE_EMPTY_SOURCE})
-  pintle_compile_as_test(test_headers)
-  target_precompile_headers(test_headers PRIVATE
-    <gmock/gmock.h> <gtest/gtest.h> <nlohmann/json.hpp> <absl/container/flat_hash_map.h> <absl/functional/any_invocable.h>
-    <absl/status/statusor.h> <absl/strings/str_cat.h> <absl/strings/str_join.h> <absl/strings/str_split.h>
-    <absl/time/time.h> <condition_variable> <deque> <filesystem> <fstream> <future> <random> <span> <thread> <variant>)
+pintle_precompile(test_headers -O0 gmock/gmock.h gtest/gtest.h filesystem fstream future ${PINTLE_COMMON_HEADERS})
+if(TARGET test_headers)
+  target_link_libraries(test_headers PRIVATE GTest::gmock)  # for its definitions
 endif()
 
 # pintle_test(<name> SOURCES … DEPS … [ARGS …] [TIMEOUT <seconds>] [THREADED]): one GoogleTest program and its ctest
@@ -37,6 +29,9 @@ function(pintle_test name)
   cmake_parse_arguments(ARG "THREADED" "TIMEOUT" "SOURCES;DEPS;ARGS" ${ARGN})
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 300)
+  endif()
+  if(NOT PINTLE_SANITIZER STREQUAL "")
+    math(EXPR ARG_TIMEOUT "${ARG_TIMEOUT} * 3")
   endif()
   pintle_join(files ${name} ${ARG_SOURCES})
   add_executable(${name} ${files})

@@ -8,7 +8,7 @@ find_program(CCACHE ccache)
 if(CCACHE)
   # Paths are made relative, so that one clone's compilations serve the next. Precompiled headers need the sloppiness.
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
-    CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
+    CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_PCH_EXTSUM=1 ${CCACHE})
   set(CMAKE_C_COMPILER_LAUNCHER ${CMAKE_CXX_COMPILER_LAUNCHER})
 endif()
 find_program(MOLD mold)
@@ -18,12 +18,15 @@ endif()
 
 # Calls into shared libraries, such as memcpy and operator new, take one jump less.
 add_compile_options(-fno-plt)
+# Some dependencies add it, and a unit must agree on it with its precompiled header.
+add_compile_options(-pthread)
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND PINTLE_JOIN)
   # gcc's garbage collector first runs at 1.2 GB instead of 128 MB. The largest unit still needs less than 3 GB.
   add_compile_options(--param=ggc-min-heapsize=1200000 --param=ggc-min-expand=40)
-  # Two passes that gain nothing here: the CPU schedules instructions itself, and folding only saves space.
-  add_compile_options(-fno-schedule-insns2 -fno-ipa-icf)
+  # These passes hardly lower the counts of tests/cost, and take a tenth of the compile time.
+  add_compile_options(-fno-schedule-insns2 -fno-ipa-icf -fno-ipa-modref -fno-ipa-vrp -fno-ipa-bit-cp -fno-gcse
+    -fno-tree-pta -fno-code-hoisting -fno-tree-tail-merge -fno-crossjumping -fno-rerun-cse-after-loop)
 endif()
 
 if(PINTLE_SANITIZER STREQUAL "address")
@@ -53,11 +56,15 @@ endif()
 if(PINTLE_JOIN)
   list(APPEND PINTLE_WARNINGS -Wno-subobject-linkage)
 endif()
+# Without the passes that are disabled above, these two report overflows inside std::string that cannot happen.
+if(PINTLE_JOIN AND PINTLE_SANITIZER STREQUAL "")
+  list(APPEND PINTLE_WARNINGS -Wno-array-bounds -Wno-stringop-overflow)
+endif()
 # gcc's documentation says it: with sanitizers this warning sees ghosts (in std::variant, for one).
 if(NOT PINTLE_SANITIZER STREQUAL "")
   list(APPEND PINTLE_WARNINGS -Wno-maybe-uninitialized)
 endif()
-# gcc, the compiler of the other presets, has the say on warnings.
+# gcc, the compiler of the other presets, has the say on warnings. Only clang can check ABSL_GUARDED_BY.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  set(PINTLE_WARNINGS "")
+  set(PINTLE_WARNINGS -Werror=thread-safety)
 endif()

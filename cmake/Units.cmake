@@ -1,5 +1,9 @@
 # How sources become compilation units: docs/decisions/0019-large-units.md.
 
+# CMake wants a source for every target.
+set(PINTLE_EMPTY_SOURCE ${CMAKE_BINARY_DIR}/empty.cc)
+file(CONFIGURE OUTPUT ${PINTLE_EMPTY_SOURCE} CONTENT "")
+
 # One line per unit with its sources, for tests/tidy/clang_tidy.
 file(WRITE ${CMAKE_BINARY_DIR}/units.txt "")
 

@@ -6,13 +6,11 @@ pintle_library(pintle_raft
     configurations.cc
     core.cc
     follower.cc
-    invariants.cc
     leader.cc
     leader_membership.cc
     leader_transfer.cc
     membership.cc
     memory_log.cc
-    observed_history.cc
     progress.cc
     progress_snapshot.cc
     quorum.cc
@@ -22,3 +20,8 @@ pintle_library(pintle_raft
     read_index.cc
     unstable_log.cc
   DEPS pintle_base absl::function_ref absl::inlined_vector absl::status absl::strings)
+
+# The checker that tests, the simulator and benchmarks run beside it.
+pintle_library(pintle_raft_invariants
+  SOURCES invariants.cc observed_history.cc
+  DEPS pintle_raft)

@@ -1,5 +1,5 @@
 # google-benchmark programs, one per folder of the core. Run: build/release/bench/micro/<name>
-pintle_microbench(raft_bench SOURCES raft_bench.cc DEPS pintle_raft)
+pintle_microbench(raft_bench SOURCES raft_bench.cc DEPS pintle_raft_invariants)
 pintle_microbench(kv_bench SOURCES kv_bench.cc DEPS pintle_member)
 pintle_microbench(watch_bench SOURCES watch_bench.cc DEPS pintle_watch)
 pintle_microbench(recovery_bench SOURCES recovery_bench.cc DEPS pintle_member)

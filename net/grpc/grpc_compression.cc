@@ -57,7 +57,7 @@ absl::StatusOr<std::string> Inflate(GrpcEncoding encoding, std::string_view mess
     stream.next_out = reinterpret_cast<Bytef*>(out.data() + have);
     stream.avail_out = static_cast<uInt>(out.size() - have);
     result = inflate(&stream, Z_NO_FLUSH);
-    out.resize(out.size() - stream.avail_out);
+    out.erase(out.size() - stream.avail_out);
     if (out.size() > most_bytes) {
       return absl::ResourceExhaustedError(
           Concat("grpc: message after decompression larger than max (", out.size(), " vs. ",

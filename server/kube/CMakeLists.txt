@@ -32,13 +32,11 @@ pintle_sources(pintle_kube
     admission/announce_rule.cc
     admission/default_tolerations.cc
     admission/first_marks.cc
-    admission/limit_ranger.cc
     admission/namespace_lifecycle.cc
     admission/node_restriction.cc
     admission/plugins.cc
     admission/pod_accounts.cc
     admission/pod_classes.cc
-    admission/pod_security.cc
     admission/quotas.cc
     admission/steps.cc
     authentication/request_authenticator.cc
@@ -72,7 +70,6 @@ pintle_sources(pintle_kube
     meta/object_meta.cc
     meta/patch.cc
     meta/random.cc
-    meta/status_error.cc
     meta/strategic_merge.cc
     metrics/api_metrics.cc
     metrics/metric_family.cc
@@ -119,7 +116,9 @@ pintle_sources(pintle_kube
     admission/claim_resize.cc
     admission/default_classes.cc
     admission/expression_input.cc
+    admission/limit_ranger.cc
     admission/matched_version.cc
+    admission/pod_security.cc
     admission/pod_standards.cc
     admission/pod_standards_baseline.cc
     admission/pod_standards_restricted.cc
@@ -169,6 +168,7 @@ pintle_sources(pintle_kube
     health_pages.cc
     issuer_pages.cc
     meta/json_patch.cc
+    meta/status_error.cc
     meta_pages.cc
     registry/escalation.cc
     registry/param_access.cc

@@ -4,7 +4,7 @@ pintle_library(pintle_raft_test_support
     cluster_snapshots.cc
     describe.cc
     script.cc
-  DEPS pintle_raft)
+  DEPS pintle_raft_invariants)
 
 pintle_test(raft_test
   SOURCES

@@ -8,13 +8,9 @@ pintle_sources(pintle_kube
     pod/container_mounts.cc
     pod/container_probes.cc
     pod/container_resources.cc
-    pod/container_restart.cc
     pod/container_validation.cc
-    pod/label_keys.cc
     pod/pod.cc
     pod/pod_addresses.cc
-    pod/pod_affinity.cc
-    pod/pod_resources.cc
     pod/pod_spec_defaults.cc
     pod/pod_spec_validation.cc
     pod/pod_update.cc
@@ -28,7 +24,6 @@ pintle_sources(pintle_kube
     structural/rule_validation.cc
     structural/value_validation.cc
     structural/values.cc
-    table.cc
     typed_equal.cc
     validation.cc
   COLD
@@ -77,8 +72,12 @@ pintle_sources(pintle_kube
     networking/service_cidr.cc
     older_versions.cc
     other_version.cc
+    pod/container_restart.cc
     pod/ephemeral_containers.cc
+    pod/label_keys.cc
+    pod/pod_affinity.cc
     pod/pod_resize.cc
+    pod/pod_resources.cc
     pod/pod_row.cc
     pod/pod_template.cc
     pod/storage_systems.cc
@@ -99,4 +98,5 @@ pintle_sources(pintle_kube
     structural/rule_checks.cc
     structural/rules.cc
     structural/schema.cc
-    structural/schema_validation.cc)
+    structural/schema_validation.cc
+    table.cc)
