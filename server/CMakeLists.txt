@@ -34,6 +34,6 @@ add_subdirectory(startup)
 add_subdirectory(envtest)
 add_subdirectory(commands)
 pintle_library(pintle_server
-  COLD server.cc
+  COLD process_host.cc server.cc
   DEPS pintle_kube pintle_controllers spdlog::spdlog
   PRIVATE_DEPS pintle_asio CLI11::CLI11 yaml-cpp)

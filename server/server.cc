@@ -1,7 +1,6 @@
 #include "server/server.h"
 
 #include <algorithm>
-#include <atomic>
 #include <chrono>
 #include <functional>
 #include <thread>
@@ -16,7 +15,6 @@
 #include "server/admin/metrics.h"
 #include "server/config/api_urls.h"
 #include "server/config/flags.h"
-#include "server/etcd/cluster/peer_pages.h"
 #include "server/etcd/etcd_face.h"
 #include "server/etcd/http/clean_paths.h"
 #include "server/etcd/http/gateway.h"
@@ -27,6 +25,7 @@
 #include "server/page/api_pages.h"
 #include "server/page/client_pages.h"
 #include "server/page/overview.h"
+#include "server/process_host.h"
 #include "server/replica/peers/asio_peer_transport.h"
 #include "server/replica/replica_node.h"
 #include "server/startup/api_options.h"
@@ -37,7 +36,6 @@
 #include "server/startup/listeners.h"
 #include "server/startup/membership.h"
 #include "server/startup/tls_policies.h"
-#include "server/storage/store/leveldb_backend.h"
 
 namespace pintle::server {
 namespace {
@@ -64,16 +62,6 @@ int IoThreadCount(const Config& config) {
   return config.io_threads > 0 ? static_cast<int>(config.io_threads) : SomeThreads();
 }
 
-absl::StatusOr<std::unique_ptr<kv::Backend>> OpenLeveldb(const std::string& folder,
-                                                         storage::FileSystem& files,
-                                                         int max_open_files) {
-  PINTLE_ASSIGN_OR_RETURN(
-      std::unique_ptr<storage::LeveldbBackend> backend,
-      storage::LeveldbBackend::Open(
-          {.directory = folder, .files = &files, .max_open_files = max_open_files}));
-  return std::unique_ptr<kv::Backend>(std::move(backend));
-}
-
 std::shared_ptr<net::ConnectionBound> BoundConnections(const FileLimits& files) {
   return std::make_shared<net::ConnectionBound>(files.connections, [files](int open, int most) {
     Log(spdlog::level::warn,
@@ -85,13 +73,9 @@ std::shared_ptr<net::ConnectionBound> BoundConnections(const FileLimits& files) 
   });
 }
 
-void SetStorageOptions(const FileLimits& files, storage::Syncs syncs,
-                       replica::MemberOptions& member) {
+void SetStorageOptions(storage::Syncs syncs, replica::MemberOptions& member) {
   member.reserve = std::make_shared<storage::DiskReserve>(storage::MakePosixFileSystem(syncs),
                                                           member.data_dir + "/member/reserve");
-  member.open_backend = [reserve = member.reserve, limit = files.store](const std::string& folder) {
-    return OpenLeveldb(folder, reserve->files(), limit);
-  };
   member.least_room_bytes = kLeastRoomBytes;
   // While the current and the next segment fill, the store and the reserve grow as well.
   member.wal.keep_free_bytes = 2 * kLeastRoomBytes + 3 * member.wal.largest_segment_bytes;
@@ -144,28 +128,10 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(const Config& config,
   member.cluster_id = membership.cluster_id;
   member.member_id = membership.self;
   member.members = std::move(membership.members);
-  member.ask_members = [config, tls = std::move(tls), wait] {
-    return AskMembers(config, tls, wait);
-  };
   member.name = config.name;
   member.client_urls = config.advertise_client_urls;
   member.data_dir = config.data_dir;
   member.wal_dir = config.wal_dir;
-  member.peer_page = [](const replica::LocalMember& own, std::string_view path) {
-    auto page = page::MemberPageAt(own, path);
-    return page ? page : etcd::PeerPageAt(own, path);
-  };
-  member.must_stop = std::move(must_stop);
-  member.on_alarm = [](const kv::AlarmRequest& request) {
-    const bool raised = request.action == kv::AlarmRequest::Action::kActivate;
-    Log(spdlog::level::warn, raised ? "alarm raised" : "alarm disarmed",
-        {{"alarm", request.alarm.type == kv::AlarmType::kCorrupt ? "CORRUPT" : "NOSPACE"},
-         {"from", absl::StrCat(absl::Hex(request.alarm.member_id))}});
-  };
-  member.on_compacted = [](int64_t revision, absl::Duration took) {
-    Log(spdlog::level::info, "finished scheduled compaction",
-        {{"compact-revision", revision}, {"took", absl::FormatDuration(took)}});
-  };
   member.strict_reconfig_check = config.strict_reconfig_check;
   member.max_learners = config.max_learners;
   member.force_new_cluster = config.force_new_cluster;
@@ -185,7 +151,14 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(const Config& config,
   member.retention.entries =
       static_cast<uint64_t>(std::max<int64_t>(config.snapshot_catchup_entries, 1));
   if (config.unsafe_no_fsync) options.syncs = storage::Syncs::kNever;
-  SetStorageOptions(files, options.syncs, member);
+  SetStorageOptions(options.syncs, member);
+  options.host =
+      std::make_shared<ProcessHost>(ProcessHost::Dependencies{.config = config,
+                                                              .peer_tls = std::move(tls),
+                                                              .reserve = member.reserve,
+                                                              .max_open_store_files = files.store,
+                                                              .wait = wait,
+                                                              .stop = std::move(must_stop)});
   options.make_transport = [peers = std::move(peers)](net::EventLoop& loop) {
     return std::make_unique<replica::AsioPeerTransport>(loop, peers);
   };
@@ -268,12 +241,6 @@ void SayServing(const std::vector<Url>& urls, const std::string& traffic) {
   }
 }
 
-// Whether this member has been able to serve a read. Outlives the one under way.
-struct FirstRead {
-  std::atomic<bool> under_way = false;
-  std::atomic<bool> done = false;
-};
-
 }  // namespace
 
 // Destroyed from the bottom: listeners first, then what they call.
@@ -303,7 +270,6 @@ struct Server::Impl {
   std::unique_ptr<net::Server> client_http;  // with --listen-client-http-urls
   std::unique_ptr<net::Server> api;
   TlsPolicies tls;
-  const std::shared_ptr<FirstRead> first_read = std::make_shared<FirstRead>();
   bool stopped = false;
 
   bool Published() const;
@@ -365,7 +331,7 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   };
   options.defragment = [this](auto done) { node->member().Defragment(std::move(done)); };
   options.store_disk_bytes = [this] { return node->member().recent_store_disk_bytes(); };
-  options.disk_full = [this] { return node->member().short_of_room(); };
+  options.disk_full = [this] { return node->member().disk_is_full(); };
   options.metrics_text = [this, config] { return admin::MetricsText(Sources(config)); };
   etcd_face = std::make_unique<etcd::EtcdFace>(node->member(), std::move(options));
   etcd_face->Register(router);
@@ -520,16 +486,10 @@ bool Server::Impl::Published() const {
   return own != members.end() && !own->name.empty();
 }
 
-bool Server::Ready() {
-  const std::shared_ptr<FirstRead> read = impl_->first_read;
-  if (read->done) return true;
-  const bool leader = impl_->node->member().status().leader_id != 0;
-  if (!leader || !impl_->Published() || read->under_way.exchange(true)) return false;
-  impl_->node->member().LinearizableRead([read](const auto& view) {
-    read->done = view.ok();
-    read->under_way = false;
-  });
-  return read->done;
+bool Server::Ready() const {
+  const replica::Member& member = impl_->node->member();
+  return member.Serves(replica::Access::kKeys) && member.status().leader_id != 0 &&
+         impl_->Published();
 }
 
 void Server::SayReady(const Config& config) const {

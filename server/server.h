@@ -28,10 +28,8 @@ class Server {
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  // Requests can be served: the cluster knows this member's name and client URLs, and a read has
-  // been confirmed by a leader with a quorum since the start. What etcd calls ready. To be asked
-  // until it is so, which begins a read now and then.
-  bool Ready();
+  // What etcd calls ready: the member has caught up, and the cluster knows its name and URLs.
+  bool Ready() const;
   // The lines that tools wait for, in the log.
   void SayReady(const Config& config) const;
 

@@ -1,7 +1,7 @@
 pintle_sources(pintle_etcd
   SOURCES
     auth/auth_caller.cc
-    auth/ready_gate.cc
+    auth/serving_gate.cc
     cluster/snapshot_stream.cc
     errors.cc
     etcd_face.cc

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "server/etcd/auth/auth_service.h"
-#include "server/etcd/auth/ready_gate.h"
+#include "server/etcd/auth/serving_gate.h"
 #include "server/etcd/cluster/cluster_service.h"
 #include "server/etcd/cluster/health_service.h"
 #include "server/etcd/cluster/maintenance_service.h"
@@ -42,7 +42,7 @@ void EtcdFace::Register(net::GrpcRouter& router) {
   RegisterElection(router, impl_->service);
   RegisterAuth(router, impl_->service);
   RegisterHealth(router, impl_->service);
-  GateUntilReady(router, impl_->service);
+  GateUntilServing(router, impl_->service);
   if (!impl_->service->options.gateway) return;
   impl_->gateway = std::make_unique<Gateway>(
       router, impl_->service->options.max_request_bytes + kMessageAllowance);

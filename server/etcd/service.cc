@@ -42,8 +42,9 @@ class ClosedStream final : public net::GrpcStreamHandler {
 using ViewPtr = std::shared_ptr<const kv::ReadView>;
 
 void UseNewest(const Service& service, net::GrpcCall& call, UseView& use) {
-  if (!service.member.store_usable()) return call.Finish(replica::ErrStoreUnderRepair());
-  use(*service.member.view());
+  const absl::StatusOr<ViewPtr> view = service.member.ServedView(replica::Access::kKeys);
+  if (!view.ok()) return call.Finish(view.status());
+  use(**view);
 }
 
 }  // namespace

@@ -146,16 +146,16 @@ class KubeFace::Impl {
   using AskedPtr = std::shared_ptr<Asked>;
 
   bool MemberIsReady() {
-    if (!member_ready_ && member_.status().ready) member_ready_ = true;
+    if (!member_ready_ && member_.Serves(replica::Access::kObjects)) member_ready_ = true;
     return member_ready_;
   }
 
   // The store of a joining member passes through the cluster's history, with the permissions of
   // those times and without etcd's authentication.
   void WaitForMember(AskedPtr asked) {
-    member_.LinearizableRead([this, asked = std::move(asked)](const auto& view) mutable {
+    member_.WhenServing(replica::Access::kObjects, [this, asked = std::move(asked)](absl::Status status) mutable {
       net::Executor& executor = asked->reply.exchange->executor();
-      executor.Post([this, asked = std::move(asked), status = view.status()] {
+      executor.Post([this, asked = std::move(asked), status] {
         if (!status.ok()) return asked->reply.SendError(FromMember(status, /*was_write=*/false));
         Authenticate(asked);
       });

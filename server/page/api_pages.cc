@@ -147,7 +147,7 @@ void ApiPages::AnswerOverview(net::HttpRequest request, const ExchangePtr& excha
                                         "etcd authentication is enabled, but Kubernetes API "
                                         "authentication is not.\n");
                     }
-                    if (RejectWhileJoining(overview_.member(), *exchange)) return;
+                    if (RejectWithoutCopy(overview_.member(), *exchange)) return;
                     exchange->Respond(200, PageHeaders("json"),
                                       overview_.Json(Overview::Port::kApi, user));
                   }));

@@ -18,7 +18,7 @@ void ClientPages::Handle(net::HttpRequest request, std::shared_ptr<net::HttpExch
         "etcd authentication is enabled, and a browser cannot sign in on this port. Open the web "
         "UI on the Kubernetes API port.\n");
   }
-  if (RejectWhileJoining(overview_.member(), *exchange)) return;
+  if (RejectWithoutCopy(overview_.member(), *exchange)) return;
   exchange->Respond(200, PageHeaders("json"), overview_.Json(Overview::Port::kEtcd));
 }
 

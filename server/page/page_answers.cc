@@ -70,9 +70,8 @@ bool IsAskedByOwnName(const net::HttpRequest& request, const std::vector<std::st
          std::ranges::find(names, host) != names.end();
 }
 
-bool RejectWhileJoining(const replica::LocalMember& member, net::HttpExchange& exchange) {
-  const replica::MemberStatus status = member.status();
-  if (status.ready || status.applied_index == 0 || !member.store_usable()) return false;
+bool RejectWithoutCopy(const replica::LocalMember& member, net::HttpExchange& exchange) {
+  if (member.Serves(replica::Access::kStatus)) return false;
   AnswerText(exchange, 503, "This member is catching up with the cluster.\n");
   return true;
 }

@@ -30,7 +30,7 @@ bool IsAskedByOwnName(const net::HttpRequest& request, const std::vector<std::st
 bool RefuseForeign(const net::HttpRequest& request, const std::vector<std::string>& names,
                    net::HttpExchange& exchange);
 
-// Sends 503 and returns true if the member has keys, but cannot know yet who may see them.
-bool RejectWhileJoining(const replica::LocalMember& member, net::HttpExchange& exchange);
+// Sends 503 and returns true if the member cannot know yet who may see its status.
+bool RejectWithoutCopy(const replica::LocalMember& member, net::HttpExchange& exchange);
 
 }  // namespace pintle::server::page

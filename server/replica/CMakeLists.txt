@@ -13,11 +13,16 @@ pintle_sources(pintle_member
     integrity/content_check.cc
     integrity/hash_votes.cc
     integrity/integrity.cc
+    integrity/integrity_host.cc
     integrity/kv_hashes.cc
     integrity/store_repair.cc
     leases/lease_asker.cc
+    leases/lease_expiry.cc
+    leases/lease_leader.cc
     leases/lessor.cc
+    lifecycle.cc
     loop/driver.cc
+    loop/housekeeping.cc
     loop/index_keeper.cc
     loop/log_retention.cc
     loop/log_writer.cc
@@ -27,18 +32,15 @@ pintle_sources(pintle_member
     loop/replica_loop.cc
     loop/store_writer.cc
     member.cc
-    member_alone.cc
-    member_changes.cc
-    member_leases.cc
-    member_open.cc
-    member_repair.cc
-    member_snapshot.cc
-    member_space.cc
-    member_store.cc
+    member_options.cc
+    member_state.cc
+    member_wiring.cc
     membership/cluster.cc
     membership/member_ids.cc
     membership/member_list.cc
     membership/member_rules.cc
+    membership/membership_duties.cc
+    membership/peer_directory.cc
     membership/restore_origin.cc
     peers/asio_peer_contacts.cc
     peers/asio_peer_transport.cc
@@ -55,13 +57,25 @@ pintle_sources(pintle_member
     peers/peer_session.cc
     peers/peer_stream.cc
     peers/raft_codec.cc
+    recovery/force_new_cluster.cc
+    recovery/recovery.cc
     replica_node.cc
+    requests/member_change_router.cc
+    requests/peer_dispatcher.cc
+    requests/request_intake.cc
     snapshots/snapshot_receiver.cc
     snapshots/snapshot_sender.cc
     snapshots/snapshot_worker.cc
     space/alarm_proposer.cc
     space/auto_compactor.cc
+    space/defragment_scheduler.cc
     space/defragmenter.cc
     space/deletion_size.cc
+    space/disk_space.cc
     space/quota.cc
-    space/room_watch.cc)
+    space/room_watch.cc
+    space/space_control.cc
+    store/active_store.cc
+    store/store_freezer.cc
+    store/store_installer.cc
+    store/store_scanner.cc)

@@ -23,6 +23,15 @@ absl::Status ErrStoreUnderRepair() {
   return absl::UnavailableError(
       "pintle: this member's store is being repaired, try another member");
 }
+absl::Status ErrCatchingUp() {
+  return absl::UnavailableError("pintle: this member is catching up, use another member");
+}
+absl::Status ErrDiskFull() {
+  return absl::UnavailableError("pintle: no space left on this member's disk, use another member");
+}
+absl::Status ErrRetryElsewhere() {
+  return absl::UnavailableError("there is no connection available");
+}
 absl::Status ErrInvalidConfChange() {
   return absl::FailedPreconditionError("etcdserver: invalid membership change");
 }

@@ -30,6 +30,7 @@
 #include "kv/backend.h"
 #include "kv/command.h"
 #include "kv/read_view.h"
+#include "server/replica/member_state.h"
 #include "server/storage/data_dir.h"
 #include "watch/hub.h"
 
@@ -110,7 +111,6 @@ struct MemberStatus {
   uint64_t committed_index = 0;
   uint64_t applied_index = 0;
   bool is_leader = false;
-  bool ready = false;         // has joined and replayed its log, so auth_enabled() can be trusted
   int64_t db_size_bytes = 0;  // of every revision that can be read: what the quota counts
   int64_t leader_changes = 0;
   int64_t proposals_pending = 0;
@@ -120,6 +120,15 @@ struct MemberStatus {
 class LocalMember {
  public:
   virtual ~LocalMember() = default;
+
+  // What the member may serve now (lifecycle.h). An API asks before it authenticates a request.
+  virtual MemberState state() const = 0;
+  virtual bool Serves(Access access) const = 0;
+  // Waits until it does, or fails after a few seconds with ErrNotServed.
+  using ServingDone = absl::AnyInvocable<void(absl::Status)>;
+  virtual void WhenServing(Access access, ServingDone done) = 0;
+  // False: view() may lag by more than replication takes, as after a pause or the loss of a leader.
+  virtual bool in_step() const = 0;
 
   // `body`: the encoded request message, already checked (kv/validate.h). An error that apply gives
   // (for example "etcdserver: requested lease not found") comes as the status.
@@ -143,11 +152,17 @@ class LocalMember {
   using ReadDone = absl::AnyInvocable<void(absl::StatusOr<std::shared_ptr<const kv::ReadView>>)>;
   virtual void LinearizableRead(ReadDone done) = 0;
 
-  virtual std::shared_ptr<const kv::ReadView> view()
-      const = 0;  // newest local one: serializable reads
-  // False: view() is not to be believed, or far behind (store_repair.h); who reads it, or begins to
-  // watch, is answered ErrStoreUnderRepair. The two doors see to it themselves.
-  virtual bool store_usable() const { return true; }
+  // The newest local view, whatever the member's state.
+  virtual std::shared_ptr<const kv::ReadView> view() const = 0;
+  // The same for a serializable read: never older than an earlier result, or ErrNotServed.
+  absl::StatusOr<std::shared_ptr<const kv::ReadView>> ServedView(Access access) const {
+    if (!Serves(access)) return ErrNotServed(state(), access);
+    std::shared_ptr<const kv::ReadView> newest = view();
+    if (!Serves(access)) return ErrNotServed(state(), access);  // a repair has just begun
+    return newest;
+  }
+  // False: view() is corrupt, or is being refilled.
+  bool store_usable() const { return state() != MemberState::kRepairing; }
   // The store as it stands between two entries of the log, for who reads all of it; nobody else is
   // asked. Never called when the member stops first.
   using FreezeDone =

@@ -1,166 +1,157 @@
 #include "server/replica/member.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "kv/errors.h"
-#include "server/replica/apply/proposal_codec.h"
+#include "base/status_macros.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::replica {
-namespace {
 
-constexpr absl::Duration kBaseTimeout = absl::Seconds(5);
-
-absl::Status ErrLeftBehind() {
-  return absl::UnavailableError("pintle: no space left on this member's disk, use another member");
+absl::StatusOr<std::unique_ptr<Member>> Member::Open(MemberOptions options,
+                                                     const MemberEnvironment& environment) {
+  PINTLE_RETURN_IF_ERROR(RaftConfigOf(options).status());
+  auto kept = std::make_unique<const MemberOptions>(std::move(options));
+  PINTLE_ASSIGN_OR_RETURN(Recovered recovered, Recover(*kept, environment));
+  std::unique_ptr<Member> member(new Member(std::move(kept), environment, recovered));
+  PINTLE_RETURN_IF_ERROR(member->Start(recovered));
+  return member;
 }
 
-// gRPC's words for a request that was never sent, and the only ones on which etcd's Go client
-// repeats a write on its next endpoint.
-absl::Status ErrRetryElsewhere() {
-  return absl::UnavailableError("there is no connection available");
+absl::Status Member::Start(const Recovered& recovered) {
+  if (disk_space_.is_monitored()) {
+    const ThreadRole::Scope role(kSnapshotThread);
+    disk_space_.Measure(/*with_store_files=*/true);
+  }
+  const ThreadRole::Scope role(kApplyThread);
+  const raft::RestoredState& state = recovered.raft_state;
+  files_.store->Attach(store_writer_, repair_);
+  defragmenter_.EstimateGarbage(files_.store->write_queue()->table_bytes(), store_.size_bytes());
+  reads_.Applied(state.applied_index);
+  PINTLE_RETURN_IF_ERROR(peers_.Start(!driver_.replica().node().conf_state().voters.empty()));
+  // The commit index on disk lags. This member may have enforced a later change of permissions.
+  Lifecycle::Start start{
+      .commit_index = std::max(state.hard_state.commit_index, recovered.last_auth_change),
+      .rebuilds_store = !repair_.usable()};
+  if (recovered.sole_voter) start.sole_voter_last_index = recovered.last_index;
+  start.blank_founder = !options_->members.empty() && !recovered.store_replaced &&
+                        start.commit_index == raft::Index{};
+  lifecycle_.Opened(start);
+  lifecycle_.Applied(state.applied_index, peers_.HasJoined());
+  return environment_.transport.Start({.data_dir = files_.data_dir->id(),
+                                       .feature_level = options_->feature_level,
+                                       .peer_urls = options_->peer_urls,
+                                       .restored = peers_.Origin()},
+                                      peer_dispatcher_);
 }
-
-}  // namespace
-
-// Ids count up from a random start: what an earlier run, or another member, has put into the log
-// must never be taken for the answer to a request of this run.
-Member::Member(MemberOptions options, Doors doors)
-    : options_(std::move(options)), doors_(doors), next_request_id_(doors.random.Next()) {}
 
 Member::~Member() {
   Close();
-  AnswerWaiting();
+  FailWaiting();
 }
 
 void Member::Close() {
-  if (closed_.exchange(true)) return;
-  if (lease_asker_ != nullptr) lease_asker_->Close();
-  if (defragmenter_ != nullptr) defragmenter_->Close();
-  doors_.transport.Stop();
+  if (!lifecycle_.Stop()) return;
+  lease_asker_.Close();
+  defragmenter_.Close();
+  environment_.transport.Stop();
 }
 
-void Member::AnswerWaiting() {
-  if (proposals_ == nullptr) return;
-  for (auto& done : proposals_->TakeAll()) done(ErrStopped());
-  for (auto& done : reads_->TakeAll()) done(ErrStopped());
-  kv_hashes_->DropAll(ErrStopped());
+void Member::FailWaiting() {
+  intake_.FailAll();
+  kv_hashes_.DropAll(ErrStopped());
 }
 
-absl::Duration Member::timeout() const {
-  return kBaseTimeout + 2 * absl::Milliseconds(options_.election_timeout_ms);
+bool Member::has_waiting_requests() const {
+  const size_t own_reads = lifecycle_.round_under_way() ? 1 : 0;
+  return proposals_.size() > 0 || reads_.size() > own_reads;
+}
+
+void Member::WhenServing(Access access, ServingDone done) {
+  lifecycle_.WhenServing(access, std::move(done));
 }
 
 void Member::ProposeFor(kv::auth::Caller caller, RequestKind kind, std::string body,
                         ProposeDone done) {
-  if (closed_) return done(ErrStopped());
-  if (!repair_->usable()) return done(ErrStoreUnderRepair());
-  // Some member would have to stop at it.
-  if (const uint32_t level = FeatureLevelOf(kind); level > 0 && level > feature_level()) {
-    return done(ErrNotCapable());
-  }
-  if (const absl::Status full = CheckRoom(kind, body); !full.ok()) return done(full);
-  if (body.size() > options_.max_request_bytes) return done(ErrRequestTooLarge());
-  if (left_behind_) return done(ErrRetryElsewhere());
-  if (backlogged_) return done(ErrTooManyRequests());
-  ProposeUnchecked(kind, body, std::move(done), caller);
-}
-
-void Member::ProposeUnchecked(RequestKind kind, const std::string& body, ProposeDone done,
-                              const kv::auth::Caller& caller) {
-  if (closed_) return done(ErrStopped());
-  const uint64_t id = ++next_request_id_;
-  const raft::Payload payload = EncodeProposal(id, kind, body, caller);
-  if (!proposals_->Add(id, payload->size(), doors_.clock.Now() + timeout(), done, payload))
-    return done(ErrTooManyRequests());
-  if (closed_) {  // between the check above and Add: Close may have answered the others already
-    if (auto late = proposals_->Take(id)) (*late)(ErrStopped());
-    return;
-  }
-  driver_->Propose(id, payload);
-}
-
-std::optional<std::string> Member::UserOfToken(std::string_view token) {
-  return tokens_.Use(token, doors_.clock.Now());
+  intake_.Propose(caller, kind, body, std::move(done));
 }
 
 void Member::LinearizableRead(ReadDone done) {
-  if (ready_) return ConfirmedRead(/*applied=*/true, std::move(done));
-  ConfirmedRead(/*applied=*/true, [this, done = std::move(done)](auto view) mutable {
-    if (view.ok()) ready_ = true;
-    done(std::move(view));
-  });
+  intake_.Read(/*wait_for_apply=*/true, std::move(done));
 }
 
-// A member publishes its name through the log. A store that has the name therefore has everything
-// that was committed before the member joined.
-void Member::UpdateReady(raft::Index applied) {
-  if (ready_ || applied < ready_index_) return;
-  const std::shared_ptr<const MemberList> list = cluster_->list();
-  const ClusterMember* self = list->Find(options_.member_id);
-  if (restored_ || (self != nullptr && !self->name.empty())) ready_ = true;
+absl::Status Member::CheckRoom(RequestKind kind, std::string_view body) {
+  return disk_space_.Check(kind, body);
 }
 
-void Member::ConfirmedRead(bool applied, ReadDone done) {
-  if (closed_) return done(ErrStopped());
-  if (!repair_->usable()) return done(ErrStoreUnderRepair());
-  if (left_behind_) return done(ErrLeftBehind());
-  const ReadGate::AddResult added = reads_->Add(doors_.clock.Now() + timeout(), done, applied);
-  if (closed_ && added != ReadGate::AddResult::kFull) {
-    for (auto& late : reads_->TakeAll()) late(ErrStopped());
-    return;
-  }
-  switch (added) {
-    case ReadGate::AddResult::kFirst:
-      return driver_->WakeForReads();
-    case ReadGate::AddResult::kJoined:
-      return;
-    case ReadGate::AddResult::kFull:
-      return done(ErrTooManyRequests());
-  }
+std::optional<std::string> Member::UserOfToken(std::string_view token) {
+  return tokens_.Use(token, environment_.clock.Now());
 }
 
-std::shared_ptr<const kv::ReadView> Member::view() const { return store_->view(); }
+void Member::Freeze(FreezeDone done) { freezer_.ScheduleBackup(std::move(done)); }
 
-watch::Hub& Member::hub() { return *hub_; }
+void Member::RunInBackground(std::function<void()> work) { snapshot_worker_.Post(std::move(work)); }
+
+void Member::ChangeMembers(MemberChange change, MembersDone done) {
+  change_router_.Change(std::move(change), std::move(done));
+}
+
+void Member::HashKv(int64_t revision, HashKvDone done) {
+  scanner_.ScheduleKvHash(revision, std::move(done));
+}
+
+void Member::HashAll(HashKvDone done) { scanner_.ScheduleContentHash(std::move(done)); }
 
 MemberStatus Member::status() const {
-  const Driver::Facts facts = driver_->facts();
-  MemberStatus status;
-  status.cluster_id = options_.cluster_id;
-  status.member_id = options_.member_id;
-  // As in a partition, so that watches that require a leader move to a member that gets events.
-  status.leader_id = left_behind_ ? 0 : facts.soft_state.leader.value();
-  status.raft_term = facts.term.value();
-  status.committed_index = facts.commit_index.value();
-  status.applied_index = apply_worker_->applied_index().value();
-  status.is_leader = facts.soft_state.role == raft::Role::kLeader;
-  status.ready = ready_;
-  status.db_size_bytes = store_->size_bytes();
-  status.leader_changes = facts.leader_changes;
-  status.proposals_pending = static_cast<int64_t>(proposals_->size());
-  status.proposals_failed = facts.proposals_failed;
-  return status;
+  const Driver::Facts facts = driver_.facts();
+  // No leader while left behind, so that watches that require one move to another member.
+  return {.cluster_id = options_->cluster_id,
+          .member_id = options_->member_id,
+          .leader_id = space_control_.left_behind() ? 0 : facts.soft_state.leader.value(),
+          .raft_term = facts.term.value(),
+          .committed_index = facts.commit_index.value(),
+          .applied_index = apply_worker_.applied_index().value(),
+          .is_leader = facts.soft_state.role == raft::Role::kLeader,
+          .db_size_bytes = store_.size_bytes(),
+          .leader_changes = facts.leader_changes,
+          .proposals_pending = static_cast<int64_t>(proposals_.size()),
+          .proposals_failed = facts.proposals_failed};
 }
 
-void Member::AnswerPeer(const PeerQuestion& question, PeerTransport::Callbacks::Answer answer) {
-  LeaseQuestion lease;
-  if (question.topic == PeerTopic::kLease && DecodeLeaseQuestion(question.body, lease)) {
-    return AnswerLease(lease, [answer = std::move(answer)](const LeaseAnswers& of) mutable {
-      answer(EncodeLeaseAnswers(of));
-    });
-  }
-  if (question.topic == PeerTopic::kReport) {
-    integrity_->Heard(question.body);
-    return answer("");
-  }
-  MemberChange change;
-  if (question.topic == PeerTopic::kMemberChange && DecodeMemberChange(question.body, change)) {
-    ChangeAsLeader(std::move(change),
-                   [answer = std::move(answer)](const absl::Status& status) mutable {
-                     answer(EncodeStatus(status));
+LocalMember::Identity Member::identity() const {
+  return {options_->cluster_id, options_->member_id, driver_.newest_term()};
+}
+
+void Member::RenewLeases(std::vector<kv::LeaseId> ids, RenewDone done) {
+  lease_asker_.Ask({LeaseQuestion::Kind::kKeepAlive, std::move(ids)},
+                   [done = std::move(done)](const absl::StatusOr<LeaseAnswers>& answers) mutable {
+                     if (!answers.ok()) return done(answers.status());
+                     std::vector<int64_t> ttls;
+                     ttls.reserve(answers->size());
+                     for (const LeaseAnswer& answer : *answers) ttls.push_back(answer.ttl_seconds);
+                     done(std::move(ttls));
                    });
-  }
+}
+
+void Member::LeaseTimeToLive(kv::LeaseId id, TimeToLiveDone done) {
+  lease_asker_.Ask({LeaseQuestion::Kind::kTimeToLive, {id}},
+                   [done = std::move(done)](const absl::StatusOr<LeaseAnswers>& answers) mutable {
+                     if (!answers.ok()) return done(answers.status());
+                     const LeaseAnswer& answer = answers->front();
+                     done(LeaseTime{answer.ttl_seconds, answer.granted_ttl_seconds});
+                   });
+}
+
+std::vector<kv::LeaseId> Member::leases() const {
+  std::vector<kv::LeaseId> ids;
+  for (const kv::LeaseInfo& lease : store_.view()->Leases()) ids.push_back(lease.id);
+  lessor_.SortByExpiry(ids);
+  return ids;
+}
+
+int64_t Member::min_lease_ttl_seconds() const {
+  const int64_t ms = options_->election_timeout_ms * 3 / 2;
+  return (ms + 999) / 1000;
 }
 
 }  // namespace pintle::server::replica

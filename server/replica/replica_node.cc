@@ -24,9 +24,12 @@ constexpr absl::Duration kRoomSayEvery = absl::Seconds(10);
 absl::Status ReplicaNode::OpenMember(const ReplicaOptions& options) {
   absl::Time said = absl::InfinitePast();
   for (;;) {
-    absl::StatusOr<std::unique_ptr<Member>> opened = Member::Open(
-        options.member,
-        {.files = *files_, .clock = clock_, .random = random_, .transport = *transport_});
+    absl::StatusOr<std::unique_ptr<Member>> opened =
+        Member::Open(options.member, {.files = *files_,
+                                      .clock = clock_,
+                                      .random = random_,
+                                      .transport = *transport_,
+                                      .host = *host_});
     if (opened.ok()) {
       member_ = *std::move(opened);
       return absl::OkStatus();
@@ -42,7 +45,7 @@ absl::Status ReplicaNode::OpenMember(const ReplicaOptions& options) {
 }
 
 absl::StatusOr<std::unique_ptr<ReplicaNode>> ReplicaNode::Start(const ReplicaOptions& options) {
-  std::unique_ptr<ReplicaNode> node(new ReplicaNode(options.syncs));
+  std::unique_ptr<ReplicaNode> node(new ReplicaNode(options));
   node->transport_ = options.make_transport(node->loop_);
   const std::chrono::milliseconds tick(options.member.heartbeat_interval_ms);
   PINTLE_RETURN_IF_ERROR(node->OpenMember(options));
@@ -75,7 +78,7 @@ void ReplicaNode::HandOver(absl::Duration limit) {
 
 void ReplicaNode::WaitUntilAnswered(absl::Duration limit) {
   const absl::Time deadline = clock_.Now() + limit;
-  while (member_->waiting() > 0 && clock_.Now() < deadline)
+  while (member_->has_waiting_requests() && clock_.Now() < deadline)
     std::this_thread::sleep_for(absl::ToChronoMilliseconds(kPollInterval));
 }
 
@@ -97,7 +100,7 @@ void ReplicaNode::Stop() {
   if (member_ == nullptr) return;
   member_->Close();
   if (threads_ != nullptr) threads_->Stop();
-  loop_.Do([this] { member_->AnswerWaiting(); });
+  loop_.Do([this] { member_->FailWaiting(); });
   loop_.Stop();
   loop_.DropWork();  // while those live whom it speaks of
 }

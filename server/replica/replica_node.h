@@ -21,6 +21,7 @@ namespace pintle::server::replica {
 
 struct ReplicaOptions {
   MemberOptions member;
+  std::shared_ptr<MemberHost> host;
   storage::Syncs syncs = storage::Syncs::kAsAsked;
   // Made once, for the member's loop.
   std::function<std::unique_ptr<PeerTransport>(net::EventLoop& loop)> make_transport;
@@ -63,9 +64,11 @@ class ReplicaNode {
   const Member& member() const { return *member_; }
 
  private:
-  explicit ReplicaNode(storage::Syncs syncs) : files_(storage::MakePosixFileSystem(syncs)) {}
+  explicit ReplicaNode(const ReplicaOptions& options)
+      : host_(options.host), files_(storage::MakePosixFileSystem(options.syncs)) {}
   absl::Status OpenMember(const ReplicaOptions& options);
 
+  const std::shared_ptr<MemberHost> host_;
   const std::unique_ptr<storage::FileSystem> files_;
   SteadyClock clock_;
   SystemRandom random_;

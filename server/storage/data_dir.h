@@ -7,7 +7,7 @@
 //   <data-dir>/member/log.witness     how far the log had got at least (wal_witness.h)
 //   <data-dir>/member/peers           who the others are, and where (peer_notes.h)
 //   <data-dir>/member/forced          there after --force-new-cluster
-//   (server/replica/member_alone.cc) <data-dir>/member/store           names the store that counts
+//   (server/replica/recovery) <data-dir>/member/store           names the store that counts
 //   <data-dir>/member/store-<n>/      LevelDB (leveldb_backend.h)
 //
 // Layout in bytes: docs/formats/data-dir.md. A new store is built beside the old one in a folder of

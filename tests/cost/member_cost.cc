@@ -59,7 +59,7 @@ class Bench {
     options.members = {{.id = 1}};
     options.data_dir = data_dir;
     options.wal.prepare_inline = true;
-    options.open_backend =
+    host_.open_backend =
         [this](const std::string& folder) -> absl::StatusOr<std::unique_ptr<kv::Backend>> {
       auto opened = storage::LeveldbBackend::Open({.directory = folder,
                                                    .files = disk_.get(),
@@ -68,9 +68,9 @@ class Bench {
       if (!opened.ok()) return opened.status();
       return *std::move(opened);
     };
-    auto opened =
-        Member::Open(std::move(options),
-                     {.files = *disk_, .clock = clock_, .random = random_, .transport = outbox_});
+    auto opened = Member::Open(
+        std::move(options),
+        {.files = *disk_, .clock = clock_, .random = random_, .transport = outbox_, .host = host_});
     PINTLE_CHECK(opened.ok(), opened.status().ToString());
     member_ = *std::move(opened);
     member_->apply_worker().SetQuickHere(true);
@@ -127,6 +127,7 @@ class Bench {
   StandingClock clock_;
   SeededRandom random_{1};
   Outbox outbox_;
+  TestHost host_;
   std::unique_ptr<Member> member_;
   std::unique_ptr<watch::Subscription> watch_;
 };

@@ -375,11 +375,11 @@ TEST_F(AuthServiceTest, CertificatesNameUsers) {
   EXPECT_EQ(ask("u", Metadata("token", "bad")), kBadToken) << "a token counts first";
 }
 
-TEST_F(AuthServiceTest, AJoiningMemberServesOnlyHealthAndStatusUntilItHasCaughtUp) {
-  harness_.member.facts.ready = false;
-  harness_.member.refuse_reads = replica::ErrTimeout();
+TEST_F(AuthServiceTest, AMemberThatIsCatchingUpServesOnlyHealthStatusAndTheMemberList) {
+  harness_.member.lifecycle_state = replica::MemberState::kCatchingUp;
   for (const std::string& path : AllMethods()) {
-    const bool is_open = path.ends_with("Maintenance/Status") || path.starts_with("/grpc.health");
+    const bool is_open = path.ends_with("Maintenance/Status") || path.ends_with("MemberList") ||
+                         path.starts_with("/grpc.health");
     const auto call = std::make_shared<FakeCall>(harness_.executor);
     std::unique_ptr<net::GrpcStreamHandler> stream;
     if (harness_.router.unary().contains(path)) {
@@ -388,19 +388,26 @@ TEST_F(AuthServiceTest, AJoiningMemberServesOnlyHealthAndStatusUntilItHasCaughtU
       stream = harness_.router.stream().at(path)(call);
     }
     harness_.executor.Run();
-    EXPECT_EQ(call->status() == replica::ErrTimeout(), !is_open) << path;
+    const absl::Status expected =
+        path.ends_with("Snapshot") ? replica::ErrCatchingUp() : replica::ErrRetryElsewhere();
+    EXPECT_EQ(call->status() == expected, !is_open) << path;
     call->Cancel();
   }
   EXPECT_EQ(harness_.member.proposals, 0);
 }
 
 TEST_F(AuthServiceTest, AWatchThatWaitedForTheMemberIsCheckedAgainstWhatItHasLearned) {
-  harness_.member.facts.ready = false;
+  harness_.member.lifecycle_state = replica::MemberState::kCatchingUp;
+  harness_.member.hold_reads = true;
   StreamClient anonymous(harness_, "etcdserverpb.Watch/Watch");
   StreamClient user(harness_, "etcdserverpb.Watch/Watch", Metadata("token", "u.1"));
   EXPECT_TRUE(anonymous.call().paused());
   harness_.member.tokens["u.1"] = "u";
+  harness_.member.lifecycle_state = replica::MemberState::kServing;
+  harness_.member.hold_reads = false;
   Enable();
+  harness_.member.CatchUp();
+  harness_.executor.Run();
   EXPECT_FALSE(anonymous.call().paused());
   for (StreamClient* client : {&anonymous, &user}) client->Send(R"(create_request { key: "a" })");
   EXPECT_THAT(anonymous.Take(), ElementsAre(::testing::HasSubstr("user name is empty")));

@@ -233,6 +233,23 @@ class FakeExchange final : public net::HttpExchange {
 
 class FakeMember final : public replica::LocalMember {
  public:
+  replica::MemberState state() const override { return lifecycle_state; }
+  bool Serves(replica::Access access) const override {
+    return lifecycle_state == replica::MemberState::kServing || access == replica::Access::kStatus;
+  }
+  void WhenServing(replica::Access access, ServingDone done) override {
+    if (!hold_reads) return done(replica::ErrNotServed(lifecycle_state, access));
+    held_.emplace_back([done = std::move(done)]() mutable { done(absl::OkStatus()); });
+  }
+  bool in_step() const override { return is_in_step; }
+  // Lets go of what `hold_reads` has held.
+  void CatchUp() {
+    lifecycle_state = replica::MemberState::kServing;
+    is_in_step = true;
+    hold_reads = false;
+    for (auto& release : std::exchange(held_, {})) release();
+  }
+
   void ProposeFor(kv::auth::Caller caller, replica::RequestKind kind, std::string body,
                   ProposeDone done) override {
     ++proposals;
@@ -271,7 +288,9 @@ class FakeMember final : public replica::LocalMember {
 
   void LinearizableRead(ReadDone done) override {
     ++reads;
-    if (!refuse.ok()) {
+    if (hold_reads) {
+      held_.emplace_back([this, done = std::move(done)]() mutable { done(view()); });
+    } else if (!refuse.ok()) {
       done(refuse);
     } else if (!refuse_reads.ok()) {
       done(refuse_reads);
@@ -358,6 +377,9 @@ class FakeMember final : public replica::LocalMember {
   std::vector<replica::MemberChange> changes;
   std::deque<std::function<void()>> background;
   std::weak_ptr<const kv::BackendReader> frozen;  // the last one
+  replica::MemberState lifecycle_state = replica::MemberState::kServing;
+  bool is_in_step = true;
+  bool hold_reads = false;  // and requests that wait until the member serves
   bool learner = false;
   std::map<std::string, std::string, std::less<>> tokens;
   int proposals = 0;
@@ -371,13 +393,13 @@ class FakeMember final : public replica::LocalMember {
                               .committed_index = 12,
                               .applied_index = 11,
                               .is_leader = true,
-                              .ready = true,
                               .db_size_bytes = 100};
   std::vector<replica::ClusterMember> member_list{
       {0x31, "one", {"http://127.0.0.1:2380"}, {"http://127.0.0.1:2379"}, false},
       {0x32, "", {"http://127.0.0.1:2390"}, {}, true}};
 
  private:
+  std::vector<absl::AnyInvocable<void()>> held_;
   kv::Store* const store_ = &loop.store();
 };
 

@@ -21,11 +21,6 @@ using ::testing::IsEmpty;
 
 class AlarmsTest : public ::testing::Test {
  protected:
-  void SetUp() override {
-    auto store = kv::Store::Open(backend_, {});
-    ASSERT_TRUE(store.ok());
-    store_ = *std::move(store);
-  }
   void Apply(const kv::Command& command) {
     ASSERT_TRUE(store_->Apply(command).result.ok());
     ASSERT_TRUE(store_->Write(++sequence_, 1).ok());
@@ -33,7 +28,7 @@ class AlarmsTest : public ::testing::Test {
   }
 
   kv::MemoryBackend backend_;
-  std::unique_ptr<kv::Store> store_;
+  const std::unique_ptr<kv::Store> store_ = *kv::Store::Open(backend_, {});
   kv::Sequence sequence_;
 };
 
@@ -141,7 +136,7 @@ TEST_F(QuotaTest, IsCalmAfterFiveMinutesBelowNineTenths) {
   EXPECT_FALSE(quota.KeepsAlarm());
 }
 
-class AlarmProposerTest : public AlarmsTest {
+class AlarmProposerTest : public AlarmsTest, public Proposer {
  protected:
   // What was proposed since the last call is applied and answered.
   std::vector<kv::AlarmRequest> ApplyProposed() {
@@ -150,17 +145,18 @@ class AlarmProposerTest : public AlarmsTest {
       const auto command = DecodeCommand(RequestKind::kAlarm, body);
       requests.push_back(std::get<kv::AlarmRequest>(*command));
       Apply(*command);
-      done();
+      done(Applied{});
     }
     return requests;
   }
 
-  std::vector<std::pair<std::string, std::function<void()>>> proposed_;
-  AlarmProposer proposer_{{.propose =
-                               [this](std::string body, std::function<void()> done) {
-                                 proposed_.emplace_back(std::move(body), std::move(done));
-                               },
-                           .view = [this] { return store_->view(); }}};
+  void ProposeInternal(RequestKind, const std::string& body,
+                       LocalMember::ProposeDone done) override {
+    proposed_.emplace_back(body, std::move(done));
+  }
+
+  std::vector<std::pair<std::string, LocalMember::ProposeDone>> proposed_;
+  AlarmProposer proposer_{*this, *store_};
 };
 
 TEST_F(AlarmProposerTest, AsksOnceForWhatIsNotSoYet) {
@@ -189,7 +185,7 @@ TEST_F(AlarmProposerTest, AsksOnceForWhatIsNotSoYet) {
 TEST_F(AlarmProposerTest, AsksAgainForWhatWasLost) {
   const kv::Alarm alarm{.member_id = 7, .type = kv::AlarmType::kCorrupt};
   proposer_.Raise(alarm);
-  for (auto& [body, done] : std::exchange(proposed_, {})) done();
+  for (auto& [body, done] : std::exchange(proposed_, {})) done(absl::UnavailableError("lost"));
   proposer_.Raise(alarm);
   EXPECT_EQ(proposed_.size(), 1u);
 }

@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "kv/errors.h"
+#include "server/replica/apply/command_codec.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -17,25 +18,23 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-class AutoCompactorTest : public ::testing::Test {
+class AutoCompactorTest : public ::testing::Test, public Proposer {
  protected:
   // Each minute is a tick, and one revision is written: revision r at minute r.
   std::vector<std::string> Run(AutoCompactor& compactor, int minutes, bool leader = true) {
     asked_.clear();
     for (int i = 0; i < minutes; ++i) {
-      compactor.Tick(absl::UnixEpoch() + absl::Minutes(minute_), leader);
+      compactor.Tick(absl::UnixEpoch() + absl::Minutes(minute_), leader, revision_);
       ++minute_;
       revision_ += writing_ ? 1 : 0;
     }
     return asked_;
   }
-  AutoCompactor::Doors Doors() {
-    return {.revision = [this] { return revision_; },
-            .compact =
-                [this](int64_t revision, const std::function<void(const absl::Status&)>& done) {
-                  asked_.push_back(absl::StrCat(minute_, ":", revision));
-                  done(answer_);
-                }};
+  void ProposeInternal(RequestKind kind, const std::string& body,
+                       LocalMember::ProposeDone done) override {
+    const auto command = DecodeCommand(kind, body);
+    asked_.push_back(absl::StrCat(minute_, ":", std::get<kv::CompactRequest>(*command).revision));
+    done(answer_.ok() ? absl::StatusOr<Applied>(Applied{}) : answer_);
   }
 
   int minute_ = 0;
@@ -46,12 +45,12 @@ class AutoCompactorTest : public ::testing::Test {
 };
 
 TEST_F(AutoCompactorTest, IsOffByDefault) {
-  AutoCompactor compactor({}, Doors());
+  AutoCompactor compactor({}, *this);
   EXPECT_THAT(Run(compactor, 1000), IsEmpty());
 }
 
 TEST_F(AutoCompactorTest, PeriodicKeepsAPeriodOfMoreThanAnHour) {
-  AutoCompactor compactor({.period = absl::Hours(3)}, Doors());
+  AutoCompactor compactor({.period = absl::Hours(3)}, *this);
   EXPECT_THAT(Run(compactor, 180), IsEmpty());
   // At three hours to what was there at the start; then every hour to a note that is at least three
   // hours old (etcd keeps one more than there are in a period).
@@ -59,18 +58,18 @@ TEST_F(AutoCompactorTest, PeriodicKeepsAPeriodOfMoreThanAnHour) {
 }
 
 TEST_F(AutoCompactorTest, PeriodicKeepsAShortPeriod) {
-  AutoCompactor compactor({.period = absl::Minutes(20)}, Doors());
+  AutoCompactor compactor({.period = absl::Minutes(20)}, *this);
   EXPECT_THAT(Run(compactor, 61), ElementsAre("20:1", "40:19", "60:39"));
 }
 
 TEST_F(AutoCompactorTest, PeriodicDoesNotCompactToTheSameRevisionAgain) {
-  AutoCompactor compactor({.period = absl::Minutes(20)}, Doors());
+  AutoCompactor compactor({.period = absl::Minutes(20)}, *this);
   writing_ = false;
   EXPECT_THAT(Run(compactor, 100), ElementsAre("20:1"));
 }
 
 TEST_F(AutoCompactorTest, PeriodicTriesAgainSoonWhatFailed) {
-  AutoCompactor compactor({.period = absl::Minutes(20)}, Doors());
+  AutoCompactor compactor({.period = absl::Minutes(20)}, *this);
   answer_ = absl::UnavailableError("no leader");
   EXPECT_THAT(Run(compactor, 25), ElementsAre("20:1", "22:1", "24:3"));
   answer_ = kv::ErrCompacted();  // somebody else did
@@ -78,13 +77,13 @@ TEST_F(AutoCompactorTest, PeriodicTriesAgainSoonWhatFailed) {
 }
 
 TEST_F(AutoCompactorTest, OnlyALeaderCompactsButEverybodyNotes) {
-  AutoCompactor compactor({.period = absl::Minutes(20)}, Doors());
+  AutoCompactor compactor({.period = absl::Minutes(20)}, *this);
   EXPECT_THAT(Run(compactor, 50, /*leader=*/false), IsEmpty());
   EXPECT_THAT(Run(compactor, 5), ElementsAre("50:29"));
 }
 
 TEST_F(AutoCompactorTest, ByRevisionKeepsSoMany) {
-  AutoCompactor compactor({.period = absl::ZeroDuration(), .revisions = 100}, Doors());
+  AutoCompactor compactor({.period = absl::ZeroDuration(), .revisions = 100}, *this);
   EXPECT_THAT(Run(compactor, 101), ElementsAre("100:1"));
   EXPECT_THAT(Run(compactor, 10), ElementsAre("105:6", "110:11"));
   writing_ = false;

@@ -13,6 +13,8 @@ namespace {
 
 class DefragmenterTest : public ::testing::Test {
  protected:
+  DefragmenterTest() { defragmenter_.EstimateGarbage(/*table_bytes=*/50, /*live_bytes=*/0); }
+
   using Progress = Defragmenter::Progress;
 
   void Request() {
@@ -26,7 +28,7 @@ class DefragmenterTest : public ::testing::Test {
   SteadyClock clock_;
   MemberCounters counters_;
   storage::WriteBehind store_{{std::make_unique<kv::MemoryBackend>(), {}}, {}};
-  Defragmenter defragmenter_{clock_, counters_, /*min_garbage_bytes=*/100, /*garbage_bytes=*/50};
+  Defragmenter defragmenter_{clock_, counters_, /*min_garbage_bytes=*/100};
   std::optional<absl::Status> response_;
 };
 

@@ -112,7 +112,7 @@ TEST(MemberReportTest, ComesBackAndNothingElseDoes) {
   }
 }
 
-class IntegrityTest : public ::testing::Test {
+class IntegrityTest : public ::testing::Test, public Integrity::Host {
  protected:
   // Seconds go by; the others say what they say all the time.
   void Pass(int seconds, bool is_leader = true) {
@@ -134,29 +134,26 @@ class IntegrityTest : public ::testing::Test {
   int raised_ = 0;
   std::string distrusted_;
   int checks_ = 0;
-  Integrity integrity_{kOne,
-                       absl::Seconds(30),
-                       {.voters = [] { return kVoters; },
-                        .send = [this](const std::string& report) { sent_.push_back(report); },
-                        .short_of_room = [this] { return short_of_room_; },
-                        .keeps_alarm = [this] { return keeps_alarm_; },
-                        .distrust_store =
-                            [this](const absl::Status& why) {
-                              distrusted_ = std::string(why.message());
-                              integrity_.ContentReplaced();
-                            },
-                        .raise =
-                            [this](const kv::Alarm& alarm) {
-                              if (raised_is_lost_) return;
-                              if (std::find(alarms_.begin(), alarms_.end(), alarm) == alarms_.end())
-                                alarms_.push_back(alarm);
-                              integrity_.Raised(alarm);
-                              if (disarmed_at_once_) alarms_.clear();
-                              ++raised_;
-                            },
-                        .clear = [this](const kv::Alarm& alarm) { std::erase(alarms_, alarm); },
-                        .alarms = [this] { return alarms_; },
-                        .propose_check = [this] { ++checks_; }}};
+  Integrity integrity_{kOne, absl::Seconds(30), *this};
+
+  std::vector<raft::MemberId> Voters() const override { return kVoters; }
+  std::vector<kv::Alarm> Alarms() const override { return alarms_; }
+  bool DiskIsFull() const override { return short_of_room_; }
+  bool QuotaKeepsAlarm() const override { return keeps_alarm_; }
+  void Broadcast(const std::string& report) override { sent_.push_back(report); }
+  void ReportCorruption(const absl::Status& why) override {
+    distrusted_ = std::string(why.message());
+    integrity_.ContentReplaced();
+  }
+  void Raise(const kv::Alarm& alarm) override {
+    if (raised_is_lost_) return;
+    if (std::find(alarms_.begin(), alarms_.end(), alarm) == alarms_.end()) alarms_.push_back(alarm);
+    integrity_.Raised(alarm);
+    if (disarmed_at_once_) alarms_.clear();
+    ++raised_;
+  }
+  void Clear(const kv::Alarm& alarm) override { std::erase(alarms_, alarm); }
+  void ProposeCheck() override { ++checks_; }
 };
 
 TEST_F(IntegrityTest, ReportsOnceASecond) {

@@ -23,7 +23,7 @@ constexpr uint64_t kSelf = 4;
 // Remembers whom it was told to talk to.
 class Book final : public PeerTransport {
  public:
-  absl::Status Start(PeerSelf, Callbacks) override { return absl::OkStatus(); }
+  absl::Status Start(PeerSelf, PeerHandler&) override { return absl::OkStatus(); }
   void Stop() override {}
   void Send(std::vector<raft::Message>) override {}
   void SetPeers(PeerSet peers) override { peers_ = std::move(peers); }
@@ -56,24 +56,23 @@ class JoiningTest : public ::testing::Test {
 
   absl::StatusOr<std::unique_ptr<Member>> Open() {
     MemberOptions options{.cluster_id = 1, .member_id = kSelf};
-    options.ask_members = [this] { return answer_; };
+    host_.members = answer_;
     return OpenWith(std::move(options));
   }
   // With a store that is empty at each start.
   absl::StatusOr<std::unique_ptr<Member>> OpenWith(MemberOptions options) {
     options.data_dir = "/disk/data";
     options.wal = {.first_segment_bytes = 4096, .largest_segment_bytes = 8192, .sector_bytes = 512};
-    options.open_backend = [](const std::string&) -> absl::StatusOr<std::unique_ptr<kv::Backend>> {
-      return std::make_unique<kv::MemoryBackend>();
-    };
-    return Member::Open(std::move(options),
-                        {.files = disk_, .clock = clock_, .random = random_, .transport = book_});
+    return Member::Open(
+        std::move(options),
+        {.files = disk_, .clock = clock_, .random = random_, .transport = book_, .host = host_});
   }
 
   storage::MemoryFileSystem disk_;
   StandingClock clock_;
   SeededRandom random_{1};
   Book book_;
+  TestHost host_;
   absl::StatusOr<MemberList> answer_ = MemberList{
       .members = {{.id = 1, .peer_urls = {"http://a:1"}}, {.id = kSelf}}, .removed = {9}};
 };

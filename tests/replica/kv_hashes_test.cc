@@ -19,33 +19,29 @@ class KvHashesTest : public kv::testing::StoreTest {
  protected:
   void SetUp() override {
     StoreTest::SetUp();
+    hashes_ = std::make_unique<KvHashes>(*store_);
     for (int i = 0; i < 20; ++i) Put("key" + std::to_string(i % 7), "value");
   }
   void CompactTo(int64_t revision) {
     const auto result = Do(kv::CompactRequest{.revision = revision}).result;
     const auto& compaction = std::get<kv::CompactResult>(*result);
-    hashes_.Compacted(*store_->view(), {.compact_revision = compaction.compacted_before,
-                                        .revision = compaction.compacted});
+    hashes_->Compacted(*store_->view(), {.compact_revision = compaction.compacted_before,
+                                         .revision = compaction.compacted});
   }
   std::string HashKv(int64_t revision) {
     std::string text = "waiting";
-    hashes_.HashKv(revision, [&](const absl::StatusOr<KvHashes::Answer>& answer) {
+    hashes_->HashKv(revision, [&](const absl::StatusOr<KvHashes::Answer>& answer) {
       text = answer.ok() ? std::to_string(answer->hash) + " of " +
                                std::to_string(answer->compact_revision) + " to " +
                                std::to_string(answer->hash_revision) + " at " +
                                std::to_string(answer->revision)
                          : std::string(answer.status().message());
     });
-    while (hashes_.Step()) {
-    }
+    while (hashes_->busy()) EXPECT_TRUE(hashes_->Step().ok());
     return text;
   }
 
-  int woken_ = 0;
-  absl::Status damage_;
-  KvHashes hashes_{{.view = [this] { return store_->view(); },
-                    .wake = [this] { ++woken_; },
-                    .damaged = [this](const absl::Status& why) { damage_ = why; }}};
+  std::unique_ptr<KvHashes> hashes_;
 };
 
 TEST_F(KvHashesTest, SaysTheSameBeforeAndAfterACompactionThere) {
@@ -84,17 +80,17 @@ TEST_F(KvHashesTest, RemembersTheNewestOnes) {
 
 TEST_F(KvHashesTest, WhoWaitsHearsThatTheStoreIsAnother) {
   absl::Status status;
-  hashes_.HashKv(10, [&](const auto& answer) { status = answer.status(); });
-  EXPECT_EQ(woken_, 1);
-  hashes_.DropAll(ErrStopped());
+  hashes_->HashKv(10, [&](const auto& answer) { status = answer.status(); });
+  EXPECT_TRUE(hashes_->busy());
+  hashes_->DropAll(ErrStopped());
   EXPECT_EQ(status, ErrStopped());
-  EXPECT_FALSE(hashes_.Step());
+  EXPECT_FALSE(hashes_->busy());
 }
 
 TEST_F(KvHashesTest, IsBounded) {
   int refused = 0;
   for (size_t i = 0; i < KvHashes::kMostJobs + 3; ++i) {
-    hashes_.HashKv(10, [&](const auto& answer) {
+    hashes_->HashKv(10, [&](const auto& answer) {
       refused += answer.status() == ErrTooManyRequests() ? 1 : 0;
     });
   }
@@ -105,9 +101,8 @@ TEST_F(KvHashesTest, IsBounded) {
 TEST_F(KvHashesTest, HashesEverything) {
   const auto hash_all = [this] {
     uint32_t hash = 0;
-    hashes_.HashAll([&](const auto& answer) { hash = answer->hash; });
-    while (hashes_.Step()) {
-    }
+    hashes_->HashAll([&](const auto& answer) { hash = answer->hash; });
+    while (hashes_->busy()) EXPECT_TRUE(hashes_->Step().ok());
     return hash;
   };
   const uint32_t before = hash_all();

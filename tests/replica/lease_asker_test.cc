@@ -21,7 +21,7 @@ class HandClock final : public Clock {
 
 class HeldQuestions final : public PeerTransport {
  public:
-  absl::Status Start(PeerSelf, Callbacks) override { return absl::OkStatus(); }
+  absl::Status Start(PeerSelf, PeerHandler&) override { return absl::OkStatus(); }
   void SetPeers(PeerSet) override {}
   void Stop() override {}
   void Send(std::vector<raft::Message>) override {}
@@ -41,7 +41,7 @@ class HeldQuestions final : public PeerTransport {
   std::deque<Asked> asked;
 };
 
-class LeaseAskerTest : public ::testing::Test {
+class LeaseAskerTest : public ::testing::Test, public LeaseAsker::OwnMember {
  protected:
   // Renews the leases 1 to `count`.
   void Ask(size_t count = 1) {
@@ -72,6 +72,12 @@ class LeaseAskerTest : public ::testing::Test {
     transport_.asked.back().done(EncodeLeaseAnswers({{.is_leader = is_leader, .ttl_seconds = 60}}));
   }
 
+  raft::MemberId leader() const override { return leader_; }
+  raft::Term term() const override { return term_; }
+  void Answer(const LeaseQuestion&, LeaseAsker::OwnDone done) override {
+    done(LeaseAnswers{{.is_leader = lead_, .ttl_seconds = 30}});
+  }
+
   HandClock clock_;
   HeldQuestions transport_;
   raft::MemberId leader_{2};
@@ -79,12 +85,7 @@ class LeaseAskerTest : public ::testing::Test {
   bool lead_ = false;
   std::vector<absl::StatusOr<LeaseAnswer>> answers_;
   LeaseAsker asker_{{.self = raft::MemberId(1),
-                     .own_answer =
-                         [this](const LeaseQuestion&, LeaseAsker::OwnDone done) {
-                           done(LeaseAnswers{{.is_leader = lead_, .ttl_seconds = 30}});
-                         },
-                     .leader = [this] { return leader_; },
-                     .term = [this] { return term_; },
+                     .own = *this,
                      .transport = transport_,
                      .clock = clock_,
                      .patience = absl::Seconds(7),

@@ -286,6 +286,11 @@ TEST(FeatureLevel, IsWhatEverybodyKnows) {
   EXPECT_EQ(CommonFeatureLevel({}), 0U);
 }
 
+struct CountingObserver final : Cluster::Observer {
+  void MembersChanged() override { ++changes; }
+  int changes = 0;
+};
+
 // The applied list, on a store.
 class ClusterTest : public ::testing::Test {
  protected:
@@ -293,8 +298,7 @@ class ClusterTest : public ::testing::Test {
   void Open() {
     cluster_.reset();
     store_ = *kv::Store::Open(backend_, {});
-    cluster_ = std::make_unique<Cluster>(Three().members, *store_);
-    cluster_->OnChange([this] { ++changes_; });
+    cluster_ = std::make_unique<Cluster>(Three().members, *store_, observer_);
   }
   void Write() {
     ++index_;
@@ -305,20 +309,20 @@ class ClusterTest : public ::testing::Test {
   std::unique_ptr<kv::Store> store_;
   std::unique_ptr<Cluster> cluster_;
   uint64_t index_ = 0;
-  int changes_ = 0;
+  CountingObserver observer_;
 };
 
 TEST_F(ClusterTest, OnlyTheLogCountsOnceItSaysWhoTheMembersAre) {
   EXPECT_FALSE(cluster_->recorded());
   cluster_->Publish(EncodeAttributes(Started(1)));
   cluster_->RaiseFeatureLevel(EncodeFeatureLevel(5));
-  EXPECT_EQ(changes_, 0) << "some would know the member and some not";
+  EXPECT_EQ(observer_.changes, 0) << "some would know the member and some not";
   MemberList other = Three();
   other.members.erase(other.members.begin());
   cluster_->Begin(EncodeMemberList(other));
   EXPECT_THAT(Ids(*cluster_->list()), ElementsAre(2, 3));
   cluster_->Begin(EncodeMemberList(Three()));
-  EXPECT_EQ(changes_, 1) << "once";
+  EXPECT_EQ(observer_.changes, 1) << "once";
   Write();
   Open();
   EXPECT_TRUE(cluster_->recorded());
@@ -338,10 +342,10 @@ TEST_F(ClusterTest, AMemberWithoutItsDataCannotSpeakForTheOneThatItWas) {
   cluster_->Publish(EncodeAttributes(self));
   EXPECT_FALSE(cluster_->Published(self));
   EXPECT_EQ(cluster_->list()->Find(1)->data_dir, (storage::DataDirId{1, 2}));
-  const int before = changes_;
+  const int before = observer_.changes;
   cluster_->Publish(EncodeAttributes(Started(9)));
   cluster_->Publish("no attributes");
-  EXPECT_EQ(changes_, before);
+  EXPECT_EQ(observer_.changes, before);
 }
 
 TEST_F(ClusterTest, AChangeOfVotersCountsWhenTheJointConfigurationIsLeft) {
@@ -390,7 +394,8 @@ TEST(TakenOver, MembersThatWereEtcdsAreMadeTheSame) {
     store->PutMeta(kTakenOverMeta, "1");
     store->Apply(kv::auth::Request(kv::auth::UserAdd{"alice", own_hash}));
     EXPECT_TRUE(store->Write(kv::Sequence(1), 1).ok());
-    Cluster cluster({}, *store);
+    CountingObserver observer;
+    Cluster cluster({}, *store, observer);
     EXPECT_TRUE(cluster.taking_over());
     cluster.FinishTakeOver("\5alice\6leader");
     EXPECT_FALSE(cluster.taking_over());

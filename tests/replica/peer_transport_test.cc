@@ -49,7 +49,7 @@ uint64_t NumberOf(const raft::Message& message) {
 }
 
 // A transport and what it reported.
-class TestTransport {
+class TestTransport final : public PeerHandler {
  public:
   explicit TestTransport(PeerOptions options, PeerSelf greeting = {})
       : self(options.self.value()),
@@ -57,31 +57,35 @@ class TestTransport {
         transport_(std::make_unique<AsioPeerTransport>(loop_, std::move(options))) {
     loop_.Start();
   }
-  ~TestTransport() { transport_->Stop(); }
+  ~TestTransport() override { transport_->Stop(); }
 
-  absl::Status Start() {
-    return transport_->Start(
-        greeting_,
-        {.on_message = [this](raft::Message message) { Note([&] { got_.push_back(message); }); },
-         .on_unreachable = [this](raft::MemberId) { Note([&] { ++losses_; }); },
-         .on_connected =
-             [this](raft::MemberId peer) { Note([&] { connected_.push_back(peer.value()); }); },
-         .on_gone = [this](raft::MemberId peer) { Note([&] { gone_.push_back(peer.value()); }); },
-         .on_question =
-             [this](const PeerQuestion& question, PeerTransport::Callbacks::Answer answer) {
-               const std::lock_guard lock(mutex_);
-               if (!mute_) answer("you asked: " + question.body);
-             },
-         .on_members_question = [] { return std::string("the members"); },
-         .on_page = [](std::string_view path) -> std::optional<PeerPage> {
-           if (path != "/page") return std::nullopt;
-           return PeerPage{.headers = "X-Which: 1\r\n", .body = "{}"};
-         },
-         .on_refused =
-             [this](Refusal reason, const std::string& text) {
-               Note([&] { refusals_.emplace_back(reason, text); });
-             }});
+  absl::Status Start() { return transport_->Start(greeting_, *this); }
+
+  void OnMessage(raft::Message message) override {
+    Note([&] { got_.push_back(message); });
   }
+  void OnUnreachable(raft::MemberId) override {
+    Note([&] { ++losses_; });
+  }
+  void OnConnected(raft::MemberId peer) override {
+    Note([&] { connected_.push_back(peer.value()); });
+  }
+  void OnGone(raft::MemberId peer) override {
+    Note([&] { gone_.push_back(peer.value()); });
+  }
+  void OnQuestion(const PeerQuestion& question, Respond respond) override {
+    const std::lock_guard lock(mutex_);
+    if (!mute_) respond("you asked: " + question.body);
+  }
+  std::string OnMembersQuestion() override { return "the members"; }
+  std::optional<PeerPage> OnPage(std::string_view path) override {
+    if (path != "/page") return std::nullopt;
+    return PeerPage{.headers = "X-Which: 1\r\n", .body = "{}"};
+  }
+  void OnRefused(Refusal reason, const std::string& text) override {
+    Note([&] { refusals_.emplace_back(reason, text); });
+  }
+
   bool Wait(const std::function<bool(const std::vector<raft::Message>&, int)>& holds) {
     std::unique_lock lock(mutex_);
     return changed_.wait_for(lock, kPatience, [&] { return holds(got_, losses_); });

@@ -22,6 +22,7 @@
 #include "server/replica/peers/asio_peer_transport.h"
 #include "server/storage/store/leveldb_backend.h"
 #include "tests/replica/reserved_port.h"
+#include "tests/replica/test_host.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -109,7 +110,7 @@ class ReplicaNodeTest : public ::testing::Test {
     member.heartbeat_interval_ms = 50;
     member.election_timeout_ms = 500;
     member.wal = {.first_segment_bytes = 1 << 16, .largest_segment_bytes = 1 << 20};
-    member.open_backend = open_backend_;
+    options.host = host_;
     member.feature_level = feature_levels_[place];
     options.make_transport = [peers](net::EventLoop& loop) {
       return std::make_unique<AsioPeerTransport>(loop, peers);
@@ -125,7 +126,8 @@ class ReplicaNodeTest : public ::testing::Test {
     for (size_t place = 0; place < kMembers; ++place) ASSERT_NO_FATAL_FAILURE(Start(place));
   }
   void KeepStoresOnDisk() {
-    open_backend_ = [](const std::string& folder) -> absl::StatusOr<std::unique_ptr<kv::Backend>> {
+    host_->open_backend =
+        [](const std::string& folder) -> absl::StatusOr<std::unique_ptr<kv::Backend>> {
       auto opened = storage::LeveldbBackend::Open({.directory = folder});
       if (!opened.ok()) return opened.status();
       return *std::move(opened);
@@ -164,10 +166,7 @@ class ReplicaNodeTest : public ::testing::Test {
   }
 
   // The store is made anew from the log at every start, unless a test says otherwise.
-  std::function<absl::StatusOr<std::unique_ptr<kv::Backend>>(const std::string&)> open_backend_ =
-      [](const std::string&) -> absl::StatusOr<std::unique_ptr<kv::Backend>> {
-    return std::make_unique<kv::MemoryBackend>();
-  };
+  const std::shared_ptr<TestHost> host_ = std::make_shared<TestHost>();
   std::string folder_;
   std::array<ReservedPort, kMembers> ports_;
   std::vector<ClusterMember> members_;
@@ -188,7 +187,7 @@ TEST_F(ReplicaNodeTest, EveryMemberWritesAndReads) {
   const MemberStatus status = node(leader).status();
   EXPECT_EQ(status.cluster_id, cluster_id_);
   EXPECT_EQ(status.member_id, members_[leader].id);
-  EXPECT_TRUE(status.ready);
+  EXPECT_TRUE(Eventually([&] { return node(leader).Serves(Access::kKeys); }));
   EXPECT_GE(status.committed_index, status.applied_index);
   EXPECT_GT(node(leader).wal_stats().bytes_written.load(), 0u);
   for (const auto& [peer, bytes] : node(leader).peer_stats().sent_bytes) EXPECT_GT(bytes, 0u);
@@ -223,7 +222,7 @@ TEST_F(ReplicaNodeTest, WithoutTheirLeaderTheOthersGoOnAndItCatchesUpWhenBack) {
   ASSERT_NO_FATAL_FAILURE(Start(down));
   ASSERT_NO_FATAL_FAILURE(MustRead(down, "before"));
   ASSERT_NO_FATAL_FAILURE(MustRead(down, "during"));
-  EXPECT_TRUE(Eventually([&] { return node(down).status().ready; }));
+  EXPECT_TRUE(Eventually([&] { return node(down).Serves(Access::kKeys); }));
 }
 
 TEST_F(ReplicaNodeTest, AllStopAndStartAndEverythingIsThere) {

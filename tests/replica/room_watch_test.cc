@@ -12,28 +12,24 @@ namespace {
 
 constexpr uint64_t kLeast = 1000;
 
-RoomWatch WatchOf(storage::FileSystem& files, uint64_t least) {
-  return {files, [] { return std::vector<std::string>{"/log", "/store"}; }, least};
-}
-
 TEST(RoomWatch, IsLowUntilThereIsHalfAsMuchMore) {
   storage::MemoryFileSystem files;
-  RoomWatch watch = WatchOf(files, kLeast);
+  RoomWatch watch(files, kLeast);
   const std::vector<std::pair<uint64_t, bool>> steps = {{kLeast, false},         {kLeast - 1, true},
                                                         {kLeast, true},          {0, true},
                                                         {kLeast * 3 / 2, false}, {kLeast, false}};
   for (const auto& [free, low] : steps) {
     files.SetRoom(free);
-    watch.Look();
+    watch.Look({"/log", "/store"});
     EXPECT_EQ(watch.low(), low) << free;
   }
 }
 
 TEST(RoomWatch, IsNeverLowWithoutABound) {
   storage::MemoryFileSystem files;
-  RoomWatch watch = WatchOf(files, 0);
+  RoomWatch watch(files, 0);
   files.SetRoom(0);
-  watch.Look();
+  watch.Look({"/log", "/store"});
   EXPECT_FALSE(watch.low());
 }
 

@@ -24,7 +24,9 @@ namespace {
 constexpr raft::MemberId kLeader(1);
 constexpr raft::MemberId kFollower(2);
 
-class TransferTest : public ::testing::Test {
+class TransferTest : public ::testing::Test,
+                     public SnapshotSender::Output,
+                     public SnapshotReceiver::Output {
  protected:
   void SetUp() override {
     store_ = *kv::Store::Open(std::make_shared<kv::MemoryBackend>(), {});
@@ -80,32 +82,30 @@ class TransferTest : public ::testing::Test {
   int stores_ = 0;
   int dropped_ = 0;
   absl::Status no_room_;
-  SnapshotCounts sent_;
-  SnapshotCounts taken_;
-  SnapshotSender sender_{
-      {.send = [this](raft::MemberId, raft::InstallSnapshot piece) { pieces_.push_back(piece); },
-       .failed = [this](raft::MemberId peer) { failed_.push_back(peer); },
-       .begun = [this](raft::MemberId peer) { sent_.Begun(peer.value(), absl::Time()); },
-       .ended = [this](raft::MemberId peer,
-                       bool success) { sent_.Ended(peer.value(), success, absl::Time()); }}};
-  SnapshotReceiver receiver_{
-      {.new_store = [this]() -> absl::StatusOr<std::unique_ptr<kv::Backend>> {
-         if (!no_room_.ok()) return no_room_;
-         ++stores_;
-         return std::make_unique<kv::MemoryBackend>();
-       },
-       .drop_store = [this] { ++dropped_; },
-       .answer = [this](raft::MemberId,
-                        raft::InstallSnapshotResponse answer) { answers_.push_back(answer); },
-       .install = [this](ReceivedStore received) { received_ = std::move(received); },
-       .begun = [this](raft::MemberId from) { taken_.Begun(from.value(), absl::Time()); },
-       .ended = [this](raft::MemberId from,
-                       bool success) { taken_.Ended(from.value(), success, absl::Time()); }}};
+  std::vector<absl::Status> damage_;
+  SteadyClock clock_;
+  MemberCounters counters_;
+  SnapshotSender sender_{*this, clock_, counters_.snapshots_sent};
+  SnapshotReceiver receiver_{*this, clock_, counters_};
+
+  void SendChunk(raft::MemberId, raft::InstallSnapshot chunk) override { pieces_.push_back(chunk); }
+  void TransferFailed(raft::MemberId peer) override { failed_.push_back(peer); }
+  void ReportCorruption(const absl::Status& why) override { damage_.push_back(why); }
+  absl::StatusOr<std::unique_ptr<kv::Backend>> OpenNewStore() override {
+    if (!no_room_.ok()) return no_room_;
+    ++stores_;
+    return std::make_unique<kv::MemoryBackend>();
+  }
+  void DropNewStore() override { ++dropped_; }
+  void Respond(raft::MemberId, raft::InstallSnapshotResponse response) override {
+    answers_.push_back(response);
+  }
+  void Install(ReceivedStore received) override { received_ = std::move(received); }
 
   // Of both sides: successes, failures; nothing is under way.
   void ExpectCounts(uint64_t sent, uint64_t not_sent, uint64_t taken, uint64_t not_taken) {
-    const SnapshotCounts::Peer to = sent_.Read()[kFollower.value()];
-    const SnapshotCounts::Peer from = taken_.Read()[kLeader.value()];
+    const SnapshotCounts::Peer to = counters_.snapshots_sent.Read()[kFollower.value()];
+    const SnapshotCounts::Peer from = counters_.snapshots_received.Read()[kLeader.value()];
     EXPECT_FALSE(to.under_way);
     EXPECT_FALSE(from.under_way);
     EXPECT_EQ(to.successes, sent);
@@ -136,13 +136,9 @@ class DamagedContent final : public kv::BackendReader {
 };
 
 TEST_F(TransferTest, ASenderThatCannotReadItsStoreSaysSo) {
-  std::vector<absl::Status> damage;
-  SnapshotSender sender({.send = [](raft::MemberId, const raft::InstallSnapshot&) {},
-                         .failed = [](raft::MemberId) {},
-                         .damaged = [&](const absl::Status& why) { damage.push_back(why); }});
-  sender.Begin(kFollower, {std::make_shared<DamagedContent>(), frozen_.meta}, 1);
-  ASSERT_EQ(damage.size(), 1u);
-  EXPECT_TRUE(absl::IsDataLoss(damage[0]));
+  sender_.Begin(kFollower, {std::make_shared<DamagedContent>(), frozen_.meta}, 1);
+  ASSERT_EQ(damage_.size(), 1u);
+  EXPECT_TRUE(absl::IsDataLoss(damage_[0]));
 }
 
 TEST_F(TransferTest, APieceOrAnAnswerThatIsLostCostsTimeOnly) {

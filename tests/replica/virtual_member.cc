@@ -64,7 +64,7 @@ MemberOptions VirtualMember::Options() {
   options.retention = retention_;
   options.force_new_cluster = force_alone_;
   options.content_check_interval = absl::Seconds(20);  // of a clock that mostly stands still
-  options.open_backend =
+  host_.open_backend =
       [this](const std::string& folder) -> absl::StatusOr<std::unique_ptr<kv::Backend>> {
     if (!room_) return absl::ResourceExhaustedError("no space left");
     return std::make_unique<FlushedBackend>(disk_, folder, flushed_[folder], open_, room_);
@@ -79,7 +79,8 @@ void VirtualMember::Start() {
 
 absl::Status VirtualMember::TryStart() {
   auto member = Member::Open(
-      Options(), {.files = disk_, .clock = clock_, .random = random_, .transport = outbox_});
+      Options(),
+      {.files = disk_, .clock = clock_, .random = random_, .transport = outbox_, .host = host_});
   if (!member.ok()) return member.status();
   member_ = *std::move(member);
   member_->apply_worker().SetQuickHere(id_.value() % 2 == 0);  // some do, some do not
@@ -182,7 +183,7 @@ void VirtualMember::Change(MemberChange change, LocalMember::MembersDone done) {
 }
 
 void VirtualMember::HearReport(const std::string& body) {
-  member_->AnswerPeer({PeerTopic::kReport, body}, [](const std::string&) {});
+  member_->peer_handler().OnQuestion({PeerTopic::kReport, body}, [](const std::string&) {});
 }
 
 void VirtualMember::DamageStore() {

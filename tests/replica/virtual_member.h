@@ -19,6 +19,7 @@
 
 #include "kv/record/memory_backend.h"
 #include "server/replica/member.h"
+#include "tests/replica/test_host.h"
 #include "tests/storage/memory_file_system.h"
 
 namespace pintle::server::replica {
@@ -47,7 +48,7 @@ class StandingClock final : public Clock {
 // Keeps what is sent for the test to deliver.
 class Outbox final : public PeerTransport {
  public:
-  absl::Status Start(PeerSelf, Callbacks) override { return absl::OkStatus(); }
+  absl::Status Start(PeerSelf, PeerHandler&) override { return absl::OkStatus(); }
   void Stop() override {}
   void Send(std::vector<raft::Message> messages) override {
     for (auto& message : messages) messages_.push_back(std::move(message));
@@ -183,6 +184,7 @@ class VirtualMember {
   SeededRandom random_;
   StandingClock clock_;
   Outbox outbox_;
+  TestHost host_;
   storage::MemoryFileSystem disk_;
   // By folder: what a crash leaves of a store.
   std::map<std::string, std::unique_ptr<kv::MemoryBackend>> flushed_;

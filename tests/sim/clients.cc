@@ -226,15 +226,16 @@ void Clients::LinearizableRead(const std::shared_ptr<Call>& call) {
 
 void Clients::SerializableRead(const std::shared_ptr<Call>& call) {
   call->over = true;
-  if (!call->member->member().store_usable()) return call->after(false);  // as the doors do
+  const auto view = call->member->member().ServedView(server::replica::Access::kKeys);
+  if (!view.ok()) return call->after(false);
   ++answered_;
-  CheckView(*call, *call->member->member().view(), /*linearizable=*/false);
+  CheckView(*call, **view, /*linearizable=*/false);
   call->after(true);
 }
 
 void Clients::ReadPast(const std::shared_ptr<Call>& call) {
   call->over = true;
-  if (!call->member->member().store_usable()) return call->after(false);
+  if (!call->member->member().Serves(server::replica::Access::kKeys)) return call->after(false);
   ++answered_;
   const auto view = call->member->member().view();
   const int64_t revision = SomeRevision();

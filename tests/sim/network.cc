@@ -21,15 +21,15 @@ class VirtualNetwork::Transport final : public PeerTransport {
   Transport(VirtualNetwork& net, Place at) : network(net), place(at) {}
   ~Transport() override { Stop(); }
 
-  absl::Status Start(PeerSelf itself, PeerTransport::Callbacks its_callbacks) override {
+  absl::Status Start(PeerSelf itself, server::replica::PeerHandler& its_handler) override {
     self = std::move(itself);
-    callbacks = std::make_shared<const Callbacks>(std::move(its_callbacks));
+    handler = &its_handler;
     network.Attach(*this);
     return absl::OkStatus();
   }
   void Stop() override {
     alive.reset();
-    if (std::exchange(callbacks, nullptr) != nullptr) network.Detach(*this);
+    if (std::exchange(handler, nullptr) != nullptr) network.Detach(*this);
   }
   void Send(std::vector<raft::Message> messages) override {
     for (raft::Message& message : messages) network.Send(*this, std::move(message));
@@ -44,7 +44,7 @@ class VirtualNetwork::Transport final : public PeerTransport {
   VirtualNetwork& network;
   const Place place;
   PeerSelf self;
-  std::shared_ptr<const Callbacks> callbacks;  // null: not started, or stopped
+  server::replica::PeerHandler* handler = nullptr;  // null: not started, or stopped
   PeerBook book;
   std::set<Place> heard;  // whose connection to us stands
   std::shared_ptr<bool> alive = std::make_shared<bool>(true);
@@ -82,8 +82,7 @@ void VirtualNetwork::Connected(Place from, Place to) {
   Transport* const process = ProcessAt(from);
   if (process == nullptr || ProcessAt(to) == nullptr || IsCut(from, to) || IsCut(to, from)) return;
   if (Dial(*process, IdOf(to)) == nullptr) return;
-  const std::shared_ptr<const Callbacks> callbacks = process->callbacks;
-  callbacks->on_connected(IdOf(to));
+  process->handler->OnConnected(IdOf(to));
   on_arrived(from);
 }
 
@@ -111,16 +110,14 @@ void VirtualNetwork::Gone(Place from, Place to) {
   const Transport* const process = ProcessAt(from);
   if (process == nullptr || attached_.contains(to)) return;
   if (IsCut(from, to) || IsCut(to, from)) return;
-  const std::shared_ptr<const Callbacks> callbacks = process->callbacks;
-  callbacks->on_gone(IdOf(to));
+  process->handler->OnGone(IdOf(to));
   on_arrived(from);
 }
 
 void VirtualNetwork::Unreachable(Place from, Place to) {
   const Transport* const process = ProcessAt(from);
   if (process == nullptr) return;
-  const std::shared_ptr<const Callbacks> callbacks = process->callbacks;
-  callbacks->on_unreachable(IdOf(to));
+  process->handler->OnUnreachable(IdOf(to));
   on_arrived(from);
 }
 
@@ -169,9 +166,8 @@ bool VirtualNetwork::Greet(Transport& from, Transport& to) {
                   [this, asker, refused = *refused, from = from.place, to = to.place] {
                     const Transport* const process = ProcessAt(from);
                     if (asker.expired() || process == nullptr) return;
-                    const std::shared_ptr<const Callbacks> callbacks = process->callbacks;
                     if (refused.reason != server::replica::Refusal::kOther)
-                      callbacks->on_refused(refused.reason, refused.text);
+                      process->handler->OnRefused(refused.reason, refused.text);
                     Unreachable(from, to);
                   });
     return false;
@@ -192,7 +188,7 @@ std::string VirtualNetwork::AskMembers(Place place, const std::string& url) {
   if (listener == listeners_.end()) return "";
   const Transport* const process = ProcessAt(listener->second);
   if (process == nullptr || IsCut(place, process->place) || IsCut(process->place, place)) return "";
-  return process->callbacks->on_members_question();
+  return process->handler->OnMembersQuestion();
 }
 
 void VirtualNetwork::GreetPeers(Place place) {
@@ -261,8 +257,7 @@ void VirtualNetwork::Deliver(const raft::Message& message, absl::Duration delay)
     Transport* const process = ProcessAt(PlaceOf(message.to));
     if (process == nullptr || cut_.contains({from, process->place})) return;
     if (!IsHeard(from, *process)) return;
-    const std::shared_ptr<const Callbacks> callbacks = process->callbacks;
-    callbacks->on_message(message);
+    process->handler->OnMessage(message);
     on_arrived(process->place);
   });
 }
@@ -286,8 +281,8 @@ void VirtualNetwork::Transport::Ask(raft::MemberId peer, PeerQuestion question,
     if (process == nullptr || net.IsCut(to, from) || !net.IsHeard(from, *process)) {
       return finish(absl::UnavailableError("connection lost"));
     }
-    net.run_at(to, [&net, from, to, question, finish, its = process->callbacks] {
-      its->on_question(question, [&net, from, to, finish](std::string answer) {
+    net.run_at(to, [&net, from, to, question, finish, its = process->handler] {
+      its->OnQuestion(question, [&net, from, to, finish](std::string answer) {
         if (net.frozen_.contains(to) || net.IsCut(to, from)) return;
         net.events_.After(net.DelayOf(to, from),
                           [finish, answer = std::move(answer)] { finish(answer); });

@@ -78,7 +78,6 @@ class VirtualNetwork {
  private:
   class Transport;
   friend class Transport;
-  using Callbacks = server::replica::PeerTransport::Callbacks;
 
   static Place PlaceOf(raft::MemberId id) { return id.value() - 1; }
   static raft::MemberId IdOf(Place place) { return raft::MemberId(place + 1); }

@@ -102,19 +102,11 @@ MemberOptions SimMember::Options() {
   for (size_t i = 0; i < settings_.members && !start_.joins; ++i) {
     options.members.push_back({.id = i + 1, .peer_urls = {UrlOf(i)}});
   }
-  if (start_.joins) {
-    options.ask_members = [this]() -> absl::StatusOr<server::replica::MemberList> {
-      const server::replica::JoinAnswers answers = AskMembers();
-      if (answers.newest() == nullptr) return absl::UnavailableError("nobody says who is there");
-      return answers.newest()->list;
-    };
-  }
   options.peer_urls = {start_.url};
   options.name = absl::StrCat("m", place_);
   // Some begin with an older version, and are updated when they start again.
   const bool older = !start_.joins && incarnation_ == 1 && (settings_.seed >> place_ & 1) == 1;
   options.feature_level = older ? 0 : server::replica::kFeatureLevel;
-  options.must_stop = [this](Refusal refusal, const std::string&) { MustStop(refusal); };
   options.data_dir = kDataDir;
   options.lease_checkpoint_interval = absl::Seconds(1);  // shorter than every lease lives
   options.wal.first_segment_bytes = settings_.first_segment_bytes;
@@ -129,26 +121,33 @@ MemberOptions SimMember::Options() {
   options.index = {
       .least_keys = 1, .look_every = settings_.index_every, .longest_wait = absl::ZeroDuration()};
   options.hub = {.window_bytes = settings_.watch_window_bytes};
-  options.open_backend =
-      [this](const std::string& folder) -> absl::StatusOr<std::unique_ptr<kv::Backend>> {
-    auto backend = server::storage::LeveldbBackend::Open(
-        {.directory = folder,
-         .files = &disk_,
-         .write_buffer_bytes = settings_.write_buffer_bytes,
-         .block_cache_bytes = 65536,
-         .max_manifest_growth_bytes = settings_.manages_space ? 2048 : UINT64_MAX,
-         .flush_on_close = false,
-         .wait_for_background = true});
-    // What a crash alone leaves behind can be opened.
-    if (!frozen_ && absl::IsDataLoss(backend.status()) && !Excuses(backend.status())) {
-      hooks_.broken(absl::StrCat("member ", place_, " finds damage that nobody has done: ",
-                                 std::string(backend.status().message())));
-    }
-    if (!backend.ok()) return backend.status();
-    if (settings_.change_value_every == absl::InfiniteDuration()) return *std::move(backend);
-    return changed_values_.Wrap(*std::move(backend));
-  };
   return options;
+}
+
+absl::StatusOr<std::optional<server::replica::MemberList>> SimMember::AskMembers() {
+  if (!start_.joins) return std::nullopt;
+  const server::replica::JoinAnswers answers = AskPeers();
+  if (answers.newest() == nullptr) return absl::UnavailableError("nobody says who is there");
+  return answers.newest()->list;
+}
+
+absl::StatusOr<std::unique_ptr<kv::Backend>> SimMember::OpenBackend(const std::string& folder) {
+  auto backend = server::storage::LeveldbBackend::Open(
+      {.directory = folder,
+       .files = &disk_,
+       .write_buffer_bytes = settings_.write_buffer_bytes,
+       .block_cache_bytes = 65536,
+       .max_manifest_growth_bytes = settings_.manages_space ? 2048 : UINT64_MAX,
+       .flush_on_close = false,
+       .wait_for_background = true});
+  // What a crash alone leaves behind can be opened.
+  if (!frozen_ && absl::IsDataLoss(backend.status()) && !Excuses(backend.status())) {
+    hooks_.broken(absl::StrCat("member ", place_, " finds damage that nobody has done: ",
+                               std::string(backend.status().message())));
+  }
+  if (!backend.ok()) return backend.status();
+  if (settings_.change_value_every == absl::InfiniteDuration()) return *std::move(backend);
+  return changed_values_.Wrap(*std::move(backend));
 }
 
 template <typename Step>
@@ -160,7 +159,7 @@ void SimMember::Run(Step step) {
 }
 
 // Not in the middle of its own step.
-void SimMember::MustStop(Refusal refusal) {
+void SimMember::MustStop(Refusal refusal, const std::string&) {
   if (frozen_) return;
   events_.After(absl::ZeroDuration(), [this, refusal, incarnation = incarnation_] {
     if (incarnation != incarnation_ || !up()) return;
@@ -174,7 +173,7 @@ bool SimMember::has_data() {
   return disk_.Exists(identity) || disk_.Exists(identity + ".copy");
 }
 
-server::replica::JoinAnswers SimMember::AskMembers() {
+server::replica::JoinAnswers SimMember::AskPeers() {
   server::replica::JoinAnswers answers;
   for (const std::string& url : hooks_.urls()) {
     server::replica::JoinFacts facts;
@@ -187,7 +186,7 @@ server::replica::JoinAnswers SimMember::AskMembers() {
 // another member, which had this URL before: whoever is not wiped asks again later.
 bool SimMember::KnowsWhoItIs() {
   if (!start_.joins || has_data()) return true;
-  const absl::StatusOr<uint64_t> self = AskMembers().JoinAs({start_.url});
+  const absl::StatusOr<uint64_t> self = AskPeers().JoinAs({start_.url});
   if (self.ok()) return *self == id().value();
   if (!absl::IsFailedPrecondition(self.status())) return false;
   hooks_.event(*this, std::string(self.status().message()));
@@ -225,8 +224,11 @@ void SimMember::Boot() {
   paused_until_ = stalled_until_ = absl::ZeroDuration();
   Run([this] {
     transport_ = network_.MakeTransport(place_);
-    auto member = Member::Open(
-        Options(), {.files = disk_, .clock = clock_, .random = random_, .transport = *transport_});
+    auto member = Member::Open(Options(), {.files = disk_,
+                                           .clock = clock_,
+                                           .random = random_,
+                                           .transport = *transport_,
+                                           .host = *this});
     if (frozen_) {  // crashed while it started
       if (member.ok()) member_ = *std::move(member);
       return;

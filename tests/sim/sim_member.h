@@ -42,7 +42,7 @@ struct Revisions {
   std::vector<One> list;
 };
 
-class SimMember {
+class SimMember final : private server::replica::MemberHost {
  public:
   using Place = VirtualNetwork::Place;
 
@@ -77,7 +77,7 @@ class SimMember {
 
   SimMember(Place place, const Settings& settings, EventQueue& events, VirtualNetwork& network,
             Hooks hooks, Start start);
-  ~SimMember();
+  ~SimMember() override;
 
   // May end without a process: the disk fails, or nobody says yet who this member is.
   void Boot();
@@ -136,10 +136,19 @@ class SimMember {
   void Do(std::function<void()> action) { Later(absl::ZeroDuration(), std::move(action)); }
 
  private:
+  absl::StatusOr<std::unique_ptr<kv::Backend>> OpenBackend(const std::string& folder) override;
+  absl::StatusOr<std::optional<server::replica::MemberList>> AskMembers() override;
+  void MustStop(server::replica::Refusal refusal, const std::string& message) override;
+  std::optional<server::replica::PeerPage> PeerPageAt(const server::replica::LocalMember&,
+                                                      std::string_view) override {
+    return std::nullopt;
+  }
+  void AlarmChanged(const kv::AlarmRequest&) override {}
+  void CompactionFinished(int64_t, absl::Duration) override {}
+
   server::replica::MemberOptions Options();
-  server::replica::JoinAnswers AskMembers();
+  server::replica::JoinAnswers AskPeers();
   bool KnowsWhoItIs();
-  void MustStop(server::replica::Refusal refusal);
   void Turn();
   void WakeWhenDue();
   void TickLater();

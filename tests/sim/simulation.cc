@@ -52,6 +52,7 @@ Simulation::Simulation(const Settings& settings, Plan plan)
   const auto check = [this](const absl::Status& status) { Check(status); };
   watchers_ = std::make_unique<Watchers>(settings_, events_, members_, history_, check);
   clients_ = std::make_unique<Clients>(settings_, events_, members_, history_, *watchers_, check);
+  freshness_ = std::make_unique<Freshness>(settings_, events_, members_, history_, check);
   lease_users_ = std::make_unique<LeaseUsers>(settings_, events_, members_, check);
   operator_ = std::make_unique<Operator>(settings_, events_, members_, OperatorDoors());
 }
@@ -157,6 +158,7 @@ SimMember::Hooks Simulation::MemberHooks() {
             atlas_.Booted(member);
             if (!member.wiped()) Check(raft_checks_.Booted(member));
             watchers_->Booted(member);
+            freshness_->Booted(member);
           },
       .written =
           [this](SimMember& member, const server::replica::PersistJob& write) {
@@ -185,6 +187,7 @@ SimMember::Hooks Simulation::MemberHooks() {
             if (member.wiped()) return;
             Check(raft_checks_.Turned(member));
             CheckHash(member);
+            freshness_->Read(member);
             const server::replica::Driver::Facts facts = member.member().driver().facts();
             Mix(member.place() * 1000003 + facts.term.value());
             Mix(facts.commit_index.value());
@@ -381,6 +384,7 @@ Outcome Simulation::Run() {
   StartMembers();
   events_.After(kSupervisorTurn, [this] { Supervise(); });
   clients_->Start();
+  freshness_->Start();
   watchers_->Start();
   lease_users_->Start();
   operator_->Turn();

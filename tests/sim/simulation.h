@@ -26,6 +26,7 @@
 #include "tests/sim/clients.h"
 #include "tests/sim/event_queue.h"
 #include "tests/sim/fault_atlas.h"
+#include "tests/sim/freshness.h"
 #include "tests/sim/lease_users.h"
 #include "tests/sim/network.h"
 #include "tests/sim/operator.h"
@@ -120,6 +121,7 @@ class Simulation {
   FaultAtlas atlas_;
   std::unique_ptr<Watchers> watchers_;
   std::unique_ptr<Clients> clients_;
+  std::unique_ptr<Freshness> freshness_;
   std::unique_ptr<LeaseUsers> lease_users_;
   std::unique_ptr<Operator> operator_;
   Auditor auditor_;

@@ -14,6 +14,7 @@ void Simulation::EndFaults() {
   faults_on_ = false;
   network_.HealAll();
   clients_->Stop();
+  freshness_->Stop();
   lease_users_->Stop();
   watchers_->Settle();
   operator_->Settle();
@@ -46,7 +47,7 @@ bool Simulation::IsAnswered(SimMember& member) {
 // Whoever has not found yet that its store is damaged does so by this.
 bool Simulation::CanBeRead() {
   return std::ranges::all_of(members_, [](SimMember* member) {
-    return member->member().store_usable() &&
+    return member->member().Serves(server::replica::Access::kObjects) &&
            !member->Excuses(member->member().view()->Range({.range = AllKeys()}).status());
   });
 }

@@ -8,7 +8,6 @@
 #include "absl/time/clock.h"
 #include "kv/auth_errors.h"
 #include "server/etcd/auth/auth_jwt.h"
-#include "server/replica/errors.h"
 
 namespace pintle::server::etcd {
 namespace {
@@ -78,9 +77,8 @@ absl::StatusOr<Caller> CallerOf(const Service& service, const net::GrpcCall& cal
 }
 
 absl::Status CheckHttpRoot(const Service& service, const net::Headers& headers) {
-  if (!service.member.store_usable()) return replica::ErrStoreUnderRepair();
-  if (!service.member.status().ready)
-    return absl::UnavailableError("pintle: this member is catching up, try another member");
+  if (!service.member.Serves(replica::Access::kKeys))
+    return replica::ErrNotServed(service.member.state(), replica::Access::kLocalCopy);
   if (!service.member.auth_enabled()) return absl::OkStatus();
   const auto view = service.member.view();
   const std::optional<std::string_view> token = TokenOf(headers);
@@ -101,10 +99,18 @@ void WithCaller(const Service& service, std::shared_ptr<net::GrpcCall> call, Use
   if (!service.member.auth_enabled()) return use(Caller());
   // Whoever got the token got it from a member that had applied it: it is committed, and whoever
   // has caught up knows it. One that comes of nowhere costs its sender a round of the leader's.
-  const bool serializable = !TokenIsAhead(service, *call);
-  ReadAs(
-      service, serializable, std::move(call),
-      [use = std::move(use)](const kv::ReadView&, const Caller& caller) mutable { use(caller); });
+  if (TokenIsAhead(service, *call)) {
+    return ReadAs(
+        service, /*serializable=*/false, std::move(call),
+        [use = std::move(use)](const kv::ReadView&, const Caller& caller) mutable { use(caller); });
+  }
+  // The serving gate has decided whether the local copy is good enough for this method.
+  const auto view = service.member.ServedView(replica::Access::kLocalCopy);
+  if (!view.ok()) return call->Finish(view.status());
+  if (!(*view)->auth().enabled()) return use(Caller());
+  const absl::StatusOr<Caller> caller = CallerOf(service, *call, (*view)->auth().revision());
+  if (!caller.ok()) return call->Finish(caller.status());
+  use(*caller);
 }
 
 void Admit(const Service& service, AuthRule rule, std::shared_ptr<net::GrpcCall> call,

@@ -44,12 +44,13 @@ Response ResponseWith(const replica::LocalMember& member, const Members& members
 
 void MemberList(const ServicePtr& service, const etcdserverpb::MemberListRequest& request,
                 std::string, CallPtr call) {
-  WithView(*service, /*serializable=*/!request.linearizable(), call,
-           [service, call](const kv::ReadView&) {
-             const replica::LocalMember& member = service->member;
-             call->Reply(ResponseWith<etcdserverpb::MemberListResponse>(member, member.members())
-                             .SerializeAsString());
-           });
+  const auto reply = [service, call] {
+    const replica::LocalMember& member = service->member;
+    call->Reply(ResponseWith<etcdserverpb::MemberListResponse>(member, member.members())
+                    .SerializeAsString());
+  };
+  if (!request.linearizable()) return reply();
+  WithView(*service, /*serializable=*/false, call, [reply](const kv::ReadView&) { reply(); });
 }
 
 // Only the answer to an addition names one of the members by itself.

@@ -133,10 +133,11 @@ class Pieces : public std::enable_shared_from_this<Pieces> {
 
   void ReadOn() {
     if (call_ == nullptr) return;
-    if (!service_->member.store_usable()) return Fail(replica::ErrStoreUnderRepair());
+    const auto view = service_->member.ServedView(replica::Access::kKeys);
+    if (!view.ok()) return Fail(view.status());
     kv::RangeRequest next = request_;
     next.limit = Next(keys_);
-    const auto result = service_->member.view()->Range(next);
+    const auto result = (*view)->Range(next);
     if (!result.ok()) return Fail(result.status());
     Take(*result);
   }

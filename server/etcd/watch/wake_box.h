@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/synchronization/mutex.h"
+#include "base/mutex.h"
 #include "net/io/executor.h"
 
 namespace pintle::server::etcd {
@@ -26,7 +26,7 @@ class WakeBox : public std::enable_shared_from_this<WakeBox> {
 
   void Wake(int64_t watch_id) {
     {
-      absl::MutexLock lock(&mutex_);
+      base::MutexLock lock(mutex_);
       woken_.push_back(watch_id);
       if (std::exchange(posted_, true)) return;
     }
@@ -37,7 +37,7 @@ class WakeBox : public std::enable_shared_from_this<WakeBox> {
   void Open() {
     std::vector<int64_t> woken;
     {
-      absl::MutexLock lock(&mutex_);
+      base::MutexLock lock(mutex_);
       woken.swap(woken_);
       posted_ = false;
     }
@@ -46,7 +46,7 @@ class WakeBox : public std::enable_shared_from_this<WakeBox> {
 
   const std::shared_ptr<net::Executor> executor_;
   const Deliver deliver_;
-  absl::Mutex mutex_;
+  base::Mutex mutex_;
   // Bounded: a subscription wakes once until it has been pulled from.
   std::vector<int64_t> woken_ ABSL_GUARDED_BY(mutex_);
   bool posted_ ABSL_GUARDED_BY(mutex_) = false;

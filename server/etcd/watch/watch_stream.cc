@@ -153,8 +153,8 @@ int64_t WatchStream::PickId() {
 }
 
 void WatchStream::Create(const etcdserverpb::WatchCreateRequest& request) {
-  if (!service_->member.store_usable()) {
-    call_->Finish(replica::ErrStoreUnderRepair());
+  if (!service_->member.Serves(replica::Access::kKeys)) {
+    call_->Finish(replica::ErrNotServed(service_->member.state(), replica::Access::kKeys));
     return;
   }
   watch::SubscribeOptions options = OptionsOf(request);

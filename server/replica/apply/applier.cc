@@ -14,6 +14,11 @@
 #include "server/replica/apply/command_codec.h"
 #include "server/replica/apply/proposal_codec.h"
 #include "server/replica/errors.h"
+#include "server/replica/integrity/integrity.h"
+#include "server/replica/loop/driver.h"
+#include "server/replica/member_options.h"
+#include "server/replica/store/store_scanner.h"
+#include "server/replica/thread_role.h"
 #include "server/storage/fatal.h"
 
 namespace pintle::server::replica {
@@ -40,11 +45,13 @@ bool IsOfCluster(RequestKind kind) {
 
 }  // namespace
 
-Applier::Applier(Parts parts) : parts_(std::move(parts)) {
-  if (!parts_.store.compacted()) compacting_since_ = parts_.clock.Now();  // goes on
+Applier::Applier(const Dependencies& dependencies, uint32_t feature_level, raft::Index last_index)
+    : deps_(dependencies), feature_level_(feature_level), tokens_after_(last_index) {
+  if (!deps_.store.compacted()) compacting_since_ = deps_.clock.Now();  // goes on
 }
 
 absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace pace) {
+  kApplyThread.Check();
   events_.clear();
   answers_.clear();
   checkpoints_.clear();
@@ -58,14 +65,14 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
   if (observer_) observer_(entries.first(applied));
   const raft::EntryId last_id = entries[applied - 1].id;
   const raft::Index last = last_id.index;
-  PINTLE_RETURN_IF_ERROR(parts_.store.Write(kv::Sequence(last.value()), last_id.term.value()));
+  PINTLE_RETURN_IF_ERROR(deps_.store.Write(kv::Sequence(last.value()), last_id.term.value()));
   base::FaultPoint("apply.written");
-  if (!events_.empty()) parts_.hub.Publish(events_, events_.back().revision.main);
+  if (!events_.empty()) deps_.hub.Publish(events_, events_.back().revision.main);
   base::FaultPoint("apply.events_published");
-  parts_.store.Publish();
+  deps_.store.Publish();
   base::FaultPoint("apply.published");
-  for (const Checkpoint& checkpoint : checkpoints_) parts_.on_checkpoint(checkpoint);
-  for (const kv::KvHashSpan& span : compacted_) parts_.on_compaction(*view(), span);
+  for (const Checkpoint& checkpoint : checkpoints_) deps_.integrity.Reached(checkpoint);
+  for (const kv::KvHashSpan& span : compacted_) deps_.scanner.ScheduleCompactionHash(*view(), span);
   AnswerAll(last);
   return applied;
 }
@@ -73,11 +80,11 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
 absl::StatusOr<Applied> Applier::ApplyTimed(const DecodedProposal& proposal,
                                             const absl::StatusOr<kv::Command>& command,
                                             raft::Index index) {
-  const absl::Time start = parts_.clock.Now();
+  const absl::Time start = deps_.clock.Now();
   absl::StatusOr<Applied> result =
       command.ok() ? ApplyCommand(proposal, *command, index) : command.status();
-  const absl::Duration took = parts_.clock.Now() - start;
-  MemberCounters& counters = *parts_.counters;
+  const absl::Duration took = deps_.clock.Now() - start;
+  MemberCounters& counters = deps_.counters;
   counters.applies.Observe(proposal.kind, result.ok(), took);
   if (took > kSlowApply) counters.slow_applies.Add();
   if (proposal.kind == RequestKind::kCompaction && result.ok()) {
@@ -88,7 +95,7 @@ absl::StatusOr<Applied> Applier::ApplyTimed(const DecodedProposal& proposal,
 }
 
 void Applier::EndEntry(raft::EntryId id) {
-  const uint64_t hash = parts_.store.EndEntry(kv::Sequence(id.index.value()), id.term.value());
+  const uint64_t hash = deps_.store.EndEntry(kv::Sequence(id.index.value()), id.term.value());
   if (hash == 0 || id.index.value() % kCheckpointEvery != 0) return;
   checkpoints_.push_back({Checkpoint::Kind::kChain, id.index, hash});
 }
@@ -96,7 +103,7 @@ void Applier::EndEntry(raft::EntryId id) {
 // False: it is not quick, and nothing has been done.
 bool Applier::ApplyOne(const raft::Entry& entry, Pace pace) {
   if (entry.kind == raft::EntryKind::kNoOp) {
-    if (entry.id.term > no_op_term()) parts_.lessor.TermApplied(parts_.clock.Now());
+    if (entry.id.term > no_op_term()) deps_.lessor.TermApplied(deps_.clock.Now());
     no_op_term_ = entry.id.term;
     return true;
   }
@@ -113,7 +120,7 @@ bool Applier::ApplyOne(const raft::Entry& entry, Pace pace) {
   base::FaultPoint("apply.conf_change");
   raft::ConfChange change;
   if (!raft::DecodeConfChange(entry.bytes(), change)) return true;  // the same on every member
-  parts_.store.PutMeta(kConfStateMeta, raft::EncodeConfChange(change.conf_state, {}));
+  deps_.store.PutMeta(kConfStateMeta, raft::EncodeConfChange(change.conf_state, {}));
   if (change.context.empty() && !change.conf_state.joint()) FinishMemberChange(entry.id);
   return ApplyProposal(change.context, change.conf_state.joint(), entry.id, pace);
 }
@@ -123,7 +130,7 @@ bool Applier::ApplyProposal(std::string_view payload, bool joint, raft::EntryId 
   if (!DecodeProposal(payload, proposal)) return true;  // the same on every member
   const bool of_cluster = IsOfCluster(proposal.kind);
   if (of_cluster && pace == Pace::kQuick) return false;
-  if (FeatureLevelOf(proposal.kind) > parts_.feature_level) {
+  if (FeatureLevelOf(proposal.kind) > feature_level_) {
     storage::Fatal(
         absl::StrFormat("log entry %d contains a request of kind %d, which this version does not "
                         "support: start a newer version",
@@ -131,9 +138,9 @@ bool Applier::ApplyProposal(std::string_view payload, bool joint, raft::EntryId 
     return true;
   }
   if (proposal.kind == RequestKind::kMemberChange &&
-      !parts_.cluster.Change(proposal.request_id, proposal.body, joint)) {
+      !deps_.cluster.Change(proposal.request_id, proposal.body, joint)) {
     // Under way, not lost, whoever leads until it is finished.
-    parts_.proposals.MarkSent(proposal.request_id, 0);
+    deps_.proposals.MarkSent(proposal.request_id, 0);
     return true;
   }
   absl::StatusOr<Applied> result = Applied{};
@@ -141,7 +148,7 @@ bool Applier::ApplyProposal(std::string_view payload, bool joint, raft::EntryId 
     ApplyToCluster(proposal.kind, proposal.body);
   } else {
     const absl::StatusOr<kv::Command> command = DecodeCommand(proposal.kind, proposal.body);
-    if (pace == Pace::kQuick && command.ok() && !parts_.store.IsQuick(*command)) return false;
+    if (pace == Pace::kQuick && command.ok() && !deps_.store.IsQuick(*command)) return false;
     result = ApplyTimed(proposal, command, id.index);
   }
   if (result.ok()) {
@@ -150,35 +157,35 @@ bool Applier::ApplyProposal(std::string_view payload, bool joint, raft::EntryId 
   }
   const bool later = proposal.kind == RequestKind::kCompaction && result.ok() &&
                      IsPhysicalCompaction(proposal.body);
-  if (later) parts_.proposals.WaitOn(proposal.request_id);
+  if (later) deps_.proposals.WaitOn(proposal.request_id);
   (later ? compactions_ : answers_).push_back({proposal.request_id, std::move(result)});
   return true;
 }
 
 void Applier::FinishMemberChange(const raft::EntryId& id) {
   base::FaultPoint("apply.joint_left");
-  if (const std::optional<uint64_t> request = parts_.cluster.FinishChange()) {
+  if (const std::optional<uint64_t> request = deps_.cluster.FinishChange()) {
     answers_.push_back(
         {*request, Applied{.raft_term = id.term.value(), .raft_index = id.index.value()}});
   }
 }
 
 void Applier::ApplyToCluster(RequestKind kind, std::string_view body) {
-  if (kind == RequestKind::kMemberAttributes) return parts_.cluster.Publish(body);
-  if (kind == RequestKind::kFirstMembers) return parts_.cluster.Begin(body);
-  if (kind == RequestKind::kFeatureLevel) return parts_.cluster.RaiseFeatureLevel(body);
-  if (kind == RequestKind::kDowngrade) return parts_.cluster.SetDowngrade(body);
-  if (kind == RequestKind::kTakenOver) return parts_.cluster.FinishTakeOver(body);
+  if (kind == RequestKind::kMemberAttributes) return deps_.cluster.Publish(body);
+  if (kind == RequestKind::kFirstMembers) return deps_.cluster.Begin(body);
+  if (kind == RequestKind::kFeatureLevel) return deps_.cluster.RaiseFeatureLevel(body);
+  if (kind == RequestKind::kDowngrade) return deps_.cluster.SetDowngrade(body);
+  if (kind == RequestKind::kTakenOver) return deps_.cluster.FinishTakeOver(body);
 }
 
 absl::StatusOr<Applied> Applier::ApplyCommand(const DecodedProposal& proposal,
                                               const kv::Command& command, raft::Index index) {
-  kv::ApplyResult applied = parts_.store.ApplyFor(proposal.caller, command);
-  if (applied.result.ok()) parts_.counters->Count(*applied.result, applied.events);
+  kv::ApplyResult applied = deps_.store.ApplyFor(proposal.caller, command);
+  if (applied.result.ok()) deps_.counters.Count(*applied.result, applied.events);
   std::move(applied.events.begin(), applied.events.end(), std::back_inserter(events_));
   if (!applied.result.ok()) {
     if (const auto* revoke = std::get_if<kv::LeaseRevokeRequest>(&command)) {
-      parts_.lessor.RevocationRefused(revoke->id);
+      deps_.lessor.RevocationRefused(revoke->id);
     }
     return applied.result.status();
   }
@@ -188,7 +195,10 @@ absl::StatusOr<Applied> Applier::ApplyCommand(const DecodedProposal& proposal,
         {.compact_revision = compaction->compacted_before, .revision = compaction->compacted});
   }
   const auto* alarm = std::get_if<kv::AlarmRequest>(&command);
-  if (alarm != nullptr && alarm->action != kv::AlarmRequest::Action::kGet) parts_.on_alarm(*alarm);
+  if (alarm != nullptr && alarm->action != kv::AlarmRequest::Action::kGet) {
+    if (alarm->action == kv::AlarmRequest::Action::kActivate) deps_.integrity.Raised(alarm->alarm);
+    deps_.host.AlarmChanged(*alarm);
+  }
   if (const auto* auth = std::get_if<kv::auth::Request>(&command)) FollowAuth(*auth, index);
   Applied answer{.result = *std::move(applied.result)};
   answer.revision = std::visit([](const auto& result) { return result.revision; }, answer.result);
@@ -199,15 +209,15 @@ void Applier::FollowLeases(RequestKind kind, const kv::CommandResult& result,
                            const kv::Command& command) {
   if (kind == RequestKind::kLeaseGrant) {
     const auto& granted = std::get<kv::LeaseResult>(result);
-    parts_.counters->leases_granted.Add();
-    parts_.counters->lease_ttls.Observe(static_cast<double>(granted.ttl_seconds));
-    parts_.lessor.Granted(granted.id, granted.ttl_seconds, parts_.clock.Now());
+    deps_.counters.leases_granted.Add();
+    deps_.counters.lease_ttls.Observe(static_cast<double>(granted.ttl_seconds));
+    deps_.lessor.Granted(granted.id, granted.ttl_seconds, deps_.clock.Now());
   } else if (kind == RequestKind::kLeaseRevoke) {
-    parts_.counters->leases_revoked.Add();
-    parts_.lessor.Revoked(std::get<kv::LeaseRevokeRequest>(command).id);
+    deps_.counters.leases_revoked.Add();
+    deps_.lessor.Revoked(std::get<kv::LeaseRevokeRequest>(command).id);
   } else if (kind == RequestKind::kLeaseCheckpoint) {
     for (const auto& item : std::get<kv::LeaseCheckpointRequest>(command).items) {
-      parts_.lessor.Checkpointed(item.id, item.remaining_ttl_seconds, parts_.clock.Now());
+      deps_.lessor.Checkpointed(item.id, item.remaining_ttl_seconds, deps_.clock.Now());
     }
   }
 }
@@ -215,16 +225,16 @@ void Applier::FollowLeases(RequestKind kind, const kv::CommandResult& result,
 void Applier::FollowAuth(const kv::auth::Request& request, raft::Index index) {
   if (const auto* user = std::get_if<kv::auth::Authenticate>(&request)) {
     // Neither at the start nor after a rebuilt store: a token must not begin a second life.
-    if (user->token_prefix.empty() || index <= parts_.tokens_after) return;
-    parts_.tokens_after = index;
-    parts_.tokens.Issue(absl::StrCat(user->token_prefix, ".", index.value()), user->name,
-                        parts_.clock.Now());
+    if (user->token_prefix.empty() || index <= tokens_after_) return;
+    tokens_after_ = index;
+    deps_.tokens.Issue(absl::StrCat(user->token_prefix, ".", index.value()), user->name,
+                       deps_.clock.Now());
   } else if (const auto* gone = std::get_if<kv::auth::UserDelete>(&request)) {
-    parts_.tokens.DropUser(gone->name);
+    deps_.tokens.DropUser(gone->name);
   } else if (const auto* changed = std::get_if<kv::auth::UserChangePassword>(&request)) {
-    parts_.tokens.DropUser(changed->name);
+    deps_.tokens.DropUser(changed->name);
   } else if (std::holds_alternative<kv::auth::Disable>(request)) {
-    parts_.tokens.DropAll();
+    deps_.tokens.DropAll();
   }
 }
 
@@ -232,44 +242,43 @@ void Applier::AnswerAll(raft::Index applied_index) {
   std::vector<uint64_t> ids;
   ids.reserve(answers_.size());
   for (const Answer& answer : answers_) ids.push_back(answer.request_id);
-  std::vector<std::optional<Proposals::Done>> waiters = parts_.proposals.TakeMany(ids);
+  std::vector<std::optional<Proposals::Done>> waiters = deps_.proposals.TakeMany(ids);
   for (size_t i = 0; i < waiters.size(); ++i) {
     if (waiters[i]) (*waiters[i])(std::move(answers_[i].result));
   }
   if (no_op_term_ > raft::Term()) ProposeLostAgain(no_op_term_);
-  for (auto& done : parts_.reads.Applied(applied_index)) done(parts_.store.view());
+  for (auto& done : deps_.reads.Applied(applied_index)) done(deps_.store.view());
 }
 
 void Applier::ProposeLostAgain(raft::Term no_op_term) {
   applied_no_op_term_.store(no_op_term.value(), std::memory_order_release);
-  Proposals::Lost lost = parts_.proposals.TakeLostBefore(no_op_term.value());
-  for (auto& [id, payload] : lost.again) parts_.propose_again(id, std::move(payload));
+  Proposals::Lost lost = deps_.proposals.TakeLostBefore(no_op_term.value());
+  for (auto& [id, payload] : lost.again) deps_.driver.Propose(id, std::move(payload));
   if (!lost.again.empty()) base::FaultPoint("apply.lost_proposed_again");
   for (auto& done : lost.answer) done(ErrTimeoutDueToLeaderFail());
 }
 
 absl::StatusOr<bool> Applier::CompactSlice() {
-  const absl::Time start = compacting_since_ ? parts_.clock.Now() : absl::Time();
-  const uint64_t before = parts_.store.compacted_records();
-  const int64_t size_before = parts_.store.size_bytes();
-  PINTLE_ASSIGN_OR_RETURN(const bool more, parts_.store.CompactSlice());
-  parts_.counters->compacted_bytes.Add(
-      static_cast<uint64_t>(size_before - parts_.store.size_bytes()));
-  parts_.counters->compacted_records.Add(parts_.store.compacted_records() - before);
+  const absl::Time start = compacting_since_ ? deps_.clock.Now() : absl::Time();
+  const uint64_t before = deps_.store.compacted_records();
+  const int64_t size_before = deps_.store.size_bytes();
+  PINTLE_ASSIGN_OR_RETURN(const bool more, deps_.store.CompactSlice());
+  deps_.counters.compacted_bytes.Add(static_cast<uint64_t>(size_before - deps_.store.size_bytes()));
+  deps_.counters.compacted_records.Add(deps_.store.compacted_records() - before);
   if (compacting_since_) {
-    const absl::Time now = parts_.clock.Now();
-    MemberCounters& counters = *parts_.counters;
+    const absl::Time now = deps_.clock.Now();
+    MemberCounters& counters = deps_.counters;
     counters.compaction_slices_ms.Observe(absl::ToDoubleMilliseconds(now - start));
     if (!more) {
       counters.compactions_ms.Observe(absl::ToDoubleMilliseconds(now - *compacting_since_));
       counters.compaction_ended_ns = absl::ToUnixNanos(now);
-      parts_.on_compacted(view()->compact_revision(), now - *compacting_since_);
+      deps_.host.CompactionFinished(view()->compact_revision(), now - *compacting_since_);
       compacting_since_.reset();
     }
   }
   if (more) return true;
   for (Answer& answer : std::exchange(compactions_, {})) {
-    std::optional<Proposals::Done> waiter = parts_.proposals.Take(answer.request_id);
+    std::optional<Proposals::Done> waiter = deps_.proposals.Take(answer.request_id);
     if (waiter) (*waiter)(std::move(answer.result));
   }
   return false;

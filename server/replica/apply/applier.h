@@ -36,9 +36,14 @@
 
 namespace pintle::server::replica {
 
+class Driver;
+class Integrity;
+class MemberHost;
+class StoreScanner;
+
 class Applier {
  public:
-  struct Parts {
+  struct Dependencies {
     kv::Store& store;
     watch::Hub& hub;
     Cluster& cluster;
@@ -47,24 +52,15 @@ class Applier {
     Proposals& proposals;
     ReadGate& reads;
     const Clock& clock;
-    // What raft lost goes to it again.
-    std::function<void(uint64_t request_id, raft::Payload payload)> propose_again;
-    uint32_t feature_level = kFeatureLevel;  // the highest that this member knows
-    std::shared_ptr<MemberCounters> counters = std::make_shared<MemberCounters>();
-    // Entries up to here were there when this member started: their tokens have been lost.
-    raft::Index tokens_after = raft::Index();
-    // This alarm is raised or disarmed now, though that is not readable yet.
-    std::function<void(const kv::AlarmRequest&)> on_alarm = [](const kv::AlarmRequest&) {};
-    // The store, written, is there.
-    std::function<void(const Checkpoint&)> on_checkpoint = [](const Checkpoint&) {};
-    // The view is that of a compaction, of which nothing is deleted yet.
-    std::function<void(const kv::ReadView&, kv::KvHashSpan)> on_compaction = [](const kv::ReadView&,
-                                                                                kv::KvHashSpan) {};
-    // Everything below this revision is deleted.
-    std::function<void(int64_t revision, absl::Duration took)> on_compacted = [](int64_t,
-                                                                                 absl::Duration) {};
+    MemberCounters& counters;
+    MemberHost& host;
+    Integrity& integrity;
+    StoreScanner& scanner;
+    Driver& driver;
   };
-  explicit Applier(Parts parts);
+  // `feature_level`: the highest that this member knows. `last_index`: the end of the log at the
+  // start; the tokens of the entries up to there are lost.
+  Applier(const Dependencies& dependencies, uint32_t feature_level, raft::Index last_index);
 
   // For checkers: is shown each batch before anybody else hears of it.
   using Observer = std::function<void(std::span<const raft::Entry>)>;
@@ -86,7 +82,7 @@ class Applier {
   }
 
   // The newest published state. Any thread.
-  std::shared_ptr<const kv::ReadView> view() const { return parts_.store.view(); }
+  std::shared_ptr<const kv::ReadView> view() const { return deps_.store.view(); }
 
  private:
   struct Answer {
@@ -107,7 +103,9 @@ class Applier {
   void AnswerAll(raft::Index applied_index);
   void ProposeLostAgain(raft::Term no_op_term);
 
-  Parts parts_;
+  const Dependencies deps_;
+  const uint32_t feature_level_;
+  raft::Index tokens_after_;
   Observer observer_;
   // Of the batch under way.
   std::vector<kv::Event> events_;

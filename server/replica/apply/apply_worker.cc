@@ -4,8 +4,15 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "base/check.h"
 #include "base/fault_point.h"
 #include "server/replica/apply/proposal_codec.h"
+#include "server/replica/integrity/store_repair.h"
+#include "server/replica/lifecycle.h"
+#include "server/replica/loop/driver.h"
+#include "server/replica/membership/peer_directory.h"
+#include "server/replica/store/active_store.h"
+#include "server/replica/store/store_freezer.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -19,6 +26,10 @@ bool IsHashCheck(const raft::Entry& entry) {
 // Entries that the replica thread applies in one go: some milliseconds' worth.
 constexpr size_t kMostHere = 2000;
 
+// While this much waits for the store thread, no entry is applied, or nothing is compacted.
+constexpr size_t kEntriesWaitAtBytes = storage::WriteBehind::kMostWaitingBytes;
+constexpr size_t kCompactionWaitsAtBytes = storage::WriteBehind::kManyWaitingBytes;
+
 }  // namespace
 
 void ApplyWorker::Take(ApplyJob job) {
@@ -29,7 +40,9 @@ void ApplyWorker::Take(ApplyJob job) {
 bool ApplyWorker::ApplyHere(ApplyJob& job) {
   if (!quick_here_ || job.entries.size() > kMostHere) return false;
   const std::unique_lock turn(turn_, std::try_to_lock);
-  if (!turn || !queue_.empty() || !waiting_.empty() || MustWait(brake_)) return false;
+  if (!turn) return false;
+  const ThreadRole::Scope role(kApplyThread);
+  if (!queue_.empty() || !waiting_.empty() || MustWait(kEntriesWaitAtBytes)) return false;
   if (IsDropped(job)) return true;
   const size_t applied = ApplyBatch(job.entries, Applier::Pace::kQuick);
   job.entries.erase(job.entries.begin(),
@@ -38,31 +51,40 @@ bool ApplyWorker::ApplyHere(ApplyJob& job) {
 }
 
 // Asked twice: the writer may be done between the question and the note that somebody waits.
-bool ApplyWorker::MustWait(const std::function<bool()>& brake) {
-  if (!brake()) return false;
+bool ApplyWorker::MustWait(size_t max_queued_bytes) {
+  const storage::WriteBehind& queue = *deps_.store.write_queue();
+  if (queue.waiting_bytes() < max_queued_bytes) return false;
   braked_ = true;
-  return brake();
+  return queue.waiting_bytes() >= max_queued_bytes;
 }
 
 void ApplyWorker::GoOn() {
   if (braked_.exchange(false)) queue_.Push(ApplyJob{});  // wakes, and is nothing to do
 }
 
+void ApplyWorker::WriteFailed(std::weak_ptr<storage::WriteBehind> queue, const absl::Status& why) {
+  Post([this, queue = std::move(queue), why] {
+    // The backend may have been replaced since.
+    if (queue.lock() == deps_.store.write_queue()) deps_.repair.WriteFailed(why);
+  });
+}
+
 bool ApplyWorker::Step(bool compact) {
   const std::lock_guard turn(turn_);
+  const ThreadRole::Scope role(kApplyThread);
   for (Work& work : queue_.TakeAll()) {
     if (auto* task = std::get_if<Task>(&work)) {
       (*task)();
     } else {
       waiting_.push_back(std::get<ApplyJob>(std::move(work)));
     }
-    for (; !waiting_.empty() && !MustWait(brake_); waiting_.pop_front())
+    for (; !waiting_.empty() && !MustWait(kEntriesWaitAtBytes); waiting_.pop_front())
       ApplyJobOf(waiting_.front());
   }
-  if (stopped_ || MustWait(compaction_brake_)) return false;
+  if (stopped_ || MustWait(kCompactionWaitsAtBytes)) return false;
   if (!compact) return true;
-  const absl::StatusOr<bool> more = applier_.CompactSlice();
-  if (!more.ok()) failed_(more.status());
+  const absl::StatusOr<bool> more = deps_.applier.CompactSlice();
+  if (!more.ok()) deps_.repair.WriteFailed(more.status());
   return more.ok() && *more;
 }
 
@@ -75,30 +97,43 @@ void ApplyWorker::ApplyJobOf(const ApplyJob& job) {
     const bool ends_with_check = check != rest.end();
     const auto size = static_cast<size_t>(check - rest.begin()) + (ends_with_check ? 1 : 0);
     ApplyBatch(rest.first(size), Applier::Pace::kAll);
-    if (ends_with_check && !stopped_) check_(check->id.index);
+    if (ends_with_check && !stopped_) deps_.freezer.BeginContentCheck(check->id.index);
     rest = rest.subspan(size);
   }
 }
 
 // How many it has applied: all, or those before the first that is not quick.
 size_t ApplyWorker::ApplyBatch(std::span<const raft::Entry> entries, Applier::Pace pace) {
-  const absl::StatusOr<size_t> applied = applier_.Apply(entries, pace);
+  PINTLE_CHECK(entries.empty() || entries.front().id.index == applied_index() + 1,
+               "entries are applied in order, without a gap");
+  const absl::StatusOr<size_t> applied = deps_.applier.Apply(entries, pace);
   if (!applied.ok()) {
     stopped_ = true;
-    failed_(applied.status());
+    deps_.repair.WriteFailed(applied.status());
     return 0;
   }
   if (*applied == 0) return 0;
   const raft::Index last = entries[*applied - 1].id.index;
   applied_index_.store(last.value(), std::memory_order_release);
   base::FaultPoint("apply.after_batch");
-  applied_(last);
+  deps_.repair.AppliedUpTo(last);
+  AdvanceLifecycle(last);
+  deps_.driver.AppliedUpTo(last);
   return *applied;
 }
 
-void ApplyWorker::Stop() { stopped_ = true; }
+void ApplyWorker::AdvanceLifecycle(raft::Index applied) {
+  if (deps_.lifecycle.state() == MemberState::kCatchingUp)
+    deps_.lifecycle.Applied(applied, deps_.peers.HasJoined());
+}
+
+void ApplyWorker::Stop() {
+  kApplyThread.Check();
+  stopped_ = true;
+}
 
 uint64_t ApplyWorker::Begin(raft::Index index) {
+  kApplyThread.Check();
   stopped_ = false;
   applied_index_.store(index.value(), std::memory_order_release);
   return ++epoch_;
@@ -106,6 +141,7 @@ uint64_t ApplyWorker::Begin(raft::Index index) {
 
 uint64_t ApplyWorker::Restored(const raft::SnapshotMeta& meta) {
   if (restored_) restored_(meta);
+  AdvanceLifecycle(meta.last_entry.index);
   return Begin(meta.last_entry.index);
 }
 

@@ -25,44 +25,49 @@
 #include "server/replica/apply/applier.h"
 #include "server/replica/apply/apply_job.h"
 #include "server/replica/loop/batch_queue.h"
+#include "server/replica/thread_role.h"
+#include "server/storage/store/write_behind.h"
 
 namespace pintle::server::replica {
 
+class ActiveStore;
+class Driver;
+class Lifecycle;
+class PeerDirectory;
+class StoreFreezer;
+class StoreRepair;
+
 class ApplyWorker {
  public:
-  // `applied` is told the last index of each batch.
-  ApplyWorker(Applier& applier, raft::Index applied_index, std::function<void(raft::Index)> applied)
-      : applier_(applier), applied_(std::move(applied)), applied_index_(applied_index.value()) {}
+  struct Dependencies {
+    Applier& applier;
+    const ActiveStore& store;
+    const PeerDirectory& peers;
+    Lifecycle& lifecycle;
+    StoreRepair& repair;
+    StoreFreezer& freezer;
+    Driver& driver;
+  };
+  ApplyWorker(const Dependencies& dependencies, raft::Index applied_index)
+      : deps_(dependencies), applied_index_(applied_index.value()) {}
 
   // A task runs between two batches.
   using Task = absl::AnyInvocable<void()>;
   using Work = std::variant<ApplyJob, Task>;
+  void Post(Task task) { queue_.Push(std::move(task)); }
   BatchQueue<Work>& queue() { return queue_; }
 
   // Whether Take may apply anything. Before any thread starts, or from the only one.
   void SetQuickHere(bool on) { quick_here_ = on; }
 
   // For checkers: Applier::SetObserver.
-  void SetObserver(Applier::Observer observer) { applier_.SetObserver(std::move(observer)); }
+  void SetObserver(Applier::Observer observer) { deps_.applier.SetObserver(std::move(observer)); }
   // Is told what has been installed.
   using RestoreObserver = std::function<void(const raft::SnapshotMeta&)>;
   void SetRestoreObserver(RestoreObserver observer) { restored_ = std::move(observer); }
 
   using RewindObserver = std::function<void(raft::Index)>;
   void SetRewindObserver(RewindObserver observer) { rewound_ = std::move(observer); }
-
-  // The store could not be written: nothing is applied until Restored or Rewound.
-  using FailureHandler = std::function<void(const absl::Status&)>;
-  void SetFailureHandler(FailureHandler handler) { failed_ = std::move(handler); }
-  // Everything up to a kHashCheck entry is applied, and nothing behind it.
-  using CheckHandler = std::function<void(raft::Index)>;
-  void SetCheckHandler(CheckHandler handler) { check_ = std::move(handler); }
-  // While `entries` says true none is applied, and while `compaction` does nothing is compacted;
-  // GoOn follows.
-  void SetBrakes(std::function<bool()> entries, std::function<bool()> compaction) {
-    brake_ = std::move(entries);
-    compaction_brake_ = std::move(compaction);
-  }
 
   // Committed entries. What is quick is applied when this returns, the rest is queued.
   void Take(ApplyJob job);
@@ -71,10 +76,11 @@ class ApplyWorker {
   // there is more to compact: come back for it.
   bool Step(bool compact = true);
 
-  // What the brake speaks of may have changed.
+  // From the store thread: its queue has shrunk; a write from `queue` has failed.
   void GoOn();
+  void WriteFailed(std::weak_ptr<storage::WriteBehind> queue, const absl::Status& why);
 
-  // From a task or a handler: what is queued, or comes, is dropped until the store has another
+  // From a task: what is queued, or comes, is dropped until the store has another
   // content.
   void Stop();
   // From a task: the store is that snapshot now, or is at an older position. The epoch that begins
@@ -87,30 +93,29 @@ class ApplyWorker {
   }
 
  private:
-  bool IsDropped(const ApplyJob& job) const { return job.epoch != epoch_ || stopped_; }
-  bool MustWait(const std::function<bool()>& brake);
+  bool IsDropped(const ApplyJob& job) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(kApplyThread) {
+    return job.epoch != epoch_ || stopped_;
+  }
+  bool MustWait(size_t max_queued_bytes);
   bool ApplyHere(ApplyJob& job);
-  void ApplyJobOf(const ApplyJob& job);
-  size_t ApplyBatch(std::span<const raft::Entry> entries, Applier::Pace pace);
+  void ApplyJobOf(const ApplyJob& job) ABSL_EXCLUSIVE_LOCKS_REQUIRED(kApplyThread);
+  size_t ApplyBatch(std::span<const raft::Entry> entries, Applier::Pace pace)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(kApplyThread);
   uint64_t Begin(raft::Index index);
+  void AdvanceLifecycle(raft::Index applied);
 
-  Applier& applier_;
-  const std::function<void(raft::Index)> applied_;
+  const Dependencies deps_;
   BatchQueue<Work> queue_;
   RestoreObserver restored_;
   RewindObserver rewound_;
-  FailureHandler failed_ = [](const absl::Status&) {};
-  CheckHandler check_ = [](raft::Index) {};
-  std::function<bool()> brake_ = [] { return false; };
-  std::function<bool()> compaction_brake_ = [] { return false; };
   bool quick_here_ = false;
   std::atomic<bool> braked_{false};
   std::atomic<uint64_t> applied_index_;
 
-  std::mutex turn_;               // whose turn it is; guards what follows, and the store
-  std::deque<ApplyJob> waiting_;  // taken from the queue while the brake was on
-  uint64_t epoch_ = 0;
-  bool stopped_ = false;
+  std::mutex turn_;  // held by the thread that has the role kApplyThread
+  std::deque<ApplyJob> waiting_ ABSL_GUARDED_BY(kApplyThread);  // for the store's queue to shrink
+  uint64_t epoch_ ABSL_GUARDED_BY(kApplyThread) = 0;
+  bool stopped_ ABSL_GUARDED_BY(kApplyThread) = false;
 };
 
 }  // namespace pintle::server::replica

@@ -14,22 +14,19 @@ void ContentCheck::Begin(std::shared_ptr<const kv::BackendReader> content, raft:
   busy_ = true;
 }
 
-void ContentCheck::Step() {
+absl::StatusOr<std::optional<Checkpoint>> ContentCheck::Step() {
   std::shared_ptr<Check> check;
   {
     const std::lock_guard lock(mutex_);
     check = check_;
   }
-  if (check == nullptr) return;
+  if (check == nullptr) return std::nullopt;
   const absl::Status read = check->hash.Step(kBytesPerStep);
   base::FaultPoint("check.slice_read");
-  if (read.ok() && !check->hash.done()) return;
+  if (read.ok() && !check->hash.done()) return std::nullopt;
   Finish(check);
-  if (absl::IsDataLoss(read)) doors_.damaged(read);
-  if (read.ok()) {
-    doors_.done({Checkpoint::Kind::kContent, check->index, check->hash.hash()});
-    base::FaultPoint("check.done");
-  }
+  if (!read.ok()) return read;
+  return Checkpoint{Checkpoint::Kind::kContent, check->index, check->hash.hash()};
 }
 
 void ContentCheck::Finish(const std::shared_ptr<Check>& check) {

@@ -7,12 +7,11 @@
 #pragma once
 
 #include <atomic>
-#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
 
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "kv/hash/content_hash.h"
 #include "raft/types.h"
 #include "server/replica/integrity/checkpoint.h"
@@ -23,14 +22,9 @@ class ContentCheck {
  public:
   static constexpr size_t kBytesPerStep = size_t{2} << 20;
 
-  struct Doors {
-    std::function<void(const Checkpoint&)> done;
-    std::function<void(const absl::Status& why)> damaged;
-  };
-  explicit ContentCheck(Doors doors) : doors_(std::move(doors)) {}
-
   void Begin(std::shared_ptr<const kv::BackendReader> content, raft::Index index);
-  void Step();
+  // The hash, once the last slice has been read.
+  absl::StatusOr<std::optional<Checkpoint>> Step();
   // The store has another content: what it was does not matter.
   void Drop();
 
@@ -43,7 +37,6 @@ class ContentCheck {
   };
   void Finish(const std::shared_ptr<Check>& check);
 
-  const Doors doors_;
   std::mutex mutex_;  // not held while reading
   std::shared_ptr<Check> check_;
   std::atomic<bool> busy_{false};

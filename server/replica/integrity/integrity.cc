@@ -58,7 +58,7 @@ void Integrity::CheckSkipped() {
 void Integrity::Heard(std::string_view body) {
   MemberReport report;
   if (!DecodeReport(body, report) || report.from == self_) return;
-  const std::vector<raft::MemberId> voters = doors_.voters();
+  const std::vector<raft::MemberId> voters = host_.Voters();
   if (std::find(voters.begin(), voters.end(), report.from) == voters.end()) return;
   const std::lock_guard lock(mutex_);
   NoteRoom(report.from, report);
@@ -74,7 +74,7 @@ void Integrity::NoteRoom(raft::MemberId member, const MemberReport& report) {
 
 void Integrity::Tick(absl::Time now, bool is_leader) {
   MemberReport report{
-      .from = self_, .short_of_room = doors_.short_of_room(), .keeps_alarm = doors_.keeps_alarm()};
+      .from = self_, .short_of_room = host_.DiskIsFull(), .keeps_alarm = host_.QuotaKeepsAlarm()};
   {
     const std::lock_guard lock(mutex_);
     if (now_ == absl::InfinitePast()) next_check_ = now + check_interval_;
@@ -89,7 +89,7 @@ void Integrity::Tick(absl::Time now, bool is_leader) {
     next_report_ = now + kReportEvery;
     report.checkpoints = votes_.Newest(self_, MemberReport::kMostCheckpoints);
   }
-  doors_.send(EncodeReport(report));
+  host_.Broadcast(EncodeReport(report));
   LookAtHashes(is_leader);
   if (!is_leader) return;
   LookAtRoom(now);
@@ -97,7 +97,7 @@ void Integrity::Tick(absl::Time now, bool is_leader) {
 }
 
 void Integrity::LookAtHashes(bool is_leader) {
-  const std::vector<raft::MemberId> voters = doors_.voters();
+  const std::vector<raft::MemberId> voters = host_.Voters();
   HashVotes::Verdict verdict;
   bool split = false;
   {
@@ -109,7 +109,7 @@ void Integrity::LookAtHashes(bool is_leader) {
   if (odd && IsCorrupt()) return;  // an operator is looking at it, and may want to keep this store
   if (odd) {
     base::FaultPoint("integrity.odd");
-    doors_.distrust_store(absl::DataLossError(
+    host_.ReportCorruption(absl::DataLossError(
         absl::StrCat(NameOf(verdict.own), " does not match the other members")));
   }
   if (verdict.kind == HashVotes::Verdict::Kind::kSplit) {
@@ -119,7 +119,7 @@ void Integrity::LookAtHashes(bool is_leader) {
   // Until it is raised: a leader may go before it is, but then the next one has seen the same.
   constexpr kv::Alarm kCorrupt{.member_id = 0, .type = kv::AlarmType::kCorrupt};
   if (split && IsCorrupt()) return Raised(kCorrupt);
-  if (split && is_leader) doors_.raise(kCorrupt);
+  if (split && is_leader) host_.Raise(kCorrupt);
 }
 
 void Integrity::Raised(const kv::Alarm& alarm) {
@@ -129,7 +129,7 @@ void Integrity::Raised(const kv::Alarm& alarm) {
 }
 
 bool Integrity::IsCorrupt() const {
-  const std::vector<kv::Alarm> active = doors_.alarms();
+  const std::vector<kv::Alarm> active = host_.Alarms();
   return std::any_of(active.begin(), active.end(),
                      [](const kv::Alarm& alarm) { return alarm.type == kv::AlarmType::kCorrupt; });
 }
@@ -141,7 +141,7 @@ bool Integrity::IsFull(raft::MemberId member) {
 }
 
 bool Integrity::QuorumHasSpace(raft::MemberId without) {
-  const std::vector<raft::MemberId> voters = doors_.voters();
+  const std::vector<raft::MemberId> voters = host_.Voters();
   const std::lock_guard lock(mutex_);
   const auto has_space = [&](raft::MemberId voter) {
     if (voter == without) return false;
@@ -167,7 +167,7 @@ void Integrity::LookAtRoom(absl::Time now) {
   for (auto& [member, one] : said) {
     if (quorum_has_space) one.short_of_room = false;  // no reason to raise an alarm, or to keep it
     if (one.short_of_room) {
-      doors_.raise({member.value(), kv::AlarmType::kNoSpace, /*automatic=*/true});
+      host_.Raise({member.value(), kv::AlarmType::kNoSpace, /*automatic=*/true});
     }
   }
   TakeBackAlarms(now, said, heard_all);
@@ -178,14 +178,14 @@ void Integrity::LookAtRoom(absl::Time now) {
 void Integrity::TakeBackAlarms(absl::Time now, const std::map<raft::MemberId, Said>& said,
                                bool heard_all) {
   std::map<kv::Alarm, absl::Time> since;
-  for (const kv::Alarm& alarm : doors_.alarms()) {
+  for (const kv::Alarm& alarm : host_.Alarms()) {
     if (alarm.type != kv::AlarmType::kNoSpace || !alarm.automatic) continue;
     const auto known = alarms_since_.find(alarm);
     since[alarm] = known == alarms_since_.end() ? now : known->second;
     const auto found = said.find(raft::MemberId(alarm.member_id));
     const bool due =
         found != said.end() && (found->second.short_of_room || found->second.keeps_alarm);
-    if (heard_all && !due && now - since[alarm] >= kTakeBackAfter) doors_.clear(alarm);
+    if (heard_all && !due && now - since[alarm] >= kTakeBackAfter) host_.Clear(alarm);
   }
   alarms_since_ = std::move(since);
 }
@@ -197,7 +197,7 @@ void Integrity::LookAtTime(absl::Time now) {
     next_check_ = now + check_interval_;
     last_check_ = now;
   }
-  doors_.propose_check();
+  host_.ProposeCheck();
 }
 
 }  // namespace pintle::server::replica

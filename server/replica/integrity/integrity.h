@@ -15,10 +15,10 @@
 // got it is no witness in the next one. While there is a CORRUPT alarm nobody throws its store
 // away.
 //
-// Threads: any; one mutex, never held across a door. Owner: Member. Reasons: docs/decisions/0008.
+// Threads: any; one mutex, never held across a call to the host. Owner: Member. Reasons:
+// docs/decisions/0008.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <mutex>
 #include <string>
@@ -40,21 +40,24 @@ class Integrity {
   // A member that says nothing for so long is taken for gone.
   static constexpr absl::Duration kSilentAfter = absl::Seconds(5);
 
-  struct Doors {
-    std::function<std::vector<raft::MemberId>()> voters;
-    // To every other member; may be lost.
-    std::function<void(const std::string& report)> send;
-    std::function<bool()> short_of_room;
-    std::function<bool()> keeps_alarm;
-    std::function<void(const absl::Status& why)> distrust_store;
-    std::function<void(const kv::Alarm&)> raise;
-    std::function<void(const kv::Alarm&)> clear;
-    std::function<std::vector<kv::Alarm>()> alarms;
-    std::function<void()> propose_check;
+  // The rest of the member (integrity_host.h).
+  class Host {
+   public:
+    virtual ~Host() = default;
+    virtual std::vector<raft::MemberId> Voters() const = 0;
+    virtual std::vector<kv::Alarm> Alarms() const = 0;
+    virtual bool DiskIsFull() const = 0;
+    virtual bool QuotaKeepsAlarm() const = 0;
+    // To every other member; it may be lost.
+    virtual void Broadcast(const std::string& report) = 0;
+    virtual void ReportCorruption(const absl::Status& why) = 0;
+    virtual void Raise(const kv::Alarm& alarm) = 0;
+    virtual void Clear(const kv::Alarm& alarm) = 0;
+    virtual void ProposeCheck() = 0;
   };
   // `check_interval`: infinite: never.
-  Integrity(raft::MemberId self, absl::Duration check_interval, Doors doors)
-      : self_(self), check_interval_(check_interval), doors_(std::move(doors)) {}
+  Integrity(raft::MemberId self, absl::Duration check_interval, Host& host)
+      : self_(self), check_interval_(check_interval), host_(host) {}
 
   // Our store, there.
   void Reached(const Checkpoint& checkpoint);
@@ -95,7 +98,7 @@ class Integrity {
 
   const raft::MemberId self_;
   const absl::Duration check_interval_;
-  const Doors doors_;
+  Host& host_;
 
   // Alarms that the leader may take back, and since when it knows them (Tick's).
   std::map<kv::Alarm, absl::Time> alarms_since_;

@@ -44,7 +44,7 @@ void KvHashes::Compacted(const kv::ReadView& view, kv::KvHash::Span span) {
 void KvHashes::HashKv(int64_t revision, Done done) {
   if (revision > 0 && FindRemembered(revision, done)) return;
   for (int i = 0; i < kMaxOvertaken; ++i) {
-    const std::shared_ptr<const kv::ReadView> view = doors_.view();
+    const std::shared_ptr<const kv::ReadView> view = store_.view();
     if (revision > 0 && revision < view->compact_revision()) return done(kv::ErrCompacted());
     if (revision > view->revision()) return done(kv::ErrFutureRevision());
     auto hash = view->StartKvHash({.compact_revision = view->compact_revision(),
@@ -61,7 +61,7 @@ void KvHashes::HashKv(int64_t revision, Done done) {
 
 void KvHashes::HashAll(Done done) {
   auto job = std::make_shared<Job>();
-  job->work = doors_.view()->StartContentHash();
+  job->work = store_.view()->StartContentHash();
   job->waiting.push_back(std::move(done));
   Begin(std::move(job));
 }
@@ -72,7 +72,7 @@ bool KvHashes::FindRemembered(int64_t revision, Done& done) {
   if (known != remembered_.end()) {
     Answer answer = *known;
     lock.unlock();
-    answer.revision = doors_.view()->revision();
+    answer.revision = store_.view()->revision();
     done(answer);
     return true;
   }
@@ -96,19 +96,23 @@ void KvHashes::Begin(std::shared_ptr<Job> job) {
       job = nullptr;
     }
   }
-  if (job == nullptr) return doors_.wake();
+  if (job == nullptr) return;
   for (Done& done : job->waiting) done(ErrTooManyRequests());
 }
 
-bool KvHashes::Step() {
+absl::Status KvHashes::Step() {
   std::shared_ptr<Job> job;
   {
     const std::lock_guard lock(mutex_);
-    if (jobs_.empty()) return false;
+    if (jobs_.empty()) return absl::OkStatus();
     job = jobs_.front();
   }
-  const absl::Status status = StepOf(job->work);
+  absl::Status status = StepOf(job->work);
   if (!status.ok() || IsDone(job->work)) Finish(job.get(), status);
+  return status;
+}
+
+bool KvHashes::busy() const {
   const std::lock_guard lock(mutex_);
   return !jobs_.empty();
 }
@@ -129,8 +133,7 @@ void KvHashes::Finish(const Job* job, const absl::Status& status) {
     jobs_.pop_front();
     if (job->remember && status.ok()) Remember(answer);
   }
-  if (absl::IsDataLoss(status)) doors_.damaged(status);
-  answer.revision = doors_.view()->revision();
+  answer.revision = store_.view()->revision();
   for (Done& done : waiting) {
     if (status.ok()) {
       done(answer);

@@ -13,7 +13,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <memory>
 #include <mutex>
 #include <variant>
@@ -23,7 +22,7 @@
 #include "absl/status/statusor.h"
 #include "kv/hash/content_hash.h"
 #include "kv/hash/kv_hash.h"
-#include "kv/read_view.h"
+#include "kv/store.h"
 #include "server/replica/local_member.h"
 
 namespace pintle::server::replica {
@@ -35,14 +34,7 @@ class KvHashes {
 
   using Answer = LocalMember::KvHashAnswer;
   using Done = LocalMember::HashKvDone;
-  struct Doors {
-    std::function<std::shared_ptr<const kv::ReadView>()> view;
-    // Step is to be called soon.
-    std::function<void()> wake;
-    // A read found damage.
-    std::function<void(const absl::Status&)> damaged;
-  };
-  explicit KvHashes(Doors doors) : doors_(std::move(doors)) {}
+  explicit KvHashes(const kv::Store& store) : store_(store) {}
 
   // `view` is the first one after it, and nothing of it is deleted yet.
   void Compacted(const kv::ReadView& view, kv::KvHash::Span span);
@@ -51,8 +43,9 @@ class KvHashes {
   // Of everything that is stored.
   void HashAll(Done done);
 
-  // One slice. True while there is more to do.
-  bool Step();
+  // Reads one slice; the error is that read's.
+  absl::Status Step();
+  bool busy() const;
   // Somebody waits for what is under way, or for what is behind it: else there is time.
   bool urgent() const;
 
@@ -72,7 +65,7 @@ class KvHashes {
   void Remember(const Answer& answer);
   void Finish(const Job* job, const absl::Status& status);
 
-  const Doors doors_;
+  const kv::Store& store_;
   mutable std::mutex mutex_;
   std::deque<std::shared_ptr<Job>> jobs_;  // the first one is under way
   std::vector<Answer> remembered_;         // by revision

@@ -1,76 +1,98 @@
 #include "server/replica/integrity/store_repair.h"
 
-#include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/fault_point.h"
 #include "base/log.h"
+#include "server/replica/apply/apply_worker.h"
+#include "server/replica/lifecycle.h"
+#include "server/replica/loop/driver.h"
+#include "server/replica/membership/cluster.h"
+#include "server/replica/snapshots/snapshot_worker.h"
 #include "server/storage/fatal.h"
 
 namespace pintle::server::replica {
-
 namespace {
-constexpr size_t kMostSaid = 100;
+
+constexpr size_t kMaxLoggedCorruptions = 100;
+
 }  // namespace
 
-// While the store is filled only apply reads it, and says so by WriteFailed; what is found then in
-// the one before does not matter any more.
-void StoreRepair::Unsound(const absl::Status& why) {
-  if (!usable()) return;
-  doors_.on_apply_thread([this, why] {
+// During a repair, readers can only have the old store. Apply reports through WriteFailed.
+void StoreRepair::ReportCorruption(const absl::Status& why) {
+  if (deps_.lifecycle.repairing()) return;
+  deps_.apply_worker.Post([this, why] {
     if (!usable()) return;
-    if (doors_.can_start_anew()) {
-      StartAnew(why);
-    } else {
-      KeepDamaged(why);
-    }
+    if (CanRebuild()) return Rebuild(why);
+    LogUnrepairable(why);
   });
 }
 
 void StoreRepair::WriteFailed(const absl::Status& why) {
-  if (absl::IsDataLoss(why) && doors_.can_start_anew()) return StartAnew(why);
+  if (absl::IsDataLoss(why) && CanRebuild()) return Rebuild(why);
   storage::DieUnlessOk(why, "writing to the store");
 }
 
-void StoreRepair::StartAnew(const absl::Status& why) {
-  if (unsound()) return;
+bool StoreRepair::CanRebuild() const {
+  return log_is_whole_ || deps_.cluster.list()->members.size() > 1;
+}
+
+void StoreRepair::Rebuild(const absl::Status& why) {
+  kApplyThread.Check();
+  if (corrupt()) return;
   base::LogError("rebuilding the store; requests are rejected until it is done: {}",
                  why.ToString());
   base::FaultPoint("repair.unsound");
-  content_ = Content::kUnsound;
-  filled_at_ = doors_.commit_index();
-  doors_.stop_applying();
-  doors_.start_anew();
+  content_ = Content::kCorrupt;
+  deps_.lifecycle.RepairBegan(deps_.store.auth_enabled());
+  refill_to_ = deps_.driver.facts().commit_index;
+  deps_.apply_worker.Stop();
+  deps_.snapshot_worker.queue().Push(SnapshotWorker::StoreInDoubt{});
+  deps_.snapshot_worker.queue().Push(SnapshotWorker::StartAnew{});
 }
 
-// Nobody has a better one, and most of it can be read.
-void StoreRepair::KeepDamaged(const absl::Status& why) {
-  if (said_.size() >= kMostSaid || !said_.insert(why.ToString()).second) return;
+// There is no better copy, and most of this one can still be read.
+void StoreRepair::LogUnrepairable(const absl::Status& why) {
+  kApplyThread.Check();
+  if (logged_.size() >= kMaxLoggedCorruptions || !logged_.insert(why.ToString()).second) return;
   base::LogError(
       "the store is corrupt and there is no source to rebuild it from; reads of corrupt data will "
       "fail: {}",
       why.ToString());
 }
 
-void StoreRepair::Tick() {
-  if (unsound()) doors_.start_anew();
+void StoreRepair::ScheduleRetry() {
+  if (!retry_.Claim()) return;
+  deps_.apply_worker.Post([this] {
+    retry_.Release();
+    if (corrupt()) deps_.snapshot_worker.queue().Push(SnapshotWorker::StartAnew{});
+  });
 }
 
 void StoreRepair::Emptied() {
+  kApplyThread.Check();
+  PINTLE_CHECK(corrupt(), "only a corrupt store is emptied");
   base::FaultPoint("repair.emptied");
   content_ = Content::kFilling;
 }
 
-void StoreRepair::StartsEmpty(raft::Index index) {
-  filled_at_ = index;
-  if (index > raft::Index{}) content_ = Content::kFilling;
+void StoreRepair::SnapshotInstalled() {
+  LogTruncated();
+  if (!usable()) Finish();
 }
 
-void StoreRepair::Restored() { content_ = Content::kSound; }
-
 void StoreRepair::AppliedUpTo(raft::Index index) {
-  if (content_ != Content::kFilling || index < filled_at_) return;
+  kApplyThread.Check();
+  PINTLE_CHECK(!corrupt(), "an entry was applied to a corrupt store");
+  if (usable() || index < refill_to_) return;
   base::FaultPoint("repair.filled");
-  content_ = Content::kSound;
+  Finish();
   base::LogInfo("the store has been rebuilt");
+}
+
+void StoreRepair::Finish() {
+  kApplyThread.Check();
+  content_ = Content::kUsable;
+  deps_.lifecycle.RepairEnded();
 }
 
 }  // namespace pintle::server::replica

@@ -1,73 +1,87 @@
-// StoreRepair: what becomes of a store whose content cannot be used. It decides; its doors do.
+// StoreRepair: rebuilds a store that is corrupt or differs from the majority's.
 //
-//   kSound     ── damage, or not what the others have ──▶ kUnsound
-//   kUnsound   ── an empty store counts ────────────────▶ kFilling, by the log if it begins at 1,
-//                                                         else by a snapshot of the leader's
-//   kFilling   ── caught up with what was committed ────▶ kSound
-//              ── damage again ─────────────────────────▶ kUnsound
+//   kUsable    ── corruption is reported ──────────────────▶ kCorrupt
+//   kCorrupt   ── an empty store is installed ─────────────▶ kFilling
+//   kFilling   ── the log is applied up to where it was ───▶ kUsable
+//              ── corruption again ────────────────────────▶ kCorrupt
+//   any        ── the leader's snapshot is installed ──────▶ kUsable
 //
-// Tick tries to mend it until that is done: no state waits for somebody else alone. While the store
-// is unsound nothing is applied to it; unsound or filling, nothing is read from it either. Raft
-// goes on voting and acknowledging: the log is sound. What can be neither read nor filled again
-// ends the process. (A store that finds no room is store_writer.h's.)
+// Nothing is applied to a corrupt store, and until it is usable the member is repairing
+// (lifecycle.h). Raft keeps voting and acknowledging, because the WAL is intact. A store that can
+// be neither written nor rebuilt stops the process.
 //
-// Threads: usable(), unsound() and Unsound() from any, the rest from apply. Owner: Member.
+// Thread: apply; exceptions are marked.
 #pragma once
 
 #include <atomic>
-#include <functional>
+#include <optional>
 #include <set>
 #include <string>
 
 #include "absl/status/status.h"
+#include "kv/store.h"
 #include "raft/types.h"
+#include "server/replica/thread_role.h"
 
 namespace pintle::server::replica {
 
+class ApplyWorker;
+class Cluster;
+class Driver;
+class Lifecycle;
+class SnapshotWorker;
+
 class StoreRepair {
  public:
-  struct Doors {
-    // Runs `task` on the apply thread, between two batches.
-    std::function<void(std::function<void()> task)> on_apply_thread;
-    // What is committed is passed over until the store has another content.
-    std::function<void()> stop_applying;
-    // Whether a log or a peer can fill an empty store.
-    std::function<bool()> can_start_anew;
-    // Asks for an empty store; Emptied() when it counts. Asked again now and then.
-    std::function<void()> start_anew;
-    std::function<raft::Index()> commit_index;
+  struct Dependencies {
+    const kv::Store& store;
+    const Cluster& cluster;
+    const Driver& driver;
+    Lifecycle& lifecycle;
+    ApplyWorker& apply_worker;
+    SnapshotWorker& snapshot_worker;
   };
-  explicit StoreRepair(Doors doors) : doors_(std::move(doors)) {}
+  // `refill_to`: set if the recovery has emptied the store.
+  StoreRepair(const Dependencies& dependencies, bool log_is_whole,
+              std::optional<raft::Index> refill_to)
+      : deps_(dependencies),
+        log_is_whole_(log_is_whole),
+        content_(refill_to ? Content::kFilling : Content::kUsable),
+        refill_to_(refill_to.value_or(raft::Index{})) {}
 
-  bool usable() const { return content_ == Content::kSound; }
-  bool unsound() const { return content_ == Content::kUnsound; }
+  bool usable() const { return content() == Content::kUsable; }
+  bool corrupt() const { return content() == Content::kCorrupt; }
 
-  // A reader says that its content is not to be believed.
-  void Unsound(const absl::Status& why);
+  // Any thread.
+  void ReportCorruption(const absl::Status& why);
+  // Any thread. Asks for an empty store again, in case the last attempt failed.
+  void ScheduleRetry();
+  // Any thread.
+  void LogTruncated() { log_is_whole_ = false; }
 
-  // A write, or the deletion of what was compacted, has failed.
   void WriteFailed(const absl::Status& why);
-  // Now and then, while it is not usable.
-  void Tick();
-
-  // It is empty now.
   void Emptied();
-  // At the start, before any other thread: it is empty, and sound from `index` on.
-  void StartsEmpty(raft::Index index);
-  // A snapshot was installed.
-  void Restored();
+  void SnapshotInstalled();
   void AppliedUpTo(raft::Index index);
 
  private:
-  enum class Content { kSound, kUnsound, kFilling };
+  enum class Content { kUsable, kCorrupt, kFilling };
 
-  void StartAnew(const absl::Status& why);
-  void KeepDamaged(const absl::Status& why);
+  Content content() const {
+    kApplyThread.Check();
+    return content_;
+  }
+  bool CanRebuild() const;
+  void Rebuild(const absl::Status& why);
+  void LogUnrepairable(const absl::Status& why);
+  void Finish();
 
-  const Doors doors_;
-  std::atomic<Content> content_ = Content::kSound;
-  raft::Index filled_at_;       // kFilling ends there
-  std::set<std::string> said_;  // of damage that stays
+  const Dependencies deps_;
+  std::atomic<bool> log_is_whole_;
+  TaskSlot retry_;
+  Content content_ ABSL_GUARDED_BY(kApplyThread);
+  raft::Index refill_to_ ABSL_GUARDED_BY(kApplyThread);
+  std::set<std::string> logged_ ABSL_GUARDED_BY(kApplyThread);
 };
 
 }  // namespace pintle::server::replica

@@ -20,7 +20,7 @@ struct LeaseAsker::Attempt {
 
 void LeaseAsker::Ask(LeaseQuestion question, Done done) {
   LeaseAnswers answers(question.ids.size());
-  Try({std::move(question), std::move(answers), parts_.clock.Now() + parts_.patience,
+  Try({std::move(question), std::move(answers), deps_.clock.Now() + deps_.patience,
        std::move(done)});
 }
 
@@ -31,14 +31,14 @@ void LeaseAsker::Try(Waiter waiter) {
   }
   if (unanswered.empty()) return waiter.done(std::move(waiter.answers));
   // The term first: an old leader's response must not be credited to a newer term.
-  const raft::Term term = parts_.term();
-  const raft::MemberId leader = parts_.leader();
+  const raft::Term term = deps_.own.term();
+  const raft::MemberId leader = deps_.own.leader();
   if (leader == raft::kNoMember || closed()) return Wait(std::move(waiter));
   const auto attempt = std::make_shared<Attempt>();
   attempt->waiter = std::move(waiter);
   attempt->leader = leader;
   attempt->term = term;
-  if (leader == parts_.self || batching_term_ == term.value()) {
+  if (leader == deps_.self || batching_term_ == term.value()) {
     return Send(attempt, std::move(unanswered));
   }
   unanswered.resize(std::min(unanswered.size(), kMaxUnbatched));
@@ -54,15 +54,15 @@ void LeaseAsker::Send(const std::shared_ptr<Attempt>& attempt, std::vector<size_
   auto collect = [this, attempt, positions = std::move(positions)](const LeaseAnswers& answers) {
     Collect(*attempt, positions, answers);
   };
-  if (attempt->leader == parts_.self) return parts_.own_answer(question, std::move(collect));
-  const absl::Duration left = waiter.deadline - parts_.clock.Now();
-  parts_.transport.Ask(attempt->leader, EncodeLeaseQuestion(question),
-                       std::min(left, parts_.peer_patience),
-                       [collect = std::move(collect)](const absl::StatusOr<std::string>& body) {
-                         LeaseAnswers answers;
-                         if (!body.ok() || !DecodeLeaseAnswers(*body, answers)) answers.clear();
-                         collect(answers);
-                       });
+  if (attempt->leader == deps_.self) return deps_.own.Answer(question, std::move(collect));
+  const absl::Duration left = waiter.deadline - deps_.clock.Now();
+  deps_.transport.Ask(attempt->leader, EncodeLeaseQuestion(question),
+                      std::min(left, deps_.peer_patience),
+                      [collect = std::move(collect)](const absl::StatusOr<std::string>& body) {
+                        LeaseAnswers answers;
+                        if (!body.ok() || !DecodeLeaseAnswers(*body, answers)) answers.clear();
+                        collect(answers);
+                      });
 }
 
 void LeaseAsker::Collect(Attempt& attempt, const std::vector<size_t>& positions,
@@ -78,7 +78,7 @@ void LeaseAsker::Collect(Attempt& attempt, const std::vector<size_t>& positions,
   }
   if (--attempt.in_flight > 0) return;
   if (!attempt.progressed) return Wait(std::move(waiter));
-  waiter.deadline = parts_.clock.Now() + parts_.patience;
+  waiter.deadline = deps_.clock.Now() + deps_.patience;
   Try(std::move(waiter));
 }
 
@@ -107,12 +107,12 @@ void LeaseAsker::Retry() {
     waiting_leases_ = 0;
   }
   if (waiting.empty()) return;
-  const absl::Time now = parts_.clock.Now();
+  const absl::Time now = deps_.clock.Now();
   for (Waiter& waiter : waiting) {
     if (waiter.deadline > now) {
       Try(std::move(waiter));
     } else {
-      waiter.done(parts_.leader() == raft::kNoMember ? ErrNoLeader() : ErrTimeout());
+      waiter.done(deps_.own.leader() == raft::kNoMember ? ErrNoLeader() : ErrTimeout());
     }
   }
 }

@@ -16,7 +16,6 @@
 #pragma once
 
 #include <atomic>
-#include <functional>
 #include <memory>
 #include <mutex>
 #include <vector>
@@ -38,18 +37,23 @@ class LeaseAsker {
 
   using Done = absl::AnyInvocable<void(absl::StatusOr<LeaseAnswers>)>;
   using OwnDone = absl::AnyInvocable<void(const LeaseAnswers&)>;
-  struct Parts {
+  class OwnMember {
+   public:
+    virtual ~OwnMember() = default;
+    virtual raft::MemberId leader() const = 0;
+    virtual raft::Term term() const = 0;
+    // Called while this member leads, as far as it knows.
+    virtual void Answer(const LeaseQuestion& question, OwnDone done) = 0;
+  };
+  struct Dependencies {
     raft::MemberId self;
-    // Asked while this member leads, as far as it knows; answers when that is confirmed, or not.
-    std::function<void(const LeaseQuestion&, OwnDone)> own_answer;
-    std::function<raft::MemberId()> leader;
-    std::function<raft::Term()> term;
+    OwnMember& own;
     PeerTransport& transport;
     const Clock& clock;
     absl::Duration patience;       // with one question
     absl::Duration peer_patience;  // with one peer
   };
-  explicit LeaseAsker(Parts parts) : parts_(std::move(parts)) {}
+  explicit LeaseAsker(const Dependencies& dependencies) : deps_(dependencies) {}
 
   void Ask(LeaseQuestion question, Done done);
   void Retry();
@@ -71,7 +75,7 @@ class LeaseAsker {
   void Wait(Waiter waiter);
   bool closed();
 
-  const Parts parts_;
+  const Dependencies deps_;
   // The term whose leader takes batches. A leader cannot change its release within a term.
   std::atomic<uint64_t> batching_term_ = 0;
   std::mutex mutex_;

@@ -9,10 +9,8 @@
 #include <atomic>
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <span>
@@ -22,66 +20,57 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "base/mutex.h"
 #include "raft/random.h"
-#include "server/replica/apply/applier.h"
-#include "server/replica/apply/apply_job.h"
 #include "server/replica/clock.h"
 #include "server/replica/counters.h"
 #include "server/replica/loop/batch_queue.h"
+#include "server/replica/loop/proposals.h"
+#include "server/replica/loop/read_gate.h"
 #include "server/replica/loop/replica.h"
+#include "server/replica/member_options.h"
 #include "server/replica/peers/peer_transport.h"
 
 namespace pintle::server::replica {
 
+class ApplyWorker;
+class Cluster;
+class Housekeeping;
+class Integrity;
+class LeaseExpiry;
+class Lessor;
+class LogWriter;
+class MembershipDuties;
+class SnapshotWorker;
+class SpaceControl;
+class StoreFreezer;
+class StoreRepair;
+
 class Driver {
  public:
-  struct Parts {
-    std::unique_ptr<Replica> replica;
-    PeerTransport& transport;
-    Applier& applier;
-    Lessor& lessor;
-    Proposals& proposals;
-    ReadGate& reads;
+  struct Dependencies {
+    const MemberOptions& options;
     const Clock& clock;
     raft::Random& random;
-    std::function<void(PersistJob)> persist;
-    std::function<void(ApplyJob)> apply;
-    // A piece of a snapshot that is wanted, or the answer to one; and a follower that needs one.
-    std::function<void(raft::Message)> on_snapshot_message = [](const raft::Message&) {};
-    std::function<void(raft::MemberId)> on_snapshot_need = [](raft::MemberId) {};
-    // The position that the store cannot lose any more; and what of the log it is enough to keep.
-    std::function<raft::Index()> durable_index = [] { return raft::Index{0}; };
-    std::function<void(raft::Index first_kept)> drop_log_before = [](raft::Index) {};
-    std::function<void()> on_tick = [] {};
-    std::shared_ptr<MemberCounters> counters = std::make_shared<MemberCounters>();
-    std::function<void(const raft::SoftState&)> on_soft_state = [](const raft::SoftState&) {};
-    // Whether that peer reports a full disk; leadership is not transferred to it.
-    std::function<bool(raft::MemberId)> is_full = [](raft::MemberId) { return false; };
+    PeerTransport& transport;
+    MemberCounters& counters;
+    const kv::Store& store;
+    const Cluster& cluster;
+    Proposals& proposals;
+    ReadGate& reads;
+    Lessor& lessor;
+    Integrity& integrity;
+    LogWriter& log_writer;
+    ApplyWorker& apply_worker;
+    StoreFreezer& freezer;
+    StoreRepair& repair;
+    SnapshotWorker& snapshot_worker;
+    const MembershipDuties& membership;
+    LeaseExpiry& lease_expiry;
+    SpaceControl& space_control;
+    Housekeeping& housekeeping;
   };
-  struct Options {
-    raft::MemberId self;
-    // How long a request waits for its answer.
-    absl::Duration request_timeout = absl::Seconds(7);
-    absl::Duration election_timeout = absl::Seconds(1);
-    absl::Duration heartbeat_interval = absl::Milliseconds(100);
-    LogRetention retention;
-    // A leader's, every few ticks: what it has to do about the members by itself.
-    std::function<void(Replica&)> look_after_members = [](Replica&) {};
-    // Each tick: LeaseAsker::Retry.
-    std::function<void()> ask_about_leases = [] {};
-    // Asked now and then until it says true: proposes this member's attributes.
-    std::function<bool()> publish_attributes = [] { return true; };
-    // The payload of a proposal that revokes the lease. Only ever proposed while we lead: a leader
-    // of the past must not revoke, through the new one, what was renewed there.
-    std::function<raft::Payload(kv::LeaseId)> lease_revocation = [](kv::LeaseId) {
-      return raft::Payload();
-    };
-    using Checkpoints = std::vector<kv::LeaseCheckpointRequest::Item>;
-    std::function<raft::Payload(const Checkpoints&)> lease_checkpoints = [](const Checkpoints&) {
-      return raft::Payload();
-    };
-  };
-  Driver(Parts parts, Options options);
+  Driver(const Dependencies& dependencies, std::unique_ptr<Replica> replica);
 
   // Any thread.
   void Propose(uint64_t request_id, raft::Payload payload);
@@ -97,13 +86,10 @@ class Driver {
   // twice more, each time a third of an election timeout later.
   void LeaderGone(raft::MemberId peer) { events_.Push(Gone{peer}); }
 
-  // Begins a change of members. `change` makes the new configuration, not joint, of what the
-  // leader's raft is; nullopt: not now, ask again. `payload`, made by EncodeProposal with this
-  // request id, goes with the entry and is applied like a proposal, which answers whoever waits for
-  // the id. While another change is under way, or nothing of this term is committed yet, it waits.
-  // Refused: answered at once.
-  using ConfChange = absl::AnyInvocable<absl::StatusOr<std::optional<raft::ConfState>>(Replica&)>;
-  void ProposeConfChange(uint64_t request_id, ConfChange change, std::string payload);
+  // Appends the change if MembershipDuties approves it, and otherwise fails the request. It waits
+  // while another change is under way, or nothing of this term is committed yet. `payload` has the
+  // request ID, and is applied like a proposal.
+  void ProposeMemberChange(uint64_t request_id, MemberChange change, std::string payload);
 
   // kNoMember: to the best there is. `done` on the replica thread.
   using TransferDone = absl::AnyInvocable<void(raft::TransferOutcome)>;
@@ -117,6 +103,7 @@ class Driver {
   void Restored(raft::SnapshotMeta meta, uint64_t epoch);
   void Rewound(raft::Index applied, uint64_t epoch);
 
+  void SnapshotFailed(raft::MemberId follower);
   void Persisted(raft::ReadyNumber number) { events_.Push(number); }
   void AppliedUpTo(raft::Index index) { events_.Push(index); }
 
@@ -139,7 +126,7 @@ class Driver {
   };
   struct ChangeWanted {
     uint64_t request_id = 0;
-    ConfChange change;
+    MemberChange change;
     std::string payload;
   };
   struct ReadsWait {};
@@ -178,7 +165,7 @@ class Driver {
   // Drops all entries that neither the store nor a reachable follower needs. False: there are none.
   bool TrimLog();
 
-  const Replica& replica() const { return *parts_.replica; }
+  const Replica& replica() const { return *replica_; }
   // Nothing is known against it: its link stands, or something has come since it was lost.
   bool reachable(raft::MemberId peer) const { return !unreachable_.contains(peer); }
 
@@ -198,12 +185,13 @@ class Driver {
   bool TakeChange(ChangeWanted& wanted);
   void RetryChanges();
   void BeginReads();
-  void LookAfterLeases();
   void AnswerExpired();
   absl::Status WhyExpired(absl::Time now) const;
   void LeaveIfStoreIsBehind();
   void DropOldEntries();
-  void NoteRevocations(const std::vector<raft::Entry>& entries);
+  void DropLogBefore(raft::Index first_kept);
+  raft::Index DurableIndex() const;
+  void OfferSnapshot(raft::MemberId follower);
   void TakeSnapshotMessage(raft::Message message);
   void Dispatch(Work work);
   void OnSoftState(const raft::SoftState& state);
@@ -211,8 +199,8 @@ class Driver {
   void CountLateTick();
   void NoteHeartbeats(std::span<const raft::Message> sent);
 
-  Parts parts_;
-  const Options options_;
+  const Dependencies deps_;
+  const std::unique_ptr<Replica> replica_;
   BatchQueue<Event> events_;
   std::vector<Event> taken_;  // within TakeEvents
 
@@ -222,8 +210,6 @@ class Driver {
   std::deque<ChangeWanted> waiting_changes_;  // bounded by Proposals, as unsent_ is
   bool reads_wait_ = false;
   uint64_t last_read_id_ = 0;
-  uint64_t ticks_ = 0;
-  bool published_ = false;
   std::optional<absl::Time> campaign_at_;  // our leader's process is gone
   int early_campaigns_left_ = 0;
   uint64_t apply_epoch_ = 0;
@@ -237,8 +223,8 @@ class Driver {
   std::map<raft::MemberId, absl::Time> heartbeats_sent_;  // not answered yet, the first of them
 
   std::atomic<uint64_t> newest_term_{0};
-  mutable std::mutex facts_mutex_;
-  Facts facts_;
+  mutable base::Mutex facts_mutex_;
+  Facts facts_ ABSL_GUARDED_BY(facts_mutex_);
 };
 
 }  // namespace pintle::server::replica

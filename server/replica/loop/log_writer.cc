@@ -8,6 +8,8 @@
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "raft/membership.h"
+#include "server/replica/loop/driver.h"
+#include "server/replica/thread_role.h"
 #include "server/storage/fatal.h"
 
 namespace pintle::server::replica {
@@ -71,6 +73,7 @@ absl::Status LogWriter::DropOld() {
 }
 
 bool LogWriter::Step() {
+  const ThreadRole::Scope role(kLogThread);
   for (PersistJob& job : queue_.TakeAll()) {
     if (job.number != raft::ReadyNumber{}) {
       jobs_.push_back(std::move(job));
@@ -88,7 +91,7 @@ bool LogWriter::Step() {
     if (!storage::DieUnlessOk(written, "writing the WAL")) return true;
     base::FaultPoint("log.after_sync");
     if (observer_) observer_(*write_);
-    durable_(write_->number);
+    driver_.Persisted(write_->number);
     write_.reset();
     if (!storage::DieUnlessOk(DropOld(), "removing old WAL segments")) return true;
   }

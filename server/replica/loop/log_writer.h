@@ -20,11 +20,11 @@
 
 namespace pintle::server::replica {
 
+class Driver;
+
 class LogWriter {
  public:
-  // `durable` is told the number of the last job of each write.
-  LogWriter(storage::Wal& wal, std::function<void(raft::ReadyNumber)> durable)
-      : wal_(wal), durable_(std::move(durable)) {}
+  LogWriter(storage::Wal& wal, Driver& driver) : wal_(wal), driver_(driver) {}
 
   BatchQueue<PersistJob>& queue() { return queue_; }
 
@@ -53,7 +53,7 @@ class LogWriter {
   void NoteRoom(bool room);
 
   storage::Wal& wal_;
-  const std::function<void(raft::ReadyNumber)> durable_;
+  Driver& driver_;
   BatchQueue<PersistJob> queue_;
   Observer observer_;
   std::deque<PersistJob> jobs_;      // taken, not yet part of a write

@@ -6,6 +6,9 @@
 #include "base/fault_point.h"
 #include "base/log.h"
 #include "base/status_macros.h"
+#include "server/replica/apply/apply_worker.h"
+#include "server/replica/space/defragment_scheduler.h"
+#include "server/replica/thread_role.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -39,7 +42,7 @@ absl::StatusOr<bool> StoreWriter::WorkWhenIdle() {
     flush_requested_ = false;
     PINTLE_RETURN_IF_ERROR(flushed);
   }
-  PINTLE_ASSIGN_OR_RETURN(const bool more, doors_.idle(*store_));
+  PINTLE_ASSIGN_OR_RETURN(const bool more, deps_.defragment.Step(*store_));
   PINTLE_RETURN_IF_ERROR(store_->ReopenIfNeeded());
   if (more) queue_.Push({});
   return false;
@@ -64,21 +67,22 @@ bool StoreWriter::WriteNext() {
     const std::lock_guard lock(mutex_);
     if (store_ == nullptr) return false;
     of = store_;
-    const absl::Time begun = doors_.clock.Now();
+    const absl::Time begun = deps_.clock.Now();
     written = store_->WriteNext();
-    if (written.ok() && *written) doors_.times.Observe(doors_.clock.Now() - begun);
+    if (written.ok() && *written) deps_.counters.store_writes.Observe(deps_.clock.Now() - begun);
     if (written.ok() && !*written) written = WorkWhenIdle();
     if (written.ok() || absl::IsResourceExhausted(written.status())) NoteRoom(written.ok());
   }
   if (!written.ok() && !absl::IsResourceExhausted(written.status()))
-    doors_.failed(std::move(of), written.status());
+    deps_.apply_worker.WriteFailed(std::move(of), written.status());
   return written.ok() && *written;
 }
 
 void StoreWriter::Step() {
+  const ThreadRole::Scope role(kStoreThread);
   queue_.TakeAll();
-  while (WriteNext()) doors_.written();
-  if (!waits_for_room()) doors_.written();  // a flush also writes what waits
+  while (WriteNext()) deps_.apply_worker.GoOn();
+  if (!waits_for_room()) deps_.apply_worker.GoOn();  // a flush also writes what waits
 }
 
 }  // namespace pintle::server::replica

@@ -12,31 +12,29 @@
 
 #include <atomic>
 #include <cstddef>
-#include <functional>
 #include <memory>
 #include <mutex>
 
 #include "absl/status/status.h"
-#include "base/counters.h"
 #include "server/replica/clock.h"
+#include "server/replica/counters.h"
 #include "server/replica/loop/batch_queue.h"
 #include "server/storage/store/write_behind.h"
 
 namespace pintle::server::replica {
 
+class ApplyWorker;
+class DefragmentScheduler;
+
 class StoreWriter {
  public:
-  struct Doors {
+  struct Dependencies {
     const Clock& clock;
-    base::Histogram<14>& times;  // of each write
-    // Of the store that it names: there may be another one by now.
-    std::function<void(std::weak_ptr<storage::WriteBehind> of, const absl::Status& why)> failed;
-    // Less waits than before.
-    std::function<void()> written;
-    // Background work, run when nothing waits to be written. True: there is more of it.
-    std::function<absl::StatusOr<bool>(storage::WriteBehind&)> idle;
+    MemberCounters& counters;
+    ApplyWorker& apply_worker;
+    DefragmentScheduler& defragment;
   };
-  explicit StoreWriter(Doors doors) : doors_(std::move(doors)) {}
+  explicit StoreWriter(const Dependencies& dependencies) : deps_(dependencies) {}
 
   struct SomethingWaits {};
   BatchQueue<SomethingWaits>& queue() { return queue_; }
@@ -59,7 +57,7 @@ class StoreWriter {
   absl::StatusOr<bool> WorkWhenIdle();
   void NoteRoom(bool room);
 
-  const Doors doors_;
+  const Dependencies deps_;
   BatchQueue<SomethingWaits> queue_;
   std::mutex mutex_;  // held while one batch is written
   std::shared_ptr<storage::WriteBehind> store_;

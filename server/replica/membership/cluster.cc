@@ -82,12 +82,17 @@ std::string EncodePasswords(const kv::auth::AuthState& auth) {
   return out;
 }
 
-Cluster::Cluster(std::vector<ClusterMember> initial, kv::Store& store)
-    : store_(store), initial_(Sorted(std::move(initial))) {
-  Reload();
+Cluster::Cluster(std::vector<ClusterMember> initial, kv::Store& store, Observer& observer)
+    : store_(store), initial_(Sorted(std::move(initial))), observer_(observer) {
+  Load();
 }
 
 void Cluster::Reload() {
+  Load();
+  observer_.MembersChanged();
+}
+
+void Cluster::Load() {
   MemberList list = initial_;
   const std::optional<std::string> bytes = store_.GetMeta(kMembersMeta);
   if (bytes && !DecodeMemberList(*bytes, list)) {
@@ -101,7 +106,6 @@ void Cluster::Reload() {
     taking_over_ = store_.GetMeta(kTakenOverMeta).has_value();
     downgrade_target_ = store_.GetMeta(kDowngradeMeta).value_or("");
   }
-  on_change_();
 }
 
 void Cluster::Store(MemberList list) {
@@ -112,7 +116,7 @@ void Cluster::Store(MemberList list) {
     list_ = std::make_shared<const MemberList>(std::move(list));
     recorded_ = true;
   }
-  on_change_();
+  observer_.MembersChanged();
 }
 
 void Cluster::Begin(std::string_view first_members) {

@@ -9,7 +9,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -34,11 +33,14 @@ std::string EncodePasswords(const kv::auth::AuthState& auth);
 
 class Cluster {
  public:
+  class Observer {
+   public:
+    virtual ~Observer() = default;
+    // On the apply thread, after each change.
+    virtual void MembersChanged() = 0;
+  };
   // `initial`: the members as long as the store knows none.
-  Cluster(std::vector<ClusterMember> initial, kv::Store& store);
-
-  // Runs after each change, on the thread of it. Set before anything is applied.
-  void OnChange(std::function<void()> on_change) { on_change_ = std::move(on_change); }
+  Cluster(std::vector<ClusterMember> initial, kv::Store& store, Observer& observer);
 
   // ---- Apply thread ----
 
@@ -72,11 +74,12 @@ class Cluster {
   bool Published(const ClusterMember& member) const;
 
  private:
+  void Load();
   void Store(MemberList list);
 
   kv::Store& store_;
   const MemberList initial_;
-  std::function<void()> on_change_ = [] {};
+  Observer& observer_;
   mutable std::mutex mutex_;
   std::shared_ptr<const MemberList> list_;
   bool recorded_ = false;

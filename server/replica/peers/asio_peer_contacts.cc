@@ -95,9 +95,9 @@ void AsioPeerTransport::Meet(raft::MemberId peer, const std::vector<std::string>
             peer, self_},
       contact.counters,
       PeerLink::Callbacks{
-          .on_connected = [this, peer] { callbacks_.on_connected(peer); },
+          .on_connected = [this, peer] { handler_->OnConnected(peer); },
           .on_unreachable = [this, peer] { OnUnreachable(peer); },
-          .on_gone = [this, peer] { callbacks_.on_gone(peer); },
+          .on_gone = [this, peer] { handler_->OnGone(peer); },
           .on_refused = [this](const HelloRefused& refused) { OnRefused(refused); },
           .objection = [this](const HelloOk& hello) { return ObjectionTo(hello, *set()); }});
   const std::shared_ptr<PeerLink> link = contact.link;

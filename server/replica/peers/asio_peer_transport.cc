@@ -81,14 +81,14 @@ absl::Status Stopped() { return absl::UnavailableError("this member is shutting 
 AsioPeerTransport::AsioPeerTransport(net::EventLoop& loop, PeerOptions options)
     : options_(std::move(options)), loop_(loop), io_(loop.io()) {}
 
-absl::Status AsioPeerTransport::Start(PeerSelf self, Callbacks callbacks) {
+absl::Status AsioPeerTransport::Start(PeerSelf self, PeerHandler& handler) {
   PINTLE_CHECK(!std::exchange(started_, true), "a peer transport is started once");
   {
     const std::lock_guard lock(asked_mutex_);
     stopped_ = false;  // by a member that could not be opened, and now is
   }
   self_ = std::move(self);
-  callbacks_ = std::move(callbacks);
+  handler_ = &handler;
   for (const auto& address : options_.listen) PINTLE_RETURN_IF_ERROR(Listen(address));
   loop_.Do([this] {
     open_ = true;
@@ -166,8 +166,8 @@ void AsioPeerTransport::Welcome(PeerStream::Socket socket, bool tls) {
           .objection = [this](const Hello& hello) { return ObjectionTo(hello, *set()); },
           .on_greeted = [this](PeerSession& greeted,
                                const Hello& hello) { OnGreeted(greeted, hello); },
-          .on_members_question = [this] { return callbacks_.on_members_question(); },
-          .page = [this](std::string_view path) { return callbacks_.on_page(path); },
+          .on_members_question = [this] { return handler_->OnMembersQuestion(); },
+          .page = [this](std::string_view path) { return handler_->OnPage(path); },
           .on_frame = [this](PeerSession& from,
                              const Frame& frame) { return OnFrame(from, frame); },
           .on_bad_frame =
@@ -221,7 +221,7 @@ bool AsioPeerTransport::OnMessage(PeerSession& session, const Frame& frame) {
       message.to != options_.self) {
     return false;
   }
-  callbacks_.on_message(std::move(message));
+  handler_->OnMessage(std::move(message));
   return true;
 }
 
@@ -229,7 +229,7 @@ bool AsioPeerTransport::OnQuestion(PeerSession& session, const Frame& frame) {
   uint64_t number = 0;
   PeerQuestion question;
   if (!DecodeQuestion(frame.body, number, question)) return false;
-  callbacks_.on_question(
+  handler_->OnQuestion(
       question, [number, link = LinkTo(session.peer())](const std::string& answer) {
         if (link != nullptr)
           link->Enqueue(MakeFrame(FrameKind::kAnswer, EncodeAnswer(number, answer)));
@@ -249,12 +249,12 @@ bool AsioPeerTransport::OnAnswer(PeerSession& session, const Frame& frame) {
 }
 
 void AsioPeerTransport::OnRefused(const HelloRefused& refused) {
-  if (refused.reason != Refusal::kOther) callbacks_.on_refused(refused.reason, refused.text);
+  if (refused.reason != Refusal::kOther) handler_->OnRefused(refused.reason, refused.text);
 }
 
 void AsioPeerTransport::OnUnreachable(raft::MemberId peer) {
   FailQuestions(peer);
-  callbacks_.on_unreachable(peer);
+  handler_->OnUnreachable(peer);
 }
 
 void AsioPeerTransport::Send(std::vector<raft::Message> messages) {

@@ -37,7 +37,7 @@ class AsioPeerTransport final : public PeerTransport {
   AsioPeerTransport(net::EventLoop& loop, PeerOptions options);
   ~AsioPeerTransport() override { Stop(); }
 
-  absl::Status Start(PeerSelf self, Callbacks callbacks) override;
+  absl::Status Start(PeerSelf self, PeerHandler& handler) override;
   void SetPeers(PeerSet peers) override;
   void Stop() override;
   void Send(std::vector<raft::Message> messages) override;
@@ -103,7 +103,7 @@ class AsioPeerTransport final : public PeerTransport {
 
   const PeerOptions options_;
   PeerSelf self_;
-  Callbacks callbacks_;
+  PeerHandler* handler_ = nullptr;
 
   net::EventLoop& loop_;
   asio::io_context& io_;

@@ -4,17 +4,18 @@
 // is checksummed) and never delivered twice by the transport itself. Per peer, messages arrive in
 // the order of sending as long as one connection lasts.
 //
-// Threads: Send, Ask and SetPeers from any thread, never blocking; the callbacks run on the thread
+// Threads: Send, Ask and SetPeers from any thread, never blocking; the handler runs on the thread
 // of the loop that the transport was made for. Limits: queued bytes per peer
 // (PeerOptions::max_queued_bytes: beyond them the newest message is dropped and OnUnreachable is
 // called once), bytes of one frame.
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -72,32 +73,35 @@ enum class Refusal : uint8_t {
   kOtherDataDir = 2,  // we came back without our data
 };
 
+// Receives what arrives from other members.
+class PeerHandler {
+ public:
+  virtual ~PeerHandler() = default;
+
+  virtual void OnMessage(raft::Message message) = 0;
+  // The connection was lost or refused, or its queue is full.
+  virtual void OnUnreachable(raft::MemberId peer) = 0;
+  // From now on, what is sent to the peer arrives.
+  virtual void OnConnected(raft::MemberId peer) = 0;
+  // The peer's process has ended: its connection was closed, and a new one was refused.
+  virtual void OnGone(raft::MemberId peer) = 0;
+  // `respond` may be called later and from any thread, also after Stop; or never.
+  using Respond = absl::AnyInvocable<void(std::string)>;
+  virtual void OnQuestion(const PeerQuestion& question, Respond respond) = 0;
+  // The response to a member that wants to join (peer_questions.h).
+  virtual std::string OnMembersQuestion() = 0;
+  // The response to an HTTP request.
+  virtual std::optional<PeerPage> OnPage(std::string_view path) = 0;
+  // This member must stop. `message` is for the operator.
+  virtual void OnRefused(Refusal reason, const std::string& message) = 0;
+};
+
 class PeerTransport {
  public:
   virtual ~PeerTransport() = default;
 
-  struct Callbacks {
-    std::function<void(raft::Message)> on_message;
-    std::function<void(raft::MemberId)>
-        on_unreachable;  // connection lost, refused, or its queue full
-    // What we send arrives there from now on.
-    std::function<void(raft::MemberId)> on_connected = [](raft::MemberId) {};
-    // Its process is gone: the connection was closed, and a new one refused.
-    std::function<void(raft::MemberId)> on_gone = [](raft::MemberId) {};
-    // `answer` may be called later and from any thread, also after Stop; or never.
-    using Answer = absl::AnyInvocable<void(std::string)>;
-    std::function<void(const PeerQuestion&, Answer answer)> on_question = [](const PeerQuestion&,
-                                                                             Answer) {};
-    // What somebody who wants to join is told: EncodeMembersAnswer (peer_questions.h).
-    std::function<std::string()> on_members_question = [] { return std::string(); };
-    // What somebody who speaks HTTP is told.
-    PeerPageAt on_page = [](std::string_view) { return std::nullopt; };
-    // This member must stop; `text` is for its operator.
-    std::function<void(Refusal, const std::string& text)> on_refused = [](Refusal,
-                                                                          const std::string&) {};
-  };
   // Begins to listen and to dial. Once.
-  virtual absl::Status Start(PeerSelf self, Callbacks callbacks) = 0;
+  virtual absl::Status Start(PeerSelf self, PeerHandler& handler) = 0;
   // Before Start, and at any time after it, from any thread. Who is in the set no more is still
   // heard and sent to for PeerOptions::farewell: it learns so that it has been removed.
   virtual void SetPeers(PeerSet peers) = 0;

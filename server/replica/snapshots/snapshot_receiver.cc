@@ -13,7 +13,7 @@ void SnapshotReceiver::Take(raft::MemberId from, const raft::InstallSnapshot& pi
   if (transfer_ && transfer_->installing) return;
   const bool known = transfer_ && transfer_->id == piece.transfer_id && transfer_->from == from;
   if (!known) {
-    if (piece.offset != 0) return doors_.answer(from, {.transfer_id = piece.transfer_id});
+    if (piece.offset != 0) return output_.Respond(from, {.transfer_id = piece.transfer_id});
     if (const absl::Status begun = Begin(from, piece.transfer_id); !begun.ok()) return Fail(begun);
   }
   transfer_->silent_ticks = 0;
@@ -21,7 +21,7 @@ void SnapshotReceiver::Take(raft::MemberId from, const raft::InstallSnapshot& pi
     if (const absl::Status fed = Feed(piece); !fed.ok()) return Fail(fed);
     if (transfer_->installing) return;
   }
-  doors_.answer(from, {.transfer_id = piece.transfer_id, .next_offset = transfer_->next_offset});
+  output_.Respond(from, {.transfer_id = piece.transfer_id, .next_offset = transfer_->next_offset});
 }
 
 absl::Status SnapshotReceiver::Begin(raft::MemberId from, uint64_t id) {
@@ -29,9 +29,9 @@ absl::Status SnapshotReceiver::Begin(raft::MemberId from, uint64_t id) {
   transfer_ = std::make_unique<Transfer>();
   transfer_->from = from;
   transfer_->id = id;
-  if (from != raft::kNoMember) doors_.begun(from);
+  if (from != raft::kNoMember) counters_.snapshots_received.Begun(from.value(), clock_.Now());
   base::FaultPoint("snapshot.receive_begun");
-  PINTLE_ASSIGN_OR_RETURN(transfer_->backend, doors_.new_store());
+  PINTLE_ASSIGN_OR_RETURN(transfer_->backend, output_.OpenNewStore());
   transfer_->reader = std::make_unique<kv::SnapshotReader>(*transfer_->backend);
   return absl::OkStatus();
 }
@@ -54,11 +54,14 @@ absl::Status SnapshotReceiver::Complete(const raft::SnapshotMeta& meta) {
   }
   transfer_->reader.reset();
   base::FaultPoint("snapshot.before_flush");
-  PINTLE_RETURN_IF_ERROR(doors_.sync(*transfer_->backend));
+  const absl::Time begun = clock_.Now();
+  const absl::Status synced = transfer_->backend->Flush();
+  counters_.snapshot_syncs.Observe(clock_.Now() - begun);
+  PINTLE_RETURN_IF_ERROR(synced);
   base::FaultPoint("snapshot.received");
-  doors_.ended(transfer_->from, true);
+  counters_.snapshots_received.Ended(transfer_->from.value(), true, clock_.Now());
   transfer_->installing = true;
-  doors_.install({std::move(transfer_->backend), meta});
+  output_.Install({std::move(transfer_->backend), meta});
   return absl::OkStatus();
 }
 
@@ -70,7 +73,7 @@ void SnapshotReceiver::StartAnew() {
   }
   transfer_->reader.reset();
   transfer_->installing = true;
-  doors_.install({.backend = std::move(transfer_->backend), .empty = true});
+  output_.Install({.backend = std::move(transfer_->backend), .empty = true});
 }
 
 void SnapshotReceiver::Installed(const absl::Status& result) {
@@ -78,23 +81,23 @@ void SnapshotReceiver::Installed(const absl::Status& result) {
   const bool asked_for = transfer_->from != raft::kNoMember;
   if (!asked_for && !result.ok()) return Drop();
   if (!result.ok()) return Fail(result);
-  if (asked_for) doors_.answer(transfer_->from, {.transfer_id = transfer_->id, .done = true});
+  if (asked_for) output_.Respond(transfer_->from, {.transfer_id = transfer_->id, .done = true});
   transfer_.reset();
 }
 
 void SnapshotReceiver::Fail(const absl::Status& why) {
   base::LogError("failed to install a snapshot: {}", why.ToString());
-  doors_.answer(transfer_->from, {.transfer_id = transfer_->id, .failed = true});
+  output_.Respond(transfer_->from, {.transfer_id = transfer_->id, .failed = true});
   Drop();
 }
 
 void SnapshotReceiver::Drop() {
   if (!transfer_) return;
   if (transfer_->from != raft::kNoMember && !transfer_->installing) {
-    doors_.ended(transfer_->from, false);
+    counters_.snapshots_received.Ended(transfer_->from.value(), false, clock_.Now());
   }
   transfer_.reset();
-  doors_.drop_store();
+  output_.DropNewStore();
 }
 
 void SnapshotReceiver::Tick() {

@@ -10,7 +10,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 
 #include "absl/status/status.h"
@@ -19,6 +18,8 @@
 #include "kv/record/snapshot.h"
 #include "raft/message.h"
 #include "raft/types.h"
+#include "server/replica/clock.h"
+#include "server/replica/counters.h"
 
 namespace pintle::server::replica {
 
@@ -34,23 +35,18 @@ class SnapshotReceiver {
   // Without a piece for so long, what has come is dropped.
   static constexpr uint32_t kForgetTicks = 300;
 
-  struct Doors {
-    // An empty backend in a folder of its own; and that folder is not needed after all.
-    std::function<absl::StatusOr<std::unique_ptr<kv::Backend>>()> new_store;
-    std::function<void()> drop_store;
-    std::function<void(raft::MemberId to, raft::InstallSnapshotResponse answer)> answer;
-    // Installed() says when that has ended.
-    std::function<void(ReceivedStore)> install;
-    // Makes everything of it durable.
-    std::function<absl::Status(kv::Backend&)> sync = [](kv::Backend& store) {
-      return store.Flush();
-    };
-    // For those who count: a transfer has begun, and, once for each that did, is whole and durable
-    // or has failed.
-    std::function<void(raft::MemberId from)> begun = [](raft::MemberId) {};
-    std::function<void(raft::MemberId from, bool success)> ended = [](raft::MemberId, bool) {};
+  class Output {
+   public:
+    virtual ~Output() = default;
+    // An empty backend in a new directory, which DropNewStore removes.
+    virtual absl::StatusOr<std::unique_ptr<kv::Backend>> OpenNewStore() = 0;
+    virtual void DropNewStore() = 0;
+    virtual void Respond(raft::MemberId leader, raft::InstallSnapshotResponse response) = 0;
+    // Installed() reports the outcome.
+    virtual void Install(ReceivedStore received) = 0;
   };
-  explicit SnapshotReceiver(Doors doors) : doors_(std::move(doors)) {}
+  SnapshotReceiver(Output& output, const Clock& clock, MemberCounters& counters)
+      : output_(output), clock_(clock), counters_(counters) {}
 
   void Take(raft::MemberId from, const raft::InstallSnapshot& piece);
   // An empty store is to take the place of the one that counts, whatever that holds. Nothing
@@ -77,7 +73,9 @@ class SnapshotReceiver {
   void Fail(const absl::Status& why);
   void Drop();
 
-  const Doors doors_;
+  Output& output_;
+  const Clock& clock_;
+  MemberCounters& counters_;
   std::unique_ptr<Transfer> transfer_;
 };
 

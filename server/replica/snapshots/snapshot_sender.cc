@@ -13,11 +13,11 @@ void SnapshotSender::Begin(raft::MemberId peer, FrozenStore frozen, uint64_t tra
   base::LogInfo("{}", absl::StrFormat("sending a snapshot up to entry %d to member %x",
                                       frozen.meta.last_entry.index.value(), peer.value()));
   Transfer& transfer = transfers_[peer];
-  if (transfer.frozen.content != nullptr) doors_.ended(peer, false);
+  if (transfer.frozen.content != nullptr) counts_.Ended(peer.value(), false, clock_.Now());
   transfer = {};
   transfer.id = transfer_id;
   transfer.frozen = std::move(frozen);
-  doors_.begun(peer);
+  counts_.Begun(peer.value(), clock_.Now());
   base::FaultPoint("snapshot.send_begun");
   Restart(peer, transfer);
 }
@@ -31,7 +31,7 @@ void SnapshotSender::SendNext(raft::MemberId peer, Transfer& transfer) {
   raft::InstallSnapshot piece{.transfer_id = transfer.id, .meta = transfer.frozen.meta};
   piece.offset = transfer.writer->offset();
   absl::StatusOr<std::string> data = transfer.writer->Next(kPieceBytes);
-  if (absl::IsDataLoss(data.status())) doors_.damaged(data.status());
+  if (absl::IsDataLoss(data.status())) output_.ReportCorruption(data.status());
   if (!data.ok()) return Fail(peer, transfer, data.status().ToString());
   piece.data = std::make_shared<const std::string>(*std::move(data));
   piece.done = transfer.writer->done();
@@ -43,7 +43,7 @@ void SnapshotSender::SendNext(raft::MemberId peer, Transfer& transfer) {
 
 void SnapshotSender::Send(raft::MemberId peer, Transfer& transfer) {
   transfer.ticks_since_sent = 0;
-  doors_.send(peer, transfer.piece);
+  output_.SendChunk(peer, transfer.piece);
 }
 
 void SnapshotSender::Fail(raft::MemberId peer, Transfer& transfer, std::string_view why) {
@@ -53,12 +53,12 @@ void SnapshotSender::Fail(raft::MemberId peer, Transfer& transfer, std::string_v
   transfer.ticks_since_sent = 0;
   transfer.writer.reset();
   transfer.frozen.content.reset();
-  doors_.ended(peer, false);
+  counts_.Ended(peer.value(), false, clock_.Now());
 }
 
 void SnapshotSender::DropAll() {
   for (const auto& [peer, transfer] : transfers_) {
-    if (!transfer.failed) doors_.ended(peer, false);
+    if (!transfer.failed) counts_.Ended(peer.value(), false, clock_.Now());
   }
   transfers_.clear();
 }
@@ -78,7 +78,7 @@ void SnapshotSender::Answer(raft::MemberId peer, const raft::InstallSnapshotResp
   if (answer.failed) return Fail(peer, transfer, "the member could not install it");
   if (answer.done) {
     base::FaultPoint("snapshot.send_done");
-    doors_.ended(peer, true);
+    counts_.Ended(peer.value(), true, clock_.Now());
     transfers_.erase(found);
     return;
   }
@@ -96,7 +96,7 @@ void SnapshotSender::Tick() {
     ++transfer.ticks_since_sent;
     if (transfer.failed && transfer.ticks_since_sent >= kResendTicks) {
       transfers_.erase(peer);
-      doors_.failed(peer);
+      output_.TransferFailed(peer);
     } else if (!transfer.failed && transfer.silent_ticks >= kGiveUpTicks) {
       Fail(peer, transfer, "timed out waiting for a response");
     } else if (!transfer.failed && transfer.ticks_since_sent >= kResendTicks) {

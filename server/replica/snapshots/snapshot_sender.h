@@ -11,7 +11,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -20,6 +19,8 @@
 #include "kv/record/snapshot.h"
 #include "raft/message.h"
 #include "raft/types.h"
+#include "server/replica/clock.h"
+#include "server/replica/snapshots/snapshot_counts.h"
 
 namespace pintle::server::replica {
 
@@ -35,16 +36,15 @@ class SnapshotSender {
   static constexpr uint32_t kResendTicks = 10;   // also the pause after a failure
   static constexpr uint32_t kGiveUpTicks = 100;  // without an answer
 
-  struct Doors {
-    std::function<void(raft::MemberId peer, raft::InstallSnapshot piece)> send;
-    std::function<void(raft::MemberId peer)> failed;
-    // What was to be sent cannot be read.
-    std::function<void(const absl::Status& why)> damaged = [](const absl::Status&) {};
-    // For those who count: a transfer has begun, and, once for each that did, has ended.
-    std::function<void(raft::MemberId peer)> begun = [](raft::MemberId) {};
-    std::function<void(raft::MemberId peer, bool success)> ended = [](raft::MemberId, bool) {};
+  class Output {
+   public:
+    virtual ~Output() = default;
+    virtual void SendChunk(raft::MemberId follower, raft::InstallSnapshot chunk) = 0;
+    virtual void TransferFailed(raft::MemberId follower) = 0;
+    virtual void ReportCorruption(const absl::Status& why) = 0;
   };
-  explicit SnapshotSender(Doors doors) : doors_(std::move(doors)) {}
+  SnapshotSender(Output& output, const Clock& clock, SnapshotCounts& counts)
+      : output_(output), clock_(clock), counts_(counts) {}
 
   // `transfer_id`: never used before. Replaces a transfer to the same peer.
   void Begin(raft::MemberId peer, FrozenStore frozen, uint64_t transfer_id);
@@ -73,7 +73,9 @@ class SnapshotSender {
   void Send(raft::MemberId peer, Transfer& transfer);
   void Fail(raft::MemberId peer, Transfer& transfer, std::string_view why);
 
-  const Doors doors_;
+  Output& output_;
+  const Clock& clock_;
+  SnapshotCounts& counts_;
   std::map<raft::MemberId, Transfer> transfers_;
 };
 

@@ -13,12 +13,20 @@
 #include "raft/message.h"
 #include "raft/random.h"
 #include "server/replica/loop/batch_queue.h"
+#include "server/replica/member_options.h"
 #include "server/replica/snapshots/snapshot_receiver.h"
 #include "server/replica/snapshots/snapshot_sender.h"
+#include "server/replica/thread_role.h"
 
 namespace pintle::server::replica {
 
-class SnapshotWorker {
+class ActiveStore;
+class ApplyWorker;
+class Driver;
+class StoreInstaller;
+class StoreRepair;
+
+class SnapshotWorker final : private SnapshotSender::Output, private SnapshotReceiver::Output {
  public:
   // A follower needs a snapshot, and this is one.
   struct Need {
@@ -40,19 +48,25 @@ class SnapshotWorker {
   using Event = std::variant<Need, raft::Message, Ticked, LostLeadership, StoreInDoubt, Installed,
                              StartAnew, Task>;
 
-  struct Doors {
-    SnapshotSender::Doors sender;
-    SnapshotReceiver::Doors receiver;
-    // Stores that counted earlier may be removed when nobody reads them any more; true: they are.
-    std::function<bool()> clean_up;
+  struct Dependencies {
+    const Clock& clock;
+    MemberCounters& counters;
+    MemberHost& host;
+    storage::DataDir& data_dir;
+    ActiveStore& store;
+    StoreRepair& repair;
+    StoreInstaller& installer;
+    ApplyWorker& apply_worker;
+    Driver& driver;
   };
   // `first_transfer_id`: drawn at random, so that no two runs name the same one.
-  SnapshotWorker(Doors doors, uint64_t first_transfer_id)
-      : clean_up_(std::move(doors.clean_up)),
-        sender_(std::move(doors.sender)),
-        receiver_(std::move(doors.receiver)),
+  SnapshotWorker(const Dependencies& dependencies, uint64_t first_transfer_id)
+      : deps_(dependencies),
+        sender_(*this, deps_.clock, deps_.counters.snapshots_sent),
+        receiver_(*this, deps_.clock, deps_.counters),
         last_transfer_id_(first_transfer_id) {}
 
+  void Post(Task task) { queue_.Push(std::move(task)); }
   BatchQueue<Event>& queue() { return queue_; }
   bool busy() const { return busy_.load(std::memory_order_relaxed); }
 
@@ -62,13 +76,24 @@ class SnapshotWorker {
  private:
   void Handle(Event& event);
   void Take(const raft::Message& message);
+  void Tick();
+  void OnInstalled(const absl::Status& result);
+  void BeginTransfer(Need& need);
 
-  const std::function<bool()> clean_up_;
+  void SendChunk(raft::MemberId follower, raft::InstallSnapshot chunk) override;
+  void TransferFailed(raft::MemberId follower) override;
+  void ReportCorruption(const absl::Status& why) override;
+  absl::StatusOr<std::unique_ptr<kv::Backend>> OpenNewStore() override;
+  void DropNewStore() override;
+  void Respond(raft::MemberId leader, raft::InstallSnapshotResponse response) override;
+  void Install(ReceivedStore received) override;
+
+  const Dependencies deps_;
   SnapshotSender sender_;
   SnapshotReceiver receiver_;
   BatchQueue<Event> queue_;
-  uint64_t last_transfer_id_;
-  bool to_clean_up_ = false;
+  uint64_t last_transfer_id_ ABSL_GUARDED_BY(kSnapshotThread);
+  bool has_old_stores_ ABSL_GUARDED_BY(kSnapshotThread) = false;
   std::atomic<bool> busy_{false};
 };
 

@@ -21,7 +21,7 @@ std::string EncodeRequest(kv::AlarmRequest::Action action, const kv::Alarm& alar
 }  // namespace
 
 void AlarmProposer::Raise(const kv::Alarm& alarm) {
-  const std::vector<kv::Alarm> active = doors_.view()->Alarms();
+  const std::vector<kv::Alarm> active = store_.view()->Alarms();
   const bool there = std::any_of(active.begin(), active.end(), [&](const kv::Alarm& other) {
     const bool stays = !other.automatic || alarm.automatic;
     return other.member_id == alarm.member_id && other.type == alarm.type && stays;
@@ -30,7 +30,7 @@ void AlarmProposer::Raise(const kv::Alarm& alarm) {
 }
 
 void AlarmProposer::Clear(const kv::Alarm& alarm) {
-  const std::vector<kv::Alarm> active = doors_.view()->Alarms();
+  const std::vector<kv::Alarm> active = store_.view()->Alarms();
   if (std::find(active.begin(), active.end(), alarm) == active.end()) return;
   Ask(kv::AlarmRequest::Action::kDeactivate, alarm);
 }
@@ -40,10 +40,11 @@ void AlarmProposer::Ask(kv::AlarmRequest::Action action, const kv::Alarm& alarm)
     const std::lock_guard lock(mutex_);
     if (!under_way_.insert(alarm).second) return;
   }
-  doors_.propose(EncodeRequest(action, alarm), [this, alarm] {
-    const std::lock_guard lock(mutex_);
-    under_way_.erase(alarm);
-  });
+  proposer_.ProposeInternal(RequestKind::kAlarm, EncodeRequest(action, alarm),
+                            [this, alarm](const absl::StatusOr<Applied>&) {
+                              const std::lock_guard lock(mutex_);
+                              under_way_.erase(alarm);
+                            });
 }
 
 }  // namespace pintle::server::replica

@@ -5,24 +5,17 @@
 // Owner: Member. Threads: any; one mutex, not held while proposing. Bound: one proposal per alarm.
 #pragma once
 
-#include <functional>
-#include <memory>
 #include <mutex>
 #include <set>
-#include <string>
 
-#include "kv/read_view.h"
+#include "kv/store.h"
+#include "server/replica/requests/proposer.h"
 
 namespace pintle::server::replica {
 
 class AlarmProposer {
  public:
-  struct Doors {
-    // Proposes the body of a kAlarm entry; `done` when it was applied, or will not be waited for.
-    std::function<void(std::string body, std::function<void()> done)> propose;
-    std::function<std::shared_ptr<const kv::ReadView>()> view;
-  };
-  explicit AlarmProposer(Doors doors) : doors_(std::move(doors)) {}
+  AlarmProposer(Proposer& proposer, const kv::Store& store) : proposer_(proposer), store_(store) {}
 
   void Raise(const kv::Alarm& alarm);
   void Clear(const kv::Alarm& alarm);
@@ -30,7 +23,8 @@ class AlarmProposer {
  private:
   void Ask(kv::AlarmRequest::Action action, const kv::Alarm& alarm);
 
-  const Doors doors_;
+  Proposer& proposer_;
+  const kv::Store& store_;
   std::mutex mutex_;
   std::set<kv::Alarm> under_way_;
 };

@@ -10,16 +10,15 @@
 // was. A refused compaction is tried again with the next note. Time is passed in; it need not come
 // regularly.
 //
-// Threads: Tick from one; the answers of `compact` from any (one mutex). Owner: Member.
+// Threads: Tick from one; the outcomes of its proposals from any (one mutex). Owner: Member.
 #pragma once
 
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <mutex>
 
-#include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "server/replica/requests/proposer.h"
 
 namespace pintle::server::replica {
 
@@ -30,21 +29,18 @@ class AutoCompactor {
     absl::Duration period;
     int64_t revisions = 0;
   };
-  struct Doors {
-    std::function<int64_t()> revision;  // the newest
-    std::function<void(int64_t revision, std::function<void(const absl::Status&)> done)> compact;
-  };
-  AutoCompactor(Options options, Doors doors) : options_(options), doors_(std::move(doors)) {}
+  AutoCompactor(Options options, Proposer& proposer) : options_(options), proposer_(proposer) {}
 
-  void Tick(absl::Time now, bool is_leader);
+  // `newest`: the store's revision.
+  void Tick(absl::Time now, bool is_leader, int64_t newest);
 
  private:
-  void TickPeriodic(absl::Time now, bool is_leader);
-  void TickByRevision(absl::Time now, bool is_leader);
+  void TickPeriodic(absl::Time now, bool is_leader, int64_t newest);
+  void TickByRevision(absl::Time now, bool is_leader, int64_t newest);
   void Compact(int64_t revision, absl::Time now);
 
   const Options options_;
-  const Doors doors_;
+  Proposer& proposer_;
   std::mutex mutex_;
   absl::Time next_ = absl::InfinitePast();
   std::deque<int64_t> noted_;  // at most as many as there are notes in a period

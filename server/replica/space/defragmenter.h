@@ -10,6 +10,7 @@
 // Threads: Step from the store thread, the rest from any. Owner: Member.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -32,13 +33,15 @@ class Defragmenter {
   static constexpr size_t kMaxRequests = 1000;
   static constexpr absl::Duration kRetryAfter = absl::Seconds(15);
 
-  // Less garbage than `min_garbage_bytes` starts no pass. `garbage_bytes`: left by earlier runs.
-  Defragmenter(const Clock& clock, MemberCounters& counters, uint64_t min_garbage_bytes,
-               uint64_t garbage_bytes)
-      : clock_(clock),
-        counters_(counters),
-        min_garbage_bytes_(min_garbage_bytes),
-        initial_garbage_bytes_(garbage_bytes) {}
+  // Less garbage than `min_garbage_bytes` starts no pass.
+  Defragmenter(const Clock& clock, MemberCounters& counters, uint64_t min_garbage_bytes)
+      : clock_(clock), counters_(counters), min_garbage_bytes_(min_garbage_bytes) {}
+
+  // What earlier runs have left: tables without garbage are no larger than the live data. Before
+  // any thread starts.
+  void EstimateGarbage(uint64_t table_bytes, uint64_t live_bytes) {
+    initial_garbage_bytes_ = table_bytes - std::min(table_bytes, live_bytes);
+  }
 
   // `done` gets the result of the next pass that begins.
   using Done = absl::AnyInvocable<void(absl::Status)>;
@@ -76,7 +79,7 @@ class Defragmenter {
   const Clock& clock_;
   MemberCounters& counters_;
   const uint64_t min_garbage_bytes_;
-  const uint64_t initial_garbage_bytes_;
+  uint64_t initial_garbage_bytes_ = 0;
   std::optional<Rewrite> rewrite_;  // the store thread's
 
   mutable std::mutex mutex_;  // never held across I/O or a callback

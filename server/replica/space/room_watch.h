@@ -5,12 +5,11 @@
 // Low below `least_bytes`, in order again from half as much more on, so that it does not swing. A
 // folder that cannot be looked at has room: what fails then says so itself.
 //
-// Threads: Look from one at a time, low from any. Owner: Member.
+// Threads: Look from one at a time, low from any. Owner: DiskSpace.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -20,17 +19,16 @@ namespace pintle::server::replica {
 
 class RoomWatch {
  public:
-  // `folders`: where things are written now. `least_bytes`: 0: never low.
-  RoomWatch(storage::FileSystem& files, std::function<std::vector<std::string>()> folders,
-            uint64_t least_bytes)
-      : files_(files), folders_(std::move(folders)), least_bytes_(least_bytes) {}
+  // `least_bytes`: 0: never low.
+  RoomWatch(storage::FileSystem& files, uint64_t least_bytes)
+      : files_(files), least_bytes_(least_bytes) {}
 
-  void Look();
+  // `folders`: where things are written now.
+  void Look(const std::vector<std::string>& folders);
   bool low() const { return low_.load(std::memory_order_relaxed); }
 
  private:
   storage::FileSystem& files_;
-  const std::function<std::vector<std::string>()> folders_;
   const uint64_t least_bytes_;
   std::atomic<bool> low_{false};
 };

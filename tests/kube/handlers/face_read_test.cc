@@ -213,14 +213,13 @@ TEST_F(FaceTest, RequestsThatWaitForTheirClientsBlockNoOthers) {
   }
 }
 
-TEST_F(FaceTest, AJoiningMemberServesNoObjectsBeforeItHasCaughtUp) {
-  member_.facts.ready = false;
-  member_.refuse_reads = replica::ErrTimeout();
+TEST_F(FaceTest, AMemberServesNoObjectsBeforeItHasCaughtUp) {
+  member_.lifecycle_state = replica::MemberState::kCatchingUp;
   const std::string local = std::string(kMaps) + "?resourceVersion=0";
   for (const std::string& target : {local, local + "&watch=1"})
-    EXPECT_GE(Do("GET", target)->status(), 500) << target;
+    EXPECT_EQ(Do("GET", target)->status(), 503) << target;
   Must(200, "GET", "/version");
-  member_.refuse_reads = absl::OkStatus();
+  member_.CatchUp();
   Must(200, "GET", local);
 }
 

@@ -176,7 +176,12 @@ class OpenMember final : public replica::LocalMember {
   std::optional<std::string> UserOfToken(std::string_view token) override {
     return member_.UserOfToken(token);
   }
-  bool store_usable() const override { return member_.store_usable(); }
+  replica::MemberState state() const override { return member_.state(); }
+  bool Serves(replica::Access access) const override { return member_.Serves(access); }
+  void WhenServing(replica::Access access, ServingDone done) override {
+    member_.WhenServing(access, std::move(done));
+  }
+  bool in_step() const override { return member_.in_step(); }
   void Freeze(FreezeDone done) override { member_.Freeze(std::move(done)); }
   void RunInBackground(std::function<void()> work) override {
     member_.RunInBackground(std::move(work));

@@ -1,4 +1,4 @@
-// Member, the part about --force-new-cluster: the last resort after a quorum was lost for good.
+#include "server/replica/recovery/force_new_cluster.h"
 
 #include <set>
 #include <utility>
@@ -9,7 +9,7 @@
 #include "base/status_macros.h"
 #include "raft/membership.h"
 #include "server/replica/apply/proposal_codec.h"
-#include "server/replica/member.h"
+#include "server/replica/membership/cluster.h"
 #include "server/storage/log/checked_text.h"
 
 namespace pintle::server::replica {
@@ -17,8 +17,8 @@ namespace {
 
 struct LoggedMembers {
   raft::ConfState latest;
-  std::set<uint64_t> ids;  // everybody who is, or was, named
-  bool recorded = false;   // the list is written down
+  std::set<uint64_t> ids;  // of all current and former members
+  bool recorded = false;   // the store or the log has the member list
 };
 
 void Collect(const raft::ConfState& conf, std::set<uint64_t>& ids) {
@@ -41,7 +41,7 @@ void Collect(std::span<const raft::Entry> entries, LoggedMembers& found) {
   }
 }
 
-// What makes `self` the only member, in the order of the log.
+// The configuration changes that make `self` the only member, in log order.
 std::vector<std::string> ChangesToBeAlone(uint64_t self, const LoggedMembers& found,
                                           const std::vector<std::string>& peer_urls) {
   const raft::ConfState alone{.voters = {raft::MemberId(self)}};
@@ -67,13 +67,12 @@ std::vector<std::string> ChangesToBeAlone(uint64_t self, const LoggedMembers& fo
 
 }  // namespace
 
-// Once, however long the flag stays in a unit file: by the next start there may be a healthy
-// cluster again, which must not be taken apart. A start without the flag ends that.
-absl::StatusOr<bool> Member::IsToBeAlone() {
-  const std::string note = data_dir_->forced_path();
-  const bool done = doors_.files.Exists(note);
-  if (!options_.force_new_cluster) {
-    if (done) PINTLE_RETURN_IF_ERROR(doors_.files.Remove(note));
+absl::StatusOr<bool> ShouldForceNewCluster(const MemberOptions& options, storage::FileSystem& disk,
+                                           const storage::DataDir& data_dir) {
+  const std::string note = data_dir.forced_path();
+  const bool done = disk.Exists(note);
+  if (!options.force_new_cluster) {
+    if (done) PINTLE_RETURN_IF_ERROR(disk.Remove(note));
     return false;
   }
   if (!done) return true;
@@ -83,48 +82,47 @@ absl::StatusOr<bool> Member::IsToBeAlone() {
   return false;
 }
 
-// Everything that this member has is kept, committed or not: what the lost ones acknowledged with
-// it may be among it. The others are removed by entries of its log, in a term that nobody else has
-// used.
-absl::Status Member::BecomeAlone(storage::WalContents& contents, const absl::Status& opened) {
-  PINTLE_RETURN_IF_ERROR(CheckAlone(contents, opened));
-  const raft::MemberId self(options_.member_id);
-  LoggedMembers found{.latest = RecordedConfState(contents),
-                      .recorded = store_ != nullptr && store_->GetMeta(kMembersMeta).has_value()};
+absl::Status ForceNewCluster(const MemberOptions& options, storage::FileSystem& disk,
+                             MemberFiles& files, const raft::ConfState& recorded,
+                             storage::WalContents& contents) {
+  const raft::EntryId applied = files.store->position();
+  LoggedMembers found{
+      .latest = recorded,
+      .recorded = files.store->is_open() && files.store->store().GetMeta(kMembersMeta).has_value()};
   Collect(found.latest, found.ids);
   Collect(contents.entries, found);
-  const auto note_it = [this] {
-    return storage::WriteDurably(doors_.files, data_dir_->forced_path(),
+  const auto mark_as_applied = [&] {
+    return storage::WriteDurably(disk, files.data_dir->forced_path(),
                                  storage::WithChecksum("pintle was made the only member\n"));
   };
-  if (found.latest == raft::ConfState{.voters = {self}}) return note_it();
+  if (found.latest == raft::ConfState{.voters = {options.self()}}) return mark_as_applied();
 
   raft::HardState hard_state{.term = raft::Term(contents.hard_state.term.value() + 1),
                              .commit_index = contents.hard_state.commit_index};
   raft::EntryId last = contents.entries.empty() ? contents.base : contents.entries.back().id;
-  // It applies what a quorum has, before its own disk does.
-  if (applied().index > last.index) {
-    last = applied();
+  // A member may apply what a quorum has synced before its own WAL has it.
+  if (applied.index > last.index) {
+    last = applied;
     hard_state.term = std::max(hard_state.term, raft::Term(last.term.value() + 1));
     PINTLE_RETURN_IF_ERROR(
-        wal_->ResetTo(last, raft::EncodeConfChange(RecordedConfState(contents), {}), hard_state));
+        files.wal->ResetTo(last, raft::EncodeConfChange(recorded, {}), hard_state));
     contents.base = last;
     contents.entries.clear();
   }
   std::vector<raft::Entry> entries;
-  for (std::string& payload : ChangesToBeAlone(options_.member_id, found, options_.peer_urls)) {
+  for (std::string& payload : ChangesToBeAlone(options.member_id, found, options.peer_urls)) {
     last = {hard_state.term, raft::Index(last.index.value() + 1)};
     entries.push_back({.id = last,
                        .kind = raft::EntryKind::kConfChange,
                        .payload = std::make_shared<const std::string>(std::move(payload))});
   }
-  PINTLE_RETURN_IF_ERROR(wal_->Append(hard_state, entries, /*sync=*/true));
+  PINTLE_RETURN_IF_ERROR(files.wal->Append(hard_state, entries, /*sync=*/true));
   contents.hard_state = hard_state;
   contents.entries.insert(contents.entries.end(), entries.begin(), entries.end());
   base::LogWarning(
       "--force-new-cluster: member {:x} is the only member as of log entry {}; {} removed",
-      options_.member_id, entries.front().id.index.value(), found.ids.size() - 1);
-  return note_it();
+      options.member_id, entries.front().id.index.value(), found.ids.size() - 1);
+  return mark_as_applied();
 }
 
 }  // namespace pintle::server::replica

@@ -1,0 +1,40 @@
+// ProcessHost: what the process provides to its member: LevelDB, the log, the peer port's pages,
+// and the way to stop. Any thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "server/config/config.h"
+#include "server/replica/member_options.h"
+#include "server/startup/membership.h"
+
+namespace pintle::server {
+
+class ProcessHost final : public replica::MemberHost {
+ public:
+  using Stop = std::function<void(replica::Refusal, const std::string& message)>;
+  struct Dependencies {
+    Config config;
+    std::shared_ptr<net::TlsPolicy> peer_tls;
+    std::shared_ptr<storage::DiskReserve> reserve;
+    int max_open_store_files;
+    Wait wait;
+    Stop stop;
+  };
+  explicit ProcessHost(Dependencies dependencies) : deps_(std::move(dependencies)) {}
+
+  absl::StatusOr<std::unique_ptr<kv::Backend>> OpenBackend(const std::string& folder) override;
+  absl::StatusOr<std::optional<replica::MemberList>> AskMembers() override;
+  std::optional<replica::PeerPage> PeerPageAt(const replica::LocalMember& member,
+                                              std::string_view path) override;
+  void MustStop(replica::Refusal reason, const std::string& message) override;
+  void AlarmChanged(const kv::AlarmRequest& request) override;
+  void CompactionFinished(int64_t revision, absl::Duration took) override;
+
+ private:
+  const Dependencies deps_;
+};
+
+}  // namespace pintle::server

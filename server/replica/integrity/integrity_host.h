@@ -1,0 +1,50 @@
+// IntegrityHost: connects Integrity, which only decides, to the rest of the member.
+//
+// Threads: any. It has no state.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "server/replica/integrity/integrity.h"
+#include "server/replica/member_options.h"
+
+namespace pintle::server::replica {
+
+class AlarmProposer;
+class Cluster;
+class DiskSpace;
+class Quota;
+class RequestIntake;
+class StoreRepair;
+
+class IntegrityHost final : public Integrity::Host {
+ public:
+  struct Dependencies {
+    const MemberOptions& options;
+    PeerTransport& transport;
+    const kv::Store& store;
+    const Cluster& cluster;
+    const DiskSpace& disk_space;
+    const Quota& quota;
+    StoreRepair& repair;
+    AlarmProposer& alarms;
+    RequestIntake& intake;
+  };
+  explicit IntegrityHost(const Dependencies& dependencies) : deps_(dependencies) {}
+
+  std::vector<raft::MemberId> Voters() const override;
+  std::vector<kv::Alarm> Alarms() const override;
+  bool DiskIsFull() const override;
+  bool QuotaKeepsAlarm() const override;
+  void Broadcast(const std::string& report) override;
+  void ReportCorruption(const absl::Status& why) override;
+  void Raise(const kv::Alarm& alarm) override;
+  void Clear(const kv::Alarm& alarm) override;
+  void ProposeCheck() override;
+
+ private:
+  const Dependencies deps_;
+};
+
+}  // namespace pintle::server::replica

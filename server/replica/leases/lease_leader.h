@@ -1,0 +1,60 @@
+// LeaseLeader: the leader's side of lease renewals and TTL requests, its own clients' and those
+// that followers forward (lease_asker.h).
+//
+// Leadership is confirmed first: a deposed leader would promise time that the new one knows nothing
+// of. A renewal does not wait for apply, which its disk may hold up, because the lessor learns of
+// each revocation as soon as it is in the log (lease_expiry.h).
+//
+// Threads: any. It has no state.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "server/replica/clock.h"
+#include "server/replica/counters.h"
+#include "server/replica/leases/lease_asker.h"
+
+namespace pintle::server::replica {
+
+class Applier;
+class Driver;
+class Lessor;
+class RequestIntake;
+
+class LeaseLeader final : public LeaseAsker::OwnMember {
+ public:
+  struct Dependencies {
+    const Clock& clock;
+    MemberCounters& counters;
+    Lessor& lessor;
+    const Driver& driver;
+    const Applier& applier;
+    RequestIntake& intake;
+  };
+  explicit LeaseLeader(const Dependencies& dependencies) : deps_(dependencies) {}
+
+  using Done = LeaseAsker::OwnDone;
+  void Answer(const LeaseQuestion& question, Done done) override;
+  raft::MemberId leader() const override;
+  raft::Term term() const override;
+
+ private:
+  // A renewal that is acknowledged only once the log has canceled the lease's checkpoint.
+  struct LoggedRenewal {
+    size_t position = 0;  // in the batch
+    kv::LeaseId id;
+    uint32_t checkpoint = 0;
+  };
+
+  void Confirm(LeaseQuestion question, bool wait_for_apply, Done done);
+  void OnConfirmed(const LeaseQuestion& question, bool waited_for_apply, Done done);
+  void Renew(const LeaseQuestion& question, bool waited_for_apply, raft::Term term, Done done);
+  void CancelCheckpoints(std::vector<LoggedRenewal> renewals, raft::Term term, LeaseAnswers answers,
+                         Done done);
+
+  const Dependencies deps_;
+};
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,49 @@
+#include "server/replica/requests/member_change_router.h"
+
+#include <string>
+#include <utility>
+
+#include "server/replica/errors.h"
+#include "server/replica/lifecycle.h"
+#include "server/replica/loop/driver.h"
+#include "server/replica/membership/cluster.h"
+#include "server/replica/peers/peer_questions.h"
+#include "server/replica/requests/request_intake.h"
+
+namespace pintle::server::replica {
+
+void MemberChangeRouter::Change(MemberChange change, LocalMember::MembersDone done) {
+  if (deps_.lifecycle.stopping()) return done(ErrStopped());
+  const raft::SoftState state = deps_.driver.facts().soft_state;
+  if (state.leader == raft::kNoMember) return done(ErrNoLeader());
+  if (state.role != raft::Role::kLeader) return Forward(state.leader, change, std::move(done));
+  deps_.intake.ProposeMemberChange(
+      std::move(change),
+      [this, done = std::move(done)](const absl::StatusOr<Applied>& applied) mutable {
+        Respond(applied.status(), done);
+      });
+}
+
+void MemberChangeRouter::Forward(raft::MemberId leader, const MemberChange& change,
+                                 LocalMember::MembersDone done) {
+  deps_.transport.Ask(
+      leader, {PeerTopic::kMemberChange, EncodeMemberChange(change)},
+      deps_.options.request_timeout(),
+      [this, done = std::move(done)](const absl::StatusOr<std::string>& body) mutable {
+        absl::Status status;
+        if (!body.ok() || !DecodeStatus(*body, status)) return done(ErrTimeout());
+        if (!status.ok()) return done(status);
+        // So that the client's next request to this member sees the change.
+        deps_.intake.Read(/*wait_for_apply=*/true,
+                          [this, done = std::move(done)](const auto& view) mutable {
+                            Respond(view.status(), done);
+                          });
+      });
+}
+
+void MemberChangeRouter::Respond(const absl::Status& status, LocalMember::MembersDone& done) const {
+  if (!status.ok()) return done(status);
+  done(deps_.cluster.members());
+}
+
+}  // namespace pintle::server::replica

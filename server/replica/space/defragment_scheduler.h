@@ -1,0 +1,57 @@
+// DefragmentScheduler: takes a pass of the Defragmenter from thread to thread.
+//
+//   main loop   finds it due, and keeps the store thread going
+//   apply       begins it, between two batches
+//   store       rewrites the tables
+//   snapshot    measures the result and responds
+#pragma once
+
+#include <atomic>
+
+#include "absl/status/statusor.h"
+#include "kv/store.h"
+#include "server/replica/space/defragmenter.h"
+#include "server/replica/thread_role.h"
+#include "server/storage/data_dir.h"
+
+namespace pintle::server::replica {
+
+class ApplyWorker;
+class DiskSpace;
+class IndexKeeper;
+class SnapshotWorker;
+class StoreRepair;
+class StoreWriter;
+
+class DefragmentScheduler {
+ public:
+  struct Dependencies {
+    const storage::DataDir& data_dir;
+    const kv::Store& store;
+    const StoreRepair& repair;
+    Defragmenter& defragmenter;
+    DiskSpace& disk_space;
+    IndexKeeper& index_keeper;
+    ApplyWorker& apply_worker;
+    StoreWriter& store_writer;
+    SnapshotWorker& snapshot_worker;
+  };
+  explicit DefragmentScheduler(const Dependencies& dependencies) : deps_(dependencies) {}
+
+  // Any thread, and `done` on any.
+  void Request(Defragmenter::Done done);
+  // Main loop.
+  void Tick();
+  // Store thread. True: there is more to do at once.
+  absl::StatusOr<bool> Step(storage::WriteBehind& store);
+
+ private:
+  void ScheduleBeginIfDue();
+  void ScheduleFinish();
+
+  const Dependencies deps_;
+  TaskSlot begin_;
+  std::atomic<int> finish_in_ticks_ = 0;
+};
+
+}  // namespace pintle::server::replica

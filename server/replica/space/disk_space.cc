@@ -1,0 +1,56 @@
+#include "server/replica/space/disk_space.h"
+
+#include <algorithm>
+
+#include "kv/errors.h"
+#include "server/replica/integrity/integrity.h"
+#include "server/replica/loop/log_writer.h"
+#include "server/replica/loop/store_writer.h"
+#include "server/replica/space/alarm_proposer.h"
+#include "server/replica/space/deletion_size.h"
+#include "server/replica/space/quota.h"
+#include "server/replica/thread_role.h"
+
+namespace pintle::server::replica {
+namespace {
+
+// The reserve is the minimum plus half of the store.
+constexpr uint64_t kMinReserveBytes = uint64_t{4} << 20;
+constexpr uint64_t kMaxReserveBytes = uint64_t{64} << 20;
+
+}  // namespace
+
+bool DiskSpace::full() const {
+  return free_space_.low() || deps_.store_writer.waits_for_room() ||
+         deps_.log_writer.waits_for_room();
+}
+
+absl::Status DiskSpace::Check(RequestKind kind, std::string_view body) {
+  const MemberOptions& options = deps_.options;
+  if (deps_.quota.ExceededBy(kind, body)) {
+    deps_.quota.Refused();
+    deps_.alarms.Raise(
+        {.member_id = options.member_id, .type = kv::AlarmType::kNoSpace, .automatic = true});
+    return kv::ErrNoSpace();
+  }
+  // Not left to the alarm, which may never be applied on a full disk.
+  if (!full() || deps_.integrity.OthersHaveSpace()) return absl::OkStatus();
+  if (Quota::TakesRoom(kind, body)) return kv::ErrNoSpace();
+  if (kind != RequestKind::kDeleteRange || options.reserve == nullptr) return absl::OkStatus();
+  const uint64_t free = deps_.files.FreeBytes(options.data_dir).value_or(0);
+  return CheckDeletionFits(*deps_.store.view(), body, free + options.reserve->size_bytes());
+}
+
+void DiskSpace::Measure(bool with_store_files) {
+  kSnapshotThread.Check();
+  const MemberOptions& options = deps_.options;
+  if (with_store_files) store_file_bytes_ = deps_.data_dir.StoreBytes();
+  if (options.reserve != nullptr) {
+    const uint64_t store = std::max<uint64_t>(store_file_bytes_, deps_.store.size_bytes());
+    options.reserve->Resize(std::min(kMinReserveBytes + store / 2, kMaxReserveBytes),
+                            /*keep_free_bytes=*/2 * options.least_room_bytes);
+  }
+  free_space_.Look({deps_.data_dir.log_folder(), deps_.data_dir.store_folder()});
+}
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,56 @@
+// DiskSpace: whether the member has space for a request, by the quota and by its disks
+// (docs/decisions/0008).
+//
+// Threads: any, except Measure.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "server/replica/member_options.h"
+#include "server/replica/space/room_watch.h"
+
+namespace pintle::server::replica {
+
+class AlarmProposer;
+class Integrity;
+class LogWriter;
+class Quota;
+class StoreWriter;
+
+class DiskSpace {
+ public:
+  struct Dependencies {
+    const MemberOptions& options;
+    storage::FileSystem& files;
+    const storage::DataDir& data_dir;
+    const kv::Store& store;
+    const LogWriter& log_writer;
+    const StoreWriter& store_writer;
+    Quota& quota;
+    AlarmProposer& alarms;
+    Integrity& integrity;
+  };
+  explicit DiskSpace(const Dependencies& dependencies)
+      : deps_(dependencies), free_space_(deps_.files, deps_.options.least_room_bytes) {}
+
+  // "database space exceeded", or OK. Raises the alarm if the quota is the reason.
+  absl::Status Check(RequestKind kind, std::string_view body);
+  // Free space is low, or a write has failed for lack of it.
+  bool full() const;
+  bool is_monitored() const { return deps_.options.least_room_bytes > 0; }
+  // As of the last measurement.
+  uint64_t store_file_bytes() const { return store_file_bytes_; }
+
+  // Snapshot thread. Reads the free space and resizes the reserve.
+  void Measure(bool with_store_files);
+
+ private:
+  const Dependencies deps_;
+  RoomWatch free_space_;
+  std::atomic<uint64_t> store_file_bytes_ = 0;
+};
+
+}  // namespace pintle::server::replica

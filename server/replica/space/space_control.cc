@@ -1,0 +1,86 @@
+#include "server/replica/space/space_control.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/replica/apply/apply_worker.h"
+#include "server/replica/integrity/integrity.h"
+#include "server/replica/loop/driver.h"
+#include "server/replica/loop/log_writer.h"
+#include "server/replica/loop/store_writer.h"
+#include "server/replica/space/defragmenter.h"
+#include "server/replica/space/disk_space.h"
+
+namespace pintle::server::replica {
+namespace {
+
+// A transfer that fails blocks proposals for one election timeout.
+constexpr int kElectionTimeoutsPerTransfer = 5;
+constexpr absl::Duration kSnapshotToFullDiskEvery = absl::Seconds(15);
+
+}  // namespace
+
+void SpaceControl::Tick(bool leads) {
+  kLoopThread.Check();
+  const bool full = deps_.disk_space.full();
+  deps_.counters.disk_full = full;
+  BoundLog();
+  const bool stalled = deps_.log_writer.waits_for_room() || backlogged_;
+  const bool dispensable = full && deps_.integrity.OthersHaveSpace();
+  left_behind_ = !leads && IsLeftBehind(dispensable, stalled);
+  deps_.driver.SetThrottle({.entries = stalled,
+                            .proposals = backlogged_,
+                            .heartbeats = left_behind_ && stalled,
+                            .campaigns = dispensable});
+  const absl::Time now = deps_.clock.Now();
+  if (leads && full && now >= next_transfer_ && deps_.driver.TransferToMemberWithSpace())
+    next_transfer_ = now + kElectionTimeoutsPerTransfer * deps_.options.election_timeout();
+}
+
+// The log is kept until the store has flushed, and requests that change nothing fill no memtable.
+void SpaceControl::BoundLog() {
+  const LogRetention& retention = deps_.options.retention;
+  const Replica& replica = deps_.driver.replica();
+  const raft::Index durable(deps_.store.durable_sequence().value());
+  const raft::Index applied = deps_.apply_worker.applied_index();
+  const uint64_t written = deps_.wal.stats().bytes_written;
+  if (std::exchange(last_durable_, durable) != durable) wal_bytes_at_flush_ = written;
+  const uint64_t excess = BytesAwaitingStore(replica.log(), durable, retention);
+  const bool store_blocked = deps_.store_writer.waits_for_room();
+  const uint64_t max_excess =
+      store_blocked ? retention.max_unflushed_bytes : retention.max_backlog_bytes;
+  // Uncommitted entries alone must not stop replication: it takes a further entry to commit them.
+  backlogged_ = excess > max_excess && replica.node().commit_index() > durable;
+  const bool blocked = store_blocked || deps_.log_writer.waits_for_room();
+  const bool trim = deps_.disk_space.is_monitored() && (blocked || deps_.defragmenter.urgent());
+  const bool grown =
+      std::max(excess, written - wal_bytes_at_flush_) > retention.max_unflushed_bytes;
+  if (applied > durable && (grown || trim)) deps_.store_writer.RequestFlush();
+  if (trim && deps_.driver.TrimLog()) deps_.log_writer.DropNow();
+}
+
+bool SpaceControl::IsLeftBehind(bool dispensable, bool log_stalled) {
+  const raft::Index committed = deps_.driver.replica().node().commit_index();
+  const raft::Index due = std::exchange(committed_at_last_tick_, committed);
+  // A snapshot that does not fit is discarded, after which the disk may no longer count as full.
+  if (committed_at_snapshot_offer_ == committed) return dispensable || left_behind_;
+  const bool apply_stalled =
+      deps_.store_writer.waits_for_room() && deps_.apply_worker.applied_index() < due;
+  return dispensable && (log_stalled || apply_stalled);
+}
+
+void SpaceControl::SnapshotOffered() {
+  kLoopThread.Check();
+  committed_at_snapshot_offer_ = deps_.driver.replica().node().commit_index();
+}
+
+bool SpaceControl::MaySendSnapshot(raft::MemberId follower) {
+  kLoopThread.Check();
+  if (!deps_.integrity.IsFull(follower)) return true;
+  const absl::Time now = deps_.clock.Now();
+  std::erase_if(snapshots_to_full_disks_,
+                [now](const auto& sent) { return now - sent.second >= kSnapshotToFullDiskEvery; });
+  return snapshots_to_full_disks_.try_emplace(follower, now).second;
+}
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,72 @@
+// ActiveStore: the key-value store, and the backend that it currently writes to.
+//
+// The kv::Store lives as long as the member. Its backend is replaced by a snapshot or a repair, and
+// the old one stays open until its last reader is done.
+//
+// Thread: the recovery's, then apply; exceptions are marked.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "base/mutex.h"
+#include "kv/store.h"
+#include "raft/types.h"
+#include "server/replica/member_options.h"
+#include "server/replica/thread_role.h"
+#include "server/storage/store/write_behind.h"
+
+namespace pintle::server::replica {
+
+class StoreRepair;
+class StoreWriter;
+
+class ActiveStore {
+ public:
+  ActiveStore(const MemberOptions& options, storage::FileSystem& files, MemberHost& host)
+      : options_(options), files_(files), host_(host) {}
+
+  // During the recovery. After an error, it may be called again for another directory.
+  absl::Status Open(const std::string& folder);
+  bool is_open() const { return store_ != nullptr; }
+  // Once, when the recovery is over. Until then, Open's result reports corruption.
+  void Attach(StoreWriter& writer, StoreRepair& repair);
+
+  absl::Status Replace(std::unique_ptr<kv::Backend> backend, const std::string& folder);
+
+  // The last entry that was applied; zero if the store is not open.
+  raft::EntryId position() const;
+  // The writes that wait for the store thread.
+  const std::shared_ptr<storage::WriteBehind>& write_queue() const {
+    kApplyThread.Check();
+    return write_queue_;
+  }
+
+  // Any thread.
+  kv::Store& store() const { return *store_; }
+  // Any thread. True: the files of replaced backends may be removed.
+  bool OldBackendsAreClosed();
+
+ private:
+  using ClosedFlag = std::shared_ptr<std::atomic<bool>>;
+
+  absl::StatusOr<storage::WriteBehind::Opened> Reopen(const std::string& folder);
+
+  const MemberOptions& options_;
+  storage::FileSystem& files_;
+  MemberHost& host_;
+  // Set before any other thread starts.
+  StoreWriter* writer_ = nullptr;
+  StoreRepair* repair_ = nullptr;
+
+  std::shared_ptr<storage::WriteBehind> write_queue_ ABSL_GUARDED_BY(kApplyThread);
+  std::unique_ptr<kv::Store> store_;
+  ClosedFlag closed_ ABSL_GUARDED_BY(kApplyThread);
+  base::Mutex mutex_;
+  std::vector<ClosedFlag> old_backends_closed_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace pintle::server::replica
