@@ -312,7 +312,7 @@ void Server::Impl::MakePage(const Config& config) {
   if (kube_face == nullptr) return;
   api_pages = std::make_unique<page::ApiPages>(
       *overview, page::ApiPages::Options{.knows_users = KnowsUsers(config), .names = names},
-      *kube_face);
+      *kube_face, kube_face->local_copy());
 }
 
 absl::Status Server::Impl::StartFaces(const Config& config) {

@@ -56,6 +56,7 @@ pintle_sources(pintle_kube
     handlers/page_reader.cc
     handlers/read_collection.cc
     handlers/reads.cc
+    handlers/recheck.cc
     handlers/remote_apis.cc
     handlers/watch_stream.cc
     handlers/write/admission_webhooks.cc
@@ -150,8 +151,10 @@ pintle_sources(pintle_kube
     controlplane/availability.cc
     controlplane/bootstrap.cc
     controlplane/compactor.cc
+    controlplane/crd_keeper.cc
     controlplane/face_addresses.cc
     controlplane/policy_keeper.cc
+    controlplane/quota_keeper.cc
     handlers/access_reviews.cc
     handlers/aggregation/proxy.cc
     handlers/conversion_webhook.cc

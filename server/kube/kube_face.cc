@@ -2,21 +2,24 @@
 
 #include <algorithm>
 #include <atomic>
+#include <optional>
 #include <utility>
 
 #include "base/status_macros.h"
 #include "object/text.h"
-#include "server/kube/admission/quota_count.h"
 #include "server/kube/authentication/request_authenticator.h"
 #include "server/kube/authorization/default_policy.h"
 #include "server/kube/authorization/rbac_authorizer.h"
 #include "server/kube/controlplane/availability.h"
 #include "server/kube/controlplane/bootstrap.h"
+#include "server/kube/controlplane/crd_keeper.h"
+#include "server/kube/controlplane/quota_keeper.h"
 #include "server/kube/handlers/access.h"
 #include "server/kube/handlers/aggregation/proxy.h"
 #include "server/kube/handlers/call.h"
 #include "server/kube/handlers/filters/impersonation.h"
 #include "server/kube/handlers/filters/offload.h"
+#include "server/kube/handlers/recheck.h"
 #include "server/kube/health_pages.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/meta/status_error.h"
@@ -26,13 +29,14 @@
 #include "server/kube/routes.h"
 #include "server/kube/selection/index_set.h"
 #include "server/kube/storage/encryption/open_member.h"
-#include "server/replica/errors.h"
 
 namespace pintle::server::kube {
 namespace {
 
 // More is a document that takes long to work through.
 constexpr size_t kLargeBodyBytes = size_t{256} << 10;
+
+constexpr int kMaxRestarts = 20;  // of one request, because its CRD has changed
 
 // "/api/v1/pods" → {"", "v1", "pods"}; "/apis/apps/v1/deployments/x" → {"apps", "v1", …}.
 struct ApiPath {
@@ -59,13 +63,19 @@ bool SplitApiPath(std::string_view path, ApiPath& api) {
   return !api.rest.empty();
 }
 
-StatusError UnderRepair() {
-  return FromMember(replica::ErrStoreUnderRepair(), /*was_write=*/false);
+bool IsHealthPath(std::string_view path) {
+  const std::string_view page = path.substr(0, path.find('/', 1));
+  return page == "/livez" || page == "/readyz" || page == "/healthz" || page == "/version";
+}
+
+// Whether a CRD or an APIService could make the path exist.
+bool MayBeAdded(std::string_view path) {
+  return path.starts_with("/apis/") || path.starts_with("/openapi/v3/apis/");
 }
 
 }  // namespace
 
-class KubeFace::Impl {
+class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
  public:
   Impl(replica::LocalMember& member, const KubeOptions& options, ServiceAddresses addresses,
        AdmissionPlugins admission, NodeClients nodes)
@@ -73,6 +83,7 @@ class KubeFace::Impl {
                                                    : MakeOpenMember(member, options.encryption)),
         member_(open_member_ == nullptr ? member : *open_member_),
         face_{member_,
+              *this,
               options,
               std::move(addresses),
               BuiltInSchema(),
@@ -88,18 +99,60 @@ class KubeFace::Impl {
               std::make_shared<ApiMetrics>()},
         bootstrap_(face_),
         quotas_(member_, face_.kinds),
+        crds_(member_, face_.kinds),
         availability_(face_),
         pages_(face_) {}
 
-  void Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange) {
+  void Receive(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange,
+               bool local_copy) {
     auto asked = std::make_shared<Asked>();
     asked->reply.encoding = EncodingOfPages(request);
     asked->reply.exchange = std::move(exchange);
     if (face_.options.audit != nullptr) BeginAudit(request, *asked);
     asked->request = std::move(request);
-    if (ApiPath path; !MemberIsReady() && SplitApiPath(asked->request.path, path))
-      return WaitForMember(std::move(asked));
-    Authenticate(asked);
+    const std::optional<replica::Access> access = AccessOf(asked->request.path, local_copy);
+    if (!access || member_.Serves(*access)) return Authenticate(asked);
+    member_.WhenServing(*access, [this, asked = std::move(asked)](absl::Status status) mutable {
+      AuthenticateOnOwnThread(std::move(asked), std::move(status));
+    });
+  }
+
+  // KubeFace::local_copy.
+  void Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange) override {
+    Receive(std::move(request), std::move(exchange), /*local_copy=*/true);
+  }
+
+  void Reauthorize(const CallPtr& call, absl::AnyInvocable<void()> next) override {
+    call->authorized = Now();
+    Identify(face_, call->request, call->reply,
+             [this, call, next = std::move(next)](UserPtr requester) mutable {
+               Impersonate(face_, call->request, std::move(requester), call->reply,
+                           [this, call, next = std::move(next)](UserPtr user) mutable {
+                             Attributes wanted = AttributesOf(call->info);
+                             wanted.user = std::move(user);
+                             Authorize(face_, std::move(wanted), call->reply, std::move(next));
+                           });
+             });
+  }
+
+  void Restart(const CallPtr& old) override {
+    Reply reply = old->reply;
+    reply.warnings.clear();
+    if (old->restarts == kMaxRestarts)
+      return reply.SendError(TooManyRequests("The CustomResourceDefinition keeps changing."));
+    RegistryPtr registry = face_.kinds.registry();
+    ApiPath path;
+    SplitApiPath(old->request.path, path);
+    Result<RequestInfo> info =
+        ParseResourceRequest(*registry, path.group, path.version, path.rest, old->request);
+    if (!info.ok()) return reply.SendError(info.error());
+    info->user = old->info.user;
+    const CallPtr call =
+        MakeCall(std::move(registry), old->request, *std::move(info), old->form, std::move(reply));
+    call->restarts = old->restarts + 1;
+    call->turn = std::move(old->turn);
+    call->audit = old->audit;
+    Reauthorize(call, [call] { Dispatch(call); });
   }
 
   // `authenticator`: instead of the one that the options ask for; may be null.
@@ -129,7 +182,8 @@ class KubeFace::Impl {
   void KeepUp(net::Executor& executor) {
     bootstrap_.KeepUp(executor);
     if (face_.authenticator != nullptr) face_.authenticator->KeepUp(executor);
-    if (face_.admission.Has(AdmissionPlugin::kResourceQuota)) quotas_.KeepUp(executor);
+    if (face_.admission.Has(AdmissionPlugin::kResourceQuota)) quotas_.Start(executor);
+    crds_.Start(executor);
     availability_.KeepUp(executor);
     face_.indexes->KeepUp(executor);
   }
@@ -142,27 +196,44 @@ class KubeFace::Impl {
     net::HttpRequest request;
     Reply reply;
     std::shared_ptr<AuditRecord> audit;  // null: nobody wants to know
+    bool confirmed = false;              // it has waited for a linearizable read
+    AuthorizationTime authorized;
   };
   using AskedPtr = std::shared_ptr<Asked>;
 
-  bool MemberIsReady() {
-    if (!member_ready_ && member_.Serves(replica::Access::kObjects)) member_ready_ = true;
-    return member_ready_;
+  // nullopt: served in every state.
+  std::optional<replica::Access> AccessOf(std::string_view path, bool local_copy) const {
+    using enum replica::Access;
+    if (path.starts_with("/api")) return local_copy ? kLocalCopy : kObjects;
+    if (IsHealthPath(path)) return std::nullopt;
+    if (!local_copy && path != "/metrics") return kObjects;
+    if (face_.authorizer == nullptr) return std::nullopt;
+    return kStatus;
   }
 
-  // The store of a joining member passes through the cluster's history, with the permissions of
-  // those times and without etcd's authentication.
-  void WaitForMember(AskedPtr asked) {
-    member_.WhenServing(replica::Access::kObjects, [this, asked = std::move(asked)](absl::Status status) mutable {
-      net::Executor& executor = asked->reply.exchange->executor();
-      executor.Post([this, asked = std::move(asked), status] {
-        if (!status.ok()) return asked->reply.SendError(FromMember(status, /*was_write=*/false));
-        Authenticate(asked);
-      });
+  AuthorizationTime Now() const { return {face_.options.now(), member_.in_step()}; }
+
+  // From a callback of the member's.
+  void AuthenticateOnOwnThread(AskedPtr asked, absl::Status status) {
+    net::Executor& executor = asked->reply.exchange->executor();
+    executor.Post([this, asked = std::move(asked), status = std::move(status)] {
+      if (!status.ok()) return asked->reply.SendError(FromMember(status, /*was_write=*/false));
+      Authenticate(asked);
     });
   }
 
+  // Controllers take a 404 as proof that an object is gone, but this member may just not have the
+  // CRD yet. True: the request starts again after a linearizable read.
+  bool ConfirmNotFound(const AskedPtr& asked) {
+    if (!MayBeAdded(asked->request.path) || std::exchange(asked->confirmed, true)) return false;
+    member_.LinearizableRead([this, asked = asked](const auto& view) mutable {
+      AuthenticateOnOwnThread(std::move(asked), view.status());
+    });
+    return true;
+  }
+
   void Authenticate(const AskedPtr& asked) {
+    asked->authorized = Now();
     Identify(face_, asked->request, asked->reply, [this, asked](UserPtr requester) {
       if (asked->audit != nullptr) asked->audit->user = requester;
       Impersonate(face_, asked->request, requester, asked->reply,
@@ -221,7 +292,8 @@ class KubeFace::Impl {
     if (asked->audit != nullptr) asked->audit->wanted = wanted;
     Ask(std::move(wanted), asked->reply, [this, asked] {
       if (HandleHealthPage(face_, bootstrap_, asked->request, asked->reply)) return;
-      if (!pages_.Handle(asked->request, asked->reply)) asked->reply.SendError(UnknownResource());
+      if (pages_.Handle(asked->request, asked->reply) || ConfirmNotFound(asked)) return;
+      asked->reply.SendError(UnknownResource());
     });
   }
 
@@ -233,20 +305,16 @@ class KubeFace::Impl {
     if (!info.ok()) return Refuse(std::move(user), asked, info.error());
     Result<ResponseForm> form = NegotiateForm(asked->request, *info);
     if (!form.ok()) return reply.SendError(form.error());
-    if (!face_.member.store_usable()) return reply.SendError(UnderRepair());
     info->user = std::move(user);
     Attributes wanted = AttributesOf(*info);
     if (asked->audit != nullptr) {
       asked->audit->wanted = wanted;
       asked->audit->relayed = IsRelayed(info->handler());
     }
-    auto call = std::make_shared<Call>(Call{face_, std::move(registry), std::move(asked->request),
-                                            *std::move(info), *std::move(form), reply});
-    call->reply.pretty = call->form.pretty;
-    call->reply.encoding = call->form.encoding;
+    const CallPtr call = MakeCall(std::move(registry), std::move(asked->request), *std::move(info),
+                                  *std::move(form), reply);
+    call->authorized = asked->authorized;
     call->audit = asked->audit;
-    if (!call->resource().deprecation.empty())
-      call->reply.warnings.push_back(call->resource().deprecation);
     Ask(std::move(wanted), call->reply, [this, call] {
       call->reply.exchange =
           face_.metrics->Measure(call->reply.exchange, call->request, call->info);
@@ -256,10 +324,20 @@ class KubeFace::Impl {
 
   // What is not there, or cannot be done, is told to who could know it anyway.
   void Refuse(UserPtr user, const AskedPtr& asked, StatusError error) {
-    // While the store cannot be read, nobody knows which custom resources there are.
-    if (!face_.member.store_usable()) return asked->reply.SendError(UnderRepair());
+    if (error.code == 404 && ConfirmNotFound(asked)) return;
     Ask(AttributesOfPath(std::move(user), asked->request.method, asked->request.path), asked->reply,
         [asked, error = std::move(error)] { asked->reply.SendError(error); });
+  }
+
+  CallPtr MakeCall(RegistryPtr registry, net::HttpRequest request, RequestInfo info,
+                   ResponseForm form, Reply reply) {
+    auto call = std::make_shared<Call>(Call{face_, std::move(registry), std::move(request),
+                                            std::move(info), std::move(form), std::move(reply)});
+    call->reply.pretty = call->form.pretty;
+    call->reply.encoding = call->form.encoding;
+    if (!call->resource().deprecation.empty())
+      call->reply.warnings.push_back(call->resource().deprecation);
+    return call;
   }
 
   // Leases keep nodes and controllers alive: they wait for nobody.
@@ -284,12 +362,16 @@ class KubeFace::Impl {
 
   void Serve(const CallPtr& call) {
     bootstrap_.NoteApiUse();
-    if (bootstrap_.done()) return Run(call);
+    if (bootstrap_.done() || !member_.Serves(replica::Access::kObjects)) return Run(call);
     // Until the namespaces are there each request makes them; when that fails, so will the request.
     bootstrap_.Ensure(call->reply.exchange, [this, call](const Result<Done>&) { Run(call); });
   }
 
   void Run(const CallPtr& call) {
+    AfterWait(call, [this, call] { DispatchOrOffload(call); });
+  }
+
+  void DispatchOrOffload(const CallPtr& call) {
     const std::vector<net::Executor*>& workers = face_.options.workers;
     if (workers.empty() || !IsHeavyWrite(*call)) return Dispatch(call);
     std::shared_ptr<net::HttpExchange>& exchange = call->reply.exchange;
@@ -303,10 +385,10 @@ class KubeFace::Impl {
   FaceContext face_;
   Bootstrap bootstrap_;
   QuotaKeeper quotas_;
+  CrdKeeper crds_;
   Availability availability_;
   MetaPages pages_;
   std::atomic<size_t> next_worker_ = 0;
-  std::atomic<bool> member_ready_ = false;  // cached: status() takes a lock
 };
 
 absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(replica::LocalMember& member,
@@ -343,8 +425,10 @@ KubeFace::KubeFace(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 KubeFace::~KubeFace() = default;
 
 void KubeFace::Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange) {
-  impl_->Handle(std::move(request), std::move(exchange));
+  impl_->Receive(std::move(request), std::move(exchange), /*local_copy=*/false);
 }
+
+net::HttpHandler& KubeFace::local_copy() { return *impl_; }
 
 void KubeFace::KeepUp(net::Executor& executor) { impl_->KeepUp(executor); }
 

@@ -37,6 +37,8 @@ class KubeFace : public net::HttpHandler {
   ~KubeFace() override;
 
   void Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange) override;
+  // The same API for the web UI's outage view: it also serves while the member is behind.
+  net::HttpHandler& local_copy();
   // Once, when it can be reached: from now on what every cluster has is kept there (bootstrap.h).
   // The executor stops before this is destroyed.
   void KeepUp(net::Executor& executor);

@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::string_view kLinksPath = "/page/links";
 constexpr std::string_view kSearchPath = "/page/search";
+constexpr std::string_view kOutageHeader = "pintle-outage-view";
 constexpr std::string_view kSignInPath = "/page/sign-in";
 constexpr std::string_view kSignOutPath = "/page/sign-out";
 
@@ -95,11 +96,30 @@ void ApiPages::Handle(net::HttpRequest request, ExchangePtr exchange) {
 }
 
 void ApiPages::Pass(net::HttpRequest request, ExchangePtr exchange) {
-  if (request.method == "GET" && request.headers.Has("cookie") && IsShownByPage(request.path)) {
-    LendCredentials(request);
-  }
+  const bool from_browser = request.headers.Has("cookie") || request.headers.Has(kOutageHeader);
+  bool from_page = false;
+  if (request.method == "GET" && from_browser && IsShownByPage(request.path))
+    from_page = !LendCredentials(request).empty() || request.headers.Has(kOutageHeader);
   exchange = overview_.api_requests().Count(request, std::move(exchange));
+  if (from_page) return ReadForPage(std::move(request), std::move(exchange));
   api_.Handle(std::move(request), std::move(exchange));
+}
+
+// The outage view: users who may see the overview, which says that the member is behind, may also
+// read its own copy.
+void ApiPages::ReadForPage(net::HttpRequest request, ExchangePtr exchange) {
+  if (overview_.member().Serves(replica::Access::kObjects))
+    return api_.Handle(std::move(request), std::move(exchange));
+  net::HttpRequest overview = request;
+  overview.path = kOverviewPath;
+  overview.query.clear();
+  net::Executor& executor = exchange->executor();
+  auto read = [this, request = std::move(request), exchange = std::move(exchange)](
+                  int status, const net::Headers&, const std::string&) mutable {
+    const bool permitted = status == 404;  // as in AnswerOverview
+    (permitted ? local_api_ : api_).Handle(std::move(request), std::move(exchange));
+  };
+  local_api_.Handle(std::move(overview), std::make_shared<Answer>(executor, std::move(read)));
 }
 
 // The API server decides: a user may search the collections that the user may list.
@@ -118,7 +138,7 @@ void ApiPages::Search(net::HttpRequest request, const ExchangePtr& exchange) {
   }
   LendCredentials(request);
   request.query = "limit=1&resourceVersion=0";  // needs no quorum
-  api_.Handle(
+  ReadForPage(
       std::move(request),
       std::make_shared<Answer>(
           exchange->executor(), [this, exchange, keys = *std::move(keys), text = std::move(text)](
@@ -135,22 +155,22 @@ void ApiPages::Search(net::HttpRequest request, const ExchangePtr& exchange) {
 void ApiPages::AnswerOverview(net::HttpRequest request, const ExchangePtr& exchange) {
   if (RefuseForeign(request, options_.names, *exchange)) return;
   const std::string user = LendCredentials(request);
-  api_.Handle(std::move(request),
-              std::make_shared<Answer>(
-                  exchange->executor(),
-                  [this, user, exchange](int status, net::Headers headers, std::string body) {
-                    if (status != 404) {
-                      return exchange->Respond(status, std::move(headers), std::move(body));
-                    }
-                    if (!options_.knows_users && overview_.member().auth_enabled()) {
-                      return AnswerText(*exchange, 403,
-                                        "etcd authentication is enabled, but Kubernetes API "
-                                        "authentication is not.\n");
-                    }
-                    if (RejectWithoutCopy(overview_.member(), *exchange)) return;
-                    exchange->Respond(200, PageHeaders("json"),
-                                      overview_.Json(Overview::Port::kApi, user));
-                  }));
+  local_api_.Handle(std::move(request),
+                    std::make_shared<Answer>(
+                        exchange->executor(),
+                        [this, user, exchange](int status, net::Headers headers, std::string body) {
+                          if (status != 404) {
+                            return exchange->Respond(status, std::move(headers), std::move(body));
+                          }
+                          if (!options_.knows_users && overview_.member().auth_enabled()) {
+                            return AnswerText(*exchange, 403,
+                                              "etcd authentication is enabled, but Kubernetes API "
+                                              "authentication is not.\n");
+                          }
+                          if (RejectWithoutCopy(overview_.member(), *exchange)) return;
+                          exchange->Respond(200, PageHeaders("json"),
+                                            overview_.Json(Overview::Port::kApi, user));
+                        }));
 }
 
 void ApiPages::MakeLink(const net::HttpRequest& request, const ExchangePtr& exchange) {
@@ -170,7 +190,7 @@ void ApiPages::MakeLink(const net::HttpRequest& request, const ExchangePtr& exch
                           .secure = request.secure,
                           .certificate = request.certificate};
   review.headers.Add("content-type", "application/json");
-  api_.Handle(
+  local_api_.Handle(
       std::move(review),
       std::make_shared<Answer>(
           exchange->executor(), [this, page, exchange, credentials = std::move(credentials)](

@@ -31,8 +31,13 @@ class ApiPages final : public net::HttpHandler {
     std::vector<std::string> names;  // page_answers.h
     std::function<absl::Time()> now = absl::Now;
   };
-  ApiPages(Overview& overview, Options options, net::HttpHandler& api)
-      : overview_(overview), options_(std::move(options)), api_(api), sign_ins_(options_.now) {}
+  // `local_api`: the same API from the member's own copy, however far behind that is.
+  ApiPages(Overview& overview, Options options, net::HttpHandler& api, net::HttpHandler& local_api)
+      : overview_(overview),
+        options_(std::move(options)),
+        api_(api),
+        local_api_(local_api),
+        sign_ins_(options_.now) {}
 
   void Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange) override;
 
@@ -40,6 +45,7 @@ class ApiPages final : public net::HttpHandler {
   using ExchangePtr = std::shared_ptr<net::HttpExchange>;
 
   void Pass(net::HttpRequest request, ExchangePtr exchange);
+  void ReadForPage(net::HttpRequest request, ExchangePtr exchange);
   void AnswerOverview(net::HttpRequest request, const ExchangePtr& exchange);
   void Search(net::HttpRequest request, const ExchangePtr& exchange);
   void MakeLink(const net::HttpRequest& request, const ExchangePtr& exchange);
@@ -53,6 +59,7 @@ class ApiPages final : public net::HttpHandler {
   Overview& overview_;
   const Options options_;
   net::HttpHandler& api_;
+  net::HttpHandler& local_api_;
   SignIns sign_ins_;
 };
 

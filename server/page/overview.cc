@@ -200,6 +200,8 @@ std::string Overview::Json(Port port, const std::string& user) {
       {"member", admin::HexId(status.member_id)},
       {"cluster", admin::HexId(status.cluster_id)},
       {"leader", status.leader_id == 0 ? "" : admin::HexId(status.leader_id)},
+      {"behind",
+       sources.member.store_usable() && !sources.member.Serves(replica::Access::kObjects)},
       {"leaderChanges", status.leader_changes},
       {"members", MembersOf(sources.member, others_.Read())},
       {"requests",

@@ -25,6 +25,8 @@ struct PlanContext {
   Authorizer* authorizer = nullptr;             // null: everything is allowed
   const AdmissionPlugins* admission = nullptr;  // null: none is enabled
   AuditNotes* audit_notes = nullptr;            // null: there is no audit log
+  int64_t crd_revision = 0;                     // a later one with the same spec; 0: none
+  bool may_wait_for_quota = false;              // that has no count yet (quotas.h)
   // Plans the creation of a further object in the request's namespace, as the server's own write.
   // Set whenever `admission` is.
   Result<WritePlan> (*plan_server_create)(const PlanContext& context, const Resource& resource,

@@ -10,6 +10,7 @@
 #include "object/path.h"
 #include "object/quantity.h"
 #include "server/kube/admission/quota_usage.h"
+#include "server/kube/admission/quotas.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/storage/store_txn.h"
 
@@ -18,11 +19,6 @@ namespace {
 
 constexpr int kMostCounts = 20;  // of one quota, while others write it
 constexpr int64_t kObjectsAtOnce = 50;
-
-const Resource& CountedQuotas() {
-  static const Resource* const row = FindResource("", "v1", "resourcequotas");
-  return *row;
-}
 
 class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
  public:
@@ -36,9 +32,14 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
 
   void Start() {
     view_ = member_.view();
-    Result<std::optional<Stored>> found = ReadObject(*view_, CountedQuotas(), key_);
-    if (!found.ok() || !*found || counts_ == kMostCounts) return done_();
-    ++counts_;
+    Result<std::optional<Stored>> found = ReadObject(*view_, QuotaResource(), key_);
+    const Result<kv::EncodedKeyValue> recount = ReadPair(*view_, recount_key_);
+    if (!found.ok() || !recount.ok() || ++counts_ > kMostCounts) return done_();
+    has_recount_key_ = *recount != nullptr;
+    if (!*found) return Commit({});
+    // A correction has lost to writers, which do not wait for a quota that has a count.
+    if (std::exchange(correcting_, false) && !has_recount_key_)
+      return Propose({.puts = {{recount_key_, "true", kv::LeaseId()}}}, /*then_count=*/true);
     quota_ = **std::move(found);
     used_.clear();
     for (const auto& [name, amount] : At(quota_.object, {"spec", "hard"}).items())
@@ -116,19 +117,31 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
   void Write() {
     const Json status = {{"hard", At(quota_.object, {"spec", "hard"})},
                          {"used", WriteAmounts(used_)}};
-    if (At(quota_.object, {"status"}) == status) return done_();
+    if (At(quota_.object, {"status"}) == status) return Commit({});
+    correcting_ = HasCount(quota_.object);
     quota_.object["status"] = status;
-    std::string key = StorageKey(CountedQuotas(), key_);
+    std::string key = StorageKey(QuotaResource(), key_);
     StoreTxn txn;
     txn.guards.push_back({key, quota_.mod_revision});
     txn.puts.push_back(
-        {std::move(key), EncodeStored(CountedQuotas(), quota_.object), kv::LeaseId()});
+        {std::move(key), EncodeStored(QuotaResource(), quota_.object), kv::LeaseId()});
+    Commit(std::move(txn));
+  }
+
+  void Commit(StoreTxn txn) {
+    if (has_recount_key_) txn.deletes.push_back(recount_key_);
+    if (txn.empty()) return done_();
+    Propose(txn, /*then_count=*/false);
+  }
+
+  // Counts again if a guard fails.
+  void Propose(const StoreTxn& txn, bool then_count) {
     member_.Propose(
         replica::RequestKind::kTxn, EncodeTxn(txn),
-        [self = shared_from_this()](const absl::StatusOr<replica::Applied>& applied) {
+        [self = shared_from_this(), then_count](const absl::StatusOr<replica::Applied>& applied) {
           const auto* result =
               applied.ok() ? std::get_if<kv::TxnResult>(&applied->result) : nullptr;
-          const bool again = result != nullptr && !result->succeeded;
+          const bool again = result != nullptr && (then_count || !result->succeeded);
           self->executor_->Post([self, again] { again ? self->Start() : self->done_(); });
         });
   }
@@ -138,6 +151,9 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
   const std::shared_ptr<net::Executor> executor_;
   const ObjectKey key_;
   absl::AnyInvocable<void()> done_;
+  const std::string recount_key_ = RecountKey(key_.name_space, key_.name);
+  bool has_recount_key_ = false;
+  bool correcting_ = false;  // the last write was to replace a wrong count
   int counts_ = 0;
   std::shared_ptr<const kv::ReadView> view_;
   Stored quota_;
@@ -152,48 +168,6 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
 void CountQuota(replica::LocalMember& member, CustomKinds& kinds, net::Executor& executor,
                 ObjectKey quota, absl::AnyInvocable<void()> done) {
   std::make_shared<QuotaCount>(member, kinds, executor, std::move(quota), std::move(done))->Start();
-}
-
-void QuotaKeeper::KeepUp(net::Executor& executor) {
-  executor_ = &executor;
-  executor.Post([this] { Wait(kFirst); });
-}
-
-void QuotaKeeper::Wait(absl::Duration time) {
-  timer_ = executor_->After(time, [this] { CountAll(); });
-}
-
-void QuotaKeeper::CountAll() {
-  std::vector<ObjectKey> quotas;
-  if (member_.store_usable()) {
-    const Resource& row = CountedQuotas();
-    kv::RangeRequest wanted;
-    wanted.range = CollectionRange(row, "");
-    wanted.keys_only = true;
-    const absl::StatusOr<kv::RangeResult> found = member_.view()->Range(wanted);
-    for (const kv::EncodedKeyValue& each : found.ok() ? found->kvs : decltype(found->kvs)()) {
-      kv::KeyValueView pair;
-      if (!kv::ParseKeyValue(*each, pair)) continue;
-      const std::string_view path = pair.key.substr(row.storage_prefix.size() + 1);
-      const size_t slash = path.find('/');
-      if (slash != std::string_view::npos)
-        quotas.push_back({std::string(path.substr(0, slash)), std::string(path.substr(slash + 1))});
-    }
-  }
-  CountNext(std::move(quotas));
-}
-
-// One after the other.
-void QuotaKeeper::CountNext(std::vector<ObjectKey> quotas) {
-  Wait(kBetween);  // at every step, so that a count that throws does not end all later rounds
-  if (quotas.empty()) return;
-  ObjectKey next = std::move(quotas.back());
-  quotas.pop_back();
-  CountQuota(member_, kinds_, *executor_, std::move(next),
-             [this, quotas = std::move(quotas)]() mutable {
-               executor_->Post(
-                   [this, quotas = std::move(quotas)]() mutable { CountNext(std::move(quotas)); });
-             });
 }
 
 }  // namespace pintle::server::kube

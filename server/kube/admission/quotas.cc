@@ -16,11 +16,6 @@
 namespace pintle::server::kube {
 namespace {
 
-const Resource& QuotaRow() {
-  static const Resource* const row = FindResource("", "v1", "resourcequotas");
-  return *row;
-}
-
 struct Charge {
   const PlanContext& context;
   const Json* old;
@@ -126,17 +121,40 @@ Result<Done> GuardRules(const PlanContext& context, const kv::ReadView& view, St
   return Done{};
 }
 
+bool AwaitsCount(const kv::ReadView& view, const Charge& charge, const Json& quota) {
+  if (!Counts(quota, charge, charge.next) && !Counts(quota, charge, charge.old)) return false;
+  if (!HasCount(quota)) return true;
+  const Result<kv::EncodedKeyValue> recount =
+      ReadPair(view, RecountKey(charge.context.info.name_space, Name(quota)));
+  return recount.ok() && *recount != nullptr;
+}
+
 }  // namespace
 
+const Resource& QuotaResource() {
+  static const Resource* const resource = FindResource("", "v1", "resourcequotas");
+  return *resource;
+}
+
+bool HasCount(const Json& quota) {
+  const Json& wanted = At(quota, {"spec", "hard"});
+  const Json& counted = At(quota, {"status", "hard"});
+  return wanted == counted || (wanted.empty() && counted.empty());
+}
+
+std::string RecountKey(std::string_view name_space, std::string_view name) {
+  return StrCat(kRecountPrefix, "/", name_space, "/", name);
+}
+
 Result<Done> ChargeQuotas(const PlanContext& context, const kv::ReadView& view, const Json* old,
-                          const Json* next, StoreTxn& txn) {
+                          const Json* next, StoreTxn& txn, std::string& uncounted) {
   if (context.admission == nullptr || !context.admission->Has(AdmissionPlugin::kResourceQuota) ||
       !IsCounted(*context.info.resource))
     return Done{};
   if (old != nullptr && next != nullptr && !MayChangeUsage(*context.info.resource, *old, *next))
     return Done{};
   if (old != nullptr) KUBE_RETURN_IF_ERROR(GuardRules(context, view, txn));
-  const Resource& row = QuotaRow();
+  const Resource& row = QuotaResource();
   Result<std::vector<Stored>> quotas =
       ReadRange(view, row, CollectionRange(row, context.info.name_space));
   if (!quotas.ok()) {
@@ -151,6 +169,10 @@ Result<Done> ChargeQuotas(const PlanContext& context, const kv::ReadView& view, 
   for (Stored& each : *quotas) {
     const std::string name = Name(each.object);
     if (context.info.resource == &row && old != nullptr && Name(*old) == name) continue;  // itself
+    if (context.may_wait_for_quota && AwaitsCount(view, charge, each.object)) {
+      uncounted = name;
+      return ServiceUnavailable(StrCat("status unknown for quota: ", name));
+    }
     KUBE_ASSIGN_OR_RETURN(const bool counts, ChargeQuota(charge, each.object));
     if (!counts) continue;
     std::string key = StorageKey(row, {context.info.name_space, name});
@@ -162,7 +184,7 @@ Result<Done> ChargeQuotas(const PlanContext& context, const kv::ReadView& view, 
 
 bool HasQuotas(const kv::ReadView& view, std::string_view name_space) {
   kv::RangeRequest wanted;
-  wanted.range = CollectionRange(QuotaRow(), name_space);
+  wanted.range = CollectionRange(QuotaResource(), name_space);
   wanted.count_only = true;
   const absl::StatusOr<kv::RangeResult> found = view.Range(wanted);
   return found.ok() && found->count > 0;

@@ -6,6 +6,9 @@
 // the same rest. The first count of a new or changed quota is quota_count.h's. Pure; any thread.
 #pragma once
 
+#include <string>
+#include <string_view>
+
 #include "kv/read_view.h"
 #include "server/kube/admission/plan_context.h"
 #include "server/kube/storage/store_txn.h"
@@ -13,8 +16,16 @@
 namespace pintle::server::kube {
 
 // `old` becomes `next`; null: there is none before, or afterwards. Refuses what exceeds a quota.
+// If it fails with `uncounted` set, that quota must be counted first.
 Result<Done> ChargeQuotas(const PlanContext& context, const kv::ReadView& view, const Json* old,
-                          const Json* next, StoreTxn& txn);
+                          const Json* next, StoreTxn& txn, std::string& uncounted);
+
+const Resource& QuotaResource();
+// Whether the status is for the present spec.
+bool HasCount(const Json& quota);
+// While this key exists, writers wait for a count of the quota (quota_count.h).
+inline constexpr std::string_view kRecountPrefix = "/registry/pintle/quota-recounts";
+std::string RecountKey(std::string_view name_space, std::string_view name);
 
 // Whether there is a quota at all: then writes take turns, as all of them write it.
 bool HasQuotas(const kv::ReadView& view, std::string_view name_space);

@@ -31,7 +31,7 @@ CustomKinds::CustomKinds(replica::LocalMember& member)
                 {.forget =
                      [this] {
                        definitions_.clear();
-                       changed_ = told_anew_ = true;
+                       changed_ = true;
                      },
                  .put = [this](const kv::KeyValueView& pair) { Take(pair); },
                  .remove =
@@ -46,11 +46,6 @@ RegistryPtr CustomKinds::registry() {
   const std::lock_guard lock(mutex_);
   if (!follower_.has_news()) return registry_;
   follower_.CatchUp();
-  if (std::exchange(told_anew_, false)) {
-    for (const auto& definition : definitions_) {
-      if (definition.second.is_ending) CleanUpDefinition(member_, definition.first);
-    }
-  }
   if (std::exchange(changed_, false)) {
     MakeRegistry();
     OfferFreedNames();
@@ -87,6 +82,7 @@ void CustomKinds::MakeRegistry() {
 }
 
 void CustomKinds::OfferFreedNames() {
+  if (!member_.in_step()) return;  // a name that is free here may have been taken since
   std::vector<std::string> waiting;
   for (const auto& [name, definition] : definitions_) {
     if (definition.waits_for_names && !definition.is_ending) waiting.push_back(name);
@@ -94,8 +90,23 @@ void CustomKinds::OfferFreedNames() {
   if (!waiting.empty()) RetryNames(member_, registry_, std::move(waiting));
 }
 
+std::vector<std::string> CustomKinds::TerminatingCrds() {
+  registry();
+  const std::lock_guard lock(mutex_);
+  std::vector<std::string> names;
+  for (const auto& [name, definition] : definitions_) {
+    if (definition.is_ending) names.push_back(name);
+  }
+  return names;
+}
+
+void CustomKinds::RetryRejectedNames() {
+  const std::lock_guard lock(mutex_);
+  OfferFreedNames();
+}
+
 void CustomKinds::AfterWrite(const Resource& resource, const std::string& name) {
-  if (IsDefinitionKind(resource)) return CleanUpDefinition(member_, name);
+  if (IsDefinitionKind(resource)) CleanUpDefinition(member_, name);
   if (resource.crd != nullptr && resource.crd->is_terminating)
     CleanUpDefinition(member_, resource.plural + "." + resource.group);
 }

@@ -3,8 +3,8 @@
 //
 // The next request after a change takes it in (store_follower.h): only what has changed is parsed.
 // What a deleted definition leaves behind is removed on the member's background thread, a batch at
-// a time, by whoever took the request that made it possible; any member may do it, also two at
-// once, for each batch is guarded.
+// a time, first by the member that took the request. Every member resumes it
+// (controlplane/crd_keeper.h); each batch is guarded, so several may run at once.
 //
 // Owner: KubeFace. Threads: any.
 #pragma once
@@ -13,6 +13,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <vector>
 
 #include "server/kube/request/registry.h"
 #include "server/kube/storage/store_follower.h"
@@ -31,6 +32,10 @@ class CustomKinds {
   // After a write went through: a definition may have been deleted, or the last object of one.
   void AfterWrite(const Resource& resource, const std::string& name);
 
+  // For CrdKeeper.
+  std::vector<std::string> TerminatingCrds();
+  void RetryRejectedNames();
+
  private:
   void Take(const kv::KeyValueView& pair);
   void MakeRegistry();
@@ -47,7 +52,6 @@ class CustomKinds {
   std::mutex mutex_;  // guards what follows; held while definitions are parsed
   std::map<std::string, Definition, std::less<>> definitions_;
   bool changed_ = false;
-  bool told_anew_ = false;
   StoreFollower follower_;
   RegistryPtr registry_;
 };

@@ -113,8 +113,10 @@ class DefinitionCleanup : public std::enable_shared_from_this<DefinitionCleanup>
 
 }  // namespace
 
-void CleanUpDefinition(replica::LocalMember& member, std::string name) {
-  std::make_shared<DefinitionCleanup>(member, std::move(name))->Continue();
+std::weak_ptr<const void> CleanUpDefinition(replica::LocalMember& member, std::string name) {
+  const auto cleanup = std::make_shared<DefinitionCleanup>(member, std::move(name));
+  cleanup->Continue();
+  return cleanup;
 }
 
 }  // namespace pintle::server::kube

@@ -27,7 +27,7 @@ void Availability::KeepUp(net::Executor& executor) {
 
 void Availability::Look() {
   timer_ = keeper_->After(kLookAgain, [this] { Look(); });
-  if (!face_.member.store_usable()) return;
+  if (!face_.member.Serves(replica::Access::kObjects)) return;
   for (const std::shared_ptr<const RemoteApi>& api : face_.apis.All()) {
     if (api->is_local) {
       Tell(*api, true, "Local", "Local APIServices are always available");

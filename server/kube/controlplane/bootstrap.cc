@@ -80,18 +80,17 @@ std::vector<FirstObject> FirstObjects(const FaceContext& face) {
 
 // Creates what is absent. What cannot be made is left out: its namespace comes first, or somebody
 // else has its address.
-StoreTxn PlanMissing(const FaceContext& face, const kv::ReadView& view) {
-  StoreTxn txn;
+std::vector<StoreTxn> PlanMissing(const FaceContext& face, const kv::ReadView& view) {
+  std::vector<StoreTxn> txns;
   for (FirstObject& each : FirstObjects(face)) {
     const ObjectKey key{each.name_space, Name(each.object)};
     const Result<kv::EncodedKeyValue> there = ReadPair(view, StorageKey(*each.row, key));
     if (!there.ok() || *there != nullptr) continue;
     const ServerWrite write(*each.row, key, face.addresses, face.options.now());
     Result<WritePlan> plan = write.Create(std::move(each.object), view);
-    if (!plan.ok()) continue;
-    txn.Add(std::move(plan->txn));
+    if (plan.ok()) txns.push_back(std::move(plan->txn));
   }
-  return txn;
+  return txns;
 }
 
 // Replaces the published CAs, which extension servers would otherwise trust after a rotation.
@@ -108,6 +107,21 @@ StoreTxn PlanChangedCas(const FaceContext& face, const kv::ReadView& view) {
       },
       view);
   return plan.ok() ? std::move(plan->txn) : StoreTxn();
+}
+
+StoreTxn Joined(std::vector<StoreTxn> txns) {
+  StoreTxn joined;
+  for (StoreTxn& txn : txns) joined.Add(std::move(txn));
+  return joined;
+}
+
+// Each on its own, so that a client that keeps writing one object cannot hold up the others.
+StoreTxn ProposeAllButLast(replica::LocalMember& member, std::vector<StoreTxn> txns) {
+  for (size_t i = 0; i + 1 < txns.size(); ++i) {
+    member.Propose(replica::RequestKind::kTxn, EncodeTxn(txns[i]),
+                   [](const absl::StatusOr<replica::Applied>&) {});
+  }
+  return std::move(txns.back());
 }
 
 }  // namespace
@@ -139,7 +153,7 @@ void Bootstrap::KeepUp(net::Executor& executor) {
 void Bootstrap::Look() {
   net::Executor& keeper = *keeper_.load(std::memory_order_acquire);
   timer_ = keeper.After(kLookAgain, [this] { Look(); });
-  if (!face_.member.store_usable()) return;
+  if (!face_.member.Serves(replica::Access::kObjects)) return;
   const std::shared_ptr<const kv::ReadView> view = face_.member.view();
   const Result<kv::EncodedKeyValue> first =
       ReadPair(*view, StorageKey(*FindResource("", "v1", "namespaces"), {"", "default"}));
@@ -150,12 +164,13 @@ void Bootstrap::Look() {
     Make(keeper, kMostRounds, [](const Result<Done>&) {});
 }
 
-StoreTxn Bootstrap::Plan(const kv::ReadView& view) {
-  StoreTxn txn = PlanMissing(face_, view);
-  if (!published_cas_) txn.Add(PlanChangedCas(face_, view));
-  txn.Add(compactor_.PlanMarker(view));
-  if (face_.authorizer != nullptr) txn.Add(policy_.Plan(view));
-  return txn;
+std::vector<StoreTxn> Bootstrap::Plan(const kv::ReadView& view) {
+  std::vector<StoreTxn> txns = PlanMissing(face_, view);
+  if (!published_cas_) txns.push_back(PlanChangedCas(face_, view));
+  txns.push_back(compactor_.PlanMarker(view));
+  if (face_.authorizer != nullptr) txns.push_back(policy_.Plan(view));
+  std::erase_if(txns, [](const StoreTxn& txn) { return txn.empty(); });
+  return txns;
 }
 
 void Bootstrap::Make(net::Executor& executor, int rounds, Finished next) {
@@ -164,9 +179,12 @@ void Bootstrap::Make(net::Executor& executor, int rounds, Finished next) {
         executor.Post(
             [this, &executor, rounds, next = std::move(next), view = std::move(view)]() mutable {
               if (!view.ok()) return next(FromMember(view.status(), false));
-              StoreTxn txn = Plan(**view);
-              if (txn.empty()) published_cas_ = true;
-              if (txn.empty() || rounds == 0) return next(Done{});
+              std::vector<StoreTxn> txns = Plan(**view);
+              if (txns.empty()) published_cas_ = true;
+              if (txns.empty() || rounds == 0) return next(Done{});
+              const bool contended = rounds <= kMostRounds / 2;
+              StoreTxn txn = contended ? ProposeAllButLast(face_.member, std::move(txns))
+                                       : Joined(std::move(txns));
               Propose(executor, std::move(txn), rounds - 1, std::move(next));
             });
       });

@@ -11,6 +11,7 @@
 
 #include <atomic>
 #include <memory>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "net/http/http.h"
@@ -44,7 +45,7 @@ class Bootstrap {
 
  private:
   void Look();
-  StoreTxn Plan(const kv::ReadView& view);
+  std::vector<StoreTxn> Plan(const kv::ReadView& view);
   // Makes what is missing, as often as it takes to make what needs something that was missing too.
   void Make(net::Executor& executor, int rounds, Finished next);
   void Propose(net::Executor& executor, StoreTxn txn, int rounds, Finished next);

@@ -41,8 +41,22 @@ namespace pintle::server::kube {
 class ApiMetrics;
 class IndexSet;
 
+struct Call;
+using CallPtr = std::shared_ptr<Call>;
+
+// The steps before a request's handler, for repeating them (recheck.h).
+class RequestFilters {
+ public:
+  virtual ~RequestFilters() = default;
+  // Authenticates and authorizes. Calls `next`, or responds with the error.
+  virtual void Reauthorize(const CallPtr& call, absl::AnyInvocable<void()> next) = 0;
+  // Resolves the resource again, and serves the request as a new Call.
+  virtual void Restart(const CallPtr& call) = 0;
+};
+
 struct FaceContext {
   replica::LocalMember& member;
+  RequestFilters& filters;
   const KubeOptions options;
   const ServiceAddresses addresses;
   const Schema& schema;
@@ -74,6 +88,12 @@ struct FaceContext {
   std::unique_ptr<Authorizer> authorizer{};
 };
 
+// When a request's authentication began, and whether the member was in step then.
+struct AuthorizationTime {
+  absl::Time at;
+  bool in_step = false;
+};
+
 struct Call {
   FaceContext& face;
   RegistryPtr registry;  // keeps the resource of `info`
@@ -81,6 +101,8 @@ struct Call {
   RequestInfo info;
   ResponseForm form;
   Reply reply;
+  AuthorizationTime authorized{};
+  int restarts = 0;
   Turns::TurnPtr turn{};                 // until it is answered, or its answer is a stream
   std::shared_ptr<AuditRecord> audit{};  // null: nobody wants to know
   std::shared_ptr<void> presence{};      // UpstreamControllers::NoteWatch
@@ -88,7 +110,6 @@ struct Call {
   const Resource& resource() const { return *info.resource; }
   absl::Time now() const { return face.options.now(); }
 };
-using CallPtr = std::shared_ptr<Call>;
 
 // --- Reads. Each answers the exchange exactly once, now or later. Writes: write/pipeline.h.
 void HandleGet(CallPtr call);    // reads.cc

@@ -4,6 +4,7 @@
 #include "server/kube/handlers/call.h"
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/list_options.h"
+#include "server/kube/handlers/recheck.h"
 #include "server/kube/handlers/wait_for_client.h"
 #include "server/kube/response/table.h"
 
@@ -37,7 +38,8 @@ void AnswerGet(const CallPtr& asked, const kv::ReadView& view, int64_t at_least)
   if (IsSealed(parsed.value)) return call.reply.SendError(SealedError(parsed, false));
   if (!call.reply.exchange->HasRoom(parsed.value.size()))
     return WaitForClient(asked, parsed.value.size(), [asked, at_least] {
-      AnswerGet(asked, *asked->face.member.view(), at_least);
+      AfterWait(asked,
+                [asked, at_least] { AnswerGet(asked, *asked->face.member.view(), at_least); });
     });
   if (resource.converter == nullptr) return SendPair(call, parsed);
   ConvertPairs(asked, {*pair}, [asked](const Result<Pairs>& converted) {
@@ -45,6 +47,11 @@ void AnswerGet(const CallPtr& asked, const kv::ReadView& view, int64_t at_least)
     kv::KeyValueView again;
     if (kv::ParseKeyValue(*converted->front(), again)) SendPair(*asked, again);
   });
+}
+
+void UseAfterWait(const CallPtr& call, ViewPtr view, UseView use) {
+  AfterWait(call,
+            [view = std::move(view), use = std::move(use)]() mutable { use(std::move(view)); });
 }
 
 }  // namespace
@@ -112,10 +119,12 @@ void WithView(const CallPtr& call, bool newest_local, UseView use) {
     net::HttpExchange& exchange = *call->reply.exchange;
     exchange.executor().Post(
         [call, &exchange, use = std::move(use), view = std::move(view)]() mutable {
-          if (!view.ok() || exchange.HasRoom(0)) return use(std::move(view));
+          if (!view.ok()) return use(std::move(view));
+          if (exchange.HasRoom(0)) return UseAfterWait(call, *std::move(view), std::move(use));
           // As good, by then, as the one that was confirmed.
-          WaitForClient(call, 0,
-                        [call, use = std::move(use)]() mutable { use(call->face.member.view()); });
+          WaitForClient(call, 0, [call, use = std::move(use)]() mutable {
+            UseAfterWait(call, call->face.member.view(), std::move(use));
+          });
         });
   });
 }

@@ -5,6 +5,7 @@
 
 #include "absl/strings/escaping.h"
 #include "object/text.h"
+#include "server/kube/handlers/recheck.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/metrics/api_metrics.h"
 #include "server/kube/request/websocket.h"
@@ -452,7 +453,7 @@ void HandleWatch(CallPtr call) {
   member.LinearizableRead([call, stream](absl::StatusOr<ViewPtr> view) {
     call->reply.exchange->executor().Post([call, stream, view = std::move(view)]() mutable {
       if (!view.ok()) return call->reply.SendError(FromMember(view.status(), false));
-      stream->Start(*std::move(view));
+      AfterWait(call, [stream, view = *std::move(view)] { stream->Start(view); });
     });
   });
 }

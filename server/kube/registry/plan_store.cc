@@ -1,4 +1,5 @@
 // The two ends of every write: the stored object, and the transaction that replaces it.
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -48,19 +49,20 @@ bool IsOutdated(const CustomDefinition& crd, std::string_view value) {
   return refreshed != stored;
 }
 
-// An object that slipped in behind the cleanup of its CRD would return with the next CRD of that
-// name.
+// The object has been pruned and defaulted by this revision of its CRD. Once that is terminating,
+// writers yield to its cleanup: a new object would return with the next CRD of that name, and
+// continuous updates would keep an old one from being deleted.
 Result<Done> GuardDefinition(WriteAttempt& attempt) {
   const Resource& resource = *attempt.context.info.resource;
   const CustomDefinition& crd = *resource.crd;
-  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found, ReadPair(attempt.view, crd.key));
-  kv::KeyValueView pair;
-  if (found == nullptr || !kv::ParseKeyValue(*found, pair)) return UnknownResource();
-  if (pair.mod_revision == crd.revision ? crd.is_terminating
-                                        : IsBeingDeleted(ParseStored(pair.value)))
-    return Forbidden(resource, Name(attempt.plan.object),
+  const Json& object = attempt.plan.object;
+  if (crd.is_terminating && !attempt.stored)
+    return Forbidden(resource, Name(object),
                      "create not allowed while custom resource definition is terminating");
-  attempt.plan.txn.guards.push_back({crd.key, pair.mod_revision});
+  if (crd.is_terminating && !IsBeingDeleted(object))
+    return ModifiedConflict(resource, Name(object));
+  attempt.plan.txn.guards.push_back(
+      {crd.key, std::max(crd.revision, attempt.context.crd_revision)});
   return Done{};
 }
 
@@ -76,11 +78,11 @@ Result<Done> PlanPut(WriteAttempt& attempt, const kv::ReadView& quota_view) {
   // First: the step runs again when a conversion is pending.
   KUBE_ASSIGN_OR_RETURN(std::string value, Encode(attempt));
   const Json* old = attempt.stored ? &attempt.stored->object : nullptr;
-  KUBE_RETURN_IF_ERROR(ChargeQuotas(context, quota_view, old, &object, txn));
+  KUBE_RETURN_IF_ERROR(
+      ChargeQuotas(context, quota_view, old, &object, txn, attempt.uncounted_quota));
   std::string key = StorageKey(*context.info.resource, {context.info.name_space, Name(object)});
   const int64_t revision = StoredRevision(attempt);
-  if (revision == 0 && context.info.resource->crd != nullptr)
-    KUBE_RETURN_IF_ERROR(GuardDefinition(attempt));
+  if (context.info.resource->crd != nullptr) KUBE_RETURN_IF_ERROR(GuardDefinition(attempt));
   if (revision == 0) KUBE_RETURN_IF_ERROR(CheckNameIsFree(attempt, key));
   txn.guards.push_back({key, revision});
   txn.puts.push_back({std::move(key), std::move(value), context.lease});
@@ -97,7 +99,7 @@ Result<Done> PlanRemoval(WriteAttempt& attempt, const kv::ReadView& quota_view) 
   const Json& old = attempt.stored->object;
   if (ServiceAddresses::Concerns(*info.resource))
     KUBE_RETURN_IF_ERROR(context.addresses->Release(attempt.view, old, txn));
-  return ChargeQuotas(context, quota_view, &old, nullptr, txn);
+  return ChargeQuotas(context, quota_view, &old, nullptr, txn, attempt.uncounted_quota);
 }
 
 }  // namespace

@@ -29,6 +29,7 @@ struct WriteAttempt : AdmissionRequest {
   // kPlanned: the operation has filled in plan.txn itself, with a write that no quota counts.
   enum class Effect { kNone, kPut, kRemove, kPlanned };
   Effect effect = Effect::kNone;  // kPut stores plan.object
+  std::string uncounted_quota;    // why PlanStore has failed, if it is set
 };
 
 // Fills in `stored` or `unreadable`, in the version of the request.

@@ -24,9 +24,10 @@ function errorOf(status, body) {
 
 export async function getText(path, parameters = {}, accept = "*/*") {
   const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value));
+  const headers = localReads ? { accept, "pintle-outage-view": "true" } : { accept };
   let response, body;
   try {
-    response = await fetch(`${path}?${query}`, { headers: { accept }, signal: AbortSignal.timeout(TIMEOUT_MS) });
+    response = await fetch(`${path}?${query}`, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
     body = await response.text();
   } catch (error) {
     throw new RequestError(0, error.name === "TimeoutError" ? "The request timed out." : "The member is unreachable.");

@@ -42,6 +42,7 @@ export function alertsOf(overview) {
   const name = (id) => memberName(overview, id);
   const nearQuota = store.quota > 0 && store.bytes > 0.8 * store.quota && !alarms.some(({ type }) => type === "NOSPACE");
   return [
+    overview.leader !== "" && overview.behind && bad("This member is catching up. What it shows may be out of date."),
     overview.leader === "" && bad("No leader. Writes fail until a majority of the members can reach each other. Start the " +
       "members that are down, then check the network." +
       (overview.servesApi ? " Objects are read from this member's own copy, which may be out of date." : "")),

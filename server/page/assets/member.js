@@ -25,7 +25,7 @@ export class Member {
     this.#state = state;
     this.signedOut = Boolean(error?.denied) && (error.status === 401 || error.message.includes('"system:anonymous"'));
     this.servesApi ||= Boolean(data?.servesApi || error?.fromApi);
-    setLocalReads(data?.leader === "");
+    setLocalReads(data?.leader === "" || data?.behind === true);
     for (const listener of this.#listeners) listener(state);
   }
 }

@@ -182,6 +182,44 @@ TEST_F(QuotaTest, AllAreCountedAgainNowAndThen) {
   EXPECT_EQ(Used()["configmaps"], "1");
 }
 
+// As if the member that took the quota had failed before its count.
+class UncountedQuotaTest : public QuotaTest {
+ protected:
+  void SetUp() override {
+    QuotaTest::SetUp();
+    Must(201, "POST", kMaps, ConfigMap("m"));
+    Store("/registry/resourcequotas/default/q", R"({"apiVersion":"v1","kind":"ResourceQuota",
+        "metadata":{"name":"q","namespace":"default"},"spec":{"hard":{"configmaps":"1"}}})");
+  }
+  void Store(const std::string& key, const std::string& value) {
+    ASSERT_TRUE(member_.loop.Try(kv::PutRequest{.key = key, .value = value}).ok());
+  }
+};
+
+TEST_F(UncountedQuotaTest, AWriterCountsItFirst) {
+  EXPECT_THAT(Refusal(kMaps, ConfigMap("n")), ::testing::HasSubstr("exceeded quota"));
+}
+
+TEST_F(UncountedQuotaTest, TheKeeperCountsItWithinSeconds) {
+  face_->KeepUp(executor_);
+  for (int i = 0; i < 6; ++i) executor_.Advance(absl::Seconds(1));
+  Store("/registry/resourcequotas/default/later", R"({"apiVersion":"v1","kind":"ResourceQuota",
+      "metadata":{"name":"later","namespace":"default"},"spec":{"hard":{"configmaps":"9"}}})");
+  for (int i = 0; i < 6; ++i) executor_.Advance(absl::Seconds(1));
+  EXPECT_EQ(Used("later")["configmaps"], "1");
+}
+
+TEST_F(UncountedQuotaTest, WritersYieldToARecountThatHasLostToThem) {
+  const std::string recount = "/registry/pintle/quota-recounts/default/q";
+  Store("/registry/resourcequotas/default/q", R"({"apiVersion":"v1","kind":"ResourceQuota",
+      "metadata":{"name":"q","namespace":"default"},"spec":{"hard":{"configmaps":"9"}},
+      "status":{"hard":{"configmaps":"9"},"used":{"configmaps":"5"}}})");
+  Store(recount, "true");
+  Must(201, "POST", kMaps, ConfigMap("n"));
+  EXPECT_EQ(Used()["configmaps"], "2");
+  EXPECT_TRUE(member_.view()->Range({.range = {recount, ""}})->kvs.empty());
+}
+
 TEST_F(QuotaTest, DryRunsSpendNothing) {
   Allow("q", {{"configmaps", "1"}});
   Must(201, "POST", std::string(kMaps) + "?dryRun=All", ConfigMap("m"));

@@ -65,6 +65,72 @@ TEST_F(CrdChangeTest, ApplyKeepsEmptyValuesAndTheFieldsOfOthers) {
   EXPECT_EQ(Must(200, "GET", kBoxes)["items"][0]["kind"], "Box");
 }
 
+TEST_F(CrdChangeTest, AWriteThatHasWaitedUsesTheNewSchema) {
+  Define(Crd(R"({"a":{"type":"string"}})"));
+  ApplyBox(R"({"a":"1"})");
+  member_.is_in_step = false;
+  member_.hold_reads = true;
+  const auto label = Begin("PATCH", kBox, R"({"metadata":{"labels":{"l":"1"}}})",
+                           {{"content-type", "application/merge-patch+json"}});
+  executor_.Run();
+  member_.hold_reads = false;
+  Define(Crd(R"({"a":{"type":"string"},"b":{"type":"string"}})"));
+  Change(200, R"({"spec":{"b":"kept"}})");
+  ASSERT_EQ(label->status(), 0);
+  member_.CatchUp();
+  executor_.Run();
+  EXPECT_EQ(label->json()["metadata"]["labels"]["l"], "1");
+  EXPECT_EQ(Must(200, "GET", kBox)["spec"], Json({{"a", "1"}, {"b", "kept"}}));
+}
+
+TEST_F(CrdChangeTest, ALabelOnTheCrdDoesNotRestartAWrite) {
+  Define(Crd(R"({"a":{"type":"string"}})"));
+  ApplyBox(R"({"a":"1"})");
+  member_.is_in_step = false;
+  member_.hold_reads = true;
+  const auto write = Begin("PATCH", kBox, R"({"spec":{"a":"2"}})",
+                           {{"content-type", "application/merge-patch+json"}});
+  executor_.Run();
+  member_.hold_reads = false;
+  Patch(200, std::string(kCrds) + "boxes.example.com", "merge",
+        Json::parse(R"({"metadata":{"labels":{"l":"1"}}})"));
+  const int proposals = member_.proposals, reads = member_.reads;
+  member_.CatchUp();
+  executor_.Run();
+  EXPECT_EQ(write->status(), 200);
+  EXPECT_EQ(member_.proposals, proposals + 1);
+  EXPECT_EQ(member_.reads, reads);
+}
+
+TEST_F(CrdChangeTest, AnUnknownResourceIsConfirmedBeforeItsNotFound) {
+  Must(200, "GET", kMaps);
+  member_.hold_reads = true;
+  const auto list = Begin("GET", kBoxes);
+  const auto discovery = Begin("GET", "/apis/example.com/v1");
+  const auto unknown = Begin("GET", "/apis/example.com/v1/crates");
+  executor_.Run();
+  member_.hold_reads = false;
+  Define(Crd("{}"));
+  member_.CatchUp();
+  executor_.Run();
+  EXPECT_EQ(list->status(), 200);
+  EXPECT_EQ(discovery->status(), 200);
+  EXPECT_EQ(unknown->status(), 404);
+}
+
+TEST_F(CrdChangeTest, ACleanupThatWasLostIsResumedAndUpdatesYieldToIt) {
+  Define(Crd(R"({"a":{"type":"string"}})"));
+  ApplyBox(R"({"a":"1"})");
+  const std::string crd = std::string(kCrds) + "boxes.example.com";
+  face_->KeepUp(executor_);
+  Must(200, "DELETE", crd);
+  member_.background.clear();
+  Change(409, R"({"spec":{"a":"2"}})");
+  executor_.Advance(absl::Seconds(5));
+  RunBackground();
+  Must(404, "GET", crd);
+}
+
 TEST_F(CrdChangeTest, ANullIsPrunedFromAPatchButRejectedInAnApply) {
   Define(Crd(R"({"size":{"type":"integer"}})"));
   EXPECT_EQ(ApplyBox(R"({"size":null})")->status(), 422);

@@ -9,4 +9,5 @@ pintle_test(kube_authorization_test
     node_test.cc
     policy_rule_test.cc
     rbac_test.cc
+    recheck_test.cc
   DEPS pintle_kube)

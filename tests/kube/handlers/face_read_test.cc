@@ -216,7 +216,7 @@ TEST_F(FaceTest, RequestsThatWaitForTheirClientsBlockNoOthers) {
 TEST_F(FaceTest, AMemberServesNoObjectsBeforeItHasCaughtUp) {
   member_.lifecycle_state = replica::MemberState::kCatchingUp;
   const std::string local = std::string(kMaps) + "?resourceVersion=0";
-  for (const std::string& target : {local, local + "&watch=1"})
+  for (const std::string& target : {local, local + "&watch=1", std::string("/apis")})
     EXPECT_EQ(Do("GET", target)->status(), 503) << target;
   Must(200, "GET", "/version");
   member_.CatchUp();

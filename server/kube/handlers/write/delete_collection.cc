@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "server/kube/handlers/list_options.h"
+#include "server/kube/handlers/recheck.h"
 #include "server/kube/handlers/write/pipeline.h"
 #include "server/kube/meta/object_meta.h"
 
@@ -24,7 +25,7 @@ class CollectionDeletion : public std::enable_shared_from_this<CollectionDeletio
  private:
   void Next() {
     const Json& items = list_["items"];
-    if (started_ == items.size() || failed_) return;
+    if (started_ == items.size() || failed_ || restarts_) return;
     const auto info = std::make_shared<RequestInfo>(call_->info);
     info->name = Name(items[started_++]);
     ++running_;
@@ -36,6 +37,11 @@ class CollectionDeletion : public std::enable_shared_from_this<CollectionDeletio
 
   void OnDeleted(const Result<WritePlan>& outcome) {
     --running_;
+    if (!outcome.ok() && !failed_ && CrdHasChanged(*call_)) restarts_ = true;
+    if (restarts_) {
+      if (running_ == 0) call_->face.filters.Restart(call_);
+      return;
+    }
     // Gone meanwhile is as good as deleted.
     if (!outcome.ok() && outcome.error().code != 404 && !failed_) {
       failed_ = true;
@@ -53,6 +59,7 @@ class CollectionDeletion : public std::enable_shared_from_this<CollectionDeletio
   size_t started_ = 0;
   int running_ = 0;
   bool failed_ = false;
+  bool restarts_ = false;  // with the new CRD, once the running deletes have ended
 };
 
 }  // namespace

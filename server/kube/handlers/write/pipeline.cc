@@ -14,6 +14,7 @@
 #include "server/kube/admission/quota_usage.h"
 #include "server/kube/admission/quotas.h"
 #include "server/kube/handlers/conversion_webhook.h"
+#include "server/kube/handlers/recheck.h"
 #include "server/kube/handlers/write/admission_webhooks.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/metrics/api_metrics.h"
@@ -26,7 +27,8 @@ namespace {
 // A write that names no resourceVersion starts again when another came first, as upstream's
 // GuaranteedUpdate does; this only ends what would never end.
 constexpr int kMaxConflicts = 1000;
-constexpr int kMaxLeases = 3;  // two may be revoked while it is being written
+constexpr int kMaxLeases = 3;        // two may be revoked while it is being written
+constexpr int kMaxQuotaCounts = 20;  // a write may meet several new quotas
 constexpr size_t kMaxResponseWarnings = 100;
 constexpr int64_t kSecondsBetweenLogLines = 10;
 
@@ -69,6 +71,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
                  .authorizer = face_.authorizer.get(),
                  .admission = &face_.admission,
                  .audit_notes = call_->audit == nullptr ? nullptr : &audit_notes_,
+                 .may_wait_for_quota = !info.options.dry_run,
                  .plan_server_create = PlanServerCreate} {}
 
   void Start() { GoTo(&WritePipeline::AcquireLease); }
@@ -97,19 +100,23 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   // The member's own view costs no round to the leader, and the guards make a write from it safe.
   // They cannot confirm a rejection or a no-op, so those are repeated on a linearizable view.
-  // Webhooks are not to be called twice for that, and get a linearizable view at once.
+  // Webhooks are not to be called twice for that, and get a linearizable view at once. So does a
+  // member that is behind, because no guard covers the request's authorization.
   void OpenView() {
     if (Result<Done> found = FindDynamicAdmission(); !found.ok()) return Continue(std::move(found));
     const bool calls_webhooks = mutating_webhooks_ != nullptr || validating_webhooks_ != nullptr;
     if (calls_webhooks) quota_turn_.reset();
     linearizable_ = linearizable_ || info_.options.dry_run ||
-                    info_.resource->converter != nullptr || calls_webhooks;
+                    info_.resource->converter != nullptr || calls_webhooks ||
+                    !call_->authorized.in_step;
     if (linearizable_)
       return face_.member.LinearizableRead(
           OnOwnThread<ViewPtr>([this](ViewPtr view) { NewAttempt(std::move(view)); }));
     NewAttempt(face_.member.view());
     Continue(Done{});
   }
+
+  void RecheckAfterRead() { Recheck(); }
 
   void ReadObject() { Continue(ReadStored(*attempt_)); }
 
@@ -169,11 +176,17 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     TakeTurn(face_.quota_writes.Of(info_.name_space), quota_turn_);
   }
 
+  void RecheckBeforeWrite() {
+    context_.crd_revision = CurrentCrdRevision(*call_).value_or(0);
+    Recheck();
+  }
+
   // Includes the ResourceQuota plug-in, which charges in the same transaction. It reads the newest
   // usage: others have changed that while this write waited for its turn.
   void PlanTransaction() {
     Result<Done> planned =
         PlanStore(*attempt_, quota_turn_ == nullptr ? *view_ : *face_.member.view());
+    if (!planned.ok() && !attempt_->uncounted_quota.empty()) return WaitForQuotaCount();
     Continue(std::move(planned));
   }
 
@@ -193,6 +206,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
       &WritePipeline::AcquireLease,
       &WritePipeline::TakeAddressTurn,
       &WritePipeline::OpenView,
+      &WritePipeline::RecheckAfterRead,
       &WritePipeline::ReadObject,
       &WritePipeline::BeginOperation,
       &WritePipeline::MutateByPlugins,
@@ -205,6 +219,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
       &WritePipeline::ValidateByWebhooks,
       &WritePipeline::PlanOperation,
       &WritePipeline::TakeQuotaTurn,
+      &WritePipeline::RecheckBeforeWrite,
       &WritePipeline::PlanTransaction,
       &WritePipeline::Commit,
   };
@@ -298,6 +313,35 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   // --- What the steps share
 
+  void Recheck() {
+    if (&info_ == &call_->info)
+      return AfterWait(call_, [self = shared_from_this()] { self->Continue(Done{}); });
+    // One object of a deletecollection, which responds and restarts by itself.
+    if (CrdHasChanged(*call_)) return Finish(ModifiedConflict(*info_.resource, info_.name));
+    // Deleting roles or bindings may remove the request's own permission halfway.
+    if (face_.authorizer != nullptr && AuthorizationIsOld(*call_) &&
+        info_.resource->group != "rbac.authorization.k8s.io") {
+      const Attributes wanted = AttributesOf(call_->info);
+      const Decision decision = face_.authorizer->Authorize(wanted);
+      if (!decision.allowed) return Finish(ForbiddenTo(wanted, decision.reason));
+    }
+    Continue(Done{});
+  }
+
+  // In the namespace's turn, so that only one write of this member counts.
+  void WaitForQuotaCount() {
+    context_.may_wait_for_quota = ++quota_counts_ < kMaxQuotaCounts;
+    auto count = [self = shared_from_this()](Turns::TurnPtr turn) {
+      self->quota_turn_ = std::move(turn);
+      CountQuota(self->face_.member, self->face_.kinds, self->executor(),
+                 {self->info_.name_space, self->attempt_->uncounted_quota},
+                 [self] { self->Retry(); });
+    };
+    if (quota_turn_ != nullptr) return count(std::move(quota_turn_));
+    if (!face_.quota_writes.Of(info_.name_space).Enter(executor(), std::move(count)))
+      Finish(TooManyRequests("Too many requests, please try again later."));
+  }
+
   void TakeTurn(Turns& turns, Turns::TurnPtr& held) {
     if (held != nullptr || info_.options.dry_run) return Continue(Done{});
     const bool waits =
@@ -378,6 +422,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   bool linearizable_ = false;
   int leases_ = 0;
   int conflicts_ = 0;
+  int quota_counts_ = 0;
   std::string_view admission_step_;  // that is under way
   absl::Time admission_start_;
 
@@ -397,7 +442,13 @@ Result<OperationPtr> DecodeWrite(Call& call, MakeOperation make) {
 
 void HandleWrite(const CallPtr& call, MakeOperation make) {
   Result<OperationPtr> made = DecodeWrite(*call, make);
-  if (!made.ok()) return call->reply.SendError(made.error());
+  if (!made.ok() && call->resource().crd == nullptr) return call->reply.SendError(made.error());
+  if (!made.ok()) {  // it may be valid by a newer CRD, in which case WithView restarts the request
+    return WithView(call, /*newest_local=*/false,
+                    [call, error = made.error()](const absl::StatusOr<ViewPtr>& view) {
+                      call->reply.SendError(view.ok() ? error : FromMember(view.status(), false));
+                    });
+  }
   WriteOperation& operation = **made;
   RunWritePipeline(call, call->info, operation,
                    [call, owned = *std::move(made)](Result<WritePlan> outcome) {
