@@ -1,4 +1,4 @@
-pintle_test(client_test
+pintle_test(client_test THREADED
   SOURCES deployment_test.cc informer_test.cc kube_client_test.cc leader_election_test.cc reconcile_test.cc
           loopback_test.cc work_queue_test.cc controllers_test.cc disruption_test.cc slices_test.cc fake_api_server.cc
           cluster_config_test.cc fairness_test.cc garbage_collector_test.cc node_lifecycle_test.cc

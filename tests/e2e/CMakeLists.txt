@@ -1,5 +1,11 @@
 # Real processes, Debian's etcdctl and kubectl. Each file is one ctest entry and a cluster of its own.
-# Not in the sanitizer presets: they build neither pintle-bench nor need a second round of these.
+if(PINTLE_SANITIZER STREQUAL "thread")
+  add_dependencies(threaded_tests pintle)
+  pintle_process_test(mixed_traffic LABELS threaded COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/mixed_traffic.py)
+  set_property(TEST mixed_traffic APPEND PROPERTY ENVIRONMENT TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/tsan.supp)
+  set_tests_properties(mixed_traffic PROPERTIES PROCESSORS 2)
+endif()
+# The others are not in the sanitizer presets, which do not build pintle-bench.
 if(NOT PINTLE_BENCH OR NOT TARGET pintle)
   return()
 endif()

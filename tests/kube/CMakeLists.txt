@@ -44,7 +44,7 @@ pintle_test(kube_test
     subresources/proxy_test.cc
   DEPS pintle_kube)
 
-pintle_test(kube_selection_test
+pintle_test(kube_selection_test THREADED
   SOURCES
     metrics/face_metrics_test.cc
     selection/change_feed_test.cc

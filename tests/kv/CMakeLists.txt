@@ -1,5 +1,5 @@
 find_package(Threads REQUIRED)
-pintle_test(kv_test
+pintle_test(kv_test THREADED
   SOURCES
     auth/auth_test.cc
     concurrency_test.cc

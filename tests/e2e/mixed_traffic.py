@@ -1,0 +1,116 @@
+#!/usr/bin/env python3
+"""For ThreadSanitizer: three members with four I/O threads each, under etcd and Kubernetes traffic and a restart. Fails on any
+report in their logs, and if one kind of traffic did not get through."""
+
+import collections
+import concurrent.futures
+import itertools
+import os
+import subprocess
+import time
+
+from api_client import BINDINGS, BOXES, CORE, CRDS, box, box_crd, encoded, send
+from harness import ClusterTest, main
+
+SECONDS = int(os.environ.get("PINTLE_SECONDS", "15"))  # before the restart, and again after it
+
+
+class MixedTraffic(ClusterTest):
+    extra = ("--io-threads=4", "--election-timeout=3000", "--heartbeat-interval=200", "--snapshot-catchup-entries=50")
+
+    def api(self, n, method, path, body=None):
+        return send(self.cluster.api_url(n % 3), method, path, body)
+
+    def etcd(self, n, method, **body):
+        return send(self.cluster.client_url(n % 3), "POST", "/v3/" + method, body)
+
+    def keys(self, n):
+        key = encoded(f"key/{n % 20}")
+        yield "put", self.etcd(n, "kv/put", key=key, value=encoded("v" * 500))
+        yield "range", self.etcd(n + 1, "kv/range", key=encoded("key/"), range_end=encoded("key0"), serializable=n % 2 == 0)
+        yield "txn", self.etcd(n + 2, "kv/txn", success=[{"request_delete_range": {"key": key}}])
+
+    def leases(self, n):
+        yield "grant", self.etcd(n, "lease/grant", ID=n + 1, TTL=5)
+        yield "attach", self.etcd(n + 1, "kv/put", key=encoded(f"key/leased/{n}"), lease=n + 1)
+        yield "ttl", self.etcd(n + 2, "lease/timetolive", ID=n + 1)
+
+    def maintenance(self, n):
+        status = self.etcd(n, "maintenance/status")
+        if status[0] == 200:
+            yield "compact", self.etcd(n, "kv/compaction", revision=max(1, int(status[1]["header"]["revision"]) - 20))
+        yield "hash", self.etcd(n, "maintenance/hashkv")
+        yield "defragment", self.etcd(n, "maintenance/defragment")
+        yield "metrics", send(self.cluster.client_url(n % 3), "GET", "/metrics")
+        yield "API metrics", self.api(n, "GET", "/metrics")
+        yield "overview", self.api(n, "GET", "/page/overview")
+        time.sleep(0.5)
+
+    def pods(self, n):
+        pod = {"metadata": {"name": f"p{n}", "labels": {"app": "a"}}, "spec": {"containers": [{"name": "c", "image": "i"}]}}
+        yield "create", self.api(n, "POST", f"{CORE}/pods", pod)
+        yield "patch", self.api(n + 1, "PATCH", f"{CORE}/pods/p{n}", {"metadata": {"labels": {"n": "1"}}})
+        yield "list", self.api(n + 2, "GET", f"{CORE}/pods?labelSelector=app%3Da")
+        yield "delete", self.api(n, "DELETE", f"{CORE}/pods/p{n}")
+
+    def custom_resources(self, n):
+        yield "CRD", self.api(n, "PATCH", f"{CRDS}/boxes.t.example", box_crd("a", f"f{n}"))
+        yield "box", self.api(n + 1, "POST", BOXES, box(f"b{n}", a="x" * (40000 if n % 4 == 0 else 1)))
+        yield "discovery", self.api(n + 2, "GET", "/apis")
+        yield "binding", self.api(n, "POST", BINDINGS, {"metadata": {"name": f"b{n}"},
+                                                        "roleRef": {"kind": "ClusterRole", "name": "view"}})
+        yield "service", self.api(n, "POST", f"{CORE}/services", {"metadata": {"name": f"s{n}"},
+                                                                  "spec": {"ports": [{"port": 80}]}})
+
+    def watches(self, n):
+        selector = "&labelSelector=app%3Da" if n % 2 else ""
+        _, events = send(self.cluster.api_url(n % 3), "GET", f"{CORE}/pods?watch=1&timeoutSeconds=2{selector}", raw=True)
+        yield "pod event", (200 if '"ADDED"' in events else 0, "")
+
+    def test_no_data_race(self):
+        self.eventually("the API", lambda: self.api(0, "GET", "/readyz")[0] == 200, 120)
+        self.assertEqual(self.api(0, "POST", CRDS, box_crd("a"))[0], 201)
+        quota = {"metadata": {"name": "q"}, "spec": {"hard": {"pods": "1000"}}}
+        self.assertEqual(self.api(0, "POST", f"{CORE}/resourcequotas", quota)[0], 201)
+        for i in range(3):
+            watch = self.enterContext(subprocess.Popen(
+                ["etcdctl", "--endpoints", self.cluster.client_url(i), "watch", "--prefix", "key/"],
+                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+            self.addCleanup(watch.kill)
+        running, numbers = True, itertools.count()
+
+        def repeat(workload):
+            succeeded = collections.Counter()
+            while running:
+                for name, (status, _) in workload(next(numbers)):
+                    succeeded[name] += status in (200, 201)
+            return succeeded
+        workloads = [self.keys, self.keys, self.leases, self.maintenance, self.pods, self.pods, self.custom_resources,
+                     self.watches, self.watches]
+        with concurrent.futures.ThreadPoolExecutor(len(workloads)) as pool:
+            futures = [pool.submit(repeat, workload) for workload in workloads]
+            try:
+                time.sleep(SECONDS)
+                leader = self.leader()
+                self.cluster.members[leader].stop()
+                time.sleep(3)
+                self.cluster.start_member(leader)
+                self.cluster.wait_healthy(leader, 120)
+                time.sleep(SECONDS)
+            finally:
+                running = False
+        succeeded = collections.Counter()
+        for future in futures:
+            succeeded.update(future.result())
+        print(dict(succeeded))
+        self.assertEqual([member.name for member in self.cluster.members if member.pid() is None], [])
+        self.cluster.stop()
+        for member in self.cluster.members:
+            log = member.log_tail(10**6)
+            report = log.find("WARNING: ThreadSanitizer")
+            self.assertEqual(report, -1, log[report:report + 8000])
+        self.assertEqual([name for name, count in succeeded.items() if count == 0], [])
+
+
+if __name__ == "__main__":
+    main()
