@@ -228,7 +228,10 @@ class Metrics(ClusterTest):
         url = self.cluster.client_url(0)
         for i in range(5):
             self.cluster.etcdctl("put", "often", str(i), endpoints=url)
+        # The API server now follows CRDs and admission settings, which must not count as watches.
+        self.cluster.kubectl("create", "configmap", "followed", member=0)
         before = read(self.page(0))
+        self.assertEqual(before["etcd_debugging_mvcc_watcher_total"], 0)
         watch = subprocess.Popen(["etcdctl", "--endpoints=" + url, "watch", "often"], stdout=subprocess.PIPE, text=True,
                                  env={**os.environ, "ETCDCTL_API": "3"})
         self.addCleanup(watch.stdout.close)

@@ -74,6 +74,7 @@ bool StoreFollower::Load() {
   int64_t revision = 0;
   subscription_ = member_.hub().Subscribe(
       std::move(options), [this] { has_news_.store(true, std::memory_order_release); }, revision);
+  subscription_->StandFor(0);  // no client's watch, so the metrics do not count it
   return true;
 }
 
