@@ -66,6 +66,12 @@ absl::Status CheckRule(AuthRule rule, const kv::auth::AuthState& state, const Ca
   return absl::OkStatus();
 }
 
+absl::StatusOr<Caller> CallerIn(const kv::ReadView& view, const Service& service,
+                                const net::GrpcCall& call) {
+  if (!view.auth().enabled()) return Caller();
+  return CallerOf(service, call, view.auth().revision());
+}
+
 }  // namespace
 
 absl::StatusOr<Caller> CallerOf(const Service& service, const net::GrpcCall& call,
@@ -107,8 +113,7 @@ void WithCaller(const Service& service, std::shared_ptr<net::GrpcCall> call, Use
   // The serving gate has decided whether the local copy is good enough for this method.
   const auto view = service.member.ServedView(replica::Access::kLocalCopy);
   if (!view.ok()) return call->Finish(view.status());
-  if (!(*view)->auth().enabled()) return use(Caller());
-  const absl::StatusOr<Caller> caller = CallerOf(service, *call, (*view)->auth().revision());
+  const absl::StatusOr<Caller> caller = CallerIn(**view, service, *call);
   if (!caller.ok()) return call->Finish(caller.status());
   use(*caller);
 }
@@ -133,8 +138,7 @@ void ReadAs(const Service& service, bool serializable, std::shared_ptr<net::Grpc
       serializable && !(service.member.auth_enabled() && TokenIsAhead(service, called));
   WithView(service, newest, std::move(call),
            [&service, &called, use = std::move(use)](const kv::ReadView& view) mutable {
-             if (!view.auth().enabled()) return use(view, Caller());
-             const auto caller = CallerOf(service, called, view.auth().revision());
+             const auto caller = CallerIn(view, service, called);
              if (!caller.ok()) return called.Finish(caller.status());
              use(view, *caller);
            });
