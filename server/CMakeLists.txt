@@ -23,7 +23,7 @@ pintle_library(pintle_etcd
 add_subdirectory(kube)
 pintle_library(pintle_kube
   DEPS pintle_etcd pintle_object absl::btree absl::random_random PkgConfig::RE2 simdjson::simdjson
-  PRIVATE_DEPS pintle_commit yaml-cpp)
+  PRIVATE_DEPS pintle_commit pintle_definitions PkgConfig::LIBYAML yaml-cpp)
 
 # The process: web UI, configuration, startup and commands.
 add_subdirectory(page)

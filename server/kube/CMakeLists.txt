@@ -178,6 +178,8 @@ pintle_sources(pintle_kube
     request/discovery.cc
     request/websocket.cc
     request/yaml.cc
+    request/yaml_builder.cc
+    request/yaml_file.cc
     request/yaml_text.cc
     request/yaml_writer.cc
     response/table.cc

@@ -36,4 +36,7 @@ pintle_sources(pintle_kube
     schema_parser.cc
     transcoder.cc
     wire_text.cc
-    ${CMAKE_CURRENT_BINARY_DIR}/definition_texts.cc)
+  COLD
+    json_repair.cc)
+# Apart from the rest, so that an edit of a schema compiles nothing else.
+pintle_library(pintle_definitions SOURCES ${CMAKE_CURRENT_BINARY_DIR}/definition_texts.cc)

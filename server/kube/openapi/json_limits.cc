@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/bounded_json.h"
+#include "server/kube/openapi/json_repair.h"
 
 namespace pintle::server::kube {
 
@@ -22,7 +23,10 @@ JsonSize MeasureJson(const nlohmann::json& value, int max_depth) {
 
 nlohmann::json ParseBoundedJson(std::string_view text) {
   constexpr int kMaxDepth = kMaxJsonDepth + 10;  // an object inside a review
-  return base::ParseJson(text, kMaxDepth);
+  nlohmann::json parsed = base::ParseJson(text, kMaxDepth);
+  if (!parsed.is_discarded()) return parsed;
+  const std::optional<std::string> repaired = ReplaceInvalidCharacters(text);
+  return repaired ? base::ParseJson(*repaired, kMaxDepth) : parsed;
 }
 
 }  // namespace pintle::server::kube

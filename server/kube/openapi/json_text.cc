@@ -5,6 +5,7 @@
 
 #include "object/json.h"
 #include "server/kube/openapi/decode.h"
+#include "server/kube/openapi/json_repair.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -175,6 +176,8 @@ absl::StatusOr<Json> ParseJsonBody(std::string_view text, StrictProblems* proble
     if (Tell(document, builder)) return std::move(builder.root());
     return absl::InvalidArgumentError("exceeded max depth");
   }
+  if (const std::optional<std::string> repaired = ReplaceInvalidCharacters(text))
+    return ParseJsonBody(*repaired, problems);
   // Who is slower says where the text goes wrong, and takes numbers of more than 64 bits.
   Builder builder(problems);
   if (Json::sax_parse(text.begin(), text.end(), &builder)) return std::move(builder.root());

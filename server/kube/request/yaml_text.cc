@@ -16,10 +16,6 @@ namespace {
 constexpr std::string_view kYamlTags = "tag:yaml.org,2002:";
 constexpr uint32_t kNoCodePoint = 0xFFFFFFFF;
 
-StatusError UnreadableText(std::string_view why) {
-  return BadRequest(StrCat("error converting YAML to JSON: yaml: ", why));
-}
-
 // Takes one code point off the front of UTF-8 text.
 uint32_t TakeCodePoint(std::string_view& text) {
   const auto lead = static_cast<uint8_t>(text[0]);
@@ -38,20 +34,6 @@ uint32_t TakeCodePoint(std::string_view& text) {
   return code;
 }
 
-// yaml-cpp makes single bytes of the escapes \N and \_, which stand for U+0085 and U+00A0.
-std::string WithWholeCharacters(const std::string& text) {
-  std::string whole;
-  for (std::string_view rest = text; !rest.empty();) {
-    const std::string_view before = rest;
-    if (TakeCodePoint(rest) == kNoCodePoint) {
-      whole += '\xC2';
-      rest.remove_prefix(1);
-    }
-    whole += before.substr(0, before.size() - rest.size());
-  }
-  return whole;
-}
-
 void AppendUtf8(uint32_t code, std::string& out) {
   if (code < 0x80) {
     out += static_cast<char>(code);
@@ -64,7 +46,7 @@ void AppendUtf8(uint32_t code, std::string& out) {
 }
 
 Result<std::string> FromUtf16(std::string_view text, bool big_endian) {
-  if (text.size() % 2 != 0) return UnreadableText("incomplete UTF-16 character");
+  if (text.size() % 2 != 0) return YamlError("incomplete UTF-16 character");
   const auto unit = [&](size_t at) {
     const auto first = static_cast<uint8_t>(text[at]);
     const auto second = static_cast<uint8_t>(text[at + 1]);
@@ -73,12 +55,12 @@ Result<std::string> FromUtf16(std::string_view text, bool big_endian) {
   std::string out;
   for (size_t i = 0; i < text.size(); i += 2) {
     uint32_t code = unit(i);
-    if (code >= 0xDC00 && code < 0xE000) return UnreadableText("unexpected low surrogate area");
+    if (code >= 0xDC00 && code < 0xE000) return YamlError("unexpected low surrogate area");
     if (code >= 0xD800 && code < 0xDC00) {
       i += 2;
-      if (i >= text.size()) return UnreadableText("incomplete UTF-16 surrogate pair");
+      if (i >= text.size()) return YamlError("incomplete UTF-16 surrogate pair");
       const uint32_t low = unit(i);
-      if (low < 0xDC00 || low >= 0xE000) return UnreadableText("expected low surrogate area");
+      if (low < 0xDC00 || low >= 0xE000) return YamlError("expected low surrogate area");
       code = 0x10000 + ((code - 0xD800) << 10 | (low - 0xDC00));
     }
     AppendUtf8(code, out);
@@ -182,10 +164,27 @@ bool IsNotFinite(std::string_view text) {
 
 }  // namespace
 
+StatusError YamlError(std::string_view why) {
+  return BadRequest(StrCat("error converting YAML to JSON: yaml: ", why));
+}
+
+std::string WithWholeCharacters(const std::string& text) {
+  std::string whole;
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string_view before = rest;
+    if (TakeCodePoint(rest) == kNoCodePoint) {
+      whole += '\xC2';
+      rest.remove_prefix(1);
+    }
+    whole += before.substr(0, before.size() - rest.size());
+  }
+  return whole;
+}
+
 Result<std::string> YamlAsUtf8(std::string_view text) {
   using std::string_view_literals::operator""sv;
   if (text.starts_with("\xFF\xFE\0\0"sv) || text.starts_with("\0\0\xFE\xFF"sv))
-    return UnreadableText("UTF-32 is not supported; use UTF-8 or UTF-16");
+    return YamlError("UTF-32 is not supported; use UTF-8 or UTF-16");
   std::string out;
   if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF")) {
     KUBE_ASSIGN_OR_RETURN(out, FromUtf16(text.substr(2), text[0] == '\xFE'));
@@ -196,9 +195,9 @@ Result<std::string> YamlAsUtf8(std::string_view text) {
   for (std::string_view rest = out; !rest.empty();) {
     const uint32_t code = TakeCodePoint(rest);
     if (code == kNoCodePoint)
-      return UnreadableText(StrCat("line ", line, ": invalid UTF-8: check the encoding"));
+      return YamlError(StrCat("line ", line, ": invalid UTF-8: check the encoding"));
     if (!IsYamlCharacter(code))
-      return UnreadableText(StrCat("line ", line, ": control characters are not allowed"));
+      return YamlError(StrCat("line ", line, ": control characters are not allowed"));
     if (code == '\n' || (code == '\r' && !rest.starts_with('\n'))) ++line;
   }
   return out;
@@ -214,16 +213,16 @@ Json PlainYamlScalar(const std::string& text) {
 
 Result<Json> YamlScalar(const std::string& tag, const std::string& text) {
   const bool plain = tag == "?" || tag.empty();
-  if (!plain && !tag.starts_with(kYamlTags)) return Json(WithWholeCharacters(text));
+  if (!plain && !tag.starts_with(kYamlTags)) return Json(text);
   const std::string_view type =
       plain ? std::string_view() : std::string_view(tag).substr(kYamlTags.size());
-  if (type == "str" || type == "timestamp") return Json(WithWholeCharacters(text));
+  if (type == "str" || type == "timestamp") return Json(text);
   if (type == "binary") {
     std::string packed = text;
     std::erase_if(packed, [](char c) { return c == '\n' || c == ' '; });
     std::string bytes;
     if (packed.size() % 4 != 0 || !absl::Base64Unescape(packed, &bytes))
-      return UnreadableText("!!binary value contains invalid base64 data");
+      return YamlError("!!binary value contains invalid base64 data");
     KUBE_ASSIGN_OR_RETURN(bytes, YamlAsUtf8(bytes));
     return Json(std::move(bytes));
   }
@@ -235,7 +234,7 @@ Result<Json> YamlScalar(const std::string& tag, const std::string& text) {
                     (type == "bool" && value.is_boolean()) || (type == "null" && value.is_null());
   const bool known = plain || type == "int" || type == "float" || type == "bool" || type == "null";
   if (!known) return Json(text);
-  if (!fits) return UnreadableText(StrCat("cannot decode !!str `", text, "` as a !!", type));
+  if (!fits) return YamlError(StrCat("cannot decode !!str `", text, "` as a !!", type));
   return value;
 }
 

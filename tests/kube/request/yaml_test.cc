@@ -138,9 +138,44 @@ TEST(Yaml, RefusesWhatJsonHasNot) {
   EXPECT_THAT(Read("{[1]: 2}\n"), HasSubstr("invalid map key"));
   EXPECT_THAT(Read("~: 2\n"), HasSubstr("invalid map key"));
   EXPECT_THAT(Read("!!int abc\n"), HasSubstr("cannot decode"));
-  EXPECT_THAT(Read("a: b: c\n"), HasSubstr("yaml: line 1"));
+  EXPECT_THAT(Read("a: b: c\n"), HasSubstr("yaml: mapping values are not allowed in this context"));
   for (const char* stray : {"]", "a: 1\n]\n", "}", ","})
-    EXPECT_THAT(Read(stray), HasSubstr("yaml: line")) << stray;
+    EXPECT_THAT(Read(stray), HasSubstr("did not find expected")) << stray;
+}
+
+TEST(Yaml, KeepsLineBreaksAndClosesQuotes) {
+  EXPECT_EQ(Read("file: 'text\n\n\n  '\n"), R"({"file":"text\n\n"})");
+  EXPECT_EQ(Read("file: \"a\\\n  \\ b\\N\"\n"), "{\"file\":\"a b\xC2\x85\"}");
+  EXPECT_EQ(Read("a: 1\rb: 2\r"), R"({"a":1,"b":2})");
+  EXPECT_EQ(Read("a: 1\nfile: 'text\nmore: x\n"),
+            "400 error converting YAML to JSON: yaml: line 4: found unexpected end of stream");
+}
+
+TEST(Yaml, FilesKeepWhatOnlyEarlierReleasesRead) {
+  for (const char* text : {"a: 'x\n", "a: x\n", "a:\r  x\r", "{\"a\": \"x\"}", "<<: &b {a: x}\n"}) {
+    StrictProblems problems;
+    const Result<Json> file = ParseYamlFile(text, problems);
+    ASSERT_TRUE(file.ok()) << text;
+    EXPECT_THAT(file->value("a", ""), ::testing::StartsWith("x")) << text;
+  }
+  StrictProblems problems;
+  EXPECT_FALSE(ParseYamlFile("a: [\n", problems).ok());
+}
+
+TEST(JsonText, ReplacesInvalidCharactersAsGoDoes) {
+  const std::string bad = "\xEF\xBF\xBD";
+  const std::pair<std::string, std::string> kCases[] = {
+      {R"(cut \ud83d)", "cut " + bad},
+      {R"(\ude00\ud83d\ude00\ud83dx)", bad + "\xF0\x9F\x98\x80" + bad + "x"},
+      {R"(\\ud83d\uD83D\u0041)", R"(\ud83d)" + bad + "A"},
+      {"\xC3\xA9\xE2\x82", "\xC3\xA9" + bad + bad},
+      {"\xED\xA0\x80\xFF\xC0\x80", bad + bad + bad + bad + bad + bad}};
+  for (const auto& [sent, read] : kCases) {
+    const std::string text = "[\"" + sent + "\"]";
+    EXPECT_EQ(ParseJsonBody(text, nullptr).value_or(nullptr), Json::array({read})) << sent;
+    EXPECT_EQ(ParseBoundedJson(text), Json::array({read})) << sent;
+  }
+  EXPECT_FALSE(ParseJsonBody("[\xFF]", nullptr).ok());
 }
 
 // Pieces that mean something, in any order: an answer or a refusal, and what is read can be

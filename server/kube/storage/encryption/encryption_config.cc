@@ -224,7 +224,7 @@ bool IsEncryptionConfiguration(const Json& document) {
 
 absl::StatusOr<Json> ReadDocument(std::string_view text) {
   StrictProblems problems;
-  Result<Json> document = ParseYaml(text, &problems);
+  Result<Json> document = ParseYamlFile(text, problems);
   if (!document.ok()) return absl::InvalidArgumentError(document.error().message);
   if (document->is_null()) return absl::InvalidArgumentError("the file is empty");
   if (!problems.empty())
