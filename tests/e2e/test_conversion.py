@@ -73,6 +73,16 @@ class Conversion(ClusterTest):
         self.assertEqual(self.spec("v1", "new"), {"address": "b:3", "copies": 4})
         self.cluster.kubectl("delete", "doors.v1alpha1.example.com", "--all")
 
+    def test_the_response_to_a_write_is_what_was_stored(self) -> None:
+        def lossy(hooks: object, review: dict) -> dict:
+            for each in review["request"]["objects"]:
+                each["spec"].pop("copies", None)
+            return convert(hooks, review)
+        self.hooks.pages["/convert"] = lossy
+        sent = door("v1alpha1", "lossy", host="a", port=1, copies=2)
+        created = json.loads(self.cluster.kubectl("create", "-f", "-", "-o", "json", stdin=sent).stdout)
+        self.assertEqual(created["spec"], {"host": "a", "port": 1})
+
     def test_a_watch_sees_what_others_write(self) -> None:
         watch = subprocess.Popen(
             [deploy.KUBECTL, "get", "doors.v1alpha1.example.com", "--watch",

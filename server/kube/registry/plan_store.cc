@@ -31,6 +31,8 @@ Result<Done> CheckNameIsFree(const WriteAttempt& attempt, const std::string& key
   return error;
 }
 
+// With a conversion webhook, plan.object becomes what a read of the result would return: the
+// webhook may lose fields. It stays as it is while a conversion is pending.
 Result<std::string> Encode(WriteAttempt& attempt) {
   const Resource& resource = *attempt.context.info.resource;
   if (resource.converter == nullptr || resource.stored_api_version.empty())
@@ -38,7 +40,11 @@ Result<std::string> Encode(WriteAttempt& attempt) {
   Json converted = attempt.plan.object;
   KUBE_RETURN_IF_ERROR(
       attempt.conversions.Convert(resource, converted, resource.stored_api_version));
-  return EncodeStored(converted);
+  std::string value = EncodeStored(converted);
+  resource.crd->Refresh(converted);
+  KUBE_RETURN_IF_ERROR(attempt.conversions.Convert(resource, converted, resource.group_version()));
+  attempt.plan.object = std::move(converted);
+  return value;
 }
 
 bool IsOutdated(const CustomDefinition& crd, std::string_view value) {
