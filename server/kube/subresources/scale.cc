@@ -70,6 +70,18 @@ Result<Json> ApplyScale(const Resource& resource, const Json& scale, Json object
   return object;
 }
 
+// A Scale has no field for zero replicas, so the writer has removed it and nobody owns it. The next
+// apply of the parent, such as helm's, then has no conflict.
+void DisownReplicas(const RequestInfo& info, Json& parent) {
+  Json owners = TakeOwners(parent);
+  if (!owners.is_array()) return;
+  std::erase_if(owners.get_ref<Json::array_t&>(), [&](const Json& entry) {
+    return At(entry, {"subresource"}) == "scale" && At(entry, {"operation"}) == "Update" &&
+           At(entry, {"manager"}) == info.options.field_manager;
+  });
+  PutOwners(parent, std::move(owners));
+}
+
 // Applied replicas are owned in the object that is scaled.
 void RetargetToParent(const Resource& resource, AppliedConfiguration& applied) {
   applied.text.clear();
@@ -115,7 +127,10 @@ class ScaleOperation final : public WriteOperation {
     // The resourceVersion of a Scale is optional even where its parent's is not.
     const bool unconditional = StringAt(parent, {"metadata", "resourceVersion"}).empty();
     if (unconditional) SetResourceVersion(parent, attempt.stored->mod_revision);
-    if (change_.kind != UpdateKind::kApply) KUBE_RETURN_IF_ERROR(RecordOwners(attempt, parent));
+    if (change_.kind != UpdateKind::kApply) {
+      KUBE_RETURN_IF_ERROR(RecordOwners(attempt, parent));
+      if (IntAt(attempt.object, {"spec", "replicas"}) == 0) DisownReplicas(info, parent);
+    }
     KUBE_RETURN_IF_ERROR(PrepareUpdate(attempt, parent, change_.kind));
     attempt.object = ScaleOf(*info.resource, parent);
     return Done{};

@@ -289,5 +289,22 @@ TEST_F(OwnersTest, NamespacesOfTheServerAreItsOwn) {
   EXPECT_EQ(Owners(object)[0]["manager"], "kube-apiserver");
 }
 
+TEST_F(FaceTest, NobodyOwnsReplicasThatWereScaledToZero) {
+  const std::string path = "/apis/apps/v1/namespaces/default/deployments/web";
+  Json chart = Deployment("web");
+  chart.update({{"apiVersion", "apps/v1"}, {"kind", "Deployment"}});
+  chart["spec"]["replicas"] = 2;
+  const auto apply = [&](int status) {
+    Must(status, "PATCH", path + "?fieldManager=helm", chart,
+         {{"content-type", "application/apply-patch+yaml"}});
+  };
+  apply(201);
+  Patch(200, path + "/scale", "merge", {{"spec", {{"replicas", 3}}}});
+  apply(409);
+  Patch(200, path + "/scale", "merge", {{"spec", {{"replicas", 0}}}});
+  apply(200);
+  EXPECT_EQ(Must(200, "GET", path)["spec"]["replicas"], 2);
+}
+
 }  // namespace
 }  // namespace pintle::server::kube::testing
