@@ -13,6 +13,7 @@ using Bio = net::OpensslPointer<BIO, BIO_free>;
 using Request = net::OpensslPointer<X509_REQ, X509_REQ_free>;
 
 constexpr std::string_view kBlock = "-----BEGIN";
+constexpr char kNoRequest[] = "PEM block type must be CERTIFICATE REQUEST";
 constexpr size_t kMostPemBytes = size_t{64} << 10;
 
 Request ParseRequest(std::string_view pem) {
@@ -63,9 +64,24 @@ absl::StatusOr<CertificateRequest> ReadCertificateRequest(std::string_view pem) 
                        ReadValues(subject, NID_organizationName, read.organizations) &&
                        ReadValues(subject, NID_commonName, names);
   ERR_clear_error();
-  if (!is_read) return absl::InvalidArgumentError("PEM block type must be CERTIFICATE REQUEST");
+  if (!is_read) return absl::InvalidArgumentError(kNoRequest);
   if (!names.empty()) read.common_name = names.back();
   return read;
+}
+
+absl::Status VerifyCertificateRequest(std::string_view pem) {
+  const Request request = ParseRequest(pem.substr(0, pem.find(kBlock, pem.find(kBlock) + 1)));
+  EVP_PKEY* key = request == nullptr ? nullptr : X509_REQ_get0_pubkey(request.get());
+  const bool is_signed = key != nullptr && X509_REQ_verify(request.get(), key) == 1;
+  ERR_clear_error();
+  if (is_signed) return absl::OkStatus();
+  if (request == nullptr) return absl::InvalidArgumentError(kNoRequest);
+  if (key == nullptr) return absl::InvalidArgumentError("x509: unknown public key algorithm");
+  const int type = EVP_PKEY_get_base_id(key);
+  return absl::InvalidArgumentError(type == EVP_PKEY_EC ? "x509: ECDSA verification failure"
+                                    : type == EVP_PKEY_ED25519
+                                        ? "x509: Ed25519 verification failure"
+                                        : "crypto/rsa: verification error");
 }
 
 }  // namespace pintle::server::crypto

@@ -20,4 +20,7 @@ struct CertificateRequest {
 // one than who allowed it.
 absl::StatusOr<CertificateRequest> ReadCertificateRequest(std::string_view pem);
 
+// That the first PEM block is a request, signed with the key in it. INVALID_ARGUMENT otherwise.
+absl::Status VerifyCertificateRequest(std::string_view pem);
+
 }  // namespace pintle::server::crypto

@@ -104,13 +104,22 @@ TEST_F(CertificatesTest, NobodyBecomesAMasterByAsking) {
             "is not allowed");
   }
   const std::string good = PemOfRequest(kRequestOfJane);
-  for (const std::string& pem : {good + PemOfRequest(kRequestOfMaster),
-                                 PemOfRequest(std::string(kRequestOfJane).substr(0, 100)),
-                                 PemOfRequest("AAAA"), PemOfRequest("")}) {
-    EXPECT_THAT(Refusal("POST", kSigningRequests, SigningRequest(kClientSigner, pem), As("jane")),
-                HasSubstr("failed to parse CSR"));
-  }
+  const std::string two = good + PemOfRequest(kRequestOfMaster);
+  EXPECT_THAT(Refusal("POST", kSigningRequests, SigningRequest(kClientSigner, two), As("jane")),
+              HasSubstr("failed to parse CSR"));
+  for (const std::string& der :
+       {std::string(kRequestOfJane, 100), std::string("AAAA"), std::string()})
+    Must(422, "POST", kSigningRequests, CertificateRequestFor(kClientSigner, der), As("jane"));
   Must(201, "POST", kSigningRequests, SigningRequest(kClientSigner, good), As("jane"));
+}
+
+TEST_F(RbacTest, ACertificateRequestMustBeSignedWithItsKey) {
+  std::string forged = kRequestOfJane;
+  forged.replace(forged.find("BGphbmU"), 7, "BGphbmE");  // CN=jana
+  EXPECT_THAT(
+      Must(422, "POST", kSigningRequests, CertificateRequestFor("example.com/s", forged), Admin())
+          .value("message", ""),
+      ::testing::EndsWith("x509: ECDSA verification failure"));
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 // Kinds with ways of their own, through the whole façade: several versions of the same objects,
 // parts beside .status, objects that are not stored, and what is not there yet.
+#include "tests/kube/authorization/certificate_requests.h"
 #include "tests/kube/harness.h"
 
 namespace pintle::server::kube::testing {
@@ -64,9 +65,8 @@ TEST_F(FaceTest, AutoscalersKeepWhatTheirFirstVersionCannotSay) {
 
 TEST_F(FaceTest, RequestsForCertificatesAreApprovedThroughAPartOfTheirOwn) {
   const std::string requests = "/apis/certificates.k8s.io/v1/certificatesigningrequests";
-  Json request = Must(201, "POST", requests, Json::parse(R"({"metadata":{"name":"r"},"spec":{
-      "signerName":"example.com/s","usages":["client auth"],
-      "request":"LS0tLS1CRUdJTiBDRVJUSUZJQ0FURSBSRVFVRVNULS0tLS0K"}})"));
+  Json request =
+      Must(201, "POST", requests, CertificateRequestFor("example.com/s", kRequestOfJane));
   request["status"]["conditions"] = Json::parse(R"([{"type":"Approved","status":"True"}])");
   EXPECT_THAT(Must(422, "PUT", requests + "/r/status", request)["message"].get<std::string>(),
               HasSubstr("updates may not add a condition of type \"Approved\""));

@@ -2,15 +2,20 @@
 // templates, and what the control plane says of itself.
 #include <gtest/gtest.h>
 
+#include "tests/kube/authorization/certificate_requests.h"
 #include "tests/kube/resources/kinds.h"
 
 namespace pintle::server::kube {
 namespace {
 
-// "-----BEGIN CERTIFICATE REQUEST-----\n"
-constexpr const char* kRequest = R"({"spec":{"signerName":"example.com/signer",
-    "usages":["client auth"],"username":"someone",
-    "request":"LS0tLS1CRUdJTiBDRVJUSUZJQ0FURSBSRVFVRVNULS0tLS0K"}})";
+std::string SigningRequestText() {
+  Json request = testing::CertificateRequestFor("example.com/signer", testing::kRequestOfJane);
+  request.erase("metadata");
+  request["spec"]["username"] = "someone";
+  return request.dump();
+}
+const std::string kRequestText = SigningRequestText();
+const char* const kRequest = kRequestText.c_str();
 
 TEST(SigningRequests, AreChecked) {
   EXPECT_EQ(Created("CertificateSigningRequest", kRequest)["spec"].count("username"), 0U)

@@ -43,6 +43,24 @@ StatusError DeniedBy(const Webhook& hook, const Json& status) {
   return error;
 }
 
+// Empty: none.
+std::string ProblemOfV1Review(const Json& review, bool is_mutating, const std::string& uid) {
+  const Json& response = At(review, {"response"});
+  if (const std::string sent = StringAt(response, {"uid"}); sent != uid)
+    return StrCat("expected response.uid=", Quoted(uid), ", got ", Quoted(sent));
+  const std::string version = StringAt(review, {"apiVersion"}), kind = StringAt(review, {"kind"});
+  if (version != "admission.k8s.io/v1" || kind != "AdmissionReview")
+    return StrCat("expected webhook response of admission.k8s.io/v1, Kind=AdmissionReview, got ",
+                  Contains(version, "/") ? "" : "/", version, ", Kind=", kind);
+  const bool has_patch = !StringAt(response, {"patch"}).empty();
+  const bool has_type = !At(response, {"patchType"}).is_null();
+  if (!is_mutating && (has_patch || has_type))
+    return StrCat("validating webhook may not return response.", has_patch ? "patch" : "patchType");
+  if (has_patch == has_type) return {};
+  return has_patch ? "webhook returned response.patch but not response.patchType"
+                   : "webhook returned response.patchType but not response.patch";
+}
+
 }  // namespace
 
 Json RequestOf(const AdmissionRequest& request, const MatchedVersion& matched) {
@@ -75,13 +93,16 @@ Json ReviewOf(const Webhook& hook, Json request, const VersionedObjects& objects
           {"request", std::move(request)}};
 }
 
-std::variant<Verdict, StatusError, BrokenAnswer> VerdictOf(const Webhook& hook, const Json& answer,
+std::variant<Verdict, StatusError, BrokenAnswer> VerdictOf(const Webhook& hook, bool is_mutating,
+                                                           const Json& answer,
                                                            const std::string& uid) {
   const Json& response = At(answer, {"response"});
   if (!response.is_object()) return BrokenAnswer{"webhook response is absent"};
-  const bool is_strict = hook.review_version == "v1";  // v1beta1 needs neither uid nor patchType
-  if (is_strict && StringAt(response, {"uid"}) != uid)
-    return BrokenAnswer{StrCat("expected response.uid=", Quoted(uid))};
+  const bool is_strict = hook.review_version == "v1";  // v1beta1 is taken as it comes
+  if (is_strict) {
+    if (std::string why = ProblemOfV1Review(answer, is_mutating, uid); !why.empty())
+      return BrokenAnswer{StrCat("received invalid webhook response: ", why)};
+  }
   Verdict verdict;
   for (const Json& warning : At(response, {"warnings"})) {
     if (warning.is_string()) verdict.warnings.push_back(warning.get<std::string>());

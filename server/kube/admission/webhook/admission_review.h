@@ -27,7 +27,8 @@ struct Verdict {
 struct BrokenAnswer {
   std::string why;
 };
-std::variant<Verdict, StatusError, BrokenAnswer> VerdictOf(const Webhook& hook, const Json& answer,
+std::variant<Verdict, StatusError, BrokenAnswer> VerdictOf(const Webhook& hook, bool is_mutating,
+                                                           const Json& answer,
                                                            const std::string& uid);
 
 }  // namespace pintle::server::kube

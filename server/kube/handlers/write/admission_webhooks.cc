@@ -53,11 +53,12 @@ Result<std::optional<Invocation>> InvocationOf(const Webhook& hook, AdmissionReq
 }
 
 // The patch that it returned; null: none. A failed call counts as its failurePolicy says.
-Result<Json> PatchIn(const Webhook& hook, const absl::StatusOr<Json>& response,
+Result<Json> PatchIn(const Webhook& hook, bool is_mutating, const absl::StatusOr<Json>& response,
                      const std::string& uid, AdmissionRequest& request, bool& failed) {
   std::string why(response.status().message());
   if (response.ok()) {
-    std::variant<Verdict, StatusError, BrokenAnswer> verdict = VerdictOf(hook, *response, uid);
+    std::variant<Verdict, StatusError, BrokenAnswer> verdict =
+        VerdictOf(hook, is_mutating, *response, uid);
     if (auto* denial = std::get_if<StatusError>(&verdict)) return std::move(*denial);
     if (auto* allowed = std::get_if<Verdict>(&verdict)) {
       request.warnings.insert(request.warnings.end(), allowed->warnings.begin(),
@@ -83,7 +84,7 @@ void Invoke(const Call& call, std::string_view type, const Invocation& invocatio
        done = std::move(done)](const absl::StatusOr<Json>& response) mutable {
         constexpr int kMaxCode = 600;  // a webhook chooses it, and it is a label
         bool failed = false;
-        Result<Json> patch = PatchIn(hook, response, uid, request, failed);
+        Result<Json> patch = PatchIn(hook, type == "admit", response, uid, request, failed);
         const int verdict = patch.ok() ? 200 : std::min(patch.error().code, kMaxCode);
         face.metrics->RecordWebhookCall({.name = hook.name,
                                          .type = type,

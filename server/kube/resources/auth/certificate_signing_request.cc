@@ -9,6 +9,7 @@
 #include "object/names.h"
 #include "object/path.h"
 #include "object/times.h"
+#include "server/crypto/certificate_request.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
@@ -116,14 +117,16 @@ std::vector<Json> ConditionsOf(const Json& request, std::string_view type) {
   return found;
 }
 
-void ValidateSigningRequest(const Json& object, const Json* old, FieldErrors& errors) {
-  const Json& spec = At(object, {"spec"});
-  const std::string encoded = StringAt(spec, {"request"});
+void ValidateRequestSignature(const std::string& encoded, FieldErrors& errors) {
   std::string pem;
   absl::Base64Unescape({encoded.data(), encoded.size()}, &pem);
-  if (pem.find("-----BEGIN CERTIFICATE REQUEST-----") == std::string::npos) {
-    AddInvalid(errors, "spec.request", encoded, "PEM block type must be CERTIFICATE REQUEST");
-  }
+  if (const absl::Status verified = crypto::VerifyCertificateRequest(pem); !verified.ok())
+    AddInvalid(errors, "spec.request", encoded, std::string(verified.message()));
+}
+
+void ValidateSigningRequest(const Json& object, const Json* old, FieldErrors& errors) {
+  const Json& spec = At(object, {"spec"});
+  if (old == nullptr) ValidateRequestSignature(StringAt(spec, {"request"}), errors);
   ValidateUsages(At(spec, {"usages"}), errors);
   ValidateSignerName(StringAt(spec, {"signerName"}), errors);
   const Json& seconds = At(spec, {"expirationSeconds"});

@@ -231,7 +231,14 @@ void ValueChecker::Check(const StructuralSchema& schema, const Json& value,
 
 void ValidateValues(const StructuralSchema& schema, const Json& value,
                     const Correlation& correlation, const std::string& path, FieldErrors& errors) {
-  ValueChecker(errors).Check(schema, value, correlation, path);
+  if (path.empty()) return ValueChecker(errors).Check(schema, value, correlation, path);
+  // As upstream, the details name a field from `value` on.
+  FieldErrors found;
+  ValueChecker(found).Check(schema, value, correlation, "");
+  for (const FieldError& error : found) {
+    const bool is_whole = error.field.empty() || error.field == "<nil>";
+    errors.Add({error.type, is_whole ? path : ChildPath(path, error.field), error.message});
+  }
 }
 
 }  // namespace pintle::server::kube
