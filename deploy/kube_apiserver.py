@@ -16,6 +16,13 @@ from upstream_controllers import PACKAGE, VERSION
 NAME = "kube-apiserver"
 TOKEN = "admin"
 START_TIMEOUT_SECONDS = 240
+# On by default in the release that Pintle implements. 1.34 has them, but off.
+NEWER_FEATURES = (
+    "ClearingNominatedNodeNameAfterBinding", "ContainerRestartRules", "DeploymentReplicaSetTerminatingReplicas",
+    "DRAConsumableCapacity", "DRADeviceBindingConditions", "DRADeviceTaints", "DRAExtendedResource", "DRAPartitionableDevices",
+    "EnvFiles", "HostnameOverride", "HPAConfigurableTolerance", "ImageVolume", "MutableCSINodeAllocatableCount",
+    "NominatedNodeNameForExpectation", "PodTopologyLabelsAdmission", "RelaxedServiceNameValidation", "ResourceHealthStatus",
+    "StrictIPCIDRValidation")
 
 
 def find_program(given: str | None = None) -> str:
@@ -27,6 +34,15 @@ def find_program(given: str | None = None) -> str:
             sys.exit(fetched.returncode)
         given = os.path.join(fetched.stdout.strip(), NAME)
     return shutil.which(given) or sys.exit(f"{given} is not an executable")
+
+
+def minor_version(program: str) -> int:
+    return int(subprocess.run([program, "--version"], check=True, capture_output=True, text=True).stdout.split(".")[1])
+
+
+def feature_flags(program: str) -> list[str]:
+    """What brings the program as close to Pintle's release as it gets."""
+    return [f"--feature-gates={','.join(name + '=true' for name in NEWER_FEATURES)}"] if minor_version(program) == 34 else []
 
 
 def required_flags(etcd_url: str, port: int, cert_dir: str, public_key: str, private_key: str) -> list[str]:

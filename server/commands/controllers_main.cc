@@ -11,6 +11,7 @@
 #include "base/status_macros.h"
 #include "client/config_file.h"
 #include "client/controllers/manager.h"
+#include "object/release.h"
 #include "server/commands/parse_tool.h"
 #include "spdlog/sinks/stdout_sinks.h"
 #include "spdlog/spdlog.h"
@@ -19,7 +20,6 @@ namespace pintle::server::commands {
 namespace {
 
 constexpr int kMaxSimulatedNodes = 1000;
-constexpr const char* kNodeVersion = "v1.33.0-pintle";
 
 constexpr const char* kAboutControllers =
     "Runs Pintle's controllers: Deployments, ReplicaSets, scheduling, Service endpoints,\n"
@@ -178,7 +178,7 @@ std::string Validate(Flags& flags) {
 void Run(const Flags& flags) {
   client::controllers::ManagerOptions options = flags.manager;
   options.client.user_agent = "pintle-controllers";
-  options.simulated_nodes.version = kNodeVersion;
+  options.simulated_nodes.version = KubernetesVersion() + "-pintle";
   client::RunUntilSignal(flags.connection, [&](client::Loop& loop, client::Transport& transport,
                                                client::EndpointSet& endpoints) {
     options.election.identity = client::UniqueIdentity(loop);

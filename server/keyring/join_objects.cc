@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "object/release.h"
 #include "server/crypto/public_keys.h"
 #include "server/crypto/signed_token.h"
 
@@ -92,9 +93,9 @@ absl::StatusOr<json> ClusterInfo(const JoinSettings& settings) {
 std::string ClusterConfiguration(const JoinSettings& settings) {
   return absl::StrCat(
       "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n"
-      "kubernetesVersion: v1.34.3\ncontrolPlaneEndpoint: \"",
-      settings.endpoint(), "\"\nnetworking:\n  dnsDomain: cluster.local\n  podSubnet: \"",
-      settings.pod_cidr, "\"\n");
+      "kubernetesVersion: ",
+      KubernetesVersion(), "\ncontrolPlaneEndpoint: \"", settings.endpoint(),
+      "\"\nnetworking:\n  dnsDomain: cluster.local\n  podSubnet: \"", settings.pod_cidr, "\"\n");
 }
 
 std::string KubeletConfiguration(const JoinSettings& settings) {

@@ -39,6 +39,7 @@ pintle_sources(pintle_kube
     admission/pod_classes.cc
     admission/quotas.cc
     admission/steps.cc
+    admission/topology_labels.cc
     authentication/request_authenticator.cc
     authentication/service_account_tokens.cc
     authentication/static_tokens.cc
@@ -119,6 +120,8 @@ pintle_sources(pintle_kube
     admission/expression_input.cc
     admission/limit_ranger.cc
     admission/matched_version.cc
+    admission/node_tokens.cc
+    admission/pod_resize_checks.cc
     admission/pod_security.cc
     admission/pod_standards.cc
     admission/pod_standards_baseline.cc
@@ -148,6 +151,7 @@ pintle_sources(pintle_kube
     authentication/token_keys.cc
     authorization/default_policy.cc
     authorization/default_policy_text.cc
+    authorization/impersonation_modes.cc
     controlplane/availability.cc
     controlplane/bootstrap.cc
     controlplane/compactor.cc
@@ -172,7 +176,9 @@ pintle_sources(pintle_kube
     issuer_pages.cc
     meta/json_patch.cc
     meta/status_error.cc
+    meta/user.cc
     meta_pages.cc
+    registry/claim_access.cc
     registry/escalation.cc
     registry/param_access.cc
     request/discovery.cc

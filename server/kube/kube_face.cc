@@ -126,12 +126,16 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     call->authorized = Now();
     Identify(face_, call->request, call->reply,
              [this, call, next = std::move(next)](UserPtr requester) mutable {
-               Impersonate(face_, call->request, std::move(requester), call->reply,
-                           [this, call, next = std::move(next)](UserPtr user) mutable {
-                             Attributes wanted = AttributesOf(call->info);
-                             wanted.user = std::move(user);
-                             Authorize(face_, std::move(wanted), call->reply, std::move(next));
-                           });
+               auto authorize = [this, call, next = std::move(next)](UserPtr user) mutable {
+                 Attributes wanted = AttributesOf(call->info);
+                 wanted.user = std::move(user);
+                 Authorize(face_, std::move(wanted), call->reply, std::move(next));
+               };
+               if (!HasImpersonationHeaders(call->request)) return authorize(std::move(requester));
+               Attributes asked = AttributesOf(call->info);
+               asked.user = std::move(requester);
+               Impersonate(face_, call->request, std::move(asked), call->reply,
+                           std::move(authorize));
              });
   }
 
@@ -236,13 +240,28 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     asked->authorized = Now();
     Identify(face_, asked->request, asked->reply, [this, asked](UserPtr requester) {
       if (asked->audit != nullptr) asked->audit->user = requester;
-      Impersonate(face_, asked->request, requester, asked->reply,
-                  [this, asked, requester](UserPtr user) {
+      if (!HasImpersonationHeaders(asked->request)) return HandleFor(std::move(requester), asked);
+      Impersonate(face_, asked->request, AttributesOfRequest(requester, asked->request),
+                  asked->reply, [this, asked, requester](UserPtr user) {
                     if (asked->audit != nullptr && user != requester)
                       asked->audit->impersonated = user;
                     HandleFor(std::move(user), asked);
                   });
     });
+  }
+
+  // As HandleFor will see them.
+  Attributes AttributesOfRequest(UserPtr user, const net::HttpRequest& request) {
+    ApiPath path;
+    if (!SplitApiPath(request.path, path))
+      return AttributesOfPath(std::move(user), request.method, request.path);
+    const RegistryPtr registry = face_.kinds.registry();
+    Result<RequestInfo> info =
+        ParseResourceRequest(*registry, path.group, path.version, path.rest, request);
+    if (!info.ok() || face_.apis.Find(request.path) != nullptr)
+      return AttributesOfUnknown(std::move(user), request, path.group, path.version, path.rest);
+    info->user = std::move(user);
+    return AttributesOf(*info);
   }
 
   void BeginAudit(const net::HttpRequest& request, Asked& asked) {
@@ -302,7 +321,7 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     const Reply& reply = asked->reply;
     Result<RequestInfo> info =
         ParseResourceRequest(*registry, path.group, path.version, path.rest, asked->request);
-    if (!info.ok()) return Refuse(std::move(user), asked, info.error());
+    if (!info.ok()) return Refuse(path, std::move(user), asked, info.error());
     Result<ResponseForm> form = NegotiateForm(asked->request, *info);
     if (!form.ok()) return reply.SendError(form.error());
     info->user = std::move(user);
@@ -322,10 +341,13 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     });
   }
 
-  // What is not there, or cannot be done, is told to who could know it anyway.
-  void Refuse(UserPtr user, const AskedPtr& asked, StatusError error) {
+  // A request for what does not exist, or cannot be done, is authorized like any other first.
+  void Refuse(const ApiPath& path, UserPtr user, const AskedPtr& asked, StatusError error) {
     if (error.code == 404 && ConfirmNotFound(asked)) return;
-    Ask(AttributesOfPath(std::move(user), asked->request.method, asked->request.path), asked->reply,
+    Attributes wanted =
+        AttributesOfUnknown(std::move(user), asked->request, path.group, path.version, path.rest);
+    if (asked->audit != nullptr) asked->audit->wanted = wanted;
+    Ask(std::move(wanted), asked->reply,
         [asked, error = std::move(error)] { asked->reply.SendError(error); });
   }
 

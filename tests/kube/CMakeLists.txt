@@ -6,6 +6,7 @@ pintle_test(kube_test
   SOURCES
     admission/face_classes_test.cc
     admission/face_limits_test.cc
+    admission/face_node_admission_test.cc
     admission/webhook_response_test.cc
     admission/face_policies_test.cc
     admission/face_quota_test.cc

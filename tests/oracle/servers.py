@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
 from harness import deploy  # noqa: E402
-from kube_apiserver import TOKEN, KubeApiserver, write_token_file  # noqa: E402
+from kube_apiserver import TOKEN, KubeApiserver, feature_flags, minor_version, write_token_file  # noqa: E402
 
 JSON = "application/json"
 
@@ -31,8 +31,9 @@ class Response:
 class Server:
     """Requests are the administrator's, unless their headers impersonate another user."""
 
-    def __init__(self, name, port, secure=True, etcd_url=None):
+    def __init__(self, name, port, secure=True, etcd_url=None, minor=None):
         self.name = name
+        self.minor = minor
         self.etcd_url = etcd_url
         self.connection = (http.client.HTTPSConnection("127.0.0.1", port, timeout=60, context=ssl._create_unverified_context())
                            if secure else http.client.HTTPConnection("127.0.0.1", port, timeout=60))
@@ -72,7 +73,7 @@ def start(stack, program, directory):
     tokens = write_token_file(directory)
     upstream = KubeApiserver(program, directory, [
         f"--token-auth-file={tokens}", "--authorization-mode=Node,RBAC", "--enable-admission-plugins=NodeRestriction",
-        "--allow-privileged", "--watch-cache=false"])
+        "--allow-privileged", "--watch-cache=false", *feature_flags(program)])
     upstream.start(stack)
     cluster = deploy.Cluster(directory, 1, secure=True, extra=[
         f"--api-token-auth-file={tokens}", "--api-enable-admission-plugins=TaintNodesByCondition,StorageObjectInUseProtection"])
@@ -81,4 +82,4 @@ def start(stack, program, directory):
     pintle = Server("pintle", cluster.layout["api"][0])
     upstream.wait_ready()
     deploy.wait_for("Pintle's API", pintle.is_ready, 120)
-    return Server("upstream", upstream.port, etcd_url=upstream.etcd_url), pintle
+    return Server("upstream", upstream.port, etcd_url=upstream.etcd_url, minor=minor_version(program)), pintle

@@ -40,6 +40,9 @@ constexpr AdmissionStep<Json> kMutatingSteps[] = {
     {Plugin::kStorageObjectInUseProtection, "", "persistentvolumes", ProtectVolume},
     {Plugin::kRuntimeClass, "", "pods", SetRuntime},
     {Plugin::kDefaultIngressClass, "networking.k8s.io", "ingresses", SetIngressClass},
+    {Plugin::kPodTopologyLabels, "", "pods", LabelPodWithTopology},
+    {Plugin::kPodTopologyLabels, "", "pods", LabelBindingWithTopology,
+     SubresourceHandler::kBinding},
     {Plugin::kResourceQuota, "", "resourcequotas", KeepQuotaStatus, SubresourceHandler::kStatus},
 };
 
@@ -71,6 +74,9 @@ constexpr AdmissionStep<const Json> kValidatingSteps[] = {
      SubresourceHandler::kStatus},
     {Plugin::kCertificateSubjectRestriction, "certificates.k8s.io", "certificatesigningrequests",
      CheckCertificateSubject},
+    {Plugin::kNodeDeclaredFeatureValidator, "", "pods", CheckDeclaredFeatures,
+     SubresourceHandler::kResize},
+    {Plugin::kPodResizeValidator, "", "pods", CheckResizeFits, SubresourceHandler::kResize},
     {Plugin::kResourceQuota, "", "resourcequotas", AnnounceRule},
 };
 

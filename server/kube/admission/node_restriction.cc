@@ -95,6 +95,11 @@ std::string AgainstNode(const std::string& node, const Json& object, const Json*
   const Json none;
   const Json& before = old == nullptr ? none : *old;
   const std::string who = StrCat("node ", Quoted(node), " is not allowed to ");
+  // A kubelet would get to read the ConfigMap that it names.
+  if (const Json& source = At(object, {"spec", "configSource"});
+      !source.is_null() && source != At(before, {"spec", "configSource"}))
+    return StrCat(who, old == nullptr ? "create pods with a non-nil configSource"
+                                      : "update configSource to a new non-nil configSource");
   if (old != nullptr &&
       !TypedFieldEqual("core.v1.NodeSpec", "taints", At(object, {"spec"}), At(before, {"spec"})))
     return StrCat(who, "modify taints");
@@ -256,61 +261,6 @@ Result<Done> CheckOwnerUid(const AdmissionRequest& request, const std::string& n
       StrCat("node ", node, " UID mismatch: expected ", uid, " got ", Uid(found->object)));
 }
 
-std::string AgainstToken(const std::string& node, const Json& reference, const Json& pod) {
-  const std::string uid = StringAt(reference, {"uid"});
-  if (uid.empty()) return "node requested token with a pod binding without a uid";
-  if (uid != Uid(pod))
-    return StrCat("the UID in the bound object reference (", uid,
-                  ") does not match the UID in record. The object might have been deleted and then "
-                  "recreated");
-  if (StringAt(pod, {"spec", "nodeName"}) != node)
-    return "node requested token bound to a pod scheduled on a different node";
-  return {};
-}
-
-bool HasAudience(const Json& sources, const char* part, const std::string& audience) {
-  return std::any_of(sources.begin(), sources.end(), [&](const Json& source) {
-    const Json& token = part == nullptr ? source : At(source, {part});
-    return !token.is_null() && StringAt(token, {"audience"}) == audience;
-  });
-}
-
-// Whom a pod's tokens are for, its volumes say, or the drivers of them.
-Result<bool> PodHasAudience(const Json& pod, const std::string& audience,
-                            const kv::ReadView& view) {
-  static const Resource* const drivers = FindResource("storage.k8s.io", "v1", "csidrivers");
-  for (const Json& volume : At(pod, {"spec", "volumes"})) {
-    if (HasAudience(At(volume, {"projected", "sources"}), "serviceAccountToken", audience))
-      return true;
-    const std::string driver = StringAt(volume, {"csi", "driver"});
-    if (driver.empty()) continue;
-    KUBE_ASSIGN_OR_RETURN(const std::optional<Stored> found,
-                          ReadObject(view, *drivers, {"", driver}));
-    if (found && HasAudience(At(found->object, {"spec", "tokenRequests"}), nullptr, audience))
-      return true;
-  }
-  return false;
-}
-
-// A role may allow more: the verb request-serviceaccounts-token-audience on the audience.
-Result<std::string> AgainstAudience(const PlanContext& context, const std::string& account,
-                                    const Json& spec, const Json& pod, const kv::ReadView& view) {
-  const Json& wanted = At(spec, {"audiences"});
-  if (wanted.size() > 1) return std::string("node may only request 0 or 1 audiences");
-  const std::string audience = wanted.empty() ? "" : wanted[0].get<std::string>();
-  KUBE_ASSIGN_OR_RETURN(const bool has, PodHasAudience(pod, audience, view));
-  if (has || audience.empty()) return std::string();
-  Attributes attributes;
-  attributes.user = context.info.user;
-  attributes.verb = "request-serviceaccounts-token-audience";
-  attributes.resource = audience;
-  attributes.name_space = context.info.name_space;
-  attributes.name = account;
-  if (context.authorizer != nullptr && context.authorizer->Authorize(attributes).allowed)
-    return std::string();
-  return StrCat("audience ", Quoted(audience), " not found in pod spec volume");
-}
-
 Result<Done> CheckNodeWrite(const AdmissionRequest& request, const std::string& node) {
   const std::string why = AgainstWrite(node, request, request.object);
   if (!why.empty()) return RefusedByAdmission(request, request.object, why);
@@ -332,26 +282,6 @@ Result<Done> CheckNodeEviction(const AdmissionRequest& request, const std::strin
                         ReadObject(request.view, *info.resource, {info.name_space, info.name}));
   if (!pod) return NotFound(*info.resource, info.name);
   return CheckNodeAct(request.context, node, pod->object);
-}
-
-Result<Done> CheckNodeToken(const PlanContext& context, const std::string& node, const Json& spec,
-                            const kv::ReadView& view) {
-  static const Resource* const pods = FindResource("", "v1", "pods");
-  const std::string& account = context.info.name;
-  const Json& reference = At(spec, {"boundObjectRef"});
-  const std::string pod = StringAt(reference, {"name"});
-  if (StringAt(reference, {"apiVersion"}) != "v1" || StringAt(reference, {"kind"}) != "Pod" ||
-      pod.empty())
-    return Forbidden(*context.info.resource, account, "node requested token not bound to a pod");
-  KUBE_ASSIGN_OR_RETURN(const std::optional<Stored> found,
-                        ReadObject(view, *pods, {context.info.name_space, pod}));
-  if (!found) return NotFound(*pods, pod);
-  std::string why = AgainstToken(node, reference, found->object);
-  if (why.empty()) {
-    KUBE_ASSIGN_OR_RETURN(why, AgainstAudience(context, account, spec, found->object, view));
-  }
-  if (why.empty()) return Done{};
-  return Forbidden(*context.info.resource, account, why);
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "server/kube/admission/pod_standards.h"
 
+#include "object/path.h"
 #include "object/text.h"
 
 namespace pintle::server::kube {
@@ -18,6 +19,7 @@ std::vector<Violation> FindViolations(const SecurityPolicy& policy, const Json& 
   const bool is_restricted = policy.level == SecurityLevel::kRestricted;
   const auto apply = [&](const SecurityRule& rule) {
     if (pod.minor < rule.since || (is_restricted && pod.minor >= rule.replaced_since)) return;
+    if (pod.minor >= rule.host_users_only_since && At(spec, {"hostUsers"}) == false) return;
     if (RuleResult violation = rule.check(pod)) violations.push_back(*std::move(violation));
   };
   for (const SecurityRule& rule : BaselineRules()) apply(rule);

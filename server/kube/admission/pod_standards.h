@@ -1,6 +1,6 @@
 // The Pod Security Standards: what a pod may not do at the levels "baseline" and "restricted", in
 // each version since 1.0, and how it is told. Source: kubernetes.io/docs/concepts/security/
-// pod-security-standards and k8s.io/pod-security-admission/policy of 1.34. Pure; any thread.
+// pod-security-standards and k8s.io/pod-security-admission/policy. Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -48,8 +48,11 @@ struct SecurityRule {
   int since = 0;
   // The level "restricted" has a stricter rule for the same from this version on.
   int replaced_since = SecurityPolicy::kLatest + 1;
+  // From this version on, it does not apply to pods with a user namespace of their own.
+  int host_users_only_since = SecurityPolicy::kLatest + 1;
   RuleResult (*check)(const PodToCheck& pod) = nullptr;
 };
+RuleResult CheckProcMount(const PodToCheck& pod);  // a rule of both levels
 const std::vector<SecurityRule>& BaselineRules();
 const std::vector<SecurityRule>& RestrictedRules();
 

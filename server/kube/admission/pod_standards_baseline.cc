@@ -146,20 +146,6 @@ RuleResult CheckPrivileged(const PodToCheck& pod) {
                    StrCat(ContainersText(bad), " must not set securityContext.privileged=true")};
 }
 
-RuleResult CheckProcMount(const PodToCheck& pod) {
-  std::set<std::string> types;
-  const Names bad = ContainersThat(pod, [&](const Json& container) {
-    const std::string type = StringAt(container, {"securityContext", "procMount"});
-    if (type.empty() || type == "Default") return false;
-    types.insert(type);
-    return true;
-  });
-  if (bad.empty()) return std::nullopt;
-  return Violation{"procMount",
-                   StrCat(ContainersText(bad), " must not set securityContext.procMount to ",
-                          QuotedList(Sorted(types)))};
-}
-
 RuleResult CheckSeLinux(const PodToCheck& pod) {
   std::set<std::string> types;
   bool has_user = false, has_role = false;
@@ -271,14 +257,34 @@ RuleResult CheckHostProcess(const PodToCheck& pod) {
 
 }  // namespace
 
+RuleResult CheckProcMount(const PodToCheck& pod) {
+  std::set<std::string> types;
+  const Names bad = ContainersThat(pod, [&](const Json& container) {
+    const std::string type = StringAt(container, {"securityContext", "procMount"});
+    if (type.empty() || type == "Default") return false;
+    types.insert(type);
+    return true;
+  });
+  if (bad.empty()) return std::nullopt;
+  return Violation{"procMount",
+                   StrCat(ContainersText(bad), " must not set securityContext.procMount to ",
+                          QuotedList(Sorted(types)))};
+}
+
 const std::vector<SecurityRule>& BaselineRules() {
   static const auto& rules = *new std::vector<SecurityRule>{
-      {.check = CheckAppArmor},       {.replaced_since = 22, .check = CheckAddedCapabilities},
-      {.check = CheckHostNamespaces}, {.replaced_since = 0, .check = CheckHostPaths},
-      {.check = CheckHostPorts},      {.since = 34, .check = CheckProbeHosts},
-      {.check = CheckPrivileged},     {.check = CheckProcMount},
-      {.check = CheckSeLinux},        {.replaced_since = 19, .check = CheckSeccomp},
-      {.check = CheckSysctls},        {.check = CheckHostProcess},
+      {.check = CheckAppArmor},
+      {.replaced_since = 22, .check = CheckAddedCapabilities},
+      {.check = CheckHostNamespaces},
+      {.replaced_since = 0, .check = CheckHostPaths},
+      {.check = CheckHostPorts},
+      {.since = 34, .check = CheckProbeHosts},
+      {.check = CheckPrivileged},
+      {.replaced_since = 35, .host_users_only_since = 35, .check = CheckProcMount},
+      {.check = CheckSeLinux},
+      {.replaced_since = 19, .check = CheckSeccomp},
+      {.check = CheckSysctls},
+      {.check = CheckHostProcess},
   };
   return rules;
 }

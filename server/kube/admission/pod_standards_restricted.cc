@@ -146,9 +146,10 @@ const std::vector<SecurityRule>& RestrictedRules() {
   static const auto& rules = *new std::vector<SecurityRule>{
       {.since = 8, .check = CheckEscalation},
       {.since = 22, .check = CheckDroppedCapabilities},
+      {.since = 35, .check = CheckProcMount},
       {.check = CheckVolumeTypes},
-      {.check = CheckNonRoot},
-      {.since = 23, .check = CheckRootUser},
+      {.host_users_only_since = 35, .check = CheckNonRoot},
+      {.since = 23, .host_users_only_since = 35, .check = CheckRootUser},
       {.since = 19, .check = CheckSeccompIsSet},
   };
   return rules;

@@ -23,6 +23,9 @@ Result<Done> CheckPodSecrets(AdmissionRequest& request, const Json& pod);
 Result<Done> CheckEphemeralSecrets(AdmissionRequest& request, const Json& pod);
 // node_restriction.cc
 Result<Done> RestrictNode(AdmissionRequest& request, Json& object);
+// node_tokens.cc
+Result<Done> CheckNodeToken(const PlanContext& context, const std::string& node, const Json& spec,
+                            const kv::ReadView& view);
 // certificate_requests.cc
 Result<Done> CheckApproval(AdmissionRequest& request, const Json& object);
 Result<Done> CheckSigning(AdmissionRequest& request, const Json& object);
@@ -47,6 +50,12 @@ Result<Done> TaintNewNode(AdmissionRequest& request, Json& node);
 Result<Done> CheckNamespaceSecurity(AdmissionRequest& request, const Json& name_space);
 Result<Done> CheckPodSecurity(AdmissionRequest& request, const Json& pod);
 Result<Done> CheckTemplateSecurity(AdmissionRequest& request, const Json& object);
+// topology_labels.cc
+Result<Done> LabelPodWithTopology(AdmissionRequest& request, Json& pod);
+Result<Done> LabelBindingWithTopology(AdmissionRequest& request, Json& binding);
+// pod_resize_checks.cc
+Result<Done> CheckDeclaredFeatures(AdmissionRequest& request, const Json& pod);
+Result<Done> CheckResizeFits(AdmissionRequest& request, const Json& pod);
 // quotas.cc: usage is the server's to count, whatever controllers write
 Result<Done> KeepQuotaStatus(AdmissionRequest& request, Json& quota);
 // announce_rule.cc: after a new rule of a namespace, every write that was planned without it is

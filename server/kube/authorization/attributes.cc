@@ -97,7 +97,7 @@ StatusError ForbiddenTo(const Attributes& attributes, std::string_view reason) {
   const std::string who =
       StrCat("User ", Quoted(attributes.user->name), " cannot ", attributes.verb);
   const std::string why = reason.empty() ? "" : StrCat(": ", reason);
-  if (attributes.resource.empty()) {
+  if (attributes.is_path()) {
     error.message = StrCat("forbidden: ", who, " path ", Quoted(attributes.path), why);
     error.details = Json::object();
     return error;

@@ -24,6 +24,10 @@ struct Attributes {
   std::string name{};
   std::string node{};  // only what is on this node is meant: fieldSelector=spec.nodeName=…
   std::string path{};  // of what is no resource: "/healthz"
+  // It is about the resource named "", and no path: the API's own token audience is one.
+  bool has_empty_resource = false;
+
+  bool is_path() const { return resource.empty() && !has_empty_resource; }
 };
 
 Attributes AttributesOf(const RequestInfo& info);

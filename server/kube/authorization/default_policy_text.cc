@@ -13,7 +13,7 @@ system:discovery
   get /api,/api/*,/apis,/apis/*,/healthz,/livez,/openapi,/openapi/*,/readyz,/version,/version/
   to group:system:authenticated
 system:monitoring
-  get /healthz,/healthz/*,/livez,/livez/*,/metrics,/metrics/slis,/readyz,/readyz/*
+  get /flagz,/healthz,/healthz/*,/livez,/livez/*,/metrics,/metrics/slis,/readyz,/readyz/*,/statusz
   get core nodes/metrics
   to group:system:monitoring
 system:basic-user

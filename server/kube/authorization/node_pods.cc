@@ -7,6 +7,7 @@
 #include "object/selectors.h"
 #include "object/text.h"
 #include "server/kube/openapi/json_scan.h"
+#include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/selection/index_set.h"
 #include "server/kube/storage/stored_form.h"
 
@@ -132,8 +133,12 @@ std::shared_ptr<const NodePods::Pod> NodePods::Read(const kv::ReadView& view,
   kv::KeyValueView pair;
   if (!found.ok() || *found == nullptr || !kv::ParseKeyValue(**found, pair)) return nullptr;
   const Json object = ParseStored(pair.value);
+  std::vector<std::string> used = UsedBy(object);
+  // A node writes its mirror pods itself, so they give it access to nothing else.
+  if (!At(object, {"metadata", "annotations", kMirrorAnnotation}).is_null())
+    std::erase_if(used, [](const std::string& each) { return !each.starts_with("pods/"); });
   auto pod = std::make_shared<const Pod>(
-      Pod{pair.mod_revision, StringAt(object, {"spec", "nodeName"}), UsedBy(object)});
+      Pod{pair.mod_revision, StringAt(object, {"spec", "nodeName"}), std::move(used)});
   const std::lock_guard lock(mutex_);
   if (cache_.size() >= kMaxCachedPods) cache_.clear();
   return cache_[key] = std::move(pod);

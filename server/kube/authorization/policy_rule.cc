@@ -149,7 +149,7 @@ Json ToJson(const PolicyRule& rule) {
 
 bool Allows(const PolicyRule& rule, const Attributes& wanted) {
   if (!HasOrAll(rule.verbs, wanted.verb)) return false;
-  if (wanted.resource.empty()) return HasPath(rule.paths, wanted.path);
+  if (wanted.is_path()) return HasPath(rule.paths, wanted.path);
   if (!HasOrAll(rule.groups, wanted.group)) return false;
   if (!rule.names.empty() && !Has(rule.names, wanted.name)) return false;
   if (wanted.subresource.empty()) return HasOrAll(rule.resources, wanted.resource);

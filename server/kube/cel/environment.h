@@ -25,7 +25,7 @@ struct Environment {
   std::vector<Variable> variables;  // evaluation takes their values in this order
   bool has_patch_types = false;     // Object{}, JSONPatch{} and jsonpatch.escapeKey()
   // The expression was accepted once, perhaps by an older release or a newer kube-apiserver. It may
-  // have mixed lists, a result of type dyn, and the functions that 1.34 only runs when stored.
+  // have mixed lists, a result of type dyn, and a quantity's sign() as a method.
   bool is_stored = false;
 };
 

@@ -22,7 +22,7 @@ namespace {
 
 // What etcd's clients must prove, nobody is to get around by asking here.
 Decision WithoutAuthorizer(FaceContext& face, const Attributes& attributes) {
-  if (attributes.resource.empty() || !face.member.auth_enabled()) return {.allowed = true};
+  if (attributes.is_path() || !face.member.auth_enabled()) return {.allowed = true};
   return {
       .reason =
           "etcd's authentication is enabled, but this API has no authentication configured: start "

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,5 +32,13 @@ struct User {
   }
 };
 using UserPtr = std::shared_ptr<const User>;
+
+struct AccountName {
+  std::string name_space, name;
+};
+// nullopt: an ordinary user, also if its name only begins like a ServiceAccount's.
+std::optional<AccountName> AccountOf(std::string_view user);
+// The node that a ServiceAccount's token is bound to, directly or by its pod. Empty: none.
+std::string AssociatedNode(const User& user);
 
 }  // namespace pintle::server::kube

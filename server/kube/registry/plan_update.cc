@@ -6,6 +6,7 @@
 #include "server/kube/allocator/service_addresses.h"
 #include "server/kube/apiextensions/definition_status.h"
 #include "server/kube/meta/object_meta.h"
+#include "server/kube/registry/claim_access.h"
 #include "server/kube/registry/escalation.h"
 #include "server/kube/registry/owners.h"
 #include "server/kube/registry/param_access.h"
@@ -132,6 +133,7 @@ Result<Done> PrepareUpdate(WriteAttempt& attempt, Json& object, UpdateKind kind)
   KUBE_RETURN_IF_ERROR(CheckResourceVersion(info, kind, object, stored));
   KeepOutsideScope(info, context.now, object, old);
   FieldErrors errors;
+  CheckClaimStatusAccess(context, object, old, errors);
   if (owners != old_owners) ValidateSentOwners(owners, errors);
   KUBE_RETURN_IF_ERROR(ValidateUpdate(info, object, old, std::move(errors)));
 

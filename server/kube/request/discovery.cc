@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/architecture.h"
+#include "object/release.h"
 #include "object/text.h"
 #include "server/kube/request/build_commit.h"
 #include "server/kube/request/media.h"
@@ -115,10 +116,16 @@ Json AggregatedGroup(const ResourceList& all, const GroupVersions& group) {
 
 }  // namespace
 
+std::string GitVersion() { return KubernetesVersion() + "+pintle"; }
+
 Json VersionDocument() {
   return {{"major", "1"},
-          {"minor", "33"},
-          {"gitVersion", kGitVersion},
+          {"minor", std::to_string(kKubernetesMinor)},
+          {"emulationMajor", "1"},
+          {"emulationMinor", std::to_string(kKubernetesMinor)},
+          {"minCompatibilityMajor", "1"},
+          {"minCompatibilityMinor", std::to_string(kKubernetesMinor - 1)},
+          {"gitVersion", GitVersion()},
           {"gitCommit", BuildCommit()},
           {"gitTreeState", "clean"},
           {"buildDate", "1970-01-01T00:00:00Z"},

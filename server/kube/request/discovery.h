@@ -11,9 +11,7 @@
 
 namespace pintle::server::kube {
 
-// The release of Kubernetes that the façade says it is.
-inline constexpr std::string_view kGitVersion = "v1.33.0+pintle";
-
+std::string GitVersion();  // "v1.36.0+pintle"
 Json VersionDocument();
 Json ApiVersions(std::string_view advertised_address);  // GET /api
 using ResourceList = std::vector<const Resource*>;      // in discovery order

@@ -17,8 +17,7 @@ Registry::Registry(Resources custom) : custom_(std::move(custom)) {
                          row)
                 .second;
   });
-  documents_ =
-      std::make_unique<OpenApiDocuments>(resources_, BuiltInSchema(), std::string(kGitVersion));
+  documents_ = std::make_unique<OpenApiDocuments>(resources_, BuiltInSchema(), GitVersion());
 }
 
 const Resource* Registry::Find(std::string_view group, std::string_view version,

@@ -7,6 +7,7 @@
 #include "object/times.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/resources/field_error.h"
+#include "server/kube/resources/validation.h"
 #include "server/kube/subresources/posted_operation.h"
 #include "server/kube/subresources/subresources.h"
 
@@ -22,6 +23,8 @@ Result<Done> CheckBinding(const RequestInfo& info, const Json& binding) {
   if (!kind.empty() && kind != "Node")
     AddNotSupported(errors, "target.kind", kind, {"Node", "<empty>"});
   if (StringAt(binding, {"target", "name"}).empty()) AddRequired(errors, "target.name");
+  // They become the pod's.
+  ValidateLabels(At(binding, {"metadata", "labels"}), "metadata.labels", errors);
   if (!errors.empty()) return InvalidKind("", "Binding", info.name, errors);
   return Done{};
 }
@@ -64,6 +67,12 @@ Result<Done> PlanBinding(WriteAttempt& attempt) {
     return BindingConflict(pods, name,
                            StrCat("Precondition failed: UID in precondition: ", uid,
                                   ", UID in object meta: ", Uid(pod)));
+  const std::string version = StringAt(binding, {"metadata", "resourceVersion"});
+  if (!version.empty() && version != StrCat(attempt.stored->mod_revision))
+    return BindingConflict(
+        pods, name,
+        StrCat("Precondition failed: ResourceVersion in precondition: ", version,
+               ", ResourceVersion in object meta: ", attempt.stored->mod_revision));
   if (IsBeingDeleted(pod))
     return BindingConflict(pods, name,
                            StrCat("pod ", name, " is being deleted, cannot be assigned to a host"));
@@ -75,9 +84,12 @@ Result<Done> PlanBinding(WriteAttempt& attempt) {
     return BindingConflict(pods, name,
                            StrCat("pod ", name, " has non-empty .spec.schedulingGates"));
   pod["spec"]["nodeName"] = StringAt(binding, {"target", "name"});
-  for (const auto& [annotation, value] : At(binding, {"metadata", "annotations"}).items())
-    pod["metadata"]["annotations"][annotation] = value;
+  for (const char* map : {"annotations", "labels"}) {
+    for (const auto& [entry, value] : At(binding, {"metadata", map}).items())
+      pod["metadata"][map][entry] = value;
+  }
   SetScheduled(pod, context.now);
+  pod["status"].erase("nominatedNodeName");
   attempt.plan.txn.guards.push_back({StorageKey(pods, key), attempt.stored->mod_revision});
   attempt.plan.txn.puts.push_back({StorageKey(pods, key), EncodeStored(pods, pod), kv::LeaseId()});
   attempt.effect = WriteAttempt::Effect::kPlanned;

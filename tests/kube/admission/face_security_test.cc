@@ -1,4 +1,5 @@
 // PodSecurity: what a namespace's labels forbid, and what they warn about.
+#include "server/kube/admission/pod_standards.h"
 #include "tests/kube/harness.h"
 
 namespace pintle::server::kube::testing {
@@ -154,6 +155,20 @@ TEST_F(SecurityTest, PodsThatWereThereCanBeChanged) {
   const Json refused =
       Patch(403, path, "strategic-merge", {{"spec", {{"containers", Json::array({container})}}}});
   EXPECT_THAT(refused["message"].get<std::string>(), HasSubstr("violates PodSecurity"));
+}
+
+TEST(PodStandards, RelaxSomeRulesInAUserNamespaceSince135) {
+  const Json spec = Json::parse(R"({"hostUsers":false,"containers":[{"name":"c","securityContext":{
+      "procMount":"Unmasked","runAsUser":0,"allowPrivilegeEscalation":false,
+      "capabilities":{"drop":["ALL"]},"seccompProfile":{"type":"RuntimeDefault"}}}]})");
+  const auto reasons = [&](SecurityLevel level, int minor) {
+    return ReasonsOf(FindViolations({level, minor}, Json::object(), spec));
+  };
+  EXPECT_EQ(reasons(SecurityLevel::kBaseline, 34), "procMount");
+  EXPECT_EQ(reasons(SecurityLevel::kBaseline, 35), "");
+  EXPECT_EQ(reasons(SecurityLevel::kRestricted, 34),
+            "procMount, runAsNonRoot != true, runAsUser=0");
+  EXPECT_EQ(reasons(SecurityLevel::kRestricted, SecurityPolicy::kLatest), "procMount");
 }
 
 }  // namespace

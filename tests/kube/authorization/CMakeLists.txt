@@ -3,6 +3,7 @@ pintle_test(kube_authorization_test
   SOURCES
     accounts_test.cc
     certificates_test.cc
+    constrained_access_test.cc
     default_policy_test.cc
     escalation_test.cc
     node_restriction_test.cc

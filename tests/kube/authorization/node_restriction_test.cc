@@ -233,7 +233,8 @@ TEST_F(NodeRestrictionTest, TokensAreForWhomThePodNames) {
   Must(200, "DELETE", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/all-of-nodes",
        nullptr, Admin());
   EXPECT_EQ(Why("POST", path, wanted("on-n1", {"vault"})),
-            "audience \"vault\" not found in pod spec volume");
+            "audience \"vault\" not found in pod spec volume, system:node:n1 is not authorized to "
+            "request tokens for this audience");
   EXPECT_EQ(Why("POST", path, wanted("on-n1", {"vault", "other"})),
             "node may only request 0 or 1 audiences");
   Must(201, "POST", path, wanted("on-n1", Json::array()), Node());
@@ -246,6 +247,31 @@ TEST_F(NodeRestrictionTest, TokensAreForWhomThePodNames) {
            Json::array({{{"serviceAccountToken", {{"path", "t"}, {"audience", "vault"}}}}})}}}}});
   Must(201, "POST", kPods, pod, Admin());
   Must(201, "POST", path, wanted("named", {"vault"}), Node());
+
+  pod = Pod("claiming");
+  pod["spec"].update(Json::parse(R"({"nodeName":"n1","automountServiceAccountToken":false,
+      "volumes":[{"name":"v","persistentVolumeClaim":{"claimName":"data"}}]})"));
+  Must(201, "POST", kPods, pod, Admin());
+  EXPECT_THAT(Why("POST", path, wanted("claiming", {"disks"})),
+              HasSubstr("persistentvolumeclaims \"data\" not found"));
+  Must(201, "POST", std::string(kDefault) + "persistentvolumeclaims", Json::parse(R"({
+      "metadata":{"name":"data"},"spec":{"accessModes":["ReadWriteOnce"],"volumeName":"v",
+      "resources":{"requests":{"storage":"1Gi"}}}})"),
+       Admin());
+  Must(201, "POST", "/api/v1/persistentvolumes", Json::parse(R"({"metadata":{"name":"v"},"spec":{
+      "accessModes":["ReadWriteOnce"],"capacity":{"storage":"1Gi"},
+      "awsElasticBlockStore":{"volumeID":"i"}}})"),
+       Admin());
+  Must(201, "POST", "/apis/storage.k8s.io/v1/csidrivers", Json::parse(R"({
+      "metadata":{"name":"ebs.csi.aws.com"},"spec":{"tokenRequests":[{"audience":"disks"}]}})"),
+       Admin());
+  Must(201, "POST", path, wanted("claiming", {"disks"}), Node());
+  EXPECT_THAT(Why("POST", path, wanted("claiming", Json::array())),
+              HasSubstr("audience \"\" not found in pod spec volume"));
+  Allow("system:node:n1", "",
+        Json::array({Rule({"request-serviceaccounts-token-audience"}, {""}, {""})}));
+  Must(201, "POST", path, wanted("claiming", Json::array()), Node());
+  Must(403, "POST", path, wanted("claiming", {"vault"}), Node());
 }
 
 TEST_F(NodeRestrictionTest, OfClaimsItWritesWhatItDidWithTheVolume) {
@@ -269,6 +295,28 @@ TEST_F(NodeRestrictionTest, ACertificateForANodeIsForItself) {
             "certificatesigningrequests.certificates.k8s.io \"r\" is forbidden: can only create a "
             "node CSR with CN=system:node:n2");
   Must(201, "POST", kSigningRequests, request, Node());
+}
+
+TEST_F(NodeRestrictionTest, ItMayNotNameAConfigSource) {
+  Json node = Json::parse(R"({"spec":{"configSource":{"configMap":{
+      "namespace":"kube-system","name":"c","kubeletConfigKey":"k"}}}})");
+  EXPECT_EQ(Why("PATCH", std::string(kNodes) + "/n1", node),
+            "node \"n1\" is not allowed to update configSource to a new non-nil configSource");
+  node["metadata"]["name"] = "n3";
+  EXPECT_THAT(Refusal("POST", kNodes, node, Node("n3")), HasSubstr("non-nil configSource"));
+}
+
+TEST_F(NodeRestrictionTest, AMirrorPodGivesItNothingToRead) {
+  Must(200, "DELETE", In("", "clusterrolebindings") + "/all-of-nodes", nullptr, Admin());
+  Must(201, "POST", kMaps, ConfigMap("named"), Admin());
+  Json pod = Mirror();
+  pod["spec"]["volumes"] = Json::parse(R"([{"name":"v","configMap":{"name":"named"}}])");
+  Must(201, "POST", kPods, pod, Admin());
+  Must(200, "GET", std::string(kPods) + "/static", nullptr, Node());
+  Must(403, "GET", std::string(kMaps) + "/named", nullptr, Node());
+  pod["metadata"] = {{"name", "ordinary"}};
+  Must(201, "POST", kPods, pod, Admin());
+  Must(200, "GET", std::string(kMaps) + "/named", nullptr, Node());
 }
 
 }  // namespace

@@ -107,11 +107,14 @@ TEST(CelProgram, StopsAtTheCostOfOneExpression) {
             "operation cancelled: actual cost limit exceeded");
 }
 
+TEST(CelProgram, HasTheListExtensions) {
+  EXPECT_EQ(Evaluated("[3, 1, 3].distinct().sort() == [1, 3]"), "true");
+  EXPECT_EQ(Evaluated("[[1], [2, 3]].flatten().reverse().slice(0, 1) == [3]"), "true");
+  EXPECT_EQ(Evaluated("lists.range(3).sortBy(x, -x) == [2, 1, 0]"), "true");
+}
+
 TEST(CelProgram, RunsMoreWhenStored) {
-  for (const char* text : {"[1, 'a'].size() == 2", "quantity('-1').sign() == -1",
-                           "[3, 1, 3].distinct().sort() == [1, 3]",
-                           "[[1], [2, 3]].flatten().reverse().slice(0, 1) == [3]",
-                           "lists.range(3).sortBy(x, -x) == [2, 1, 0]"}) {
+  for (const char* text : {"[1, 'a'].size() == 2", "quantity('-1').sign() == -1"}) {
     CompileBudget compile_budget;
     EXPECT_FALSE(Program::Compile(text, {}, compile_budget).ok()) << text;
     const absl::StatusOr<ProgramPtr> stored =

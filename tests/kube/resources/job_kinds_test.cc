@@ -78,7 +78,14 @@ TEST(Jobs, KeepTheirPods) {
   waiting["spec"]["suspend"] = true;
   Json moved = waiting;
   moved["spec"]["template"]["spec"]["nodeSelector"] = {{"a", "b"}};
+  moved["spec"]["template"]["spec"]["containers"][0]["resources"]["requests"] = {{"cpu", "1"}};
   EXPECT_EQ(Problems("Job", moved, &waiting), Lines{});
+  waiting["status"]["startTime"] = "2023-11-14T22:12:20Z";
+  EXPECT_EQ(Problems("Job", moved, &waiting).size(), 1u);
+  waiting["status"]["conditions"] = Json::parse(R"([{"type":"Suspended","status":"True"}])");
+  EXPECT_EQ(Problems("Job", moved, &waiting), Lines{});
+  waiting["status"]["active"] = 1;
+  EXPECT_EQ(Problems("Job", moved, &waiting).size(), 1u);
 }
 
 TEST(Jobs, PrintHowFarTheyAre) {

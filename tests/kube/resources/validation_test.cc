@@ -371,12 +371,7 @@ TEST(Validation, OfMetadata) {
       {"Namespace",
        R"({"name":"a.b"})",
        {std::string("metadata.name: Invalid value: \"a.b\": ") + kLabel}},
-      {"Service",
-       R"({"name":"1a"})",
-       {"metadata.name: Invalid value: \"1a\": a DNS-1035 label must consist of lower case "
-        "alphanumeric characters or '-', start with an alphabetic character, and end with an "
-        "alphanumeric character (e.g. 'my-name',  or 'abc-123', regex used for validation is "
-        "'[a-z]([-a-z0-9]*[a-z0-9])?')"}},
+      {"Service", R"({"name":"1a"})", {}},
       {"Event",
        R"({"name":"Web.1/2"})",
        {"metadata.name: Invalid value: \"Web.1/2\": may not contain '/'"}},

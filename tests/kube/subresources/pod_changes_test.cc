@@ -53,11 +53,8 @@ TEST_F(PodChangeTest, ResizeChangesOnlyCpuAndMemory) {
   EXPECT_THAT(
       Message(Change(422, "resize", R"({"spec":{"containers":[{"name":"d","image":"i"}]}})")),
       HasSubstr("containers may not be added or removed on resize"));
-  EXPECT_THAT(
-      Message(Change(
-          422, "resize",
-          R"({"spec":{"initContainers":[{"name":"i","resources":{"requests":{"cpu":"1"}}}]}})")),
-      HasSubstr("resources for non-sidecar init containers are immutable"));
+  Change(200, "resize",
+         R"({"spec":{"initContainers":[{"name":"i","resources":{"requests":{"cpu":"1"}}}]}})");
 }
 
 TEST_F(PodChangeTest, ResizeIsHeldToLimitRangesAndQuotas) {

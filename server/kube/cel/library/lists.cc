@@ -161,6 +161,23 @@ Value Range(const Call& call) {
   return Value::OfList(std::move(numbers));
 }
 
+Estimate CopiesList(Extents arguments) {
+  const uint64_t items = arguments[0].size.max;
+  return {SaturatingAdd(kListCost + 1, items), Size{0, items}};
+}
+
+Estimate ComparesOwnItems(Extents arguments) {
+  const uint64_t items = arguments[0].size.max;
+  const uint64_t pairs = SaturatingMultiply(items, items);
+  return {SaturatingAdd(kListCost + 1, SaturatingMultiply(2, pairs)), Size{0, items}};
+}
+
+Estimate CountsUpTo(Extents arguments) {
+  if (!arguments[0].literal) return {kListCost + 1};  // the new list is charged as it is made
+  const auto items = static_cast<uint64_t>(std::max<int64_t>(0, *arguments[0].literal));
+  return {SaturatingAdd(kListCost + 1, items), Size{items, items}};
+}
+
 Estimate Traverses(Extents arguments) {
   return {SaturatingMultiply(arguments[0].size.max, arguments[0].item_cost)};
 }
@@ -190,7 +207,6 @@ Value SortedBySecond(Value::Entries pairs, Budget& budget) {
 }
 
 Library ListLibrary() {
-  constexpr Availability kStored = Availability::kStored;
   return {
       {"isSorted", "list<T>.() bool", IsSorted, Traverses, kOrderedTypes},
       {"min", "list<T>.() T", Extreme<false>, Traverses, kOrderedTypes},
@@ -212,14 +228,13 @@ Library ListLibrary() {
        [](const Call& call) { return Value::Bool(AnyItem(true, call[0], call[1], call.budget)); },
        ComparesPairs<1>},
       {"sets.equivalent", "(list<A>, list<A>) bool", AreEquivalent, ComparesPairs<2>},
-      // New in 1.34, which therefore runs them but accepts no new expression with them.
-      {"slice", "list<A>.(int, int) list<A>", SliceList, nullptr, "", kStored},
-      {"flatten", "list<list<A>>.() list<A>", Flatten, nullptr, "", kStored},
-      {"flatten", "list<dyn>.(int) list<dyn>", Flatten, nullptr, "", kStored},
-      {"distinct", "list<A>.() list<A>", Distinct, nullptr, "", kStored},
-      {"reverse", "list<A>.() list<A>", Reverse, nullptr, "", kStored},
-      {"sort", "list<T>.() list<T>", Sort, nullptr, kOrderedTypes, kStored},
-      {"lists.range", "(int) list<int>", Range, nullptr, "", kStored}};
+      {"slice", "list<A>.(int, int) list<A>", SliceList, CopiesList},
+      {"flatten", "list<list<A>>.() list<A>", Flatten, CopiesList},
+      {"flatten", "list<dyn>.(int) list<dyn>", Flatten, CopiesList},
+      {"distinct", "list<A>.() list<A>", Distinct, ComparesOwnItems},
+      {"reverse", "list<A>.() list<A>", Reverse, CopiesList},
+      {"sort", "list<T>.() list<T>", Sort, ComparesOwnItems, kOrderedTypes},
+      {"lists.range", "(int) list<int>", Range, CountsUpTo}};
 }
 
 }  // namespace pintle::server::kube::cel

@@ -237,7 +237,6 @@ class Checker {
   }
 
   TypePtr Comprehension(Node& macro) {
-    if (macro.macro == Macro::kSortBy && !environment_.is_stored) return Undeclared(macro);
     const TypePtr range = Visit(macro.children[0]);
     const auto [key, value] = RangeTypes(macro, range);
     macro.slot = scope_.size();

@@ -1,12 +1,11 @@
 #include "server/kube/handlers/filters/impersonation.h"
 
 #include <algorithm>
-#include <optional>
+#include <string>
 #include <utility>
-#include <vector>
 
-#include "object/names.h"
 #include "object/text.h"
+#include "server/kube/authorization/impersonation_modes.h"
 #include "server/kube/handlers/access.h"
 
 namespace pintle::server::kube {
@@ -14,111 +13,73 @@ namespace {
 
 constexpr std::string_view kImpersonatePrefix = "impersonate-";
 constexpr std::string_view kExtra = "impersonate-extra-";
-constexpr std::string_view kImpersonatedAccount = "system:serviceaccount:";
-constexpr size_t kMostWishes = 200;  // each is a decision
+constexpr size_t kMaxImpersonationHeaders = 200;  // each is a decision
 
-struct Wishes {
+// Without a name: nobody.
+Result<User> WantedUser(const net::HttpRequest& request) {
   User user;
-  std::vector<Attributes> rights;  // that the requester needs
-};
-
-Attributes Right(const UserPtr& requester, std::string group, std::string resource,
-                 std::string name) {
-  Attributes right;
-  right.user = requester;
-  right.verb = "impersonate";
-  right.group = std::move(group);
-  right.resource = std::move(resource);
-  right.name = std::move(name);
-  return right;
-}
-
-struct AccountName {
-  std::string name_space, name;
-};
-
-// Nothing: an ordinary user, also if its name only begins like a service account's.
-std::optional<AccountName> AccountOf(std::string_view user) {
-  if (!user.starts_with(kImpersonatedAccount)) return std::nullopt;
-  const std::vector<std::string_view> parts = Split(user.substr(kImpersonatedAccount.size()), ':');
-  if (parts.size() != 2 || !CheckDns1123Label(parts[0]).empty() ||
-      !CheckDns1123Subdomain(parts[1]).empty())
-    return std::nullopt;
-  return AccountName{std::string(parts[0]), std::string(parts[1])};
-}
-
-void AddUser(const UserPtr& requester, const std::string& name, Wishes& wishes) {
-  wishes.user.name = name;
-  const std::optional<AccountName> account = AccountOf(name);
-  if (!account) return wishes.rights.push_back(Right(requester, "", "users", name));
-  wishes.rights.push_back(Right(requester, "", "serviceaccounts", account->name));
-  wishes.rights.back().name_space = account->name_space;
-}
-
-// What belongs to whoever it is, when no groups are named.
-void CompleteGroups(User& user) {
-  if (const std::optional<AccountName> account = AccountOf(user.name);
-      account && user.groups.empty())
-    user.groups = {"system:serviceaccounts",
-                   StrCat("system:serviceaccounts:", account->name_space)};
-  const User& anonymous = User::Anonymous();
-  const std::string_view last =
-      user.name == anonymous.name ? kUnauthenticatedGroup : kAuthenticatedGroup;
-  if (!user.InGroup(kUnauthenticatedGroup) && !user.InGroup(last)) user.groups.emplace_back(last);
-}
-
-Result<Wishes> Read(const net::HttpRequest& request, const UserPtr& requester) {
-  constexpr const char* kGroup = "authentication.k8s.io";
-  Wishes wishes;
+  size_t count = 0;
   for (const auto& [name, value] : request.headers.fields()) {
-    if (!name.starts_with(kImpersonatePrefix)) continue;
     if (name == "impersonate-user") {
-      if (!wishes.user.name.empty()) return BadRequest("only one user can be impersonated");
-      AddUser(requester, value, wishes);
+      if (!user.name.empty()) return BadRequest("only one user can be impersonated");
+      user.name = value;
     } else if (name == "impersonate-group") {
-      wishes.user.groups.push_back(value);
-      wishes.rights.push_back(Right(requester, "", "groups", value));
+      user.groups.push_back(value);
     } else if (name == "impersonate-uid") {
-      wishes.user.uid = value;
-      wishes.rights.push_back(Right(requester, kGroup, "uids", value));
+      user.uid = value;
     } else if (name.starts_with(kExtra)) {
       std::string key;
       if (!net::PercentDecode(std::string_view(name).substr(kExtra.size()), false, key))
         return BadRequest(StrCat("invalid escape in the header ", name));
-      wishes.user.extra[key].push_back(value);
-      wishes.rights.push_back(Right(requester, kGroup, "userextras", value));
-      wishes.rights.back().subresource = key;
+      user.extra[key].push_back(value);
+    } else {
+      continue;
     }
-    if (wishes.rights.size() > kMostWishes) return BadRequest("too many impersonation values");
+    if (++count > kMaxImpersonationHeaders) return BadRequest("too many impersonation values");
   }
-  if (wishes.user.name.empty() && !wishes.rights.empty())
+  if (user.name.empty() && count > 0)
     return BadRequest("groups, uids and extras can only be impersonated together with a user");
-  if (!wishes.user.name.empty()) CompleteGroups(wishes.user);
-  return wishes;
+  return user;
 }
 
-void AskFor(FaceContext& face, std::shared_ptr<const Wishes> wishes, size_t i, const Reply& reply,
-            absl::AnyInvocable<void(UserPtr)> next) {
-  if (i == wishes->rights.size()) return next(UserPtr(wishes, &wishes->user));
-  Authorize(face, wishes->rights[i], reply,
-            [&face, wishes, i, reply, next = std::move(next)]() mutable {
-              AskFor(face, std::move(wishes), i + 1, reply, std::move(next));
-            });
+// A denial rests on a linearizable read, as in access.h.
+void DecideImpersonation(FaceContext& face, Attributes request, User wanted, bool is_confirmed,
+                         const Reply& reply, absl::AnyInvocable<void(UserPtr)> next) {
+  Result<User> user = AuthorizeImpersonation(*face.authorizer, request, wanted);
+  if (user.ok()) return next(std::make_shared<const User>(*std::move(user)));
+  if (is_confirmed) return reply.SendError(user.error());
+  auto again = [&face, request = std::move(request), wanted = std::move(wanted), reply,
+                next = std::move(next)](const absl::Status& read) mutable {
+    if (!read.ok()) return reply.SendError(FromMember(read, /*was_write=*/false));
+    DecideImpersonation(face, std::move(request), std::move(wanted), true, reply, std::move(next));
+  };
+  face.member.LinearizableRead(
+      [&executor = reply.exchange->executor(), again = std::move(again)](const auto& view) mutable {
+        executor.Post([again = std::move(again), read = view.status()]() mutable { again(read); });
+      });
 }
 
 }  // namespace
 
-void Impersonate(FaceContext& face, const net::HttpRequest& request, UserPtr requester,
-                 const Reply& reply, absl::AnyInvocable<void(UserPtr)> next) {
-  const auto& fields = request.headers.fields();
-  const bool any = std::any_of(fields.begin(), fields.end(), [](const auto& field) {
+bool HasImpersonationHeaders(const net::HttpRequest& request) {
+  return std::ranges::any_of(request.headers.fields(), [](const auto& field) {
     return field.first.starts_with(kImpersonatePrefix);
   });
-  if (!any) return next(std::move(requester));
-  Result<Wishes> wishes = Read(request, requester);
-  if (!wishes.ok()) return reply.SendError(wishes.error());
-  if (wishes->rights.empty()) return next(std::move(requester));
-  AskFor(face, std::make_shared<const Wishes>(*std::move(wishes)), 0, reply, std::move(next));
+}
+
+void Impersonate(FaceContext& face, const net::HttpRequest& request, Attributes attributes,
+                 const Reply& reply, absl::AnyInvocable<void(UserPtr)> next) {
+  Result<User> wanted = WantedUser(request);
+  if (!wanted.ok()) return reply.SendError(wanted.error());
+  if (wanted->name.empty()) return next(std::move(attributes.user));
+  if (face.authorizer != nullptr)
+    return DecideImpersonation(face, std::move(attributes), *std::move(wanted),
+                               /*is_confirmed=*/false, reply, std::move(next));
+  auto user = std::make_shared<const User>(WithImpliedGroups(*std::move(wanted)));
+  Authorize(
+      face,
+      {.user = attributes.user, .verb = "impersonate", .resource = "users", .name = user->name},
+      reply, [user, next = std::move(next)]() mutable { next(user); });
 }
 
 }  // namespace pintle::server::kube

@@ -7,9 +7,12 @@
 
 namespace pintle::server::kube {
 
-// Calls `next` with the one as whom the request is to be done: `requester` without such headers.
-// Answers 403 when a right is missing, 400 when the headers make no sense.
-void Impersonate(FaceContext& face, const net::HttpRequest& request, UserPtr requester,
+bool HasImpersonationHeaders(const net::HttpRequest& request);
+
+// Calls `next` with the user as whom the request is to be done. `attributes`: of the request, with
+// the user who sent it. Responds 403 when a permission is missing, 400 when the headers make no
+// sense.
+void Impersonate(FaceContext& face, const net::HttpRequest& request, Attributes attributes,
                  const Reply& reply, absl::AnyInvocable<void(UserPtr)> next);
 
 }  // namespace pintle::server::kube

@@ -95,11 +95,31 @@ void ValidateJobSelector(const Json& object, FieldErrors& errors) {
   }
 }
 
-// Pods are of one kind; where they run may change until the first has started.
+bool HasJobCondition(const Json& job, std::string_view type) {
+  for (const Json& condition : At(job, {"status", "conditions"})) {
+    if (At(condition, {"type"}) == type) return At(condition, {"status"}) == "True";
+  }
+  return false;
+}
+
+void AllowContainerResources(const Json& wanted, Json& allowed) {
+  for (const char* list : {"containers", "initContainers"}) {
+    const Json& containers = At(wanted, {list});
+    if (containers.size() != At(allowed, {list}).size()) continue;
+    for (size_t i = 0; i < containers.size(); ++i)
+      allowed[list][i]["resources"] = At(containers[i], {"resources"});
+  }
+}
+
+// Where pods run and what they ask for may change while the Job is suspended and has none.
 void ValidateJobTemplateUpdate(const Json& object, const Json& old, FieldErrors& errors) {
   const Json& wanted = At(object, {"spec", "template"});
   Json allowed = At(old, {"spec", "template"});
-  if (At(old, {"spec", "suspend"}) == true && At(old, {"status", "startTime"}).is_null()) {
+  const bool is_idle =
+      At(old, {"spec", "suspend"}) == true && IntAt(old, {"status", "active"}) == 0 &&
+      (At(old, {"status", "startTime"}).is_null() || HasJobCondition(old, "Suspended"));
+  if (is_idle) {
+    AllowContainerResources(At(wanted, {"spec"}), allowed["spec"]);
     for (const char* name : {"labels", "annotations"}) {
       allowed["metadata"][name] = At(wanted, {"metadata", name});
     }
@@ -109,7 +129,8 @@ void ValidateJobTemplateUpdate(const Json& object, const Json& old, FieldErrors&
     AllowNodeAffinity(At(wanted, {"spec"}), allowed["spec"]);
   }
   if (!TypedEqual("core.v1.PodTemplateSpec", wanted, allowed))
-    AddInvalid(errors, "spec.template", wanted, "field is immutable");
+    AddInvalid(errors, is_idle ? "spec.template.spec" : "spec.template",
+               is_idle ? At(wanted, {"spec"}) : wanted, "field is immutable");
 }
 
 void ValidateJobUpdate(const Json& object, const Json& old, FieldErrors& errors) {
@@ -150,17 +171,11 @@ void ValidateJob(const Json& object, const Json* old, FieldErrors& errors) {
 }
 
 std::string JobState(const Json& object) {
-  const auto holds = [&](std::string_view type) {
-    for (const Json& condition : At(object, {"status", "conditions"})) {
-      if (At(condition, {"type"}) == type) return At(condition, {"status"}) == "True";
-    }
-    return false;
-  };
-  if (holds("Complete")) return "Complete";
-  if (holds("Failed")) return "Failed";
+  if (HasJobCondition(object, "Complete")) return "Complete";
+  if (HasJobCondition(object, "Failed")) return "Failed";
   if (!At(object, {"metadata", "deletionTimestamp"}).is_null()) return "Terminating";
   for (const char* type : {"Suspended", "FailureTarget", "SuccessCriteriaMet"}) {
-    if (holds(type)) return type;
+    if (HasJobCondition(object, type)) return type;
   }
   return "Running";
 }

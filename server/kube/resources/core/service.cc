@@ -70,7 +70,7 @@ Resource ServiceRow() {
   row.subresources = {ProxySubresource("ServiceProxyOptions"), StatusSubresource()};
   row.storage_prefix = "/registry/services/specs";
   row.definition = "io.k8s.api.core.v1.Service";
-  row.name_rule = NameRule::kDns1035Label;
+  row.name_rule = NameRule::kDns1123Label;
   row.has_status = true;
   row.create_on_update = true;
   row.answers_deleted = true;

@@ -23,7 +23,7 @@ void ValidateServiceBackend(const Json& service, const std::string& field, Field
   if (name.empty()) {
     AddRequired(errors, field + ".service.name");
   } else {
-    AddComplaints(errors, field + ".service.name", name, CheckDns1035Label(name));
+    AddComplaints(errors, field + ".service.name", name, CheckDns1123Label(name));
   }
   const std::string port = StringAt(service, {"port", "name"});
   const int64_t number = IntAt(service, {"port", "number"});

@@ -1,8 +1,10 @@
-// pods/resize: changes the CPU and memory of a pod's containers in place.
+// pods/resize: changes the CPU and memory of a pod or its containers in place.
+#include <algorithm>
 #include <string>
 #include <utility>
 
 #include "object/path.h"
+#include "object/text.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/typed_equal.h"
@@ -25,6 +27,7 @@ void KeepAllButResources(Json& pod, const Json& old, absl::Time /*now*/) {
   const Json sent = At(pod, {"spec"});
   pod = old;
   Json& spec = MakeObject(pod, "spec");
+  CopyOrErase(sent, "resources", spec);
   for (const char* list : kResizableLists) {
     const Json& containers = At(sent, {list});
     if (containers.size() != At(spec, {list}).size()) {
@@ -50,31 +53,57 @@ const char* WhyNotResizable(const Json& pod) {
   if (!At(pod, {"metadata", "annotations", kMirrorAnnotation}).is_null())
     return "static pods cannot be resized";
   if (StringAt(pod, {"spec", "os", "name"}) == "windows") return "windows pods cannot be resized";
-  if (!At(pod, {"spec", "resources"}).is_null())
-    return "pods with pod-level resources cannot be resized";
   return nullptr;
 }
 
-void ValidateContainerResize(const Json& container, const Json& old, const std::string& field,
-                             bool resizable, FieldErrors& errors) {
-  Json allowed = old;
+// `holder`: a container, or the pod's spec. `noun`: how errors call its resources.
+void ValidateNothingRemoved(const Json& holder, const Json& old, const std::string& field,
+                            std::string_view noun, FieldErrors& errors) {
   for (const char* amounts : {"requests", "limits"}) {
-    bool removes = false;
-    for (const char* name : {"cpu", "memory"}) {
-      const Json& amount = At(container, {"resources", amounts, name});
-      removes = removes || (amount.is_null() && !At(old, {"resources", amounts, name}).is_null());
-      if (resizable)
-        CopyOrErase(At(container, {"resources", amounts}), name,
-                    MakeObject(MakeObject(allowed, "resources"), amounts));
-    }
-    if (removes && resizable)
-      AddForbidden(errors, field + ".resources." + amounts,
-                   std::string("resource ") + amounts + " cannot be removed");
+    const auto before = At(old, {"resources", amounts}).items();
+    const bool removes = std::any_of(before.begin(), before.end(), [&](const auto& each) {
+      return At(holder, {"resources", amounts, each.key()}).is_null();
+    });
+    if (removes)
+      AddForbidden(errors, StrCat(field, ".resources.", amounts),
+                   StrCat(noun, " ", amounts, " cannot be removed"));
   }
-  if (!TypedEqual("core.v1.Container", container, allowed))
-    AddForbidden(errors, "spec",
-                 resizable ? "only cpu and memory resources are mutable"
-                           : "resources for non-sidecar init containers are immutable");
+}
+
+// `old`, with the CPU and memory of `holder`.
+Json WithNewCpuAndMemory(const Json& holder, Json old) {
+  for (const char* amounts : {"requests", "limits"}) {
+    for (const char* name : {"cpu", "memory"})
+      CopyOrErase(At(holder, {"resources", amounts}), name,
+                  MakeObject(MakeObject(old, "resources"), amounts));
+  }
+  return old;
+}
+
+void ValidatePodLevelResize(const Json& spec, const Json& old, FieldErrors& errors) {
+  if (At(spec, {"resources"}) == At(old, {"resources"})) return;
+  if (At(spec, {"resources"}).is_null())
+    return AddForbidden(errors, "spec.resources", "pod-level resources cannot be removed");
+  ValidateNothingRemoved(spec, old, "spec", "pod-level resource", errors);
+  if (!TypedEqual("core.v1.ResourceRequirements", At(spec, {"resources"}),
+                  At(WithNewCpuAndMemory(spec, old), {"resources"})))
+    AddForbidden(errors, "spec", "only cpu and memory resources are mutable at pod-level");
+}
+
+void ValidateContainerResize(const Json& container, const Json& old, const std::string& field,
+                             bool is_init, FieldErrors& errors) {
+  ValidateNothingRemoved(container, old, field, "resource", errors);
+  if (!TypedEqual("core.v1.Container", container, WithNewCpuAndMemory(container, old)))
+    AddForbidden(errors, is_init ? field : "spec",
+                 StrCat("only cpu and memory resources ",
+                        is_init ? "for init or sidecar containers " : "", "are mutable"));
+  if (!is_init || container == old || At(old, {"restartPolicy"}) == "Always") return;
+  for (const Json& policy : At(container, {"resizePolicy"})) {
+    if (At(policy, {"restartPolicy"}) == "RestartContainer")
+      AddForbidden(
+          errors, field,
+          "non-sidecar init containers with a resize policy of RestartContainer cannot be resized");
+  }
 }
 
 void ValidateListResize(const Json& containers, const Json& old, const std::string& list,
@@ -87,8 +116,7 @@ void ValidateListResize(const Json& containers, const Json& old, const std::stri
       AddForbidden(errors, field + ".name", list + " may not be renamed or reordered on resize");
       continue;
     }
-    const bool resizable = list == "containers" || StringAt(old[i], {"restartPolicy"}) == "Always";
-    ValidateContainerResize(containers[i], old[i], field, resizable, errors);
+    ValidateContainerResize(containers[i], old[i], field, list == "initContainers", errors);
   }
 }
 
@@ -100,6 +128,7 @@ void ValidatePodResize(const Json& pod, const Json& old, FieldErrors& errors) {
     AddInvalid(errors, "spec", qos, "Pod QOS Class may not change as a result of resizing");
   if (!KubeletSupportsResize(old))
     AddForbidden(errors, "spec", "Pod running on node without support for resize");
+  ValidatePodLevelResize(spec, At(old, {"spec"}), errors);
   for (const char* list : kResizableLists)
     ValidateListResize(At(spec, {list}), At(old, {"spec", list}), list, errors);
 }
