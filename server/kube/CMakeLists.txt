@@ -178,6 +178,7 @@ pintle_sources(pintle_kube
     meta/status_error.cc
     meta/user.cc
     meta_pages.cc
+    registry/admin_access.cc
     registry/claim_access.cc
     registry/escalation.cc
     registry/param_access.cc

@@ -76,10 +76,12 @@ void Simulation::Check(const absl::Status& status) {
 }
 
 // The faults avoid this (fault_atlas.h), but a crash can leave a store ahead of its log, which then
-// no longer begins at 1. No member promises to find such a value before serving it.
+// no longer begins at 1: the sender's, or that of a receiver whose store is rebuilt. No member
+// promises to find such a value before serving it.
 void Simulation::EndIfSnapshotCarriedChangedValue(SimMember& receiver) {
   for (const SimMember* other : members_) {
-    if (other == &receiver || other->has_whole_log() || !other->changed_values().any()) continue;
+    if (other == &receiver || !other->changed_values().any()) continue;
+    if (other->has_whole_log() && !emptied_without_log_.contains(&receiver)) continue;
     if (!other->changed_values().AreIn(*receiver.member().store().NewSnapshot())) continue;
     NoteFault(receiver, "ended-by-changed-value-in-snapshot");
     ended_early_ = true;
@@ -179,6 +181,8 @@ SimMember::Hooks Simulation::MemberHooks() {
             ++outcome_.faults["store-went-back"];
             if (member.changed_values().any() && index == raft::Index{})
               NoteFault(member, "store-with-changed-value-made-anew");
+            if (index == raft::Index{} && !member.has_whole_log())
+              emptied_without_log_.insert(&member);
             raft_checks_.Rewound(member, index);
             if (index == raft::Index{}) StoreEmptied(member);
           },

@@ -16,6 +16,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -130,6 +131,7 @@ class Simulation {
   bool faults_on_ = true;
   Outcome outcome_;
   bool ended_early_ = false;
+  std::set<const SimMember*> emptied_without_log_;  // only a snapshot could rebuild their stores
   // Into outcome_.fault_points, by where the name stands: a string for each passing takes too long.
   std::map<const char*, uint64_t*> passings_;
 };

@@ -37,6 +37,7 @@ pintle_sources(pintle_kube
     transcoder.cc
     wire_text.cc
   COLD
+    field_rules.cc
     json_repair.cc)
 # Apart from the rest, so that an edit of a schema compiles nothing else.
 pintle_library(pintle_definitions SOURCES ${CMAKE_CURRENT_BINARY_DIR}/definition_texts.cc)

@@ -4,6 +4,7 @@ pintle_sources(pintle_kube
     core/binding.cc
     core/node.cc
     field_error.cc
+    field_formats.cc
     pod/container_environment.cc
     pod/container_mounts.cc
     pod/container_probes.cc
@@ -13,12 +14,14 @@ pintle_sources(pintle_kube
     pod/pod_addresses.cc
     pod/pod_spec_defaults.cc
     pod/pod_spec_validation.cc
+    pod/pod_status.cc
     pod/pod_update.cc
     pod/pod_volumes.cc
     pod/security_validation.cc
     pod/volumes.cc
     resource_names.cc
     row_parts.cc
+    rule_walker.cc
     structural/correlation.cc
     structural/object_validation.cc
     structural/rule_validation.cc
@@ -53,6 +56,7 @@ pintle_sources(pintle_kube
     batch/job.cc
     batch/job_policies.cc
     batch/job_spec.cc
+    batch/job_status.cc
     core/component_status.cc
     core/config_map.cc
     core/endpoints.cc
@@ -82,7 +86,10 @@ pintle_sources(pintle_kube
     pod/pod_template.cc
     pod/storage_systems.cc
     pod/windows_options.cc
+    rule_plan.cc
     scheduling/device_claims.cc
+    scheduling/device_status.cc
+    scheduling/devices.cc
     scheduling/pod_disruption_budget.cc
     scheduling/priority_class.cc
     scheduling/resource_slice.cc

@@ -6,6 +6,7 @@ pintle_test(kube_resources_test
     defaults_test.cc
     device_kinds_test.cc
     document_test.cc
+    field_rules_test.cc
     job_kinds_test.cc
     network_kinds_test.cc
     pod_parts_test.cc
