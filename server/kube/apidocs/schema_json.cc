@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "object/json.h"
+#include "server/kube/openapi/field_rules.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -60,6 +61,28 @@ Json ElementSchema(const Field& field, Dialect dialect) {
   }
 }
 
+void PublishValueRules(const FieldRules& rules, Json& schema) {
+  if (!rules.one_of.empty()) schema["enum"] = rules.one_of;
+  if (!rules.one_of.empty() && rules.or_empty) schema["enum"].push_back("");
+  if (rules.min) schema["minimum"] = rules.min->value;
+  if (rules.max) schema["maximum"] = rules.max->value;
+}
+
+// In OpenAPI 3 only: upstream's version 2 has no defaults or enums, and old clients validate by it.
+void PublishRules(const Field& field, Json& schema) {
+  if (field.default_value.is_primitive() && !field.default_value.is_null())
+    schema["default"] = field.default_value;
+  if (field.rules == nullptr) return;
+  const FieldRules& rules = *field.rules;
+  const bool is_list = field.shape == FieldShape::kList;
+  const bool is_string = field.shape == FieldShape::kSingle && field.kind == FieldKind::kString;
+  PublishValueRules(rules, is_list ? schema["items"] : schema);
+  if (rules.nonempty && (is_list || is_string)) schema[is_list ? "minItems" : "minLength"] = 1;
+  if (rules.max_size) schema[is_list ? "maxItems" : "maxLength"] = *rules.max_size;
+  if (!rules.format.empty()) schema["x-pintle-format"] = rules.format;
+  if (rules.immutable) schema["x-pintle-immutable"] = true;
+}
+
 Json FieldSchema(const Field& field, Dialect dialect) {
   Json schema = ElementSchema(field, dialect);
   if (field.shape == FieldShape::kList) {
@@ -70,6 +93,7 @@ Json FieldSchema(const Field& field, Dialect dialect) {
     // OpenAPI 3 allows nothing beside a reference; the description needs the detour.
     schema = {{"allOf", Json::array({std::move(schema)})}};
   }
+  if (dialect == Dialect::kOpenApi3) PublishRules(field, schema);
   if (!field.description.empty()) schema["description"] = field.description;
   if (!field.patch_strategy.empty()) schema["x-kubernetes-patch-strategy"] = field.patch_strategy;
   if (!field.merge_key.empty()) schema["x-kubernetes-patch-merge-key"] = field.merge_key;

@@ -1,10 +1,10 @@
 // Schema: what the façade knows about the shape of its objects.
 //
-// Purpose: one description of every type that the served kinds are made of. Decoding, strategic
-// merge patches and the OpenAPI documents are all read from it, so that they cannot disagree.
-// Source: openapi/definitions/*.schema (a line per field; schema_parser.h has the grammar),
-// embedded at build time. Owner: BuiltInSchema() lives for the whole process, immutable. Threads:
-// any.
+// Purpose: one description of every type that the served kinds are made of. Decoding, simple
+// validation, defaults, strategic merge patches and the OpenAPI documents are all read from it, so
+// that they cannot disagree. Source: openapi/definitions/*.schema (a line per field;
+// schema_parser.h has the grammar), embedded at build time. Owner: BuiltInSchema() lives for the
+// whole process, immutable. Threads: any.
 #pragma once
 
 #include <array>
@@ -22,6 +22,7 @@
 namespace pintle::server::kube {
 
 struct Definition;
+struct FieldRules;
 class MessageTable;
 
 // What one value is, whatever holds it.
@@ -65,9 +66,9 @@ struct Field {
   std::string list_type;       // "", "atomic", "map", "set"
   std::vector<std::string> list_map_keys;  // list_type "map"
   std::string map_type;                    // "", "atomic" or "granular"
-  // What an absent one counts as, for field ownership: TCP in a list's key, {} where the object is
-  // always there; null: nothing.
+  // What an absent one is set to, or counts as: {} where the object is always there; null: nothing.
   nlohmann::json default_value;
+  std::shared_ptr<const FieldRules> rules{};  // null: none
   FieldNumber number;
   bool keeps_zero = false;  // in protobuf: a zero that is there was meant
   std::string description;

@@ -7,6 +7,7 @@
 
 #include "base/bounded_json.h"
 #include "base/status_macros.h"
+#include "server/kube/openapi/field_rules.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -15,13 +16,15 @@ absl::Status Malformed(std::string_view what, std::string_view where) {
   return absl::InvalidArgumentError(std::string(what) + ": " + std::string(where));
 }
 
+// A quoted text is one word.
 std::vector<std::string> SplitWords(std::string_view text) {
   std::vector<std::string> words;
   size_t i = 0;
   while (i < text.size()) {
     const size_t start = text.find_first_not_of(' ', i);
     if (start == std::string_view::npos) break;
-    const size_t end = std::min(text.find(' ', start), text.size());
+    const size_t quote_end = text[start] == '"' ? text.find('"', start + 1) : start;
+    const size_t end = std::min(text.find(' ', quote_end), text.size());
     words.emplace_back(text.substr(start, end - start));
     i = end;
   }
@@ -226,9 +229,15 @@ absl::Status SchemaParser::ParseField(const std::vector<std::string>& words,
   }
   field.description = std::move(description);
   PINTLE_RETURN_IF_ERROR(ParseFieldType(words[1], field));
-  for (size_t i = 2; i < words.size(); ++i) {
-    PINTLE_RETURN_IF_ERROR(ParseAttribute(words[i], field));
+  FieldRules rules;
+  bool has_rules = false;
+  for (size_t i = 2; i < words.size();) {
+    PINTLE_ASSIGN_OR_RETURN(const size_t taken, ParseFieldRule(std::span(words).subspan(i), rules));
+    if (taken == 0) PINTLE_RETURN_IF_ERROR(ParseAttribute(words[i], field));
+    has_rules = has_rules || taken > 0;
+    i += std::max<size_t>(taken, 1);
   }
+  if (has_rules) field.rules = std::make_shared<const FieldRules>(std::move(rules));
   current_->fields.push_back(std::move(field));
   return absl::OkStatus();
 }

@@ -12,8 +12,8 @@
 // strings), map[[]string]. Attributes: strategy=<patch strategy> key=<merge key>
 // list=atomic|map|set listkeys=<a,b> map=atomic|granular (granular: though its type is atomic)
 // default=<JSON or a word> pb=<number>[.<number>…][?], which is the field's number in protobuf, in
-// embedded messages behind the points, and '?': a zero there is told from nothing. Used once at
-// start; an error names the line.
+// embedded messages behind the points, and '?': a zero there is told from nothing; and the rules of
+// field_rules.h. Used once at start; an error names the line.
 #pragma once
 
 #include <map>

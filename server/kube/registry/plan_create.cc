@@ -2,6 +2,7 @@
 #include "server/kube/allocator/service_addresses.h"
 #include "server/kube/apiextensions/definition_status.h"
 #include "server/kube/meta/object_meta.h"
+#include "server/kube/registry/admin_access.h"
 #include "server/kube/registry/escalation.h"
 #include "server/kube/registry/param_access.h"
 #include "server/kube/registry/plans.h"
@@ -45,6 +46,7 @@ Result<Done> PrepareCreate(WriteAttempt& attempt, Json& object) {
   FieldErrors errors;
   ValidateObjectMeta(object, resource, errors);
   resource.validate(object, nullptr, errors);
+  KUBE_RETURN_IF_ERROR(CheckAdminAccess(attempt, object, nullptr, errors));
   if (!errors.empty()) return Invalid(resource, Name(object), errors);
 
   if (IsDefinitionKind(resource)) SettleDefinitionStatus(*context.registry, object, context.now);

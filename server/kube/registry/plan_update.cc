@@ -6,6 +6,7 @@
 #include "server/kube/allocator/service_addresses.h"
 #include "server/kube/apiextensions/definition_status.h"
 #include "server/kube/meta/object_meta.h"
+#include "server/kube/registry/admin_access.h"
 #include "server/kube/registry/claim_access.h"
 #include "server/kube/registry/escalation.h"
 #include "server/kube/registry/owners.h"
@@ -98,21 +99,40 @@ void DropOldComplaints(const Resource& resource, const Json& old, FieldErrors& e
   }
 }
 
-Result<Done> ValidateUpdate(const RequestInfo& info, Json& object, const Json& old,
-                            FieldErrors errors) {
+// The errors that an update brings with it.
+FieldErrors NewErrorsOf(const RequestInfo& info, const Json& object, const Json& old,
+                        FieldErrors errors) {
   const Resource& resource = *info.resource;
-  const bool is_part = info.scope() == UpdateScope::kPart;
-  PrepareMetaForUpdate(resource, object, old, is_part || info.scope() == UpdateScope::kMain,
-                       errors);
   ValidateObjectMeta(object, resource, errors);
-  if (resource.shape == nullptr && !is_part) resource.validate(object, &old, errors);
+  if (resource.shape == nullptr && info.scope() != UpdateScope::kPart)
+    resource.validate(object, &old, errors);
   if (info.subresource != nullptr && info.subresource->validate != nullptr)
     info.subresource->validate(object, old, errors);
   DropOldComplaints(resource, old, errors);
   // A custom resource is excused value by value instead, and only where it is unchanged.
   if (resource.shape != nullptr) resource.validate(object, &old, errors);
-  if (!errors.empty()) return Invalid(resource, info.name, errors);
-  return Done{};
+  return errors;
+}
+
+// An object that was stored before one of its fields had a default gets that default with its next
+// update, also in a field that is immutable.
+bool OnlyLacksDefaults(const RequestInfo& info, const Json& object, const Json& old) {
+  if (info.resource->shape != nullptr) return false;
+  Json defaulted = old;
+  info.resource->set_defaults(defaulted);
+  return defaulted != old && NewErrorsOf(info, object, defaulted, {}).empty();
+}
+
+Result<Done> ValidateUpdate(const RequestInfo& info, Json& object, const Json& old,
+                            FieldErrors errors) {
+  const Resource& resource = *info.resource;
+  PrepareMetaForUpdate(resource, object, old,
+                       info.scope() == UpdateScope::kPart || info.scope() == UpdateScope::kMain,
+                       errors);
+  const bool had_errors = !errors.empty();
+  errors = NewErrorsOf(info, object, old, std::move(errors));
+  if (errors.empty() || (!had_errors && OnlyLacksDefaults(info, object, old))) return Done{};
+  return Invalid(resource, info.name, errors);
 }
 
 }  // namespace
@@ -134,6 +154,7 @@ Result<Done> PrepareUpdate(WriteAttempt& attempt, Json& object, UpdateKind kind)
   KeepOutsideScope(info, context.now, object, old);
   FieldErrors errors;
   CheckClaimStatusAccess(context, object, old, errors);
+  KUBE_RETURN_IF_ERROR(CheckAdminAccess(attempt, object, &old, errors));
   if (owners != old_owners) ValidateSentOwners(owners, errors);
   KUBE_RETURN_IF_ERROR(ValidateUpdate(info, object, old, std::move(errors)));
 

@@ -66,6 +66,12 @@ void AddInvalidText(FieldErrors& errors, std::string field, std::string_view val
 
 void AddNotSupported(FieldErrors& errors, std::string field, const Json& value,
                      std::initializer_list<std::string_view> supported) {
+  AddNotSupported(errors, std::move(field), value,
+                  std::vector<std::string>(supported.begin(), supported.end()));
+}
+
+void AddNotSupported(FieldErrors& errors, std::string field, const Json& value,
+                     const std::vector<std::string>& supported) {
   std::string message = "Unsupported value: " + Shown(errors, value);
   const char* separator = ": supported values: ";
   for (std::string_view one : supported) {

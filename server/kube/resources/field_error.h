@@ -20,6 +20,8 @@ namespace pintle::server::kube {
                                   std::string_view detail);
 [[gnu::cold]] void AddNotSupported(FieldErrors& errors, std::string field, const Json& value,
                                    std::initializer_list<std::string_view> supported);
+[[gnu::cold]] void AddNotSupported(FieldErrors& errors, std::string field, const Json& value,
+                                   const std::vector<std::string>& supported);
 [[gnu::cold]] void AddDuplicate(FieldErrors& errors, std::string field, const Json& value);
 [[gnu::cold]] void AddForbidden(FieldErrors& errors, std::string field, std::string_view detail);
 [[gnu::cold]] void AddNotFound(FieldErrors& errors, std::string field, const Json& value);

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "server/kube/resources/rule_walker.h"
+
 namespace pintle::server::kube {
 namespace {
 
@@ -48,7 +50,7 @@ void WrapFunctions(Resource& row, TurnObject from, TurnObject to) {
 
 Resource OtherVersion(const Resource& stored, const std::string& package, TurnObject from_stored,
                       TurnObject to_stored) {
-  Resource row = stored;
+  Resource row = WithFieldRules(stored);
   row.stored_api_version = stored.group_version();
   row.version = package.substr(package.rfind('.') + 1);
   row.definition = package + "." + row.kind;

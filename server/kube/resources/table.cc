@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "server/kube/resources/kinds.h"
+#include "server/kube/resources/rule_walker.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -75,6 +76,10 @@ std::vector<Resource> MakeTable() {
   rows.push_back(VolumeAttachmentRow());
   rows.push_back(VolumeAttributesClassRow());
   for (Resource& row : OlderVersionRows()) rows.push_back(std::move(row));
+  for (Resource& row : rows) {
+    // Further versions have the rules of the stored one.
+    if (row.stored_api_version.empty() && !row.is_review) row = WithFieldRules(std::move(row));
+  }
   return rows;
 }
 

@@ -248,15 +248,6 @@ std::string FormatLabels(const Json& labels) {
   return text;
 }
 
-void ValidateNonNegative(const Json& object, const char* name, const std::string& parent,
-                         FieldErrors& errors) {
-  const Json& value = At(object, {name});
-  if (value.is_number() && value < 0) {
-    AddInvalid(errors, parent.empty() ? name : parent + "." + name, value,
-               "must be greater than or equal to 0");
-  }
-}
-
 void ValidateRange(int64_t value, int64_t least, int64_t most, const std::string& field,
                    FieldErrors& errors) {
   if (value >= least && value <= most) return;
@@ -277,7 +268,8 @@ void ValidatePortNumberOrName(const Json& value, const std::string& field, Field
 void ValidateOneOf(const Json& object, const char* name, const std::string& parent,
                    std::initializer_list<std::string_view> allowed, FieldErrors& errors) {
   const std::string value = StringAt(object, {name});
-  if (value.empty() || std::find(allowed.begin(), allowed.end(), value) != allowed.end()) return;
+  if (!object.contains(name) || std::find(allowed.begin(), allowed.end(), value) != allowed.end())
+    return;
   AddNotSupported(errors, parent + "." + name, value, allowed);
 }
 

@@ -40,9 +40,6 @@ std::string FormatLabelSelector(const Json& selector);
 // "a=b,c=d" of a plain map; "<none>" when empty.
 std::string FormatLabels(const Json& labels);
 
-// object[name] ≥ 0, when present.
-void ValidateNonNegative(const Json& object, const char* name, const std::string& parent,
-                         FieldErrors& errors);
 // Inclusive.
 void ValidateRange(int64_t value, int64_t least, int64_t most, const std::string& field,
                    FieldErrors& errors);

@@ -1,6 +1,7 @@
 // Requests for certificates: who asks, who says yes, who writes them, and which nobody gets.
 #include "tests/kube/authorization/certificate_requests.h"
 #include "tests/kube/authorization/rbac_harness.h"
+#include "tests/kube/issued_certificate.h"
 
 namespace pintle::server::kube::testing {
 namespace {
@@ -80,7 +81,7 @@ TEST_F(CertificatesTest, ApprovalIsARightOnTheSigner) {
 TEST_F(CertificatesTest, SigningIsARightOnTheSigner) {
   Must(201, "POST", kSigningRequests, CertificateRequestFor(kSigner, kRequestOfJane), As("jane"));
   const std::string door = request_ + "/status";
-  const Json issued = {{"status", {{"certificate", "AAAA"}}}};
+  const Json issued = {{"status", {{"certificate", kIssuedCertificate}}}};
   const std::string why =
       "certificatesigningrequests.certificates.k8s.io \"r\" is forbidden: user not permitted to "
       "sign requests with signerName \"example.com/signer\"";

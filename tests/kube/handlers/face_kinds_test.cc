@@ -2,6 +2,7 @@
 // parts beside .status, objects that are not stored, and what is not there yet.
 #include "tests/kube/authorization/certificate_requests.h"
 #include "tests/kube/harness.h"
+#include "tests/kube/issued_certificate.h"
 
 namespace pintle::server::kube::testing {
 namespace {
@@ -76,9 +77,9 @@ TEST_F(FaceTest, RequestsForCertificatesAreApprovedThroughAPartOfTheirOwn) {
   request["status"]["conditions"] = Json::parse(R"([{"type":"Approved","status":"True"}])");
   const Json approved = Must(200, "PUT", requests + "/r/approval", request);
   EXPECT_TRUE(approved["status"]["conditions"][0].contains("lastUpdateTime"));
-  Patch(200, requests + "/r/status", "merge", {{"status", {{"certificate", "AAAA"}}}});
+  Patch(200, requests + "/r/status", "merge", {{"status", {{"certificate", kIssuedCertificate}}}});
   const Json issued = Must(200, "GET", requests + "/r");
-  EXPECT_EQ(issued["status"]["certificate"], "AAAA");
+  EXPECT_EQ(issued["status"]["certificate"], kIssuedCertificate);
   EXPECT_EQ(issued["status"]["conditions"][0]["type"], "Approved");
 }
 

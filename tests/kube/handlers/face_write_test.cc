@@ -383,6 +383,35 @@ TEST_F(FaceTest, WhatWasStoredBeforeARuleMayStay) {
   EXPECT_THAT(refused, HasSubstr("spec.template.spec.subdomain"));
 }
 
+// A pod's spec is immutable, and the update brings the default with it.
+TEST_F(FaceTest, APodStoredBeforeADefaultStaysEditable) {
+  Json old = Must(201, "POST", kPods, Pod("p"));
+  old["metadata"].erase("resourceVersion");
+  old["spec"]["volumes"] = Json::parse(R"([{"name":"v","rbd":{"monitors":["m"],"image":"i"}}])");
+  old["spec"]["hostname"] = "not_a_label";
+  const Resource& row = *FindResource("", "v1", "pods");
+  ASSERT_TRUE(member_.loop
+                  .Try(kv::PutRequest{.key = StorageKey(row, {"default", "p"}),
+                                      .value = EncodeStored(row, old)})
+                  .ok());
+  const std::string url = std::string(kPods) + "/p";
+  Patch(200, url + "/status", "merge", {{"status", {{"phase", "Running"}}}});
+  Patch(422, url, "merge", {{"spec", {{"subdomain", "other"}}}});
+  const Json labelled = Patch(200, url, "merge", {{"metadata", {{"labels", {{"a", "b"}}}}}});
+  EXPECT_EQ(labelled["spec"]["volumes"][0]["rbd"]["pool"], "rbd");
+}
+
+TEST_F(FaceTest, AdminAccessToDevicesNeedsANamespaceLabel) {
+  const std::string claims = "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims";
+  const Json claim = Json::parse(R"({"metadata":{"name":"c"},"spec":{"devices":{"requests":
+      [{"name":"r","exactly":{"deviceClassName":"gpu","adminAccess":true}}]}}})");
+  const std::string refused = Must(422, "POST", claims, claim)["message"];
+  EXPECT_THAT(refused, HasSubstr("admin access to devices requires"));
+  Patch(200, "/api/v1/namespaces/default", "merge",
+        {{"metadata", {{"labels", {{"resource.kubernetes.io/admin-access", "true"}}}}}});
+  Must(201, "POST", claims, claim);
+}
+
 TEST_F(FaceTest, GatedPodsAreNotBound) {
   Json pod = Pod("p");
   pod["spec"]["schedulingGates"] = Json::array({{{"name", "example.com/wait"}}});

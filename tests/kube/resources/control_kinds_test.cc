@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/kube/authorization/certificate_requests.h"
+#include "tests/kube/issued_certificate.h"
 #include "tests/kube/resources/kinds.h"
 
 namespace pintle::server::kube {
@@ -47,7 +48,7 @@ TEST(SigningRequests, AreDecidedThroughThePartForIt) {
   const absl::Time now = absl::FromUnixSeconds(1'700'000'000);
   const Json old = Created("CertificateSigningRequest", kRequest);
   Json decided = WithConditions(R"([{"type":"Approved","status":"True","reason":"Fine"}])");
-  decided["status"]["certificate"] = "AAAA";
+  decided["status"]["certificate"] = kIssuedCertificate;
 
   Json approved = decided;
   row.FindSubresource("approval")->keep(approved, old, now);
@@ -66,12 +67,12 @@ TEST(SigningRequests, AreDecidedThroughThePartForIt) {
             "Forbidden: updates may not add a condition of type \"Approved\"");
 
   Json issued = approved;
-  issued["status"]["certificate"] = "AAAA";
+  issued["status"]["certificate"] = kIssuedCertificate;
   status.keep(issued, approved, now);
   errors = {};
   status.validate(issued, approved, errors);
   EXPECT_TRUE(errors.empty());
-  EXPECT_EQ(issued["status"]["certificate"], "AAAA");
+  EXPECT_EQ(issued["status"]["certificate"], kIssuedCertificate);
   Json another = issued;
   another["status"]["certificate"] = "BBBB";
   status.validate(another, issued, errors);

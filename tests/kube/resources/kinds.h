@@ -2,6 +2,7 @@
 // of what is filled in, refused and printed.
 #pragma once
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
@@ -65,7 +66,9 @@ inline void ExpectProblems(std::string_view kind, const char* base,
   for (const Change& change : changes) {
     Json sent = Json::parse(base);
     sent.merge_patch(Json::parse(change.patch));
-    EXPECT_EQ(Problems(kind, Created(kind, sent.dump())), change.problems) << change.patch;
+    EXPECT_THAT(Problems(kind, Created(kind, sent.dump())),
+                ::testing::UnorderedElementsAreArray(change.problems))
+        << change.patch;
   }
 }
 
@@ -77,7 +80,9 @@ inline void ExpectUpdateProblems(std::string_view kind, const char* base,
     Json sent = old;
     sent.merge_patch(Json::parse(change.patch));
     const Json changed = Arrive(kind, sent.dump());
-    EXPECT_EQ(Problems(kind, changed, &old), change.problems) << change.patch;
+    EXPECT_THAT(Problems(kind, changed, &old),
+                ::testing::UnorderedElementsAreArray(change.problems))
+        << change.patch;
   }
 }
 

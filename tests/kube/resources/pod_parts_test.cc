@@ -18,7 +18,8 @@ void CheckParts(const std::vector<PartCase>& cases) {
     Json spec = Json::parse(R"({"containers":[{"name":"c","image":"i:1"}]})");
     spec.merge_patch(Json::parse(test.part));
     const Json pod = Arrive("Pod", Json{{"spec", spec}}.dump());
-    EXPECT_EQ(Problems("Pod", pod), test.problems) << test.part;
+    EXPECT_THAT(Problems("Pod", pod), ::testing::UnorderedElementsAreArray(test.problems))
+        << test.part;
   }
 }
 

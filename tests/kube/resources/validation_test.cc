@@ -98,7 +98,8 @@ struct PodCase {
 void CheckPods(const std::vector<PodCase>& cases) {
   for (const PodCase& test : cases) {
     const Json pod = Arrive("Pod", R"({"spec":)" + std::string(test.spec) + "}");
-    EXPECT_EQ(Problems("Pod", pod), test.problems) << test.spec;
+    EXPECT_THAT(Problems("Pod", pod), ::testing::UnorderedElementsAreArray(test.problems))
+        << test.spec;
   }
 }
 

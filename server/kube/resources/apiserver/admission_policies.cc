@@ -18,7 +18,6 @@ namespace {
 
 void SetPolicyDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
-  SetDefault(spec, "failurePolicy", "Fail");
   if (spec.contains("matchConstraints")) SetMatchDefaults(spec["matchConstraints"]);
 }
 
@@ -51,12 +50,9 @@ bool IsIdentifier(const std::string& name) {
 
 // What policies of both kinds have.
 void ValidatePolicy(const Json& spec, AdmissionCompiler& compiler, FieldErrors& errors) {
-  ValidateFailurePolicy(spec, "spec", errors);
   ValidateParamKind(At(spec, {"paramKind"}), "spec.paramKind", errors);
   const Json& constraints = At(spec, {"matchConstraints"});
-  if (constraints.is_null()) {
-    AddRequired(errors, "spec.matchConstraints");
-  } else {
+  if (!constraints.is_null()) {
     ValidateMatchResources(constraints, "spec.matchConstraints", errors);
     if (At(constraints, {"resourceRules"}).empty()) {
       AddRequired(errors, "spec.matchConstraints.resourceRules");
@@ -64,14 +60,11 @@ void ValidatePolicy(const Json& spec, AdmissionCompiler& compiler, FieldErrors& 
   }
   ValidateMatchConditions(At(spec, {"matchConditions"}), compiler, "spec.matchConditions", errors);
   const Json& variables = At(spec, {"variables"});
-  std::set<std::string> names;
   for (size_t i = 0; i < variables.size(); ++i) {
     const std::string at = Indexed("spec.variables", i);
     const std::string name = StringAt(variables[i], {"name"});
-    if (name.empty()) AddRequired(errors, at + ".name", "name is not specified");
     if (!name.empty() && !IsIdentifier(name))
       AddInvalid(errors, at + ".name", name, "name is not a valid CEL identifier");
-    if (!names.insert(name).second) AddDuplicate(errors, at + ".name", name);
     const std::string expression = StringAt(variables[i], {"expression"});
     if (IsBlank(expression)) {
       AddRequired(errors, at + ".expression", "expression is not specified");
@@ -99,7 +92,6 @@ void ValidateCheck(const Json& check, AdmissionCompiler& compiler, const std::st
   } else if (message.find_first_of("\r\n") != std::string::npos) {
     AddInvalid(errors, field + ".message", message, "message must not contain line breaks");
   }
-  ValidateOneOf(check, "reason", field, {"Forbidden", "Invalid", "RequestEntityTooLarge"}, errors);
 }
 
 void ValidateAuditAnnotations(const Json& notes, AdmissionCompiler& compiler,
@@ -110,7 +102,6 @@ void ValidateAuditAnnotations(const Json& notes, AdmissionCompiler& compiler,
     AddInvalid(errors, "spec.auditAnnotations", notes,
                "must not have more than 20 auditAnnotations");
   }
-  std::set<std::string> keys;
   for (size_t i = 0; i < notes.size(); ++i) {
     const std::string at = Indexed("spec.auditAnnotations", i);
     const std::string key = StringAt(notes[i], {"key"});
@@ -124,7 +115,6 @@ void ValidateAuditAnnotations(const Json& notes, AdmissionCompiler& compiler,
     }
     ValidateCompiled(compiler.Compile(value, ExpressionUse::kAuditValue), at + ".valueExpression",
                      errors);
-    if (!keys.insert(key).second) AddDuplicate(errors, at + ".key", key);
   }
 }
 
@@ -148,10 +138,7 @@ void ValidateValidatingPolicy(const Json& object, const Json*, FieldErrors& erro
 void ValidateMutation(const Json& mutation, AdmissionCompiler& compiler, const std::string& field,
                       FieldErrors& errors) {
   const std::string type = StringAt(mutation, {"patchType"});
-  if (type.empty()) return AddRequired(errors, field + ".patchType");
-  if (type != "ApplyConfiguration" && type != "JSONPatch") {
-    return AddNotSupported(errors, field + ".patchType", type, {"ApplyConfiguration", "JSONPatch"});
-  }
+  if (type != "ApplyConfiguration" && type != "JSONPatch") return;
   const bool is_patch = type == "JSONPatch";
   const char* const part = is_patch ? "jsonPatch" : "applyConfiguration";
   const char* const other = is_patch ? "applyConfiguration" : "jsonPatch";
@@ -175,34 +162,19 @@ void ValidateMutatingPolicy(const Json& object, const Json*, FieldErrors& errors
   AdmissionCompiler compiler(spec, /*is_stored=*/false);
   ValidatePolicy(spec, compiler, errors);
   const Json& mutations = At(spec, {"mutations"});
-  if (mutations.empty()) {
-    AddRequired(errors, "spec.mutations", "mutations must contain at least one item");
-  }
   for (size_t i = 0; i < mutations.size(); ++i) {
     ValidateMutation(mutations[i], compiler, Indexed("spec.mutations", i), errors);
   }
-  if (StringAt(spec, {"reinvocationPolicy"}).empty()) {
-    AddRequired(errors, "spec.reinvocationPolicy");
-  }
-  ValidateOneOf(spec, "reinvocationPolicy", "spec", {"IfNeeded", "Never"}, errors);
 }
 
 void ValidateActions(const Json& actions, FieldErrors& errors) {
   const std::string field = "spec.validationActions";
-  std::set<std::string> seen;
-  for (size_t i = 0; i < actions.size(); ++i) {
-    const std::string action = actions[i].get<std::string>();
-    if (action != "Audit" && action != "Deny" && action != "Warn") {
-      AddNotSupported(errors, Indexed(field, i), action, {"Audit", "Deny", "Warn"});
-    }
-    if (!seen.insert(action).second) AddDuplicate(errors, Indexed(field, i), action);
-  }
+  const std::set<Json> seen(actions.begin(), actions.end());
   if (seen.contains("Deny") && seen.contains("Warn")) {
     AddInvalid(errors, field, actions,
                "must not contain both Deny and Warn (repeating the same validation failure "
                "information in the API response and headers serves no purpose)");
   }
-  if (seen.empty()) AddRequired(errors, field, "at least one validation action is required");
 }
 
 void ValidateParamRef(const Json& reference, FieldErrors& errors) {
@@ -210,30 +182,16 @@ void ValidateParamRef(const Json& reference, FieldErrors& errors) {
   if (reference.is_null()) return;
   const std::string name = StringAt(reference, {"name"});
   const Json& selector = At(reference, {"selector"});
-  if (!name.empty()) {
-    AddComplaints(errors, "spec.paramRef.name", name, CheckName(NameRule::kPathSegment, name));
-  }
-  ValidateLabelSelector(selector, "spec.paramRef.selector", errors);
   if (!name.empty() && !selector.is_null()) {
     AddForbidden(errors, "spec.paramRef.name", kExclusive);
     AddForbidden(errors, "spec.paramRef.selector", kExclusive);
   } else if (name.empty() && selector.is_null()) {
     AddRequired(errors, "spec.paramRef", "one of name or selector must be specified");
   }
-  if (StringAt(reference, {"parameterNotFoundAction"}).empty()) {
-    AddRequired(errors, "spec.paramRef.parameterNotFoundAction");
-  }
-  ValidateOneOf(reference, "parameterNotFoundAction", "spec.paramRef", {"Deny", "Allow"}, errors);
 }
 
 void ValidateBinding(const Json& object, bool has_actions, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
-  const std::string policy = StringAt(spec, {"policyName"});
-  if (policy.empty()) {
-    AddRequired(errors, "spec.policyName");
-  } else {
-    AddComplaints(errors, "spec.policyName", policy, CheckDns1123Subdomain(policy));
-  }
   ValidateParamRef(At(spec, {"paramRef"}), errors);
   ValidateMatchResources(At(spec, {"matchResources"}), "spec.matchResources", errors);
   if (has_actions) ValidateActions(At(spec, {"validationActions"}), errors);

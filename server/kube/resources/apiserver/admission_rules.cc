@@ -64,37 +64,14 @@ void ValidateRuleResources(const Json& resources, const std::string& field, Fiel
   }
 }
 
-void ValidateResourceNames(const Json& names, const std::string& field, FieldErrors& errors) {
-  std::set<Json> seen;
-  for (size_t i = 0; i < names.size(); ++i) {
-    const std::string at = Indexed(field, i);
-    AddComplaints(errors, at, names[i],
-                  CheckName(NameRule::kPathSegment, names[i].get<std::string>()));
-    if (!seen.insert(names[i]).second) AddDuplicate(errors, at, names[i]);
-  }
-}
-
 }  // namespace
 
 bool IsBlank(const std::string& text) {
   return text.find_first_not_of(" \t\r\n") == std::string::npos;
 }
 
-void SetRuleDefaults(Json& owner, const char* name) {
-  ForEach(owner, name, [](Json& rule) { SetDefault(rule, "scope", "*"); });
-}
-
 void ValidateAdmissionRule(const Json& rule, const std::string& field, FieldErrors& errors) {
   ValidateStarList(rule, "operations", "operations", field, errors);
-  const Json& operations = At(rule, {"operations"});
-  for (size_t i = 0; i < operations.size(); ++i) {
-    const std::string operation = operations[i].get<std::string>();
-    if (operation != "*" && operation != "CONNECT" && operation != "CREATE" &&
-        operation != "DELETE" && operation != "UPDATE") {
-      AddNotSupported(errors, Indexed(field + ".operations", i), operation,
-                      {"*", "CONNECT", "CREATE", "DELETE", "UPDATE"});
-    }
-  }
   ValidateStarList(rule, "apiGroups", "API groups", field, errors);
   ValidateStarList(rule, "apiVersions", "API versions", field, errors);
   const Json& versions = At(rule, {"apiVersions"});
@@ -102,53 +79,33 @@ void ValidateAdmissionRule(const Json& rule, const std::string& field, FieldErro
     if (versions[i] == "") AddRequired(errors, Indexed(field + ".apiVersions", i));
   }
   ValidateRuleResources(At(rule, {"resources"}), field + ".resources", errors);
-  ValidateOneOf(rule, "scope", field, {"*", "Cluster", "Namespaced"}, errors);
 }
 
 void ValidateMatchConditions(const Json& conditions, AdmissionCompiler& compiler,
                              const std::string& field, FieldErrors& errors) {
-  constexpr size_t kMost = 64;
-  if (conditions.size() > kMost) AddTooMany(errors, field, conditions.size(), kMost);
-  std::set<std::string> names;
   for (size_t i = 0; i < conditions.size(); ++i) {
     const std::string at = Indexed(field, i);
     const std::string expression = StringAt(conditions[i], {"expression"});
     if (IsBlank(expression)) AddRequired(errors, at + ".expression");
     ValidateCompiled(compiler.Compile(expression, ExpressionUse::kCondition), at + ".expression",
                      errors);
-    const std::string name = StringAt(conditions[i], {"name"});
-    if (name.empty()) {
-      AddRequired(errors, at + ".name");
-      continue;
-    }
-    AddComplaints(errors, at + ".name", name, CheckQualifiedName(name));
-    if (!names.insert(name).second) AddDuplicate(errors, at + ".name", name);
   }
 }
 
 void SetMatchDefaults(Json& match) {
-  SetDefault(match, "matchPolicy", "Equivalent");
   for (const char* name : {"namespaceSelector", "objectSelector"}) MakeObject(match, name);
-  for (const char* name : {"resourceRules", "excludeResourceRules"}) SetRuleDefaults(match, name);
 }
 
 void ValidateMatchResources(const Json& match, const std::string& field, FieldErrors& errors) {
   if (match.is_null()) return;
-  ValidateOneOf(match, "matchPolicy", field, {"Equivalent", "Exact"}, errors);
-  ValidateLabelSelector(At(match, {"namespaceSelector"}), field + ".namespaceSelector", errors);
   ValidateLabelSelector(At(match, {"objectSelector"}), field + ".labelSelector", errors);
   for (const char* name : {"resourceRules", "excludeResourceRules"}) {
     const Json& rules = At(match, {name});
     for (size_t i = 0; i < rules.size(); ++i) {
       const std::string at = Indexed(field + "." + name, i);
-      ValidateResourceNames(At(rules[i], {"resourceNames"}), at + ".resourceNames", errors);
       ValidateAdmissionRule(rules[i], at, errors);
     }
   }
-}
-
-void ValidateFailurePolicy(const Json& object, const std::string& field, FieldErrors& errors) {
-  ValidateOneOf(object, "failurePolicy", field, {"Fail", "Ignore"}, errors);
 }
 
 }  // namespace pintle::server::kube

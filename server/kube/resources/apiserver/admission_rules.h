@@ -11,7 +11,6 @@
 
 namespace pintle::server::kube {
 
-void SetRuleDefaults(Json& owner, const char* name);  // of the rules in the list owner[name]
 void ValidateAdmissionRule(const Json& rule, const std::string& field, FieldErrors& errors);
 bool IsBlank(const std::string& text);
 void ValidateMatchConditions(const Json& conditions, AdmissionCompiler& compiler,
@@ -19,8 +18,5 @@ void ValidateMatchConditions(const Json& conditions, AdmissionCompiler& compiler
 // MatchResources, as policies and their bindings have them.
 void SetMatchDefaults(Json& match);
 void ValidateMatchResources(const Json& match, const std::string& field, FieldErrors& errors);
-
-// object.failurePolicy: Fail or Ignore.
-void ValidateFailurePolicy(const Json& object, const std::string& field, FieldErrors& errors);
 
 }  // namespace pintle::server::kube

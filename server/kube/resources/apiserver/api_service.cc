@@ -5,22 +5,9 @@
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
-
-void SetApiServiceDefaults(Json& object) {
-  Json& spec = MakeObject(object, "spec");
-  if (spec.contains("service")) SetDefault(spec["service"], "port", 443);
-}
-
-void ValidateApiPriority(const Json& spec, const char* name, int64_t most, FieldErrors& errors) {
-  const int64_t priority = IntAt(spec, {name});
-  if (priority > 0 && priority <= most) return;
-  AddInvalid(errors, std::string("spec.") + name, priority,
-             "must be positive and less than " + std::to_string(most));
-}
 
 void ValidateApiServer(const Json& spec, FieldErrors& errors) {
   const Json& service = At(spec, {"service"});
@@ -36,16 +23,6 @@ void ValidateApiServer(const Json& spec, FieldErrors& errors) {
                  "local APIServices may not have insecureSkipTLSVerify");
     }
     return;
-  }
-  for (const char* name : {"namespace", "name"}) {
-    if (StringAt(service, {name}).empty()) {
-      AddRequired(errors, std::string("spec.service.") + name);
-    }
-  }
-  const int64_t port = IntAt(service, {"port"});
-  if (port < 1 || port > 65535) {
-    AddInvalid(errors, "spec.service.port", port,
-               "port is not valid: must be between 1 and 65535, inclusive");
   }
   if (unchecked && !bundle.empty()) {
     AddInvalid(errors, "spec.insecureSkipTLSVerify", true,
@@ -63,21 +40,10 @@ void ValidateApiService(const Json& object, const Json*, FieldErrors& errors) {
     AddInvalid(errors, "metadata.name", name,
                "must be `spec.version+\".\"+spec.group`: \"" + required + "\"");
   }
-  if (!group.empty()) {
-    AddComplaints(errors, "spec.group", group, CheckDns1123Subdomain(group));
-  } else if (version != "v1") {
+  if (group.empty() && version != "v1")
     AddRequired(errors, "spec.group",
                 "only v1 may have an empty group and it better be legacy kube");
-  }
-  AddComplaints(errors, "spec.version", version, CheckDns1035Label(version));
-  ValidateApiPriority(spec, "groupPriorityMinimum", 20'000, errors);
-  ValidateApiPriority(spec, "versionPriority", 1000, errors);
   ValidateApiServer(spec, errors);
-  const Json& conditions = At(object, {"status", "conditions"});
-  for (size_t i = 0; i < conditions.size(); ++i) {
-    ValidateOneOf(conditions[i], "status", Indexed("status.conditions", i),
-                  {"True", "False", "Unknown"}, errors);
-  }
 }
 
 std::string AvailabilityCell(const Json& object) {
@@ -102,7 +68,7 @@ Resource APIServiceRow() {
   row.name_rule = NameRule::kPathSegment;
   row.unconditional_update = false;
   GiveStatus(row, Json::object(), AllClientMetadata());
-  row.set_defaults = SetApiServiceDefaults;
+  row.set_defaults = [](Json& object) { MakeObject(object, "spec"); };
   row.validate = ValidateApiService;
   row.columns = {NameColumn(), TextColumn("Service", "Service of the aggregated API server."),
                  TextColumn("Available", "Whether the API server is available."), AgeColumn()};

@@ -78,9 +78,7 @@ void ValidateFlowSubject(const Json& subject, const std::string& field, FieldErr
   const std::string kind = StringAt(subject, {"kind"});
   bool known = false;
   for (const SubjectKind& each : kSubjectKinds) known = known || kind == each.kind;
-  if (!known) {
-    return AddNotSupported(errors, field + ".kind", kind, {"Group", "ServiceAccount", "User"});
-  }
+  if (!known) return;
   for (const SubjectKind& each : kSubjectKinds) {
     const std::string part = each.part;
     const std::string at = field + "." + part;
@@ -94,18 +92,14 @@ void ValidateFlowSubject(const Json& subject, const std::string& field, FieldErr
       AddRequired(errors, at, part + " is required when subject kind is '" + kind + "'");
       continue;
     }
-    if (StringAt(value, {"name"}).empty()) AddRequired(errors, at + ".name");
-    if (part == "serviceAccount" && StringAt(value, {"namespace"}).empty()) {
-      AddRequired(errors, at + ".namespace", "must specify namespace for service account");
-    }
+    if (const std::string name = StringAt(value, {"name"});
+        part == "serviceAccount" && !name.empty() && name != "*")
+      AddComplaints(errors, at + ".name", name, CheckDns1123Subdomain(name));
   }
 }
 
 void ValidateFlowRule(const Json& rule, const std::string& field, FieldErrors& errors) {
   const Json& subjects = At(rule, {"subjects"});
-  if (subjects.empty()) {
-    AddRequired(errors, field + ".subjects", "subjects must contain at least one value");
-  }
   for (size_t i = 0; i < subjects.size(); ++i) {
     ValidateFlowSubject(subjects[i], Indexed(field + ".subjects", i), errors);
   }
@@ -128,31 +122,12 @@ void ValidateFlowRule(const Json& rule, const std::string& field, FieldErrors& e
 }
 
 void ValidateFlowSchema(const Json& object, const Json*, FieldErrors& errors) {
-  constexpr int64_t kMostPrecedence = 10'000;
   const Json& spec = At(object, {"spec"});
   const int64_t precedence = IntAt(spec, {"matchingPrecedence"});
   const std::string field = "spec.matchingPrecedence";
-  if (precedence <= 0) AddInvalid(errors, field, precedence, "must be a positive value");
-  if (precedence > kMostPrecedence) {
-    AddInvalid(errors, field, precedence, "must not be greater than 10000");
-  }
   if (precedence == 1 && StringAt(object, {"metadata", "name"}) != "exempt") {
     AddInvalid(errors, field, precedence,
                "only the schema named 'exempt' may have matchingPrecedence 1");
-  }
-  const Json& method = At(spec, {"distinguisherMethod"});
-  if (!method.is_null()) {
-    const std::string type = StringAt(method, {"type"});
-    if (type != "ByNamespace" && type != "ByUser") {
-      AddNotSupported(errors, "spec.distinguisherMethod.type", type, {"ByNamespace", "ByUser"});
-    }
-  }
-  const std::string level = StringAt(spec, {"priorityLevelConfiguration", "name"});
-  if (level.empty()) {
-    AddRequired(errors, "spec.priorityLevelConfiguration.name", "must reference a priority level");
-  } else {
-    AddComplaints(errors, "spec.priorityLevelConfiguration.name", level,
-                  CheckDns1123Subdomain(level));
   }
   const Json& rules = At(spec, {"rules"});
   for (size_t i = 0; i < rules.size(); ++i) {
@@ -162,14 +137,8 @@ void ValidateFlowSchema(const Json& object, const Json*, FieldErrors& errors) {
 
 void SetPriorityLevelDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
-  if (const auto exempt = spec.find("exempt"); exempt != spec.end()) {
-    SetDefault(*exempt, "nominalConcurrencyShares", 0);
-    SetDefault(*exempt, "lendablePercent", 0);
-  }
   const auto limited = spec.find("limited");
   if (limited == spec.end()) return;
-  SetDefault(*limited, "nominalConcurrencyShares", 30);
-  SetDefault(*limited, "lendablePercent", 0);
   Json& response = MakeObject(*limited, "limitResponse");
   if (!response.contains("queuing")) return;
   for (const auto& [name, value] :
@@ -178,29 +147,9 @@ void SetPriorityLevelDefaults(Json& object) {
   }
 }
 
-void ValidateShares(const Json& part, const std::string& field, FieldErrors& errors) {
-  const Json& shares = At(part, {"nominalConcurrencyShares"});
-  if (shares.is_number() && shares < 0) {
-    AddInvalid(errors, field + ".nominalConcurrencyShares", shares,
-               "must be a non-negative integer");
-  }
-  const Json& lendable = At(part, {"lendablePercent"});
-  if (lendable.is_number()) {
-    ValidateRange(lendable.get<int64_t>(), 0, 100, field + ".lendablePercent", errors);
-  }
-}
-
 void ValidateQueuing(const Json& queuing, FieldErrors& errors) {
-  constexpr int64_t kMostQueues = 10'000'000;
   const std::string field = "spec.limited.limitResponse.queuing.";
   const int64_t queues = IntAt(queuing, {"queues"});
-  for (const char* name : {"queueLengthLimit", "queues", "handSize"}) {
-    const int64_t value = IntAt(queuing, {name});
-    if (value <= 0) AddInvalid(errors, field + name, value, "must be positive");
-  }
-  if (queues > kMostQueues) {
-    AddInvalid(errors, field + "queues", queues, "must not be greater than 10000000");
-  }
   const int64_t hand = IntAt(queuing, {"handSize"});
   if (hand > queues) {
     AddInvalid(errors, field + "handSize", hand,
@@ -220,8 +169,6 @@ void ValidateLimitResponse(const Json& response, FieldErrors& errors) {
     if (queuing.is_null()) return;
     AddForbidden(errors, field + ".queuing",
                  "must be nil if limited.limitResponse.type is not Limited");
-  } else {
-    AddNotSupported(errors, field + ".type", type, {"Queue", "Reject"});
   }
 }
 
@@ -237,7 +184,6 @@ void ValidatePriorityLevel(const Json& object, const Json*, FieldErrors& errors)
     if (!limited.is_null()) {
       AddForbidden(errors, "spec.limited", "must be nil if the type is not Limited");
     }
-    ValidateShares(exempt, "spec.exempt", errors);
   } else if (type == "Limited") {
     if (!exempt.is_null()) {
       AddForbidden(errors, "spec.exempt", "must be nil if the type is Limited");
@@ -245,15 +191,7 @@ void ValidatePriorityLevel(const Json& object, const Json*, FieldErrors& errors)
     if (limited.is_null()) {
       return AddRequired(errors, "spec.limited", "must not be empty when type is Limited");
     }
-    ValidateShares(limited, "spec.limited", errors);
-    const Json& borrowing = At(limited, {"borrowingLimitPercent"});
-    if (borrowing.is_number() && borrowing < 0) {
-      AddInvalid(errors, "spec.limited.borrowingLimitPercent", borrowing,
-                 "if specified, must be a non-negative integer");
-    }
     ValidateLimitResponse(At(limited, {"limitResponse"}), errors);
-  } else {
-    AddNotSupported(errors, "spec.type", type, {"Exempt", "Limited"});
   }
 }
 

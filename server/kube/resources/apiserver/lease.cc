@@ -1,19 +1,9 @@
 #include "object/path.h"
-#include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
-
-void ValidateLease(const Json& object, const Json*, FieldErrors& errors) {
-  const Json& duration = At(object, {"spec", "leaseDurationSeconds"});
-  if (duration.is_number() && duration <= 0) {
-    AddInvalid(errors, "spec.leaseDurationSeconds", duration, "must be greater than 0");
-  }
-  ValidateNonNegative(At(object, {"spec"}), "leaseTransitions", "spec", errors);
-}
 
 std::vector<Json> LeaseCells(const Json& object, absl::Time now) {
   return {StringAt(object, {"metadata", "name"}), StringAt(object, {"spec", "holderIdentity"}),
@@ -35,7 +25,6 @@ Resource LeaseRow() {
   row.create_on_update = true;
   row.unconditional_update = false;
   row.set_defaults = [](Json& object) { MakeObject(object, "spec"); };
-  row.validate = ValidateLease;
   row.columns = {
       NameColumn(), {"Holder", "string", "", "Identity of the lease holder.", 0}, AgeColumn()};
   row.row = LeaseCells;

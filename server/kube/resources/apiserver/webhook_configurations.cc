@@ -1,4 +1,3 @@
-#include <set>
 #include <string>
 #include <vector>
 
@@ -15,16 +14,9 @@
 namespace pintle::server::kube {
 namespace {
 
-void SetWebhookDefaults(Json& object, bool mutating) {
-  ForEach(object, "webhooks", [mutating](Json& hook) {
-    SetDefault(hook, "failurePolicy", "Fail");
-    SetDefault(hook, "matchPolicy", "Equivalent");
+void SetWebhookDefaults(Json& object) {
+  ForEach(object, "webhooks", [](Json& hook) {
     for (const char* name : {"namespaceSelector", "objectSelector"}) MakeObject(hook, name);
-    SetDefault(hook, "timeoutSeconds", 10);
-    if (mutating) SetDefault(hook, "reinvocationPolicy", "Never");
-    SetRuleDefaults(hook, "rules");
-    Json& client = MakeObject(hook, "clientConfig");
-    if (client.contains("service")) SetDefault(client["service"], "port", 443);
   });
 }
 
@@ -48,29 +40,12 @@ void ValidateWebhook(const Json& hook, AdmissionCompiler& compiler, const std::s
   for (size_t i = 0; i < rules.size(); ++i) {
     ValidateAdmissionRule(rules[i], Indexed(field + ".rules", i), errors);
   }
-  ValidateFailurePolicy(hook, field, errors);
-  ValidateOneOf(hook, "matchPolicy", field, {"Equivalent", "Exact"}, errors);
-  if (At(hook, {"sideEffects"}).is_null()) {
-    AddRequired(errors, field + ".sideEffects", "must specify one of None, NoneOnDryRun");
-  } else {
-    ValidateOneOf(hook, "sideEffects", field, {"None", "NoneOnDryRun"}, errors);
-  }
-  const int64_t timeout = IntAt(hook, {"timeoutSeconds"}, 10);
-  if (timeout < 1 || timeout > 30) {
-    AddInvalid(errors, field + ".timeoutSeconds", timeout,
-               "the timeout value must be between 1 and 30 seconds");
-  }
-  for (const char* name : {"namespaceSelector", "objectSelector"}) {
-    ValidateLabelSelector(At(hook, {name}), field + "." + name, errors);
-  }
-  ValidateOneOf(hook, "reinvocationPolicy", field, {"IfNeeded", "Never"}, errors);
   ValidateHookClient(At(hook, {"clientConfig"}), field + ".clientConfig", errors);
   ValidateMatchConditions(At(hook, {"matchConditions"}), compiler, field + ".matchConditions",
                           errors);
 }
 
 void ValidateWebhooks(const Json& object, const Json*, FieldErrors& errors) {
-  std::set<std::string> names;
   AdmissionCompiler compiler(nullptr, /*is_stored=*/false);
   const Json& hooks = At(object, {"webhooks"});
   for (size_t i = 0; i < hooks.size(); ++i) {
@@ -78,18 +53,16 @@ void ValidateWebhooks(const Json& object, const Json*, FieldErrors& errors) {
     ValidateWebhook(hooks[i], compiler, at, errors);
     ValidateReviewVersions(At(hooks[i], {"admissionReviewVersions"}),
                            at + ".admissionReviewVersions", errors);
-    const std::string name = StringAt(hooks[i], {"name"});
-    if (!name.empty() && !names.insert(name).second) AddDuplicate(errors, at + ".name", name);
   }
 }
 
-Resource WebhookRow(const char* kind, const char* plural, bool mutating) {
+Resource WebhookRow(const char* kind, const char* plural) {
   Resource row =
       PlainRow("admissionregistration.k8s.io", "io.k8s.api.admissionregistration.v1", kind, plural);
   row.namespaced = false;
   row.has_generation = true;
   row.unconditional_update = false;
-  row.set_defaults = [mutating](Json& object) { SetWebhookDefaults(object, mutating); };
+  row.set_defaults = SetWebhookDefaults;
   row.validate = ValidateWebhooks;
   row.columns = {NameColumn(), {"Webhooks", "integer", "", "Number of webhooks.", 0}, AgeColumn()};
   row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
@@ -102,11 +75,11 @@ Resource WebhookRow(const char* kind, const char* plural, bool mutating) {
 }  // namespace
 
 Resource MutatingWebhookConfigurationRow() {
-  return WebhookRow("MutatingWebhookConfiguration", "mutatingwebhookconfigurations", true);
+  return WebhookRow("MutatingWebhookConfiguration", "mutatingwebhookconfigurations");
 }
 
 Resource ValidatingWebhookConfigurationRow() {
-  return WebhookRow("ValidatingWebhookConfiguration", "validatingwebhookconfigurations", false);
+  return WebhookRow("ValidatingWebhookConfiguration", "validatingwebhookconfigurations");
 }
 
 }  // namespace pintle::server::kube

@@ -3,13 +3,11 @@
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
 
 void ValidateControllerRevision(const Json& object, const Json* old, FieldErrors& errors) {
-  ValidateNonNegative(object, "revision", "", errors);
   if (old != nullptr && At(object, {"data"}) != At(*old, {"data"})) {
     AddInvalid(errors, "data", At(object, {"data"}), "field is immutable");
   }
@@ -45,7 +43,6 @@ Resource ControllerRevisionRow() {
   row.verbs = AllVerbs();
   row.storage_prefix = "/registry/controllerrevisions";
   row.definition = "io.k8s.api.apps.v1.ControllerRevision";
-  row.set_defaults = [](Json& object) { SetDefault(object, "revision", 0); };
   row.validate = ValidateControllerRevision;
   row.columns = {NameColumn(),
                  {"Controller", "string", "", "Controller that owns this revision.", 0},

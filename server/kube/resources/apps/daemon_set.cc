@@ -8,28 +8,22 @@
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/rule_walker.h"
 #include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
 
-constexpr const char* kCounts[] = {"currentNumberScheduled", "numberMisscheduled",
-                                   "desiredNumberScheduled", "numberReady"};
-
 void SetDaemonSetDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
   Json& strategy = MakeObject(spec, "updateStrategy");
-  SetDefault(strategy, "type", "RollingUpdate");
   if (strategy["type"] == "RollingUpdate") {
     Json& rolling = MakeObject(strategy, "rollingUpdate");
     SetDefault(rolling, "maxUnavailable", 1);
     SetDefault(rolling, "maxSurge", 0);
   }
-  SetDefault(spec, "revisionHistoryLimit", 10);
   SetPodTemplateDefaults(spec);
-  Json& status = MakeObject(object, "status");
-  for (const char* count : kCounts) SetDefault(status, count, 0);
 }
 
 // How many templates there have been. Kubelets' tools and old controllers read it.
@@ -48,19 +42,10 @@ void CountTemplates(Json& object, const Json& old) {
 
 // Pods are replaced after the old ones ended, or before: one of both.
 void ValidateDaemonStrategy(const Json& strategy, FieldErrors& errors) {
-  const std::string type = StringAt(strategy, {"type"});
-  if (type == "OnDelete") return;
-  if (type != "RollingUpdate") {
-    return AddNotSupported(errors, "spec.updateStrategy.type", type, {"RollingUpdate", "OnDelete"});
-  }
+  if (At(strategy, {"type"}) != "RollingUpdate") return;
   const std::string at = "spec.updateStrategy.rollingUpdate";
   const Json& unavailable = At(strategy, {"rollingUpdate", "maxUnavailable"});
   const Json& surge = At(strategy, {"rollingUpdate", "maxSurge"});
-  for (const char* name : {"maxUnavailable", "maxSurge"}) {
-    const Json& value = At(strategy, {"rollingUpdate", name});
-    ValidateCountOrPercent(value, at + "." + name, errors);
-    ValidateAtMostAll(value, at + "." + name, errors);
-  }
   if (IsZeroCount(unavailable) && IsZeroCount(surge)) {
     AddRequired(errors, at + ".maxUnavailable", "cannot be 0 when maxSurge is 0");
   } else if (!IsZeroCount(unavailable) && !IsZeroCount(surge)) {
@@ -70,14 +55,9 @@ void ValidateDaemonStrategy(const Json& strategy, FieldErrors& errors) {
 
 void ValidateDaemonSet(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
-  ValidateNonNegative(spec, "minReadySeconds", "spec", errors);
-  ValidateNonNegative(spec, "revisionHistoryLimit", "spec", errors);
   ValidateOwnerSelector(object, old, "daemonset", errors);
   ValidateOwnedTemplate(spec, "DaemonSet", errors);
   ValidateDaemonStrategy(At(spec, {"updateStrategy"}), errors);
-  for (const char* count : kCounts) {
-    ValidateNonNegative(At(object, {"status"}), count, "status", errors);
-  }
 }
 
 std::vector<Column> DaemonSetColumns() {
@@ -130,8 +110,8 @@ Resource DaemonSetRow() {
   row.has_generation = true;
   row.set_defaults = SetDaemonSetDefaults;
   row.prepare_for_create = [](Json& object, absl::Time) {
-    object.erase("status");
-    SetDaemonSetDefaults(object);
+    object["status"] = Json::object();
+    SetFieldDefaults("io.k8s.api.apps.v1.DaemonSetStatus", object["status"]);
     MakeObject(object["metadata"], "annotations")[kTemplateGeneration] = "1";
   };
   row.prepare_for_update = CountTemplates;

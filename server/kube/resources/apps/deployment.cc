@@ -4,23 +4,18 @@
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
 
 void SetDeploymentDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
-  SetDefault(spec, "replicas", 1);
   Json& strategy = MakeObject(spec, "strategy");
-  SetDefault(strategy, "type", "RollingUpdate");
   if (strategy["type"] == "RollingUpdate") {
     Json& rolling = MakeObject(strategy, "rollingUpdate");
     SetDefault(rolling, "maxUnavailable", "25%");
     SetDefault(rolling, "maxSurge", "25%");
   }
-  SetDefault(spec, "revisionHistoryLimit", 10);
-  SetDefault(spec, "progressDeadlineSeconds", 600);
   SetPodTemplateDefaults(spec);
   MakeObject(object, "status");
 }
@@ -35,15 +30,9 @@ void ValidateStrategy(const Json& strategy, FieldErrors& errors) {
     }
     return;
   }
-  if (type != "RollingUpdate") {
-    AddNotSupported(errors, "spec.strategy.type", type, {"Recreate", "RollingUpdate"});
-    return;
-  }
+  if (type != "RollingUpdate") return;
   const Json& surge = At(rolling, {"maxSurge"});
   const Json& unavailable = At(rolling, {"maxUnavailable"});
-  ValidateCountOrPercent(unavailable, "spec.strategy.rollingUpdate.maxUnavailable", errors);
-  ValidateAtMostAll(unavailable, "spec.strategy.rollingUpdate.maxUnavailable", errors);
-  ValidateCountOrPercent(surge, "spec.strategy.rollingUpdate.maxSurge", errors);
   if (IsZeroCount(surge) && IsZeroCount(unavailable)) {
     AddInvalid(errors, "spec.strategy.rollingUpdate.maxUnavailable", unavailable,
                "may not be 0 when `maxSurge` is 0");
@@ -52,20 +41,15 @@ void ValidateStrategy(const Json& strategy, FieldErrors& errors) {
 
 void ValidateDeployment(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
-  for (const char* name : {"replicas", "minReadySeconds", "revisionHistoryLimit"}) {
-    ValidateNonNegative(spec, name, "spec", errors);
-  }
   ValidateOwnerSelector(object, old, "deployment", errors);
   ValidateOwnedTemplate(spec, "ReplicaSet", errors);
   ValidateStrategy(At(spec, {"strategy"}), errors);
   const Json& deadline = At(spec, {"progressDeadlineSeconds"});
-  ValidateNonNegative(spec, "progressDeadlineSeconds", "spec", errors);
   if (deadline.is_number() && deadline.get<int64_t>() <= IntAt(spec, {"minReadySeconds"})) {
     AddInvalid(errors, "spec.progressDeadlineSeconds", deadline,
                "must be greater than minReadySeconds");
   }
-  ValidateStatusCounts(object, {"observedGeneration", "replicas", "unavailableReplicas"},
-                       {"updatedReplicas", "readyReplicas", "availableReplicas"}, errors);
+  ValidateStatusCounts(object, {"updatedReplicas", "readyReplicas", "availableReplicas"}, errors);
   const Json& status = At(object, {"status"});
   if (IntAt(status, {"availableReplicas"}) > IntAt(status, {"readyReplicas"})) {
     AddInvalid(errors, "status.availableReplicas", At(status, {"availableReplicas"}),

@@ -8,17 +8,8 @@
 namespace pintle::server::kube {
 namespace {
 
-void SetReplicaSetDefaults(Json& object) {
-  Json& spec = MakeObject(object, "spec");
-  SetDefault(spec, "replicas", 1);
-  SetPodTemplateDefaults(spec);
-  SetDefault(MakeObject(object, "status"), "replicas", 0);
-}
-
 void ValidateReplicaSet(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
-  ValidateNonNegative(spec, "replicas", "spec", errors);
-  ValidateNonNegative(spec, "minReadySeconds", "spec", errors);
   ValidateOwnerSelector(object, old, "deployment", errors);
   ValidateOwnedTemplate(spec, "ReplicaSet", errors);
   ValidateReplicaCounts(object, errors);
@@ -41,7 +32,7 @@ Resource ReplicaSetRow() {
   row.definition = "io.k8s.api.apps.v1.ReplicaSet";
   row.has_status = true;
   row.has_generation = true;
-  row.set_defaults = SetReplicaSetDefaults;
+  row.set_defaults = [](Json& object) { SetPodTemplateDefaults(MakeObject(object, "spec")); };
   row.prepare_for_create = [](Json& object, absl::Time) { object["status"] = {{"replicas", 0}}; };
   row.validate = ValidateReplicaSet;
   PrintReplicas(row, FormatLabelSelector);

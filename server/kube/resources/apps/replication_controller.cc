@@ -2,7 +2,6 @@
 
 #include "object/path.h"
 #include "server/kube/resources/apps/workload.h"
-#include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/row_parts.h"
@@ -13,7 +12,6 @@ namespace {
 
 void SetReplicationControllerDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
-  SetDefault(spec, "replicas", 1);
   if (!At(spec, {"template"}).is_null()) SetPodTemplateDefaults(spec);
   const Json labels = At(spec, {"template", "metadata", "labels"});
   if (!labels.empty()) {
@@ -21,19 +19,13 @@ void SetReplicationControllerDefaults(Json& object) {
     Json& metadata = MakeObject(object, "metadata");
     if (At(metadata, {"labels"}).empty()) metadata["labels"] = labels;
   }
-  SetDefault(MakeObject(object, "status"), "replicas", 0);
 }
 
 void ValidateReplicationController(const Json& object, const Json*, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
   const Json& selector = At(spec, {"selector"});
-  ValidateNonNegative(spec, "minReadySeconds", "spec", errors);
-  if (selector.empty()) AddRequired(errors, "spec.selector");
-  ValidateNonNegative(spec, "replicas", "spec", errors);
   const Json& pods = At(spec, {"template"});
-  if (pods.is_null()) {
-    AddRequired(errors, "spec.template");
-  } else {
+  if (!pods.is_null()) {
     // In the form that newer kinds have.
     const Json owner = {{"selector", {{"matchLabels", selector}}}, {"template", pods}};
     ValidateOwnedTemplate(owner, "ReplicationController", errors);

@@ -1,4 +1,3 @@
-#include <algorithm>
 #include <map>
 
 #include "object/path.h"
@@ -8,6 +7,7 @@
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/rule_walker.h"
 #include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
 
@@ -16,26 +16,18 @@ namespace {
 
 void SetStatefulSetDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
-  SetDefault(spec, "replicas", 1);
-  SetDefault(spec, "podManagementPolicy", "OrderedReady");
   Json& strategy = MakeObject(spec, "updateStrategy");
   if (SetDefault(strategy, "type", "RollingUpdate")) MakeObject(strategy, "rollingUpdate");
   if (strategy["type"] == "RollingUpdate" && At(strategy, {"rollingUpdate"}).is_object()) {
     SetDefault(strategy["rollingUpdate"], "partition", 0);
   }
-  Json& retention = MakeObject(spec, "persistentVolumeClaimRetentionPolicy");
-  SetDefault(retention, "whenDeleted", "Retain");
-  SetDefault(retention, "whenScaled", "Retain");
-  SetDefault(spec, "revisionHistoryLimit", 10);
+  SetFieldDefaults("io.k8s.api.apps.v1.StatefulSetPersistentVolumeClaimRetentionPolicy",
+                   MakeObject(spec, "persistentVolumeClaimRetentionPolicy"));
   SetPodTemplateDefaults(spec);
   const auto claims = spec.find("volumeClaimTemplates");
   if (claims != spec.end() && claims->is_array()) {
     for (Json& claim : *claims) SetClaimDefaults(claim);
   }
-  if (spec.contains("ordinals")) SetDefault(spec["ordinals"], "start", 0);
-  Json& status = MakeObject(object, "status");
-  SetDefault(status, "replicas", 0);
-  SetDefault(status, "availableReplicas", 0);
 }
 
 // The specification with its claims among the volumes of the template, as its pods will have them:
@@ -60,14 +52,9 @@ void ValidateClaims(const Json& spec, FieldErrors& errors) {
   const Json& claims = At(spec, {"volumeClaimTemplates"});
   for (size_t i = 0; i < claims.size(); ++i) {
     const std::string at = Indexed("spec.volumeClaimTemplates", i);
+    const std::string name = StringAt(claims[i], {"metadata", "name"});  // of a volume, too
+    AddComplaints(errors, at + ".metadata.name", name, CheckDns1123Label(name));
     ValidateClaimSpec(At(claims[i], {"spec"}), at + ".spec", errors);
-  }
-}
-
-void ValidateRetention(const Json& spec, FieldErrors& errors) {
-  for (const char* when : {"whenDeleted", "whenScaled"}) {
-    ValidateOneOf(At(spec, {"persistentVolumeClaimRetentionPolicy"}), when,
-                  "spec.persistentVolumeClaimRetentionPolicy", {"Delete", "Retain"}, errors);
   }
 }
 
@@ -80,17 +67,11 @@ void ValidateSetStrategy(const Json& spec, FieldErrors& errors) {
     AddInvalid(errors, "spec.updateStrategy.rollingUpdate", rolling,
                "only allowed for updateStrategy 'RollingUpdate'");
   }
-  ValidateNonNegative(rolling, "partition", "spec.updateStrategy.rollingUpdate", errors);
 }
 
 // All but a few fields of the specification are fixed at creation.
 void ValidateSpecUpdate(const Json& spec, const Json& old_spec, FieldErrors& errors) {
   Json allowed = old_spec;
-  // What was stored before claims had defaults gets them here.
-  const auto claims = allowed.find("volumeClaimTemplates");
-  if (claims != allowed.end()) {
-    for (Json& claim : *claims) SetClaimDefaults(claim);
-  }
   for (const char* name :
        {"replicas", "ordinals", "template", "updateStrategy", "revisionHistoryLimit",
         "persistentVolumeClaimRetentionPolicy", "minReadySeconds"}) {
@@ -121,22 +102,17 @@ void ValidateSetName(const Json& object, FieldErrors& errors) {
 void ValidateStatefulSet(const Json& object, const Json* old, FieldErrors& errors) {
   if (old == nullptr) ValidateSetName(object, errors);
   const Json& spec = At(object, {"spec"});
-  ValidateNonNegative(spec, "replicas", "spec", errors);
-  ValidateNonNegative(spec, "minReadySeconds", "spec", errors);
   const std::string policy = StringAt(spec, {"podManagementPolicy"});
   if (policy != "OrderedReady" && policy != "Parallel") {
     AddInvalid(errors, "spec.podManagementPolicy", policy, "must be 'OrderedReady' or 'Parallel'");
   }
-  ValidateNonNegative(At(spec, {"ordinals"}), "start", "spec.ordinals", errors);
   ValidateSetStrategy(spec, errors);
-  ValidateRetention(spec, errors);
   ValidateOwnerSelector(object, nullptr, "statefulset", errors);
   ValidateOwnedTemplate(WithClaimsAsVolumes(spec), "StatefulSet", errors);
   ValidateClaims(spec, errors);
   if (old != nullptr) ValidateSpecUpdate(spec, At(*old, {"spec"}), errors);
-  ValidateStatusCounts(object, {"replicas"},
-                       {"readyReplicas", "currentReplicas", "updatedReplicas", "availableReplicas"},
-                       errors);
+  ValidateStatusCounts(
+      object, {"readyReplicas", "currentReplicas", "updatedReplicas", "availableReplicas"}, errors);
   const Json& status = At(object, {"status"});
   if (IntAt(status, {"availableReplicas"}) > IntAt(status, {"readyReplicas"}))
     AddInvalid(errors, "status.availableReplicas", status["availableReplicas"],

@@ -38,29 +38,12 @@ std::string GoSelector(const Json& selector) {
 void ValidateOwnerSelector(const Json& object, const Json* old, std::string_view owner,
                            FieldErrors& errors) {
   const Json& selector = At(object, {"spec", "selector"});
-  if (selector.is_null()) {
-    AddRequired(errors, "spec.selector");
-  } else {
-    ValidateLabelSelector(selector, "spec.selector", errors);
-    if (IsEmptySelector(selector)) {
-      AddInvalidText(errors, "spec.selector", GoSelector(selector),
-                     "empty selector is invalid for " + std::string(owner));
-    }
+  if (!selector.is_null() && IsEmptySelector(selector)) {
+    AddInvalidText(errors, "spec.selector", GoSelector(selector),
+                   "empty selector is invalid for " + std::string(owner));
   }
   if (old != nullptr && !TypedEqual(kLabelSelectorType, selector, At(*old, {"spec", "selector"}))) {
     AddInvalidText(errors, "spec.selector", GoSelector(selector), "field is immutable");
-  }
-}
-
-void ValidateAtMostAll(const Json& count_or_percent, const std::string& field,
-                       FieldErrors& errors) {
-  if (!count_or_percent.is_string()) return;
-  std::string text = count_or_percent.get<std::string>();
-  if (!text.ends_with('%')) return;
-  text.pop_back();
-  int64_t percent = 0;
-  if (absl::SimpleAtoi(text, &percent) && percent > 100) {
-    AddInvalid(errors, field, count_or_percent, "must not be greater than 100%");
   }
 }
 
@@ -73,13 +56,11 @@ bool IsZeroCount(const Json& count_or_percent) {
   return !absl::SimpleAtoi(text, &count) || count == 0;
 }
 
-void ValidateStatusCounts(const Json& object, std::initializer_list<const char*> counts,
-                          std::initializer_list<const char*> parts, FieldErrors& errors) {
+void ValidateStatusCounts(const Json& object, std::initializer_list<const char*> parts,
+                          FieldErrors& errors) {
   const Json& status = At(object, {"status"});
-  for (const char* count : counts) ValidateNonNegative(status, count, "status", errors);
   const int64_t replicas = IntAt(status, {"replicas"});
   for (const char* part : parts) {
-    ValidateNonNegative(status, part, "status", errors);
     if (IntAt(status, {part}) > replicas) {
       AddInvalid(errors, std::string("status.") + part, At(status, {part}),
                  "cannot be greater than status.replicas");
@@ -105,8 +86,8 @@ void AppendTemplateCells(const Json& object, bool with_selector, std::vector<Jso
 }
 
 void ValidateReplicaCounts(const Json& object, FieldErrors& errors) {
-  ValidateStatusCounts(object, {"replicas", "observedGeneration"},
-                       {"fullyLabeledReplicas", "readyReplicas", "availableReplicas"}, errors);
+  ValidateStatusCounts(object, {"fullyLabeledReplicas", "readyReplicas", "availableReplicas"},
+                       errors);
   const Json& status = At(object, {"status"});
   if (IntAt(status, {"availableReplicas"}) > IntAt(status, {"readyReplicas"})) {
     AddInvalid(errors, "status.availableReplicas", At(status, {"availableReplicas"}),

@@ -9,16 +9,14 @@
 
 namespace pintle::server::kube {
 
-// spec.selector: there, not empty ("empty selector is invalid for <owner>"), well formed; unchanged
+// spec.selector: not empty ("empty selector is invalid for <owner>"); unchanged
 // when `old` is given.
 void ValidateOwnerSelector(const Json& object, const Json* old, std::string_view owner,
                            FieldErrors& errors);
-// Every count of .status is ≥ 0, and none of `parts` is above .status.replicas.
-void ValidateStatusCounts(const Json& object, std::initializer_list<const char*> counts,
-                          std::initializer_list<const char*> parts, FieldErrors& errors);
+// None of `parts` is above .status.replicas.
+void ValidateStatusCounts(const Json& object, std::initializer_list<const char*> parts,
+                          FieldErrors& errors);
 
-// A count or a percentage is no more than "100%".
-void ValidateAtMostAll(const Json& count_or_percent, const std::string& field, FieldErrors& errors);
 // 0, "0%", and whatever is no number.
 bool IsZeroCount(const Json& count_or_percent);
 

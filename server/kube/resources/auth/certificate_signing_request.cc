@@ -73,15 +73,12 @@ const std::initializer_list<std::string_view> kUsages = {"any",
                                                          "timestamping"};
 
 void ValidateUsages(const Json& usages, FieldErrors& errors) {
-  if (usages.empty()) AddRequired(errors, "spec.usages", "usages must be provided");
-  std::set<std::string> seen;
   for (size_t i = 0; i < usages.size(); ++i) {
     const std::string usage = usages[i].get<std::string>();
     const std::string at = Indexed("spec.usages", i);
     if (std::find(kUsages.begin(), kUsages.end(), usage) == kUsages.end()) {
       AddNotSupported(errors, at, usage, kUsages);
     }
-    if (!seen.insert(usage).second) AddDuplicate(errors, at, usage);
   }
 }
 
@@ -124,16 +121,19 @@ void ValidateRequestSignature(const std::string& encoded, FieldErrors& errors) {
     AddInvalid(errors, "spec.request", encoded, std::string(verified.message()));
 }
 
+void ValidateIssuedCertificate(const std::string& encoded, FieldErrors& errors) {
+  std::string pem;
+  absl::Base64Unescape({encoded.data(), encoded.size()}, &pem);
+  if (!encoded.empty() && pem.find("-----BEGIN CERTIFICATE-----") == std::string::npos)
+    AddInvalid(errors, "status.certificate", "<certificate data>",
+               "must contain at least one CERTIFICATE PEM block");
+}
+
 void ValidateSigningRequest(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
   if (old == nullptr) ValidateRequestSignature(StringAt(spec, {"request"}), errors);
   ValidateUsages(At(spec, {"usages"}), errors);
   ValidateSignerName(StringAt(spec, {"signerName"}), errors);
-  const Json& seconds = At(spec, {"expirationSeconds"});
-  if (seconds.is_number() && seconds < 600) {
-    AddInvalid(errors, "spec.expirationSeconds", seconds,
-               "may not specify a duration less than 600 seconds");
-  }
   ValidateDecisions(At(object, {"status", "conditions"}), errors);
   if (old == nullptr) return;
   for (const char* type : {"Approved", "Denied", "Failed"}) {
@@ -178,6 +178,8 @@ Subresource SignerPart() {
       AddForbidden(errors, "status.certificate",
                    "updates may not modify existing certificate content");
     }
+    if (before.empty())
+      ValidateIssuedCertificate(StringAt(object, {"status", "certificate"}), errors);
   };
   return part;
 }

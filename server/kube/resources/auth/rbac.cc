@@ -15,9 +15,6 @@ constexpr const char* kRbacGroup = "rbac.authorization.k8s.io";
 
 void ValidatePolicyRule(const Json& rule, bool namespaced, const std::string& field,
                         FieldErrors& errors) {
-  if (At(rule, {"verbs"}).empty()) {
-    AddRequired(errors, field + ".verbs", "verbs must contain at least one value");
-  }
   const Json& groups = At(rule, {"apiGroups"});
   const Json& resources = At(rule, {"resources"});
   const Json& urls = At(rule, {"nonResourceURLs"});
@@ -47,21 +44,6 @@ void ValidateRoleRules(const Json& role, bool namespaced, FieldErrors& errors) {
   }
 }
 
-void ValidateClusterRole(const Json& role, const Json*, FieldErrors& errors) {
-  ValidateRoleRules(role, /*namespaced=*/false, errors);
-  const Json& aggregation = At(role, {"aggregationRule"});
-  if (aggregation.is_null()) return;
-  const std::string at = "aggregationRule.clusterRoleSelectors";
-  const Json& selectors = At(aggregation, {"clusterRoleSelectors"});
-  if (selectors.empty()) {
-    AddRequired(errors, at,
-                "at least one clusterRoleSelector required if aggregationRule is non-nil");
-  }
-  for (size_t i = 0; i < selectors.size(); ++i) {
-    ValidateLabelSelector(selectors[i], Indexed(at, i), errors);
-  }
-}
-
 void SetBindingDefaults(Json& binding) {
   Json& role = MakeObject(binding, "roleRef");
   if (StringAt(role, {"apiGroup"}).empty()) role["apiGroup"] = kRbacGroup;
@@ -76,7 +58,6 @@ void ValidateSubject(const Json& subject, bool namespaced, const std::string& fi
   const std::string name = StringAt(subject, {"name"});
   const std::string kind = StringAt(subject, {"kind"});
   const std::string group = StringAt(subject, {"apiGroup"});
-  if (name.empty()) AddRequired(errors, field + ".name");
   if (kind == "User" || kind == "Group") {
     if (group != kRbacGroup) AddNotSupported(errors, field + ".apiGroup", group, {kRbacGroup});
   } else if (kind == "ServiceAccount") {
@@ -87,8 +68,6 @@ void ValidateSubject(const Json& subject, bool namespaced, const std::string& fi
     if (!namespaced && StringAt(subject, {"namespace"}).empty()) {
       AddRequired(errors, field + ".namespace");
     }
-  } else {
-    AddNotSupported(errors, field + ".kind", kind, {"ServiceAccount", "User", "Group"});
   }
 }
 
@@ -96,7 +75,6 @@ void ValidateRoleBinding(const Json& binding, const Json* old, bool namespaced,
                          FieldErrors& errors) {
   const Json& role = At(binding, {"roleRef"});
   const std::string group = StringAt(role, {"apiGroup"});
-  if (group != kRbacGroup) AddNotSupported(errors, "roleRef.apiGroup", group, {kRbacGroup});
   const std::string kind = StringAt(role, {"kind"});
   if (namespaced) {
     if (kind != "Role" && kind != "ClusterRole") {
@@ -106,11 +84,6 @@ void ValidateRoleBinding(const Json& binding, const Json* old, bool namespaced,
     AddNotSupported(errors, "roleRef.kind", kind, {"ClusterRole"});
   }
   const std::string name = StringAt(role, {"name"});
-  if (name.empty()) {
-    AddRequired(errors, "roleRef.name");
-  } else {
-    AddComplaints(errors, "roleRef.name", name, CheckName(NameRule::kPathSegment, name));
-  }
   const Json& subjects = At(binding, {"subjects"});
   for (size_t i = 0; i < subjects.size(); ++i) {
     ValidateSubject(subjects[i], namespaced, Indexed("subjects", i), errors);
@@ -183,7 +156,9 @@ Resource RoleRow() {
 
 Resource ClusterRoleRow() {
   Resource row = RbacRow("ClusterRole", "clusterroles", /*namespaced=*/false);
-  row.validate = ValidateClusterRole;
+  row.validate = [](const Json& object, const Json*, FieldErrors& errors) {
+    ValidateRoleRules(object, /*namespaced=*/false, errors);
+  };
   PrintCreationTime(row);
   return row;
 }

@@ -41,7 +41,6 @@ const MetricKind* FindMetricKind(std::string_view type) {
 void ValidateMetricTarget(const MetricKind& kind, const Json& target, const std::string& field,
                           FieldErrors& errors) {
   const std::string type = StringAt(target, {"type"});
-  if (type.empty()) AddRequired(errors, field + ".type", "must specify a metric target type");
   if (type != "Utilization" && type != "Value" && type != "AverageValue") {
     AddInvalid(errors, field + ".type", type, "must be either Utilization, Value, or AverageValue");
   }
@@ -50,9 +49,6 @@ void ValidateMetricTarget(const MetricKind& kind, const Json& target, const std:
   const Json& percent = At(target, {"averageUtilization"});
   ValidatePositiveQuantity(value, field + ".value", errors, "must be positive");
   ValidatePositiveQuantity(average, field + ".averageValue", errors, "must be positive");
-  if (percent.is_number() && percent < 1) {
-    AddInvalid(errors, field + ".averageUtilization", percent, "must be greater than 0");
-  }
   const Json& other = kind.of_resource ? percent : value;
   if (average.is_null() && (other.is_null() || kind.type == "Pods")) {
     AddRequired(errors, field + (kind.of_resource ? ".averageUtilization" : ".averageValue"),
@@ -66,34 +62,6 @@ void ValidateMetricTarget(const MetricKind& kind, const Json& target, const std:
                    "may not set both a target value for metric and a per-pod target");
     }
   }
-}
-
-void ValidateMetricSource(const MetricKind& kind, const Json& source, const std::string& field,
-                          FieldErrors& errors) {
-  if (kind.of_resource) {
-    if (StringAt(source, {"name"}).empty()) {
-      AddRequired(errors, field + ".name", "must specify a resource name");
-    }
-    if (kind.type == "ContainerResource") {
-      const std::string container = StringAt(source, {"container"});
-      if (container.empty()) {
-        AddRequired(errors, field + ".container", "must specify a container");
-      } else {
-        AddComplaints(errors, field + ".container", container, CheckDns1123Label(container));
-      }
-    }
-  } else {
-    if (kind.type == "Object") {
-      ValidateObjectReference(At(source, {"describedObject"}), field + ".describedObject", errors);
-    }
-    const std::string name = StringAt(source, {"metric", "name"});
-    if (name.empty()) {
-      AddRequired(errors, field + ".metric.name", "must specify a metric name");
-    } else {
-      AddComplaints(errors, field + ".metric.name", name, CheckName(NameRule::kPathSegment, name));
-    }
-  }
-  ValidateMetricTarget(kind, At(source, {"target"}), field + ".target", errors);
 }
 
 std::string TextOr(const Json& values, const char* name, const char* otherwise) {
@@ -121,12 +89,7 @@ std::string FormatMetric(const Json& metric, const Json& status) {
 
 void ValidateMetric(const Json& metric, const std::string& field, FieldErrors& errors) {
   const std::string type = StringAt(metric, {"type"});
-  if (type.empty()) AddRequired(errors, field + ".type", "must specify a metric source type");
   const MetricKind* wanted = FindMetricKind(type);
-  if (wanted == nullptr) {
-    AddNotSupported(errors, field + ".type", type,
-                    {"ContainerResource", "External", "Object", "Pods", "Resource"});
-  }
   bool first = true;
   for (const MetricKind& kind : kMetricKinds) {
     const Json& source = At(metric, {kind.member});
@@ -137,7 +100,7 @@ void ValidateMetric(const Json& metric, const std::string& field, FieldErrors& e
       }
       continue;
     }
-    if (first) ValidateMetricSource(kind, source, at, errors);
+    if (first) ValidateMetricTarget(kind, At(source, {"target"}), at + ".target", errors);
     first = false;
     if (&kind != wanted) {
       AddForbidden(errors, at, "must populate the given metric source only");

@@ -20,10 +20,6 @@ namespace {
 
 void SetCronJobDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
-  SetDefault(spec, "concurrencyPolicy", "Allow");
-  SetDefault(spec, "suspend", false);
-  SetDefault(spec, "successfulJobsHistoryLimit", 3);
-  SetDefault(spec, "failedJobsHistoryLimit", 1);
   Json& jobs = MakeObject(spec, "jobTemplate");
   SetDefault(MakeObject(jobs, "metadata"), "creationTimestamp", nullptr);
   SetJobSpecDefaults(MakeObject(jobs, "spec"));
@@ -60,7 +56,7 @@ void ValidateTimeZone(const Json& zone, FieldErrors& errors) {
 }
 
 void ValidateSchedule(const std::string& schedule, FieldErrors& errors) {
-  if (schedule.empty()) return AddRequired(errors, "spec.schedule");
+  if (schedule.empty()) return;
   const std::string wrong = CheckCronSchedule(schedule);
   if (!wrong.empty()) AddInvalid(errors, "spec.schedule", schedule, wrong);
   if (schedule.find("TZ") != std::string::npos) {
@@ -72,12 +68,7 @@ void ValidateSchedule(const std::string& schedule, FieldErrors& errors) {
 void ValidateCronJob(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
   ValidateSchedule(StringAt(spec, {"schedule"}), errors);
-  for (const char* name :
-       {"startingDeadlineSeconds", "successfulJobsHistoryLimit", "failedJobsHistoryLimit"}) {
-    ValidateNonNegative(spec, name, "spec", errors);
-  }
   ValidateTimeZone(At(spec, {"timeZone"}), errors);
-  ValidateOneOf(spec, "concurrencyPolicy", "spec", {"Allow", "Forbid", "Replace"}, errors);
   const Json& job = At(spec, {"jobTemplate", "spec"});
   ValidateJobSpec(job, "spec.jobTemplate.spec", errors);
   const Json& selector = At(job, {"selector"});

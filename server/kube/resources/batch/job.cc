@@ -87,19 +87,11 @@ void ValidateJobSelector(const Json& object, FieldErrors& errors) {
   const Json& selector = At(object, {"spec", "selector"});
   if (selector.is_null()) return AddRequired(errors, "spec.selector");
   if (!HasManualSelector(object)) ValidateGeneratedLabels(object, errors);
-  ValidateLabelSelector(selector, "spec.selector", errors);
   const Json& labels = At(object, {"spec", "template", "metadata", "labels"});
   if (!SelectorMatches(selector, labels)) {
     AddInvalid(errors, "spec.template.metadata.labels", labels,
                "`selector` does not match template `labels`");
   }
-}
-
-bool HasJobCondition(const Json& job, std::string_view type) {
-  for (const Json& condition : At(job, {"status", "conditions"})) {
-    if (At(condition, {"type"}) == type) return At(condition, {"status"}) == "True";
-  }
-  return false;
 }
 
 void AllowContainerResources(const Json& wanted, Json& allowed) {
@@ -117,7 +109,7 @@ void ValidateJobTemplateUpdate(const Json& object, const Json& old, FieldErrors&
   Json allowed = At(old, {"spec", "template"});
   const bool is_idle =
       At(old, {"spec", "suspend"}) == true && IntAt(old, {"status", "active"}) == 0 &&
-      (At(old, {"status", "startTime"}).is_null() || HasJobCondition(old, "Suspended"));
+      (At(old, {"status", "startTime"}).is_null() || HasCondition(old, "Suspended"));
   if (is_idle) {
     AllowContainerResources(At(wanted, {"spec"}), allowed["spec"]);
     for (const char* name : {"labels", "annotations"}) {
@@ -145,10 +137,6 @@ void ValidateJobUpdate(const Json& object, const Json& old, FieldErrors& errors)
                "can only be modified in tandem with spec.parallelism");
   }
   ValidateJobTemplateUpdate(object, old, errors);
-  for (const char* name : {"selector", "completionMode", "podFailurePolicy", "backoffLimitPerIndex",
-                           "managedBy", "successPolicy"}) {
-    ValidateImmutableField("batch.v1.JobSpec", name, spec, At(old, {"spec"}), "spec.", errors);
-  }
 }
 
 void ValidateJob(const Json& object, const Json* old, FieldErrors& errors) {
@@ -164,18 +152,15 @@ void ValidateJob(const Json& object, const Json* old, FieldErrors& errors) {
                  "will not able to create pod with invalid DNS label: " + host);
     }
   }
-  for (const char* count : {"active", "succeeded", "failed", "ready", "terminating"}) {
-    ValidateNonNegative(At(object, {"status"}), count, "status", errors);
-  }
   if (old != nullptr) ValidateJobUpdate(object, *old, errors);
 }
 
 std::string JobState(const Json& object) {
-  if (HasJobCondition(object, "Complete")) return "Complete";
-  if (HasJobCondition(object, "Failed")) return "Failed";
+  if (HasCondition(object, "Complete")) return "Complete";
+  if (HasCondition(object, "Failed")) return "Failed";
   if (!At(object, {"metadata", "deletionTimestamp"}).is_null()) return "Terminating";
   for (const char* type : {"Suspended", "FailureTarget", "SuccessCriteriaMet"}) {
-    if (HasJobCondition(object, type)) return type;
+    if (HasCondition(object, type)) return type;
   }
   return "Running";
 }
@@ -212,6 +197,7 @@ Resource JobRow() {
   row.unobeyed = "Pintle stores Jobs, but its controllers do not run them";
   row.reconciler = Reconciler::kControllerManager;
   GiveStatus(row);
+  row.subresources.back().validate = ValidateJobStatusUpdate;
   row.set_defaults = SetJobDefaults;
   row.prepare_for_create = PrepareJob;
   row.validate = ValidateJob;

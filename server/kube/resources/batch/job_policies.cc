@@ -14,9 +14,6 @@
 namespace pintle::server::kube {
 namespace {
 
-constexpr size_t kMostPolicyRules = 20;
-constexpr size_t kMostExitCodes = 255;
-
 // One of `allowed`, and there at all.
 void ValidateChoice(const Json& object, const char* name, const std::string& field,
                     std::initializer_list<std::string_view> allowed, FieldErrors& errors) {
@@ -39,14 +36,11 @@ void ValidateExitCodes(const Json& rule, const std::set<std::string>& containers
   const Json& values = At(rule, {"values"});
   const std::string at = field + ".values";
   if (values.empty()) AddInvalid(errors, at, values, "at least one value is required");
-  if (values.size() > kMostExitCodes) AddTooMany(errors, at, values.size(), kMostExitCodes);
-  std::set<Json> seen;
   bool ordered = true;
   for (size_t i = 0; i < values.size(); ++i) {
     if (values[i] == 0 && StringAt(rule, {"operator"}) == "In") {
       AddInvalid(errors, Indexed(at, i), values[i], "must not be 0 for the In operator");
     }
-    if (!seen.insert(values[i]).second) AddDuplicate(errors, Indexed(at, i), values[i]);
     ordered = ordered && (i == 0 || values[i - 1] <= values[i]);
   }
   if (!ordered) AddInvalid(errors, at, values, "must be ordered");
@@ -63,13 +57,8 @@ void ValidateFailureRule(const Json& spec, const Json& rule,
   const Json& codes = At(rule, {"onExitCodes"});
   const Json& conditions = At(rule, {"onPodConditions"});
   if (!codes.is_null()) ValidateExitCodes(codes, containers, field + ".onExitCodes", errors);
-  if (conditions.size() > kMostPolicyRules) {
-    AddTooMany(errors, field + ".onPodConditions", conditions.size(), kMostPolicyRules);
-  }
   for (size_t i = 0; i < conditions.size(); ++i) {
     const std::string at = Indexed(field + ".onPodConditions", i);
-    const std::string type = StringAt(conditions[i], {"type"});
-    AddComplaints(errors, at + ".type", type, CheckQualifiedName(type));
     ValidateChoice(conditions[i], "status", at, {"False", "True", "Unknown"}, errors);
   }
   if (codes.is_null() == conditions.empty()) {
@@ -112,18 +101,6 @@ absl::StatusOr<int64_t> CountInterval(const std::string& text, int64_t completio
   return previous - first + 1;
 }
 
-absl::StatusOr<int64_t> CountIndexes(const std::string& text, int64_t completions) {
-  int64_t count = 0;
-  int64_t previous = -1;
-  for (const absl::string_view interval : absl::StrSplit(text, ',', absl::SkipEmpty())) {
-    const absl::StatusOr<int64_t> more =
-        CountInterval(std::string(interval), completions, previous);
-    if (!more.ok()) return more;
-    count += *more;
-  }
-  return count;
-}
-
 void ValidateSuccessRule(const Json& rule, int64_t completions, const std::string& field,
                          FieldErrors& errors) {
   const Json& indexes = At(rule, {"succeededIndexes"});
@@ -132,7 +109,6 @@ void ValidateSuccessRule(const Json& rule, int64_t completions, const std::strin
     AddRequired(errors, field,
                 "at least one of succeededCount or succeededIndexes must be specified");
   }
-  ValidateNonNegative(rule, "succeededCount", field, errors);
   if (count.is_number() && count > completions) {
     AddInvalid(errors, field + ".succeededCount", count,
                "must be less than or equal to " + std::to_string(completions) +
@@ -152,11 +128,20 @@ void ValidateSuccessRule(const Json& rule, int64_t completions, const std::strin
 
 }  // namespace
 
+absl::StatusOr<int64_t> CountIndexes(const std::string& text, int64_t completions) {
+  int64_t count = 0;
+  int64_t previous = -1;
+  for (const absl::string_view interval : absl::StrSplit(text, ',', absl::SkipEmpty())) {
+    const absl::StatusOr<int64_t> more =
+        CountInterval(std::string(interval), completions, previous);
+    if (!more.ok()) return more;
+    count += *more;
+  }
+  return count;
+}
+
 void ValidatePodFailurePolicy(const Json& spec, const std::string& field, FieldErrors& errors) {
   const Json& rules = At(spec, {"podFailurePolicy", "rules"});
-  if (rules.size() > kMostPolicyRules) {
-    AddTooMany(errors, field + ".rules", rules.size(), kMostPolicyRules);
-  }
   std::set<std::string> containers;
   for (const char* list : {"containers", "initContainers"}) {
     for (const Json& container : At(spec, {"template", "spec", list})) {
@@ -170,13 +155,6 @@ void ValidatePodFailurePolicy(const Json& spec, const std::string& field, FieldE
 
 void ValidateSuccessPolicy(const Json& spec, const std::string& field, FieldErrors& errors) {
   const Json& rules = At(spec, {"successPolicy", "rules"});
-  if (rules.empty()) {
-    AddRequired(errors, field + ".rules",
-                "at least one rules must be specified when the successPolicy is specified");
-  }
-  if (rules.size() > kMostPolicyRules) {
-    AddTooMany(errors, field + ".rules", rules.size(), kMostPolicyRules);
-  }
   for (size_t i = 0; i < rules.size(); ++i) {
     ValidateSuccessRule(rules[i], IntAt(spec, {"completions"}), Indexed(field + ".rules", i),
                         errors);

@@ -3,14 +3,12 @@
 #include "object/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_spec.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
 
 constexpr int64_t kMostIndexes = 100'000;  // running or failed at a time
 constexpr int64_t kMostOfMany = 10'000;    // the same, when there are more completions than that
-constexpr size_t kMostManagedByBytes = 63;
 
 void ValidateAtMost(const Json& spec, const char* name, int64_t most, const std::string& why,
                     const std::string& field, FieldErrors& errors) {
@@ -50,7 +48,6 @@ void ValidateIndexedJob(const Json& spec, const std::string& field, FieldErrors&
 }
 
 void ValidateCompletion(const Json& spec, const std::string& field, FieldErrors& errors) {
-  ValidateOneOf(spec, "completionMode", field, {"NonIndexed", "Indexed"}, errors);
   const bool indexed = StringAt(spec, {"completionMode"}) == "Indexed";
   if (indexed) {
     ValidateIndexedJob(spec, field, errors);
@@ -63,9 +60,8 @@ void ValidateCompletion(const Json& spec, const std::string& field, FieldErrors&
   }
   if (!At(spec, {"podFailurePolicy"}).is_null()) {
     ValidatePodFailurePolicy(spec, field + ".podFailurePolicy", errors);
-    ValidateOneOf(spec, "podReplacementPolicy", field, {"Failed"}, errors);
-  } else {
-    ValidateOneOf(spec, "podReplacementPolicy", field, {"Failed", "TerminatingOrFailed"}, errors);
+    if (At(spec, {"podReplacementPolicy"}) == "TerminatingOrFailed")
+      AddNotSupported(errors, field + ".podReplacementPolicy", "TerminatingOrFailed", {"Failed"});
   }
   const Json& success = At(spec, {"successPolicy"});
   if (success.is_null()) return;
@@ -103,20 +99,8 @@ void SetJobSpecDefaults(Json& spec) {
 }
 
 void ValidateJobSpec(const Json& spec, const std::string& field, FieldErrors& errors) {
-  for (const char* name : {"parallelism", "completions", "activeDeadlineSeconds", "backoffLimit",
-                           "ttlSecondsAfterFinished", "backoffLimitPerIndex", "maxFailedIndexes"}) {
-    ValidateNonNegative(spec, name, field, errors);
-  }
   if (!At(spec, {"maxFailedIndexes"}).is_null() && At(spec, {"backoffLimitPerIndex"}).is_null()) {
     AddRequired(errors, field + ".backoffLimitPerIndex", "when maxFailedIndexes is specified");
-  }
-  const Json& manager = At(spec, {"managedBy"});
-  if (manager.is_string()) {
-    const std::string& text = manager.get_ref<const std::string&>();
-    ValidateDomainPrefixedPath(text, field + ".managedBy", errors);
-    if (text.size() > kMostManagedByBytes) {
-      AddTooLong(errors, field + ".managedBy", static_cast<int>(kMostManagedByBytes));
-    }
   }
   ValidateCompletion(spec, field, errors);
   ValidatePodTemplate(At(spec, {"template"}), field + ".template", errors);

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "absl/status/statusor.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
@@ -14,5 +15,10 @@ void ValidateJobSpec(const Json& spec, const std::string& field, FieldErrors& er
 // Parts of it: job_policies.cc. `spec` is that of the job.
 void ValidatePodFailurePolicy(const Json& spec, const std::string& field, FieldErrors& errors);
 void ValidateSuccessPolicy(const Json& spec, const std::string& field, FieldErrors& errors);
+// How many indexes "1,3-5" has; an error unless they increase and are below `completions`.
+absl::StatusOr<int64_t> CountIndexes(const std::string& text, int64_t completions);
+
+void ValidateJobStatusUpdate(const Json& job, const Json& old,
+                             FieldErrors& errors);  // job_status.cc
 
 }  // namespace pintle::server::kube

@@ -3,28 +3,9 @@
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
-
-void SetEndpointsDefaults(Json& object) {
-  const auto subsets = object.find("subsets");
-  if (subsets == object.end()) return;
-  for (Json& subset : *subsets) {
-    const auto ports = subset.find("ports");
-    if (ports == subset.end()) continue;
-    for (Json& port : *ports) SetDefault(port, "protocol", "TCP");
-  }
-}
-
-void ValidateEndpointAddress(const Json& address, const std::string& field, FieldErrors& errors) {
-  const std::string host = StringAt(address, {"hostname"});
-  const std::string node = StringAt(address, {"nodeName"});
-  if (!host.empty()) AddComplaints(errors, field + ".hostname", host, CheckDns1123Label(host));
-  if (!node.empty()) AddComplaints(errors, field + ".nodeName", node, CheckDns1123Subdomain(node));
-  ValidateRoutableIp(StringAt(address, {"ip"}), field + ".ip", errors);
-}
 
 void ValidateSubset(const Json& subset, const std::string& field, FieldErrors& errors) {
   const Json& ready = At(subset, {"addresses"});
@@ -32,20 +13,10 @@ void ValidateSubset(const Json& subset, const std::string& field, FieldErrors& e
   if (ready.empty() && not_ready.empty()) {
     AddRequired(errors, field, "must specify `addresses` or `notReadyAddresses`");
   }
-  for (size_t i = 0; i < ready.size(); ++i) {
-    ValidateEndpointAddress(ready[i], Indexed(field + ".addresses", i), errors);
-  }
-  for (size_t i = 0; i < not_ready.size(); ++i) {
-    ValidateEndpointAddress(not_ready[i], Indexed(field + ".notReadyAddresses", i), errors);
-  }
   const Json& ports = At(subset, {"ports"});
-  for (size_t i = 0; i < ports.size(); ++i) {
-    const std::string at = Indexed(field + ".ports", i);
-    const std::string name = StringAt(ports[i], {"name"});
-    if (name.empty() && ports.size() > 1) AddRequired(errors, at + ".name");
-    if (!name.empty()) AddComplaints(errors, at + ".name", name, CheckDns1123Label(name));
-    ValidatePortNumber(At(ports[i], {"port"}), at + ".port", errors);
-    ValidateOneOf(ports[i], "protocol", at, {"SCTP", "TCP", "UDP"}, errors);
+  for (size_t i = 0; ports.size() > 1 && i < ports.size(); ++i) {
+    if (StringAt(ports[i], {"name"}).empty())
+      AddRequired(errors, Indexed(field + ".ports", i) + ".name");
   }
 }
 
@@ -98,7 +69,6 @@ Resource EndpointsRow() {
   row.storage_prefix = "/registry/services/endpoints";
   row.definition = "io.k8s.api.core.v1.Endpoints";
   row.create_on_update = true;
-  row.set_defaults = SetEndpointsDefaults;
   row.validate = ValidateEndpoints;
   row.columns = {NameColumn(),
                  {"Endpoints", "string", "", "Addresses and ports that are ready.", 0},

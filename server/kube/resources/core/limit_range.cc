@@ -101,7 +101,6 @@ void ValidateLimits(const Json& item, const std::string& field, FieldErrors& err
 
 void ValidateLimitRange(const Json& object, const Json*, FieldErrors& errors) {
   const Json& limits = At(object, {"spec", "limits"});
-  std::set<std::string> types;
   for (size_t i = 0; i < limits.size(); ++i) {
     const std::string at = Indexed("spec.limits", i);
     const std::string type = StringAt(limits[i], {"type"});
@@ -111,7 +110,6 @@ void ValidateLimitRange(const Json& object, const Json*, FieldErrors& errors) {
         type != "PersistentVolumeClaim" && type.find('/') == std::string::npos) {
       AddInvalid(errors, at + ".type", type, "must be a standard limit type or fully qualified");
     }
-    if (!types.insert(type).second) AddDuplicate(errors, at + ".type", type);
     ValidateLimits(limits[i], at, errors);
   }
 }

@@ -15,7 +15,6 @@ void SetNamespaceDefaults(Json& object) {
   const std::string name = StringAt(metadata, {"name"});
   if (!name.empty()) MakeObject(metadata, "labels")["kubernetes.io/metadata.name"] = name;
   MakeObject(object, "spec");
-  SetDefault(MakeObject(object, "status"), "phase", "Active");
 }
 
 // Content is deleted by a controller before the namespace goes; "kubernetes" is its finalizer.
@@ -39,7 +38,6 @@ void ValidateNamespace(const Json& object, const Json*, FieldErrors& errors) {
   for (size_t i = 0; i < finalizers.size(); ++i) {
     const std::string name = finalizers[i].get<std::string>();
     const std::string field = Indexed("spec.finalizers", i);
-    AddComplaints(errors, field, name, CheckQualifiedName(name));
     ValidateFinalizerOwner(name, field, errors);
   }
 }

@@ -26,13 +26,6 @@ void SetNodeDefaults(Json& object) {
     const Json capacity = status["capacity"];
     if (At(status, {"allocatable"}).empty()) status["allocatable"] = capacity;
   }
-  SetDefault(MakeObject(MakeObject(status, "daemonEndpoints"), "kubeletEndpoint"), "Port", 0);
-  Json& info = MakeObject(status, "nodeInfo");
-  for (const char* name :
-       {"machineID", "systemUUID", "bootID", "kernelVersion", "osImage", "containerRuntimeVersion",
-        "kubeletVersion", "kubeProxyVersion", "operatingSystem", "architecture"}) {
-    SetDefault(info, name, "");
-  }
 }
 
 void ValidateTaints(const Json& spec, FieldErrors& errors) {
@@ -55,6 +48,14 @@ void ValidateTaints(const Json& spec, FieldErrors& errors) {
       errors.Add({FieldError::Type::kDuplicate, field,
                   "Duplicate value: {\"Key\":" + Dump(key) + ",\"Effect\":" + Dump(effect) + "}"});
     }
+  }
+}
+
+void ValidateNodeAddresses(const Json& addresses, FieldErrors& errors) {
+  std::set<std::pair<std::string, std::string>> seen;
+  for (size_t i = 0; i < addresses.size(); ++i) {
+    if (!seen.emplace(StringAt(addresses[i], {"type"}), StringAt(addresses[i], {"address"})).second)
+      AddDuplicate(errors, Indexed("status.addresses", i), addresses[i]);
   }
 }
 
@@ -88,10 +89,7 @@ void ValidateNodeUpdate(const Json& spec, const Json& old_spec, FieldErrors& err
 void ValidateNode(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
   ValidateTaints(spec, errors);
-  const Json& ranges = At(spec, {"podCIDRs"});
-  for (size_t i = 0; i < ranges.size(); ++i) {
-    ValidateCidr(ranges[i].get<std::string>(), Indexed("spec.podCIDRs", i), errors);
-  }
+  ValidateNodeAddresses(At(object, {"status", "addresses"}), errors);
   if (old != nullptr) ValidateNodeUpdate(spec, At(*old, {"spec"}), errors);
 }
 

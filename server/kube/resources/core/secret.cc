@@ -22,7 +22,6 @@ void SetSecretDefaults(Json& object) {
       MakeObject(object, "data")[key] = absl::Base64Escape(value.get_ref<const std::string&>());
     }
   }
-  if (StringAt(object, {"type"}).empty()) object["type"] = "Opaque";
 }
 
 void RequireData(const Json& object, std::initializer_list<const char*> keys, FieldErrors& errors) {
@@ -62,7 +61,6 @@ void ValidateByType(const Json& object, const std::string& type, FieldErrors& er
 }
 
 void ValidateSecretUpdate(const Json& object, const Json& old, FieldErrors& errors) {
-  ValidateImmutable(At(object, {"type"}), At(old, {"type"}), "type", errors);
   if (At(old, {"immutable"}) != true) return;
   constexpr const char* kFixed = "field is immutable when `immutable` is set";
   if (At(object, {"immutable"}) != true) AddForbidden(errors, "immutable", kFixed);

@@ -14,14 +14,12 @@ void SetServicePortDefaults(Json& spec) {
   if (ports == spec.end()) return;
   for (Json& port : *ports) {
     if (!port.is_object()) continue;
-    SetDefault(port, "protocol", "TCP");
     const Json& target = At(port, {"targetPort"});
     if (target.is_null() || target == 0 || target == "") port["targetPort"] = At(port, {"port"});
   }
 }
 
 void SetAffinityDefaults(Json& spec) {
-  SetDefault(spec, "sessionAffinity", "None");
   if (spec["sessionAffinity"] == "None") spec.erase("sessionAffinityConfig");
   if (spec["sessionAffinity"] != "ClientIP") return;
   Json& client = MakeObject(MakeObject(spec, "sessionAffinityConfig"), "clientIP");
@@ -135,7 +133,6 @@ bool IsExternallyAccessible(const Json& service) {
 
 void SetServiceDefaults(Json& service) {
   Json& spec = MakeObject(service, "spec");
-  SetDefault(spec, "type", "ClusterIP");
   SetAffinityDefaults(spec);
   SetServicePortDefaults(spec);
   if (IsExternallyAccessible(service)) SetDefault(spec, "externalTrafficPolicy", "Cluster");

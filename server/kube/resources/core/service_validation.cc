@@ -13,35 +13,13 @@ namespace {
 
 constexpr const char* kSourceRanges = "service.beta.kubernetes.io/load-balancer-source-ranges";
 
-void ValidateServicePort(const Json& port, const std::string& field, bool name_required,
-                         std::set<std::string>& names, FieldErrors& errors) {
-  const std::string name = StringAt(port, {"name"});
-  if (name.empty()) {
-    if (name_required) AddRequired(errors, field + ".name");
-  } else {
-    AddComplaints(errors, field + ".name", name, CheckDns1123Label(name));
-    if (!names.insert(name).second) AddDuplicate(errors, field + ".name", name);
-  }
-  ValidatePortNumber(At(port, {"port"}), field + ".port", errors);
-  ValidateOneOf(port, "protocol", field, {"SCTP", "TCP", "UDP"}, errors);
-  ValidatePortNumberOrName(At(port, {"targetPort"}), field + ".targetPort", errors);
-  const Json& protocol = At(port, {"appProtocol"});
-  if (protocol.is_string()) {
-    AddComplaints(errors, field + ".appProtocol", protocol,
-                  CheckQualifiedName(protocol.get_ref<const std::string&>()));
-  }
-}
-
 void ValidateServicePorts(const Json& service, FieldErrors& errors) {
   const Json& ports = At(service, {"spec", "ports"});
-  std::set<std::string> names;
-  for (size_t i = 0; i < ports.size(); ++i) {
-    ValidateServicePort(ports[i], Indexed("spec.ports", i), ports.size() > 1, names, errors);
-  }
   std::set<std::string> numbers;
   std::set<std::string> node_ports;
   for (size_t i = 0; i < ports.size(); ++i) {
     const std::string at = Indexed("spec.ports", i);
+    if (ports.size() > 1 && StringAt(ports[i], {"name"}).empty()) AddRequired(errors, at + ".name");
     const std::string protocol = StringAt(ports[i], {"protocol"});
     const int64_t node_port = IntAt(ports[i], {"nodePort"});
     if (node_port != 0 && ServiceType(service) == "ClusterIP") {
@@ -82,32 +60,6 @@ void ValidateServiceType(const Json& service, FieldErrors& errors) {
                "may not be set to 'None' for " + type + " services");
   }
   if (type == "ExternalName") ValidateExternalName(service, errors);
-  ValidateOneOf(At(service, {"spec"}), "type", "spec",
-                {"ClusterIP", "ExternalName", "LoadBalancer", "NodePort"}, errors);
-}
-
-void ValidateAffinity(const Json& spec, FieldErrors& errors) {
-  constexpr int64_t kLongest = 86400;
-  ValidateOneOf(spec, "sessionAffinity", "spec", {"ClientIP", "None"}, errors);
-  const int64_t timeout = IntAt(spec, {"sessionAffinityConfig", "clientIP", "timeoutSeconds"});
-  if (StringAt(spec, {"sessionAffinity"}) == "ClientIP" && (timeout <= 0 || timeout > kLongest)) {
-    AddInvalid(errors, "spec.sessionAffinityConfig.clientIP.timeoutSeconds", timeout,
-               "must be greater than 0 and less than 86400");
-  }
-}
-
-// Each family once, and each address of the family that is said of it.
-void ValidateFamilies(const Json& spec, FieldErrors& errors) {
-  const Json& families = At(spec, {"ipFamilies"});
-  std::set<std::string> seen;
-  for (size_t i = 0; i < families.size(); ++i) {
-    const std::string at = Indexed("spec.ipFamilies", i);
-    const std::string family = families[i].get<std::string>();
-    if (family != "IPv4" && family != "IPv6") AddNotSupported(errors, at, family, {"IPv4", "IPv6"});
-    if (!seen.insert(family).second) AddDuplicate(errors, at, family);
-  }
-  ValidateOneOf(spec, "ipFamilyPolicy", "spec",
-                {"PreferDualStack", "RequireDualStack", "SingleStack"}, errors);
 }
 
 void ValidateClusterIps(const Json& service, FieldErrors& errors) {
@@ -121,7 +73,6 @@ void ValidateClusterIps(const Json& service, FieldErrors& errors) {
   } else if (!ips.empty() && ips[0] != first) {
     AddInvalid(errors, "spec.clusterIPs", ips, "first value must match `clusterIP`");
   }
-  ValidateFamilies(spec, errors);
   if (ips.size() > 1 && ips[0] == "None") {
     AddInvalid(errors, "spec.clusterIPs", ips, "'None' must be the first and only value");
     return;
@@ -180,35 +131,21 @@ void ValidateLoadBalancer(const Json& service, FieldErrors& errors) {
                    "may only be used when `type` is 'LoadBalancer'");
     }
   }
-  const Json& balancer = At(spec, {"loadBalancerClass"});
-  if (balanced && balancer.is_string()) {
-    AddComplaints(errors, "spec.loadBalancerClass", balancer,
-                  CheckQualifiedName(balancer.get_ref<const std::string&>()));
-  }
 }
 
 void ValidateTraffic(const Json& service, FieldErrors& errors) {
   const Json& spec = At(service, {"spec"});
   const std::string external = StringAt(spec, {"externalTrafficPolicy"});
-  if (IsExternallyAccessible(service)) {
-    ValidateOneOf(spec, "externalTrafficPolicy", "spec", {"Cluster", "Local"}, errors);
-  } else if (!external.empty()) {
+  if (!external.empty() && !IsExternallyAccessible(service)) {
     AddInvalid(errors, "spec.externalTrafficPolicy", external,
                "may only be set for externally-accessible services");
   }
   const Json& health = At(spec, {"healthCheckNodePort"});
-  if (health.is_number() && health != 0) {
-    if (NeedsHealthCheckPort(service)) {
-      ValidatePortNumber(health, "spec.healthCheckNodePort", errors);
-    } else {
-      AddInvalid(errors, "spec.healthCheckNodePort", health,
-                 "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is "
-                 "'Local'");
-    }
+  if (health.is_number() && health != 0 && !NeedsHealthCheckPort(service)) {
+    AddInvalid(
+        errors, "spec.healthCheckNodePort", health,
+        "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'");
   }
-  ValidateOneOf(spec, "internalTrafficPolicy", "spec", {"Cluster", "Local"}, errors);
-  ValidateOneOf(spec, "trafficDistribution", "spec",
-                {"PreferClose", "PreferSameNode", "PreferSameZone"}, errors);
 }
 
 // The first cluster IP stays, as long as the type needs one before and after.
@@ -242,24 +179,14 @@ void ValidateLoadBalancerStatus(const Json& service, FieldErrors& errors) {
   for (size_t i = 0; i < ingress.size(); ++i) {
     const std::string at = Indexed("status.loadBalancer.ingress", i);
     const std::string ip = StringAt(ingress[i], {"ip"});
-    const std::string host = StringAt(ingress[i], {"hostname"});
-    if (!ip.empty()) ValidateIpAddress(ip, at + ".ip", errors);
     if (ip.empty() && ingress[i].contains("ipMode"))
       AddForbidden(errors, at + ".ipMode", "may not be specified when `ip` is not set");
-    ValidateOneOf(ingress[i], "ipMode", at, {"Proxy", "VIP"}, errors);
-    if (!host.empty()) {
-      AddComplaints(errors, at + ".hostname", host, CheckDns1123Subdomain(host));
-      if (IsIpAddress(host)) {
-        AddInvalid(errors, at + ".hostname", host, "must be a DNS name, not an IP address");
-      }
-    }
   }
 }
 
 }  // namespace
 
 void ValidateService(const Json& service, const Json* old, FieldErrors& errors) {
-  const Json& spec = At(service, {"spec"});
   if (old != nullptr) {
     const size_t before = errors.size();
     ValidateServiceUpdate(service, *old, errors);
@@ -267,13 +194,7 @@ void ValidateService(const Json& service, const Json* old, FieldErrors& errors) 
   }
   ValidateServiceType(service, errors);
   ValidateServicePorts(service, errors);
-  ValidateLabels(At(spec, {"selector"}), "spec.selector", errors);
-  ValidateAffinity(spec, errors);
   ValidateClusterIps(service, errors);
-  const Json& addresses = At(spec, {"externalIPs"});
-  for (size_t i = 0; i < addresses.size(); ++i) {
-    ValidateRoutableIp(addresses[i].get<std::string>(), Indexed("spec.externalIPs", i), errors);
-  }
   ValidateLoadBalancer(service, errors);
   ValidateTraffic(service, errors);
   ValidateLoadBalancerStatus(service, errors);

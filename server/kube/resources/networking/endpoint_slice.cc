@@ -12,16 +12,7 @@ namespace pintle::server::kube {
 namespace {
 
 void SetEndpointSliceDefaults(Json& object) {
-  const auto endpoints = object.find("endpoints");
-  if (endpoints != object.end()) {
-    for (Json& endpoint : *endpoints) MakeObject(endpoint, "conditions");
-  }
-  const auto ports = object.find("ports");
-  if (ports == object.end()) return;
-  for (Json& port : *ports) {
-    SetDefault(port, "name", "");
-    SetDefault(port, "protocol", "TCP");
-  }
+  ForEach(object, "endpoints", [](Json& endpoint) { MakeObject(endpoint, "conditions"); });
 }
 
 void ValidateSliceAddress(const std::string& type, const std::string& address,
@@ -42,31 +33,14 @@ void ValidateSlicePorts(const Json& ports, FieldErrors& errors) {
   }
 }
 
-void ValidateEndpointSlice(const Json& object, const Json* old, FieldErrors& errors) {
+void ValidateEndpointSlice(const Json& object, const Json*, FieldErrors& errors) {
   const std::string type = StringAt(object, {"addressType"});
-  if (type.empty()) {
-    AddRequired(errors, "addressType");
-  } else if (type != "IPv4" && type != "IPv6" && type != "FQDN") {
-    AddNotSupported(errors, "addressType", type, {"FQDN", "IPv4", "IPv6"});
-  }
-  if (old != nullptr) {
-    ValidateImmutable(At(object, {"addressType"}), At(*old, {"addressType"}), "addressType",
-                      errors);
-  }
   const Json& endpoints = At(object, {"endpoints"});
-  if (endpoints.size() > 1000) {
-    return AddTooMany(errors, "endpoints", endpoints.size(), 1000);
-  }
   for (size_t i = 0; i < endpoints.size(); ++i) {
     const Json& addresses = At(endpoints[i], {"addresses"});
     const std::string field = Indexed("endpoints", i) + ".addresses";
-    if (addresses.empty()) AddRequired(errors, field, "must contain at least 1 address");
     for (size_t k = 0; k < addresses.size() && type.starts_with("IPv"); ++k) {
       ValidateSliceAddress(type, addresses[k].get<std::string>(), Indexed(field, k), errors);
-    }
-    const std::string host = StringAt(endpoints[i], {"hostname"});
-    if (!host.empty()) {
-      AddComplaints(errors, Indexed("endpoints", i) + ".hostname", host, CheckDns1123Label(host));
     }
   }
   ValidateSlicePorts(At(object, {"ports"}), errors);

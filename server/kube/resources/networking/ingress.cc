@@ -10,32 +10,12 @@
 namespace pintle::server::kube {
 namespace {
 
-constexpr const char* kNotAnAddress = "must be a DNS name, not an IP address";
-
-void ValidateIngressHost(const std::string& host, const std::string& field, FieldErrors& errors) {
-  const bool wild = host.find('*') != std::string::npos;
-  AddComplaints(errors, field, host,
-                wild ? CheckWildcardSubdomain(host) : CheckDns1123Subdomain(host));
-}
-
 void ValidateServiceBackend(const Json& service, const std::string& field, FieldErrors& errors) {
-  const std::string name = StringAt(service, {"name"});
-  if (name.empty()) {
-    AddRequired(errors, field + ".service.name");
-  } else {
-    AddComplaints(errors, field + ".service.name", name, CheckDns1123Label(name));
-  }
   const std::string port = StringAt(service, {"port", "name"});
   const int64_t number = IntAt(service, {"port", "number"});
-  if (!port.empty() && number != 0) {
+  if (!port.empty() && number != 0)
     AddInvalid(errors, field, "", "cannot set both port name & port number");
-  } else if (!port.empty()) {
-    AddComplaints(errors, field + ".service.port.name", port, CheckPortName(port));
-  } else if (number != 0) {
-    ValidatePortNumber(number, field + ".service.port.number", errors);
-  } else {
-    AddRequired(errors, field, "port name or number is required");
-  }
+  if (port.empty() && number == 0) AddRequired(errors, field, "port name or number is required");
 }
 
 void ValidateIngressBackend(const Json& backend, const std::string& field, FieldErrors& errors) {
@@ -57,16 +37,10 @@ void ValidateIngressBackend(const Json& backend, const std::string& field, Field
 
 void ValidateIngressPath(const Json& path, const std::string& field, FieldErrors& errors) {
   const Json& type = At(path, {"pathType"});
-  if (type.is_null()) {
-    return AddRequired(errors, field + ".pathType", "pathType must be specified");
-  }
   const std::string text = StringAt(path, {"path"});
   const std::string at = field + ".path";
   const bool compared = type == "Exact" || type == "Prefix";
-  if (!compared && type != "ImplementationSpecific") {
-    AddNotSupported(errors, field + ".pathType", type,
-                    {"Exact", "ImplementationSpecific", "Prefix"});
-  } else if (!text.starts_with('/') && (compared || !text.empty())) {
+  if (!text.starts_with('/') && (compared || !text.empty())) {
     AddInvalid(errors, at, text, "must be an absolute path");
   }
   if (compared) {
@@ -84,28 +58,9 @@ void ValidateIngressPath(const Json& path, const std::string& field, FieldErrors
 }
 
 void ValidateIngressRule(const Json& rule, const std::string& field, FieldErrors& errors) {
-  const std::string host = StringAt(rule, {"host"});
-  if (!host.empty()) {
-    if (IsIpAddress(host)) AddInvalid(errors, field + ".host", host, kNotAnAddress);
-    ValidateIngressHost(host, field + ".host", errors);
-  }
-  const Json& http = At(rule, {"http"});
-  if (http.is_null()) return;
-  const Json& paths = At(http, {"paths"});
-  if (paths.empty()) AddRequired(errors, field + ".http.paths");
+  const Json& paths = At(rule, {"http", "paths"});
   for (size_t i = 0; i < paths.size(); ++i) {
     ValidateIngressPath(paths[i], Indexed(field + ".http.paths", i), errors);
-  }
-}
-
-void ValidateIngressTls(const Json& tls, const std::string& field, FieldErrors& errors) {
-  const Json& hosts = At(tls, {"hosts"});
-  for (size_t i = 0; i < hosts.size(); ++i) {
-    ValidateIngressHost(hosts[i].get<std::string>(), Indexed(field + ".hosts", i), errors);
-  }
-  const std::string secret = StringAt(tls, {"secretName"});
-  if (!secret.empty()) {
-    AddComplaints(errors, field + ".secretName", secret, CheckDns1123Subdomain(secret));
   }
 }
 
@@ -114,25 +69,10 @@ void ValidateIngressClassName(const Json& object, bool is_new, FieldErrors& erro
   constexpr const char* kAnnotation = "kubernetes.io/ingress.class";
   const Json& name = At(object, {"spec", "ingressClassName"});
   if (!name.is_string()) return;
-  AddComplaints(errors, "spec.ingressClassName", name,
-                CheckDns1123Subdomain(name.get_ref<const std::string&>()));
   const Json& annotated = At(object, {"metadata", "annotations", kAnnotation});
   if (is_new && annotated.is_string() && annotated != name) {
     AddInvalid(errors, std::string("annotations.") + kAnnotation, annotated,
                "must match `ingressClassName` when both are specified");
-  }
-}
-
-void ValidateIngressStatus(const Json& object, FieldErrors& errors) {
-  const Json& points = At(object, {"status", "loadBalancer", "ingress"});
-  for (size_t i = 0; i < points.size(); ++i) {
-    const std::string at = Indexed("status.loadBalancer.ingress", i);
-    const std::string ip = StringAt(points[i], {"ip"});
-    const std::string host = StringAt(points[i], {"hostname"});
-    if (!ip.empty()) ValidateIpAddress(ip, at + ".ip", errors);
-    if (host.empty()) continue;
-    AddComplaints(errors, at + ".hostname", host, CheckDns1123Subdomain(host));
-    if (IsIpAddress(host)) AddInvalid(errors, at + ".hostname", host, kNotAnAddress);
   }
 }
 
@@ -148,12 +88,7 @@ void ValidateIngress(const Json& object, const Json* old, FieldErrors& errors) {
   for (size_t i = 0; i < rules.size(); ++i) {
     ValidateIngressRule(rules[i], Indexed("spec.rules", i), errors);
   }
-  const Json& tls = At(spec, {"tls"});
-  for (size_t i = 0; i < tls.size(); ++i) {
-    ValidateIngressTls(tls[i], Indexed("spec.tls", i), errors);
-  }
   ValidateIngressClassName(object, old == nullptr, errors);
-  ValidateIngressStatus(object, errors);
 }
 
 // At most three, then how many more; "*" for none.
@@ -179,43 +114,14 @@ std::vector<Json> IngressCells(const Json& object, absl::Time now) {
           ObjectAge(object, now)};
 }
 
-void SetIngressClassDefaults(Json& object) {
-  const auto parameters = MakeObject(object, "spec").find("parameters");
-  if (parameters != object["spec"].end() && parameters->is_object()) {
-    SetDefault(*parameters, "scope", "Cluster");
-  }
-}
-
-void ValidateParameters(const Json& parameters, const std::string& field, FieldErrors& errors) {
-  const std::string group = StringAt(parameters, {"apiGroup"});
-  if (!group.empty())
-    AddComplaints(errors, field + ".apiGroup", group, CheckDns1123Subdomain(group));
-  ValidateObjectReference(parameters, field, errors);
-  const std::string scope = StringAt(parameters, {"scope"});
-  const Json& name_space = At(parameters, {"namespace"});
-  if (scope == "Namespace") {
-    if (name_space.is_null()) {
-      return AddRequired(errors, field + ".namespace", "`parameters.scope` is set to 'Namespace'");
-    }
-    AddComplaints(errors, field + ".namespace", name_space,
-                  CheckDns1123Label(name_space.get_ref<const std::string&>()));
-  } else if (scope != "Cluster") {
-    AddNotSupported(errors, field + ".scope", scope, {"Cluster", "Namespace"});
-  } else if (!name_space.is_null()) {
-    AddForbidden(errors, field + ".namespace", "`parameters.scope` is set to 'Cluster'");
-  }
-}
-
-void ValidateIngressClass(const Json& object, const Json* old, FieldErrors& errors) {
-  const std::string controller = StringAt(object, {"spec", "controller"});
-  if (controller.size() > 250) AddTooLong(errors, "spec.controller", 250);
-  ValidateDomainPrefixedPath(controller, "spec.controller", errors);
+void ValidateIngressClass(const Json& object, const Json*, FieldErrors& errors) {
   const Json& parameters = At(object, {"spec", "parameters"});
-  if (!parameters.is_null()) ValidateParameters(parameters, "spec.parameters", errors);
-  if (old != nullptr) {
-    ValidateImmutable(At(object, {"spec", "controller"}), At(*old, {"spec", "controller"}),
-                      "spec.controller", errors);
-  }
+  const Json& scope = At(parameters, {"scope"});
+  const char* const field = "spec.parameters.namespace";
+  if (scope == "Namespace" && !parameters.contains("namespace"))
+    AddRequired(errors, field, "`parameters.scope` is set to 'Namespace'");
+  if (scope == "Cluster" && parameters.contains("namespace"))
+    AddForbidden(errors, field, "`parameters.scope` is set to 'Cluster'");
 }
 
 std::vector<Json> IngressClassCells(const Json& object, absl::Time now) {
@@ -257,7 +163,6 @@ Resource IngressClassRow() {
   row.namespaced = false;
   row.has_generation = true;
   row.unobeyed = kNoTraffic;
-  row.set_defaults = SetIngressClassDefaults;
   row.validate = ValidateIngressClass;
   row.columns = {NameColumn(), TextColumn("Controller", "Controller that implements the class."),
                  TextColumn("Parameters", "Reference to additional configuration."), AgeColumn()};

@@ -15,11 +15,6 @@ namespace {
 void SetNetworkPolicyDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
   MakeObject(spec, "podSelector");
-  for (const char* direction : {"ingress", "egress"}) {
-    ForEach(spec, direction, [](Json& rule) {
-      ForEach(rule, "ports", [](Json& port) { SetDefault(port, "protocol", "TCP"); });
-    });
-  }
   if (!At(spec, {"policyTypes"}).empty()) return;
   Json types = Json::array({"Ingress"});
   if (!At(spec, {"egress"}).empty()) types.push_back("Egress");
@@ -27,10 +22,8 @@ void SetNetworkPolicyDefaults(Json& object) {
 }
 
 void ValidatePolicyPort(const Json& port, const std::string& field, FieldErrors& errors) {
-  ValidateOneOf(port, "protocol", field, {"TCP", "UDP", "SCTP"}, errors);
   const Json& first = At(port, {"port"});
   const Json& last = At(port, {"endPort"});
-  if (!first.is_null()) ValidatePortNumberOrName(first, field + ".port", errors);
   if (last.is_null()) return;
   if (!first.is_number()) {
     return AddInvalid(errors, field + ".endPort", last,
@@ -40,7 +33,6 @@ void ValidatePolicyPort(const Json& port, const std::string& field, FieldErrors&
   if (last < first) {
     AddInvalid(errors, field + ".endPort", last, "must be greater than or equal to `port`");
   }
-  ValidatePortNumber(last, field + ".endPort", errors);
 }
 
 struct IpRange {
@@ -70,14 +62,11 @@ bool IsWithin(const IpRange& inner, const IpRange& outer) {
 
 void ValidateIpBlock(const Json& block, const std::string& field, FieldErrors& errors) {
   const std::string cidr = StringAt(block, {"cidr"});
-  if (cidr.empty()) return AddRequired(errors, field + ".cidr");
-  ValidateCidr(cidr, field + ".cidr", errors);
   if (!IsCidr(cidr)) return;
   const Json& exceptions = At(block, {"except"});
   for (size_t i = 0; i < exceptions.size(); ++i) {
     const std::string exception = exceptions[i].get<std::string>();
     const std::string at = Indexed(field + ".except", i);
-    ValidateCidr(exception, at, errors);
     if (IsCidr(exception) && !IsWithin(ParseIpRange(exception), ParseIpRange(cidr))) {
       AddInvalid(errors, at, exception, "must be a strict subset of `cidr`");
     }
@@ -85,18 +74,12 @@ void ValidateIpBlock(const Json& block, const std::string& field, FieldErrors& e
 }
 
 void ValidatePolicyPeer(const Json& peer, const std::string& field, FieldErrors& errors) {
-  int parts = 0;
-  for (const char* name : {"podSelector", "namespaceSelector"}) {
-    const Json& selector = At(peer, {name});
-    if (selector.is_null()) continue;
-    ++parts;
-    ValidateLabelSelector(selector, field + "." + name, errors);
-  }
+  const bool selects = peer.contains("podSelector") || peer.contains("namespaceSelector");
   const Json& block = At(peer, {"ipBlock"});
   if (!block.is_null()) ValidateIpBlock(block, field + ".ipBlock", errors);
-  if (parts > 0 && !block.is_null()) {
+  if (selects && !block.is_null()) {
     AddForbidden(errors, field, "may not specify both ipBlock and another peer");
-  } else if (parts == 0 && block.is_null()) {
+  } else if (!selects && block.is_null()) {
     AddRequired(errors, field, "must specify a peer");
   }
 }
@@ -118,17 +101,11 @@ void ValidatePolicyRules(const Json& rules, const char* peers_name, const std::s
 
 void ValidateNetworkPolicy(const Json& object, const Json*, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
-  ValidateLabelSelector(At(spec, {"podSelector"}), "spec.podSelector", errors);
   ValidatePolicyRules(At(spec, {"ingress"}), "from", "spec.ingress", errors);
   ValidatePolicyRules(At(spec, {"egress"}), "to", "spec.egress", errors);
   const Json& types = At(spec, {"policyTypes"});
   if (types.size() > 2) {
-    return AddInvalid(errors, "spec.policyTypes", types,
-                      "may not specify more than two policyTypes");
-  }
-  for (size_t i = 0; i < types.size(); ++i) {
-    if (types[i] == "Ingress" || types[i] == "Egress") continue;
-    AddNotSupported(errors, Indexed("spec.policyTypes", i), types[i], {"Ingress", "Egress"});
+    AddInvalid(errors, "spec.policyTypes", types, "may not specify more than two policyTypes");
   }
 }
 

@@ -26,25 +26,7 @@ std::string CanonicalIp(const std::string& text) {
   return inet_ntop(family, bytes, written, sizeof(written)) == nullptr ? "" : written;
 }
 
-void ValidateAddressOwner(const Json& owner, FieldErrors& errors) {
-  const std::string field = "spec.parentRef";
-  if (owner.is_null()) return AddRequired(errors, field);
-  const std::string group = StringAt(owner, {"group"});
-  if (!group.empty()) {
-    AddComplaints(errors, field + ".group", group, CheckDns1123Subdomain(group));
-  }
-  for (const char* name : {"resource", "name", "namespace"}) {
-    const std::string text = StringAt(owner, {name});
-    const std::string at = field + "." + name;
-    if (text.empty()) {
-      if (std::string_view(name) != "namespace") AddRequired(errors, at);
-      continue;
-    }
-    AddComplaints(errors, at, text, CheckName(NameRule::kPathSegment, text));
-  }
-}
-
-void ValidateIpAddressObject(const Json& object, const Json* old, FieldErrors& errors) {
+void ValidateIpAddressObject(const Json& object, const Json*, FieldErrors& errors) {
   const std::string name = StringAt(object, {"metadata", "name"});
   const std::string canonical = CanonicalIp(name);
   if (canonical.empty()) {
@@ -53,22 +35,13 @@ void ValidateIpAddressObject(const Json& object, const Json* old, FieldErrors& e
   } else if (canonical != name) {
     AddInvalid(errors, "metadata.name", name, "must be a canonical format IP address");
   }
-  ValidateAddressOwner(At(object, {"spec", "parentRef"}), errors);
-  if (old == nullptr) return;
-  ValidateImmutable(At(object, {"spec", "parentRef"}), At(*old, {"spec", "parentRef"}),
-                    "spec.parentRef", errors);
 }
 
 void ValidateServiceCidr(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& ranges = At(object, {"spec", "cidrs"});
-  if (ranges.empty()) {
-    return AddRequired(errors, "spec.cidrs", "at least one CIDR required");
-  }
+  if (ranges.empty()) return;
   if (ranges.size() > 2) {
     return AddInvalid(errors, "spec.cidrs", ranges, "may only hold up to 2 values");
-  }
-  for (size_t i = 0; i < ranges.size(); ++i) {
-    ValidateCidr(ranges[i].get<std::string>(), Indexed("spec.cidrs", i), errors);
   }
   if (ranges.size() == 2 &&
       IsIpv6Text(ranges[0].get<std::string>()) == IsIpv6Text(ranges[1].get<std::string>())) {

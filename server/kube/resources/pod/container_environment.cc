@@ -30,38 +30,10 @@ bool IsPodField(std::string_view path) {
   return std::find(std::begin(kFields), std::end(kFields), path) != std::end(kFields);
 }
 
-void ValidateKeyRef(const Json& reference, const std::string& field, FieldErrors& errors) {
-  const std::string name = StringAt(reference, {"name"});
-  const std::string key = StringAt(reference, {"key"});
-  AddComplaints(errors, field + ".name", name, CheckDns1123Subdomain(name));
-  if (key.empty()) {
-    AddRequired(errors, field + ".key");
-  } else {
-    AddComplaints(errors, field + ".key", key, CheckConfigKey(key));
-  }
-}
-
 // A variable out of a file that another container of the pod has written.
 void ValidateFileKeyRef(const Json& reference, const std::string& field, const PodContext& pod,
                         FieldErrors& errors) {
-  const std::string key = StringAt(reference, {"key"});
-  const std::string path = StringAt(reference, {"path"});
   const std::string volume = StringAt(reference, {"volumeName"});
-  if (key.empty()) {
-    AddRequired(errors, field + ".key");
-  } else {
-    AddComplaints(errors, field + ".key", key, CheckEnvName(key));
-  }
-  if (volume.empty()) {
-    AddRequired(errors, field + ".volumeName");
-  } else {
-    AddComplaints(errors, field + ".volumeName", volume, CheckDns1123Label(volume));
-  }
-  if (path.empty()) {
-    AddRequired(errors, field + ".path");
-  } else {
-    ValidateNoBacksteps(path, field + ".path", errors);
-  }
   const auto found = pod.volumes.find(volume);
   if (found == pod.volumes.end()) {
     AddNotFound(errors, field + ".volumeName", volume);
@@ -86,8 +58,6 @@ void ValidateValueFrom(const Json& variable, const std::string& field, const Pod
       ValidateResourceRef(reference, /*names_container=*/false, at, errors);
     } else if (name == "fileKeyRef") {
       ValidateFileKeyRef(reference, at, pod, errors);
-    } else {
-      ValidateKeyRef(reference, at, errors);
     }
   }
   if (source.empty()) {
@@ -102,20 +72,7 @@ void ValidateValueFrom(const Json& variable, const std::string& field, const Pod
 }
 
 void ValidateEnvFrom(const Json& source, const std::string& field, FieldErrors& errors) {
-  const std::string prefix = StringAt(source, {"prefix"});
-  if (!prefix.empty()) AddComplaints(errors, field + ".prefix", prefix, CheckEnvName(prefix));
-  int sources = 0;
-  for (const char* kind : {"configMapRef", "secretRef"}) {
-    if (At(source, {kind}).is_null()) continue;
-    ++sources;
-    const std::string name = StringAt(source, {kind, "name"});
-    const std::string at = field + "." + kind + ".name";
-    if (name.empty()) {
-      AddRequired(errors, at);
-    } else {
-      AddComplaints(errors, at, name, CheckDns1123Subdomain(name));
-    }
-  }
+  const int sources = int{source.contains("configMapRef")} + int{source.contains("secretRef")};
   if (sources == 0) {
     AddInvalid(errors, field, "", "must specify one of: `configMapRef` or `secretRef`");
   } else if (sources > 1) {
@@ -139,7 +96,6 @@ void ValidateFieldRef(const Json& reference, std::initializer_list<std::string_v
   const std::string version = StringAt(reference, {"apiVersion"});
   const std::string asked = StringAt(reference, {"fieldPath"});
   const std::string at = field + ".fieldPath";
-  if (version.empty()) return AddRequired(errors, field + ".apiVersion");
   if (asked.empty()) return AddRequired(errors, at);
   const auto refuse = [&](const std::string& why) {
     AddInvalid(errors, at, asked, "error converting fieldPath: " + why);
@@ -197,14 +153,8 @@ void ValidateEnvironment(const Json& container, const std::string& field, const 
                          FieldErrors& errors) {
   const Json& env = At(container, {"env"});
   for (size_t i = 0; i < env.size(); ++i) {
-    const std::string at = Indexed(field + ".env", i);
-    const std::string name = StringAt(env[i], {"name"});
-    if (name.empty()) {
-      AddRequired(errors, at + ".name");
-    } else {
-      AddComplaints(errors, at + ".name", name, CheckEnvName(name));
-    }
-    ValidateValueFrom(env[i], at + ".valueFrom", pod, errors);
+    if (env[i].contains("valueFrom"))
+      ValidateValueFrom(env[i], Indexed(field + ".env", i) + ".valueFrom", pod, errors);
   }
   const Json& sources = At(container, {"envFrom"});
   for (size_t i = 0; i < sources.size(); ++i) {

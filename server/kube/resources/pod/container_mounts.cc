@@ -1,4 +1,3 @@
-#include <algorithm>
 #include <set>
 #include <string>
 
@@ -64,7 +63,6 @@ void ValidateVolumeDevices(const Json& container, const std::string& field, cons
     const std::string name = StringAt(devices[i], {"name"});
     const std::string path = StringAt(devices[i], {"devicePath"});
     const auto volume = pod.volumes.find(name);
-    if (name.empty()) AddRequired(errors, at + ".name");
     if (!names.insert(name).second) AddInvalid(errors, at + ".name", name, "must be unique");
     if (volume == pod.volumes.end()) {
       AddNotFound(errors, at + ".name", name);
@@ -73,11 +71,9 @@ void ValidateVolumeDevices(const Json& container, const std::string& field, cons
                  "can only use volume source type of PersistentVolumeClaim or Ephemeral for block "
                  "mode");
     }
-    if (path.empty()) AddRequired(errors, at + ".devicePath");
     if (!paths.insert(path).second) {
       AddInvalid(errors, at + ".devicePath", path, "must be unique");
     }
-    ValidateNoBacksteps(path, at + ".devicePath", errors);
     if (mounted_names.contains(name)) {
       AddInvalid(errors, at + ".name", name, "must not already exist in volumeMounts");
     }
@@ -101,9 +97,7 @@ void ValidateMounts(const Json& container, const std::string& field, const PodCo
     const std::string name = StringAt(mounts[i], {"name"});
     const std::string path = StringAt(mounts[i], {"mountPath"});
     const auto volume = pod.volumes.find(name);
-    if (name.empty()) AddRequired(errors, at + ".name");
     if (volume == pod.volumes.end()) AddNotFound(errors, at + ".name", name);
-    if (path.empty()) AddRequired(errors, at + ".mountPath");
     if (!paths.insert(path).second) AddInvalid(errors, at + ".mountPath", path, "must be unique");
     const bool image = volume != pod.volumes.end() && volume->second == "image";
     ValidateSubPaths(mounts[i], image, at, list, errors);

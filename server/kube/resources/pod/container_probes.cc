@@ -5,7 +5,6 @@
 #include "object/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_parts.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -16,9 +15,6 @@ bool IsHeaderName(const std::string& name) {
 }
 
 void ValidateHttpGet(const Json& get, const std::string& field, FieldErrors& errors) {
-  if (StringAt(get, {"path"}).empty()) AddRequired(errors, field + ".path");
-  ValidatePortNumberOrName(At(get, {"port"}), field + ".port", errors);
-  ValidateOneOf(get, "scheme", field, {"HTTP", "HTTPS"}, errors);
   for (const Json& header : At(get, {"httpHeaders"})) {
     const std::string name = StringAt(header, {"name"});
     if (!IsHeaderName(name)) {
@@ -31,13 +27,9 @@ void ValidateHttpGet(const Json& get, const std::string& field, FieldErrors& err
 
 void ValidateAction(const std::string& name, const Json& action, const std::string& field,
                     const PodContext& pod, FieldErrors& errors) {
-  if (name == "exec") {
-    if (At(action, {"command"}).empty()) AddRequired(errors, field + ".command");
-  } else if (name == "httpGet") {
+  if (name == "httpGet") {
     ValidateHttpGet(action, field, errors);
-  } else if (name == "tcpSocket" || name == "grpc") {
-    ValidatePortNumberOrName(At(action, {"port"}), field + ".port", errors);
-  } else if (pod.grace_period) {
+  } else if (name == "sleep" && pod.grace_period) {
     const int64_t seconds = IntAt(action, {"seconds"});
     if (seconds < 0 || seconds > *pod.grace_period) {
       AddInvalid(errors, field, seconds,
@@ -69,15 +61,8 @@ void ValidateProbe(const Json& container, const char* name, const std::string& p
   if (probe.is_null()) return;
   const std::string field = parent + "." + name;
   ValidateHandler(probe, field, pod, errors);
-  for (const char* number : {"initialDelaySeconds", "timeoutSeconds", "periodSeconds",
-                             "successThreshold", "failureThreshold"}) {
-    ValidateNonNegative(probe, number, field, errors);
-  }
   const Json& grace = At(probe, {"terminationGracePeriodSeconds"});
   const std::string grace_field = field + ".terminationGracePeriodSeconds";
-  if (grace.is_number() && grace <= 0) {
-    AddInvalid(errors, grace_field, grace, "must be greater than 0");
-  }
   // A container that is not ready is not stopped, and may need more than one success.
   if (std::string_view(name) == "readinessProbe") {
     if (grace.is_number()) {

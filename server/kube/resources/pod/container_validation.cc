@@ -13,36 +13,17 @@
 namespace pintle::server::kube {
 namespace {
 
-void ValidateContainerPort(const Json& port, const std::string& field, const PodContext& pod,
-                           FieldErrors& errors) {
-  const std::string name = StringAt(port, {"name"});
-  if (!name.empty()) AddComplaints(errors, field + ".name", name, CheckPortName(name));
-  const int64_t number = IntAt(port, {"containerPort"});
-  const int64_t host_port = IntAt(port, {"hostPort"});
-  if (number == 0) {
-    AddRequired(errors, field + ".containerPort");
-  } else {
-    ValidatePortNumber(number, field + ".containerPort", errors);
-  }
-  if (host_port != 0) ValidatePortNumber(host_port, field + ".hostPort", errors);
-  if (StringAt(port, {"protocol"}).empty()) AddRequired(errors, field + ".protocol");
-  ValidateOneOf(port, "protocol", field, {"SCTP", "TCP", "UDP"}, errors);
-  // A template's are filled in when a pod is made of it.
-  if (pod.host_network && host_port != number && (host_port != 0 || !pod.is_template)) {
-    AddInvalid(errors, field + ".hostPort", host_port,
-               "must match `containerPort` when `hostNetwork` is true");
-  }
-}
-
 void ValidateContainerPorts(const Json& container, const std::string& field, const PodContext& pod,
                             FieldErrors& errors) {
-  std::set<std::string> names;
+  if (!pod.host_network) return;
   const Json& ports = At(container, {"ports"});
   for (size_t i = 0; i < ports.size(); ++i) {
-    const std::string at = Indexed(field + ".ports", i);
-    ValidateContainerPort(ports[i], at, pod, errors);
-    const std::string name = StringAt(ports[i], {"name"});
-    if (!name.empty() && !names.insert(name).second) AddDuplicate(errors, at + ".name", name);
+    const int64_t host_port = IntAt(ports[i], {"hostPort"});
+    // A template's are filled in when a pod is made of it.
+    if (host_port == IntAt(ports[i], {"containerPort"}) || (host_port == 0 && pod.is_template))
+      continue;
+    AddInvalid(errors, Indexed(field + ".ports", i) + ".hostPort", host_port,
+               "must match `containerPort` when `hostNetwork` is true");
   }
 }
 
@@ -64,9 +45,7 @@ void ValidateHostPorts(const Json& container, const std::string& field,
 void ValidateImage(const Json& container, const std::string& field, const PodContext& pod,
                    FieldErrors& errors) {
   const std::string image = StringAt(container, {"image"});
-  if (image.empty()) {
-    AddRequired(errors, field + ".image");
-  } else if (!pod.is_template && absl::StripAsciiWhitespace(image) != image) {
+  if (!pod.is_template && absl::StripAsciiWhitespace(image) != image) {
     AddInvalid(errors, field + ".image", image, "must not have leading or trailing whitespace");
   }
 }
@@ -92,19 +71,12 @@ void ValidateResizePolicy(const Json& container, const std::string& field, const
 void ValidateContainer(const Json& container, const std::string& field, PodContext& pod,
                        FieldErrors& errors) {
   const std::string name = StringAt(container, {"name"});
-  if (name.empty()) {
-    AddRequired(errors, field + ".name");
-  } else {
-    AddComplaints(errors, field + ".name", name, CheckDns1123Label(name));
-    if (!pod.container_names.insert(name).second) AddDuplicate(errors, field + ".name", name);
-  }
+  if (!name.empty() && !pod.container_names.insert(name).second)
+    AddDuplicate(errors, field + ".name", name);
   ValidateImage(container, field, pod, errors);
-  ValidateOneOf(container, "terminationMessagePolicy", field, {"File", "FallbackToLogsOnError"},
-                errors);
   ValidateContainerPorts(container, field, pod, errors);
   ValidateEnvironment(container, field, pod, errors);
   ValidateMounts(container, field, pod, errors);
-  ValidateOneOf(container, "imagePullPolicy", field, {"Always", "IfNotPresent", "Never"}, errors);
   ValidateResources(At(container, {"resources"}), field + ".resources", pod, errors);
   ValidateResizePolicy(container, field + ".resizePolicy", pod, errors);
   ValidateContainerSecurity(container, field, pod, errors);
@@ -157,7 +129,6 @@ void ValidateEphemeralContainer(const Json& container, const std::string& field,
 void ValidateContainers(const Json& spec, const std::string& field, PodContext& pod,
                         FieldErrors& errors) {
   const Json& containers = At(spec, {"containers"});
-  if (containers.empty()) AddRequired(errors, field + ".containers");
   for (size_t i = 0; i < containers.size(); ++i) {
     const std::string at = Indexed(field + ".containers", i);
     ValidateContainer(containers[i], at, pod, errors);

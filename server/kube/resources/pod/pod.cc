@@ -157,6 +157,7 @@ Resource PodRow() {
   row.answers_deleted = true;
   row.storage_prefix = "/registry/pods";
   row.definition = "io.k8s.api.core.v1.Pod";
+  row.subresources.back().validate = ValidatePodStatusUpdate;
   row.has_status = true;
   row.has_generation = true;
   row.graceful_deletion = true;

@@ -69,20 +69,12 @@ void ValidateNodeTerm(const Json& term, const std::string& field, FieldErrors& e
   }
 }
 
-void ValidateWeight(const Json& preference, const std::string& field, FieldErrors& errors) {
-  const int64_t weight = IntAt(preference, {"weight"});
-  if (weight < 1 || weight > 100) {
-    AddInvalid(errors, field + ".weight", weight, "must be in the range 1-100");
-  }
-}
-
 void ValidateNodeAffinity(const Json& affinity, const std::string& field, FieldErrors& errors) {
   const Json& required = At(affinity, {kRequired});
   if (!required.is_null()) ValidateNodeSelector(required, field + "." + kRequired, errors);
   const Json& preferred = At(affinity, {kPreferred});
   for (size_t i = 0; i < preferred.size(); ++i) {
     const std::string at = Indexed(field + "." + kPreferred, i);
-    ValidateWeight(preferred[i], at, errors);
     ValidateNodeTerm(At(preferred[i], {"preference"}), at + ".preference", errors);
   }
 }
@@ -106,21 +98,12 @@ void ValidateLabelKeys(const Json& part, const char* name, const std::string& fi
   }
 }
 
-void ValidateTopologyKey(const Json& part, const std::string& field, FieldErrors& errors) {
-  const std::string key = StringAt(part, {"topologyKey"});
-  if (key.empty()) return AddRequired(errors, field + ".topologyKey", "can not be empty");
-  AddComplaints(errors, field + ".topologyKey", key, CheckQualifiedName(key));
-}
-
 void ValidatePodTerm(const Json& term, const std::string& field, FieldErrors& errors) {
-  ValidateLabelSelector(At(term, {"labelSelector"}), field + ".labelSelector", errors);
-  ValidateLabelSelector(At(term, {"namespaceSelector"}), field + ".namespaceSelector", errors);
   for (const Json& name : At(term, {"namespaces"})) {
     AddComplaints(errors, field + ".namespace", name, CheckDns1123Label(name.get<std::string>()));
   }
   ValidateLabelKeys(term, "matchLabelKeys", field, errors);
   ValidateLabelKeys(term, "mismatchLabelKeys", field, errors);
-  ValidateTopologyKey(term, field, errors);
 }
 
 void ValidatePodTerms(const Json& affinity, const std::string& field, FieldErrors& errors) {
@@ -131,34 +114,18 @@ void ValidatePodTerms(const Json& affinity, const std::string& field, FieldError
   const Json& preferred = At(affinity, {kPreferred});
   for (size_t i = 0; i < preferred.size(); ++i) {
     const std::string at = Indexed(field + "." + kPreferred, i);
-    ValidateWeight(preferred[i], at, errors);
     ValidatePodTerm(At(preferred[i], {"podAffinityTerm"}), at + ".podAffinityTerm", errors);
   }
 }
 
 void ValidateSpread(const Json& constraint, const std::string& field, FieldErrors& errors) {
-  const int64_t skew = IntAt(constraint, {"maxSkew"});
-  if (skew <= 0) AddInvalid(errors, field + ".maxSkew", skew, "must be greater than zero");
-  ValidateTopologyKey(constraint, field, errors);
   const std::string when = StringAt(constraint, {"whenUnsatisfiable"});
-  if (when != "DoNotSchedule" && when != "ScheduleAnyway") {
-    AddNotSupported(errors, field + ".whenUnsatisfiable", when,
-                    {"DoNotSchedule", "ScheduleAnyway"});
-  }
   const Json& domains = At(constraint, {"minDomains"});
-  if (domains.is_number()) {
-    if (domains <= 0) {
-      AddInvalid(errors, field + ".minDomains", domains, "must be greater than zero");
-    }
-    if (when != "DoNotSchedule") {
-      AddInvalid(errors, field + ".minDomains", domains,
-                 "can only use minDomains if whenUnsatisfiable=DoNotSchedule, not " + when);
-    }
+  if (domains.is_number() && when != "DoNotSchedule") {
+    AddInvalid(errors, field + ".minDomains", domains,
+               "can only use minDomains if whenUnsatisfiable=DoNotSchedule, not " + when);
   }
-  ValidateOneOf(constraint, "nodeAffinityPolicy", field, {"Honor", "Ignore"}, errors);
-  ValidateOneOf(constraint, "nodeTaintsPolicy", field, {"Honor", "Ignore"}, errors);
   ValidateLabelKeys(constraint, "matchLabelKeys", field, errors);
-  ValidateLabelSelector(At(constraint, {"labelSelector"}), field + ".labelSelector", errors);
 }
 
 }  // namespace
@@ -166,7 +133,6 @@ void ValidateSpread(const Json& constraint, const std::string& field, FieldError
 void ValidateNodeSelector(const Json& selector, const std::string& field, FieldErrors& errors) {
   const std::string at = field + ".nodeSelectorTerms";
   const Json& terms = At(selector, {"nodeSelectorTerms"});
-  if (terms.empty()) AddRequired(errors, at, "must have at least one node selector term");
   for (size_t i = 0; i < terms.size(); ++i) ValidateNodeTerm(terms[i], Indexed(at, i), errors);
 }
 

@@ -1,4 +1,5 @@
 // Checks of the parts of a pod spec; pod_spec_validation.cc calls them in upstream's order.
+// Rules of single fields are in the schema (../rule_walker.h).
 // Source: kube-apiserver 1.34, pkg/apis/core/validation. Pure; any thread.
 #pragma once
 
@@ -51,6 +52,7 @@ void ValidatePodSecurity(const Json& spec, const std::string& field,
 void ValidateContainerSecurity(const Json& container, const std::string& field,
                                const PodContext& pod, FieldErrors& errors);
 void ValidateOperatingSystem(const Json& spec, const std::string& field, FieldErrors& errors);
+void ValidateHostProcess(const Json& spec, const std::string& field, FieldErrors& errors);
 // Of either's securityContext.
 void ValidateWindowsOptions(const Json& context, const std::string& field,
                             FieldErrors& errors);  // windows_options.cc
@@ -69,20 +71,19 @@ void ValidateResourceRef(const Json& reference, bool names_container, const std:
 void ValidateDescendingPath(const std::string& path, const std::string& field,
                             FieldErrors& errors);  // pod_volumes.cc
 void ValidateNoBacksteps(const std::string& path, const std::string& field, FieldErrors& errors);
+// Of a file in a volume. Names that begin with ".." are the kubelet's.
+void ValidateFilePath(const std::string& path, const std::string& field, FieldErrors& errors);
+void ValidateFileMode(const Json& mode, const std::string& field, FieldErrors& errors);
 
 // What a volume may be made of.
 struct VolumeSource {
   const char* name;
-  const char* required[3] = {};  // members that must be there
   void (*validate)(const Json& source, const std::string& field, FieldErrors& errors) = nullptr;
   const char* path = nullptr;  // how errors call it, when not by its name
 };
 // Exactly one of the sources is there, and fine. Its name; empty when there is none.
 std::string ValidateVolumeSource(const Json& volume, std::span<const VolumeSource> kinds,
                                  const std::string& field, FieldErrors& errors);
-void ValidateHostPath(const Json& source, const std::string& field, FieldErrors& errors);
-void ValidateNfs(const Json& source, const std::string& field, FieldErrors& errors);
-void ValidateCsi(const Json& source, const std::string& field, FieldErrors& errors);
 
 // Terms on labels and fields of nodes.
 void ValidateNodeSelector(const Json& selector, const std::string& field,

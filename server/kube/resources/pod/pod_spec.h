@@ -29,6 +29,7 @@ void ValidatePodTemplate(const Json& pod_template, const std::string& field, Fie
 // A template owned by a controller ("ReplicaSet"): valid, matched by the selector, restarted
 // always.
 void ValidateOwnedTemplate(const Json& owner_spec, std::string_view owner, FieldErrors& errors);
+void ValidatePodStatusUpdate(const Json& pod, const Json& old, FieldErrors& errors);
 void ValidatePodSpecUpdate(const Json& spec, const Json& old_spec, FieldErrors& errors);
 
 // For a new pod. One with too many keys is left as it is, for validation to reject.

@@ -15,12 +15,6 @@ void With(Json& object, const char* name, Visit visit) {
   if (it != object.end() && it->is_object()) visit(*it);
 }
 
-// As SetDefault, but a zero counts as left out too.
-void SetDefaultNumber(Json& object, const char* name, int value) {
-  Json& slot = object[name];
-  if (slot.is_null() || slot == 0) slot = value;
-}
-
 // Latest, or no tag and no digest: such an image may change under its name.
 bool MayChange(std::string_view image) {
   if (image.find('@') != std::string_view::npos) return false;
@@ -30,22 +24,8 @@ bool MayChange(std::string_view image) {
   return colon == std::string_view::npos || image.substr(colon + 1) == "latest";
 }
 
-void SetHttpGetDefaults(Json& handler) {
-  With(handler, "httpGet", [](Json& get) {
-    SetDefault(get, "path", "/");
-    SetDefault(get, "scheme", "HTTP");
-  });
-}
-
-void SetProbeDefaults(Json& container, const char* name) {
-  With(container, name, [](Json& probe) {
-    SetDefaultNumber(probe, "timeoutSeconds", 1);
-    SetDefaultNumber(probe, "periodSeconds", 10);
-    SetDefaultNumber(probe, "successThreshold", 1);
-    SetDefaultNumber(probe, "failureThreshold", 3);
-    SetHttpGetDefaults(probe);
-    With(probe, "grpc", [](Json& grpc) { SetDefault(grpc, "service", ""); });
-  });
+const char* PullPolicyOf(std::string_view image) {
+  return !image.empty() && MayChange(image) ? "Always" : "IfNotPresent";
 }
 
 void RoundResources(Json& resources) {
@@ -63,56 +43,21 @@ void RoundResources(Json& resources) {
 }
 
 void SetContainerDefaults(Json& container) {
-  const std::string image = StringAt(container, {"image"});
-  SetDefault(container, "imagePullPolicy", MayChange(image) ? "Always" : "IfNotPresent");
-  SetDefault(container, "terminationMessagePath", "/dev/termination-log");
-  SetDefault(container, "terminationMessagePolicy", "File");
+  SetDefault(container, "imagePullPolicy", PullPolicyOf(StringAt(container, {"image"})));
   RoundResources(MakeObject(container, "resources"));
-  ForEach(container, "ports", [](Json& port) { SetDefault(port, "protocol", "TCP"); });
-  ForEach(container, "env", [](Json& variable) {
-    With(variable, "valueFrom", [](Json& source) {
-      With(source, "fieldRef", [](Json& ref) { SetDefault(ref, "apiVersion", "v1"); });
-      With(source, "fileKeyRef", [](Json& ref) { SetDefault(ref, "optional", false); });
-    });
-  });
-  for (const char* probe : {"livenessProbe", "readinessProbe", "startupProbe"}) {
-    SetProbeDefaults(container, probe);
-  }
-  With(container, "lifecycle", [](Json& lifecycle) {
-    With(lifecycle, "postStart", SetHttpGetDefaults);
-    With(lifecycle, "preStop", SetHttpGetDefaults);
-  });
-}
-
-void SetDownwardDefaults(Json& source) {
-  ForEach(source, "items", [](Json& item) {
-    With(item, "fieldRef", [](Json& ref) { SetDefault(ref, "apiVersion", "v1"); });
-  });
 }
 
 void SetVolumeDefaults(Json& volume) {
-  static constexpr int kOwnerWrites = 0644;
   if (volume.size() <= (volume.contains("name") ? 1U : 0U)) volume["emptyDir"] = Json::object();
-  for (const char* source : {"secret", "configMap", "downwardAPI", "projected"}) {
-    With(volume, source, [](Json& value) { SetDefault(value, "defaultMode", kOwnerWrites); });
-  }
-  With(volume, "downwardAPI", SetDownwardDefaults);
-  With(volume, "hostPath", [](Json& path) { SetDefault(path, "type", ""); });
-  With(volume, "projected", [](Json& projected) {
-    ForEach(projected, "sources", [](Json& source) {
-      With(source, "serviceAccountToken",
-           [](Json& token) { SetDefault(token, "expirationSeconds", 3600); });
-      With(source, "downwardAPI", SetDownwardDefaults);
-    });
+  With(volume, "image", [](Json& image) {
+    SetDefault(image, "pullPolicy", PullPolicyOf(StringAt(image, {"reference"})));
   });
 }
 
 // On the host's network a port is the host's.
 void SetHostPorts(Json& container) {
-  ForEach(container, "ports", [](Json& port) {
-    if (!port.contains("containerPort")) return;
-    SetDefaultNumber(port, "hostPort", static_cast<int>(IntAt(port, {"containerPort"})));
-  });
+  ForEach(container, "ports",
+          [](Json& port) { SetDefault(port, "hostPort", IntAt(port, {"containerPort"})); });
 }
 
 void SetRequestsFromLimits(Json& container) {
@@ -138,11 +83,7 @@ std::string JoinContainers(const Json& pod_spec, const char* member) {
 
 void SetPodSpecDefaults(Json& spec) {
   if (!spec.is_object()) return;
-  SetDefault(spec, "dnsPolicy", "ClusterFirst");
-  SetDefault(spec, "restartPolicy", "Always");
   SetDefault(spec, "securityContext", Json::object());
-  SetDefault(spec, "terminationGracePeriodSeconds", 30);
-  SetDefault(spec, "schedulerName", "default-scheduler");
   // One value under two names.
   const std::string account = StringAt(spec, {"serviceAccountName"});
   if (!account.empty()) {

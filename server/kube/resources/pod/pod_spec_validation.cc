@@ -18,7 +18,6 @@ void ValidateToleration(const Json& toleration, const std::string& field, FieldE
   const std::string key = StringAt(toleration, {"key"});
   const std::string op = StringAt(toleration, {"operator"});
   const std::string effect = StringAt(toleration, {"effect"});
-  if (!key.empty()) AddComplaints(errors, field + ".key", key, CheckQualifiedName(key));
   if (key.empty() && op != "Exists") {
     AddInvalid(errors, field + ".operator", op,
                "operator must be Exists when `key` is empty, which means \"match all values and "
@@ -36,38 +35,7 @@ void ValidateToleration(const Json& toleration, const std::string& field, FieldE
   } else if (op.empty() || op == "Equal") {
     const std::string value = StringAt(toleration, {"value"});
     AddComplaints(errors, field + ".operator", value, CheckLabelValue(value));
-  } else {
-    AddNotSupported(errors, field + ".operator", op, {"Equal", "Exists"});
   }
-  if (!effect.empty() && effect != "NoSchedule" && effect != "PreferNoSchedule" &&
-      effect != "NoExecute") {
-    AddNotSupported(errors, field + ".effect", effect,
-                    {"NoSchedule", "PreferNoSchedule", "NoExecute"});
-  }
-}
-
-void ValidatePolicies(const Json& spec, const std::string& field, FieldErrors& errors) {
-  const std::string restart = StringAt(spec, {"restartPolicy"});
-  if (restart.empty()) {
-    AddRequired(errors, field + ".restartPolicy");
-  } else if (restart != "Always" && restart != "OnFailure" && restart != "Never") {
-    AddNotSupported(errors, field + ".restartPolicy", restart, {"Always", "OnFailure", "Never"});
-  }
-  const std::string dns = StringAt(spec, {"dnsPolicy"});
-  if (dns.empty()) {
-    AddRequired(errors, field + ".dnsPolicy");
-  } else if (dns != "ClusterFirst" && dns != "ClusterFirstWithHostNet" && dns != "Default" &&
-             dns != "None") {
-    AddNotSupported(errors, field + ".dnsPolicy", dns,
-                    {"ClusterFirst", "ClusterFirstWithHostNet", "Default", "None"});
-  }
-}
-
-// The text at spec[name], when there is one.
-void ValidateText(const Json& spec, const char* name, Complaints (*check)(std::string_view),
-                  const std::string& field, FieldErrors& errors) {
-  const std::string text = StringAt(spec, {name});
-  if (!text.empty()) AddComplaints(errors, field + "." + name, text, check(text));
 }
 
 void ValidateSearches(const Json& searches, const std::string& field, FieldErrors& errors) {
@@ -106,9 +74,6 @@ void ValidateDnsConfig(const Json& spec, const std::string& field, FieldErrors& 
   if (servers.size() > 3) {
     AddInvalid(errors, field + ".nameservers", servers, "must not have more than 3 nameservers");
   }
-  for (size_t i = 0; i < servers.size(); ++i) {
-    ValidateIpAddress(servers[i].get<std::string>(), Indexed(field + ".nameservers", i), errors);
-  }
   ValidateSearches(At(config, {"searches"}), field + ".searches", errors);
   const Json& options = At(config, {"options"});
   for (size_t i = 0; i < options.size(); ++i) {
@@ -119,12 +84,6 @@ void ValidateDnsConfig(const Json& spec, const std::string& field, FieldErrors& 
 }
 
 void ValidateGates(const Json& spec, const std::string& field, FieldErrors& errors) {
-  const Json& readiness = At(spec, {"readinessGates"});
-  for (size_t i = 0; i < readiness.size(); ++i) {
-    const std::string type = StringAt(readiness[i], {"conditionType"});
-    AddComplaints(errors, Indexed(field + ".readinessGates", i) + ".conditionType", type,
-                  CheckQualifiedName(type));
-  }
   const Json& scheduling = At(spec, {"schedulingGates"});
   std::set<std::string> names;
   for (size_t i = 0; i < scheduling.size(); ++i) {
@@ -135,27 +94,11 @@ void ValidateGates(const Json& spec, const std::string& field, FieldErrors& erro
   }
 }
 
-void ValidateHostAliases(const Json& spec, const std::string& field, FieldErrors& errors) {
-  const Json& aliases = At(spec, {"hostAliases"});
-  for (size_t i = 0; i < aliases.size(); ++i) {
-    const std::string at = Indexed(field + ".hostAliases", i);
-    ValidateIpAddress(StringAt(aliases[i], {"ip"}), at + ".ip", errors);
-    const Json& names = At(aliases[i], {"hostnames"});
-    for (size_t j = 0; j < names.size(); ++j) {
-      AddComplaints(errors, Indexed(at + ".hostnames", j), names[j],
-                    CheckDns1123Subdomain(names[j].get<std::string>()));
-    }
-  }
-}
-
 // The name that the kernel gets instead of the one made of hostname and subdomain.
 void ValidateHostnameOverride(const Json& spec, const std::string& field, FieldErrors& errors) {
-  static constexpr size_t kMostBytes = 64;
   const Json& name = At(spec, {"hostnameOverride"});
   if (!name.is_string()) return;
   const std::string at = field + ".hostnameOverride";
-  if (name.get_ref<const std::string&>().size() > kMostBytes) AddTooLong(errors, at, kMostBytes);
-  AddComplaints(errors, at, name, CheckDns1123Subdomain(name.get_ref<const std::string&>()));
   for (const char* other : {"hostNetwork", "setHostnameAsFQDN"}) {
     if (At(spec, {other}) == true) {
       AddForbidden(errors, at, std::string("may not be specified when ") + other + " is true");
@@ -165,26 +108,13 @@ void ValidateHostnameOverride(const Json& spec, const std::string& field, FieldE
 
 void ValidatePlacement(const Json& spec, const std::string& field, const PodContext& pod,
                        FieldErrors& errors) {
-  ValidateLabels(At(spec, {"nodeSelector"}), field + ".nodeSelector", errors);
   ValidatePodSecurity(spec, field, errors);
   ValidateAffinityRules(spec, field, errors);
   ValidateDnsConfig(spec, field + ".dnsConfig", errors);
   ValidateGates(spec, field, errors);
   ValidateTopologySpread(spec, field, errors);
-  ValidateText(spec, "serviceAccountName", CheckDns1123Subdomain, field, errors);
-  ValidateText(spec, "nodeName", CheckDns1123Subdomain, field, errors);
-  const Json& deadline = At(spec, {"activeDeadlineSeconds"});
-  if (deadline.is_number()) {
-    ValidateRange(deadline.get<int64_t>(), 1, 2147483647, field + ".activeDeadlineSeconds", errors);
-  }
-  ValidateText(spec, "hostname", CheckDns1123Label, field, errors);
-  ValidateText(spec, "subdomain", CheckDns1123Label, field, errors);
   ValidateHostnameOverride(spec, field, errors);
   ValidateTolerations(At(spec, {"tolerations"}), field + ".tolerations", errors);
-  ValidateHostAliases(spec, field, errors);
-  ValidateText(spec, "priorityClassName", CheckDns1123Subdomain, field, errors);
-  ValidateText(spec, "runtimeClassName", CheckDns1123Subdomain, field, errors);
-  ValidateOneOf(spec, "preemptionPolicy", field, {"Never", "PreemptLowerPriority"}, errors);
   ValidateOperatingSystem(spec, field, errors);
   if (pod.is_template && !At(spec, {"ephemeralContainers"}).empty()) {
     AddForbidden(errors, field + ".ephemeralContainers",
@@ -197,15 +127,9 @@ void ValidateResourceClaims(const Json& spec, const std::string& field, PodConte
   const Json& claims = At(spec, {"resourceClaims"});
   for (size_t i = 0; i < claims.size(); ++i) {
     const std::string at = Indexed(field + ".resourceClaims", i);
-    const std::string name = StringAt(claims[i], {"name"});
-    if (name.empty()) {
-      AddRequired(errors, at + ".name");
-    } else {
-      AddComplaints(errors, at + ".name", name, CheckDns1123Label(name));
-      if (!pod.claims.insert(name).second) AddDuplicate(errors, at + ".name", name);
-    }
-    const bool named = !StringAt(claims[i], {"resourceClaimName"}).empty();
-    const bool templated = !StringAt(claims[i], {"resourceClaimTemplateName"}).empty();
+    pod.claims.insert(StringAt(claims[i], {"name"}));
+    const bool named = claims[i].contains("resourceClaimName");
+    const bool templated = claims[i].contains("resourceClaimTemplateName");
     if (named == templated) {
       AddInvalid(errors, at, claims[i],
                  named ? "at most one of `resourceClaimName` or `resourceClaimTemplateName` may be "
@@ -236,7 +160,8 @@ void ValidatePodSpec(const Json& spec, const std::string& field, bool is_templat
   ValidateResourceClaims(spec, field, pod, errors);
   ValidateContainers(spec, field, pod, errors);
   ValidatePodResources(spec, field, errors);
-  ValidatePolicies(spec, field, errors);
+  if (const Json& overhead = At(spec, {"overhead"}); !overhead.is_null())
+    ValidateResources({{"limits", overhead}}, field + ".overhead", pod, errors);
   ValidatePlacement(spec, field, pod, errors);
 }
 

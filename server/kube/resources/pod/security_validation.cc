@@ -6,20 +6,9 @@
 #include "object/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_parts.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
-
-constexpr int64_t kMostId = 2147483647;
-
-void ValidateIds(const Json& context, std::initializer_list<const char*> names,
-                 const std::string& field, FieldErrors& errors) {
-  for (const char* name : names) {
-    if (At(context, {name}).is_null()) continue;
-    ValidateRange(IntAt(context, {name}), 0, kMostId, field + "." + name, errors);
-  }
-}
 
 // seccompProfile and appArmorProfile: `what` is how their texts call them.
 void ValidateProfile(const Json& context, const std::string& name, const std::string& what,
@@ -29,10 +18,6 @@ void ValidateProfile(const Json& context, const std::string& name, const std::st
   const std::string at = field + "." + name;
   const std::string type = StringAt(profile, {"type"});
   const Json& file = At(profile, {"localhostProfile"});
-  if (type.empty()) {
-    AddRequired(errors, at + ".type", "type is required when " + name + " is set");
-  }
-  ValidateOneOf(profile, "type", at, {"Localhost", "RuntimeDefault", "Unconfined"}, errors);
   if (type == "Localhost") {
     if (file.is_null() || file == "") {
       AddRequired(errors, at + ".localhostProfile",
@@ -85,10 +70,7 @@ void ValidateSysctls(const Json& spec, const std::string& field, FieldErrors& er
   for (size_t i = 0; i < sysctls.size(); ++i) {
     const std::string at = Indexed(field + ".sysctls", i) + ".name";
     const std::string name = StringAt(sysctls[i], {"name"});
-    if (name.empty()) {
-      AddRequired(errors, at);
-      continue;
-    }
+    if (name.empty()) continue;
     if (!IsSysctlName(name)) {
       AddInvalid(errors, at, name,
                  "must have at most 253 characters and match regex "
@@ -136,24 +118,16 @@ void VisitSecurityContexts(const Json& spec, const std::string& field, Visit vis
 void ValidatePodSecurity(const Json& spec, const std::string& field, FieldErrors& errors) {
   const Json& context = At(spec, {"securityContext"});
   const std::string at = field + ".securityContext";
-  ValidateIds(context, {"fsGroup", "runAsUser", "runAsGroup"}, at, errors);
-  const Json& groups = At(context, {"supplementalGroups"});
-  for (size_t i = 0; i < groups.size(); ++i) {
-    ValidateRange(groups[i].get<int64_t>(), 0, kMostId, Indexed(at + ".supplementalGroups", i),
-                  errors);
-  }
   if (At(spec, {"shareProcessNamespace"}) == true && At(spec, {"hostPID"}) == true) {
     AddInvalid(errors, at + ".shareProcessNamespace", true,
                "ShareProcessNamespace and HostPID cannot both be enabled");
   }
   ValidateSysctls(spec, at, errors);
-  ValidateOneOf(context, "fsGroupChangePolicy", at, {"Always", "OnRootMismatch"}, errors);
   ValidateProfile(context, "seccompProfile", "seccomp", at, errors);
   ValidateProfile(context, "appArmorProfile", "AppArmor", at, errors);
-  ValidateOneOf(context, "supplementalGroupsPolicy", at, {"Merge", "Strict"}, errors);
-  ValidateOneOf(context, "seLinuxChangePolicy", at, {"MountOption", "Recursive"}, errors);
   ValidateWindowsOptions(context, at, errors);
   ValidateHostUsers(spec, field, errors);
+  ValidateHostProcess(spec, field, errors);
 }
 
 void ValidateContainerSecurity(const Json& container, const std::string& field,
@@ -161,8 +135,6 @@ void ValidateContainerSecurity(const Json& container, const std::string& field,
   const Json& context = At(container, {"securityContext"});
   if (context.is_null()) return;
   const std::string at = field + ".securityContext";
-  ValidateIds(context, {"runAsUser", "runAsGroup"}, at, errors);
-  ValidateOneOf(context, "procMount", at, {"Default", "Unmasked"}, errors);
   if (StringAt(context, {"procMount"}) == "Unmasked" && pod.host_users) {
     AddInvalid(errors, at + ".procMount", "Unmasked",
                "`hostUsers` must be false to use `Unmasked`");
@@ -187,8 +159,6 @@ void ValidateOperatingSystem(const Json& spec, const std::string& field, FieldEr
   const Json& os = At(spec, {"os"});
   if (os.is_null()) return;
   const std::string name = StringAt(os, {"name"});
-  if (name.empty()) return AddRequired(errors, field + ".os.name");
-  ValidateOneOf(os, "name", field + ".os", {"linux", "windows"}, errors);
   const Json& context = At(spec, {"securityContext"});
   const std::string at = field + ".securityContext";
   if (name == "linux") {

@@ -24,15 +24,10 @@ void ValidateIscsiName(const std::string& name, const std::string& field, FieldE
   }
 }
 
-void ValidateLabelText(const Json& source, const char* name, const std::string& field,
-                       FieldErrors& errors) {
-  const std::string text = StringAt(source, {name});
-  if (!text.empty()) AddComplaints(errors, field + "." + name, text, CheckDns1123Label(text));
-}
-
 }  // namespace
 
-void ValidatePartition(const Json& source, const std::string& field, FieldErrors& errors) {
+void ValidateGceDisk(const Json& source, const std::string& field, FieldErrors& errors) {
+  if (StringAt(source, {"pdName"}).empty()) AddRequired(errors, field + ".pdName");
   const int64_t partition = IntAt(source, {"partition"});  // 0 is none
   if (partition != 0) ValidateRange(partition, 1, kMostUnits, field + ".partition", errors);
 }
@@ -40,7 +35,6 @@ void ValidatePartition(const Json& source, const std::string& field, FieldErrors
 void ValidateIscsi(const Json& source, const std::string& field, FieldErrors& errors) {
   const std::string target = StringAt(source, {"iqn"});
   if (!target.empty()) ValidateIscsiName(target, field + ".iqn", errors);
-  ValidateRange(IntAt(source, {"lun"}), 0, kMostUnits, field + ".lun", errors);
   const bool authenticates = At(source, {"chapAuthDiscovery"}) == true ||  //
                              At(source, {"chapAuthSession"}) == true;
   if (authenticates && At(source, {"secretRef"}).is_null()) {
@@ -95,8 +89,6 @@ void ValidateFlexVolume(const Json& source, const std::string& field, FieldError
 }
 
 void ValidateAzureDisk(const Json& source, const std::string& field, FieldErrors& errors) {
-  ValidateOneOf(source, "cachingMode", field, {"None", "ReadOnly", "ReadWrite"}, errors);
-  ValidateOneOf(source, "kind", field, {"Dedicated", "Managed", "Shared"}, errors);
   const std::string disk = StringAt(source, {"diskURI"});
   const bool managed = StringAt(source, {"kind"}) == "Managed";
   if (disk.empty() || disk.starts_with(managed ? "/subscriptions/" : "https://")) return;
@@ -105,20 +97,6 @@ void ValidateAzureDisk(const Json& source, const std::string& field, FieldErrors
       {managed ? "/subscriptions/{sub-id}/resourcegroups/{group-name}/providers/microsoft.compute/"
                  "disks/{disk-id}"
                : "https://{account-name}.blob.core.windows.net/{container-name}/{disk-name}.vhd"});
-}
-
-void ValidateStorageOs(const Json& source, const std::string& field, FieldErrors& errors) {
-  ValidateLabelText(source, "volumeName", field, errors);
-  ValidateLabelText(source, "volumeNamespace", field, errors);
-  ValidateSecretName(source, "secretRef", field, errors);
-}
-
-void ValidateSecretName(const Json& source, const char* name, const std::string& field,
-                        FieldErrors& errors) {
-  const Json& secret = At(source, {name});
-  if (!secret.is_null() && StringAt(secret, {"name"}).empty()) {
-    AddRequired(errors, field + "." + name + ".name");
-  }
 }
 
 }  // namespace pintle::server::kube

@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "object/names.h"
 #include "object/path.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -39,17 +37,6 @@ void ValidateAccessModes(const Json& modes, const std::string& field, std::strin
   }
 }
 
-void ValidateDriverName(const std::string& name, const std::string& field, FieldErrors& errors) {
-  if (name.empty()) return AddRequired(errors, field);
-  if (name.size() > 63) AddTooLong(errors, field, 63);
-  AddComplaints(errors, field, name, CheckDns1123Subdomain(absl::AsciiStrToLower(name)));
-}
-
-void ValidateProvisioner(const std::string& name, const std::string& field, FieldErrors& errors) {
-  if (name.empty()) return AddRequired(errors, field);
-  AddComplaints(errors, field, name, CheckQualifiedName(absl::AsciiStrToLower(name)));
-}
-
 void ValidateProvisionerParameters(const Json& parameters, FieldErrors& errors) {
   constexpr int kMostParameters = 512;
   constexpr int kMostBytes = 256 * 1024;
@@ -63,15 +50,6 @@ void ValidateProvisionerParameters(const Json& parameters, FieldErrors& errors) 
     bytes += key.size() + value.get_ref<const std::string&>().size();
   }
   if (bytes > kMostBytes) AddTooLong(errors, "parameters", kMostBytes);
-}
-
-void ValidateStorageClassAndMode(const Json& spec, const std::string& field, FieldErrors& errors) {
-  const std::string storage_class = StringAt(spec, {"storageClassName"});
-  if (!storage_class.empty()) {
-    AddComplaints(errors, field + ".storageClassName", storage_class,
-                  CheckDns1123Subdomain(storage_class));
-  }
-  ValidateOneOf(spec, "volumeMode", field, {"Block", "Filesystem"}, errors);
 }
 
 std::string FormatAccessModes(const Json& modes) {

@@ -12,13 +12,8 @@ namespace pintle::server::kube {
 // `when_empty` is said when there is no mode at all.
 void ValidateAccessModes(const Json& modes, const std::string& field, std::string_view when_empty,
                          FieldErrors& errors);
-// storageClassName and volumeMode.
-void ValidateStorageClassAndMode(const Json& spec, const std::string& field, FieldErrors& errors);
 
-// The name of a driver for storage, and what a class tells it: of storage, and of volume
-// attributes.
-void ValidateDriverName(const std::string& name, const std::string& field, FieldErrors& errors);
-void ValidateProvisioner(const std::string& name, const std::string& field, FieldErrors& errors);
+// Of a StorageClass or a VolumeAttributesClass.
 void ValidateProvisionerParameters(const Json& parameters, FieldErrors& errors);
 
 std::string FormatAccessModes(const Json& modes);  // "RWO,RWX"

@@ -7,7 +7,6 @@
 #include "object/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_parts.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -58,14 +57,39 @@ void ValidateRunAs(const std::string& name, const std::string& field, FieldError
 
 }  // namespace
 
+// A pod's containers run as processes of the host all together, or not at all.
+void ValidateHostProcess(const Json& spec, const std::string& field, FieldErrors& errors) {
+  const auto setting = [](const Json& holder) -> const Json& {
+    return At(holder, {"securityContext", "windowsOptions", "hostProcess"});
+  };
+  const Json& of_pod = setting(spec);
+  size_t all = 0, on_host = 0;
+  for (const char* list : {"initContainers", "containers", "ephemeralContainers"}) {
+    const Json& containers = At(spec, {list});
+    for (size_t i = 0; i < containers.size(); ++i, ++all) {
+      const Json& own = setting(containers[i]);
+      if ((own.is_null() ? of_pod : own) == true) ++on_host;
+      if (own.is_null() || of_pod.is_null() || own == of_pod) continue;
+      AddInvalid(
+          errors, Indexed(field + "." + list, i) + ".securityContext.windowsOptions.hostProcess",
+          own,
+          "pod hostProcess value must be identical if both are specified, was " + Dump(of_pod));
+    }
+  }
+  if (on_host == 0) return;
+  if (on_host != all)
+    AddInvalid(errors, field, "",
+               "If pod contains any hostProcess containers then all containers must be HostProcess "
+               "containers");
+  if (At(spec, {"hostNetwork"}) != true)
+    AddInvalid(errors, field + ".hostNetwork", false,
+               "hostNetwork must be true if pod contains any hostProcess containers");
+}
+
 void ValidateWindowsOptions(const Json& context, const std::string& field, FieldErrors& errors) {
   const Json& options = At(context, {"windowsOptions"});
+  if (options.is_null()) return;
   const std::string at = field + ".windowsOptions";
-  const Json& specification = At(options, {"gmsaCredentialSpecName"});
-  if (specification.is_string()) {
-    AddComplaints(errors, at + ".gmsaCredentialSpecName", specification,
-                  CheckDns1123Subdomain(specification.get<std::string>()));
-  }
   const Json& credential = At(options, {"gmsaCredentialSpec"});
   if (credential == "") {
     AddInvalid(errors, at + ".gmsaCredentialSpec", credential,

@@ -4,7 +4,6 @@
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -41,15 +40,10 @@ void ValidatePriorityClass(const Json& object, const Json* old, FieldErrors& err
         errors, "value",
         "maximum allowed value of a user defined priority is " + std::to_string(kMostUserPriority));
   }
-  const std::string policy = StringAt(object, {"preemptionPolicy"});
-  if (policy != "Never" && policy != "PreemptLowerPriority") {
-    AddNotSupported(errors, "preemptionPolicy", policy, {"Never", "PreemptLowerPriority"});
-  }
   if (old == nullptr) return;
   if (value != IntAt(*old, {"value"})) {
     AddForbidden(errors, "value", "may not be changed in an update.");
   }
-  ValidateImmutable(policy, At(*old, {"preemptionPolicy"}), "preemptionPolicy", errors);
 }
 
 }  // namespace
@@ -59,9 +53,6 @@ Resource PriorityClassRow() {
       PlainRow("scheduling.k8s.io", "io.k8s.api.scheduling.v1", "PriorityClass", "priorityclasses");
   row.short_names = {"pc"};
   row.namespaced = false;
-  row.set_defaults = [](Json& object) {
-    SetDefault(object, "preemptionPolicy", "PreemptLowerPriority");
-  };
   // Always 1: nothing that it could count may change.
   row.prepare_for_create = [](Json& object, absl::Time) { object["metadata"]["generation"] = 1; };
   row.validate = ValidatePriorityClass;

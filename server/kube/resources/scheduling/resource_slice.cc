@@ -3,39 +3,16 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "object/names.h"
 #include "object/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_parts.h"
-#include "server/kube/resources/pod/volumes.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/validation.h"
+#include "server/kube/resources/scheduling/devices.h"
 
 namespace pintle::server::kube {
 namespace {
-
-void ValidatePool(const Json& pool, FieldErrors& errors) {
-  const std::string name = StringAt(pool, {"name"});
-  if (name.empty()) {
-    AddRequired(errors, "spec.pool.name");
-  } else {
-    if (name.size() > 253) AddTooLong(errors, "spec.pool.name", 253);
-    const std::vector<std::string> parts = absl::StrSplit(name, '/');
-    for (const std::string& part : parts) {
-      AddComplaints(errors, "spec.pool.name", part, CheckDns1123Subdomain(part));
-    }
-  }
-  const int64_t slices = IntAt(pool, {"resourceSliceCount"});
-  if (slices <= 0) {
-    AddInvalid(errors, "spec.pool.resourceSliceCount", slices, "must be greater than zero");
-  }
-  const int64_t generation = IntAt(pool, {"generation"});
-  if (generation < 0) {
-    AddInvalid(errors, "spec.pool.generation", generation, "must be greater than or equal to zero");
-  }
-}
 
 // Which nodes can use the devices is said in one of four ways.
 void ValidateWhere(const Json& spec, FieldErrors& errors) {
@@ -47,7 +24,6 @@ void ValidateWhere(const Json& spec, FieldErrors& errors) {
     AddInvalid(errors, "spec.nodeName", node, "must be either unset or set to a non-empty string");
   } else if (!node.is_null()) {
     said.push_back("`nodeName`");
-    AddComplaints(errors, "spec.nodeName", node, CheckDns1123Subdomain(node.get<std::string>()));
   }
   const Json& selector = At(spec, {"nodeSelector"});
   if (!selector.is_null()) {
@@ -71,17 +47,42 @@ void ValidateWhere(const Json& spec, FieldErrors& errors) {
              one + ", but multiple fields are set");
 }
 
-void ValidateDevices(const Json& devices, FieldErrors& errors) {
-  constexpr size_t kMostDevices = 128;
-  constexpr size_t kMostAttributes = 32;
-  if (devices.size() > kMostDevices) {
-    return AddTooMany(errors, "spec.devices", devices.size(), kMostDevices);
+void ValidateDeviceNodes(const Json& spec, const Json& device, const std::string& field,
+                         FieldErrors& errors) {
+  const int ways = int{device.contains("nodeName")} + int{device.contains("nodeSelector")} +
+                   int{device.contains("allNodes")};
+  if (At(spec, {"perDeviceNodeSelection"}) != true) {
+    if (ways == 0) return;
+    return AddInvalid(errors, field, nullptr,
+                      "`nodeName`, `nodeSelector` and `allNodes` can only be set if "
+                      "`perDeviceNodeSelection` is set to true in the ResourceSlice spec");
   }
+  if (ways != 1 || At(device, {"allNodes"}) == false)
+    AddRequired(errors, field,
+                "exactly one of `nodeName`, `nodeSelector`, or `allNodes` is required when "
+                "`perDeviceNodeSelection` is set to true in the ResourceSlice spec");
+  ValidateNodeSelector(At(device, {"nodeSelector"}), field + ".nodeSelector", errors);
+}
+
+void ValidateRequestPolicies(const Json& device, const std::string& field, FieldErrors& errors) {
+  if (At(device, {"allowMultipleAllocations"}) == true) return;
+  for (const auto& [name, capacity] : At(device, {"capacity"}).items()) {
+    if (capacity.contains("requestPolicy"))
+      AddForbidden(errors, Keyed(field + ".capacity", name) + ".requestPolicy",
+                   "allowMultipleAllocations must be true");
+  }
+}
+
+void ValidateDevices(const Json& spec, FieldErrors& errors) {
+  const Json& devices = At(spec, {"devices"});
+  constexpr size_t kMostAttributes = 32;
   std::set<std::string> names;
   for (size_t i = 0; i < devices.size(); ++i) {
     const std::string at = Indexed("spec.devices", i);
     const std::string name = StringAt(devices[i], {"name"});
-    AddComplaints(errors, at + ".name", name, CheckDns1123Label(name));
+    ValidateDeviceNodes(spec, devices[i], at, errors);
+    ValidateBindingConditions(devices[i], at, errors);
+    ValidateRequestPolicies(devices[i], at, errors);
     if (!names.insert(name).second) AddDuplicate(errors, at, name);
     const Json& attributes = At(devices[i], {"attributes"});
     const size_t known = attributes.size() + At(devices[i], {"capacity"}).size();
@@ -101,20 +102,10 @@ void ValidateDevices(const Json& devices, FieldErrors& errors) {
   }
 }
 
-void ValidateResourceSlice(const Json& object, const Json* old, FieldErrors& errors) {
+void ValidateResourceSlice(const Json& object, const Json*, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
-  ValidateDriverName(StringAt(spec, {"driver"}), "spec.driver", errors);
-  ValidatePool(At(spec, {"pool"}), errors);
-  if (old != nullptr) {
-    const Json& before = At(*old, {"spec"});
-    ValidateImmutable(At(spec, {"pool", "name"}), At(before, {"pool", "name"}), "spec.pool.name",
-                      errors);
-    for (const char* name : {"driver", "nodeName"}) {
-      ValidateImmutableField("resource.v1.ResourceSliceSpec", name, spec, before, "spec.", errors);
-    }
-  }
   ValidateWhere(spec, errors);
-  ValidateDevices(At(spec, {"devices"}), errors);
+  ValidateDevices(spec, errors);
 }
 
 }  // namespace

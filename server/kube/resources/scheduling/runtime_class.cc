@@ -5,21 +5,16 @@
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
 
-void ValidateRuntimeClass(const Json& object, const Json* old, FieldErrors& errors) {
-  const std::string handler = StringAt(object, {"handler"});
-  AddComplaints(errors, "handler", handler, CheckDns1123Label(handler));
+void ValidateRuntimeClass(const Json& object, const Json*, FieldErrors& errors) {
   const Json& overhead = At(object, {"overhead", "podFixed"});
   if (!overhead.is_null()) {
     ValidateResources({{"limits", overhead}}, "overhead", PodContext(), errors);
   }
-  ValidateLabels(At(object, {"scheduling", "nodeSelector"}), "scheduling.nodeSelector", errors);
   ValidateTolerations(At(object, {"scheduling", "tolerations"}), "scheduling.tolerations", errors);
-  if (old != nullptr) ValidateImmutable(handler, At(*old, {"handler"}), "handler", errors);
 }
 
 }  // namespace

@@ -5,10 +5,8 @@
 
 #include "object/names.h"
 #include "object/path.h"
-#include "object/quantity.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
-#include "server/kube/resources/pod/volumes.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
 
@@ -17,55 +15,32 @@ namespace {
 
 void SetDriverDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
-  SetDefault(spec, "attachRequired", true);
-  for (const char* name :
-       {"podInfoOnMount", "storageCapacity", "requiresRepublish", "seLinuxMount"})
-    SetDefault(spec, name, false);
-  SetDefault(spec, "fsGroupPolicy", "ReadWriteOnceWithFSType");
   if (At(spec, {"volumeLifecycleModes"}).empty())
     spec["volumeLifecycleModes"] = Json::array({"Persistent"});
 }
 
 void ValidateTokenRequests(const Json& requests, FieldErrors& errors) {
-  constexpr int64_t kShortest = 600;
-  constexpr int64_t kLongest = int64_t{1} << 32;
   std::set<std::string> audiences;
   for (size_t i = 0; i < requests.size(); ++i) {
     const std::string at = Indexed("spec.tokenRequests", i);
     const std::string audience = StringAt(requests[i], {"audience"});
-    if (!audiences.insert(audience).second) {
-      AddDuplicate(errors, at + ".audience", audience);
-      continue;
-    }
-    const int64_t seconds = IntAt(requests[i], {"expirationSeconds"}, kShortest);
-    if (seconds < kShortest) {
-      AddInvalid(errors, at + ".expirationSeconds", seconds,
-                 "may not specify a duration less than 10 minutes");
-    } else if (seconds > kLongest) {
-      AddInvalid(errors, at + ".expirationSeconds", seconds,
-                 "may not specify a duration larger than 2^32 seconds");
-    }
+    if (!audiences.insert(audience).second) AddDuplicate(errors, at + ".audience", audience);
   }
 }
 
 void ValidateDriver(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
-  ValidateOneOf(spec, "fsGroupPolicy", "spec", {"File", "None", "ReadWriteOnceWithFSType"}, errors);
   ValidateTokenRequests(At(spec, {"tokenRequests"}), errors);
   for (const Json& mode : At(spec, {"volumeLifecycleModes"})) {
     if (mode == "Persistent" || mode == "Ephemeral") continue;
     AddNotSupported(errors, "spec.volumeLifecycleModes", mode, {"Persistent", "Ephemeral"});
   }
-  const Json& period = At(spec, {"nodeAllocatableUpdatePeriodSeconds"});
-  if (period.is_number() && period < 10) {
-    AddInvalid(errors, "spec.nodeAllocatableUpdatePeriodSeconds", period,
-               "must be greater than or equal to 10 seconds");
-  }
+  if (spec.contains("serviceAccountTokenInSecrets") && At(spec, {"tokenRequests"}).empty())
+    AddInvalid(errors, "spec.serviceAccountTokenInSecrets", spec["serviceAccountTokenInSecrets"],
+               "serviceAccountTokenInSecrets is set but no tokenRequests are specified");
   if (old == nullptr) return;
   ValidateImmutable(At(spec, {"attachRequired"}), At(*old, {"spec", "attachRequired"}),
                     "spec.attachedRequired", errors);
-  ValidateImmutable(At(spec, {"volumeLifecycleModes"}), At(*old, {"spec", "volumeLifecycleModes"}),
-                    "spec.volumeLifecycleModes", errors);
 }
 
 std::vector<Json> DriverCells(const Json& object, absl::Time now) {
@@ -90,11 +65,8 @@ std::vector<Json> DriverCells(const Json& object, absl::Time now) {
 }
 
 void ValidateNodeDriver(const Json& driver, const std::string& field, FieldErrors& errors) {
-  ValidateDriverName(StringAt(driver, {"name"}), field + ".name", errors);
   const std::string id = StringAt(driver, {"nodeID"});
-  if (id.empty()) AddRequired(errors, field + ".nodeID");
   if (id.size() > 192) AddInvalid(errors, field + ".nodeID", id, "must be 192 characters or less");
-  ValidateNonNegative(At(driver, {"allocatable"}), "count", field + ".allocatable", errors);
   std::set<Json> keys;
   for (const Json& key : At(driver, {"topologyKeys"})) {
     const std::string text = key.get<std::string>();
@@ -106,7 +78,6 @@ void ValidateNodeDriver(const Json& driver, const std::string& field, FieldError
 
 void ValidateCsiNode(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& drivers = At(object, {"spec", "drivers"});
-  std::set<std::string> names;
   std::map<std::string, const Json*> old_drivers;
   if (old != nullptr) {
     for (const Json& each : At(*old, {"spec", "drivers"}))
@@ -116,7 +87,6 @@ void ValidateCsiNode(const Json& object, const Json* old, FieldErrors& errors) {
     const std::string at = Indexed("spec.drivers", i);
     ValidateNodeDriver(drivers[i], at, errors);
     const std::string name = StringAt(drivers[i], {"name"});
-    if (!names.insert(name).second) AddDuplicate(errors, at + ".name", name);
     const auto known = old_drivers.extract(name);
     if (known.empty()) continue;
     // How many volumes fit may change while the driver runs.
@@ -125,22 +95,6 @@ void ValidateCsiNode(const Json& object, const Json* old, FieldErrors& errors) {
     now.erase("allocatable");
     before.erase("allocatable");
     ValidateImmutable(now, before, "CSINodeDriver", errors);
-  }
-}
-
-void ValidateCapacity(const Json& object, const Json* old, FieldErrors& errors) {
-  ValidateLabelSelector(At(object, {"nodeTopology"}), "nodeTopology", errors);
-  const std::string storage_class = StringAt(object, {"storageClassName"});
-  AddComplaints(errors, "storageClassName", storage_class, CheckDns1123Subdomain(storage_class));
-  for (const char* name : {"capacity", "maximumVolumeSize"}) {
-    const std::string text = StringAt(object, {name});
-    const absl::StatusOr<Quantity> amount = Quantity::Parse(text);
-    if (text.empty() || !amount.ok() || !amount->is_negative()) continue;
-    AddInvalid(errors, name, text, "must be greater than or equal to 0");
-  }
-  if (old == nullptr) return;
-  for (const char* name : {"nodeTopology", "storageClassName"}) {
-    ValidateImmutableField("storage.v1.CSIStorageCapacity", name, object, *old, "", errors);
   }
 }
 
@@ -188,7 +142,6 @@ Resource CSINodeRow() {
 
 Resource CSIStorageCapacityRow() {
   Resource row = CsiRow("CSIStorageCapacity", "csistoragecapacities");
-  row.validate = ValidateCapacity;
   row.columns = {NameColumn(), TextColumn("StorageClassName", "Name of the StorageClass."),
                  TextColumn("Capacity", "Available capacity.")};
   row.row = [](const Json& object, absl::Time) -> std::vector<Json> {

@@ -18,38 +18,32 @@ void SetPersistentVolumeDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
   SetDefault(spec, "persistentVolumeReclaimPolicy", "Retain");
   SetDefault(spec, "volumeMode", "Filesystem");
-  if (const auto path = spec.find("hostPath"); path != spec.end()) SetDefault(*path, "type", "");
-  SetDefault(MakeObject(object, "status"), "phase", "Pending");
-}
-
-void ValidateLocalDisk(const Json& source, const std::string& field, FieldErrors& errors) {
-  ValidateNoBacksteps(StringAt(source, {"path"}), field + ".path", errors);
 }
 
 // In the order in which upstream looks.
 constexpr VolumeSource kPersistentSources[] = {
-    {"hostPath", {"path"}, ValidateHostPath},
-    {"gcePersistentDisk", {"pdName"}, ValidatePartition, "persistentDisk"},
-    {"awsElasticBlockStore", {"volumeID"}, ValidatePartition},
-    {"glusterfs", {"endpoints", "path"}},
-    {"flocker", {}, ValidateFlocker},
-    {"nfs", {"server", "path"}, ValidateNfs},
-    {"rbd", {"monitors", "image"}},
-    {"quobyte", {"registry", "volume"}},
-    {"cephfs", {"monitors"}},
-    {"iscsi", {"targetPortal", "iqn"}, ValidateIscsi},
-    {"cinder", {"volumeID"}},
-    {"fc", {}, ValidateFibreChannel},
-    {"flexVolume", {"driver"}, ValidateFlexVolume},
-    {"azureFile", {"secretName", "shareName"}},
-    {"vsphereVolume", {"volumePath"}},
-    {"photonPersistentDisk", {"pdID"}},
-    {"portworxVolume", {"volumeID"}},
-    {"azureDisk", {"diskName", "diskURI"}, ValidateAzureDisk},
-    {"scaleIO", {"gateway", "system", "volumeName"}},
-    {"local", {"path"}, ValidateLocalDisk},
-    {"storageos", {"volumeName"}, ValidateStorageOs},
-    {"csi", {"driver", "volumeHandle"}, ValidateCsi},
+    {"hostPath"},
+    {"gcePersistentDisk", ValidateGceDisk, "persistentDisk"},
+    {"awsElasticBlockStore"},
+    {"glusterfs"},
+    {"flocker", ValidateFlocker},
+    {"nfs"},
+    {"rbd"},
+    {"quobyte"},
+    {"cephfs"},
+    {"iscsi", ValidateIscsi},
+    {"cinder"},
+    {"fc", ValidateFibreChannel},
+    {"flexVolume", ValidateFlexVolume},
+    {"azureFile"},
+    {"vsphereVolume"},
+    {"photonPersistentDisk"},
+    {"portworxVolume"},
+    {"azureDisk", ValidateAzureDisk},
+    {"scaleIO"},
+    {"local"},
+    {"storageos"},
+    {"csi"},
 };
 
 void ValidateVolumeCapacity(const Json& capacity, FieldErrors& errors) {
@@ -72,15 +66,13 @@ void ValidateVolumePlace(const Json& spec, const std::string& source, FieldError
     }
     return;
   }
-  const Json& required = At(affinity, {"required"});
-  if (required.is_null()) {
-    return AddRequired(errors, "spec.nodeAffinity.required",
-                       "must specify required node constraints");
-  }
-  ValidateNodeSelector(required, "spec.nodeAffinity.required", errors);
+  ValidateNodeSelector(At(affinity, {"required"}), "spec.nodeAffinity.required", errors);
 }
 
-void ValidateVolumeUpdate(const Json& spec, const Json& old_spec, FieldErrors& errors) {
+void ValidateVolumeUpdate(Json spec, const Json& old_spec, FieldErrors& errors) {
+  // It may be added later, so that an existing volume can be expanded.
+  if (spec.contains("csi") && At(old_spec, {"csi", "controllerExpandSecretRef"}).is_null())
+    spec["csi"].erase("controllerExpandSecretRef");
   for (const VolumeSource& kind : kPersistentSources) {
     if (TypedEqual("core.v1.PersistentVolumeSpec", {{kind.name, At(spec, {kind.name})}},
                    {{kind.name, At(old_spec, {kind.name})}}))
@@ -100,8 +92,6 @@ void ValidatePersistentVolume(const Json& object, const Json* old, FieldErrors& 
   const Json& spec = At(object, {"spec"});
   ValidateAccessModes(At(spec, {"accessModes"}), "spec.accessModes", {}, errors);
   ValidateVolumeCapacity(At(spec, {"capacity"}), errors);
-  ValidateOneOf(spec, "persistentVolumeReclaimPolicy", "spec", {"Delete", "Recycle", "Retain"},
-                errors);
   const std::string source = ValidateVolumeSource(spec, kPersistentSources, "spec", errors);
   ValidateVolumePlace(spec, source, errors);
   if (StringAt(spec, {"hostPath", "path"}) == "/" &&
@@ -109,7 +99,6 @@ void ValidatePersistentVolume(const Json& object, const Json* old, FieldErrors& 
     AddForbidden(errors, "spec.persistentVolumeReclaimPolicy",
                  "may not be 'recycle' for a hostPath mount of '/'");
   }
-  ValidateStorageClassAndMode(spec, "spec", errors);
   if (old != nullptr) ValidateVolumeUpdate(spec, At(*old, {"spec"}), errors);
 }
 

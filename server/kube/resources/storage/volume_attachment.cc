@@ -7,7 +7,6 @@
 #include "server/kube/resources/pod/volumes.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/typed_equal.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -18,37 +17,22 @@ void ValidateAttachedVolume(const Json& source, FieldErrors& errors) {
   const Json& name = At(source, {"persistentVolumeName"});
   const bool is_inline = !At(source, {"inlineVolumeSpec"}).is_null();
   if (name.is_null()) {
-    if (!is_inline) AddRequired(errors, "spec.source", kOne);
+    if (!is_inline) return AddRequired(errors, "spec.source", kOne);
+    const std::string at = "spec.source.inlineVolumeSpec";
+    if (At(source, {"inlineVolumeSpec", "csi"}).is_null())
+      AddRequired(errors, at + ".csi", "has to be specified in the context of inline volumes");
+    ValidateAccessModes(At(source, {"inlineVolumeSpec", "accessModes"}), at + ".accessModes", {},
+                        errors);
     return;
   }
   if (is_inline) return AddForbidden(errors, "spec.source", kOne);
-  const std::string field = "spec.source.persistentVolumeName";
-  const std::string text = name.get<std::string>();
-  if (text.empty())
-    return AddRequired(errors, field, "must specify non empty persistentVolumeName");
-  AddComplaints(errors, field, text, CheckDns1123Subdomain(text));
-}
-
-void ValidateAttachment(const Json& object, const Json* old, FieldErrors& errors) {
-  const Json& spec = At(object, {"spec"});
-  ValidateDriverName(StringAt(spec, {"attacher"}), "spec.attacher", errors);
-  ValidateAttachedVolume(At(spec, {"source"}), errors);
-  const std::string node = StringAt(spec, {"nodeName"});
-  AddComplaints(errors, "spec.nodeName", node, CheckDns1123Subdomain(node));
-  for (const char* name : {"attachError", "detachError"}) {
-    if (StringAt(object, {"status", name, "message"}).size() <= 1024) continue;
-    AddTooLong(errors, std::string("status.") + name + ".message", 1024);
-  }
-  if (old != nullptr)
-    ValidateImmutableField("storage.v1.VolumeAttachment", "spec", object, *old, "", errors);
+  if (name == "")
+    AddRequired(errors, "spec.source.persistentVolumeName",
+                "must specify non empty persistentVolumeName");
 }
 
 void ValidateAttributesClass(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& parameters = At(object, {"parameters"});
-  ValidateProvisioner(StringAt(object, {"driverName"}), "driverName", errors);
-  if (parameters.empty()) {
-    AddRequired(errors, "parameters", "must contain at least one key/value pair");
-  }
   ValidateProvisionerParameters(parameters, errors);
   if (old == nullptr) return;
   for (const char* name : {"driverName", "parameters"}) {
@@ -67,11 +51,9 @@ Resource VolumeAttachmentRow() {
   row.unobeyed = "Pintle stores VolumeAttachments; attaching volumes requires their CSI driver";
   row.answers_deleted = true;
   GiveStatus(row, {{"attached", false}}, AllClientMetadata());
-  row.set_defaults = [](Json& object) {
-    MakeObject(object, "spec");
-    SetDefault(MakeObject(object, "status"), "attached", false);
+  row.validate = [](const Json& object, const Json*, FieldErrors& errors) {
+    ValidateAttachedVolume(At(object, {"spec", "source"}), errors);
   };
-  row.validate = ValidateAttachment;
   row.columns = {NameColumn(),
                  TextColumn("Attacher", "Driver that attaches the volume."),
                  TextColumn("PV", "The persistent volume."),

@@ -1,4 +1,3 @@
-#include <algorithm>
 #include <string>
 
 #include "object/names.h"
@@ -8,6 +7,7 @@
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/volumes.h"
+#include "server/kube/resources/resource_names.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
@@ -71,11 +71,6 @@ void SettleDataSourceUpdate(Json& claim, const Json& old) {
   SettleDataSource(spec);
 }
 
-void SetPersistentVolumeClaimDefaults(Json& object) {
-  SetDefault(MakeObject(object, "spec"), "volumeMode", "Filesystem");
-  SetDefault(MakeObject(object, "status"), "phase", "Pending");
-}
-
 // A claim is what was asked for: afterwards it may be bound, and grow.
 void ValidateClaimUpdate(const Json& object, const Json& old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
@@ -105,8 +100,19 @@ void ValidateClaimUpdate(const Json& object, const Json& old, FieldErrors& error
                     errors);
 }
 
+void ValidateClaimResourceKeys(const Json& status, FieldErrors& errors) {
+  for (const std::string map : {"allocatedResources", "allocatedResourceStatuses"}) {
+    for (const auto& [name, value] : At(status, {map}).items()) {
+      AddComplaints(errors, "status." + map, name, CheckQualifiedName(name));
+      if (name != "storage" && IsNativeResource(name))
+        AddNotSupported(errors, "status." + map, name, {"storage"});
+    }
+  }
+}
+
 void ValidatePersistentVolumeClaim(const Json& object, const Json* old, FieldErrors& errors) {
   ValidateClaimSpec(At(object, {"spec"}), "spec", errors);
+  ValidateClaimResourceKeys(At(object, {"status"}), errors);
   if (old != nullptr) ValidateClaimUpdate(object, *old, errors);
 }
 
@@ -130,20 +136,12 @@ void SetClaimDefaults(Json& claim) {
   SetDefault(claim, "kind", "PersistentVolumeClaim");
   SetDefault(claim, "apiVersion", "v1");
   SetDefault(MakeObject(claim, "metadata"), "creationTimestamp", nullptr);
-  SetPersistentVolumeClaimDefaults(claim);
 }
 
 void ValidateClaimSpec(const Json& spec, const std::string& field, FieldErrors& errors) {
   ValidateAccessModes(At(spec, {"accessModes"}), field + ".accessModes",
                       "at least 1 access mode is required", errors);
-  ValidateLabelSelector(At(spec, {"selector"}), field + ".selector", errors);
   ValidateStorageSize(spec, field, errors);
-  ValidateStorageClassAndMode(spec, field, errors);
-  const std::string attributes = StringAt(spec, {"volumeAttributesClassName"});
-  if (!attributes.empty()) {
-    AddComplaints(errors, field + ".volumeAttributesClassName", attributes,
-                  CheckDns1123Subdomain(attributes));
-  }
   ValidateDataSource(At(spec, {"dataSource"}), field + ".dataSource", errors);
   ValidateDataSource(At(spec, {"dataSourceRef"}), field + ".dataSourceRef", errors);
 }
@@ -157,7 +155,6 @@ Resource PersistentVolumeClaimRow() {
   row.reconciler = Reconciler::kControllerManager;
   row.answers_deleted = true;
   GiveStatus(row);
-  row.set_defaults = SetPersistentVolumeClaimDefaults;
   row.prepare_for_create = [](Json& object, absl::Time) {
     object["status"] = {{"phase", "Pending"}};
     SettleDataSource(object["spec"]);

@@ -1,0 +1,113 @@
+// Rules for a change of a Job's status. Unlike upstream, a Job may finish without the interim
+// conditions SuccessCriteriaMet and FailureTarget, and while it still counts pods, as it does under
+// controller managers before 1.31.
+#include <algorithm>
+#include <string>
+
+#include "object/path.h"
+#include "server/kube/resources/batch/job_spec.h"
+#include "server/kube/resources/field_error.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// Each rule applies only if the update changes a field that it reads.
+class JobStatusUpdate {
+ public:
+  JobStatusUpdate(const Json& job, const Json& old, FieldErrors& errors)
+      : job_(job), old_(old), errors_(errors) {}
+
+  void ValidateConditions() {
+    if (!Changes({"conditions"})) return;
+    for (const char* type : {"Failed", "Complete", "FailureTarget", "SuccessCriteriaMet"}) {
+      if (HasCondition(old_, type) && !HasCondition(job_, type))
+        Reject("conditions",
+               std::string("cannot disable the terminal ") + type + "=True condition");
+    }
+    for (const char* good : {"Complete", "SuccessCriteriaMet"}) {
+      for (const char* bad : {"Failed", "FailureTarget"}) {
+        if (HasCondition(job_, good) && HasCondition(job_, bad))
+          Reject("conditions",
+                 std::string("cannot set ") + good + "=True and " + bad + "=true conditions");
+      }
+    }
+  }
+
+  void ValidateTimes() {
+    if (!Changes({"conditions", "startTime", "completionTime"})) return;
+    const Json& start = Now("startTime");
+    const Json& end = Now("completionTime");
+    if (const Json& before = At(old_, {"status", "startTime"});
+        !before.is_null() && before != start && At(job_, {"spec", "suspend"}) != true &&
+        !HasCondition(old_, "Suspended"))
+      Reject("startTime", "field is immutable for unsuspended job once set");
+    const bool complete = HasCondition(job_, "Complete");
+    if (complete && end.is_null())
+      AddRequired(errors_, "status.completionTime", "completionTime is required for Complete jobs");
+    if (end.is_null()) return;
+    if (!complete)
+      Reject("completionTime",
+             "cannot set completionTime when there is no Complete=True condition");
+    if (!start.is_null() && end < start)
+      Reject("completionTime", "must be equal to or after `startTime`");
+    if (const Json& before = At(old_, {"status", "completionTime"});
+        !before.is_null() && before != end)
+      Reject("completionTime", "field is immutable");
+  }
+
+  void ValidateCounts() {
+    if (Changes({"ready", "active"}) && Count("ready") > Count("active"))
+      Reject("ready", "cannot set more ready pods than active");
+    if (Count("failed") < IntAt(old_, {"status", "failed"}))
+      Reject("failed", "cannot decrease the failed counter");
+    // An indexed Job can be scaled down.
+    if (!IsIndexed() && Count("succeeded") < IntAt(old_, {"status", "succeeded"}))
+      Reject("succeeded", "cannot decrease the succeeded counter");
+  }
+
+  void ValidateIndexes() {
+    if (Changes({"completedIndexes"}) && !Now("completedIndexes").is_null() && !IsIndexed())
+      Reject("completedIndexes",
+             "cannot set non-empty completedIndexes when non-indexed completion mode");
+    if (Changes({"failedIndexes"}) && !Now("failedIndexes").is_null() &&
+        At(job_, {"spec", "backoffLimitPerIndex"}).is_null())
+      Reject("failedIndexes",
+             "cannot set non-null failedIndexes when backoffLimitPerIndex is null");
+    const Json& completions = At(job_, {"spec", "completions"});
+    for (const std::string name : {"completedIndexes", "failedIndexes"}) {
+      if (!completions.is_number() || !Changes({name})) continue;
+      const auto count = CountIndexes(StringAt(job_, {"status", name}), completions.get<int64_t>());
+      if (!count.ok())
+        Reject(name, "error parsing " + name + ": " + std::string(count.status().message()));
+    }
+  }
+
+ private:
+  const Json& Now(std::string_view name) const { return At(job_, {"status", name}); }
+  int64_t Count(std::string_view name) const { return IntAt(job_, {"status", name}); }
+  bool IsIndexed() const { return At(job_, {"spec", "completionMode"}) == "Indexed"; }
+  bool Changes(std::initializer_list<std::string_view> names) const {
+    return std::ranges::any_of(names, [&](std::string_view name) {
+      return Now(name) != At(old_, {"status", name});
+    });
+  }
+  void Reject(const std::string& name, const std::string& detail) {
+    AddInvalid(errors_, "status." + name, Now(name), detail);
+  }
+
+  const Json& job_;
+  const Json& old_;
+  FieldErrors& errors_;
+};
+
+}  // namespace
+
+void ValidateJobStatusUpdate(const Json& job, const Json& old, FieldErrors& errors) {
+  JobStatusUpdate update(job, old, errors);
+  update.ValidateConditions();
+  update.ValidateTimes();
+  update.ValidateCounts();
+  update.ValidateIndexes();
+}
+
+}  // namespace pintle::server::kube

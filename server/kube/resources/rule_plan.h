@@ -1,0 +1,36 @@
+// RulePlan: the fields of a built-in type that have a rule or a default, or lead to one, so that a
+// write visits no others. Built once from the schema, immutable; any thread.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "server/kube/openapi/field_rules.h"
+#include "server/kube/openapi/schema.h"
+#include "server/kube/resources/field_formats.h"
+
+namespace pintle::server::kube {
+
+struct RulePlan {
+  struct Default {
+    const Field* field = nullptr;
+    Json value{};                     // for an absent field; null: it stays absent
+    const RulePlan* below = nullptr;  // null: no defaults there
+  };
+  struct Check {
+    const Field* field = nullptr;
+    const FieldRules* rules = nullptr;  // never null
+    const FieldFormat* format = nullptr;
+    Json if_absent{};                 // checked in the place of an absent value; null: nothing is
+    const RulePlan* below = nullptr;  // null: no rules there
+  };
+
+  const Definition* definition = nullptr;
+  std::vector<Default> defaults;  // by name
+  std::vector<Check> checks;      // by name
+};
+
+// `definition`: "io.k8s.api.core.v1.Pod", which must exist.
+const RulePlan& RulePlanOf(std::string_view definition);
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,18 @@
+// Applies the defaults and the rules that the schema gives for single fields
+// (openapi/field_rules.h). Rules over several fields are in the file of each kind. Pure; any
+// thread.
+#pragma once
+
+#include <string_view>
+
+#include "server/kube/resources/resource.h"
+
+namespace pintle::server::kube {
+
+// `row`, with the schema's defaults and rules in front of its own.
+Resource WithFieldRules(Resource row);
+
+// For an object that a kind's own defaults have added. `definition`: its type's full name.
+void SetFieldDefaults(std::string_view definition, Json& object);
+
+}  // namespace pintle::server::kube
