@@ -1,15 +1,15 @@
-"""The known differences from kube-apiserver 1.34, each with its reason. Any other fails the run."""
+"""The known differences from kube-apiserver 1.34 to 1.36, each with its reason. Any other fails the run."""
 
 import re
 
-# Pintle keeps these fields, as newer releases do (or, for configSource, older ones). 1.34 drops them, so they are not generated.
+# Pintle keeps these fields. Upstream drops them, as their feature gates are off or gone, so they are not generated.
 DROPPED_BY_UPSTREAM = {
     "LeaseSpec": ("strategy", "preferredHolder"), "Lifecycle": ("stopSignal",), "ContainerStatus": ("stopSignal",),
-    "PodStatus": ("extendedResourceClaimStatus",),
-    "TypedObjectReference": ("namespace",), "NodeStatus": ("config",),
-    "PodSpec": ("hostnameOverride",), "Container": ("restartPolicyRules",), "EphemeralContainer": ("restartPolicyRules",),
-    "RollingUpdateStatefulSetStrategy": ("maxUnavailable",), "VolumeError": ("errorCode",), "NodeSpec": ("configSource",),
-    "ReplicaSetStatus": ("terminatingReplicas",), "DeploymentStatus": ("terminatingReplicas",), "HPAScalingRules": ("tolerance",),
+    "TypedObjectReference": ("namespace",), "NodeStatus": ("config",), "NodeSpec": ("configSource",),
+    "RollingUpdateStatefulSetStrategy": ("maxUnavailable",), "VolumeProjection": ("clusterTrustBundle",),
+    "PodStatus": ("nodeAllocatableResourceClaimStatuses",), "Device": ("nodeAllocatableResourceMappings",),
+    "VolumeStatus": ("image",), "DeviceAttribute": ("bools", "ints", "strings", "versions"),
+    "CSIDriverSpec": ("preventPodSchedulingIfMissing",),
 }
 
 
@@ -55,7 +55,43 @@ def reason_for(case, difference):
     return next((reason for reason, explains in KNOWN.items() if explains(case, difference)), None)
 
 
-# The same for a write of a sequence.
+def accepts(field):
+    """Pintle accepts what upstream rejects for a field that matches."""
+    return lambda difference: statuses(difference) in ((422, 200), (422, 201)) and re.search(field, difference.message)
+
+
+def stores(field):
+    """Both accept a write, and a field that matches differs."""
+    return lambda difference: difference.aspect == "stored" and re.search(field, difference.path)
+
+
+# Differences in single fields, in the sweep and in sequences.
+KNOWN_FIELDS = {
+    "Pintle does not compare a container's allocatedResourcesStatus with the pod's spec.":
+        accepts(r"Statuses\[\d+\]\.allocatedResourcesStatus\["),
+    "Pintle does not validate a pod's status.extendedResourceClaimStatus.": accepts(r"status\.extendedResourceClaimStatus"),
+    "Pintle does not compile the CEL expression of a device selector.": accepts(r"cel\.expression: .*compilation failed"),
+    "Pintle does not parse the fieldRef of a policy's type checking warning.": accepts(r"fieldRef: .*invalid JSONPath"),
+    "A Job may finish without the interim conditions or with pods left, as under controller managers before 1.31.":
+        accepts(r"status\.\w+: .*(without the (FailureTarget|SuccessCriteriaMet)=true condition|for finished job)"),
+    "Since 1.35, a device may consume counters that another slice of its pool defines.":
+        accepts(r"consumesCounters\[\d+\]\.counterSet: .*must reference a counterSet defined in the ResourceSlice"),
+    "Upstream prints a resourceFieldRef's divisor of 0.": stores(r"resourceFieldRef\.divisor$"),
+    "Pintle leaves out the currentAverageValue of 0 that upstream adds to a utilization.": stores(r"\.currentAverageValue$"),
+    "Pintle keeps an endpoint's deprecatedTopology also when it is written through v1.": stores(r"\.deprecatedTopology\."),
+    "Upstream dates a device's taint.": stores(r"devices\[\d+\]\.taints\[\d+\]\.timeAdded$"),
+    "Upstream gives a new VolumeAttributesClass the finalizer that its controller would add.":
+        lambda difference: difference.upstream == "kubernetes.io/vac-protection",
+    "Upstream fails with 500 when it looks up a runtimeClassName that is no name.":
+        lambda difference: statuses(difference)[0] == 500 and re.search("RuntimeClass|runtimeClassName", difference.message),
+}
+
+
+def reason_in_field(difference):
+    return next((reason for reason, explains in KNOWN_FIELDS.items() if explains(difference)), None)
+
+
+# The same as KNOWN, for a write of a sequence.
 KNOWN_IN_SEQUENCES = {
     "An apply with a mistyped value is rejected for that first. Upstream may find the object absent or invalid first.":
         lambda write, difference: both_reject(difference) and "failed to create typed patch" in difference.message,
@@ -80,12 +116,6 @@ KNOWN_IN_SEQUENCES = {
             or 'Invalid value: "null"' in difference.message),
     "The annotations of autoscaling/v1 leave out a currentAverageValue of 0.":
         lambda write, difference: "current-metrics" in difference.path and difference.pintle is None,
-    "Pintle validates less of some rarely written fields, mostly in the status that Kubernetes' own controllers write.":
-        lambda write, difference: (write.is_drawn or (write.kind, write.subresource) == ("Job", "status")
-                                   or "status.collisionCount" in difference.message)
-        and statuses(difference)[0] in (403, 422) and statuses(difference)[1] in (200, 201, 403),
-    "Upstream does not validate the restartPolicy of an ordinary container.":
-        lambda write, difference: "containers[0].restartPolicy: Unsupported" in difference.message,
     "Upstream keeps an observedGeneration that a write to a pod's status leaves out.":
         lambda write, difference: write.kind == "Pod" and difference.path.endswith(".observedGeneration"),
     "A null in a field without a type is pruned at once. Upstream first counts it, as a property and as a change.":
@@ -102,18 +132,10 @@ KNOWN_IN_SEQUENCES = {
     "With a conversion webhook, upstream also forgets who owns the labels or annotations once the last one is gone.":
         lambda write, difference: write.kind == "Widget" and difference.upstream == []
         and difference.pintle in (["/f:metadata/f:labels"], ["/f:metadata/f:annotations"]),
-    "Pintle has image volumes. Upstream drops them, as their feature gate is off in 1.34.":
-        lambda write, difference: re.search(r"volumes\[\d+\]\.image", difference.path + difference.message),
     "Upstream rejects a duplicate node port with 500.":
         lambda write, difference: statuses(difference) == (500, 422) and "duplicate nodePort" in difference.message,
     "Pintle keeps the empty name of an allocatedResourcesStatus.":
         lambda write, difference: ".allocatedResourcesStatus" in difference.path and difference.pintle == "",
-    "Upstream prints a zero for some fields that nobody has set.":
-        lambda write, difference: write.is_drawn and difference.aspect == "stored" and (
-            (difference.upstream, difference.pintle) == (None, "EMPTY") or difference.pintle is None
-            and difference.upstream in ("", 0) and (
-                repr(difference.path.rpartition(".")[2]) not in str(write.body)
-                or re.search("runtimeHandlers|modifyVolumeStatus", difference.path))),
     "Upstream bug: an apply that gives up all the metadata it owned fails with 500 if the CRD has a conversion webhook.":
         lambda write, difference: statuses(difference)[0] == 500 and re.search("prune.*conversion webhook", difference.message),
 }
@@ -122,4 +144,31 @@ KNOWN_IN_SEQUENCES = {
 def reason_in_sequence(write, difference):
     if difference.aspect == "definition":
         return None
-    return next((reason for reason, explains in KNOWN_IN_SEQUENCES.items() if explains(write, difference)), None)
+    return next((reason for reason, explains in KNOWN_IN_SEQUENCES.items() if explains(write, difference)),
+                reason_in_field(difference))
+
+
+# The same for a probe of the sweep.
+KNOWN_IN_SWEEP = {
+    "The pull policy of an image without a tag is Always. Upstream's is IfNotPresent if the name does not parse.":
+        lambda probe, difference: probe.field in ("Container.image", "ImageVolumeSource.reference")
+        and " " in probe.value and difference.path.endswith(("imagePullPolicy", "pullPolicy")),
+    "Upstream does not check the range of a node port in a dry run.":
+        lambda probe, difference: probe.field == "ServicePort.nodePort" and statuses(difference)[1] == 422
+        and "not in the valid range" in difference.message,
+    "Upstream bug: it accepts an attribute name with more than one slash.":
+        lambda probe, difference: probe.field in ("DeviceConstraint.matchAttribute", "DeviceConstraint.distinctAttribute")
+        and probe.value.count("/") > 1 and statuses(difference) == (201, 422),
+    "Upstream counts the updates of a CSIDriver's spec in its generation.":
+        lambda probe, difference: probe.body["kind"] == "CSIDriver" and difference.path == ".metadata.generation",
+    "Upstream marks a FlowSchema whose priority level does not exist as Dangling.":
+        lambda probe, difference: probe.body["kind"] == "FlowSchema" and probe.operation == "update"
+        and difference.path.startswith(".status.conditions"),
+    "OpenShift's kube-apiserver projects its service CA into the token's volume.":
+        lambda probe, difference: probe.field == "PodSpec.automountServiceAccountToken" and "service-ca" in str(difference.upstream),
+}
+
+
+def reason_in_sweep(probe, difference):
+    return next((reason for reason, explains in KNOWN_IN_SWEEP.items() if explains(probe, difference)),
+                reason_in_field(difference))

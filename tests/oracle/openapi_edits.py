@@ -16,7 +16,7 @@ def definitions(server, api_version):
     schemas = server.request("GET", f"/openapi/v3/{root}/{api_version}").json["components"]["schemas"]
     for name, schema in schemas.items():
         for field in DROPPED_BY_UPSTREAM.get(name.rpartition(".")[2], ()):
-            del schema["properties"][field]
+            schema["properties"].pop(field, None)  # some are newer than 1.34
     return schemas
 
 
