@@ -38,6 +38,7 @@ pintle_sources(pintle_kube
     wire_text.cc
   COLD
     field_rules.cc
-    json_repair.cc)
+    json_repair.cc
+    problem_order.cc)
 # Apart from the rest, so that an edit of a schema compiles nothing else.
 pintle_library(pintle_definitions SOURCES ${CMAKE_CURRENT_BINARY_DIR}/definition_texts.cc)

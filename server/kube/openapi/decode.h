@@ -32,6 +32,8 @@ struct StrictProblems {
   // `strict decoding error: unknown field "a", unknown field "b"`: the detail of the 400 under
   // Strict.
   std::string StrictError() const;
+  // Puts the messages in the order of the text that was decoded, if that is JSON and not large.
+  void SortAsIn(std::string_view json);
 };
 
 // Text to JSON. Duplicate keys are reported (the last one wins, as in Go); depth is limited. An

@@ -92,7 +92,8 @@ ExpectedType BodyTypeOf(const RequestInfo& info) {
 }
 
 Result<Json> DecodeAs(const ExpectedType& type, Json body, FieldValidation validation,
-                      StrictProblems problems, std::vector<std::string>& warnings) {
+                      StrictProblems problems, std::vector<std::string>& warnings,
+                      std::string_view text) {
   if (!body.is_object())
     return BadRequest(StrCat("the object provided is unrecognized (must be of type ", type.kind,
                              "): couldn't get version/kind; json parse error: json: cannot "
@@ -101,6 +102,7 @@ Result<Json> DecodeAs(const ExpectedType& type, Json body, FieldValidation valid
   if (type.shape == nullptr && type.definition != nullptr) {
     if (absl::Status status = DecodeObject(*type.definition, body, &problems); !status.ok())
       return CannotBeHandled(type, std::string(status.message()));
+    problems.SortAsIn(text);
   }
   if (type.shape != nullptr) KUBE_RETURN_IF_ERROR(DecodeCustom(type, body, problems));
   if (validation == FieldValidation::kStrict && !problems.empty())
@@ -129,7 +131,7 @@ Result<Json> DecodeBody(const RequestInfo& info, const net::HttpRequest& request
       StringAt(body, {"apiVersion"}) == "policy/v1beta1")
     body["apiVersion"] = type.group_version();
   return DecodeAs(type, std::move(body), info.options.field_validation, std::move(problems),
-                  warnings);
+                  warnings, request.body);
 }
 
 Result<Done> CheckListedObjects(const Resource& resource, const Json& object, const Json* old) {

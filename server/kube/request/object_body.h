@@ -30,7 +30,8 @@ ExpectedType BodyTypeOf(const RequestInfo& info);
 // Strict, unknown and duplicate fields are a 400; under Warn they go to `warnings`. `problems` has
 // what parsing already met.
 Result<Json> DecodeAs(const ExpectedType& type, Json body, FieldValidation validation,
-                      StrictProblems problems, std::vector<std::string>& warnings);
+                      StrictProblems problems, std::vector<std::string>& warnings,
+                      std::string_view text = {});
 
 // The request's body, as its BodyTypeOf.
 Result<Json> DecodeBody(const RequestInfo& info, const net::HttpRequest& request,

@@ -147,5 +147,18 @@ TEST(ParseJsonBody, RefusesWhatIsNotJson) {
   EXPECT_TRUE(ParseJsonBody(bearable, nullptr).ok());
 }
 
+TEST(StrictDecoding, ReportsInTheOrderOfTheText) {
+  const char* const text = R"({"spec":{"zeta":1,"replicas":2,"replicas":3,
+      "template":{"spec":{"containers":[{"odd":1}]}},"alpha":1}})";
+  StrictProblems problems;
+  Json object = *ParseJsonBody(text, &problems);
+  ASSERT_TRUE(
+      DecodeObject(*BuiltInSchema().Find("io.k8s.api.apps.v1.Deployment"), object, &problems).ok());
+  problems.SortAsIn(text);
+  EXPECT_EQ(problems.StrictError(),
+            R"(strict decoding error: unknown field "spec.zeta", duplicate field "spec.replicas", )"
+            R"(unknown field "spec.template.spec.containers[0].odd", unknown field "spec.alpha")");
+}
+
 }  // namespace
 }  // namespace pintle::server::kube
