@@ -31,6 +31,7 @@ MAY_INCLUDE = [
     ("server/etcd/", ["base/", "kv/", "watch/", "proto/", "net/", "server/replica/", "server/backup/", "server/crypto/",
                       "server/etcd/"]),
     # Pure functions of objects: no store and no network.
+    ("server/kube/resources/auth/", ["base/", "object/", "server/kube/", "server/crypto/certificate_request.h"]),
     *((f"server/kube/{pure}/", ["base/", "object/", "server/kube/"])
       for pure in ("formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership")),
     ("server/kube/", ["base/", "object/", "kv/", "watch/", "proto/", "net/", "server/crypto/", "server/replica/", "server/kube/",
@@ -48,7 +49,7 @@ MAY_INCLUDE = [
     ("server/startup/", ["base/", "kv/", "raft/", "net/", "server/config/", "server/logging/", "server/startup/",
                          "server/inspect/", "server/keyring/", "server/kube/", "server/replica/", "server/storage/",
                          "server/takeover/", "server/crypto/public_keys.h"]),
-    ("server/commands/", ["base/", "net/", "server/", "client/"]),
+    ("server/commands/", ["base/", "object/", "net/", "server/", "client/"]),
     ("server/", ["base/", "object/", "kv/", "watch/", "raft/", "proto/", "net/", "server/"]),
     ("bench/micro/", ["base/", "object/", "raft/", "kv/", "watch/", "proto/", "net/", "server/", "bench/"]),
     ("bench/", ["base/", "object/", "proto/", "net/", "client/", "bench/"]),

@@ -5,6 +5,7 @@ pintle_sources(pintle_kube
     core/node.cc
     field_error.cc
     field_formats.cc
+    file_paths.cc
     pod/container_environment.cc
     pod/container_mounts.cc
     pod/container_probes.cc

@@ -11,7 +11,7 @@
 #include "object/quantity.h"
 #include "re2/re2.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/pod/pod_parts.h"
+#include "server/kube/resources/file_paths.h"
 #include "server/kube/resources/resource_names.h"
 #include "server/kube/resources/validation.h"
 

@@ -9,7 +9,7 @@ namespace {
 
 // The core group first, then groups in alphabetical order: kubectl's short names prefer the
 // earlier. Older versions come last, so that clients without a preference get the newest.
-std::vector<Resource> MakeTable() {
+std::vector<Resource> KindRows() {
   std::vector<Resource> rows;
   rows.push_back(BindingRow());
   rows.push_back(ComponentStatusRow());
@@ -76,6 +76,11 @@ std::vector<Resource> MakeTable() {
   rows.push_back(VolumeAttachmentRow());
   rows.push_back(VolumeAttributesClassRow());
   for (Resource& row : OlderVersionRows()) rows.push_back(std::move(row));
+  return rows;
+}
+
+std::vector<Resource> MakeTable() {
+  std::vector<Resource> rows = KindRows();
   for (Resource& row : rows) {
     // Further versions have the rules of the stored one.
     if (row.stored_api_version.empty() && !row.is_review) row = WithFieldRules(std::move(row));

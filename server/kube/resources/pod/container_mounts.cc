@@ -3,6 +3,7 @@
 
 #include "object/path.h"
 #include "server/kube/resources/field_error.h"
+#include "server/kube/resources/file_paths.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/validation.h"
 

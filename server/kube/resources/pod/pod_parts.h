@@ -67,14 +67,6 @@ void ValidateFieldRef(const Json& reference, std::initializer_list<std::string_v
 void ValidateResourceRef(const Json& reference, bool names_container, const std::string& field,
                          FieldErrors& errors);
 
-// Paths within something: relative, and not out of it.
-void ValidateDescendingPath(const std::string& path, const std::string& field,
-                            FieldErrors& errors);  // pod_volumes.cc
-void ValidateNoBacksteps(const std::string& path, const std::string& field, FieldErrors& errors);
-// Of a file in a volume. Names that begin with ".." are the kubelet's.
-void ValidateFilePath(const std::string& path, const std::string& field, FieldErrors& errors);
-void ValidateFileMode(const Json& mode, const std::string& field, FieldErrors& errors);
-
 // What a volume may be made of.
 struct VolumeSource {
   const char* name;
