@@ -33,9 +33,10 @@ class DataTest(unittest.TestCase):
         shutil.unpack_archive(path + ".tar.xz", folder)
         with lzma.open(path + ".json.xz", "rt", encoding="utf-8") as file:
             told = json.load(file)
-        # These follow the running members' ports, and a GET is always current. The lists cover them at the old revision.
+        # These follow the running members' ports or gain the rules of a newer Kubernetes, and a GET is always current.
+        # The lists cover them at the old revision.
         objects = told.get("content", {}).get("objects", {})
-        for path in [path for path in objects if re.search("/default/endpoint(slice)?s/kubernetes", path)]:
+        for path in [path for path in objects if re.search("/default/endpoint(slice)?s/kubernetes|/clusterroles/system:", path)]:
             del objects[path]
         return folder, told
 
