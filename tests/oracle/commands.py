@@ -53,7 +53,8 @@ def compare_namespace(pair):
                  for server in pair]
         found += comparison.compare_objects("stored", *(
             {name: {**each, "apiVersion": None, "kind": None} for name, each in objects.items()} for objects in lists))
-        found += comparison.compare_objects("owners", *({name: owners(each) for name, each in objects.items()} for objects in lists))
+        found += comparison.compare_objects("owners", *(
+            {name: owners(each) for name, each in objects.items()} for objects in lists))
     return found
 
 

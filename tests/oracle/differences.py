@@ -165,7 +165,8 @@ KNOWN_IN_SWEEP = {
         lambda probe, difference: probe.body["kind"] == "FlowSchema" and probe.operation == "update"
         and difference.path.startswith(".status.conditions"),
     "OpenShift's kube-apiserver projects its service CA into the token's volume.":
-        lambda probe, difference: probe.field == "PodSpec.automountServiceAccountToken" and "service-ca" in str(difference.upstream),
+        lambda probe, difference: probe.field == "PodSpec.automountServiceAccountToken"
+        and "service-ca" in str(difference.upstream),
 }
 
 

@@ -158,5 +158,6 @@ def run(pair, csr, reason_for, only=()):
                       *[each for each, reason in zip(found, reasons) if reason is None][:5], sep="\n    ", flush=True)
     for reason, count in known.most_common():
         print(f"{count:6} known: {reason}")
-    print(f"sweep: {len(seen)} fields, {statuses.total()} requests, {failures} different; statuses: {dict(sorted(statuses.items()))}")
+    print(f"sweep: {len(seen)} fields, {statuses.total()} requests, {failures} different; "
+          f"statuses: {dict(sorted(statuses.items()))}")
     return failures
