@@ -120,7 +120,10 @@ bool OnlyLacksDefaults(const RequestInfo& info, const Json& object, const Json& 
   if (info.resource->shape != nullptr) return false;
   Json defaulted = old;
   info.resource->set_defaults(defaulted);
-  return defaulted != old && NewErrorsOf(info, object, defaulted, {}).empty();
+  if (defaulted == old) return false;
+  Json updated = object;  // what is outside the scope is the old object's
+  info.resource->set_defaults(updated);
+  return NewErrorsOf(info, updated, defaulted, {}).empty();
 }
 
 Result<Done> ValidateUpdate(const RequestInfo& info, Json& object, const Json& old,

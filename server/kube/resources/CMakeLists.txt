@@ -45,6 +45,7 @@ pintle_sources(pintle_kube
     apps/replica_set.cc
     apps/replication_controller.cc
     apps/stateful_set.cc
+    apps/stored_template.cc
     apps/workload.cc
     auth/certificate_signing_request.cc
     auth/rbac.cc

@@ -99,6 +99,37 @@ TEST(FieldRules, RequiredScalarsGetTheirZero) {
             Json::parse(R"({"name":"c","image":"","imageID":"","ready":false,"restartCount":0})"));
 }
 
+TEST(FieldRules, DefaultsAloneDoNotChangeAStoredTemplate) {
+  for (const char* kind : {"Deployment", "ReplicaSet", "StatefulSet", "DaemonSet"}) {
+    Json old = Created(kind, kRuleJob);
+    old["spec"]["template"]["spec"]["volumes"] =
+        Json::parse(R"([{"name":"v","image":{"reference":"r:1"}}])");
+    Json same = Arrive(kind, old.dump());
+    ASSERT_NE(same["spec"]["template"], old["spec"]["template"]);
+    Json changed = same;
+    changed["spec"]["template"]["spec"]["hostname"] = "h";
+    Row(kind).prepare_for_update(same, old);
+    Row(kind).prepare_for_update(changed, old);
+    EXPECT_EQ(same["spec"]["template"], old["spec"]["template"]) << kind;
+    EXPECT_EQ(changed["spec"]["template"]["spec"]["volumes"][0]["image"]["pullPolicy"],
+              "IfNotPresent");
+  }
+}
+
+TEST(FieldRules, AHashCollisionGivesADeploymentItsDefaults) {
+  Json old = Created("Deployment", kRuleJob);
+  old["spec"]["template"]["spec"]["volumes"] =
+      Json::parse(R"([{"name":"v","image":{"reference":"r:1"}}])");
+  const auto& keep = Row("Deployment").FindSubresource("status")->keep;
+  Json object = old;
+  object["status"]["replicas"] = 1;
+  keep(object, old, absl::UnixEpoch());
+  EXPECT_EQ(object["spec"], old["spec"]);
+  object["status"]["collisionCount"] = 1;
+  keep(object, old, absl::UnixEpoch());
+  EXPECT_EQ(object["spec"], Arrive("Deployment", old.dump())["spec"]);
+}
+
 TEST(FieldRules, ArePublishedInOpenApi3) {
   const Definition& port = *BuiltInSchema().Find("io.k8s.api.core.v1.ContainerPort");
   const Json fields = DefinitionSchema(port, Dialect::kOpenApi3, Json::array())["properties"];

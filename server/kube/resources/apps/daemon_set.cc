@@ -3,6 +3,7 @@
 #include <string>
 
 #include "object/path.h"
+#include "server/kube/resources/apps/stored_template.h"
 #include "server/kube/resources/apps/workload.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
@@ -114,7 +115,10 @@ Resource DaemonSetRow() {
     SetFieldDefaults("io.k8s.api.apps.v1.DaemonSetStatus", object["status"]);
     MakeObject(object["metadata"], "annotations")[kTemplateGeneration] = "1";
   };
-  row.prepare_for_update = CountTemplates;
+  row.prepare_for_update = [](Json& object, const Json& old) {
+    KeepStoredTemplate(object, old);
+    CountTemplates(object, old);
+  };
   row.validate = ValidateDaemonSet;
   row.columns = DaemonSetColumns();
   row.row = DaemonSetCells;

@@ -1,4 +1,5 @@
 #include "object/path.h"
+#include "server/kube/resources/apps/stored_template.h"
 #include "server/kube/resources/apps/workload.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
@@ -94,11 +95,15 @@ Resource DeploymentRow() {
   row.subresources = {ScaleSubresource(), StatusSubresource({"labels"})};
   row.storage_prefix = "/registry/deployments";
   row.definition = "io.k8s.api.apps.v1.Deployment";
+  row.subresources.back().keep = [](Json& object, const Json& old, absl::Time) {
+    DefaultTemplateOnCollision(object, old);
+  };
   row.has_status = true;
   row.has_generation = true;
   row.generation_counts = "annotations";
   row.set_defaults = SetDeploymentDefaults;
   row.prepare_for_create = [](Json& object, absl::Time) { object["status"] = Json::object(); };
+  row.prepare_for_update = KeepStoredTemplate;
   row.validate = ValidateDeployment;
   row.columns = DeploymentColumns();
   row.row = DeploymentCells;

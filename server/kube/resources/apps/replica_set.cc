@@ -1,4 +1,5 @@
 #include "object/path.h"
+#include "server/kube/resources/apps/stored_template.h"
 #include "server/kube/resources/apps/workload.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_spec.h"
@@ -34,6 +35,7 @@ Resource ReplicaSetRow() {
   row.has_generation = true;
   row.set_defaults = [](Json& object) { SetPodTemplateDefaults(MakeObject(object, "spec")); };
   row.prepare_for_create = [](Json& object, absl::Time) { object["status"] = {{"replicas", 0}}; };
+  row.prepare_for_update = KeepStoredTemplate;
   row.validate = ValidateReplicaSet;
   PrintReplicas(row, FormatLabelSelector);
   row.field_labels = {{"status.replicas", [](const Json& object) {

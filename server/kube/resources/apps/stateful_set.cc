@@ -1,6 +1,7 @@
 #include <map>
 
 #include "object/path.h"
+#include "server/kube/resources/apps/stored_template.h"
 #include "server/kube/resources/apps/workload.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
@@ -159,6 +160,7 @@ Resource StatefulSetRow() {
     SetDefault(object["spec"], "serviceName", "");  // always present; older clients require it
   };
   row.prepare_for_update = [](Json& object, const Json& old) {
+    KeepStoredTemplate(object, old);
     if (At(old, {"spec", "serviceName"}) == "") SetDefault(object["spec"], "serviceName", "");
   };
   row.validate = ValidateStatefulSet;
