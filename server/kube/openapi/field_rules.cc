@@ -16,10 +16,11 @@ absl::StatusOr<int64_t> ParseRuleNumber(const std::string& text) {
   return absl::InvalidArgumentError("not a number: " + text);
 }
 
-absl::StatusOr<FieldRules::Bound> ParseBound(const std::string& number, std::string usual_detail,
+absl::StatusOr<FieldRules::Bound> ParseBound(const std::string& number,
+                                             const std::string& usual_detail,
                                              const std::string& detail) {
   PINTLE_ASSIGN_OR_RETURN(const int64_t value, ParseRuleNumber(number));
-  return FieldRules::Bound{value, detail.empty() ? std::move(usual_detail) : detail};
+  return FieldRules::Bound{value, detail.empty() ? usual_detail : detail};
 }
 
 // False: no such rule.
