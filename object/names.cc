@@ -129,7 +129,7 @@ Complaints CheckQualifiedName(std::string_view value) {
   if (slash != std::string_view::npos) {
     name = value.substr(slash + 1);
     if (name.find('/') != std::string_view::npos) {
-      return {"a qualified name " + std::string(kQualifiedText) +
+      return {"a valid label key " + std::string(kQualifiedText) +
               " with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')"};
     }
     const std::string_view prefix = value.substr(0, slash);

@@ -49,9 +49,12 @@ void KeepGeneration(const Resource& resource, Json& object, const Json& old, boo
   const std::string& part = resource.generation_counts;
   const bool part_changed = !part.empty() && !StringMapsEqual(At(object, {"metadata", part}),
                                                               At(old, {"metadata", part}));
-  const int64_t generation = IntAt(old, {"metadata", "generation"}, 1);
-  metadata["generation"] =
-      DesiredStateChanged(resource, object, old) || part_changed ? generation + 1 : generation;
+  // An object from before its kind had generations gets one with its first change.
+  const int64_t generation =
+      IntAt(old, {"metadata", "generation"}, resource.shape == nullptr ? 0 : 1) +
+      (DesiredStateChanged(resource, object, old) || part_changed ? 1 : 0);
+  metadata["generation"] = generation;
+  if (generation == 0) metadata.erase("generation");
 }
 
 // Fields that only DELETE sets.
@@ -72,15 +75,15 @@ void CheckNewFinalizers(const Json& object, const Json& old, FieldErrors& errors
   if (!IsBeingDeleted(old)) return;
   const Json& old_finalizers = At(old, {"metadata", "finalizers"});
   const std::set<Json> before(old_finalizers.begin(), old_finalizers.end());
-  Json added = Json::array();
+  std::vector<std::string> added;
   for (const Json& each : At(object, {"metadata", "finalizers"})) {
-    if (!before.contains(each)) added.push_back(each);
+    if (!before.contains(each)) added.push_back(Dump(each));
   }
   if (added.empty()) return;
   AddForbidden(errors, "metadata.finalizers",
                StrCat("no new finalizers can be added if the object is being deleted, found "
-                      "new finalizers ",
-                      GoText(added)));
+                      "new finalizers []string{",
+                      Join(added, ", "), "}"));
 }
 
 }  // namespace

@@ -12,39 +12,12 @@ void AddFieldError(FieldErrors& errors, FieldError::Type type, std::string field
   errors.Add({type, std::move(field), std::move(message)});
 }
 
-bool AllStrings(const Json& values) {
-  for (const Json& value : values) {
-    if (!value.is_string()) return false;
-  }
-  return true;
-}
-
 // A value may be a whole list, once for each of its elements: none is printed for an omitted error.
 std::string Shown(const FieldErrors& errors, const Json& value) {
-  return errors.full() ? std::string() : GoText(value);
+  return errors.full() ? std::string() : Dump(value);
 }
 
 }  // namespace
-
-std::string GoText(const Json& value) {
-  if (value.is_array() && AllStrings(value)) {
-    std::string text = "[]string{";
-    for (const Json& item : value) {
-      if (text.back() != '{') text += ", ";
-      text += Dump(item);
-    }
-    return text + "}";
-  }
-  if (value.is_object() && AllStrings(value)) {
-    std::string text = "map[string]string{";
-    for (const auto& [key, item] : value.items()) {
-      if (text.back() != '{') text += ", ";
-      text += Dump(key) + ":" + Dump(item);
-    }
-    return text + "}";
-  }
-  return Dump(value);
-}
 
 void AddRequired(FieldErrors& errors, std::string field, std::string_view detail) {
   std::string message = "Required value";

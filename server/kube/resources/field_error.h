@@ -28,9 +28,6 @@ namespace pintle::server::kube {
 [[gnu::cold]] void AddTooLong(FieldErrors& errors, std::string field, int max_bytes);
 [[gnu::cold]] void AddTooMany(FieldErrors& errors, std::string field, size_t items, size_t most);
 
-// A value as Go prints it in such a message: "text", 5, map[string]string{"a":"b"}, []string{"x"}.
-std::string GoText(const Json& value);
-
 // "spec.ports[3]".
 std::string Indexed(std::string_view field, size_t index);
 // "data[key]".

@@ -46,7 +46,7 @@ TEST(Webhooks, AreChecked) {
        {"webhooks[0].timeoutSeconds: Invalid value: 31: the timeout value must be between 1 and 30 "
         "seconds"}},
       {R"({"admissionReviewVersions":["v3"]})",
-       {"webhooks[0].admissionReviewVersions: Invalid value: []string{\"v3\"}: must include at "
+       {"webhooks[0].admissionReviewVersions: Invalid value: [\"v3\"]: must include at "
         "least one of v1, v1beta1"}},
       {R"({"clientConfig":{"url":"https://h/p"}})",
        {"webhooks[0].clientConfig: Required value: exactly one of url or service is required"}},
@@ -67,7 +67,7 @@ TEST(Webhooks, AreChecked) {
         "empty"}},
       {R"({"rules":[{"operations":["*","CREATE"],"apiGroups":["*"],"apiVersions":["*"],
            "resources":["pods/*","pods/status"]}]})",
-       {"webhooks[0].rules[0].operations: Invalid value: []string{\"*\", \"CREATE\"}: if '*' is "
+       {"webhooks[0].rules[0].operations: Invalid value: [\"*\",\"CREATE\"]: if '*' is "
         "present, must not specify other operations",
         "webhooks[0].rules[0].resources[1]: Invalid value: \"pods/status\": if 'pods/*' is "
         "present, must not specify pods/status"}},

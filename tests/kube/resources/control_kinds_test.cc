@@ -143,12 +143,11 @@ TEST(PriorityLevels, AreCheckedAndPrinted) {
 }
 
 TEST(ServiceRanges, AreCheckedAndPrinted) {
-  ExpectProblems(
-      "ServiceCIDR", R"({"spec":{"cidrs":["10.0.0.0/24"]}})",
-      {{"{}", {}},
-       {R"({"spec":{"cidrs":["10.0.0.0/24","10.1.0.0/24"]}})",
-        {"spec.cidrs: Invalid value: []string{\"10.0.0.0/24\", \"10.1.0.0/24\"}: may specify no "
-         "more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64"}}});
+  ExpectProblems("ServiceCIDR", R"({"spec":{"cidrs":["10.0.0.0/24"]}})",
+                 {{"{}", {}},
+                  {R"({"spec":{"cidrs":["10.0.0.0/24","10.1.0.0/24"]}})",
+                   {"spec.cidrs: Invalid value: [\"10.0.0.0/24\",\"10.1.0.0/24\"]: may specify no "
+                    "more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64"}}});
   ExpectUpdateProblems("ServiceCIDR", R"({"spec":{"cidrs":["10.0.0.0/24"]}})",
                        {{R"({"spec":{"cidrs":["10.0.0.0/24","2001:db8::/64"]}})", {}},
                         {R"({"spec":{"cidrs":["10.9.0.0/24"]}})",

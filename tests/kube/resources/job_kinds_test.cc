@@ -169,7 +169,7 @@ TEST(ReplicationControllers, SelectWhatTheyMake) {
                    {"spec.selector: Required value", "spec.template: Required value"}},
                   {R"({"spec":{"selector":{"app":"b"}}})",
                    {"spec.template.metadata.labels: Invalid value: "
-                    "map[string]string{\"app\":\"a\"}: `selector` does not match template "
+                    "{\"app\":\"a\"}: `selector` does not match template "
                     "`labels`"}}});
   EXPECT_EQ(CellsOf("ReplicationController", R"({"spec":{"replicas":2,"selector":{"app":"a"}},
                        "status":{"replicas":1}})"),

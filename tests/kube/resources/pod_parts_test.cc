@@ -74,7 +74,7 @@ TEST(PodParts, VolumesOfStorageSystems) {
        {"spec.volumes[0].fc.targetWWNs: Required value: must specify either targetWWNs or wwids, "
         "but not both",
         "spec.volumes[1].fc.lun: Required value: lun is required if targetWWNs is specified",
-        "spec.volumes[2].fc.targetWWNs: Invalid value: []string{\"w\"}: targetWWNs and wwids can "
+        "spec.volumes[2].fc.targetWWNs: Invalid value: [\"w\"]: targetWWNs and wwids can "
         "not be specified simultaneously"}},
       {R"({"volumes":[{"name":"a","flocker":{}},{"name":"b","flocker":{"datasetName":"a/b"}},
            {"name":"c","storageos":{}},{"name":"d","csi":{"driver":"a.b","nodePublishSecretRef":{}}}]})",

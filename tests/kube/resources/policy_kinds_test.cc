@@ -132,7 +132,7 @@ TEST(ResourceQuotas, AreCheckedAndPrinted) {
             "requests.storage":"1Gi"},"scopes":["VolumeAttributesClass"]}})",
         {}},
        {R"({"spec":{"scopes":["BestEffort"]}})",
-        {"spec.scopes: Invalid value: []string{\"BestEffort\"}: unsupported scope applied to "
+        {"spec.scopes: Invalid value: [\"BestEffort\"]: unsupported scope applied to "
          "resource"}},
        {R"({"spec":{"scopeSelector":{"matchExpressions":[{"scopeName":"PriorityClass",
             "operator":"In","values":["high"]}]}}})",
@@ -174,6 +174,7 @@ TEST(Table, TellsWhatIsNotObeyed) {
                                            "EndpointSlice",
                                            "Endpoints",
                                            "Event",
+                                           "IPAddress",
                                            "Lease",
                                            "LimitRange",
                                            "MutatingAdmissionPolicy",
@@ -189,6 +190,7 @@ TEST(Table, TellsWhatIsNotObeyed) {
                                            "Secret",
                                            "Service",
                                            "ServiceAccount",
+                                           "ServiceCIDR",
                                            "ValidatingAdmissionPolicy",
                                            "ValidatingAdmissionPolicyBinding",
                                            "ValidatingWebhookConfiguration"}));

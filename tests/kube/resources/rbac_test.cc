@@ -24,7 +24,7 @@ TEST(Roles, AreChecked) {
   ExpectProblems("ClusterRole", kUrls, {{"{}", {}}});
   ExpectProblems("Role", kUrls,
                  {{"{}",
-                   {"rules[0].nonResourceURLs: Invalid value: []string{\"/healthz\"}: namespaced "
+                   {"rules[0].nonResourceURLs: Invalid value: [\"/healthz\"]: namespaced "
                     "rules cannot apply to non-resource URLs"}}});
   ExpectProblems("ClusterRole", R"({"aggregationRule":{}})",
                  {{"{}",

@@ -100,7 +100,7 @@ TEST(PersistentVolumes, AreFilledInAndChecked) {
         {"spec.nodeAffinity: Required value: Local volume requires node affinity"}},
        {R"({"spec":{"capacity":null,"accessModes":null}})",
         {"spec.accessModes: Required value", "spec.capacity: Required value",
-         "spec.capacity: Unsupported value: map[string]string{}: supported values: \"storage\""}},
+         "spec.capacity: Unsupported value: {}: supported values: \"storage\""}},
        {R"({"spec":{"persistentVolumeReclaimPolicy":"Recycle","hostPath":{"path":"/"}}})",
         {"spec.persistentVolumeReclaimPolicy: Forbidden: may not be 'recycle' for a hostPath mount "
          "of '/'"}}});

@@ -79,7 +79,7 @@ TEST(Update, OfGatedPodsNarrowsWhereTheyMayRun) {
         {"spec.schedulingGates[0].name: Forbidden: only deletion is allowed, but found new "
          "scheduling gate 'a.b/new'"}},
        {R"({"spec":{"nodeSelector":{"disk":"hdd"}}})",
-        {"spec.nodeSelector: Invalid value: map[string]string{\"disk\":\"hdd\"}: only additions "
+        {"spec.nodeSelector: Invalid value: {\"disk\":\"hdd\"}: only additions "
          "are allowed"}}});
 }
 
@@ -91,8 +91,7 @@ TEST(Update, KeepsSelectors) {
                {{R"({"spec":{"replicas":7}})", {}},
                 {R"({"spec":{"selector":{"matchLabels":{"app":null,"b":"c"}}}})",
                  {"spec.selector: Invalid value: "
-                  "v1.LabelSelector{MatchLabels:map[string]string{\"b\":\"c\"}, "
-                  "MatchExpressions:[]v1.LabelSelectorRequirement(nil)}: field is immutable"}}});
+                  "{\"matchLabels\":{\"b\":\"c\"}}: field is immutable"}}});
 }
 
 TEST(Update, OfServices) {
@@ -103,7 +102,7 @@ TEST(Update, OfServices) {
        {R"({"spec":{"type":"NodePort"}})", {}},
        {R"({"spec":{"type":"ExternalName","externalName":"example.com"}})", {}},
        {R"({"spec":{"clusterIP":"10.96.3.3"}})",
-        {"spec.clusterIPs[0]: Invalid value: []string{\"10.96.3.3\"}: may not change once "
+        {"spec.clusterIPs[0]: Invalid value: [\"10.96.3.3\"]: may not change once "
          "set"}}});
 }
 

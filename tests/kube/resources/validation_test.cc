@@ -27,7 +27,7 @@ Json Workload(const char* kind, const char* change) {
 }
 
 constexpr const char* kUnmatchedTemplate =
-    "spec.template.metadata.labels: Invalid value: map[string]string{\"app\":\"a\"}: `selector` "
+    "spec.template.metadata.labels: Invalid value: {\"app\":\"a\"}: `selector` "
     "does not match template `labels`";
 
 TEST(Validation, OfDeployments) {
@@ -41,11 +41,10 @@ TEST(Validation, OfDeployments) {
        {"spec.replicas: Invalid value: -1: must be greater than or equal to 0"}},
       {R"({"spec":{"selector":null}})", {"spec.selector: Required value", kUnmatchedTemplate}},
       {R"({"spec":{"selector":{"matchLabels":null}}})",
-       {"spec.selector: Invalid value: v1.LabelSelector{MatchLabels:map[string]string(nil), "
-        "MatchExpressions:[]v1.LabelSelectorRequirement(nil)}: empty selector is invalid for "
+       {"spec.selector: Invalid value: {}: empty selector is invalid for "
         "deployment"}},
       {R"({"spec":{"template":{"metadata":{"labels":{"app":"b"}}}}})",
-       {"spec.template.metadata.labels: Invalid value: map[string]string{\"app\":\"b\"}: "
+       {"spec.template.metadata.labels: Invalid value: {\"app\":\"b\"}: "
         "`selector` does not match template `labels`"}},
       {R"({"spec":{"template":{"spec":{"restartPolicy":"Never"}}}})",
        {"spec.template.spec.restartPolicy: Unsupported value: \"Never\": supported values: "
@@ -276,7 +275,7 @@ TEST(Validation, OfServices) {
        {"spec.LoadBalancerSourceRanges[0]: Invalid value: \"10.0.0.0\": must be a valid CIDR "
         "value, (e.g. 10.9.8.0/24 or 2001:db8::/64)"}},
       {R"({"clusterIPs":["10.96.0.9","10.96.0.10"],"clusterIP":"10.96.0.9","ports":[{"port":80}]})",
-       {"spec.clusterIPs: Invalid value: []string{\"10.96.0.9\", \"10.96.0.10\"}: may specify no "
+       {"spec.clusterIPs: Invalid value: [\"10.96.0.9\",\"10.96.0.10\"]: may specify no "
         "more than one IP for each IP family"}},
   };
   for (const auto& test : kCases) {

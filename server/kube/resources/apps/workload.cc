@@ -12,38 +12,16 @@
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
-namespace {
-
-// A selector as Go prints the struct.
-std::string GoSelector(const Json& selector) {
-  const Json& labels = At(selector, {"matchLabels"});
-  std::string text = "v1.LabelSelector{MatchLabels:";
-  text += labels.is_object() ? GoText(labels) : "map[string]string(nil)";
-  text += ", MatchExpressions:[]v1.LabelSelectorRequirement";
-  const Json& expressions = At(selector, {"matchExpressions"});
-  if (!expressions.is_array()) return text + "(nil)}";
-  text += "{";
-  for (const Json& expression : expressions) {
-    if (text.back() != '{') text += ", ";
-    const Json& values = At(expression, {"values"});
-    text += "v1.LabelSelectorRequirement{Key:" + Dump(At(expression, {"key"})) +
-            ", Operator:" + Dump(At(expression, {"operator"})) +
-            ", Values:" + (values.is_array() ? GoText(values) : std::string("[]string(nil)")) + "}";
-  }
-  return text + "}}";
-}
-
-}  // namespace
 
 void ValidateOwnerSelector(const Json& object, const Json* old, std::string_view owner,
                            FieldErrors& errors) {
   const Json& selector = At(object, {"spec", "selector"});
   if (!selector.is_null() && IsEmptySelector(selector)) {
-    AddInvalidText(errors, "spec.selector", GoSelector(selector),
-                   "empty selector is invalid for " + std::string(owner));
+    AddInvalid(errors, "spec.selector", selector,
+               "empty selector is invalid for " + std::string(owner));
   }
   if (old != nullptr && !TypedEqual(kLabelSelectorType, selector, At(*old, {"spec", "selector"}))) {
-    AddInvalidText(errors, "spec.selector", GoSelector(selector), "field is immutable");
+    AddInvalid(errors, "spec.selector", selector, "field is immutable");
   }
 }
 

@@ -180,9 +180,8 @@ void ValidateOwnedTemplate(const Json& owner_spec, std::string_view owner, Field
                            ? owner == "ReplicationController"
                            : IsEmptySelector(selector) || SelectorMatches(selector, labels);
   if (!matches) {
-    AddInvalidText(errors, "spec.template.metadata.labels",
-                   labels.is_null() ? "map[string]string(nil)" : GoText(labels),
-                   "`selector` does not match template `labels`");
+    AddInvalid(errors, "spec.template.metadata.labels", labels,
+               "`selector` does not match template `labels`");
   }
   ValidatePodTemplate(At(owner_spec, {"template"}), "spec.template", errors);
   const std::string restart = StringAt(owner_spec, {"template", "spec", "restartPolicy"});

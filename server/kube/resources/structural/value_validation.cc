@@ -141,7 +141,7 @@ void ValueChecker::CheckAllowed(const ValueRules& rules, const Json& value, cons
   if (rules.allowed.empty() ||
       std::find(rules.allowed.begin(), rules.allowed.end(), value) != rules.allowed.end())
     return;
-  std::string message = "Unsupported value: " + GoText(value);
+  std::string message = "Unsupported value: " + Dump(value);
   const char* separator = ": supported values: ";
   for (const Json& each : rules.allowed) {
     const std::string text = each.is_string() ? each.get<std::string>() : Dump(each);
@@ -220,7 +220,9 @@ void ValueChecker::Check(const StructuralSchema& schema, const Json& value,
   for (auto it = value.begin(); value.is_object() && it != value.end(); ++it) {
     const std::string member_at = ChildPath(at, it.key());
     if (const StructuralSchema* member = schema.FindMember(it.key())) {
-      Check(*member, *it, correlation.Member(it.key()), member_at);
+      // The old object was converted to this version, so its type excuses nothing.
+      const bool is_type = at.empty() && (it.key() == "apiVersion" || it.key() == "kind");
+      Check(*member, *it, is_type ? Correlation() : correlation.Member(it.key()), member_at);
     } else if (schema.any_additional == false) {
       AddInvalid(errors_, at, it.key(), member_at + " in body is a forbidden property");
     }
