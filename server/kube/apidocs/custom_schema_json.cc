@@ -84,6 +84,8 @@ void AddCustomSchemas(const Resource& resource, Dialect dialect, Json& schemas) 
         {{{"group", resource.group}, {"version", resource.version}, {"kind", name}}});
   };
   object["x-kubernetes-group-version-kind"] = kind(resource.kind);
+  for (const FieldLabel& label : resource.field_labels)
+    object["x-kubernetes-selectable-fields"].push_back({{"fieldPath", label.path}});
   Json list = {{"type", "object"},
                {"description", "A list of objects of kind " + resource.kind + "."},
                {"required", {"items"}},

@@ -25,7 +25,9 @@ std::string KeepIdentity(const Json& before, Json& after) {
   for (const char* name : {"name", "namespace", "uid"}) {
     const std::string is = StringAt(after, {"metadata", name}),
                       was = StringAt(before, {"metadata", name});
-    if (is != was) return StrCat("must have the same ", name, ": ", is, " != ", was);
+    if (is != was)
+      return StrCat("must have the same ", name == std::string_view("uid") ? "UID" : name, ": ", is,
+                    " != ", was);
   }
   Json metadata = At(before, {"metadata"});
   for (const auto& [name, validate] :
@@ -115,8 +117,8 @@ Result<Done> Conversions::AddResponse(const Batch& batch, const Json& question,
       return ConversionFailed(first, StrCat("expected response.uid=", Quoted(uid)));
   }
   if (!converted.is_array() || converted.size() != batch.objects.size())
-    return ConversionFailed(first, StrCat("expected ", batch.objects.size(),
-                                          " converted objects, got ", converted.size()));
+    return ConversionFailed(
+        first, StrCat("returned ", converted.size(), " objects, expected ", batch.objects.size()));
   for (size_t i = 0; i < converted.size(); ++i) {
     Json object = converted[i];
     const std::string problem = StringAt(object, {"apiVersion"}) != batch.api_version

@@ -25,8 +25,9 @@ std::string_view NameInKey(std::string_view key) { return key.substr(key.rfind('
 
 }  // namespace
 
-CustomKinds::CustomKinds(replica::LocalMember& member)
+CustomKinds::CustomKinds(replica::LocalMember& member, std::vector<const Resource*> built_in)
     : member_(member),
+      built_in_(std::move(built_in)),
       follower_(member, CollectionRange(DefinitionRow(), ""),
                 {.forget =
                      [this] {
@@ -40,7 +41,7 @@ CustomKinds::CustomKinds(replica::LocalMember& member)
                        if (found != definitions_.end()) definitions_.erase(found);
                        changed_ = true;
                      }}),
-      registry_(std::make_shared<const Registry>()) {}
+      registry_(std::make_shared<const Registry>(built_in_, Registry::Resources())) {}
 
 RegistryPtr CustomKinds::registry() {
   const std::lock_guard lock(mutex_);
@@ -54,7 +55,7 @@ RegistryPtr CustomKinds::registry() {
 }
 
 void CustomKinds::Take(const kv::KeyValueView& pair) {
-  const Json object = ParseStored(pair.value);  // kube-apiserver stores CRDs as v1beta1
+  const Json object = ParseStored(pair.value);
   changed_ = true;
   Definition& definition = definitions_[std::string(NameInKey(pair.key))];
   definition = {pair.create_revision,
@@ -78,7 +79,7 @@ void CustomKinds::MakeRegistry() {
   // Groups in the alphabet's order, as discovery shows them.
   std::stable_sort(rows.begin(), rows.end(),
                    [](const auto& a, const auto& b) { return a->group < b->group; });
-  registry_ = std::make_shared<const Registry>(std::move(rows));
+  registry_ = std::make_shared<const Registry>(built_in_, std::move(rows));
 }
 
 void CustomKinds::OfferFreedNames() {

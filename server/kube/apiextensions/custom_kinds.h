@@ -24,7 +24,7 @@ namespace pintle::server::kube {
 class CustomKinds {
  public:
   // `member` outlives this.
-  explicit CustomKinds(replica::LocalMember& member);
+  CustomKinds(replica::LocalMember& member, std::vector<const Resource*> built_in);
 
   // The kinds as of now: a definition that this member has applied is in it.
   RegistryPtr registry();
@@ -49,6 +49,7 @@ class CustomKinds {
   };
 
   replica::LocalMember& member_;
+  const std::vector<const Resource*> built_in_;  // that are served
   std::mutex mutex_;  // guards what follows; held while definitions are parsed
   std::map<std::string, Definition, std::less<>> definitions_;
   bool changed_ = false;

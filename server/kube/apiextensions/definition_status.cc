@@ -5,10 +5,13 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/escaping.h"
+#include "net/tls/certificates.h"
 #include "object/path.h"
 #include "object/text.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/status_error.h"
+#include "server/kube/resources/structural/schema_validation.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -72,6 +75,41 @@ void RememberStoredVersion(Json& definition) {
   }
 }
 
+bool HasInvalidCaBundle(const Json& definition) {
+  std::string pem;
+  absl::Base64Unescape(
+      StringAt(definition, {"spec", "conversion", "webhook", "clientConfig", "caBundle"}), &pem);
+  return !pem.empty() && net::EndOf(pem) == absl::InfinitePast();
+}
+
+void SettleApproval(Json& definition, absl::Time now) {
+  const std::string group = "." + StringAt(definition, {"spec", "group"});
+  const std::string approval =
+      StringAt(definition, {"metadata", "annotations", "api-approved.kubernetes.io"});
+  if (approval.empty() || (!group.ends_with(".k8s.io") && !group.ends_with(".kubernetes.io")))
+    return;
+  const bool is_approved = !approval.starts_with("unapproved");
+  SetCondition(definition, "KubernetesAPIApprovalPolicyConformant", is_approved,
+               is_approved ? "ApprovedAnnotation" : "UnapprovedAnnotation",
+               is_approved ? "approved in " + approval : "not approved: " + Quoted(approval), now);
+}
+
+// kube-apiserver has set it on a CRD that was created as v1beta1.
+void DropOutdatedSchemaCondition(Json& definition) {
+  if (!HasCondition(definition, "NonStructuralSchema") ||
+      At(definition, {"spec", "preserveUnknownFields"}) == true)
+    return;
+  cel::CompileBudget budget;
+  for (const Json& version : At(definition, {"spec", "versions"})) {
+    FieldErrors errors;
+    if (ValidateStructuralSchema(At(version, {"schema", "openAPIV3Schema"}), false, "", budget,
+                                 errors) == nullptr)
+      return;
+  }
+  std::erase_if(definition["status"]["conditions"].get_ref<Json::array_t&>(),
+                [](const Json& each) { return At(each, {"type"}) == "NonStructuralSchema"; });
+}
+
 }  // namespace
 
 void BeginDefinitionDeletion(Json& definition, absl::Time now) {
@@ -91,13 +129,18 @@ void SettleDefinitionStatus(const Registry& registry, Json& definition, absl::Ti
   const bool established = HasCondition(definition, "Established");
   SetCondition(definition, "NamesAccepted", free, free ? "NoConflicts" : conflict.reason,
                free ? "no conflicts found" : conflict.message, now);
-  if (free) {
+  if (free && !established && HasInvalidCaBundle(definition)) {
+    SetCondition(definition, "Established", false, "InvalidCABundle",
+                 "The conversion webhook CABundle is invalid", now);
+  } else if (free) {
     SetCondition(definition, "Established", true, "InitialNamesAccepted",
                  "the initial names have been accepted", now);
   } else if (!established) {
     SetCondition(definition, "Established", false, "NotAccepted", "not all names are accepted",
                  now);
   }
+  SettleApproval(definition, now);
+  DropOutdatedSchemaCondition(definition);
   RememberStoredVersion(definition);
 }
 

@@ -77,8 +77,12 @@ void AddColumns(const Json& version, Resource& row) {
   for (const Json& each : wanted) {
     std::optional<JsonPath> path = JsonPath::Parse(StringAt(each, {"jsonPath"}));
     if (!path) continue;
+    std::string description = StringAt(each, {"description"});
+    if (description.empty())
+      description =
+          "Custom resource definition column (in JSONPath format): " + StringAt(each, {"jsonPath"});
     row.columns.push_back({StringAt(each, {"name"}), StringAt(each, {"type"}),
-                           StringAt(each, {"format"}), StringAt(each, {"description"}),
+                           StringAt(each, {"format"}), std::move(description),
                            static_cast<int>(IntAt(each, {"priority"}))});
     columns->push_back({*std::move(path), StringAt(each, {"type"})});
   }
@@ -240,13 +244,6 @@ void AddStorage(const Json& definition, Resource& row) {
   };
 }
 
-void AddDeprecation(const Json& version, Resource& row) {
-  if (At(version, {"deprecated"}) != true) return;
-  row.deprecation = StringAt(version, {"deprecationWarning"});
-  if (row.deprecation.empty())
-    row.deprecation = row.group_version() + " " + row.kind + " is deprecated";
-}
-
 Resource MakeCustomRow(const Json& definition, const Json& version) {
   const Json& spec = At(definition, {"spec"});
   const Json& names = At(definition, {"status", "acceptedNames"});
@@ -282,6 +279,22 @@ std::tuple<int, int, int> VersionRank(const std::string& version) {
   return {3, 0, 0};
 }
 
+void AddDeprecation(const Json& definition, const Json& version, Resource& row) {
+  if (At(version, {"deprecated"}) != true) return;
+  row.deprecation = StringAt(version, {"deprecationWarning"});
+  if (!row.deprecation.empty()) return;
+  row.deprecation = row.group_version() + " " + row.kind + " is deprecated";
+  std::string newest = row.version;
+  for (const Json& other : At(definition, {"spec", "versions"})) {
+    const std::string name = StringAt(other, {"name"});
+    if (At(other, {"served"}) == true && At(other, {"deprecated"}) != true &&
+        VersionRank(name) < VersionRank(newest))
+      newest = name;
+  }
+  if (newest != row.version)
+    StrAppend(&row.deprecation, "; use ", row.group, "/", newest, " ", row.kind);
+}
+
 }  // namespace
 
 std::vector<Resource> MakeCustomRows(const Json& definition, std::string key, int64_t revision) {
@@ -302,7 +315,7 @@ std::vector<Resource> MakeCustomRows(const Json& definition, std::string key, in
     AddSelectableFields(version, row);
     AddSubresources(version, row);
     AddValidation(version, row);
-    AddDeprecation(version, row);
+    AddDeprecation(definition, version, row);
     rows.push_back(std::move(row));
   }
   std::stable_sort(rows.begin(), rows.end(), [](const Resource& a, const Resource& b) {

@@ -21,7 +21,7 @@ void ConvertKnownPairs(const Resource& resource, Conversions& conversions, Pairs
     Result<Json> object = DecodeStored(resource, pair);
     if (!object.ok() || !conversions.Convert(resource, *object, resource.group_version()).ok())
       continue;
-    const std::string value = EncodeStored(*object);
+    const std::string value = EncodeConverted(*object);
     pair.value = value;
     encoded = std::make_shared<const std::string>(kv::EncodeKeyValue(pair));
   }

@@ -142,7 +142,7 @@ class RuleChecker {
     const PruneReport report =
         &schema == &root_ ? PruneCustomObject(schema, pruned) : PruneCustomValue(schema, pruned);
     if (!report.error.empty()) return AddInvalid(errors_, at, value, report.error);
-    if (!report.unknown.empty() && !place.in_resource_fields && !schema.embedded_resource)
+    if (report.has_unknown_content && !place.in_resource_fields)
       AddInvalid(errors_, at, value, "must not have unknown fields");
     const size_t before = errors_.size();
     ValidateEmbeddedResources(schema, pruned, {}, at, errors_);

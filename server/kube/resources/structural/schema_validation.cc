@@ -255,6 +255,8 @@ void StructureChecker::CheckNested(const Json& nested, const Json& owner, const 
   }
   CheckKeywords(nested, at);
   CheckJunctors(nested, owner, at, owner_at);
+  if (At(nested, {"items"}).is_array())
+    AddForbidden(errors_, at + ".items", "items must be a schema object and not an array");
   if (const Json& items = At(nested, {"items"}); items.is_object())
     CheckNested(items, At(owner, {"items"}), at + ".items", owner_at + ".items", false);
   const Json& properties = At(nested, {"properties"});

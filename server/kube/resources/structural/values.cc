@@ -22,6 +22,12 @@ void CanonicalizeNumber(Json& number) {
   }
 }
 
+const Definition& EmbeddedMetadata() {
+  static const Definition& metadata =
+      *BuiltInSchema().Find("io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta");
+  return metadata;
+}
+
 class Pruner {
  public:
   explicit Pruner(Nulls nulls) : nulls_(nulls) {}
@@ -61,6 +67,7 @@ class Pruner {
     const StructuralSchema* schema = parent == nullptr ? nullptr : parent->FindMember(name);
     if (schema == nullptr && !keeps && (parent == nullptr || !parent->any_additional)) {
       NoteUnknown(path_);
+      report_.has_unknown_content = true;
       return false;
     }
     if (schema != nullptr && value.is_null())
@@ -77,10 +84,8 @@ class Pruner {
       return !value.is_null();
     }
     if (value.is_null()) return false;
-    static const Definition& metadata =
-        *BuiltInSchema().Find("io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta");
     StrictProblems problems;
-    const absl::Status decoded = DecodeObject(metadata, value, &problems);
+    const absl::Status decoded = DecodeObject(EmbeddedMetadata(), value, &problems);
     if (!decoded.ok()) NoteError(std::string(decoded.message()));
     for (const std::string& message : problems.messages) {  // unknown field "x"
       const size_t quote = message.find('"');
@@ -124,6 +129,9 @@ void FillDefaults(const StructuralSchema& schema, Json& value, size_t& added_byt
     if (const StructuralSchema* member = schema.FindMember(it.key()))
       FillDefaults(*member, *it, added_bytes);
   }
+  // A default may name metadata that this release does not have.
+  if (added_bytes > 0 && schema.embedded_resource && value.contains("metadata"))
+    DecodeObject(EmbeddedMetadata(), value["metadata"], nullptr).IgnoreError();
 }
 
 }  // namespace

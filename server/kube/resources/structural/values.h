@@ -11,6 +11,7 @@ namespace pintle::server::kube {
 
 struct PruneReport {
   std::vector<std::string> unknown;  // the paths of the first fields that were removed
+  bool has_unknown_content = false;  // one of them is outside the metadata of embedded resources
   std::string error;                 // the first embedded resource that cannot be decoded
 };
 
