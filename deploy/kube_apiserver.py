@@ -25,10 +25,10 @@ NEWER_FEATURES = (
     "StrictIPCIDRValidation")
 
 
-def find_program(given: str | None = None) -> str:
-    """The given program, or the pinned one of conda-forge. Exits with 77 (skipped) without micromamba or conda."""
+def find_program(given: str | None = None, version: str = VERSION) -> str:
+    """The given program, or that version of conda-forge. Exits with 77 (skipped) without micromamba or conda."""
     if given is None:
-        fetched = subprocess.run([os.path.join(ROOT, "deploy", "fetch-conda"), PACKAGE, VERSION],
+        fetched = subprocess.run([os.path.join(ROOT, "deploy", "fetch-conda"), PACKAGE, version],
                                  stdout=subprocess.PIPE, text=True, check=False)
         if fetched.returncode != 0:
             sys.exit(fetched.returncode)

@@ -173,3 +173,16 @@ KNOWN_IN_SWEEP = {
 def reason_in_sweep(probe, difference):
     return next((reason for reason, explains in KNOWN_IN_SWEEP.items() if explains(probe, difference)),
                 reason_in_field(difference))
+
+
+# Reason → the kind and the paths of the fields.
+KNOWN_IN_STORE = {
+    "Pintle aggregates ClusterRoles itself, and no controller manager runs here": ("ClusterRole", ".rules["),
+    "v1beta1 had no default scope; upstream adds it with the next write, Pintle on read":
+        ("IngressClass", ".spec.parameters.scope", ".metadata.generation"),
+}
+
+
+def reason_in_store(kind, difference):
+    return next((reason for reason, (name, *paths) in KNOWN_IN_STORE.items()
+                 if name == kind.kind and any(difference.path.startswith(path) for path in paths)), None)

@@ -27,7 +27,8 @@ absl::Status Broken(std::string_view what) {
 // them) come into the same one.
 class MessageReader {
  public:
-  explicit MessageReader(const Schema& schema) : schema_(schema) {}
+  MessageReader(const Schema& schema, const OnUnknownNumber& on_unknown)
+      : schema_(schema), on_unknown_(on_unknown) {}
 
   absl::Status Read(const Definition& definition, std::string_view message,
                     const FieldNumber& place, int depth, Json& object) {
@@ -37,6 +38,7 @@ class MessageReader {
       if (wire.number == 0 || place.depth() == place.path.size()) continue;
       const FieldNumber here = place.Then(wire.number);
       const Field* field = definition.FindNumber(here);
+      if (field == nullptr && on_unknown_ != nullptr) on_unknown_({&definition, here});
       if (field == nullptr) continue;
       if (field->number != here) {
         if (wire.wire_type != kBytesType) return Broken("wrong wireType");
@@ -229,13 +231,14 @@ class MessageReader {
   }
 
   const Schema& schema_;
+  const OnUnknownNumber& on_unknown_;
 };
 
 }  // namespace
 
 absl::StatusOr<Json> DecodeProtobuf(const Schema& schema, const Definition* expected,
-                                    std::string_view envelope) {
-  return MessageReader(schema).ReadEnvelope(expected, envelope, 0);
+                                    std::string_view envelope, const OnUnknownNumber& on_unknown) {
+  return MessageReader(schema, on_unknown).ReadEnvelope(expected, envelope, 0);
 }
 
 }  // namespace pintle::server::kube

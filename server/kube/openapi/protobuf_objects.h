@@ -8,6 +8,7 @@
 // functions; any thread. Limits: kMaxJsonDepth.
 #pragma once
 
+#include <functional>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
@@ -19,10 +20,18 @@ namespace pintle::server::kube {
 
 inline constexpr std::string_view kProtobufMagic("k8s\0", 4);
 
+struct UnknownNumber {
+  const Definition* owner = nullptr;
+  FieldNumber number;
+};
+// Hears of each field that the schema lacks.
+using OnUnknownNumber = std::function<void(const UnknownNumber&)>;
+
 // `expected`: the kind where the envelope names none that the schema knows; may be null. The error
 // is a sentence for the client.
 absl::StatusOr<nlohmann::json> DecodeProtobuf(const Schema& schema, const Definition* expected,
-                                              std::string_view envelope);
+                                              std::string_view envelope,
+                                              const OnUnknownNumber& on_unknown = nullptr);
 
 // Of an object with apiVersion and kind, or the text of one; the text is the same afterwards.
 // NOT_FOUND: it has no such form (FindProtobufKind).

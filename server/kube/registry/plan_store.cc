@@ -8,8 +8,10 @@
 #include "server/kube/admission/quotas.h"
 #include "server/kube/allocator/service_addresses.h"
 #include "server/kube/meta/object_meta.h"
+#include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/registry/plans.h"
 #include "server/kube/resources/structural/custom_shape.h"
+#include "server/kube/storage/unknown_fields.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -72,6 +74,39 @@ Result<Done> GuardDefinition(WriteAttempt& attempt) {
   return Done{};
 }
 
+bool DiffersOnlyByDeletion(Json object, const Json& old) {
+  for (const char* name : {"creationTimestamp", "deletionGracePeriodSeconds", "deletionTimestamp",
+                           "finalizers", "generation", "managedFields"}) {
+    object["metadata"].erase(name);
+    if (const Json& before = At(old, {"metadata", name}); !before.is_null())
+      object["metadata"][name] = before;
+  }
+  return object == old;
+}
+
+// Refuses a write that would lose a field that this release does not know. An object that is being
+// deleted must get through its last writes, and keeps the field where that is possible.
+Result<Done> ProtectUnknownFields(const WriteAttempt& attempt, std::string& value) {
+  const Resource& resource = *attempt.context.info.resource;
+  kv::KeyValueView pair;
+  if (resource.shape != nullptr || attempt.stored_pair == nullptr ||
+      !kv::ParseKeyValue(*attempt.stored_pair, pair))
+    return Done{};
+  const Json& object = attempt.plan.object;
+  const bool is_protobuf = pair.value.starts_with(kProtobufMagic);
+  const std::string field =
+      is_protobuf ? DecodeValue(pair.value)->lost_field
+                  : FindUnknownField(*attempt.context.definition, attempt.stored->object);
+  if (field.empty()) return Done{};
+  if (!IsBeingDeleted(object))
+    return InternalError(StrCat("the stored value of ", pair.key,
+                                " has a field that this release of Pintle does not know (", field,
+                                "), and a write would lose it; the object can only be deleted"));
+  if (is_protobuf && DiffersOnlyByDeletion(object, attempt.stored->object))
+    value = WithDeletionFields(pair.value, object).value_or(value);
+  return Done{};
+}
+
 int64_t StoredRevision(const WriteAttempt& attempt) {
   if (attempt.stored) return attempt.stored->mod_revision;
   return attempt.unreadable ? attempt.unreadable->mod_revision : 0;
@@ -83,6 +118,7 @@ Result<Done> PlanPut(WriteAttempt& attempt, const kv::ReadView& quota_view) {
   StoreTxn& txn = attempt.plan.txn;
   // First: the step runs again when a conversion is pending.
   KUBE_ASSIGN_OR_RETURN(std::string value, Encode(attempt));
+  KUBE_RETURN_IF_ERROR(ProtectUnknownFields(attempt, value));
   const Json* old = attempt.stored ? &attempt.stored->object : nullptr;
   KUBE_RETURN_IF_ERROR(
       ChargeQuotas(context, quota_view, old, &object, txn, attempt.uncounted_quota));
@@ -104,7 +140,7 @@ Result<Done> PlanRemoval(WriteAttempt& attempt, const kv::ReadView& quota_view) 
   txn.deletes.push_back(std::move(key));
   const Json& old = attempt.stored->object;
   if (ServiceAddresses::Concerns(*info.resource))
-    KUBE_RETURN_IF_ERROR(context.addresses->Release(attempt.view, old, txn));
+    KUBE_RETURN_IF_ERROR(context.addresses->Release(attempt.view, old, context.now, txn));
   return ChargeQuotas(context, quota_view, &old, nullptr, txn, attempt.uncounted_quota);
 }
 
@@ -122,7 +158,9 @@ Result<Done> ReadStored(WriteAttempt& attempt) {
     return InternalError("unreadable key-value pair in the store");
   Result<Json> object = DecodeStored(resource, pair);
   if (!object.ok()) {
-    if (!IsAdmissionRule(resource)) return std::move(object).error();
+    const bool deletes = info.verb == Verb::kDelete || info.verb == Verb::kDeleteCollection;
+    if (!IsAdmissionRule(resource) && (!deletes || IsSealed(pair.value)))
+      return std::move(object).error();
     attempt.unreadable = {pair.mod_revision, std::move(object).error()};
     return Done{};
   }
@@ -132,6 +170,7 @@ Result<Done> ReadStored(WriteAttempt& attempt) {
   if (resource.namespaced) (*object)["metadata"]["namespace"] = info.name_space;
   KUBE_RETURN_IF_ERROR(attempt.conversions.Convert(resource, *object, resource.group_version()));
   attempt.stored = {*std::move(object), pair.mod_revision};
+  attempt.stored_pair = found;
   return Done{};
 }
 

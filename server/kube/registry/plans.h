@@ -15,11 +15,12 @@ struct WriteAttempt : AdmissionRequest {
       : AdmissionRequest{plan_context, read_view} {}
 
   std::optional<Stored> stored;  // the object that the request names
+  kv::EncodedKeyValue stored_pair;
   // It is in another version than writes are stored in, or was pruned or defaulted when it was
   // read.
   bool stored_is_outdated = false;
-  // Set instead of `stored` for an admission rule that cannot be read. It may be replaced or
-  // deleted, as it blocks other writes.
+  // Set instead of `stored` for a value that cannot be decoded and is being deleted. An admission
+  // rule blocks other writes, so it may also be replaced, and also if it cannot be decrypted.
   struct Unreadable {
     int64_t mod_revision = 0;
     StatusError error;

@@ -3,9 +3,6 @@
 #include <utility>
 
 #include "object/text.h"
-#include "server/kube/openapi/decode.h"
-#include "server/kube/openapi/protobuf_objects.h"
-#include "server/kube/storage/upstream_versions.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -13,6 +10,7 @@ namespace {
 constexpr std::string_view kMetadataOpen = "\"metadata\":{";
 constexpr std::string_view kSealed = "k8s:enc:";
 constexpr char kReasonFollows = '\n';  // no provider is called so
+constexpr char kConvertedMark = ' ';   // before the JSON
 
 std::string StoredApiVersion(const Resource& resource) {
   return resource.stored_api_version.empty() ? resource.group_version()
@@ -82,14 +80,7 @@ std::string EncodeStored(const Json& object) {
   return EncodeAs(object, object.at("apiVersion").get_ref<const std::string&>());
 }
 
-Json ParseStored(std::string_view stored) {
-  absl::StatusOr<Json> decoded = stored.starts_with(kProtobufMagic)
-                                     ? DecodeUpstreamProtobuf(stored)
-                                     : ParseJsonBody(stored, nullptr);
-  if (!decoded.ok()) return Json();
-  UpgradeStoredCrd(*decoded);
-  return *std::move(decoded);
-}
+std::string EncodeConverted(const Json& object) { return kConvertedMark + EncodeStored(object); }
 
 void SetResourceVersion(Json& object, int64_t revision) {
   object["metadata"]["resourceVersion"] = StrCat(revision);
@@ -117,17 +108,25 @@ StatusError UndecodableError(const kv::KeyValueView& pair) {
 }
 
 Result<Json> DecodeStored(const Resource& resource, const kv::KeyValueView& pair) {
-  Json object = ParseStored(pair.value);
-  if (!object.is_object() && IsSealed(pair.value)) return SealedError(pair, false);
-  if (!object.is_object()) return UndecodableError(pair);
+  absl::StatusOr<DecodedValue> value = DecodeValue(pair.value);
+  if (!value.ok() && IsSealed(pair.value)) return SealedError(pair, false);
+  if (!value.ok()) {
+    StatusError error = UndecodableError(pair);
+    if (absl::IsUnimplemented(value.status()))
+      StrAppend(&error.message, ": ", std::string(value.status().message()));
+    return error;
+  }
+  Json& object = value->object;
   if (!object["metadata"].is_object()) object["metadata"] = Json::object();
-  TurnToVersion(resource, object);
+  if (resource.converter == nullptr || !pair.value.starts_with(kConvertedMark))
+    TurnToVersion(resource, object);
   SetResourceVersion(object, pair.mod_revision);
-  return object;
+  return std::move(object);
 }
 
 Result<Json> DecodeStoredPart(const Resource& resource, const kv::KeyValueView& pair,
                               const JsonProjection& projection) {
+  if (resource.shape == nullptr && !IsOwnValue(pair.value)) return DecodeStored(resource, pair);
   const std::optional<std::string> part = projection.Apply(pair.value);
   kv::KeyValueView projected = pair;
   if (part) projected.value = *part;
@@ -142,7 +141,7 @@ StoredCut::StoredCut(const Resource& resource) {
 
 // An empty metadata is not of our shape: a comma would have to be dropped.
 std::string_view StoredCut::Rest(std::string_view stored) const {
-  if (prefix_.empty() || !stored.starts_with(prefix_)) return {};
+  if (prefix_.empty() || !stored.starts_with(prefix_) || !stored.ends_with('}')) return {};
   const std::string_view rest = stored.substr(prefix_.size());
   return rest.starts_with('"') ? rest : std::string_view();
 }

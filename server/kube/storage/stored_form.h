@@ -3,10 +3,9 @@
 // Keys are kube-apiserver's own ("/registry/pods/<namespace>/<name>"). Values are JSON that begins
 //   {"kind":"Pod","apiVersion":"v1","metadata":{
 // and has no resourceVersion, so that a GET, a list item or a watch event is one cut and one insert
-// into the stored bytes (docs/decisions/0014). What was written in another shape, or in protobuf by
-// a kube-apiserver, is parsed and written anew. A custom resource with a conversion webhook
-// keeps its apiVersion here: the caller converts it (apiextensions/conversions.h).
-// Pure functions; any thread.
+// into the stored bytes (docs/decisions/0014). Any other value goes through stored_decoder.h. A
+// custom resource with a conversion webhook keeps its apiVersion here: the caller converts it
+// (apiextensions/conversions.h). Pure functions; any thread.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +19,7 @@
 #include "server/kube/openapi/json_projection.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/resource.h"
+#include "server/kube/storage/stored_decoder.h"
 
 namespace pintle::server::kube {
 
@@ -36,9 +36,9 @@ kv::KeyRange CollectionRange(const Resource& resource, std::string_view name_spa
 std::string EncodeStored(const Json& object);
 // In the version that is stored.
 std::string EncodeStored(const Resource& resource, const Json& object);
-// Whatever is stored, as a document: JSON, or protobuf as kube-apiserver keeps the built-in kinds
-// under the same keys. No object: neither.
-Json ParseStored(std::string_view stored);
+// What a conversion webhook has made of a value, to stand in for it. DecodeStored adds no defaults
+// to it: only those of the stored version apply to a read.
+std::string EncodeConverted(const Json& object);
 // An encrypted value that was not opened. Readers get none but those that cannot be
 // (encryption/open_member.h), which then say why.
 bool IsSealed(std::string_view stored);

@@ -221,15 +221,16 @@ TEST_F(FaceTest, WatchInProtobuf) {
 TEST_F(FaceTest, ReadsWhatIsStoredInProtobuf) {
   const Json taken = {{"kind", "RangeAllocation"},
                       {"apiVersion", "v1"},
-                      {"range", "10.96.0.0/16"},
+                      {"range", "30000-32767"},
                       {"data", "Bw=="}};
   ASSERT_TRUE(member_.loop
-                  .Try(kv::PutRequest{.key = "/registry/ranges/serviceips",
+                  .Try(kv::PutRequest{.key = "/registry/ranges/servicenodeports",
                                       .value = *EncodeProtobuf(BuiltInSchema(), taken)})
                   .ok());
-  const Json service = Service("s", {{"clusterIP", "10.96.0.2"}});
+  const Json service =
+      Service("s", {{"type", "NodePort"}, {"ports", {{{"port", 80}, {"nodePort", 30002}}}}});
   EXPECT_THAT(Do("POST", kServices, service)->body(),
-              ::testing::HasSubstr("provided IP is already allocated"));
+              ::testing::HasSubstr("provided port is already allocated"));
   Json pod = Must(201, "POST", kPods, Pod("old", {{"app", "x"}}));
   pod["metadata"].erase("resourceVersion");
   ASSERT_TRUE(member_.loop

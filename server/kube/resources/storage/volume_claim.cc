@@ -159,6 +159,10 @@ Resource PersistentVolumeClaimRow() {
     object["status"] = {{"phase", "Pending"}};
     SettleDataSource(object["spec"]);
   };
+  row.default_on_read = [](Json& claim) {
+    if (Json source = At(claim, {"spec", "dataSource"}); !source.is_null())
+      SetDefault(claim["spec"], "dataSourceRef", std::move(source));
+  };
   row.prepare_for_update = SettleDataSourceUpdate;
   row.validate = ValidatePersistentVolumeClaim;
   row.columns = {NameColumn(),

@@ -189,6 +189,7 @@ class OpenMember final : public replica::LocalMember {
   replica::MemberStatus status() const override { return member_.status(); }
   Identity identity() const override { return member_.identity(); }
   std::vector<replica::ClusterMember> members() const override { return member_.members(); }
+  uint32_t feature_level() const override { return member_.feature_level(); }
   std::string downgrade_target() const override { return member_.downgrade_target(); }
   bool is_learner() const override { return member_.is_learner(); }
   void ChangeMembers(replica::MemberChange change, MembersDone done) override {
