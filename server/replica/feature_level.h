@@ -10,6 +10,7 @@
 //   1   nothing more in the log
 //   2   kDowngrade
 //   3   kTakenOver
+//   4   nothing more in the log; the Kubernetes API records cluster IPs as IPAddress objects alone
 #pragma once
 
 #include <cstdint>
@@ -19,7 +20,7 @@
 namespace pintle::server::replica {
 
 // What this binary knows.
-inline constexpr uint32_t kFeatureLevel = 3;
+inline constexpr uint32_t kFeatureLevel = 4;
 
 // A member below this level does not understand such an entry. UINT32_MAX: nor does this binary.
 constexpr uint32_t FeatureLevelOf(RequestKind kind) {

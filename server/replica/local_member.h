@@ -186,6 +186,7 @@ class LocalMember {
   virtual std::vector<ClusterMember> members() const = 0;  // sorted by id
   // The version, "3.6.0", that operators want to go back to (kDowngrade); empty: none.
   virtual std::string downgrade_target() const = 0;
+  virtual uint32_t feature_level() const = 0;  // the cluster's (feature_level.h)
   // This member is a learner, also to clients: it answers few of them.
   virtual bool is_learner() const = 0;
 

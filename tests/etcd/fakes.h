@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <atomic>
 #include <deque>
 #include <map>
 #include <memory>
@@ -20,6 +21,7 @@
 #include "server/replica/apply/command_codec.h"
 #include "server/replica/apply/downgrade_codec.h"
 #include "server/replica/errors.h"
+#include "server/replica/feature_level.h"
 #include "server/replica/local_member.h"
 #include "tests/watch/apply_loop.h"
 
@@ -312,6 +314,7 @@ class FakeMember final : public replica::LocalMember {
   watch::Hub& hub() override { return loop.hub(); }
   replica::MemberStatus status() const override { return facts; }
   std::vector<replica::ClusterMember> members() const override { return member_list; }
+  uint32_t feature_level() const override { return level; }
   std::string downgrade_target() const override { return downgrade; }
 
   bool is_learner() const override { return learner; }
@@ -371,6 +374,7 @@ class FakeMember final : public replica::LocalMember {
 
   watch::testing::ApplyLoop loop;
   std::string downgrade;
+  std::atomic<uint32_t> level = replica::kFeatureLevel;
   absl::Status refuse;        // not OK: the answer to everything that needs the others
   absl::Status refuse_reads;  // the same, to reads only
   absl::Status refuse_room;   // the same, to what takes room

@@ -1,6 +1,10 @@
 #include "server/kube/allocator/range_allocation.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "absl/strings/escaping.h"
+#include "object/path.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/storage/stored_form.h"
 
@@ -28,59 +32,52 @@ void Bitmap::Clear(uint64_t bit) {
                       : bytes_.find_first_not_of('\0'));
 }
 
-Result<Done> RangeAllocation::Load(const kv::ReadView& view) {
-  KUBE_ASSIGN_OR_RETURN(kv::EncodedKeyValue pair, ReadPair(view, key_));
-  if (pair == nullptr) return Done{};
-  kv::KeyValueView parsed;
-  if (!kv::ParseKeyValue(*pair, parsed))
+Result<RangeAllocation> RangeAllocation::Load(const kv::ReadView& view, std::string key) {
+  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found, ReadPair(view, key));
+  RangeAllocation allocation{std::move(key)};
+  if (found == nullptr) return allocation;
+  kv::KeyValueView pair;
+  if (!kv::ParseKeyValue(*found, pair))
     return InternalError("unreadable key-value pair in the store");
-  const Json object = ParseStored(parsed.value);
-  std::string bytes;
-  if (!object.is_object() || !absl::Base64Unescape(object.value("data", Json("")).is_string()
-                                                       ? object.value("data", std::string())
-                                                       : std::string("!"),
-                                                   &bytes))
-    return InternalError("the RangeAllocation " + key_ + " cannot be read");
-  if (object.value("range", Json()) != range_)
-    return InternalError("the RangeAllocation " + key_ + " was created for a range other than " +
-                         range_);
-  bits_ = Bitmap(std::move(bytes));
-  mod_revision_ = parsed.mod_revision;
-  return Done{};
+  if (IsSealed(pair.value)) return SealedError(pair, true);
+  allocation.mod_revision = pair.mod_revision;
+  allocation.is_own = IsOwnValue(pair.value);
+  const Json object = ParseStored(pair.value);
+  if (std::string bytes; absl::Base64Unescape(StringAt(object, {"data"}), &bytes)) {
+    allocation.range = StringAt(object, {"range"});
+    allocation.bits = Bitmap(std::move(bytes));
+  }
+  return allocation;
 }
 
-void RangeAllocation::Take(uint64_t offset) {
-  bits_.Set(offset);
-  changed_ = true;
+void RangeAllocation::Mark(uint64_t offset, bool taken) {
+  if (bits.Test(offset) == taken) return;
+  taken ? bits.Set(offset) : bits.Clear(offset);
+  changed = true;
 }
 
-void RangeAllocation::GiveBack(uint64_t offset) {
-  bits_.Clear(offset);
-  changed_ = true;
-}
-
-std::optional<uint64_t> RangeAllocation::TakeAny(uint64_t from) {
-  const uint64_t choices = size_ - from;
-  if (size_ <= from) return std::nullopt;
-  const uint64_t start = RandomBelow(choices);
-  for (uint64_t i = 0; i < choices; ++i) {
-    const uint64_t offset = from + (start + i) % choices;
-    if (IsTaken(offset)) continue;
-    Take(offset);
-    return offset;
+std::optional<uint64_t> PickOffset(uint64_t size, uint64_t reserved,
+                                   absl::FunctionRef<bool(uint64_t)> is_free) {
+  reserved = std::min(reserved, size);
+  for (const auto& [first, count] :
+       {std::pair(reserved, size - reserved), std::pair(uint64_t{0}, reserved)}) {
+    const uint64_t start = count == 0 ? 0 : RandomBelow(count);
+    for (uint64_t i = 0; i < count; ++i) {
+      if (const uint64_t offset = first + (start + i) % count; is_free(offset)) return offset;
+    }
   }
   return std::nullopt;
 }
 
 void RangeAllocation::AddTo(StoreTxn& txn) const {
-  if (!changed_) return;
+  if (!changed) return;
   const Json object = {{"kind", "RangeAllocation"},
                        {"apiVersion", "v1"},
                        {"metadata", Json::object()},
-                       {"range", range_},
-                       {"data", absl::Base64Escape(bits_.big_endian())}};
-  txn.guards.push_back({key_, mod_revision_});
-  txn.puts.push_back({key_, EncodeStored(object), kv::LeaseId()});
+                       {"range", range},
+                       {"data", absl::Base64Escape(bits.big_endian())}};
+  txn.guards.push_back({key, mod_revision});
+  txn.puts.push_back({key, EncodeStored(object), kv::LeaseId()});
 }
 
 }  // namespace pintle::server::kube

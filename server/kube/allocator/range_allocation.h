@@ -1,8 +1,6 @@
-// RangeAllocation: the one replicated object that says which numbers of a range are taken, as
-// kube-apiserver keeps it (/registry/ranges/serviceips, /registry/ranges/servicenodeports): a
-// bitmap in the form of Go's big.Int, bit i for offset i. A change of it travels in the same
-// transaction as the object that takes or gives back the number, guarded by its revision. One
-// attempt's worth of state; one thread.
+// RangeAllocation: a stored bitmap of the numbers of a range that are taken, in kube-apiserver's
+// format: Go's big.Int, with bit i for offset i. A change is part of the transaction of its
+// Service, guarded by the bitmap's revision. One thread.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
 #include "kv/read_view.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/storage/store_txn.h"
@@ -31,31 +30,25 @@ class Bitmap {
   std::string bytes_;
 };
 
-class RangeAllocation {
- public:
-  // `range` is what the object says of itself ("10.96.0.0/16", "30000-32767"); `size` numbers.
-  RangeAllocation(std::string key, std::string range, uint64_t size)
-      : key_(std::move(key)), range_(std::move(range)), size_(size) {}
+struct RangeAllocation {
+  std::string key;
+  std::string range{};  // "30000-32767"; empty: the value is absent or corrupt
+  Bitmap bits{};
+  int64_t mod_revision = 0;  // 0: absent
+  bool is_own = false;       // Pintle wrote it
+  bool changed = false;
 
-  // Reads the object; an absent one is an empty map.
-  Result<Done> Load(const kv::ReadView& view);
+  static Result<RangeAllocation> Load(const kv::ReadView& view, std::string key);
 
-  bool IsTaken(uint64_t offset) const { return bits_.Test(offset); }
-  void Take(uint64_t offset);
-  void GiveBack(uint64_t offset);
-  // A random free offset, not below `from`; nullopt: full.
-  std::optional<uint64_t> TakeAny(uint64_t from);
-
-  // The guard, and the new value when something changed.
+  bool is_corrupt() const { return mod_revision != 0 && range.empty(); }
+  void Mark(uint64_t offset, bool taken);
+  // The guard and the new value, if it has changed.
   void AddTo(StoreTxn& txn) const;
-
- private:
-  const std::string key_;
-  const std::string range_;
-  const uint64_t size_;
-  Bitmap bits_;
-  int64_t mod_revision_ = 0;
-  bool changed_ = false;
 };
+
+// A random one of the offsets below `size` for which `is_free` holds. As upstream, the first
+// `reserved` ones come last, since manifests name them. nullopt: none is free.
+std::optional<uint64_t> PickOffset(uint64_t size, uint64_t reserved,
+                                   absl::FunctionRef<bool(uint64_t)> is_free);
 
 }  // namespace pintle::server::kube

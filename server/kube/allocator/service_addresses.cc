@@ -1,284 +1,240 @@
 #include "server/kube/allocator/service_addresses.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
 #include "object/path.h"
 #include "object/text.h"
-#include "server/kube/allocator/range_allocation.h"
+#include "server/kube/allocator/ip_records.h"
 #include "server/kube/allocator/service_families.h"
+#include "server/kube/allocator/service_ranges.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/resources/field_error.h"
 
 namespace pintle::server::kube {
 namespace {
 
-constexpr std::string_view kIpsKey = "/registry/ranges/serviceips";
-constexpr std::string_view kPortsKey = "/registry/ranges/servicenodeports";
-
-bool ParseIp(std::string_view text, uint32_t& address) {
-  in_addr parsed;
-  if (inet_pton(AF_INET, std::string(text).c_str(), &parsed) != 1) return false;
-  address = ntohl(parsed.s_addr);
-  return true;
+ObjectKey KeyOfService(const Json& service) {
+  return {StringAt(service, {"metadata", "namespace"}), Name(service)};
 }
 
-std::string ServiceTypeOf(const Json& service) {
-  const std::string type = StringAt(service, {"spec", "type"});
-  return type.empty() ? "ClusterIP" : type;
-}
-bool WantsIp(const Json& service) { return ServiceTypeOf(service) != "ExternalName"; }
-bool WantsNodePorts(const Json& service) {
-  const std::string type = ServiceTypeOf(service);
-  return type == "NodePort" || type == "LoadBalancer";
-}
-std::string ClusterIp(const Json& service) { return StringAt(service, {"spec", "clusterIP"}); }
-
-void SetClusterIp(Json& service, const std::string& ip) {
-  service["spec"]["clusterIP"] = ip;
-  service["spec"]["clusterIPs"] = Json::array({ip});
+StatusError InvalidService(const Json& service, std::string field, const Json& value,
+                           std::string_view detail) {
+  FieldErrors errors;
+  AddInvalid(errors, std::move(field), value, detail);
+  return InvalidKind("", "Service", Name(service), errors);
 }
 
-bool HasHealthCheckPort(const Json& service) {
-  return ServiceTypeOf(service) == "LoadBalancer" &&
-         StringAt(service, {"spec", "externalTrafficPolicy"}) == "Local";
-}
-// A load balancer may reach the pods without; who asks for one gets it all the same.
-bool GetsNodePorts(const Json& service) {
-  return ServiceTypeOf(service) == "NodePort" ||
-         At(service, {"spec", "allocateLoadBalancerNodePorts"}) != false;
-}
+// The cluster IPs of one write.
+struct IpChange {
+  const kv::ReadView& view;
+  const absl::Time now;
+  StoreTxn& txn;
+  LegacyIpBitmap bitmap;
 
-// Those of its ports, and the one where nodes say whether they have backends.
-std::set<int64_t> NodePorts(const Json& service) {
-  std::set<int64_t> ports;
-  const int64_t health = IntAt(service, {"spec", "healthCheckNodePort"});
-  if (health != 0) ports.insert(health);
-  for (const Json& port : At(service, {"spec", "ports"})) {
-    const int64_t number = IntAt(port, {"nodePort"});
-    if (number != 0) ports.insert(number);
+  // A member of an old release deletes a Service without its record.
+  Result<bool> IsFree(const IpAddress& ip, const IpRecord& record) const {
+    if (bitmap.IsTaken(ip)) return false;
+    if (record.mod_revision == 0) return true;
+    if (record.service_key.empty() || !record.is_settled) return false;
+    KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue parent, ReadPair(view, record.service_key));
+    return parent == nullptr;
   }
-  return ports;
-}
 
-Json* PortsOf(Json& service) {
-  const auto ports = service["spec"].find("ports");
-  return ports != service["spec"].end() && ports->is_array() ? &*ports : nullptr;
-}
+  Result<Done> Take(const Json& service, const std::string& text, const ServiceRanges& ranges) {
+    const auto refuse = [&](std::string_view why) {
+      return InvalidService(service, "spec.clusterIPs", At(service, {"spec", "clusterIPs"}),
+                            StrCat("failed to allocate IP ", text, ": ", why));
+    };
+    const std::optional<IpAddress> ip = IpAddress::Parse(text);
+    if (!ip || std::ranges::none_of(ranges.usable, [&](const IpPrefix& range) {
+          return OffsetIn(range, *ip).has_value();
+        }))
+      return refuse("the provided network does not match the current range");
+    const ObjectKey key = KeyOfService(service);
+    const bool is_reserved = *ip == AddressAt(ranges.defaults.front(), 0) &&
+                             (key.name_space != "default" || key.name != "kubernetes");
+    KUBE_ASSIGN_OR_RETURN(const IpRecord record, IpRecord::Read(view, *ip, now));
+    KUBE_ASSIGN_OR_RETURN(const bool is_free, IsFree(*ip, record));
+    if (is_reserved || !is_free) return refuse("provided IP is already allocated");
+    PutIpRecord(*ip, key, record.mod_revision, now, txn);
+    bitmap.Mark(*ip, true);
+    return Done{};
+  }
+
+  Result<std::string> TakeAny(const Json& service, bool is_v6, const ServiceRanges& ranges) {
+    const IpAddress reserved = AddressAt(ranges.defaults.front(), 0);
+    for (const IpPrefix& range : ranges.usable) {
+      if (range.address.is_v6 != is_v6) continue;
+      const auto is_free = [&](uint64_t offset) {
+        const IpAddress ip = AddressAt(range, offset);
+        if (ip == reserved || bitmap.IsTaken(ip)) return false;
+        const auto found = view.Range(
+            {.range = {.key = StorageKey(IpAddressResource(), {"", ip.ToString()}), .end = {}},
+             .count_only = true});
+        return !found.ok() || found->count == 0;  // the guard decides
+      };
+      const uint64_t size = UsableAddresses(range);
+      const std::optional<uint64_t> offset =
+          PickOffset(size, size < 16 ? 0 : std::clamp<uint64_t>((size + 2) / 16, 16, 256), is_free);
+      if (!offset) continue;
+      const IpAddress ip = AddressAt(range, *offset);
+      PutIpRecord(ip, KeyOfService(service), 0, now, txn);
+      bitmap.Mark(ip, true);
+      return ip.ToString();
+    }
+    return InternalError(StrCat("failed to allocate a serviceIP for Service ",
+                                Quoted(Name(service)), ": range is full"));
+  }
+
+  Result<Done> TakeAll(Json& service, const std::vector<IpAddress>& held,
+                       const ServiceRanges& ranges) {
+    Json& spec = service["spec"];
+    if (StringAt(spec, {"type"}) == "ExternalName") {
+      spec.erase("clusterIP");
+      spec.erase("clusterIPs");
+      return Done{};
+    }
+    if (StringAt(spec, {"clusterIP"}) == "None") return Done{};
+    Json ips = Json::array();
+    const Json& asked = At(spec, {"clusterIPs"});
+    for (const Json& family : At(spec, {"ipFamilies"})) {
+      std::string ip = ips.size() < asked.size() ? StringAt(asked[ips.size()], {}) : "";
+      if (ip.empty()) {
+        KUBE_ASSIGN_OR_RETURN(ip, TakeAny(service, family == "IPv6", ranges));
+      } else if (std::ranges::count(held, IpAddress::Parse(ip)) == 0) {
+        KUBE_RETURN_IF_ERROR(Take(service, ip, ranges));
+      }
+      ips.push_back(std::move(ip));
+    }
+    if (ips.empty()) return Done{};
+    spec["clusterIP"] = ips.front();
+    spec["clusterIPs"] = std::move(ips);
+    return Done{};
+  }
+
+  // A record of another Service stays: the two had the same address.
+  Result<Done> Release(const Json& old, const std::vector<IpAddress>& kept) {
+    for (const IpAddress& ip : ClusterIpsOf(old)) {
+      if (std::ranges::count(kept, ip) > 0) continue;
+      KUBE_ASSIGN_OR_RETURN(const IpRecord record, IpRecord::Read(view, ip, now));
+      if (record.service_key == StorageKey(ServiceResource(), KeyOfService(old)))
+        DeleteIpRecord(ip.ToString(), record.mod_revision, txn);
+      bitmap.Mark(ip, false);
+    }
+    bitmap.AddTo(txn);
+    return Done{};
+  }
+};
+
+// The node ports of one write. Most Services have none, so the bitmap is read on demand.
+struct PortChange {
+  const kv::ReadView& view;
+  const PortRange range;
+  std::set<int64_t> held;  // by the Service, before or by now
+  std::optional<NodePorts> ports{};
+
+  Result<Done> Load() {
+    if (ports) return Done{};
+    KUBE_ASSIGN_OR_RETURN(ports, NodePorts::Load(view, range));
+    if (ports->was_corrupt())
+      return InternalError("the node port bitmap cannot be read, and is being repaired");
+    return Done{};
+  }
+
+  // `number`, or a free one if it is 0.
+  Result<int64_t> Take(int64_t number, const std::string& field, const Json& service) {
+    if (held.contains(number)) return number;
+    KUBE_RETURN_IF_ERROR(Load());
+    if (number == 0) {
+      number = ports->TakeAny().value_or(0);
+      if (number == 0) return InternalError("failed to allocate a nodePort: range is full");
+    } else if (!range.Contains(number)) {
+      return InvalidService(
+          service, field, number,
+          StrCat("provided port is not in the valid range. The range of valid ports is ",
+                 range.ToString()));
+    } else if (ports->IsTaken(number)) {
+      return InvalidService(service, field, number, "provided port is already allocated");
+    }
+    ports->Mark(number, true);
+    held.insert(number);
+    return number;
+  }
+
+  Result<Done> TakeAll(Json& service) {
+    Json& spec = service["spec"];
+    const std::string type = StringAt(spec, {"type"});
+    if (type != "NodePort" && type != "LoadBalancer") return Done{};
+    // A load balancer may do without; a port that asks for one gets it all the same.
+    const bool gets_all =
+        type == "NodePort" || At(spec, {"allocateLoadBalancerNodePorts"}) != false;
+    std::map<int64_t, int64_t> by_port;  // one number serves a port in every protocol
+    // Requested numbers first, so that a random one cannot take them.
+    for (const bool random : {false, true}) {
+      for (size_t i = 0; i < At(spec, {"ports"}).size() && (!random || gets_all); ++i) {
+        Json& port = spec["ports"][i];
+        const int64_t asked = IntAt(port, {"nodePort"});
+        if ((asked == 0) != random) continue;
+        int64_t& number = by_port[IntAt(port, {"port"})];
+        if (number == 0 || !random) {
+          KUBE_ASSIGN_OR_RETURN(number,
+                                Take(asked, StrCat("spec.ports[", i, "].nodePort"), service));
+        }
+        port["nodePort"] = number;
+      }
+    }
+    if (type == "LoadBalancer" && StringAt(spec, {"externalTrafficPolicy"}) == "Local") {
+      KUBE_ASSIGN_OR_RETURN(spec["healthCheckNodePort"], Take(IntAt(spec, {"healthCheckNodePort"}),
+                                                              "spec.healthCheckNodePort", service));
+    }
+    return Done{};
+  }
+
+  Result<Done> Release(const std::set<int64_t>& kept, StoreTxn& txn) {
+    for (const int64_t number : held) {
+      if (kept.contains(number)) continue;
+      KUBE_RETURN_IF_ERROR(Load());
+      ports->Mark(number, false);
+    }
+    if (ports) ports->AddTo(txn);
+    return Done{};
+  }
+};
 
 }  // namespace
 
-// One plan's share: both maps as the view has them, loaded when first needed.
-class ServiceAddresses::Attempt {
- public:
-  Attempt(const ServiceAddresses& addresses, const kv::ReadView& view)
-      : addresses_(addresses),
-        view_(view),
-        ips_(std::string(kIpsKey), addresses.range_, addresses.size_),
-        ports_(std::string(kPortsKey), StrCat(addresses.first_port_, "-", addresses.last_port_),
-               static_cast<uint64_t>(addresses.last_port_ - addresses.first_port_ + 1)) {}
-
-  Result<Done> TakeIp(Json& service, const Json* old);
-  Result<Done> TakePorts(Json& service, const Json* old);
-  Result<Done> GiveBackIp(const Json& old);
-  Result<Done> GiveBackPorts(const Json& old, const std::set<int64_t>& kept);
-  void AddTo(StoreTxn& txn) const {
-    ips_.AddTo(txn);
-    ports_.AddTo(txn);
-  }
-
- private:
-  Result<Done> LoadIps() { return std::exchange(ips_loaded_, true) ? Done{} : ips_.Load(view_); }
-  Result<Done> LoadPorts() {
-    return std::exchange(ports_loaded_, true) ? Done{} : ports_.Load(view_);
-  }
-  Result<Done> TakeThisIp(const Json& service, const std::string& ip);
-  // `number`, or a free one when it is 0.
-  Result<int64_t> TakePort(int64_t number, const std::string& field, const Json& service);
-  StatusError Refuse(const Json& service, std::string field, const Json& value,
-                     std::string_view detail) const {
-    FieldErrors errors;
-    AddInvalid(errors, std::move(field), value, detail);
-    return InvalidKind("", "Service", Name(service), errors);
-  }
-
-  const ServiceAddresses& addresses_;
-  const kv::ReadView& view_;
-  RangeAllocation ips_;
-  RangeAllocation ports_;
-  bool ips_loaded_ = false;
-  bool ports_loaded_ = false;
-  std::set<int64_t> held_ports_;  // by the service, before or by now
-};
-
-Result<Done> ServiceAddresses::Attempt::TakeThisIp(const Json& service, const std::string& ip) {
-  const auto refuse = [&](std::string_view why) {
-    return Refuse(service, "spec.clusterIPs", Json::array({ip}),
-                  StrCat("failed to allocated ip:", ip, " with error:", why));
-  };
-  uint64_t offset = 0;
-  if (!addresses_.FindOffset(ip, offset))
-    return refuse(StrCat("provided IP is not in the valid range. The range of valid IPs is ",
-                         addresses_.range_));
-  const bool the_kubernetes_service =
-      Name(service) == "kubernetes" && StringAt(service, {"metadata", "namespace"}) == "default";
-  if (ips_.IsTaken(offset) || (offset == 0 && !the_kubernetes_service))
-    return refuse("provided IP is already allocated");
-  ips_.Take(offset);
-  return Done{};
-}
-
-Result<Done> ServiceAddresses::Attempt::TakeIp(Json& service, const Json* old) {
-  const std::string before = old != nullptr && WantsIp(*old) ? ClusterIp(*old) : "";
-  const std::string ip = ClusterIp(service);
-  if (!WantsIp(service)) {
-    service["spec"].erase("clusterIP");
-    service["spec"].erase("clusterIPs");
-  } else if (ip == "None" || (!ip.empty() && ip == before)) {
-    SetClusterIp(service, ip);
-    return Done{};
-  } else {
-    KUBE_RETURN_IF_ERROR(LoadIps());
-    if (!ip.empty()) {
-      KUBE_RETURN_IF_ERROR(TakeThisIp(service, ip));
-      SetClusterIp(service, ip);
-    } else {
-      const std::optional<uint64_t> offset = ips_.TakeAny(1);
-      if (!offset) return InternalError("failed to allocate a serviceIP: range is full");
-      SetClusterIp(service, addresses_.FormatIp(*offset));
-    }
-  }
-  return old == nullptr ? Done{} : GiveBackIp(*old);
-}
-
-Result<Done> ServiceAddresses::Attempt::GiveBackIp(const Json& old) {
-  uint64_t offset = 0;
-  if (!WantsIp(old) || !addresses_.FindOffset(ClusterIp(old), offset)) return Done{};
-  KUBE_RETURN_IF_ERROR(LoadIps());
-  ips_.GiveBack(offset);
-  return Done{};
-}
-
-Result<int64_t> ServiceAddresses::Attempt::TakePort(int64_t number, const std::string& field,
-                                                    const Json& service) {
-  if (held_ports_.contains(number)) return number;
-  KUBE_RETURN_IF_ERROR(LoadPorts());
-  if (number == 0) {
-    const std::optional<uint64_t> offset = ports_.TakeAny(0);
-    if (!offset) return InternalError("failed to allocate a nodePort: range is full");
-    number = addresses_.first_port_ + static_cast<int64_t>(*offset);
-  } else if (number < addresses_.first_port_ || number > addresses_.last_port_) {
-    return Refuse(service, field, number,
-                  StrCat("provided port is not in the valid range. The range of valid ports "
-                         "is ",
-                         addresses_.first_port_, "-", addresses_.last_port_));
-  } else {
-    const auto offset = static_cast<uint64_t>(number - addresses_.first_port_);
-    if (ports_.IsTaken(offset))
-      return Refuse(service, field, number, "provided port is already allocated");
-    ports_.Take(offset);
-  }
-  held_ports_.insert(number);
-  return number;
-}
-
-Result<Done> ServiceAddresses::Attempt::TakePorts(Json& service, const Json* old) {
-  if (old != nullptr) held_ports_ = NodePorts(*old);
-  Json* ports = PortsOf(service);
-  std::map<int64_t, int64_t> by_port;  // one number serves a port in every protocol
-  // Asked-for numbers first, so that a random one cannot take them.
-  for (const bool random : {false, true}) {
-    if (!WantsNodePorts(service) || ports == nullptr || (random && !GetsNodePorts(service))) break;
-    for (size_t i = 0; i < ports->size(); ++i) {
-      Json& port = (*ports)[i];
-      const int64_t asked = IntAt(port, {"nodePort"});
-      if ((asked == 0) != random) continue;
-      int64_t& number = by_port[IntAt(port, {"port"})];
-      if (number == 0 || !random) {
-        KUBE_ASSIGN_OR_RETURN(number,
-                              TakePort(asked, StrCat("spec.ports[", i, "].nodePort"), service));
-      }
-      port["nodePort"] = number;
-    }
-  }
-  if (HasHealthCheckPort(service)) {
-    KUBE_ASSIGN_OR_RETURN(service["spec"]["healthCheckNodePort"],
-                          TakePort(IntAt(service, {"spec", "healthCheckNodePort"}),
-                                   "spec.healthCheckNodePort", service));
-  }
-  return old == nullptr ? Done{} : GiveBackPorts(*old, NodePorts(service));
-}
-
-Result<Done> ServiceAddresses::Attempt::GiveBackPorts(const Json& old,
-                                                      const std::set<int64_t>& kept) {
-  for (const int64_t number : NodePorts(old)) {
-    if (kept.contains(number) || number < addresses_.first_port_ || number > addresses_.last_port_)
-      continue;
-    KUBE_RETURN_IF_ERROR(LoadPorts());
-    ports_.GiveBack(static_cast<uint64_t>(number - addresses_.first_port_));
-  }
-  return Done{};
-}
-
-absl::StatusOr<ServiceAddresses> ServiceAddresses::Create(std::string range, int first_port,
-                                                          int last_port) {
-  const size_t slash = std::min(range.find('/'), range.size());
-  ServiceAddresses addresses;
-  int64_t prefix = 0;
-  if (!ParseIp(std::string_view(range).substr(0, slash), addresses.base_) ||
-      !ParseInteger(std::string_view(range).substr(std::min(slash + 1, range.size())), prefix) ||
-      prefix < 12 || prefix > 30)
-    return absl::InvalidArgumentError(
-        StrCat("service-cluster-ip-range '", range,
-               "' is not an IPv4 range from /12 to /30 like 10.96.0.0/16"));
-  if (first_port < 1 || last_port > 65535 || first_port > last_port)
-    return absl::InvalidArgumentError(StrCat("service-node-port-range ", first_port, "-", last_port,
-                                             " is not a valid port range"));
-  const uint64_t all = uint64_t{1} << (32 - prefix);
-  if (addresses.base_ % all != 0)
-    return absl::InvalidArgumentError(StrCat("service-cluster-ip-range '", range,
-                                             "' has host bits set; use the network's address"));
-  addresses.range_ = std::move(range);
-  addresses.size_ = all - 2;
-  addresses.first_port_ = first_port;
-  addresses.last_port_ = last_port;
-  return addresses;
-}
-
-std::string ServiceAddresses::FormatIp(uint64_t offset) const {
-  const uint32_t address = base_ + 1 + static_cast<uint32_t>(offset);
-  return StrCat(address >> 24, ".", (address >> 16) & 255, ".", (address >> 8) & 255, ".",
-                address & 255);
-}
-
-bool ServiceAddresses::FindOffset(std::string_view ip, uint64_t& offset) const {
-  uint32_t address = 0;
-  if (!ParseIp(ip, address) || address <= base_) return false;
-  offset = uint64_t{address} - base_ - 1;
-  return offset < size_;
-}
-
 Result<Done> ServiceAddresses::Allocate(const kv::ReadView& view, Json& service, const Json* old,
-                                        StoreTxn& txn) const {
-  KUBE_RETURN_IF_ERROR(SettleIpFamilies(service, old));
-  Attempt attempt(*this, view);
-  KUBE_RETURN_IF_ERROR(attempt.TakeIp(service, old));
-  KUBE_RETURN_IF_ERROR(attempt.TakePorts(service, old));
-  attempt.AddTo(txn);
-  return Done{};
+                                        absl::Time now, StoreTxn& txn) const {
+  const Json none;
+  const Json& before = old == nullptr ? none : *old;
+  KUBE_ASSIGN_OR_RETURN(const ServiceRanges current, ServiceRanges::Read(view, ranges));
+  KUBE_RETURN_IF_ERROR(SettleIpFamilies(service, old, current.defaults));
+  KUBE_ASSIGN_OR_RETURN(LegacyIpBitmap bitmap,
+                        LegacyIpBitmap::Load(view, ranges.front(), needs_legacy_bitmap()));
+  IpChange ips{view, now, txn, std::move(bitmap)};
+  KUBE_RETURN_IF_ERROR(ips.TakeAll(service, ClusterIpsOf(before), current));
+  KUBE_RETURN_IF_ERROR(ips.Release(before, ClusterIpsOf(service)));
+  PortChange ports{view, node_ports, HeldNodePorts(before)};
+  KUBE_RETURN_IF_ERROR(ports.TakeAll(service));
+  return ports.Release(HeldNodePorts(service), txn);
 }
 
-Result<Done> ServiceAddresses::Release(const kv::ReadView& view, const Json& old,
+Result<Done> ServiceAddresses::Release(const kv::ReadView& view, const Json& old, absl::Time now,
                                        StoreTxn& txn) const {
-  Attempt attempt(*this, view);
-  KUBE_RETURN_IF_ERROR(attempt.GiveBackIp(old));
-  KUBE_RETURN_IF_ERROR(attempt.GiveBackPorts(old, {}));
-  attempt.AddTo(txn);
-  return Done{};
+  KUBE_ASSIGN_OR_RETURN(LegacyIpBitmap bitmap,
+                        LegacyIpBitmap::Load(view, ranges.front(), needs_legacy_bitmap()));
+  IpChange ips{view, now, txn, std::move(bitmap)};
+  KUBE_RETURN_IF_ERROR(ips.Release(old, {}));
+  return PortChange{view, node_ports, HeldNodePorts(old)}.Release({}, txn);
+}
+
+std::string ServiceAddresses::FirstIp(const kv::ReadView& view) const {
+  const Result<ServiceRanges> current = ServiceRanges::Read(view, ranges);
+  return AddressAt((current.ok() ? current->defaults : ranges).front(), 0).ToString();
 }
 
 }  // namespace pintle::server::kube

@@ -1,5 +1,6 @@
 #include "server/kube/allocator/service_families.h"
 
+#include <algorithm>
 #include <string>
 
 #include "object/path.h"
@@ -12,7 +13,6 @@ namespace {
 
 constexpr const char* kSingle = "SingleStack";
 constexpr const char* kRequireDual = "RequireDualStack";
-constexpr const char* kClusterFamily = "IPv4";
 
 std::string Policy(const Json& spec) { return StringAt(spec, {"ipFamilyPolicy"}); }
 std::string FamilyOf(const std::string& ip) { return Contains(ip, ":") ? "IPv6" : "IPv4"; }
@@ -67,11 +67,11 @@ void FollowPolicy(Json& spec, const Json* old, FieldErrors& errors) {
 }
 
 // Families that the addresses tell.
-void InferFamilies(Json& spec, FieldErrors& errors) {
+void InferFamilies(Json& spec, const Json& configured, FieldErrors& errors) {
   const Json ips = At(spec, {"clusterIPs"});
   for (size_t i = At(spec, {"ipFamilies"}).size(); i < ips.size() && ips[i] != "None"; ++i) {
     const std::string family = FamilyOf(ips[i].get<std::string>());
-    if (family == kClusterFamily) {
+    if (std::count(configured.begin(), configured.end(), Json(family)) > 0) {
       spec["ipFamilies"].push_back(family);
     } else {
       AddInvalid(errors, Indexed("spec.clusterIPs", i), ips,
@@ -80,41 +80,40 @@ void InferFamilies(Json& spec, FieldErrors& errors) {
   }
 }
 
-void SettleFreeFamilies(Json& spec) {
+void FillFamilies(Json& spec, const Json& configured) {
   Json& families = spec["ipFamilies"];
-  if (families.empty()) families = Json::array({kClusterFamily});
-  if (families.size() < 2 && Policy(spec) != kSingle)
+  if (families.empty()) families = Json::array({configured.front()});
+  const bool may_have_both = configured.size() == 2 || IsHeadlessWithoutSelector(spec);
+  if (may_have_both && families.size() < 2 && Policy(spec) != kSingle)
     families.push_back(families[0] == "IPv4" ? "IPv6" : "IPv4");
 }
 
-void CheckFamilies(Json& spec, FieldErrors& errors) {
-  if (Policy(spec) == kRequireDual)
+void CheckFamilies(const Json& spec, const Json& configured, FieldErrors& errors) {
+  if (Policy(spec) == kRequireDual && configured.size() < 2)
     AddInvalid(errors, "spec.ipFamilyPolicy", kRequireDual,
                "this cluster is not configured for dual-stack services");
   const Json& families = At(spec, {"ipFamilies"});
   for (size_t i = 0; i < families.size(); ++i) {
-    if (families[i] != kClusterFamily)
+    if (std::count(configured.begin(), configured.end(), families[i]) == 0)
       AddInvalid(errors, Indexed("spec.ipFamilies", i), families[i],
                  "not configured on this cluster");
   }
-  if (families.empty()) spec["ipFamilies"] = Json::array({kClusterFamily});
 }
 
 }  // namespace
 
-Result<Done> SettleIpFamilies(Json& service, const Json* old) {
+Result<Done> SettleIpFamilies(Json& service, const Json* old, const std::vector<IpPrefix>& ranges) {
   Json& spec = service["spec"];
   if (StringAt(spec, {"type"}) == "ExternalName" || StaysAsItIs(spec, old)) return Done{};
   FieldErrors errors;
   SettlePolicy(spec, old);
   FollowPolicy(spec, old, errors);
-  InferFamilies(spec, errors);
-  if (errors.empty() && IsHeadlessWithoutSelector(spec)) {
-    SettleFreeFamilies(spec);
-  } else if (errors.empty()) {
-    CheckFamilies(spec, errors);
-  }
+  Json configured = Json::array();
+  for (const IpPrefix& range : ranges) configured.push_back(range.address.is_v6 ? "IPv6" : "IPv4");
+  InferFamilies(spec, configured, errors);
+  if (errors.empty() && !IsHeadlessWithoutSelector(spec)) CheckFamilies(spec, configured, errors);
   if (!errors.empty()) return InvalidKind("", "Service", Name(service), errors);
+  FillFamilies(spec, configured);
   return Done{};
 }
 

@@ -1,8 +1,11 @@
-// ServiceFamilies: ipFamilies and ipFamilyPolicy of a Service, settled by what the cluster has. Its
-// service range is of one family, IPv4 (service_addresses.h). Pure; any thread.
+// ServiceFamilies: ipFamilies and ipFamilyPolicy of a Service, settled by the families of the
+// cluster's default ranges. Pure; any thread.
 // Source: kube-apiserver, pkg/registry/core/service/storage/alloc.go.
 #pragma once
 
+#include <vector>
+
+#include "server/kube/formats/ip_address.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/resources/resource.h"
 
@@ -10,6 +13,6 @@ namespace pintle::server::kube {
 
 // Fills in what the client left out, and refuses (422) what this cluster has not. `old` null:
 // create. After validation, before addresses are taken.
-Result<Done> SettleIpFamilies(Json& service, const Json* old);
+Result<Done> SettleIpFamilies(Json& service, const Json* old, const std::vector<IpPrefix>& ranges);
 
 }  // namespace pintle::server::kube

@@ -149,6 +149,8 @@ struct Resource {
 
   // Fills in what the user left out. Called on create, update and patch, after decoding.
   std::function<void(Json& object)> set_defaults = [](Json&) {};
+  // After set_defaults, for an object that an older kube-apiserver stored; may be null.
+  std::function<void(Json& object)> default_on_read;
   // Create only: drops or sets what a client may not choose (initial status, spec.finalizers of a
   // Namespace, …).
   std::function<void(Json& object, absl::Time now)> prepare_for_create = [](Json&, absl::Time) {};

@@ -2,8 +2,9 @@
 
 #include <set>
 
+#include "server/kube/allocator/node_ports.h"
 #include "server/kube/allocator/range_allocation.h"
-#include "server/kube/allocator/service_addresses.h"
+#include "server/kube/allocator/service_ranges.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/storage/stored_form.h"
 
@@ -26,23 +27,40 @@ TEST(Bitmap, IsGosBigInteger) {
   EXPECT_EQ(bits.big_endian(), "");
 }
 
-TEST(RangeAllocation, TakesEveryNumberOnce) {
-  RangeAllocation range("k", "r", 20);
+TEST(PickOffset, TakesEveryNumberOnceAndTheReservedOnesLast) {
   std::set<uint64_t> taken;
-  while (const auto offset = range.TakeAny(1)) EXPECT_TRUE(taken.insert(*offset).second);
-  EXPECT_EQ(taken.size(), 19u);
-  EXPECT_FALSE(taken.contains(0));
-  range.GiveBack(7);
-  EXPECT_EQ(range.TakeAny(1), 7u);
+  while (const auto offset =
+             PickOffset(20, 4, [&](uint64_t each) { return !taken.contains(each); })) {
+    EXPECT_EQ(*offset < 4, taken.size() >= 16);
+    taken.insert(*offset);
+  }
+  EXPECT_EQ(taken.size(), 20u);
 }
 
-TEST(ServiceAddresses, ChecksItsOptions) {
-  EXPECT_TRUE(ServiceAddresses::Create("10.96.0.0/16", 30000, 32767).ok());
-  EXPECT_EQ(ServiceAddresses::Create("10.96.0.0/16", 30000, 32767)->first_ip(), "10.96.0.1");
-  for (const char* bad : {"", "10.96.0.0", "10.96.0.0/8", "10.96.0.0/31", "10.96.0.1/16",
-                          "fd00::/108", "10.96.0.0/x"})
-    EXPECT_FALSE(ServiceAddresses::Create(bad, 30000, 32767).ok()) << bad;
-  EXPECT_FALSE(ServiceAddresses::Create("10.96.0.0/16", 5, 4).ok());
+TEST(ServiceRanges, AreParsedAsKubeApiServerDoes) {
+  for (const auto& [text, first] : {std::pair("10.96.0.0/16", "10.96.0.1"),
+                                    {"10.0.0.0/8", "10.0.0.1"},
+                                    {"10.96.3.7/16", "10.96.0.1"},
+                                    {"fd00::/108,10.96.0.0/12", "fd00::1"},
+                                    {"fd00::/48", "fd00::1"}})
+    EXPECT_EQ(AddressAt(ParseServiceRanges(text)->front(), 0).ToString(), first);
+  for (const char* bad :
+       {"", "10.96.0.0", "10.96.0.0/31", "10.96.0.0/x", "10.0.0.0/24,10.1.0.0/24"})
+    EXPECT_FALSE(ParseServiceRanges(bad).ok()) << bad;
+}
+
+TEST(ServiceRanges, ExcludeTheNetworkAndTheBroadcastAddress) {
+  const IpPrefix range = *IpPrefix::Parse("10.96.0.0/23");
+  EXPECT_EQ(OffsetIn(range, *IpAddress::Parse("10.96.1.254")), 509u);
+  EXPECT_EQ(AddressAt(range, 509).ToString(), "10.96.1.254");
+  for (const char* outside : {"10.96.0.0", "10.96.1.255", "10.96.2.1", "fd00::1"})
+    EXPECT_EQ(OffsetIn(range, *IpAddress::Parse(outside)), std::nullopt) << outside;
+}
+
+TEST(PortRange, HasBothSpellings) {
+  EXPECT_EQ(PortRange::Parse("80+20")->ToString(), "80-100");
+  for (const char* bad : {"", "5-4", "1-65536", "-1-4", "65535+1", "a-b"})
+    EXPECT_EQ(PortRange::Parse(bad), std::nullopt) << bad;
 }
 
 TEST(StoredForm, IsSplicedToTheSameObject) {

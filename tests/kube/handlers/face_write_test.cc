@@ -256,11 +256,10 @@ TEST_F(FaceTest, ServicesHoldAddresses) {
   EXPECT_EQ(first["spec"]["clusterIPs"], Json::array({ip}));
   EXPECT_THAT(
       Must(422, "POST", kServices, Service("b", {{"clusterIP", ip}}))["message"].get<std::string>(),
-      HasSubstr("failed to allocated ip:" + ip + " with error:provided IP is already allocated"));
+      HasSubstr("failed to allocate IP " + ip + ": provided IP is already allocated"));
   EXPECT_THAT(Must(422, "POST", kServices, Service("b", {{"clusterIP", "10.97.0.1"}}))["message"]
                   .get<std::string>(),
-              HasSubstr("provided IP is not in the valid range. The range of valid IPs is "
-                        "10.96.0.0/16"));
+              HasSubstr("the provided network does not match the current range"));
   EXPECT_EQ(
       Must(201, "POST", kServices, Service("h", {{"clusterIP", "None"}}))["spec"]["clusterIP"],
       "None");

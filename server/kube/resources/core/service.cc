@@ -1,4 +1,5 @@
 #include "object/path.h"
+#include "object/text.h"
 #include "server/kube/resources/core/service_network.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
@@ -34,6 +35,28 @@ std::string Ports(const Json& service) {
     AppendPart(text, part + "/" + StringAt(port, {"protocol"}));
   }
   return OrNone(text);
+}
+
+// Services from before dual stack. Their cluster had one family, that of their address.
+void FillOldService(Json& service) {
+  FillClusterIps(service);
+  Json& spec = MakeObject(service, "spec");
+  if (StringAt(spec, {"type"}) == "ExternalName") {
+    spec.erase("internalTrafficPolicy");
+    return;
+  }
+  if (!At(spec, {"ipFamilies"}).empty()) return;
+  if (StringAt(spec, {"clusterIP"}) == "None" && At(spec, {"selector"}).empty()) {
+    spec["ipFamilies"] = {"IPv4", "IPv6"};
+    spec["ipFamilyPolicy"] = "RequireDualStack";
+    return;
+  }
+  Json families = Json::array();
+  for (const Json& ip : At(spec, {"clusterIPs"}))
+    families.push_back(Contains(StringAt(ip, {}), ":") ? "IPv6" : "IPv4");
+  if (families.empty()) return;
+  spec["ipFamilyPolicy"] = families.size() == 1 ? "SingleStack" : "RequireDualStack";
+  spec["ipFamilies"] = std::move(families);
 }
 
 std::vector<Column> ServiceColumns() {
@@ -75,6 +98,7 @@ Resource ServiceRow() {
   row.create_on_update = true;
   row.answers_deleted = true;
   row.set_defaults = SetServiceDefaults;
+  row.default_on_read = FillOldService;
   row.prepare_for_create = [](Json& object, absl::Time) {
     FillClusterIps(object);
     object["status"] = {{"loadBalancer", Json::object()}};

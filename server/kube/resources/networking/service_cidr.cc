@@ -78,10 +78,6 @@ std::string RangesText(const Json& ranges) {
 Resource AddressRow(const char* kind, const char* plural) {
   Resource row = PlainRow("networking.k8s.io", "io.k8s.api.networking.v1", kind, plural);
   row.namespaced = false;
-  row.unobeyed =
-      "Pintle stores IPAddresses and ServiceCIDRs, but allocates Service IPs from "
-      "--service-cluster-ip-range";
-  row.reconciler = Reconciler::kApiServer;
   return row;
 }
 

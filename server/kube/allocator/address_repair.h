@@ -1,0 +1,54 @@
+// AddressRepair: makes the IPAddress objects and the node port bitmap agree with the Services. That
+// converts the stores of older releases of Pintle and Kubernetes, and cleans up after a
+// kube-apiserver that died between its two writes. Threads: any; a run reads a page at a time on
+// its executor.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <utility>
+
+#include "absl/functional/any_invocable.h"
+#include "net/io/executor.h"
+#include "server/kube/allocator/service_addresses.h"
+#include "server/replica/local_member.h"
+
+namespace pintle::server::kube {
+
+class AddressRepair {
+ public:
+  // Both outlive this.
+  AddressRepair(replica::LocalMember& member, const ServiceAddresses& addresses,
+                std::function<absl::Time()> now)
+      : member_(member), addresses_(addresses), now_(std::move(now)) {}
+
+  // Nothing may be allocated until one run has found nothing missing. Calls `done` on the
+  // executor's thread; at once after the first success.
+  using Finished = absl::AnyInvocable<void(Result<Done>)>;
+  void Ensure(net::Executor& executor, Finished done);
+
+  // Every few seconds, always on the same executor: starts a run if one is due.
+  void Look(net::Executor& executor);
+
+ private:
+  class Run;
+
+  replica::LocalMember& member_;
+  const ServiceAddresses& addresses_;
+  const std::function<absl::Time()> now_;
+  std::atomic<bool> repaired_ = false;
+
+  std::mutex mutex_;
+  std::map<int64_t, absl::Time> unused_since_;  // node ports that are taken by no Service
+
+  // Look's.
+  bool running_ = false;
+  absl::Time last_run_ = absl::InfinitePast();
+  std::pair<int64_t, int64_t> last_counts_;  // of Services and IPAddresses
+};
+
+}  // namespace pintle::server::kube
