@@ -19,6 +19,7 @@ struct ClientCertificate {
   // Why it is not to be believed; empty: it is, until it expires. Only listeners that ask for a
   // certificate without wanting one (TlsOptions::ask_for_certificate) let such clients in.
   std::string refusal;
+  bool is_of_proxy_ca = false;  // TlsOptions::proxy_ca_file vouches for it, whatever `refusal` is
 };
 
 struct PeerIdentity {

@@ -159,6 +159,19 @@ absl::Status UseAuthorities(SSL_CTX* context, const std::string& ca_file, bool t
   return absl::OkStatus();
 }
 
+absl::Status UseProxyCa(TlsMaterial& material) {
+  const std::string& path = material.options.proxy_ca_file;
+  if (path.empty()) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(material.proxy_ca, NewContext(material.options, TLS_server_method()));
+  PINTLE_RETURN_IF_ERROR(UseAuthorities(material.proxy_ca.get(), path, true));
+  // Clients choose their certificate by the issuers that the server names.
+  STACK_OF(X509_NAME)* names = SSL_CTX_get_client_CA_list(material.server.get());
+  STACK_OF(X509_NAME)* all = names == nullptr ? sk_X509_NAME_new_null() : SSL_dup_CA_list(names);
+  SSL_add_file_cert_subjects_to_stack(all, PemFile(path).path());
+  SSL_CTX_set_client_CA_list(material.server.get(), all);
+  return absl::OkStatus();
+}
+
 std::string HexOf(const ASN1_INTEGER* serial) {
   BIGNUM* number = ASN1_INTEGER_to_BN(serial, nullptr);
   char* hex = BN_bn2hex(number);
@@ -239,8 +252,10 @@ absl::StatusOr<std::shared_ptr<const TlsMaterial>> LoadTlsMaterial(const TlsOpti
     PINTLE_RETURN_IF_ERROR(UsePair(server, options.cert_file, options.key_file));
     SSL_CTX_set_alpn_select_cb(
         server, options.http2 ? SelectAlpn<kAlpnOffer> : SelectAlpn<kAlpnOfferOfOld>, nullptr);
-    if (options.client_cert_auth || !options.trusted_ca_file.empty()) {
+    if (options.client_cert_auth || !options.trusted_ca_file.empty() ||
+        !options.proxy_ca_file.empty()) {
       PINTLE_RETURN_IF_ERROR(UseAuthorities(server, options.trusted_ca_file, true));
+      PINTLE_RETURN_IF_ERROR(UseProxyCa(*material));
       const int wanted = options.ask_for_certificate ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
       SSL_CTX_set_verify(server, SSL_VERIFY_PEER | wanted, nullptr);
       SSL_CTX_set_cert_verify_callback(server, verify, nullptr);
@@ -268,7 +283,7 @@ std::vector<std::string> StampsOf(const TlsOptions& options) {
   std::vector<std::string> stamps;
   for (const std::string* path :
        {&options.cert_file, &options.key_file, &options.client_cert_file, &options.client_key_file,
-        &options.trusted_ca_file, &options.crl_file}) {
+        &options.trusted_ca_file, &options.proxy_ca_file, &options.crl_file}) {
     struct stat facts {};
     if (path->empty() || stat(path->c_str(), &facts) != 0) {
       stamps.emplace_back();

@@ -23,6 +23,7 @@ struct TlsMaterial {
   TlsOptions options;
   SslContextPtr server;           // null: there is no certificate to show
   SslContextPtr client;           // for dialing
+  SslContextPtr proxy_ca;         // only its store is used; null: there is none
   std::set<std::string> revoked;  // serial numbers, in hexadecimal
 
   // Without a trusted_ca_file: the system's authorities, of which there are many, are read when the

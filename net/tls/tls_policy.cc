@@ -30,6 +30,18 @@ std::string WithoutPort(std::string_view address) {
   return std::string(address);
 }
 
+bool IsOfProxyCa(X509_STORE_CTX* shown, const TlsMaterial& material) {
+  const OpensslPointer<X509_STORE_CTX, X509_STORE_CTX_free> check(X509_STORE_CTX_new());
+  if (check == nullptr ||
+      X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(material.proxy_ca.get()),
+                          X509_STORE_CTX_get0_cert(shown),
+                          X509_STORE_CTX_get0_untrusted(shown)) != 1)
+    return false;
+  X509_STORE_CTX_set_default(check.get(), "ssl_client");
+  X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_PARTIAL_CHAIN);
+  return X509_verify_cert(check.get()) == 1;
+}
+
 }  // namespace
 
 // OpenSSL's question whether a chain is good: its own answer, and then what the options ask for.
@@ -40,6 +52,15 @@ struct TlsVerifier {
     auto& connection = *static_cast<TlsConnection*>(SSL_get_ex_data(ssl, ConnectionIndex()));
     const TlsMaterial& material = *connection.material_;
     if (connection.dialed_ && !material.options.verify_server) return 1;
+    if (!connection.dialed_ && material.proxy_ca != nullptr) {
+      connection.is_of_proxy_ca_ = IsOfProxyCa(store, material);
+      // Without a CA for users, the system's must not vouch for one.
+      if (material.options.trusted_ca_file.empty()) {
+        connection.refusal_ = "no CA is configured for client certificates";
+        X509_STORE_CTX_set_error(store, X509_V_ERR_APPLICATION_VERIFICATION);
+        return material.options.ask_for_certificate ? 1 : 0;
+      }
+    }
     material.TrustSystem(X509_STORE_CTX_get0_store(store), connection.dialed_);
     const int refused = !connection.dialed_ && material.options.ask_for_certificate ? 1 : 0;
     if (X509_verify_cert(store) != 1) {
@@ -70,6 +91,7 @@ std::shared_ptr<const ClientCertificate> TlsConnection::certificate() const {
   if (shown == nullptr) return nullptr;
   ClientCertificate certificate = FactsOf(shown);
   certificate.refusal = refusal_;
+  certificate.is_of_proxy_ca = is_of_proxy_ca_;
   return std::make_shared<const ClientCertificate>(std::move(certificate));
 }
 

@@ -42,7 +42,8 @@ struct TlsOptions {
   bool client_cert_auth = false;  // clients must show a certificate; so with any trusted_ca_file
   // They may show one instead, and whoever answers them is told whether it is good.
   bool ask_for_certificate = false;
-  std::string crl_file;  // PEM or DER; checked by serial number only, as etcd does
+  std::string proxy_ca_file;  // with that: a second CA bundle, whose verdict is reported apart
+  std::string crl_file;       // PEM or DER; checked by serial number only, as etcd does
   // One of them must be the common name, or a name in the certificate; empty: any.
   std::vector<std::string> allowed_common_names;
   std::vector<std::string> allowed_hostnames;
@@ -87,6 +88,7 @@ class TlsConnection {
   bool dialed_ = false;
   std::string other_side_;  // the host that was dialed, or the client's address without its port
   std::string refusal_;
+  bool is_of_proxy_ca_ = false;
   std::vector<std::string> hosts_to_look_up_;
 };
 

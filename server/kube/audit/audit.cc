@@ -1,13 +1,18 @@
 #include "server/kube/audit/audit.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "net/http/forwarding_exchange.h"
+#include "object/path.h"
 #include "object/text.h"
 #include "object/times.h"
 #include "server/kube/authentication/claims.h"
+#include "server/kube/formats/ip_address.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
+#include "server/kube/openapi/protobuf_objects.h"
+#include "server/kube/request/media.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
@@ -15,6 +20,8 @@ namespace {
 
 constexpr size_t kMostTextBytes = 4096;     // of each text that a client can choose
 constexpr size_t kMaxPartBytes = 32 << 10;  // of a user, and of all annotations
+constexpr size_t kMaxResponseBytes = size_t{4} << 20;
+constexpr size_t kMaxForwardedFor = 32;
 
 // Only the name of a user with too many groups or extras.
 Json AuditedUser(const User& user) {
@@ -56,6 +63,47 @@ std::string WithoutPort(const std::string& address) {
   return host;
 }
 
+// Null if it is no object or patch.
+Json DecodedBody(std::string_view content_type, std::string_view body) {
+  if (body.starts_with(kProtobufMagic))
+    return DecodeProtobuf(BuiltInSchema(), nullptr, body).value_or(Json());
+  Json decoded = ParseBoundedJson(body);
+  if (decoded.is_structured()) return decoded;
+  if (!Contains(content_type, "yaml")) return nullptr;
+  Result<Json> yaml = ParseYaml(body, nullptr);
+  return yaml.ok() && yaml->is_structured() ? *std::move(yaml) : Json();
+}
+
+Json AuditedObject(const AuditRule& rule, Json object) {
+  const auto omit = [](Json& each) {
+    if (At(each, {"metadata"}).is_object()) each["metadata"].erase("managedFields");
+  };
+  if (rule.omits_managed_fields) {
+    omit(object);
+    ForEach(object, "items", omit);
+  }
+  return object;
+}
+
+void AddBodies(const AuditRecord& record, const Json& response, Json& line) {
+  if (At(response, {"kind"}) == "Status") {
+    for (const char* name : {"status", "message", "reason", "details"}) {
+      if (response.contains(name)) line["responseStatus"][name] = response[name];
+    }
+  }
+  if (record.wanted.is_path() || !record.is_allowed) return;
+  const AuditRule& rule = *record.rule;
+  if (Json sent = record.body.empty() ? Json() : DecodedBody(record.body_type, record.body);
+      !sent.is_null())
+    line["requestObject"] = AuditedObject(rule, std::move(sent));
+  if (rule.level == AuditLevel::kRequestResponse && !response.is_null())
+    line["responseObject"] = AuditedObject(rule, response);
+}
+
+bool Logs(const AuditRule& rule, std::string_view stage) {
+  return rule.level != AuditLevel::kNone && std::ranges::count(rule.omitted_stages, stage) == 0;
+}
+
 class AuditedExchange final : public net::ForwardingExchange {
  public:
   AuditedExchange(std::shared_ptr<net::HttpExchange> inner, std::shared_ptr<AuditRecord> record,
@@ -69,23 +117,38 @@ class AuditedExchange final : public net::ForwardingExchange {
   ~AuditedExchange() override {
     net::Executor& request = inner().executor();
     if (request.failed()) {
-      request.Invoke([this] { sink_->Write(AuditLine(*record_, "Panic", 500, now_())); });
-    } else if (record_->relayed && !complete_) {
-      // Without a status the client left first, though the backend may have acted.
-      const int status = stream_status_ == 0 ? 503 : stream_status_;
-      request.Invoke(
-          [&] { sink_->Write(AuditLine(*record_, "ResponseComplete", status, now_())); });
+      request.Invoke([this] { Log("Panic", 500); });
+    } else if (!complete_ && (record_->relayed || record_->policy != nullptr)) {
+      // Without a status the client left first, though the request may have had its effect.
+      request.Invoke([this] { Complete(stream_status_ == 0 ? 503 : stream_status_, {}); });
     }
   }
 
   void Respond(int status, net::Headers headers, std::string body) override {
-    complete_ = true;
-    Note("ResponseComplete", status, headers);
+    headers.Add("audit-id", record_->id);
+    body_type_ = headers.Get("content-type");
+    Complete(status, body);
     inner().Respond(status, std::move(headers), std::move(body));
   }
   void Start(int status, net::Headers headers) override {
-    Note("ResponseStarted", stream_status_ = status, headers);
+    headers.Add("audit-id", record_->id);
+    body_type_ = headers.Get("content-type");
+    NoteStart(status);
     inner().Start(status, std::move(headers));
+  }
+  bool Write(std::string chunk) override {
+    if (KeepsChunk(chunk.size())) body_ += chunk;
+    return inner().Write(std::move(chunk));
+  }
+  bool WritePieces(net::ByteQueue chunk) override {
+    if (!KeepsChunk(chunk.size())) return inner().WritePieces(std::move(chunk));
+    std::string bytes;
+    chunk.Take(bytes, chunk.size());
+    return Write(std::move(bytes));
+  }
+  void Finish() override {
+    if (record_->policy != nullptr) Complete(stream_status_, body_);
+    inner().Finish();
   }
   bool Upgrade(net::Headers headers, absl::AnyInvocable<void(std::string)> on_message) override {
     headers.Add("audit-id", record_->id);
@@ -100,24 +163,93 @@ class AuditedExchange final : public net::ForwardingExchange {
 
  private:
   bool NoteUpgrade(bool upgraded) {
-    net::Headers sent;
-    if (upgraded) Note("ResponseStarted", stream_status_ = 101, sent);
+    if (upgraded) NoteStart(101);
     return upgraded;
   }
 
-  void Note(std::string_view stage, int status, net::Headers& headers) {
-    headers.Add("audit-id", record_->id);
-    if (IsWorthALine(*record_, status)) sink_->Write(AuditLine(*record_, stage, status, now_()));
+  bool is_long_running() const { return record_->relayed || record_->wanted.verb == "watch"; }
+  bool wants_response() const {
+    return record_->rule != nullptr && record_->rule->level == AuditLevel::kRequestResponse &&
+           !is_long_running() && !is_truncated_;
+  }
+
+  bool KeepsChunk(size_t bytes) {
+    if (!wants_response()) return false;
+    if (body_.size() + bytes <= kMaxResponseBytes) return true;
+    is_truncated_ = true;
+    record_->notes["audit.k8s.io/truncated"] = "true";
+    std::string().swap(body_);
+    return false;
+  }
+
+  void NoteStart(int status) {
+    stream_status_ = status;
+    if (record_->policy == nullptr || is_long_running()) Log("ResponseStarted", status);
+  }
+
+  void Complete(int status, std::string_view body) {
+    if (std::exchange(complete_, true)) return;
+    if (record_->policy == nullptr) return Log("ResponseComplete", status);
+    // Upstream has this one event for a request that is not authenticated.
+    const char* stage = record_->rule == nullptr ? "ResponseStarted" : "ResponseComplete";
+    const bool is_status =
+        status >= 400 || (record_->wanted.verb == "delete" && body.size() < kMostTextBytes);
+    const bool is_kept = body.data() == body_.data() ? wants_response() : KeepsChunk(body.size());
+    Log(stage, status, is_kept || (is_status && body.size() <= kMaxPartBytes) ? body : "");
+  }
+
+  void Log(std::string_view stage, int status, std::string_view body = {}) {
+    AuditRecord& record = *record_;
+    if (record.policy != nullptr && record.rule == nullptr)
+      record.rule = &record.policy->RuleFor(nullptr, record.wanted);
+    if (record.policy == nullptr ? stage != "Panic" && !IsWorthALine(record, status)
+                                 : !Logs(*record.rule, stage))
+      return;
+    sink_->Write(AuditLine(record, stage, status, now_(),
+                           body.empty() ? Json() : DecodedBody(body_type_, body)));
   }
 
   const std::shared_ptr<AuditRecord> record_;
   const std::shared_ptr<AuditSink> sink_;
   const std::function<absl::Time()> now_;
   bool complete_ = false;
-  int stream_status_ = 0;  // 0: the response is no stream
+  int stream_status_ = 0;         // 0: the response is no stream
+  std::string body_type_, body_;  // of a list that is streamed, if the rule asks for it
+  bool is_truncated_ = false;
 };
 
 }  // namespace
+
+void NoteReceived(AuditRecord& record, const net::HttpRequest& request, AuditSink& sink) {
+  if (record.policy == nullptr || record.rule != nullptr) return;
+  record.rule = &record.policy->RuleFor(record.user.get(), record.wanted);
+  if (record.rule->level >= AuditLevel::kRequest && !record.wanted.is_path()) {
+    record.body_type = request.headers.Get("content-type");
+    record.body = request.body;
+  }
+  if (Logs(*record.rule, "RequestReceived"))
+    sink.Write(AuditLine(record, "RequestReceived", 0, record.received));
+}
+
+void NoteAuthorization(AuditRecord& record, bool allowed, const std::string& reason) {
+  if (record.policy == nullptr) return;
+  record.is_allowed = allowed;
+  record.notes["authorization.k8s.io/decision"] = allowed ? "allow" : "forbid";
+  record.notes["authorization.k8s.io/reason"] = reason;
+}
+
+std::vector<std::string> ForwardedFor(const net::Headers& headers) {
+  std::vector<std::string> addresses;
+  const std::string all = StrCat(headers.Get("x-forwarded-for").substr(0, kMostTextBytes), ",",
+                                 headers.Get("x-real-ip").substr(0, kMostTextBytes));
+  for (const std::string_view part : Split(all, ',')) {
+    const std::optional<IpAddress> ip = IpAddress::Parse(Trim(part));
+    if (ip && addresses.size() < kMaxForwardedFor &&
+        std::ranges::count(addresses, ip->ToString()) == 0)
+      addresses.push_back(ip->ToString());
+  }
+  return addresses;
+}
 
 bool IsWorthALine(const AuditRecord& record, int status) {
   if (status == 401 || status == 403 || record.relayed) return true;
@@ -128,20 +260,26 @@ bool IsWorthALine(const AuditRecord& record, int status) {
   return !reads || wanted.resource == "secrets";
 }
 
-std::string AuditLine(const AuditRecord& record, std::string_view stage, int status,
-                      absl::Time now) {
+std::string AuditLine(const AuditRecord& record, std::string_view stage, int status, absl::Time now,
+                      const Json& response) {
+  Json sources = record.forwarded_for;
+  if (const std::string peer = WithoutPort(record.source);
+      sources.empty() || sources.back() != peer)
+    sources.push_back(peer);
   Json line = {{"kind", "Event"},
                {"apiVersion", "audit.k8s.io/v1"},
-               {"level", "Metadata"},
+               {"level", AuditLevelName(record.rule == nullptr ? AuditLevel::kMetadata
+                                                               : record.rule->level)},
                {"auditID", record.id},
                {"stage", stage},
                {"requestURI", record.uri.substr(0, kMostTextBytes)},
                {"verb", record.wanted.verb},
                {"user", record.user == nullptr ? Json::object() : AuditedUser(*record.user)},
-               {"sourceIPs", Json::array({WithoutPort(record.source)})},
-               {"responseStatus", {{"metadata", Json::object()}, {"code", status}}},
+               {"sourceIPs", std::move(sources)},
                {"requestReceivedTimestamp", Rfc3339Micros(record.received)},
                {"stageTimestamp", Rfc3339Micros(now)}};
+  if (status != 0) line["responseStatus"] = {{"metadata", Json::object()}, {"code", status}};
+  if (record.rule != nullptr && status != 0) AddBodies(record, response, line);
   if (!record.user_agent.empty()) line["userAgent"] = record.user_agent.substr(0, kMostTextBytes);
   if (record.impersonated != nullptr) line["impersonatedUser"] = AuditedUser(*record.impersonated);
   if (!record.wanted.resource.empty()) line["objectRef"] = ObjectReference(record.wanted);

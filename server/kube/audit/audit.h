@@ -1,9 +1,9 @@
-// Audit: who did what to which object, when, and with what result: one line of JSON for a request,
-// as kube-apiserver writes it at the level Metadata. No line has a value of an object.
+// The audit log: who did what to which object, when, and with what result, as kube-apiserver's
+// events in lines of JSON.
 //
-// Written is what changes something or tries to, what is refused, and who reads secrets; not the
-// reading of all else, nor what keeps a cluster alive every few seconds (leases, events). Owner:
-// the request, through its exchange. Thread: the exchange's; an AuditSink is called from any.
+// A policy (audit_policy.h) chooses the requests, stages and bodies. Without one, the log has the
+// metadata of writes, denials and reads of Secrets, but not of Leases and Events. Owner: the
+// request, through its exchange. Thread: the exchange's; an AuditSink is called from any.
 // Source: kubernetes.io/docs/reference/config-api/apiserver-audit.v1
 #pragma once
 
@@ -11,9 +11,11 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "net/http/http.h"
+#include "server/kube/audit/audit_policy.h"
 #include "server/kube/authorization/attributes.h"
 
 namespace pintle::server::kube {
@@ -36,12 +38,24 @@ struct AuditRecord {
   Attributes wanted;     // empty when the request got no further
   AuditNotes notes;
   bool relayed = false;  // to a kubelet or a pod: logged when it starts and when it ends
+
+  // With a policy.
+  const AuditPolicy* policy = nullptr;
+  const AuditRule* rule = nullptr;           // null: the request is not authenticated yet
+  std::vector<std::string> forwarded_for{};  // as the client or a proxy claims
+  bool is_allowed = false;
+  std::string body_type{}, body{};  // of the request, if the rule asks for it
 };
 
+// Once the user is known: chooses the policy's rule, and logs the stage RequestReceived.
+void NoteReceived(AuditRecord& record, const net::HttpRequest& request, AuditSink& sink);
+void NoteAuthorization(AuditRecord& record, bool allowed, const std::string& reason);
+std::vector<std::string> ForwardedFor(const net::Headers& headers);
+
 bool IsWorthALine(const AuditRecord& record, int status);
-// `stage`: "ResponseComplete", or "ResponseStarted" for a stream.
-std::string AuditLine(const AuditRecord& record, std::string_view stage, int status,
-                      absl::Time now);
+// `stage`: "ResponseComplete", or "ResponseStarted" for a stream. `status` 0: there is none yet.
+std::string AuditLine(const AuditRecord& record, std::string_view stage, int status, absl::Time now,
+                      const Json& response = nullptr);
 
 // The same exchange, which writes the line once the answer is under way. `record` is filled in
 // until then.

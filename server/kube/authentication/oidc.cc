@@ -5,9 +5,11 @@
 
 #include "base/log.h"
 #include "base/status_macros.h"
+#include "net/tls/memory_file.h"
 #include "object/path.h"
 #include "object/text.h"
 #include "server/crypto/public_keys.h"
+#include "server/kube/authentication/claim_expressions.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/authentication/provider_document.h"
 #include "server/kube/formats/https_url.h"
@@ -47,8 +49,14 @@ absl::StatusOr<std::unique_ptr<OidcTokens>> OidcTokens::Create(OidcOptions optio
   net::TlsOptions tls;
   tls.trusted_ca_file = options.ca_file;
   tls.http2 = false;
+  std::shared_ptr<net::MemoryFile> bundle;
+  if (!options.ca_bundle.empty()) {
+    bundle = net::MemoryFile::Of(options.ca_bundle);
+    if (bundle == nullptr) return absl::ResourceExhaustedError("out of memory");
+    tls.trusted_ca_file = bundle->path();
+  }
   PINTLE_ASSIGN_OR_RETURN(std::shared_ptr<net::TlsPolicy> policy,
-                          net::TlsPolicy::Create(std::move(tls), [](auto, auto) {}));
+                          net::TlsPolicy::Create(std::move(tls), [bundle](auto, auto) {}));
   return std::unique_ptr<OidcTokens>(
       new OidcTokens(std::move(options), std::move(now), std::move(policy)));
 }
@@ -60,16 +68,22 @@ bool OidcTokens::Concerns(const crypto::SignedToken& token) const {
 Result<UserPtr> OidcTokens::UserOf(const crypto::SignedToken& token) const {
   const Json& claims = token.claims;
   const std::vector<std::string> audiences = StringsOf(At(claims, {"aud"}));
+  const auto is_ours = [this](const std::string& audience) {
+    return audience == options_.client_id ||
+           std::ranges::count(options_.other_audiences, audience) > 0;
+  };
   if (!token.IsGoodAt(now_(), kOidcLeeway) || !At(claims, {"exp"}).is_number() ||
-      std::count(audiences.begin(), audiences.end(), options_.client_id) == 0)
+      std::ranges::none_of(audiences, is_ours))
     return Unauthorized();
   for (const auto& [name, value] : options_.required_claims) {
-    if (StringAt(claims, {name}) != value) return Unauthorized();
+    if (At(claims, {name}) != value) return Unauthorized();
   }
-  const std::string name = StringAt(claims, {options_.username_claim});
+  const bool has_claim = !options_.username_claim.empty();
+  const std::string name = has_claim ? StringAt(claims, {options_.username_claim}) : "";
   const bool is_mail = options_.username_claim == "email";
   const Json& verified = At(claims, {"email_verified"});
-  if (name.empty() || (is_mail && !verified.is_null() && verified != true)) return Unauthorized();
+  if ((has_claim && name.empty()) || (is_mail && !verified.is_null() && verified != true))
+    return Unauthorized();
   std::string prefix = options_.username_prefix;
   if (prefix.empty() && !is_mail) prefix = options_.issuer_url + "#";
   if (prefix == "-") prefix.clear();
@@ -78,8 +92,16 @@ Result<UserPtr> OidcTokens::UserOf(const crypto::SignedToken& token) const {
     for (const std::string& group : StringsOf(At(claims, {options_.groups_claim})))
       user.groups.push_back(options_.groups_prefix + group);
   }
-  user.groups.emplace_back(kAuthenticatedGroup);
-  return std::make_shared<const User>(std::move(user));
+  if (!options_.uid_claim.empty()) {
+    if (!At(claims, {options_.uid_claim}).is_string()) return Unauthorized();
+    user.uid = StringAt(claims, {options_.uid_claim});
+  }
+  if (const std::string id = StringAt(claims, {"jti"}); !id.empty())
+    user.extra["authentication.kubernetes.io/credential-id"] = {"JTI=" + id};
+  if (options_.expressions != nullptr && !options_.expressions->Apply(claims, user))
+    return Unauthorized();
+  if (user.name.empty() || (!has_claim && options_.expressions == nullptr)) return Unauthorized();
+  return Authenticated(std::move(user));
 }
 
 std::shared_ptr<const OidcTokens::Verifiers> OidcTokens::verifiers() {
@@ -130,7 +152,9 @@ void OidcTokens::Fetch() {
     const std::lock_guard lock(mutex_);
     fetched_ = now_();
   }
-  const std::string url = WithoutSlash(options_.issuer_url) + "/.well-known/openid-configuration";
+  const std::string url = options_.discovery_url.empty() ? WithoutSlash(options_.issuer_url) +
+                                                               "/.well-known/openid-configuration"
+                                                         : options_.discovery_url;
   FetchProviderDocument(*keeper_, tls_, url, [this](const absl::StatusOr<Json>& discovery) {
     if (!discovery.ok()) return Finish(discovery.status());
     if (const std::string issuer = StringAt(*discovery, {"issuer"});

@@ -3,10 +3,13 @@
 #pragma once
 
 #include <map>
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/time/time.h"
+#include "server/kube/webhook/review_webhook_options.h"
 
 namespace pintle::server::kube {
 
@@ -28,6 +31,8 @@ struct ServiceAccountOptions {
   std::string key_set_uri{};  // where others find the keys; empty: at this façade
 };
 
+class ClaimExpressions;
+
 // Tokens of somebody else's identity provider.
 struct OidcOptions {
   std::string issuer_url;  // https
@@ -39,6 +44,22 @@ struct OidcOptions {
   std::string groups_prefix{};
   std::map<std::string, std::string> required_claims{};
   std::vector<std::string> signing_algorithms = {"RS256"};
+
+  // Only an AuthenticationConfiguration has these.
+  std::vector<std::string> other_audiences{};  // any of them does instead of client_id
+  std::string discovery_url{};                 // empty: under the issuer's URL
+  std::string ca_bundle{};                     // PEM, instead of ca_file
+  std::string uid_claim{};
+  std::shared_ptr<const ClaimExpressions> expressions{};  // null: none
+};
+
+// A proxy with a certificate of its own CA, which names the user in headers.
+struct FrontProxyOptions {
+  std::vector<std::string> allowed_names{};  // empty: any
+  std::vector<std::string> username_headers = {"X-Remote-User"};
+  std::vector<std::string> uid_headers = {"X-Remote-Uid"};
+  std::vector<std::string> group_headers = {"X-Remote-Group"};
+  std::vector<std::string> extra_header_prefixes = {"X-Remote-Extra-"};
 };
 
 struct AuthenticationOptions {
@@ -48,6 +69,9 @@ struct AuthenticationOptions {
   bool bootstrap_tokens = true;
   ServiceAccountOptions service_accounts{};
   std::vector<OidcOptions> oidc{};
+  std::vector<std::string> anonymous_paths{};  // empty: all
+  FrontProxyOptions front_proxy{};
+  std::optional<ReviewWebhookOptions> token_webhook{};
 };
 
 }  // namespace pintle::server::kube

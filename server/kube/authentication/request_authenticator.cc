@@ -1,5 +1,6 @@
 #include "server/kube/authentication/request_authenticator.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -7,6 +8,8 @@
 #include "object/text.h"
 #include "server/crypto/signed_token.h"
 #include "server/kube/authentication/bootstrap_tokens.h"
+#include "server/kube/authentication/claims.h"
+#include "server/kube/authentication/front_proxy.h"
 #include "server/kube/request/websocket.h"
 
 namespace pintle::server::kube {
@@ -37,6 +40,10 @@ absl::StatusOr<std::unique_ptr<RequestAuthenticator>> RequestAuthenticator::Crea
   std::unique_ptr<RequestAuthenticator> made(
       new RequestAuthenticator(std::move(tokens), accounts, member, now));
   made->bootstrap_tokens_ = options.bootstrap_tokens;
+  made->front_proxy_ = options.front_proxy;
+  if (options.token_webhook)
+    made->webhook_ = std::make_unique<ReviewWebhook>(
+        *options.token_webhook, "authentication.k8s.io", "TokenReview", "authenticated", now);
   for (const OidcOptions& provider : options.oidc) {
     PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<OidcTokens> tokens_of_others,
                             OidcTokens::Create(provider, now));
@@ -63,6 +70,9 @@ void RequestAuthenticator::Authenticate(const net::HttpRequest& request, net::Ex
                                         Done done) {
   bool refused = false;
   if (request.certificate != nullptr) {
+    if (UserPtr proxied = UserOfFrontProxy(front_proxy_, request);
+        proxied != nullptr && now_() <= request.certificate->not_after)
+      return done(std::move(proxied));
     Result<UserPtr> user = UserOfCertificate(*request.certificate);
     if (user.ok() && *user != nullptr) return done(std::move(user));
     refused = !user.ok();
@@ -94,6 +104,45 @@ void RequestAuthenticator::ReviewBootstrapToken(std::string token,
 
 void RequestAuthenticator::ReviewToken(const std::string& token, std::vector<std::string> audiences,
                                        net::Executor& executor, TokenDone done) {
+  if (webhook_ == nullptr)
+    return ReviewOwnToken(token, std::move(audiences), executor, std::move(done));
+  ReviewOwnToken(token, audiences, executor,
+                 [this, token, audiences, home = executor.Share(),
+                  done = std::move(done)](Result<TokenOwner> owner) mutable {
+                   if (owner.ok() || owner.error().code != 401) return done(std::move(owner));
+                   AskTokenWebhook(token, std::move(audiences), *home, std::move(done));
+                 });
+}
+
+void RequestAuthenticator::AskTokenWebhook(const std::string& token,
+                                           std::vector<std::string> audiences,
+                                           net::Executor& executor, TokenDone done) {
+  if (audiences.empty()) audiences = accounts_.own_audiences();
+  const Json spec = {{"token", token}, {"audiences", audiences}};
+  webhook_->Ask(spec, executor,
+                [this, audiences = std::move(audiences),
+                 done = std::move(done)](const absl::StatusOr<Json>& status) mutable {
+                  if (!status.ok() || At(*status, {"authenticated"}) != true)
+                    return done(Unauthorized());
+                  // A webhook that names no audience vouches for this server's.
+                  std::vector<std::string> vouched = StringsOf(At(*status, {"audiences"}));
+                  if (vouched.empty()) vouched = accounts_.own_audiences();
+                  std::erase_if(audiences, [&](const std::string& each) {
+                    return std::ranges::count(vouched, each) == 0;
+                  });
+                  const Json& info = At(*status, {"user"});
+                  User user{StringAt(info, {"username"}), StringAt(info, {"uid"}),
+                            StringsOf(At(info, {"groups"}))};
+                  for (const auto& [key, values] : At(info, {"extra"}).items())
+                    user.extra[key] = StringsOf(values);
+                  if (audiences.empty() || user.name.empty()) return done(Unauthorized());
+                  done(TokenOwner{Authenticated(std::move(user)), std::move(audiences)});
+                });
+}
+
+void RequestAuthenticator::ReviewOwnToken(const std::string& token,
+                                          std::vector<std::string> audiences,
+                                          net::Executor& executor, TokenDone done) {
   const std::vector<std::string> own = accounts_.own_audiences();
   if (audiences.empty()) audiences = own;
   // What is not made for somebody else is for this server.

@@ -1,5 +1,6 @@
-// RequestAuthenticator: the Authenticator of a façade: client certificates, the tokens of a file,
-// bootstrap tokens, those of service accounts and of identity providers, in this order.
+// RequestAuthenticator: the Authenticator of a façade: a front proxy, client certificates, the
+// tokens of a file, bootstrap tokens, those of service accounts and of identity providers, and a
+// token webhook, in this order.
 #pragma once
 
 #include <memory>
@@ -12,6 +13,7 @@
 #include "server/kube/authentication/options.h"
 #include "server/kube/authentication/service_account_tokens.h"
 #include "server/kube/authentication/static_tokens.h"
+#include "server/kube/webhook/review_webhook.h"
 
 namespace pintle::server::kube {
 
@@ -39,12 +41,19 @@ class RequestAuthenticator final : public Authenticator {
   void ReviewBootstrapToken(std::string token, std::vector<std::string> audiences,
                             net::Executor& executor, TokenDone done);
 
+  void ReviewOwnToken(const std::string& token, std::vector<std::string> audiences,
+                      net::Executor& executor, TokenDone done);
+  void AskTokenWebhook(const std::string& token, std::vector<std::string> audiences,
+                       net::Executor& executor, TokenDone done);
+
   const StaticTokens static_tokens_;
   ServiceAccountTokens& accounts_;
   replica::LocalMember& member_;
   const std::function<absl::Time()> now_;
   bool bootstrap_tokens_ = false;
   std::vector<std::unique_ptr<OidcTokens>> providers_;
+  FrontProxyOptions front_proxy_;
+  std::unique_ptr<ReviewWebhook> webhook_;  // null: none
 };
 
 }  // namespace pintle::server::kube

@@ -10,13 +10,18 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/any_invocable.h"
+#include "net/io/executor.h"
 #include "server/kube/authorization/attributes.h"
 
 namespace pintle::server::kube {
 
 struct Decision {
   bool allowed = false;
-  std::string reason{};  // for people: which binding allows it
+  std::string reason{};     // for people: which binding allows it
+  bool is_open = false;     // not allowed so far: a webhook has to be asked (Authorizer::Ask)
+  bool is_denied = false;   // by a webhook, which is more than that nobody allows it
+  bool has_failed = false;  // not allowed, and a webhook did not answer
 };
 
 // Rights as a role has them.
@@ -35,6 +40,12 @@ class Authorizer {
  public:
   virtual ~Authorizer() = default;
   virtual Decision Authorize(const Attributes& attributes) = 0;
+  virtual bool has_webhooks() const { return false; }
+  // The same with the webhooks' answers. `done` runs on the executor's thread, at once or later.
+  using Decided = absl::AnyInvocable<void(Decision)>;
+  virtual void Ask(const Attributes& attributes, net::Executor& /*executor*/, Decided done) {
+    done(Authorize(attributes));
+  }
   // Everything that the user may do in that namespace.
   virtual PolicyRules RulesFor(const User& user, std::string_view name_space) = 0;
   // What a Role gives, or with an empty namespace a ClusterRole; null: there is none of that name.

@@ -4,7 +4,6 @@
 #include <mutex>
 #include <utility>
 
-#include "object/text.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
@@ -30,8 +29,7 @@ const PolicyRules& Everything() {
 
 }  // namespace
 
-RbacAuthorizer::RbacAuthorizer(replica::LocalMember& member, IndexSet& indexes)
-    : nodes_(member, indexes) {
+RbacAuthorizer::RbacAuthorizer(replica::LocalMember& member) {
   Follow(member, "clusterroles", &RbacIndex::SetRole, &RbacIndex::ForgetRoles);
   Follow(member, "roles", &RbacIndex::SetRole, &RbacIndex::ForgetRoles);
   Follow(member, "clusterrolebindings", &RbacIndex::SetBinding, &RbacIndex::ForgetBindings);
@@ -66,17 +64,9 @@ void RbacAuthorizer::CatchUp() {
 }
 
 Decision RbacAuthorizer::Authorize(const Attributes& wanted) {
-  if (wanted.user->InGroup(kMastersGroup)) return {.allowed = true};
-  Decision of_node;
-  if (const std::string node = NodeOf(*wanted.user); !node.empty())
-    of_node = nodes_.Authorize(node, wanted);
-  if (of_node.allowed) return of_node;
   CatchUp();
   const std::shared_lock lock(mutex_);
-  Decision decision = index_.Authorize(wanted);
-  if (decision.allowed || of_node.reason.empty()) return decision;
-  if (!decision.reason.empty()) of_node.reason += StrCat("\n", decision.reason);
-  return of_node;
+  return index_.Authorize(wanted);
 }
 
 PolicyRules RbacAuthorizer::RulesFor(const User& user, std::string_view name_space) {

@@ -1,8 +1,7 @@
 // RbacAuthorizer: decides by the Roles, ClusterRoles and their bindings in the store.
 //
 // They are indexed in memory (rbac_index.h); a question takes in what has changed since the last.
-// Members of system:masters may do everything, whatever is stored; nodes have rights of their own
-// (node_authorizer.h). Threads: any; questions do not wait for each other.
+// Threads: any; questions do not wait for each other.
 #pragma once
 
 #include <memory>
@@ -11,7 +10,6 @@
 #include <vector>
 
 #include "server/kube/authorization/authorizer.h"
-#include "server/kube/authorization/node_authorizer.h"
 #include "server/kube/authorization/rbac_index.h"
 #include "server/kube/storage/store_follower.h"
 
@@ -19,8 +17,8 @@ namespace pintle::server::kube {
 
 class RbacAuthorizer final : public Authorizer {
  public:
-  // Both outlive this.
-  RbacAuthorizer(replica::LocalMember& member, IndexSet& indexes);
+  // `member` outlives this.
+  explicit RbacAuthorizer(replica::LocalMember& member);
 
   Decision Authorize(const Attributes& wanted) override;
   PolicyRules RulesFor(const User& user, std::string_view name_space) override;
@@ -37,7 +35,6 @@ class RbacAuthorizer final : public Authorizer {
   std::shared_mutex mutex_;  // guards the index; held alone while changes are taken in
   RbacIndex index_;
   std::vector<std::unique_ptr<StoreFollower>> followers_;
-  NodeAuthorizer nodes_;
 };
 
 }  // namespace pintle::server::kube

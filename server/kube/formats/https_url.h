@@ -12,9 +12,10 @@ struct HttpsUrl {
   std::string host;  // without brackets
   uint16_t port = 443;
   std::string path = "/";  // escaped, with the query
+  bool is_secure = true;
 
   // Fails for another scheme, a missing host, a bad port or user information.
-  static std::optional<HttpsUrl> Parse(std::string_view text);
+  static std::optional<HttpsUrl> Parse(std::string_view text, bool allows_http = false);
 };
 
 }  // namespace pintle::server::kube

@@ -5,6 +5,13 @@
 
 namespace pintle::server::kube {
 
+UserPtr Authenticated(User user) {
+  if (user.name != User::Anonymous().name && !user.InGroup(kAuthenticatedGroup) &&
+      !user.InGroup(kUnauthenticatedGroup))
+    user.groups.emplace_back(kAuthenticatedGroup);
+  return std::make_shared<const User>(std::move(user));
+}
+
 std::optional<AccountName> AccountOf(std::string_view user) {
   constexpr std::string_view kPrefix = "system:serviceaccount:";
   if (!user.starts_with(kPrefix)) return std::nullopt;

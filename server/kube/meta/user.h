@@ -33,6 +33,9 @@ struct User {
 };
 using UserPtr = std::shared_ptr<const User>;
 
+// With the group system:authenticated, unless the user is marked as anonymous.
+UserPtr Authenticated(User user);
+
 struct AccountName {
   std::string name_space, name;
 };

@@ -1,0 +1,88 @@
+#include "server/kube/authorization/authorizer_chain.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "object/text.h"
+#include "server/kube/authorization/webhook_authorizer.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// Without a verdict, the reasons add up.
+Decision Combined(Decision so_far, Decision next) {
+  if (next.allowed || next.is_denied) return next;
+  next.has_failed = next.has_failed || so_far.has_failed;
+  if (!so_far.reason.empty())
+    next.reason = next.reason.empty() ? so_far.reason : StrCat(so_far.reason, "\n", next.reason);
+  return next;
+}
+
+}  // namespace
+
+AuthorizerChain::AuthorizerChain(const std::vector<AuthorizerOptions>& chain,
+                                 replica::LocalMember& member, IndexSet& indexes,
+                                 const std::function<absl::Time()>& now)
+    : rbac_(member), nodes_(member, indexes) {
+  for (const AuthorizerOptions& options : chain) {
+    const bool is_webhook = options.type == AuthorizerOptions::Type::kWebhook;
+    links_.push_back(
+        {options.type, is_webhook ? std::make_unique<WebhookAuthorizer>(options, now) : nullptr});
+  }
+}
+
+AuthorizerChain::~AuthorizerChain() = default;
+
+bool AuthorizerChain::has_webhooks() const {
+  return std::ranges::any_of(links_, [](const Link& link) { return link.webhook != nullptr; });
+}
+
+Decision AuthorizerChain::AuthorizeBy(const Link& link, const Attributes& wanted) {
+  using enum AuthorizerOptions::Type;
+  switch (link.type) {
+    case kNode: {
+      const std::string node = NodeOf(*wanted.user);
+      return node.empty() ? Decision() : nodes_.Authorize(node, wanted);
+    }
+    case kRbac:
+      return rbac_.Authorize(wanted);
+    case kWebhook:
+      return link.webhook->Authorize(wanted);
+    case kAlwaysAllow:
+      return {.allowed = true};
+    case kAlwaysDeny:
+      break;
+  }
+  return {.reason = "Everything is forbidden."};  // as upstream, a later one may still allow it
+}
+
+Decision AuthorizerChain::Walk(const Attributes& wanted, size_t& next, Decision so_far) {
+  if (wanted.user->InGroup(kMastersGroup)) return {.allowed = true};
+  while (next < links_.size() && !so_far.allowed && !so_far.is_denied && !so_far.is_open)
+    so_far = Combined(std::move(so_far), AuthorizeBy(links_[next++], wanted));
+  return so_far;
+}
+
+Decision AuthorizerChain::Authorize(const Attributes& wanted) {
+  size_t next = 0;
+  return Walk(wanted, next, {});
+}
+
+void AuthorizerChain::Ask(const Attributes& wanted, net::Executor& executor, Decided done) {
+  AskFrom(wanted, 0, {}, executor, std::move(done));
+}
+
+void AuthorizerChain::AskFrom(Attributes wanted, size_t next, Decision so_far,
+                              net::Executor& executor, Decided done) {
+  so_far = Walk(wanted, next, std::move(so_far));
+  if (!so_far.is_open) return done(std::move(so_far));
+  links_[next - 1].webhook->Ask(wanted, executor,
+                                [this, wanted, next, so_far, home = executor.Share(),
+                                 done = std::move(done)](Decision answer) mutable {
+                                  AskFrom(std::move(wanted), next,
+                                          Combined(std::move(so_far), std::move(answer)), *home,
+                                          std::move(done));
+                                });
+}
+
+}  // namespace pintle::server::kube

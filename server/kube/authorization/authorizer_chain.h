@@ -1,0 +1,52 @@
+// AuthorizerChain: the configured authorizers, in their order, until one allows or denies. Members
+// of system:masters may do everything before that. Threads: any.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "server/kube/authorization/authorization_config.h"
+#include "server/kube/authorization/node_authorizer.h"
+#include "server/kube/authorization/rbac_authorizer.h"
+
+namespace pintle::server::kube {
+
+class WebhookAuthorizer;
+
+class AuthorizerChain final : public Authorizer {
+ public:
+  // `member` and `indexes` outlive this.
+  AuthorizerChain(const std::vector<AuthorizerOptions>& chain, replica::LocalMember& member,
+                  IndexSet& indexes, const std::function<absl::Time()>& now);
+  ~AuthorizerChain() override;
+
+  Decision Authorize(const Attributes& wanted) override;
+  bool has_webhooks() const override;
+  void Ask(const Attributes& wanted, net::Executor& executor, Decided done) override;
+  PolicyRules RulesFor(const User& user, std::string_view name_space) override {
+    return rbac_.RulesFor(user, name_space);
+  }
+  std::shared_ptr<const PolicyRules> RulesOfRole(std::string_view name_space,
+                                                 std::string_view role) override {
+    return rbac_.RulesOfRole(name_space, role);
+  }
+
+ private:
+  struct Link {
+    AuthorizerOptions::Type type;
+    std::unique_ptr<WebhookAuthorizer> webhook;
+  };
+
+  Decision AuthorizeBy(const Link& link, const Attributes& wanted);
+  // Goes on from link `next`, which it advances. `so_far`: what the earlier ones have said.
+  Decision Walk(const Attributes& wanted, size_t& next, Decision so_far);
+  void AskFrom(Attributes wanted, size_t next, Decision so_far, net::Executor& executor,
+               Decided done);
+
+  RbacAuthorizer rbac_;
+  NodeAuthorizer nodes_;
+  std::vector<Link> links_;
+};
+
+}  // namespace pintle::server::kube

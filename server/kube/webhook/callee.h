@@ -1,0 +1,32 @@
+// Callee: whom the configuration of a cluster names to be asked over HTTPS: a URL, or a Service.
+// Immutable; any thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "server/kube/resources/resource.h"
+
+namespace pintle::server::kube {
+
+struct Callee {
+  std::string url;  // empty: of a Service
+  std::string service_namespace, service_name, service_path;
+  int64_t service_port = 443;
+  std::string authorities;             // PEM; empty: the machine's own
+  bool takes_any_certificate = false;  // insecureSkipTLSVerify
+
+  // Only a kubeconfig has these (kubeconfig.h).
+  bool allows_http = false;
+  std::string server_name;  // empty: the URL's host
+  std::string client_cert_file, client_key_file;
+  std::vector<std::shared_ptr<void>> memory_files;  // that those paths may name
+  std::string token;
+
+  // Of a clientConfig, or of an APIService's spec.
+  static Callee Of(const Json& client);
+};
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,215 @@
+#include "server/kube/webhook/callee_client.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/status_macros.h"
+#include "net/tls/memory_file.h"
+#include "object/path.h"
+#include "object/text.h"
+#include "server/kube/meta/object_meta.h"
+#include "server/kube/meta/random.h"
+#include "server/kube/openapi/json_limits.h"
+#include "server/kube/openapi/json_write.h"
+#include "server/kube/request/url_path.h"
+#include "server/kube/storage/read_range.h"
+#include "server/kube/storage/stored_form.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr size_t kMaxTlsPolicies = 100;
+
+// One of the Service's ready endpoints, at random.
+absl::Status ChooseEndpoint(const Json& service, const kv::ReadView& view,
+                            net::HttpOrigin& origin) {
+  static const Resource& slices = *FindResource("discovery.k8s.io", "v1", "endpointslices");
+  const Json& ports = At(service, {"spec", "ports"});
+  const auto port = std::find_if(ports.begin(), ports.end(), [&origin](const Json& each) {
+    return IntAt(each, {"port"}) == origin.port;
+  });
+  std::vector<std::pair<std::string, int64_t>> ready;
+  const auto add = [&](const Json& slice, const Json& target) {
+    for (const Json& endpoint : At(slice, {"endpoints"})) {
+      const Json& addresses = At(endpoint, {"addresses"});
+      if (!addresses.empty() && At(endpoint, {"conditions", "ready"}) != false)
+        ready.emplace_back(StringAt(addresses.front(), {}), IntAt(target, {"port"}));
+    }
+  };
+  // Controllers name a slice after its Service, which saves reading the whole namespace.
+  const kv::KeyRange all = CollectionRange(slices, StringAt(service, {"metadata", "namespace"}));
+  const std::string stem = all.key + Name(service);
+  for (const kv::KeyRange& range : {kv::KeyRange{stem, stem + "."}, all}) {
+    if (!ready.empty() || port == ports.end()) break;
+    const Result<std::vector<Stored>> found = ReadRange(view, slices, range);
+    if (!found.ok()) return absl::UnavailableError(found.error().message);
+    for (const auto& [slice, revision] : *found) {
+      if (At(slice, {"metadata", "labels", "kubernetes.io/service-name"}) != Name(service))
+        continue;
+      for (const Json& target : At(slice, {"ports"})) {
+        if (StringAt(target, {"name"}) == StringAt(*port, {"name"})) add(slice, target);
+      }
+    }
+  }
+  if (ready.empty())
+    return absl::UnavailableError(
+        StrCat("no endpoints available for service ", Quoted(Name(service))));
+  const auto& [address, number] = ready[RandomBelow(ready.size())];
+  origin.host = address;
+  origin.port = static_cast<uint16_t>(number);
+  return absl::OkStatus();
+}
+
+// As upstream: the Service's own address, or the name that it stands for.
+absl::StatusOr<net::HttpOrigin> OriginOfService(const Callee& callee, bool routes_to_endpoints,
+                                                const kv::ReadView& view) {
+  const std::string name = StrCat(callee.service_name, ".", callee.service_namespace, ".svc");
+  const Result<std::optional<Stored>> found = ReadObject(
+      view, *FindResource("", "v1", "services"), {callee.service_namespace, callee.service_name});
+  if (!found.ok() || !found->has_value())
+    return absl::NotFoundError(StrCat("service ", Quoted(callee.service_name), " not found"));
+  const Json& service = (*found)->object;
+  const bool is_external = StringAt(service, {"spec", "type"}) == "ExternalName";
+  net::HttpOrigin origin{
+      .host = StringAt(service, {"spec", is_external ? "externalName" : "clusterIP"}),
+      .port = static_cast<uint16_t>(callee.service_port),
+      .server_name = name,
+      .max_body_bytes = CalleeClient::kMostAnswerBytes};
+  if (routes_to_endpoints && !is_external)
+    PINTLE_RETURN_IF_ERROR(ChooseEndpoint(service, view, origin));
+  if (origin.host.empty() || origin.host == "None")
+    return absl::FailedPreconditionError(StrCat("service ", Quoted(name), " has no address"));
+  return origin;
+}
+
+// As client-go: the path is cleaned, and the webhook is told how long it has.
+absl::StatusOr<std::string> WebhookTarget(std::string_view written, absl::Duration timeout) {
+  written = written.substr(0, written.find_first_of("?#"));
+  const std::optional<std::string> path = CleanUrlPath(written);
+  if (!path) return absl::InvalidArgumentError(StrCat("invalid URL escape in ", Quoted(written)));
+  return StrCat(*path, "?timeout=", absl::ToInt64Seconds(absl::Ceil(timeout, absl::Seconds(1))),
+                "s");
+}
+
+absl::StatusOr<Json> AnswerOf(const std::string& url,
+                              const absl::StatusOr<net::HttpClientResponse>& response) {
+  const auto failed = [&url](absl::StatusCode code, std::string_view why) {
+    return absl::Status(code, StrCat("Post ", Quoted(url), ": ", why));
+  };
+  const absl::Status& status = response.status();
+  if (absl::IsDeadlineExceeded(status)) return failed(status.code(), "context deadline exceeded");
+  if (!status.ok()) return failed(status.code(), std::string(status.message()));
+  if (response->status > 206)  // the range that client-go takes for success
+    return failed(absl::StatusCode::kUnavailable,
+                  StrCat("HTTP status ", response->status,
+                         response->status == 400 || response->status == 422
+                             ? ": the server rejected our request"
+                             : ""));
+  Json answer = ParseBoundedJson(response->body);
+  if (!answer.is_object())
+    return failed(absl::StatusCode::kUnavailable, "the response is not a JSON object");
+  return answer;
+}
+
+void PostReview(const Callee& callee, absl::StatusOr<CalleeClient::Destination> to,
+                absl::Duration timeout, const Json& question, net::Executor& executor,
+                CalleeClient::Done done) {
+  if (!to.ok()) return done(to.status());
+  const absl::StatusOr<std::string> target = WebhookTarget(to->path, timeout);
+  if (!target.ok()) return done(target.status());
+  net::HttpClientRequest request{
+      .method = "POST", .target = *target, .body = Dump(question), .timeout = timeout};
+  request.headers.Add("host", to->authority);
+  request.headers.Add("content-type", "application/json");
+  request.headers.Add("accept", "application/json");
+  if (!callee.token.empty()) request.headers.Add("authorization", "Bearer " + callee.token);
+  std::string url =
+      StrCat(to->origin.tls == nullptr ? "http://" : "https://", to->authority, *target);
+  net::SendPooled(executor, std::move(to->origin), std::move(request),
+                  [url = std::move(url), done = std::move(done)](
+                      const absl::StatusOr<net::HttpClientResponse>& response) mutable {
+                    done(AnswerOf(url, response));
+                  });
+}
+
+}  // namespace
+
+absl::StatusOr<std::shared_ptr<net::TlsPolicy>> CalleeClient::PolicyFor(const Callee& callee,
+                                                                        bool shows_certificate) {
+  const std::string name =
+      StrCat(callee.takes_any_certificate ? "any" : "", shows_certificate ? "/shown/" : "//",
+             callee.client_cert_file, "/", callee.authorities);
+  const std::lock_guard lock(mutex_);
+  const auto known = policies_.find(name);
+  if (known != policies_.end()) return known->second;
+  net::TlsOptions options;
+  options.http2 = false;
+  options.verify_server = !callee.takes_any_certificate;
+  options.client_cert_file = shows_certificate ? certificate_file_ : callee.client_cert_file;
+  options.client_key_file = shows_certificate ? key_file_ : callee.client_key_file;
+  std::shared_ptr<net::MemoryFile> bundle;
+  if (!callee.authorities.empty()) {
+    bundle = net::MemoryFile::Of(callee.authorities);
+    if (bundle == nullptr) return absl::ResourceExhaustedError("out of memory");
+    options.trusted_ca_file = bundle->path();
+  }
+  // The policy owns the bundle: it rereads that path, which another bundle could take over.
+  PINTLE_ASSIGN_OR_RETURN(std::shared_ptr<net::TlsPolicy> policy,
+                          net::TlsPolicy::Create(std::move(options), [bundle](auto, auto) {}));
+  if (policies_.size() == kMaxTlsPolicies) policies_.clear();
+  return policies_.emplace(name, std::move(policy)).first->second;
+}
+
+absl::StatusOr<CalleeClient::Destination> CalleeClient::Resolve(const Callee& callee,
+                                                                bool shows_certificate,
+                                                                const kv::ReadView& view) {
+  if (!callee.url.empty()) return ResolveUrl(callee, shows_certificate);
+  PINTLE_ASSIGN_OR_RETURN(net::HttpOrigin origin,
+                          OriginOfService(callee, routes_to_endpoints_, view));
+  PINTLE_ASSIGN_OR_RETURN(origin.tls, PolicyFor(callee, shows_certificate));
+  std::string authority = StrCat(origin.server_name, ":", callee.service_port);
+  return Destination{std::move(origin), std::move(authority),
+                     callee.service_path.empty() ? "/" : callee.service_path};
+}
+
+absl::StatusOr<CalleeClient::Destination> CalleeClient::ResolveUrl(const Callee& callee,
+                                                                   bool shows_certificate) {
+  const std::optional<HttpsUrl> url = HttpsUrl::Parse(callee.url, callee.allows_http);
+  if (!url) return absl::InvalidArgumentError("not an https URL");
+  net::HttpOrigin origin{.host = url->host,
+                         .port = url->port,
+                         .server_name = callee.server_name.empty() ? url->host : callee.server_name,
+                         .max_body_bytes = kMostAnswerBytes};
+  if (url->is_secure) {
+    PINTLE_ASSIGN_OR_RETURN(origin.tls, PolicyFor(callee, shows_certificate));
+  }
+  std::string authority = Contains(url->host, ":") ? StrCat("[", url->host, "]") : url->host;
+  if (url->port != 443) StrAppend(&authority, ":", int{url->port});
+  return Destination{std::move(origin), std::move(authority), url->path};
+}
+
+void CalleeClient::Send(const Callee& callee, bool shows_certificate,
+                        net::HttpClientRequest request, const kv::ReadView& view,
+                        net::Executor& executor, Answered done) {
+  absl::StatusOr<Destination> to = Resolve(callee, shows_certificate, view);
+  if (!to.ok()) return done(to.status());
+  if (request.target.empty()) request.target = to->path;
+  // An old connection would hide from an availability check that new ones fail.
+  to->origin.keep_alive = false;
+  net::SendPooled(executor, std::move(to->origin), std::move(request), std::move(done));
+}
+
+void CalleeClient::Ask(const Callee& callee, absl::Duration timeout, const Json& question,
+                       const kv::ReadView& view, net::Executor& executor, Done done) {
+  PostReview(callee, Resolve(callee, /*shows_certificate=*/false, view), timeout, question,
+             executor, std::move(done));
+}
+
+void CalleeClient::Ask(const Callee& callee, absl::Duration timeout, const Json& question,
+                       net::Executor& executor, Done done) {
+  PostReview(callee, ResolveUrl(callee, /*shows_certificate=*/false), timeout, question, executor,
+             std::move(done));
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,72 @@
+// CalleeClient: asks whom the configuration of a cluster names, over HTTPS. Redirects are not
+// followed. Ask reuses connections; they belong to the caller's thread (net/client/http_pool.h).
+//
+// Owner: FaceContext. Threads: any; an answer comes on the thread of the executor that was given.
+// Limits: answers of kMostAnswerBytes; the caller's timeout.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "kv/read_view.h"
+#include "net/client/http_client.h"
+#include "net/client/http_pool.h"
+#include "net/io/executor.h"
+#include "net/tls/tls_policy.h"
+#include "server/kube/formats/https_url.h"
+#include "server/kube/webhook/callee.h"
+
+namespace pintle::server::kube {
+
+class CalleeClient {
+ public:
+  static constexpr size_t kMostAnswerBytes = size_t{64} << 20;
+
+  // What is shown to those that Resolve is told to show it to: two files, or none.
+  // `routes_to_endpoints`: a Service is called at one of its endpoints, not at its cluster IP.
+  explicit CalleeClient(std::string certificate_file = {}, std::string key_file = {},
+                        bool routes_to_endpoints = false)
+      : certificate_file_(std::move(certificate_file)),
+        key_file_(std::move(key_file)),
+        routes_to_endpoints_(routes_to_endpoints) {}
+
+  // Posts a review to a webhook. `view`: where a Service is looked up. A transport error reads as
+  // upstream's: Post "https://host/path?timeout=10s": context deadline exceeded.
+  using Done = absl::AnyInvocable<void(absl::StatusOr<Json> answer)>;
+  void Ask(const Callee& callee, absl::Duration timeout, const Json& question,
+           const kv::ReadView& view, net::Executor& executor, Done done);
+  // The same for a callee with a URL.
+  void Ask(const Callee& callee, absl::Duration timeout, const Json& question,
+           net::Executor& executor, Done done);
+
+  // Any request, on a new connection; without a target it goes where the callee is.
+  using Answered = absl::AnyInvocable<void(const absl::StatusOr<net::HttpClientResponse>&)>;
+  void Send(const Callee& callee, bool shows_certificate, net::HttpClientRequest request,
+            const kv::ReadView& view, net::Executor& executor, Answered done);
+
+  // For callers that make the connection themselves.
+  struct Destination {
+    net::HttpOrigin origin;
+    std::string authority;  // the host and port that the callee knows itself by
+    std::string path;
+  };
+  absl::StatusOr<Destination> Resolve(const Callee& callee, bool shows_certificate,
+                                      const kv::ReadView& view);
+
+ private:
+  absl::StatusOr<Destination> ResolveUrl(const Callee& callee, bool shows_certificate);
+  absl::StatusOr<std::shared_ptr<net::TlsPolicy>> PolicyFor(const Callee& callee,
+                                                            bool shows_certificate);
+
+  const std::string certificate_file_, key_file_;
+  const bool routes_to_endpoints_;
+  std::mutex mutex_;  // guards the rest
+  std::map<std::string, std::shared_ptr<net::TlsPolicy>> policies_;
+};
+
+}  // namespace pintle::server::kube

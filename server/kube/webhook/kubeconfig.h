@@ -1,0 +1,14 @@
+// The kubeconfig file of an authentication, authorization or image policy webhook. For startup.
+#pragma once
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "server/kube/webhook/callee.h"
+
+namespace pintle::server::kube {
+
+// The cluster and user of its current context, or without one, the only ones.
+absl::StatusOr<Callee> ReadWebhookKubeconfig(const std::string& path);
+
+}  // namespace pintle::server::kube
