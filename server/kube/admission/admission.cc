@@ -33,8 +33,12 @@ constexpr AdmissionStep<Json> kMutatingSteps[] = {
     {Plugin::kServiceAccount, "", "pods", SetPodAccount},
     {Plugin::kNodeRestriction, "", "", RestrictNode},
     {Plugin::kTaintNodesByCondition, "", "nodes", TaintNewNode},
+    {Plugin::kAlwaysPullImages, "", "pods", PullImagesAlways},
+    {Plugin::kPodNodeSelector, "", "pods", AddNamespaceNodeSelector},
     {Plugin::kPriority, "", "pods", SetPodPriority},
     {Plugin::kDefaultTolerationSeconds, "", "pods", AddDefaultTolerations},
+    {Plugin::kPodTolerationRestriction, "", "pods", AddNamespaceTolerations},
+    {Plugin::kExtendedResourceToleration, "", "pods", TolerateExtendedResources},
     {Plugin::kDefaultStorageClass, "", "persistentvolumeclaims", SetStorageClass},
     {Plugin::kStorageObjectInUseProtection, "", "persistentvolumeclaims", ProtectClaim},
     {Plugin::kStorageObjectInUseProtection, "", "persistentvolumes", ProtectVolume},
@@ -47,6 +51,8 @@ constexpr AdmissionStep<Json> kMutatingSteps[] = {
 };
 
 constexpr AdmissionStep<const Json> kValidatingSteps[] = {
+    {Plugin::kDenyPrivileged, "", "", DenyPrivileged},
+    {Plugin::kLimitPodHardAntiAffinityTopology, "", "pods", CheckAntiAffinityTopology},
     {Plugin::kLimitRanger, "", "pods", CheckPodLimits},
     {Plugin::kLimitRanger, "", "pods", CheckPodLimits, SubresourceHandler::kResize},
     {Plugin::kLimitRanger, "", "persistentvolumeclaims", CheckClaimLimits},
@@ -54,6 +60,7 @@ constexpr AdmissionStep<const Json> kValidatingSteps[] = {
     {Plugin::kServiceAccount, "", "pods", CheckPodSecrets},
     {Plugin::kServiceAccount, "", "pods", CheckEphemeralSecrets,
      SubresourceHandler::kEphemeralContainers},
+    {Plugin::kAlwaysPullImages, "", "pods", CheckImagesArePulled},
     {Plugin::kPodSecurity, "", "namespaces", CheckNamespaceSecurity},
     {Plugin::kPodSecurity, "", "pods", CheckPodSecurity},
     {Plugin::kPodSecurity, "", "pods", CheckPodSecurity, SubresourceHandler::kEphemeralContainers},
@@ -65,7 +72,11 @@ constexpr AdmissionStep<const Json> kValidatingSteps[] = {
     {Plugin::kPodSecurity, "apps", "statefulsets", CheckTemplateSecurity},
     {Plugin::kPodSecurity, "batch", "cronjobs", CheckTemplateSecurity},
     {Plugin::kPodSecurity, "batch", "jobs", CheckTemplateSecurity},
+    {Plugin::kPodNodeSelector, "", "pods", CheckNamespaceNodeSelector},
     {Plugin::kPriority, "scheduling.k8s.io", "priorityclasses", CheckDefaultPriority},
+    {Plugin::kPodTolerationRestriction, "", "pods", CheckNamespaceTolerations},
+    {Plugin::kEventRateLimit, "", "events", LimitEventRate},
+    {Plugin::kOwnerReferencesPermissionEnforcement, "", "", CheckOwnerPermissions},
     {Plugin::kPersistentVolumeClaimResize, "", "persistentvolumeclaims", CheckClaimResize},
     {Plugin::kRuntimeClass, "", "pods", CheckRuntime},
     {Plugin::kCertificateApproval, "certificates.k8s.io", "certificatesigningrequests",
@@ -74,6 +85,7 @@ constexpr AdmissionStep<const Json> kValidatingSteps[] = {
      SubresourceHandler::kStatus},
     {Plugin::kCertificateSubjectRestriction, "certificates.k8s.io", "certificatesigningrequests",
      CheckCertificateSubject},
+    {Plugin::kDenyServiceExternalIPs, "", "services", DenyNewExternalIps},
     {Plugin::kNodeDeclaredFeatureValidator, "", "pods", CheckDeclaredFeatures,
      SubresourceHandler::kResize},
     {Plugin::kPodResizeValidator, "", "pods", CheckResizeFits, SubresourceHandler::kResize},
@@ -83,7 +95,7 @@ constexpr AdmissionStep<const Json> kValidatingSteps[] = {
 template <typename Object, size_t kSteps>
 Result<Done> RunSteps(const AdmissionStep<Object> (&steps)[kSteps], AdmissionRequest& request) {
   for (const AdmissionStep<Object>& step : steps) {
-    if (step.Matches(request) && request.context.admission->Has(step.plugin))
+    if (request.context.admission->Has(step.plugin) && step.Matches(request))
       KUBE_RETURN_IF_ERROR(step.run(request, request.object));
   }
   return Done{};
@@ -95,7 +107,14 @@ Result<Done> RunMutatingPlugins(AdmissionRequest& request) {
   // In a second pass the steps add their guards and writes again.
   request.plan.txn = {};
   request.limit_ranges.reset();
-  KUBE_RETURN_IF_ERROR(CheckNamespaceLifecycle(request));
+  // It runs in any case, for the guard that quotas rely on.
+  if (Result<Done> checked = CheckNamespaceLifecycle(request); !checked.ok()) {
+    const AdmissionPlugins& plugins = *request.context.admission;
+    const int code = checked.error().code;
+    if (plugins.Has(Plugin::kNamespaceLifecycle) || code >= 500 ||
+        (code == 404 && plugins.Has(Plugin::kNamespaceExists)))
+      return checked;
+  }
   if (!request.reinvocation.is_second_pass()) return RunSteps(kMutatingSteps, request);
   const Json before = request.object;
   KUBE_RETURN_IF_ERROR(RunSteps(kMutatingSteps, request));

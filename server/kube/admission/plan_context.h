@@ -1,6 +1,8 @@
 // PlanContext: the request, and the parts of the server that admission and the plans consult.
 #pragma once
 
+#include <optional>
+
 #include "absl/time/time.h"
 #include "kv/read_view.h"
 #include "kv/types.h"
@@ -27,6 +29,8 @@ struct PlanContext {
   AuditNotes* audit_notes = nullptr;            // null: there is no audit log
   int64_t crd_revision = 0;                     // a later one with the same spec; 0: none
   bool may_wait_for_quota = false;              // that has no count yet (quotas.h)
+  // EventRateLimit charges a request once, however many attempts it takes.
+  mutable std::optional<Result<Done>> event_rate_verdict{};
   // Plans the creation of a further object in the request's namespace, as the server's own write.
   // Set whenever `admission` is.
   Result<WritePlan> (*plan_server_create)(const PlanContext& context, const Resource& resource,

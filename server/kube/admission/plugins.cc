@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <optional>
 #include <string_view>
+#include <tuple>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "object/text.h"
+#include "server/kube/admission/event_rate.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -42,6 +45,27 @@ constexpr NamedPlugin kNamedPlugins[] = {
     {"MutatingAdmissionPolicy", AdmissionPlugin::kMutatingAdmissionPolicy, ByDefault::kOn},
     {"ValidatingAdmissionPolicy", AdmissionPlugin::kValidatingAdmissionPolicy, ByDefault::kOn},
     {"ResourceQuota", AdmissionPlugin::kResourceQuota, ByDefault::kOn},
+    {"NamespaceLifecycle", AdmissionPlugin::kNamespaceLifecycle, ByDefault::kOn},
+    {"NamespaceExists", AdmissionPlugin::kNamespaceExists, ByDefault::kOff},
+    {"MutatingAdmissionWebhook", AdmissionPlugin::kMutatingAdmissionWebhook, ByDefault::kOn},
+    {"ValidatingAdmissionWebhook", AdmissionPlugin::kValidatingAdmissionWebhook, ByDefault::kOn},
+    {"AlwaysPullImages", AdmissionPlugin::kAlwaysPullImages, ByDefault::kOff},
+    {"ImagePolicyWebhook", AdmissionPlugin::kImagePolicyWebhook, ByDefault::kOff},
+    {"DenyServiceExternalIPs", AdmissionPlugin::kDenyServiceExternalIPs, ByDefault::kOff},
+    {"EventRateLimit", AdmissionPlugin::kEventRateLimit, ByDefault::kOff},
+    {"OwnerReferencesPermissionEnforcement", AdmissionPlugin::kOwnerReferencesPermissionEnforcement,
+     ByDefault::kOff},
+    {"PodNodeSelector", AdmissionPlugin::kPodNodeSelector, ByDefault::kOff},
+    {"PodTolerationRestriction", AdmissionPlugin::kPodTolerationRestriction, ByDefault::kOff},
+    {"ExtendedResourceToleration", AdmissionPlugin::kExtendedResourceToleration, ByDefault::kOff},
+    {"LimitPodHardAntiAffinityTopology", AdmissionPlugin::kLimitPodHardAntiAffinityTopology,
+     ByDefault::kOff},
+    {"AlwaysAdmit", AdmissionPlugin::kNothing, ByDefault::kOff},
+    // These are about resources behind feature gates that are off.
+    {"ClusterTrustBundleAttest", AdmissionPlugin::kNothing, ByDefault::kOff},
+    {"JobValidation", AdmissionPlugin::kNothing, ByDefault::kOff},
+    {"PodGroupProtection", AdmissionPlugin::kNothing, ByDefault::kOff},
+    {"PodGroupWorkloadExists", AdmissionPlugin::kNothing, ByDefault::kOff},
 };
 
 std::optional<AdmissionPlugin> FindPlugin(std::string_view name) {
@@ -55,7 +79,8 @@ std::optional<AdmissionPlugin> FindPlugin(std::string_view name) {
 
 absl::StatusOr<AdmissionPlugins> AdmissionPlugins::Create(const std::vector<std::string>& enabled,
                                                           const std::vector<std::string>& disabled,
-                                                          bool is_authorized) {
+                                                          bool is_authorized,
+                                                          AdmissionConfig config) {
   AdmissionPlugins plugins;
   for (const NamedPlugin& each : kNamedPlugins)
     plugins.on_[static_cast<size_t>(each.plugin)] =
@@ -64,14 +89,29 @@ absl::StatusOr<AdmissionPlugins> AdmissionPlugins::Create(const std::vector<std:
   for (const bool on : {true, false}) {
     for (const std::string& name : on ? enabled : disabled) {
       const std::optional<AdmissionPlugin> plugin = FindPlugin(name);
+      const bool is_missing = name == "AlwaysDeny" || name == "NamespaceAutoProvision";
+      if (is_missing && !on) continue;
       if (!plugin)
-        return absl::InvalidArgumentError(StrCat(
-            on ? "enable" : "disable", "-admission-plugins plugin \"", name, "\" is unknown"));
+        return absl::InvalidArgumentError(
+            StrCat(on ? "enable" : "disable", "-admission-plugins plugin \"", name,
+                   is_missing ? "\" is not supported" : "\" is unknown"));
       plugins.on_[static_cast<size_t>(*plugin)] = on;
     }
   }
   plugins.on_[static_cast<size_t>(AdmissionPlugin::kServiceAccountName)] =
       std::ranges::find(disabled, "ServiceAccount") == disabled.end();
+  plugins.on_[static_cast<size_t>(AdmissionPlugin::kDenyPrivileged)] = !config.allows_privileged;
+  for (const auto& [plugin, name, is_configured] :
+       {std::tuple(AdmissionPlugin::kEventRateLimit, "EventRateLimit",
+                   !config.event_limits.empty()),
+        std::tuple(AdmissionPlugin::kImagePolicyWebhook, "ImagePolicyWebhook",
+                   config.image_policy.has_value())}) {
+    if (plugins.Has(plugin) && !is_configured)
+      return absl::InvalidArgumentError(StrCat("the admission plugin ", name,
+                                               " needs an entry in admission-control-config-file"));
+  }
+  plugins.event_limiter_ = std::make_shared<EventRateLimiter>(config.event_limits);
+  plugins.config_ = std::make_shared<const AdmissionConfig>(std::move(config));
   return plugins;
 }
 

@@ -3,12 +3,16 @@
 #pragma once
 
 #include <bitset>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "server/kube/admission/admission_config.h"
 
 namespace pintle::server::kube {
+
+class EventRateLimiter;
 
 enum class AdmissionPlugin {
   kLimitRanger,
@@ -33,6 +37,21 @@ enum class AdmissionPlugin {
   kMutatingAdmissionPolicy,
   kValidatingAdmissionPolicy,
   kResourceQuota,
+  kNamespaceLifecycle,
+  kNamespaceExists,
+  kMutatingAdmissionWebhook,
+  kValidatingAdmissionWebhook,
+  kAlwaysPullImages,
+  kImagePolicyWebhook,
+  kDenyServiceExternalIPs,
+  kEventRateLimit,
+  kOwnerReferencesPermissionEnforcement,
+  kPodNodeSelector,
+  kPodTolerationRestriction,
+  kExtendedResourceToleration,
+  kLimitPodHardAntiAffinityTopology,
+  kDenyPrivileged,  // no plugin upstream: --allow-privileged=false
+  kNothing,         // those without an effect here
   kCount,
 };
 
@@ -42,11 +61,15 @@ class AdmissionPlugins {
   // authorized. An unknown name is an error; what is in both lists is off.
   static absl::StatusOr<AdmissionPlugins> Create(const std::vector<std::string>& enabled,
                                                  const std::vector<std::string>& disabled,
-                                                 bool is_authorized);
+                                                 bool is_authorized, AdmissionConfig config = {});
 
   bool Has(AdmissionPlugin plugin) const { return on_[static_cast<size_t>(plugin)]; }
+  const AdmissionConfig& config() const { return *config_; }
+  EventRateLimiter& event_limiter() const { return *event_limiter_; }
 
  private:
+  std::shared_ptr<const AdmissionConfig> config_;
+  std::shared_ptr<EventRateLimiter> event_limiter_;
   std::bitset<static_cast<size_t>(AdmissionPlugin::kCount)> on_;
 };
 

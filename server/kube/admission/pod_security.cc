@@ -5,11 +5,13 @@
 #include <algorithm>
 #include <map>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "object/path.h"
 #include "object/text.h"
+#include "server/kube/admission/plugins.h"
 #include "server/kube/admission/pod_standards.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/meta/object_meta.h"
@@ -30,40 +32,14 @@ struct SecurityPolicies {
   }
 };
 
-bool ReadLevel(const std::string& text, SecurityLevel& level) {
-  if (text == "privileged") {
-    level = SecurityLevel::kPrivileged;
-  } else if (text == "baseline") {
-    level = SecurityLevel::kBaseline;
-  } else {
-    level = SecurityLevel::kRestricted;
-    return text == "restricted";
-  }
-  return true;
-}
-
-bool ReadVersion(std::string_view text, int& minor) {
-  minor = SecurityPolicy::kLatest;
-  if (text == "latest") return true;
-  if (!text.starts_with("v1.")) return false;
-  text.remove_prefix(3);
-  int64_t number = 0;
-  const bool is_plain = !text.empty() && text.size() < 6 &&
-                        text.find_first_not_of("0123456789") == std::string_view::npos &&
-                        (text.size() == 1 || text[0] != '0');
-  if (!is_plain || !ParseInteger(text, number)) return false;
-  minor = static_cast<int>(number);
-  return true;
-}
-
 // What is misspelt is "restricted" where it is enforced, and nothing elsewhere.
-SecurityPolicies PoliciesOf(const Json& name_space) {
-  SecurityPolicies policies;
+SecurityPolicies PoliciesOf(const Json& name_space, const PodSecurityConfig& config) {
+  SecurityPolicies policies{config.enforce, config.audit, config.warn, {}};
   const Json& labels = At(name_space, {"metadata", "labels"});
   const auto read = [&](const char* mode, SecurityPolicy& policy) {
     const std::string key = StrCat(kSecurityLabel, mode);
     if (const Json& level = At(labels, {key}); level.is_string()) {
-      if (!ReadLevel(level.get<std::string>(), policy.level)) {
+      if (!policy.SetLevel(level.get<std::string>())) {
         AddInvalid(policies.errors, Keyed("metadata.labels", key), level,
                    "must be one of privileged, baseline, restricted");
         if (&policy != &policies.enforce) policy.level = SecurityLevel::kPrivileged;
@@ -71,7 +47,7 @@ SecurityPolicies PoliciesOf(const Json& name_space) {
     }
     const std::string version_key = StrCat(key, "-version");
     if (const Json& version = At(labels, {version_key}); version.is_string()) {
-      if (!ReadVersion(version.get<std::string>(), policy.minor))
+      if (!policy.SetVersion(version.get<std::string>()))
         AddInvalid(policies.errors, Keyed("metadata.labels", version_key), version,
                    "must be \"latest\" or \"v1.x\"");
     }
@@ -80,7 +56,9 @@ SecurityPolicies PoliciesOf(const Json& name_space) {
   read("audit", policies.audit);
   read("warn", policies.warn);
   // Without a level of its own, `warn` tells of what `enforce` will reject.
-  if (!labels.contains("pod-security.kubernetes.io/warn") && policies.errors.empty()) {
+  if (!labels.contains("pod-security.kubernetes.io/warn") && policies.errors.empty() &&
+      labels.contains("pod-security.kubernetes.io/enforce") &&
+      policies.enforce.level > policies.warn.level) {
     policies.warn.level = policies.enforce.level;
     if (!labels.contains("pod-security.kubernetes.io/warn-version"))
       policies.warn.minor = policies.enforce.minor;
@@ -88,17 +66,59 @@ SecurityPolicies PoliciesOf(const Json& name_space) {
   return policies;
 }
 
-// Most namespaces have no such label, and their text says so.
-Result<SecurityPolicies> PoliciesFor(AdmissionRequest& request) {
+const PodSecurityConfig& SecurityConfigOf(const AdmissionRequest& request) {
+  return request.context.admission->config().pod_security;
+}
+
+bool HasExemptRuntime(const PodSecurityConfig& config, const Json& spec) {
+  return !config.exempt_runtime_classes.empty() &&
+         std::ranges::count(config.exempt_runtime_classes, StringAt(spec, {"runtimeClassName"})) >
+             0;
+}
+
+// Null: the pod is not exempt.
+const char* ExemptionOf(const AdmissionRequest& request, const Json& spec) {
+  const PodSecurityConfig& config = SecurityConfigOf(request);
+  const RequestInfo& info = request.context.info;
+  if (std::ranges::count(config.exempt_namespaces, info.name_space) > 0) return "namespace";
+  if (info.user != nullptr && std::ranges::count(config.exempt_users, info.user->name) > 0)
+    return "user";
+  return HasExemptRuntime(config, spec) ? "runtimeClass" : nullptr;
+}
+
+Result<SecurityPolicies> PoliciesFor(AdmissionRequest& request, const Json& spec) {
   static const Resource* const namespaces = FindResource("", "v1", "namespaces");
+  if (const char* exemption = ExemptionOf(request, spec)) {
+    if (AuditNotes* notes = request.context.audit_notes)
+      (*notes)[StrCat(kSecurityLabel, "exempt")] = exemption;
+    return SecurityPolicies();
+  }
+  const PodSecurityConfig& config = SecurityConfigOf(request);
   KUBE_RETURN_IF_ERROR(KnowNamespace(request));
   kv::KeyValueView pair;
-  if (request.name_space == nullptr || !kv::ParseKeyValue(*request.name_space, pair))
-    return SecurityPolicies();
-  if (pair.value.starts_with('{') && !Contains(pair.value, kSecurityLabel))
-    return SecurityPolicies();
+  // Most namespaces have no such label, and their text says so.
+  if (request.name_space == nullptr || !kv::ParseKeyValue(*request.name_space, pair) ||
+      (pair.value.starts_with('{') && !Contains(pair.value, kSecurityLabel)))
+    return SecurityPolicies{config.enforce, config.audit, config.warn, {}};
   KUBE_ASSIGN_OR_RETURN(const Json name_space, DecodeStored(*namespaces, pair));
-  return PoliciesOf(name_space);
+  return PoliciesOf(name_space, config);
+}
+
+void WarnOfExemption(AdmissionRequest& request, const Json& name_space,
+                     const SecurityPolicies& policies) {
+  const PodSecurityConfig& config = SecurityConfigOf(request);
+  std::vector<std::string> ignored;
+  for (const auto& [mode, policy, usual] : {std::tuple("enforce", policies.enforce, config.enforce),
+                                            std::tuple("audit", policies.audit, config.audit),
+                                            std::tuple("warn", policies.warn, config.warn)}) {
+    if (policy.level != SecurityLevel::kPrivileged && policy != usual &&
+        At(name_space, {"metadata", "labels"}).contains(StrCat(kSecurityLabel, mode)))
+      ignored.push_back(StrCat(mode, "=", policy.Text()));
+  }
+  if (ignored.empty()) return;
+  request.warnings.push_back(StrCat("namespace ", Quoted(Name(name_space)),
+                                    " is exempt from Pod Security, and the policy (",
+                                    Join(ignored, ", "), ") will be ignored"));
 }
 
 void WarnOf(AdmissionRequest& request, const SecurityPolicy& policy, const Json& metadata,
@@ -157,6 +177,7 @@ Result<Done> WarnOfPodsIn(AdmissionRequest& request, const std::string& name_spa
     kv::KeyValueView pair;
     if (!kv::ParseKeyValue(*encoded, pair)) continue;
     KUBE_ASSIGN_OR_RETURN(const Json pod, DecodeStored(*pods, pair));
+    if (HasExemptRuntime(SecurityConfigOf(request), At(pod, {"spec"}))) continue;
     const std::string reasons =
         ReasonsOf(FindViolations(policy, At(pod, {"metadata"}), At(pod, {"spec"})));
     if (reasons.empty()) continue;
@@ -184,22 +205,21 @@ bool SameComplaints(const FieldErrors& left, const FieldErrors& right) {
                     });
 }
 
-// Where a kind has its pods' template.
-const Json& TemplateOf(const Resource& resource, const Json& object) {
-  if (resource.plural == "podtemplates") return At(object, {"template"});
-  if (resource.plural == "cronjobs") return At(object, {"spec", "jobTemplate", "spec", "template"});
-  return At(object, {"spec", "template"});
-}
-
 }  // namespace
 
 Result<Done> CheckNamespaceSecurity(AdmissionRequest& request, const Json& name_space) {
-  const SecurityPolicies policies = PoliciesOf(name_space);
-  const SecurityPolicies old = request.is_create() ? SecurityPolicies() : PoliciesOf(*request.old);
+  const PodSecurityConfig& config = SecurityConfigOf(request);
+  const SecurityPolicies policies = PoliciesOf(name_space, config);
+  const SecurityPolicies old =
+      request.is_create() ? SecurityPolicies() : PoliciesOf(*request.old, config);
   if (!policies.errors.empty() && !SameComplaints(policies.errors, old.errors))
     return Invalid(*request.context.info.resource, Name(name_space), policies.errors);
   const bool is_stricter =
       policies.enforce.minor != old.enforce.minor || policies.enforce.level > old.enforce.level;
+  if (std::ranges::count(config.exempt_namespaces, Name(name_space)) > 0) {
+    if (request.is_create() || is_stricter) WarnOfExemption(request, name_space, policies);
+    return Done{};
+  }
   if (request.is_create() || !is_stricter) return Done{};
   if (policies.enforce.level == SecurityLevel::kPrivileged) return Done{};
   return WarnOfPodsIn(request, Name(name_space), policies.enforce);
@@ -207,7 +227,7 @@ Result<Done> CheckNamespaceSecurity(AdmissionRequest& request, const Json& name_
 
 Result<Done> CheckPodSecurity(AdmissionRequest& request, const Json& pod) {
   if (!request.is_create() && !HasOtherImages(pod, *request.old)) return Done{};
-  KUBE_ASSIGN_OR_RETURN(const SecurityPolicies policies, PoliciesFor(request));
+  KUBE_ASSIGN_OR_RETURN(const SecurityPolicies policies, PoliciesFor(request, At(pod, {"spec"})));
   if (!policies.matter()) return Done{};
   const Json& metadata = At(pod, {"metadata"});
   const Json& spec = At(pod, {"spec"});
@@ -222,9 +242,10 @@ Result<Done> CheckPodSecurity(AdmissionRequest& request, const Json& pod) {
 }
 
 Result<Done> CheckTemplateSecurity(AdmissionRequest& request, const Json& object) {
-  KUBE_ASSIGN_OR_RETURN(const SecurityPolicies policies, PoliciesFor(request));
-  if (!policies.matter()) return Done{};
   const Json& pod_template = TemplateOf(*request.context.info.resource, object);
+  KUBE_ASSIGN_OR_RETURN(const SecurityPolicies policies,
+                        PoliciesFor(request, At(pod_template, {"spec"})));
+  if (!policies.matter()) return Done{};
   NoteOf(request, policies.audit, At(pod_template, {"metadata"}), At(pod_template, {"spec"}));
   WarnOf(request, policies.warn, At(pod_template, {"metadata"}), At(pod_template, {"spec"}));
   return Done{};

@@ -5,6 +5,32 @@
 
 namespace pintle::server::kube {
 
+bool SecurityPolicy::SetLevel(std::string_view text) {
+  if (text == "privileged") {
+    level = SecurityLevel::kPrivileged;
+  } else if (text == "baseline") {
+    level = SecurityLevel::kBaseline;
+  } else {
+    level = SecurityLevel::kRestricted;
+    return text == "restricted";
+  }
+  return true;
+}
+
+bool SecurityPolicy::SetVersion(std::string_view text) {
+  minor = kLatest;
+  if (text == "latest") return true;
+  if (!text.starts_with("v1.")) return false;
+  text.remove_prefix(3);
+  int64_t number = 0;
+  const bool is_plain = !text.empty() && text.size() < 6 &&
+                        text.find_first_not_of("0123456789") == std::string_view::npos &&
+                        (text.size() == 1 || text[0] != '0');
+  if (!is_plain || !ParseInteger(text, number)) return false;
+  minor = static_cast<int>(number);
+  return true;
+}
+
 std::string SecurityPolicy::Text() const {
   static constexpr std::string_view kLevels[] = {"privileged", "baseline", "restricted"};
   const std::string version = minor == kLatest ? "latest" : StrCat("v1.", minor);

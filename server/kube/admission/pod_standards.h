@@ -20,6 +20,9 @@ struct SecurityPolicy {
   SecurityLevel level = SecurityLevel::kPrivileged;
   int minor = kLatest;  // of version 1
 
+  // False: `text` is none, and the strictest or the latest is set.
+  bool SetLevel(std::string_view text);
+  bool SetVersion(std::string_view text);
   std::string Text() const;  // "restricted:v1.25", "baseline:latest"
   friend bool operator==(const SecurityPolicy&, const SecurityPolicy&) = default;
 };

@@ -191,7 +191,11 @@ bool HasQuotas(const kv::ReadView& view, std::string_view name_space) {
 }
 
 Result<Done> KeepQuotaStatus(AdmissionRequest& request, Json& quota) {
-  if (!request.is_create()) quota["status"] = At(*request.old, {"status"});
+  if (request.is_create()) return Done{};
+  const Json hard = At(quota, {"status", "hard"});
+  quota["status"] = At(*request.old, {"status"});
+  // Limits other than the spec's are stored, as upstream does, and make the quota be counted anew.
+  if (!hard.empty() && hard != At(*request.old, {"spec", "hard"})) quota["status"]["hard"] = hard;
   return Done{};
 }
 

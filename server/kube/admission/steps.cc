@@ -17,6 +17,12 @@ StatusError RefusedByAdmission(const AdmissionRequest& request, const Json& obje
   return Forbidden(*request.context.info.resource, name, why);
 }
 
+const Json& TemplateOf(const Resource& resource, const Json& object) {
+  if (resource.plural == "podtemplates") return At(object, {"template"});
+  if (resource.plural == "cronjobs") return At(object, {"spec", "jobTemplate", "spec", "template"});
+  return At(object, {"spec", "template"});
+}
+
 bool IsMirror(const Json& pod) {
   return !At(pod, {"metadata", "annotations", "kubernetes.io/config.mirror"}).is_null();
 }

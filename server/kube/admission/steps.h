@@ -10,7 +10,7 @@
 
 namespace pintle::server::kube {
 
-// namespace_lifecycle.cc: cannot be disabled
+// namespace_lifecycle.cc
 Result<Done> CheckNamespaceLifecycle(AdmissionRequest& request);
 // limit_ranger.cc
 Result<Done> SetDefaultLimits(AdmissionRequest& request, Json& pod);
@@ -56,6 +56,25 @@ Result<Done> LabelBindingWithTopology(AdmissionRequest& request, Json& binding);
 // pod_resize_checks.cc
 Result<Done> CheckDeclaredFeatures(AdmissionRequest& request, const Json& pod);
 Result<Done> CheckResizeFits(AdmissionRequest& request, const Json& pod);
+// pull_policy.cc
+Result<Done> PullImagesAlways(AdmissionRequest& request, Json& pod);
+Result<Done> CheckImagesArePulled(AdmissionRequest& request, const Json& pod);
+// privileged.cc: for every resource
+Result<Done> DenyPrivileged(AdmissionRequest& request, const Json& object);
+// external_ips.cc
+Result<Done> DenyNewExternalIps(AdmissionRequest& request, const Json& service);
+// pod_placement.cc
+Result<Done> AddNamespaceNodeSelector(AdmissionRequest& request, Json& pod);
+Result<Done> CheckNamespaceNodeSelector(AdmissionRequest& request, const Json& pod);
+Result<Done> CheckAntiAffinityTopology(AdmissionRequest& request, const Json& pod);
+// pod_tolerations.cc
+Result<Done> AddNamespaceTolerations(AdmissionRequest& request, Json& pod);
+Result<Done> CheckNamespaceTolerations(AdmissionRequest& request, const Json& pod);
+Result<Done> TolerateExtendedResources(AdmissionRequest& request, Json& pod);
+// owner_permissions.cc: for every resource
+Result<Done> CheckOwnerPermissions(AdmissionRequest& request, const Json& object);
+// event_rate.cc
+Result<Done> LimitEventRate(AdmissionRequest& request, const Json& event);
 // quotas.cc: usage is the server's to count, whatever controllers write
 Result<Done> KeepQuotaStatus(AdmissionRequest& request, Json& quota);
 // announce_rule.cc: after a new rule of a namespace, every write that was planned without it is
@@ -65,6 +84,9 @@ Result<Done> AnnounceRule(AdmissionRequest& request, const Json& rule);
 // 403, in the name of the object, or of what its name will be made of.
 StatusError RefusedByAdmission(const AdmissionRequest& request, const Json& object,
                                std::string_view why);
+
+// Where a kind has its pods' template.
+const Json& TemplateOf(const Resource& resource, const Json& object);
 
 // Of a static pod, which a node runs by itself and only shows here.
 bool IsMirror(const Json& pod);

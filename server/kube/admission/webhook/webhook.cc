@@ -8,18 +8,6 @@
 
 namespace pintle::server::kube {
 
-Callee Callee::Of(const Json& client) {
-  Callee callee;
-  callee.url = StringAt(client, {"url"});
-  callee.service_namespace = StringAt(client, {"service", "namespace"});
-  callee.service_name = StringAt(client, {"service", "name"});
-  callee.service_path = StringAt(client, {"service", "path"});
-  callee.service_port = IntAt(client, {"service", "port"}, 443);
-  callee.takes_any_certificate = At(client, {"insecureSkipTLSVerify"}) == true;
-  absl::Base64Unescape(StringAt(client, {"caBundle"}), &callee.authorities);
-  return callee;
-}
-
 std::vector<Webhook> WebhooksOf(const Json& configuration) {
   std::vector<Webhook> hooks;
   AdmissionCompiler compiler(nullptr, /*is_stored=*/true);

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "server/kube/admission/webhook/callee.h"
 #include "server/kube/admission/webhook/write_matcher.h"
 #include "server/kube/resources/apiserver/admission_expressions.h"
 #include "server/kube/resources/resource.h"
+#include "server/kube/webhook/callee.h"
 
 namespace pintle::server::kube {
 

@@ -1,0 +1,52 @@
+// --allow-privileged=false. Upstream has it in validation, so the error is a 422.
+#include <string>
+#include <utility>
+
+#include "object/path.h"
+#include "object/text.h"
+#include "server/kube/admission/steps.h"
+#include "server/kube/meta/object_meta.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// Empty: the resource has no containers.
+std::string PodSpecPath(const Resource& resource) {
+  if (resource.shape != nullptr) return {};
+  if (resource.kind == "Pod") return "spec";
+  if (resource.kind == "PodTemplate") return "template.spec";
+  if (resource.kind == "CronJob") return "spec.jobTemplate.spec.template.spec";
+  return resource.group == "apps" || resource.kind == "Job" ||
+                 resource.kind == "ReplicationController"
+             ? "spec.template.spec"
+             : "";
+}
+
+FieldErrors PrivilegedContainers(const Resource& resource, const Json& object) {
+  FieldErrors errors;
+  const std::string path = PodSpecPath(resource);
+  if (path.empty()) return errors;
+  const Json& spec = At(resource.kind == "Pod" ? object : TemplateOf(resource, object), {"spec"});
+  for (const char* list : {"containers", "initContainers", "ephemeralContainers"}) {
+    const Json& containers = At(spec, {list});
+    for (size_t i = 0; i < containers.size(); ++i) {
+      if (At(containers[i], {"securityContext", "privileged"}) == true)
+        errors.Add({FieldError::Type::kForbidden,
+                    StrCat(path, ".", list, "[", i, "].securityContext.privileged"),
+                    "Forbidden: disallowed by cluster policy"});
+    }
+  }
+  return errors;
+}
+
+}  // namespace
+
+Result<Done> DenyPrivileged(AdmissionRequest& request, const Json& object) {
+  const RequestInfo& info = request.context.info;
+  if (info.scope() == UpdateScope::kStatus || IsBeingDeleted(object)) return Done{};
+  const FieldErrors errors = PrivilegedContainers(*info.resource, object);
+  if (errors.empty()) return Done{};
+  return Invalid(*info.resource, Name(object), errors);
+}
+
+}  // namespace pintle::server::kube
