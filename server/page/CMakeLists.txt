@@ -27,7 +27,6 @@ pintle_sources(pintle_server
     ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc
     api_pages.cc
     api_paths.cc
-    api_request_stats.cc
     client_pages.cc
     disk_usage.cc
     history.cc

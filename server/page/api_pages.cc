@@ -100,7 +100,6 @@ void ApiPages::Pass(net::HttpRequest request, ExchangePtr exchange) {
   bool from_page = false;
   if (request.method == "GET" && from_browser && IsShownByPage(request.path))
     from_page = !LendCredentials(request).empty() || request.headers.Has(kOutageHeader);
-  exchange = overview_.api_requests().Count(request, std::move(exchange));
   if (from_page) return ReadForPage(std::move(request), std::move(exchange));
   api_.Handle(std::move(request), std::move(exchange));
 }

@@ -145,8 +145,22 @@ Facts PrefixesOf(const KeySizes::Sizes& sizes) {
   return all;
 }
 
+std::vector<RequestTotals> ApiTotals(const kube::ResponseTotals* responses) {
+  using enum kube::ResponseTotals::Kind;
+  static const kube::ResponseTotals& none = *new kube::ResponseTotals;
+  std::vector<RequestTotals> kinds;
+  for (const auto& [name, kind] :
+       {std::pair("read", kRead), {"write", kWrite}, {"stream", kStream}}) {
+    kube::ResponseTotals::Totals totals = (responses == nullptr ? none : *responses).Read(kind);
+    kinds.push_back({name, kube::ResponseTotals::kEdges, std::move(totals.counts), totals.errors,
+                     totals.rejected});
+  }
+  return kinds;
+}
+
 // Totals since the start. The web UI does not read them, but scripts may.
-void AddTotals(const admin::MetricsSources& sources, const ApiRequestStats& api, Facts& facts) {
+void AddTotals(const admin::MetricsSources& sources, const std::vector<RequestTotals>& api,
+               Facts& facts) {
   const auto histogram = [](const auto& edges, const auto& counts) {
     return Facts{{"edges", std::vector(edges.begin(), edges.end())}, {"counts", counts}};
   };
@@ -157,7 +171,7 @@ void AddTotals(const admin::MetricsSources& sources, const ApiRequestStats& api,
     call["name"] = method.name;
     call["failed"] = method.errors + method.rejected;
   }
-  const RequestTotals requests = Sum(api.Read());
+  const RequestTotals requests = Sum(api);
   facts["api"] = histogram(requests.edges, requests.counts);
   facts["syncs"] = histogram(kWalSyncEdges, sources.log().syncs.counts);
 }
@@ -183,7 +197,7 @@ void Overview::TakeSample() {
   const std::optional<DiskUsage::Space> disk = disk_.Read();
   history_.Add({.seconds = UptimeSeconds(),
                 .etcd = EtcdTotals(sources.methods),
-                .api = api_requests_.Read(),
+                .api = ApiTotals(options_.api_responses),
                 .wal_syncs = {{.edges = kWalSyncEdges, .counts = {syncs.begin(), syncs.end()}}},
                 .store_bytes = sources.member.status().db_size_bytes,
                 .disk_bytes = disk ? std::optional(disk->used_bytes) : std::nullopt,
@@ -213,7 +227,7 @@ std::string Overview::Json(Port port, const std::string& user) {
       {"alarms", AlarmsOf(*sources.member.view())},
       {"watches", {{"open", sources.member.hub().stats().watches}, {"slow", window.slow_watches}}},
       {"servesApi", port == Port::kApi}};
-  AddTotals(sources, api_requests(), facts);
+  AddTotals(sources, ApiTotals(options_.api_responses), facts);
   if (const auto sizes = key_sizes_.Read(); sizes != nullptr)
     facts["prefixes"] = PrefixesOf(*sizes);
   if (!user.empty()) facts["user"] = user;

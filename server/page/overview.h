@@ -11,7 +11,7 @@
 #include <string>
 
 #include "server/admin/metrics.h"
-#include "server/page/api_request_stats.h"
+#include "server/kube/metrics/response_totals.h"
 #include "server/page/disk_usage.h"
 #include "server/page/history.h"
 #include "server/page/key_sizes.h"
@@ -27,6 +27,7 @@ struct OverviewOptions {
   // Where a page of etcd's port finds the workloads; 0: there is no such API.
   uint16_t api_port = 0;
   bool api_secure = false;
+  const kube::ResponseTotals* api_responses = nullptr;
 };
 
 class Overview {
@@ -38,7 +39,6 @@ class Overview {
   std::string Json(Port port, const std::string& user = {});
 
   const replica::LocalMember& member() const { return options_.sources.member; }
-  ApiRequestStats& api_requests() { return api_requests_; }
 
  private:
   void TakeSample();
@@ -50,7 +50,6 @@ class Overview {
   OtherMembers others_;
   KeySizes key_sizes_;
   DiskUsage disk_;
-  ApiRequestStats api_requests_;
   History history_;
   std::unique_ptr<net::Executor::Timer> next_sample_;
 };

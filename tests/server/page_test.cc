@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "server/kube/metrics/response_totals.h"
 #include "server/page/api_paths.h"
-#include "server/page/api_request_stats.h"
 #include "server/page/disk_usage.h"
 #include "server/page/history.h"
 #include "server/page/key_sizes.h"
@@ -165,17 +165,16 @@ TEST(HistoryTest, IsBoundedAndCountsOnlyWatchesThatKeepLagging) {
   EXPECT_EQ(history.window().slow_watches, 1);
 }
 
-TEST(ApiRequestStatsTest, ServerErrorsAndOverloadAreFailuresAndClientErrorsAreNot) {
-  ApiRequestStats stats;
-  for (const int status : {201, 403, 409, 429, 500, 503, 504}) {
-    stats.Observe(ApiRequestStats::Kind::kWrite, status, absl::Milliseconds(1));
-  }
-  const std::vector<RequestTotals> kinds = Since(stats.Read(), {});
-  ASSERT_EQ(kinds.size(), 1);
-  EXPECT_EQ(kinds[0].name, "write");
-  EXPECT_EQ(kinds[0].count(), 7);
-  EXPECT_EQ(kinds[0].errors, 4);
-  EXPECT_EQ(kinds[0].rejected, 2);
+TEST(ResponseTotalsTest, ServerErrorsAndOverloadAreFailuresAndClientErrorsAreNot) {
+  using Kind = kube::ResponseTotals::Kind;
+  kube::ResponseTotals responses;
+  for (const int status : {201, 403, 409, 429, 500, 503, 504})
+    responses.Observe(Kind::kWrite, status, 0.001);
+  const kube::ResponseTotals::Totals writes = responses.Read(Kind::kWrite);
+  EXPECT_EQ(RequestTotals{.counts = writes.counts}.count(), 7);
+  EXPECT_EQ(writes.errors, 4);
+  EXPECT_EQ(writes.rejected, 2);
+  EXPECT_EQ(RequestTotals{.counts = responses.Read(Kind::kRead).counts}.count(), 0);
 }
 
 TEST(DiskUsageTest, CountsAWalDirectoryOnceWhereverItIs) {

@@ -1,7 +1,6 @@
 // ApiMetrics: kube-apiserver's main series, under its names, labels and buckets. Threads: any.
 #pragma once
 
-#include <memory>
 #include <string>
 #include <string_view>
 
@@ -9,21 +8,19 @@
 #include "kv/read_view.h"
 #include "net/http/http.h"
 #include "server/kube/metrics/metric_family.h"
+#include "server/kube/metrics/response_totals.h"
 #include "server/kube/request/request.h"
 
 namespace pintle::server::kube {
 
-class ApiMetrics : public std::enable_shared_from_this<ApiMetrics> {
+class ApiMetrics {
  public:
   ApiMetrics();
 
-  // The same exchange, counted from now until its response is complete.
-  std::shared_ptr<net::HttpExchange> Measure(std::shared_ptr<net::HttpExchange> exchange,
-                                             const net::HttpRequest& request,
-                                             const RequestInfo& info);
-  // `path` must be one of a few: "/readyz".
-  std::shared_ptr<net::HttpExchange> MeasurePath(std::shared_ptr<net::HttpExchange> exchange,
-                                                 std::string_view path);
+  const ResponseTotals& totals() const { return totals_; }
+  void RecordClientCertificate(absl::Duration remaining);
+  void RecordDeprecatedUse(const Resource& resource, std::string_view subresource);
+  void RecordUnavailableApi(std::string_view name, std::string_view reason);
 
   // `type`: "admit" or "validate". `operation`: "CREATE".
   void RecordAdmissionStep(std::string_view type, std::string_view operation, bool rejected,
@@ -44,11 +41,85 @@ class ApiMetrics : public std::enable_shared_from_this<ApiMetrics> {
   void AddTo(admin::Page& page, const Registry& registry, const kv::ReadView& view) const;
 
  private:
-  class MeasuredExchange;
+  friend class MeasuredExchange;
+  using Type = MetricFamily::Type;
 
-  MetricFamily requests_, durations_, in_flight_, long_running_, watch_events_;
-  MetricFamily admission_steps_;
-  MetricFamily webhook_durations_, webhook_requests_, webhook_rejections_, webhooks_failed_open_;
+  MetricFamily requests_{{"apiserver_request_total",
+                          "Authorized requests that have completed, by response code.",
+                          Type::kCounter,
+                          {"component", "group", "version", "resource", "subresource", "scope",
+                           "verb", "dry_run", "code"}}};
+  MetricFamily durations_{
+      {"apiserver_request_duration_seconds",
+       "Time from the request to the end of the response.",
+       Type::kHistogram,
+       {"component", "group", "version", "resource", "subresource", "scope", "verb", "dry_run"},
+       {0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1,  1.25, 1.5, 2,
+        3,     4,     5,    6,   8,   10,  15,  20,  30, 45,   60}}};
+  MetricFamily sli_durations_{
+      {"apiserver_request_sli_duration_seconds",
+       "The same without the time spent in admission webhooks.",
+       Type::kHistogram,
+       {"component", "group", "version", "resource", "subresource", "scope", "verb"},
+       {0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60}}};
+  MetricFamily terminations_{
+      {"apiserver_request_terminations_total",
+       "Requests that timed out, or were rejected because of overload.",
+       Type::kCounter,
+       {"component", "group", "version", "resource", "subresource", "scope", "verb", "code"}}};
+  MetricFamily in_flight_{{"apiserver_current_inflight_requests",
+                           "Requests that are queued or being served, without long-running ones.",
+                           Type::kGauge,
+                           {"request_kind"}}};
+  MetricFamily long_running_{
+      {"apiserver_longrunning_requests",
+       "Open watches, log streams, exec sessions and proxied requests.",
+       Type::kGauge,
+       {"component", "group", "version", "resource", "subresource", "scope", "verb"}}};
+  MetricFamily watch_events_{{"apiserver_watch_events_total",
+                              "Events sent to watch clients.",
+                              Type::kCounter,
+                              {"group", "version", "resource"}}};
+  MetricFamily admission_steps_{
+      {"apiserver_admission_step_admission_duration_seconds",
+       "Latency of all mutating (admit) or validating admission of a write.",
+       Type::kHistogram,
+       {"type", "operation", "rejected"},
+       {0.005, 0.025, 0.1, 0.5, 1, 2.5}}};
+  MetricFamily webhook_durations_{{"apiserver_admission_webhook_admission_duration_seconds",
+                                   "Latency of calls to admission webhooks.",
+                                   Type::kHistogram,
+                                   {"name", "type", "operation", "rejected"},
+                                   {0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25}}};
+  MetricFamily webhook_requests_{{"apiserver_admission_webhook_request_total",
+                                  "Calls to admission webhooks.",
+                                  Type::kCounter,
+                                  {"name", "type", "operation", "rejected", "code"}}};
+  MetricFamily webhook_rejections_{{"apiserver_admission_webhook_rejection_count",
+                                    "Requests that a webhook denied, or that failed with it.",
+                                    Type::kCounter,
+                                    {"name", "type", "operation", "error_type", "rejection_code"}}};
+  MetricFamily webhooks_failed_open_{{"apiserver_admission_webhook_fail_open_count",
+                                      "Failed calls to webhooks with failurePolicy Ignore.",
+                                      Type::kCounter,
+                                      {"name", "type"}}};
+  MetricFamily certificate_lifetimes_{
+      {"apiserver_client_certificate_expiration_seconds",
+       "Remaining lifetime of the certificate of each request that has one.",
+       Type::kHistogram,
+       {},
+       {0, 1800, 3600, 7200, 21600, 43200, 86400, 172800, 345600, 604800, 2592000, 7776000,
+        15552000, 31104000}}};
+  MetricFamily deprecated_uses_{
+      {"apiserver_requested_deprecated_apis",
+       "1 for each deprecated API that has been requested.",
+       Type::kGauge,
+       {"group", "version", "resource", "subresource", "removed_release"}}};
+  MetricFamily unavailable_apis_{{"aggregator_unavailable_apiservice_total",
+                                  "How often this member has marked an APIService as unavailable.",
+                                  Type::kCounter,
+                                  {"name", "reason"}}};
+  ResponseTotals totals_;
 };
 
 }  // namespace pintle::server::kube

@@ -29,6 +29,11 @@ void MetricFamily::Record(const std::string& label_values, double value) {
   ++series.counts[static_cast<size_t>(std::ranges::lower_bound(buckets, value) - buckets.begin())];
 }
 
+void MetricFamily::Set(const std::string& label_values, double value) {
+  const std::lock_guard lock(mutex_);
+  if (series_.size() < kMaxSeries) series_[label_values].sum = value;
+}
+
 void MetricFamily::AddTo(admin::Page& page) const {
   std::map<std::string, Series> sorted;
   {
