@@ -15,6 +15,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
 #include "base/advice.h"
 #include "base/architecture.h"
 #include "server/commands/certs_main.h"
@@ -168,6 +169,10 @@ int Serve(const Config& config, const envtest::ServeHooks& hooks) {
   SayClosing("closing etcd server", config);
   // Whoever asks a second time does not want to wait for clients.
   pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
+  if (!end_code && config.api.shutdown_delay_duration > absl::ZeroDuration()) {
+    (*server)->AnnounceStop();
+    absl::SleepFor(config.api.shutdown_delay_duration);
+  }
   (*server)->Stop();
   server->reset();
   SayClosing("closed etcd server", config);

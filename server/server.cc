@@ -35,6 +35,7 @@
 #include "server/startup/keyring_check.h"
 #include "server/startup/listeners.h"
 #include "server/startup/membership.h"
+#include "server/startup/restart_files.h"
 #include "server/startup/tls_policies.h"
 
 namespace pintle::server {
@@ -257,7 +258,8 @@ struct Server::Impl {
   net::GrpcRouter router;
   std::unique_ptr<net::Executor::Timer> renewal;    // of certificates; on the first I/O thread
   std::shared_ptr<EncryptionFile> encryption_file;  // null: nothing is encrypted
-  std::unique_ptr<net::Executor::Timer> encryption_timer;  // on the first thread of the API
+  std::unique_ptr<net::Executor::Timer> encryption_timer;     // on the first thread of the API
+  std::unique_ptr<net::Executor::Timer> restart_files_timer;  // likewise
   std::unique_ptr<net::IoThreads> io;
   std::unique_ptr<net::IoThreads> api_io;
   std::shared_ptr<net::ConnectionBound> connections;  // of clients, and to what they proxy to
@@ -279,6 +281,7 @@ struct Server::Impl {
   absl::Status StartListeners(const Config& config);
   void RenewCertificates(const Config& config);
   void WatchEncryptionFile();
+  void WatchRestartFiles(RestartFiles files);
 };
 
 admin::MetricsSources Server::Impl::Sources(const Config& config) {
@@ -301,12 +304,14 @@ void Server::Impl::MakePage(const Config& config) {
   const std::vector<Url>& api_urls = config.api_listen_urls;
   const std::vector<std::string> names = NamesOf(config);
   overview = std::make_unique<page::Overview>(
-      page::OverviewOptions{.sources = Sources(config),
-                            .data_dir = config.data_dir,
-                            .wal_dir = config.wal_dir,
-                            .peer_tls = tls.peers,
-                            .api_port = api_urls.empty() ? uint16_t{0} : api_urls.front().port,
-                            .api_secure = !api_urls.empty() && api_urls.front().tls()},
+      page::OverviewOptions{
+          .sources = Sources(config),
+          .data_dir = config.data_dir,
+          .wal_dir = config.wal_dir,
+          .peer_tls = tls.peers,
+          .api_port = api_urls.empty() ? uint16_t{0} : api_urls.front().port,
+          .api_secure = !api_urls.empty() && api_urls.front().tls(),
+          .api_responses = kube_face == nullptr ? nullptr : &kube_face->response_totals()},
       io->executor(0));
   client_pages = std::make_unique<page::ClientPages>(*overview, names, *client_access);
   if (kube_face == nullptr) return;
@@ -399,7 +404,15 @@ absl::Status Server::Impl::StartListeners(const Config& config) {
   kube_face->KeepUp(*api_tasks);
   if (encryption_file != nullptr && config.api.encryption_provider_config_automatic_reload)
     api_io->executor(0).Post([this] { WatchEncryptionFile(); });
+  if (const RestartFiles files(config.api); !files.empty())
+    api_io->executor(0).Post([this, files] { WatchRestartFiles(files); });
   return absl::OkStatus();
+}
+
+void Server::Impl::WatchRestartFiles(RestartFiles files) {
+  files.WarnOfChanges();
+  restart_files_timer =
+      api_io->executor(0).After(absl::Seconds(10), [this, files] { WatchRestartFiles(files); });
 }
 
 void Server::Impl::WatchEncryptionFile() {
@@ -507,6 +520,10 @@ void Server::SayReady(const Config& config) const {
   const bool separate = !config.listen_client_http_urls.empty();
   SayServing(config.listen_client_urls, separate ? "grpc" : "grpc+http");
   SayServing(config.listen_client_http_urls, "http");
+}
+
+void Server::AnnounceStop() {
+  if (impl_->kube_face != nullptr) impl_->kube_face->BeginStop();
 }
 
 void Server::Stop() {

@@ -33,6 +33,8 @@ class Server {
   // The lines that tools wait for, in the log.
   void SayReady(const Config& config) const;
 
+  // The API's /readyz fails from now on, so that load balancers stop using it.
+  void AnnounceStop();
   void Stop();
 
  private:

@@ -1,6 +1,10 @@
 pintle_sources(pintle_server
   COLD
     api_urls.cc
+    apiserver_file.cc
+    apiserver_flag_table.cc
+    apiserver_flags.cc
+    apiserver_store.cc
     config.cc
     config_file.cc
     default_host.cc

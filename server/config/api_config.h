@@ -2,6 +2,8 @@
 // with --api- in front. A plain value; files are read by api_options.h.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,17 +19,31 @@ struct ApiConfig {
   // Certificate and key for its users, and whose certificates they may show. Without a certificate:
   // the same TLS as for etcd's clients.
   net::TlsOptions tls;
+  std::string tls_min_version;  // "TLS1.3"; empty, both: as for the etcd ports
+  std::vector<std::string> tls_cipher_suites;
   std::string advertise_address;
   bool insecure = false;  // beyond loopback, too
   // What it shows to servers behind APIService objects, and whose certificate that is.
   std::string proxy_client_cert_file, proxy_client_key_file;
   std::string requestheader_client_ca_file;
   std::vector<std::string> requestheader_allowed_names;
+  // Empty: the usual one, unless `is_from_kube_apiserver`.
+  std::vector<std::string> requestheader_username_headers, requestheader_uid_headers,
+      requestheader_group_headers, requestheader_extra_headers_prefix;
 
   std::string kubelet_client_certificate, kubelet_client_key, kubelet_certificate_authority;
   std::vector<std::string> kubelet_preferred_address_types;  // empty: the default
 
-  std::string authorization_mode;  // empty: RBAC as soon as anything says who users are
+  std::vector<std::string>
+      authorization_modes;  // empty: RBAC as soon as anything says who users are
+  std::string authorization_config, authentication_config;
+  struct Webhook {
+    std::string config_file;
+    std::string version = "v1beta1";
+    absl::Duration positive_ttl, negative_ttl;
+  };
+  Webhook authorization_webhook{{}, "v1beta1", absl::Minutes(5), absl::Seconds(30)};
+  Webhook token_webhook{{}, "v1beta1", absl::Minutes(2), {}};  // one TTL for both
   bool anonymous_auth = true;
   std::string token_auth_file;
   bool enable_bootstrap_token_auth = true;
@@ -40,13 +56,29 @@ struct ApiConfig {
   std::vector<std::string> audiences;
   std::vector<std::string> enabled_admission_plugins;
   std::vector<std::string> disabled_admission_plugins;
+  std::string admission_control_config_file;
+  bool allow_privileged = true;
+  int64_t default_not_ready_toleration_seconds = 300, default_unreachable_toleration_seconds = 300;
+  std::vector<std::string> runtime_config;
+  absl::Duration request_timeout, shutdown_delay_duration;  // 0: none
+  bool enable_aggregator_routing = false;
+  std::string endpoint_reconciler_type = "lease";
   std::string encryption_provider_config;  // a file; empty: everything is stored as it is
   bool encryption_provider_config_automatic_reload = false;
   std::optional<absl::Duration> etcd_compaction_interval;  // unset: the default
   absl::Duration event_ttl = absl::Hours(1);
   std::string audit_log_path;  // empty: none
   LogRotation audit_log_rotation;
+  std::string audit_policy_file;
   kube::OidcOptions oidc;  // without an issuer: none
+
+  std::string flags_from;  // a file with kube-apiserver's command line
+  // What that command line implies (apiserver_flags.h).
+  bool is_from_kube_apiserver = false;
+  bool rbac_implies_node = true;
+  std::map<std::string, bool> admission_defaults;  // where they differ from a member's
+
+  std::map<std::string, std::string> given_flags;  // without api-, for /flagz
 };
 
 }  // namespace pintle::server

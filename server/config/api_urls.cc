@@ -1,5 +1,6 @@
 #include "server/config/api_urls.h"
 
+#include <algorithm>
 #include <string_view>
 
 #include "absl/strings/match.h"
@@ -24,11 +25,13 @@ bool KnowsUsers(const Config& config) {
   const ApiConfig& api = config.api;
   return !config.keyring.empty() || !api.tls.trusted_ca_file.empty() ||
          !api.token_auth_file.empty() || !api.service_account_signing_key_file.empty() ||
-         !api.service_account_key_files.empty() || !api.oidc.issuer_url.empty();
+         !api.service_account_key_files.empty() || !api.oidc.issuer_url.empty() ||
+         !api.authentication_config.empty() || !api.token_webhook.config_file.empty();
 }
 
 absl::Status CheckApiUrls(const Config& config) {
-  const bool open = !KnowsUsers(config) || config.api.authorization_mode == "AlwaysAllow";
+  const bool open =
+      !KnowsUsers(config) || std::ranges::count(config.api.authorization_modes, "AlwaysAllow") > 0;
   for (const Url& url : config.api_listen_urls) {
     if (IsLoopback(url) || config.api.insecure) continue;
     if (!url.tls()) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <ostream>
 #include <set>
 #include <utility>
@@ -15,6 +16,9 @@
 #include "base/status_macros.h"
 #include "net/io/listen.h"
 #include "server/config/api_urls.h"
+#include "server/config/apiserver_file.h"
+#include "server/config/apiserver_flags.h"
+#include "server/config/apiserver_store.h"
 #include "server/config/config_file.h"
 #include "server/config/default_host.h"
 #include "server/config/flags.h"
@@ -308,6 +312,30 @@ absl::Status NotUsage(const absl::Status& status) {
   return base::WithAdvice(Contradiction(std::string(status.message())), base::AdviceOf(status));
 }
 
+absl::Status ApplyOwnSettings(Config& config, const CommandLine& line,
+                              const std::map<std::string, std::string>& variables) {
+  if (line.config_file.empty()) {
+    PINTLE_RETURN_IF_ERROR(ApplyFlags(config, line));
+    return NotUsage(ApplyEnvironment(config, variables, line));
+  }
+  if (!line.values.empty())
+    config.warnings.push_back("--config-file is set: all other flags are ignored");
+  return NotUsage(ApplyConfigFile(config, line.config_file));
+}
+
+absl::StatusOr<ApiServerFlags> ReadApiServerFlags(
+    const std::string& path, const std::map<std::string, std::string>& variables) {
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> arguments,
+                          ReadApiServerArguments(path, variables));
+  if (arguments.empty()) return Unusable("it holds no flags");
+  return ApiServerFlags::Parse(arguments, ApiServerFlags::Use::kMember);
+}
+
+absl::Status InApiServerFile(const std::string& path, const absl::Status& status) {
+  if (status.ok() || path.empty()) return status;
+  return Contradiction(absl::StrCat("--api-flags-from=", path, ": ", status.message()));
+}
+
 }  // namespace
 
 absl::Status CheckInitialCluster(const Config& config) {
@@ -349,7 +377,8 @@ absl::Status CheckInitialCluster(const Config& config) {
 }
 
 absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& arguments,
-                                            const std::vector<std::string>& environment) {
+                                            const std::vector<std::string>& environment,
+                                            const ApiServerFlags* api_server) {
   PINTLE_ASSIGN_OR_RETURN(CommandLine line, Split(arguments));
   if (line.help) return Invocation{.kind = Invocation::Kind::kHelp};
   if (line.version) return Invocation{.kind = Invocation::Kind::kVersion};
@@ -363,16 +392,21 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
 
   Invocation invocation;
   Config& config = invocation.config;
-  if (!line.config_file.empty()) {
-    if (!line.values.empty()) {
-      config.warnings.push_back("--config-file is set: all other flags are ignored");
-    }
-    PINTLE_RETURN_IF_ERROR(NotUsage(ApplyConfigFile(config, line.config_file)));
-  } else {
-    PINTLE_RETURN_IF_ERROR(ApplyFlags(config, line));
-    PINTLE_RETURN_IF_ERROR(NotUsage(ApplyEnvironment(config, variables, line)));
+  PINTLE_RETURN_IF_ERROR(ApplyOwnSettings(config, line, variables));
+  std::optional<ApiServerFlags> base;
+  if (api_server != nullptr) base = *api_server;
+  if (const std::string path = config.api.flags_from; !base && !path.empty()) {
+    const absl::StatusOr<ApiServerFlags> read = ReadApiServerFlags(path, variables);
+    if (!read.ok()) return InApiServerFile(path, read.status());
+    base = *read;
+  }
+  if (base) {
+    const std::string path = std::exchange(config, {}).api.flags_from;
+    PINTLE_RETURN_IF_ERROR(InApiServerFile(path, base->ApplyTo(config)));
+    PINTLE_RETURN_IF_ERROR(ApplyOwnSettings(config, line, variables));
   }
   PINTLE_RETURN_IF_ERROR(FillInAndCheck(config, !line.config_file.empty()));
+  if (base) PINTLE_RETURN_IF_ERROR(CheckSameStore(*base, config));
   if (config.unsafe_no_fsync) {
     config.warnings.push_back(
         "--unsafe-no-fsync: fsync is disabled, so a power failure can lose acknowledged writes");

@@ -113,11 +113,15 @@ struct Config {
   int64_t compaction_batch_limit = 1000;
 
   std::string service_cluster_ip_range = "10.96.0.0/16";
+  bool service_range_is_explicit = false;
+  std::string service_node_port_range = "30000-32767";
 
   std::string report_version;  // empty: kEtcdVersion
 
   std::vector<std::string> warnings;  // to be logged once the log is open
 };
+
+struct ApiServerFlags;
 
 // What the command line asks for.
 struct Invocation {
@@ -129,8 +133,10 @@ struct Invocation {
 // `environment`: "NAME=value" strings. Errors: INVALID_ARGUMENT for a flag that is unknown or
 // malformed (exit 2); FAILED_PRECONDITION for a variable or a config file that is, and for settings
 // that contradict each other, UNIMPLEMENTED for etcd's flags that are not built yet (exit 1).
+// `api_server` takes the place of --api-flags-from.
 absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& arguments,
-                                            const std::vector<std::string>& environment);
+                                            const std::vector<std::string>& environment,
+                                            const ApiServerFlags* api_server = nullptr);
 
 // What --initial-cluster has to be for a member that begins, or joins; nobody asks it of one that
 // has data already. FAILED_PRECONDITION: a contradiction, in etcd's words.

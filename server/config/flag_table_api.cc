@@ -1,10 +1,13 @@
 // The rows of the Kubernetes API's flags: kube-apiserver's, with api- in front.
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "server/config/flags.h"
+#include "server/kube/authorization/authorization_config.h"
 
 namespace pintle::server {
 namespace {
@@ -21,12 +24,58 @@ FlagField<T> Oidc(T kube::OidcOptions::*field) {
   return [field](Config& config) -> T& { return config.api.oidc.*field; };
 }
 
-absl::Status SetAuthorizationMode(Config& config, std::string_view value) {
-  if (value != "AlwaysAllow" && value != "RBAC" && value != "Node,RBAC") {
-    return absl::InvalidArgumentError("expected RBAC, Node,RBAC or AlwaysAllow");
+template <typename T>
+FlagField<T> Hook(ApiConfig::Webhook ApiConfig::*webhook, T ApiConfig::Webhook::*field) {
+  return [webhook, field](Config& config) -> T& { return config.api.*webhook.*field; };
+}
+
+// As kube-apiserver's lists, and unlike etcd's: a repeated flag adds to it.
+FlagSetter GrowingList(FlagField<std::vector<std::string>> field) {
+  return [field = std::move(field)](Config& config, std::string_view value) {
+    std::vector<std::string>& list = field(config);
+    for (std::string& each : SplitList(value)) list.push_back(std::move(each));
+    return absl::OkStatus();
+  };
+}
+
+absl::Status SetAuthorizationModes(Config& config, std::string_view value) {
+  std::vector<std::string>& modes = config.api.authorization_modes;
+  // To add to it would leave the API open.
+  if (modes == std::vector<std::string>{"AlwaysAllow"}) modes.clear();
+  const std::vector<std::string> added = SplitList(value);
+  if (added.empty()) return absl::InvalidArgumentError("expected a mode such as RBAC");
+  for (const std::string& mode : added) {
+    PINTLE_RETURN_IF_ERROR(kube::ParseAuthorizerType(mode).status());
+    if (std::ranges::count(modes, mode) == 0) modes.push_back(mode);
   }
-  config.api.authorization_mode = std::string(value);
   return absl::OkStatus();
+}
+
+absl::Status SetApiTlsVersion(Config& config, std::string_view value) {
+  const bool is_older = value == "VersionTLS10" || value == "VersionTLS11";
+  if (!is_older && !value.empty() && value != "VersionTLS12" && value != "VersionTLS13")
+    return absl::InvalidArgumentError("expected VersionTLS12 or VersionTLS13");
+  if (is_older) config.warnings.emplace_back("the Kubernetes API serves no TLS older than 1.2");
+  if (!value.empty()) config.api.tls_min_version = value == "VersionTLS13" ? "TLS1.3" : "TLS1.2";
+  return absl::OkStatus();
+}
+
+absl::Status SetServiceRange(Config& config, std::string_view value) {
+  config.service_cluster_ip_range = value;
+  config.service_range_is_explicit = true;
+  return absl::OkStatus();
+}
+
+FlagSetter NonNegativeDuration(FlagField<absl::Duration> field) {
+  return [set = GoDuration(std::move(field))](Config& config, std::string_view value) {
+    return value.starts_with('-') ? absl::InvalidArgumentError("must not be negative")
+                                  : set(config, value);
+  };
+}
+
+Flag DurationFlag(std::string_view name, std::string_view fallback, std::string_view help,
+                  FlagField<absl::Duration> field) {
+  return {name, fallback, help, false, NonNegativeDuration(std::move(field)), {}, true};
 }
 
 // claim=value, comma separated.
@@ -65,16 +114,12 @@ std::vector<Flag> AccessFlags() {
       {"api-proxy-client-key-file", "", "Key file for --api-proxy-client-cert-file.", false,
        Text(Api(&ApiConfig::proxy_client_key_file))},
       {"api-requestheader-client-ca-file", "",
-       "CA bundle for the proxy client certificate; published to aggregated API servers in a "
-       "ConfigMap.",
+       "CA bundle for front proxies and the proxy client certificate; published to aggregated API "
+       "servers in a ConfigMap.",
        false, Text(Api(&ApiConfig::requestheader_client_ca_file))},
       {"api-requestheader-allowed-names", "",
-       "Common names allowed in the proxy client certificate (default: any).", false,
-       List(Api(&ApiConfig::requestheader_allowed_names))},
-      {"api-authorization-mode", "",
-       "Authorization mode: RBAC, Node,RBAC or AlwaysAllow (default: Node,RBAC if any "
-       "authentication is configured).",
-       false, SetAuthorizationMode},
+       "Common names allowed in such certificates (default: any).", false,
+       GrowingList(Api(&ApiConfig::requestheader_allowed_names))},
       {"api-anonymous-auth", "true", "Treat requests without credentials as system:anonymous.",
        true, Truth(Api(&ApiConfig::anonymous_auth))},
       {"api-token-auth-file", "",
@@ -83,11 +128,115 @@ std::vector<Flag> AccessFlags() {
       {"api-enable-bootstrap-token-auth", "true",
        "Accept the bootstrap tokens in kube-system's Secrets, which kubeadm join uses.", true,
        Truth(Api(&ApiConfig::enable_bootstrap_token_auth))},
+  };
+}
+
+std::vector<Flag> ServingFlags() {
+  return {
+      {"api-flags-from", "",
+       "File with kube-apiserver's command line, or its static pod manifest. The api- flags are "
+       "applied after it.",
+       false, Text(Api(&ApiConfig::flags_from))},
+      {"api-tls-min-version", "", "VersionTLS12 or VersionTLS13 (default: --tls-min-version).",
+       false, SetApiTlsVersion},
+      {"api-tls-cipher-suites", "",
+       "TLS 1.2 cipher suites, comma-separated (default: --cipher-suites).", false,
+       GrowingList(Api(&ApiConfig::tls_cipher_suites))},
+      {"api-runtime-config", "",
+       "API versions and resources to switch off, such as api/beta=false, comma-separated.", false,
+       GrowingList(Api(&ApiConfig::runtime_config))},
+      DurationFlag("api-request-timeout", "0s",
+                   "Time after which a request that is not long-running gets a 504; 0: none.",
+                   Api(&ApiConfig::request_timeout)),
+      DurationFlag("api-shutdown-delay-duration", "0s",
+                   "Time to keep serving after SIGTERM, while the API's /readyz fails.",
+                   Api(&ApiConfig::shutdown_delay_duration)),
+      {"api-enable-aggregator-routing", "false",
+       "Call webhooks and aggregated APIs at an endpoint of their Service, not at its cluster IP.",
+       true, Truth(Api(&ApiConfig::enable_aggregator_routing))},
+      {"api-endpoint-reconciler-type", "lease",
+       "lease, or none to leave the endpoints of the Service kubernetes to another program.", false,
+       OneOf(Api(&ApiConfig::endpoint_reconciler_type), {"lease", "none"})},
+      {"service-cluster-ip-range",
+       "10.96.0.0/16",
+       "CIDR for Service cluster IPs, or one of each IP family. It can be widened later.",
+       false,
+       SetServiceRange,
+       {"api-service-cluster-ip-range"}},
+      {"service-node-port-range",
+       "30000-32767",
+       "Range of Services' node ports.",
+       false,
+       Text(&Config::service_node_port_range),
+       {"api-service-node-port-range"}},
+  };
+}
+
+std::vector<Flag> AuthenticationFlags() {
+  constexpr auto kWebhook = &ApiConfig::token_webhook;
+  return {
+      {"api-authentication-config", "",
+       "AuthenticationConfiguration file, with JWT issuers and the paths for anonymous access.",
+       false, Text(Api(&ApiConfig::authentication_config))},
+      {"api-authentication-token-webhook-config-file", "", "Kubeconfig of a TokenReview webhook.",
+       false, Text(Hook(kWebhook, &ApiConfig::Webhook::config_file))},
+      {"api-authentication-token-webhook-version", "v1beta1", "Its API version: v1 or v1beta1.",
+       false, OneOf(Hook(kWebhook, &ApiConfig::Webhook::version), {"v1", "v1beta1"})},
+      DurationFlag("api-authentication-token-webhook-cache-ttl", "2m0s",
+                   "Time to cache its responses.",
+                   Hook(kWebhook, &ApiConfig::Webhook::positive_ttl)),
+      {"api-requestheader-username-headers", "X-Remote-User",
+       "Headers in which a front proxy names the user.", false,
+       GrowingList(Api(&ApiConfig::requestheader_username_headers))},
+      {"api-requestheader-uid-headers", "X-Remote-Uid", "The same for the user's UID.", false,
+       GrowingList(Api(&ApiConfig::requestheader_uid_headers))},
+      {"api-requestheader-group-headers", "X-Remote-Group", "The same for the user's groups.",
+       false, GrowingList(Api(&ApiConfig::requestheader_group_headers))},
+      {"api-requestheader-extra-headers-prefix", "X-Remote-Extra-",
+       "Prefixes of headers with the user's extras.", false,
+       GrowingList(Api(&ApiConfig::requestheader_extra_headers_prefix))},
+  };
+}
+
+std::vector<Flag> AuthorizationFlags() {
+  constexpr auto kWebhook = &ApiConfig::authorization_webhook;
+  return {
+      {"api-authorization-mode", "",
+       "Authorizers in order, of Node, RBAC, Webhook, AlwaysAllow and AlwaysDeny. RBAC alone means "
+       "Node,RBAC, the default if any authentication is configured.",
+       false, SetAuthorizationModes},
+      {"api-authorization-config", "", "AuthorizationConfiguration file, instead of the modes.",
+       false, Text(Api(&ApiConfig::authorization_config))},
+      {"api-authorization-webhook-config-file", "", "Kubeconfig of the mode Webhook.", false,
+       Text(Hook(kWebhook, &ApiConfig::Webhook::config_file))},
+      {"api-authorization-webhook-version", "v1beta1", "Its API version: v1 or v1beta1.", false,
+       OneOf(Hook(kWebhook, &ApiConfig::Webhook::version), {"v1", "v1beta1"})},
+      DurationFlag("api-authorization-webhook-cache-authorized-ttl", "5m0s",
+                   "Time to cache its responses that allow.",
+                   Hook(kWebhook, &ApiConfig::Webhook::positive_ttl)),
+      DurationFlag("api-authorization-webhook-cache-unauthorized-ttl", "30s",
+                   "Time to cache its other responses.",
+                   Hook(kWebhook, &ApiConfig::Webhook::negative_ttl)),
+  };
+}
+
+std::vector<Flag> AdmissionFlags() {
+  return {
       {"api-enable-admission-plugins", "",
        "Admission plugins to enable in addition to the default ones, comma-separated.", false,
-       List(Api(&ApiConfig::enabled_admission_plugins))},
+       GrowingList(Api(&ApiConfig::enabled_admission_plugins))},
       {"api-disable-admission-plugins", "", "Admission plugins to disable, comma-separated.", false,
-       List(Api(&ApiConfig::disabled_admission_plugins))},
+       GrowingList(Api(&ApiConfig::disabled_admission_plugins))},
+      {"api-admission-control-config-file", "", "AdmissionConfiguration file.", false,
+       Text(Api(&ApiConfig::admission_control_config_file))},
+      {"api-allow-privileged", "true", "Allow privileged containers.", true,
+       Truth(Api(&ApiConfig::allow_privileged))},
+      {"api-default-not-ready-toleration-seconds", "300",
+       "How long a pod stays on a node that is not ready.", false,
+       Number(Api(&ApiConfig::default_not_ready_toleration_seconds), 0, INT32_MAX)},
+      {"api-default-unreachable-toleration-seconds", "300",
+       "The same for a node that is unreachable.", false,
+       Number(Api(&ApiConfig::default_unreachable_toleration_seconds), 0, INT32_MAX)},
   };
 }
 
@@ -96,14 +245,14 @@ std::vector<Flag> TokenFlags() {
       {"api-service-account-issuer", "https://kubernetes.default.svc.cluster.local",
        "Issuers of service account tokens, comma-separated. The first is used for new tokens; all "
        "are accepted.",
-       false, List(Api(&ApiConfig::service_account_issuers))},
+       false, GrowingList(Api(&ApiConfig::service_account_issuers))},
       {"api-service-account-signing-key-file", "",
        "Private key file for signing service account tokens (PEM, default: generated and rotated "
        "with --keyring).",
        false, Text(Api(&ApiConfig::service_account_signing_key_file))},
       {"api-service-account-key-file", "",
        "Additional key files for verifying service account tokens, comma-separated.", false,
-       List(Api(&ApiConfig::service_account_key_files))},
+       GrowingList(Api(&ApiConfig::service_account_key_files))},
       {"api-service-account-jwks-uri", "",
        "JWKS URI in the service account issuer's discovery document (default: served by this API).",
        false, Text(Api(&ApiConfig::service_account_jwks_uri))},
@@ -119,13 +268,13 @@ std::vector<Flag> TokenFlags() {
        true, Truth(Api(&ApiConfig::service_account_extend_token_expiration))},
       {"api-audiences", "",
        "Token audiences that this API accepts, comma-separated (default: the issuer).", false,
-       List(Api(&ApiConfig::audiences))},
+       GrowingList(Api(&ApiConfig::audiences))},
   };
 }
 
 absl::Status SetKubeletAddressTypes(Config& config, std::string_view value) {
-  config.api.kubelet_preferred_address_types = SplitList(value);
-  for (const std::string& type : config.api.kubelet_preferred_address_types) {
+  for (const std::string& type : SplitList(value)) {
+    config.api.kubelet_preferred_address_types.push_back(type);
     if (type != "InternalIP" && type != "ExternalIP" && type != "Hostname" &&
         type != "InternalDNS" && type != "ExternalDNS") {
       return absl::InvalidArgumentError(
@@ -149,13 +298,6 @@ std::vector<Flag> KubeletFlags() {
       {"api-kubelet-preferred-address-types", "InternalIP,ExternalIP,Hostname",
        "Node address types for kubelet connections, in order of preference.", false,
        SetKubeletAddressTypes},
-  };
-}
-
-FlagSetter NonNegativeDuration(FlagField<absl::Duration> field) {
-  return [set = GoDuration(std::move(field))](Config& config, std::string_view value) {
-    return value.starts_with('-') ? absl::InvalidArgumentError("must not be negative")
-                                  : set(config, value);
   };
 }
 
@@ -199,9 +341,11 @@ FlagField<int64_t> Rotation(int64_t LogRotation::*field) {
 std::vector<Flag> AuditFlags() {
   return {
       {"api-audit-log-path", "",
-       "Audit log file, with one JSON line per API write, denied request and Secret read; '-': "
-       "standard output.",
-       false, Text(Api(&ApiConfig::audit_log_path))},
+       "Audit log file, with one JSON line per event; '-': standard output.", false,
+       Text(Api(&ApiConfig::audit_log_path))},
+      {"api-audit-policy-file", "",
+       "Audit policy file (default: the metadata of writes, denied requests and Secret reads).",
+       false, Text(Api(&ApiConfig::audit_policy_file))},
       {"api-audit-log-maxsize", "100", "Size in megabytes at which the audit log is rotated.",
        false, Number(Rotation(&LogRotation::max_megabytes), 1, 1 << 20)},
       {"api-audit-log-maxage", "0", "Days to keep rotated audit log files; 0: unlimited.", false,
@@ -236,7 +380,16 @@ std::vector<Flag> OidcFlags() {
        SetRequiredClaims},
       {"api-oidc-signing-algs", "RS256",
        "Accepted signing algorithms for ID tokens, comma-separated.", false,
-       List(Oidc(&OidcOptions::signing_algorithms))},
+       GrowingList(Oidc(&OidcOptions::signing_algorithms))},
+  };
+}
+
+FlagSetter Recorded(std::string_view name, FlagSetter set) {
+  if (name.starts_with("api-") && name != "api-audiences") name.remove_prefix(4);
+  return [name, set = std::move(set)](Config& config, std::string_view value) {
+    std::string& given = config.api.given_flags[std::string(name)];
+    given.append(given.empty() ? "" : " ").append(value);
+    return set(config, value);
   };
 }
 
@@ -244,9 +397,14 @@ std::vector<Flag> OidcFlags() {
 
 std::vector<Flag> ApiFlags() {
   std::vector<Flag> all;
-  for (std::vector<Flag> rows : {AccessFlags(), TokenFlags(), OidcFlags(), KubeletFlags(),
-                                 RetentionFlags(), EncryptionFlags(), AuditFlags()}) {
-    for (Flag& row : rows) all.push_back(std::move(row));
+  for (std::vector<Flag> rows :
+       {AccessFlags(), ServingFlags(), AuthenticationFlags(), TokenFlags(), OidcFlags(),
+        AuthorizationFlags(), AdmissionFlags(), KubeletFlags(), RetentionFlags(), EncryptionFlags(),
+        AuditFlags()}) {
+    for (Flag& row : rows) {
+      row.set = Recorded(row.name, std::move(row.set));
+      all.push_back(std::move(row));
+    }
   }
   return all;
 }

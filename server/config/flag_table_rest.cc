@@ -221,9 +221,6 @@ std::vector<Flag> OwnFlags() {
        false, Text(&Config::keyring)},
       {"report-version", "", "The etcd version reported to clients, for tests.", false,
        SetReportVersion},
-      {"service-cluster-ip-range", "10.96.0.0/16",
-       "CIDR range for Service cluster IPs, as in kube-apiserver.", false,
-       Text(&Config::service_cluster_ip_range)},
   };
 }
 

@@ -1,6 +1,5 @@
 pintle_sources(pintle_server
   COLD
-    apiserver_flags.cc
     apiserver_program.cc
     assets.cc
     controllers_process.cc

@@ -11,7 +11,9 @@
 #include <utility>
 
 #include "base/status_macros.h"
-#include "server/envtest/apiserver_flags.h"
+#include "server/config/apiserver_flag_table.h"
+#include "server/config/apiserver_flags.h"
+#include "server/config/flag_setters.h"
 #include "server/envtest/controllers_process.h"
 #include "server/envtest/handover.h"
 
@@ -19,17 +21,22 @@ namespace pintle::server::envtest {
 namespace {
 
 absl::StatusOr<Config> MemberConfigOf(const MemberSettings& etcd, const ApiServerFlags& flags) {
-  std::vector<std::string> arguments = etcd.arguments;
-  arguments.insert(arguments.end(), flags.member_arguments.begin(), flags.member_arguments.end());
-  PINTLE_ASSIGN_OR_RETURN(Invocation invocation, ParseCommandLine(arguments, etcd.environment));
+  PINTLE_ASSIGN_OR_RETURN(Invocation invocation,
+                          ParseCommandLine(etcd.arguments, etcd.environment, &flags));
   Config config = std::move(invocation.config);
-  if (config.api_listen_urls.empty()) {
-    return absl::FailedPreconditionError("an etcd with --config-file is not supported");
-  }
   config.data_dir = etcd.data_dir;
   config.wal_dir = etcd.wal_dir;
-  config.warnings.insert(config.warnings.end(), flags.warnings.begin(), flags.warnings.end());
   return config;
+}
+
+// Before the handover, which etcd grants once.
+absl::StatusOr<Url> CheckFlags(ApiServerFlags& flags) {
+  Config scratch;
+  PINTLE_RETURN_IF_ERROR(flags.ApplyTo(scratch));
+  const std::vector<std::string> urls = flags.Stores().front();
+  if (urls.size() != 1) return absl::InvalidArgumentError("--etcd-servers must name one URL");
+  flags.values.erase("etcd-servers");  // the handover proves that it is the member's
+  return ParseUrl(urls.front());
 }
 
 // The data directory is etcd's, so this process must not outlive it. The connection stays open
@@ -50,17 +57,38 @@ void StopWithEtcd(Descriptor connection) {
 
 }  // namespace
 
+// envtest passes --insecure-port if a line here starts with it.
+void PrintApiServerHelp(std::ostream& out) {
+  out << "kube-apiserver for controller-runtime's envtest, backed by Pintle. It needs the etcd\n"
+         "from the same directory. Flags that are not listed here are rejected.\n";
+  using enum ApiServerFlag::Class;
+  for (const auto& [kind, heading] : {std::pair(kWorks, "Supported"),
+                                      {kNoMeaning, "Ignored with a warning"},
+                                      {kStops, "Supported with this value only"}}) {
+    out << '\n' << heading << ":\n";
+    for (const ApiServerFlag& flag : ApiServerFlagTable()) {
+      if (flag.kind != kind || flag.name == "insecure-port" ||
+          (kind == kStops && flag.harmless_value.empty()))
+        continue;
+      out << "  --" << flag.name << (kind == kStops ? "=" : "") << flag.harmless_value << '\n';
+    }
+  }
+}
+
 absl::StatusOr<int> RunApiServer(const std::vector<std::string>& arguments, ServeFunction serve) {
   const char* variable = std::getenv(kControllersVariable);
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> chosen,
                           ChooseControllers(variable == nullptr ? "" : variable));
-  PINTLE_ASSIGN_OR_RETURN(const ApiServerFlags flags,
-                          TranslateApiServerFlags(arguments, !chosen.empty()));
-  if (flags.help) {
+  using enum ApiServerFlags::Use;
+  PINTLE_ASSIGN_OR_RETURN(
+      ApiServerFlags flags,
+      ApiServerFlags::Parse(arguments, chosen.empty() ? kEnvtest : kEnvtestWithControllers));
+  if (flags.wants_help()) {
     PrintApiServerHelp(std::cout);
     return 0;
   }
-  PINTLE_ASSIGN_OR_RETURN(Handover handover, RequestHandover(flags.etcd_url));
+  PINTLE_ASSIGN_OR_RETURN(const Url etcd_url, CheckFlags(flags));
+  PINTLE_ASSIGN_OR_RETURN(Handover handover, RequestHandover(etcd_url));
   StopWithEtcd(std::move(handover.connection));
   PINTLE_ASSIGN_OR_RETURN(Config config, MemberConfigOf(handover.settings, flags));
   if (chosen.empty()) return serve(config, {});

@@ -3,6 +3,7 @@
 // them.
 #pragma once
 
+#include <ostream>
 #include <string>
 #include <vector>
 
@@ -13,5 +14,7 @@ namespace pintle::server::envtest {
 
 // Runs until SIGTERM or SIGINT, or until etcd exits. Returns the exit status.
 absl::StatusOr<int> RunApiServer(const std::vector<std::string>& arguments, ServeFunction serve);
+
+void PrintApiServerHelp(std::ostream& out);
 
 }  // namespace pintle::server::envtest

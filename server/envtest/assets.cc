@@ -13,7 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 #include "server/config/config.h"
-#include "server/envtest/apiserver_flags.h"
+#include "server/envtest/apiserver_program.h"
 #include "server/envtest/files.h"
 
 namespace pintle::server::envtest {

@@ -44,6 +44,7 @@ pintle_sources(pintle_kube
     authentication/service_account_tokens.cc
     authentication/static_tokens.cc
     authorization/attributes.cc
+    authorization/authorizer_chain.cc
     authorization/node_authorizer.cc
     authorization/node_pods.cc
     authorization/policy_rule.cc
@@ -51,6 +52,7 @@ pintle_sources(pintle_kube
     authorization/rbac_index.cc
     flowcontrol/turns.cc
     handlers/access.cc
+    handlers/filters/deadline.cc
     handlers/filters/offload.cc
     handlers/list.cc
     handlers/list_options.cc
@@ -74,6 +76,7 @@ pintle_sources(pintle_kube
     meta/random.cc
     meta/strategic_merge.cc
     metrics/api_metrics.cc
+    metrics/measured_exchange.cc
     metrics/metric_family.cc
     registry/owners.cc
     registry/plan_create.cc
@@ -109,49 +112,70 @@ pintle_sources(pintle_kube
     storage/shared_leases.cc
     storage/store_follower.cc
     storage/store_txn.cc
+    storage/stored_decoder.cc
     storage/stored_form.cc
+    storage/unknown_fields.cc
     storage/write_plan.cc
     subresources/binding.cc
   COLD
+    admission/admission_config.cc
     admission/amounts.cc
     admission/certificate_requests.cc
     admission/claim_resize.cc
     admission/default_classes.cc
+    admission/event_rate.cc
     admission/expression_input.cc
+    admission/external_ips.cc
+    admission/image_policy.cc
     admission/limit_ranger.cc
     admission/matched_version.cc
     admission/node_tokens.cc
+    admission/owner_permissions.cc
+    admission/pod_placement.cc
     admission/pod_resize_checks.cc
     admission/pod_security.cc
     admission/pod_standards.cc
     admission/pod_standards_baseline.cc
     admission/pod_standards_restricted.cc
+    admission/pod_tolerations.cc
     admission/policy/policy.cc
     admission/policy/policy_review.cc
     admission/policy/policy_set.cc
+    admission/privileged.cc
+    admission/pull_policy.cc
     admission/quota_count.cc
     admission/quota_usage.cc
     admission/webhook/admission_review.cc
-    admission/webhook/callee_client.cc
     admission/webhook/webhook.cc
     admission/webhook/webhook_set.cc
     admission/webhook/write_matcher.cc
+    allocator/address_repair.cc
+    allocator/ip_records.cc
+    allocator/node_ports.cc
     allocator/range_allocation.cc
     allocator/service_addresses.cc
     allocator/service_families.cc
+    allocator/service_ranges.cc
     apiextensions/conversions.cc
     apiextensions/custom_kinds.cc
     apiextensions/definition_cleanup.cc
     apiextensions/definition_status.cc
     apiextensions/name_retry.cc
     audit/audit.cc
+    audit/audit_policy.cc
+    authentication/authentication_config.cc
     authentication/bootstrap_tokens.cc
+    authentication/claim_expressions.cc
+    authentication/front_proxy.cc
     authentication/oidc.cc
     authentication/provider_document.cc
     authentication/token_keys.cc
+    authorization/authorization_config.cc
     authorization/default_policy.cc
     authorization/default_policy_text.cc
     authorization/impersonation_modes.cc
+    authorization/request_authorizer.cc
+    authorization/webhook_authorizer.cc
     controlplane/availability.cc
     controlplane/bootstrap.cc
     controlplane/compactor.cc
@@ -182,7 +206,9 @@ pintle_sources(pintle_kube
     registry/claim_access.cc
     registry/escalation.cc
     registry/param_access.cc
+    request/config_object.cc
     request/discovery.cc
+    request/runtime_config.cc
     request/websocket.cc
     request/yaml.cc
     request/yaml_builder.cc
@@ -190,8 +216,10 @@ pintle_sources(pintle_kube
     request/yaml_text.cc
     request/yaml_writer.cc
     response/table.cc
+    status_pages.cc
     storage/encryption/encryption_config.cc
-    storage/upstream_versions.cc
+    storage/server_leases.cc
+    storage/stored_versions.cc
     subresources/backends.cc
     subresources/connect.cc
     subresources/eviction.cc
@@ -199,4 +227,8 @@ pintle_sources(pintle_kube
     subresources/pod_streams.cc
     subresources/proxy.cc
     subresources/scale.cc
-    subresources/token_request.cc)
+    subresources/token_request.cc
+    webhook/callee.cc
+    webhook/callee_client.cc
+    webhook/kubeconfig.cc
+    webhook/review_webhook.cc)

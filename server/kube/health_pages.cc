@@ -18,7 +18,7 @@ namespace {
 constexpr std::string_view kPlainText = "text/plain; charset=utf-8";
 
 // What a check requires beyond a member that serves requests. Each includes kQuorum.
-enum class Condition { kServing, kQuorum, kVote, kBootstrapped };
+enum class Condition { kServing, kQuorum, kVote, kBootstrapped, kNotStopping };
 
 struct HealthCheck {
   std::string_view name;
@@ -35,7 +35,7 @@ std::vector<HealthCheck> ChecksOf(std::string_view page) {
        {"poststarthook/start-system-namespaces-controller", "poststarthook/rbac/bootstrap-roles",
         "poststarthook/bootstrap-controller"})
     checks.push_back({hook, kBootstrapped});
-  if (page == "readyz") checks.push_back({"shutdown", kServing});  // a stop closes the listeners
+  if (page == "readyz") checks.push_back({"shutdown", kNotStopping});
   return checks;
 }
 
@@ -101,6 +101,8 @@ class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
   std::string_view ErrorOf(Condition condition) const {
     if (condition == Condition::kQuorum) return quorum_error_;
     if (condition == Condition::kVote) return vote_error_;
+    if (condition == Condition::kNotStopping && face_.is_stopping)
+      return "process is shutting down";
     return condition == Condition::kBootstrapped ? bootstrap_error_ : std::string_view();
   }
 
@@ -152,7 +154,7 @@ void SendMetrics(FaceContext& face, const Reply& reply) {
 }  // namespace
 
 bool HandleHealthPage(FaceContext& face, Bootstrap& bootstrap, const net::HttpRequest& request,
-                      Reply reply) {
+                      Reply reply, MeasuredExchange& measured) {
   if (request.method != "GET" || request.path.empty()) return false;
   if (request.path == "/metrics") {
     SendMetrics(face, reply);
@@ -168,7 +170,7 @@ bool HandleHealthPage(FaceContext& face, Bootstrap& bootstrap, const net::HttpRe
       return check.name != path.substr(page.size() + 1);
     });
   } else {
-    reply.exchange = face.metrics->MeasurePath(std::move(reply.exchange), request.path);
+    measured.LabelPath(request.path);
   }
   if (checks.empty()) {
     reply.SendBytes(404, kPlainText, "404 page not found\n");

@@ -3,11 +3,12 @@
 
 #include "server/kube/controlplane/bootstrap.h"
 #include "server/kube/handlers/call.h"
+#include "server/kube/metrics/measured_exchange.h"
 
 namespace pintle::server::kube {
 
 // True if the path is one of them; the exchange then gets its response, now or later.
 bool HandleHealthPage(FaceContext& face, Bootstrap& bootstrap, const net::HttpRequest& request,
-                      Reply reply);
+                      Reply reply, MeasuredExchange& measured);
 
 }  // namespace pintle::server::kube

@@ -7,9 +7,11 @@
 
 #include "base/status_macros.h"
 #include "object/text.h"
+#include "server/kube/admission/image_policy.h"
+#include "server/kube/allocator/service_ranges.h"
 #include "server/kube/authentication/request_authenticator.h"
+#include "server/kube/authorization/authorizer_chain.h"
 #include "server/kube/authorization/default_policy.h"
-#include "server/kube/authorization/rbac_authorizer.h"
 #include "server/kube/controlplane/availability.h"
 #include "server/kube/controlplane/bootstrap.h"
 #include "server/kube/controlplane/crd_keeper.h"
@@ -17,6 +19,7 @@
 #include "server/kube/handlers/access.h"
 #include "server/kube/handlers/aggregation/proxy.h"
 #include "server/kube/handlers/call.h"
+#include "server/kube/handlers/filters/deadline.h"
 #include "server/kube/handlers/filters/impersonation.h"
 #include "server/kube/handlers/filters/offload.h"
 #include "server/kube/handlers/recheck.h"
@@ -24,10 +27,12 @@
 #include "server/kube/meta/random.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/meta_pages.h"
-#include "server/kube/metrics/api_metrics.h"
+#include "server/kube/metrics/measured_exchange.h"
+#include "server/kube/request/runtime_config.h"
 #include "server/kube/request/websocket.h"
 #include "server/kube/routes.h"
 #include "server/kube/selection/index_set.h"
+#include "server/kube/status_pages.h"
 #include "server/kube/storage/encryption/open_member.h"
 
 namespace pintle::server::kube {
@@ -73,12 +78,26 @@ bool MayBeAdded(std::string_view path) {
   return path.starts_with("/apis/") || path.starts_with("/openapi/v3/apis/");
 }
 
+absl::StatusOr<ServiceAddresses> AddressesOf(const KubeOptions& options,
+                                             const replica::LocalMember& member) {
+  constexpr uint32_t kLevelWithoutBitmap = 4;
+  PINTLE_ASSIGN_OR_RETURN(std::vector<IpPrefix> ranges,
+                          ParseServiceRanges(options.service_cluster_ip_range));
+  const std::optional<PortRange> ports = PortRange::Parse(options.service_node_port_range);
+  if (!ports)
+    return absl::InvalidArgumentError(StrCat("service-node-port-range '",
+                                             options.service_node_port_range,
+                                             "' is not a port range like 30000-32767"));
+  return ServiceAddresses{std::move(ranges), *ports,
+                          [&member] { return member.feature_level() < kLevelWithoutBitmap; }};
+}
+
 }  // namespace
 
 class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
  public:
   Impl(replica::LocalMember& member, const KubeOptions& options, ServiceAddresses addresses,
-       AdmissionPlugins admission, NodeClients nodes)
+       std::vector<const Resource*> served, AdmissionPlugins admission, NodeClients nodes)
       : open_member_(options.encryption == nullptr ? nullptr
                                                    : MakeOpenMember(member, options.encryption)),
         member_(open_member_ == nullptr ? member : *open_member_),
@@ -88,10 +107,11 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
               std::move(addresses),
               BuiltInSchema(),
               SharedLeases(member_),
-              CustomKinds(member_),
+              CustomKinds(member_, std::move(served)),
               admission,
               WebhookSet(member_),
-              CalleeClient(options.proxy_client_cert_file, options.proxy_client_key_file),
+              CalleeClient(options.proxy_client_cert_file, options.proxy_client_key_file,
+                           options.routes_to_endpoints),
               PolicySet(member_),
               RemoteApis(member_),
               std::move(nodes),
@@ -107,7 +127,9 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
                bool local_copy) {
     auto asked = std::make_shared<Asked>();
     asked->reply.encoding = EncodingOfPages(request);
-    asked->reply.exchange = std::move(exchange);
+    asked->measured =
+        std::make_shared<MeasuredExchange>(std::move(exchange), face_.metrics, request);
+    asked->reply.exchange = asked->measured;
     if (face_.options.audit != nullptr) BeginAudit(request, *asked);
     asked->request = std::move(request);
     const std::optional<replica::Access> access = AccessOf(asked->request.path, local_copy);
@@ -156,6 +178,7 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     call->restarts = old->restarts + 1;
     call->turn = std::move(old->turn);
     call->audit = old->audit;
+    call->measured = old->measured;
     Reauthorize(call, [call] { Dispatch(call); });
   }
 
@@ -166,7 +189,11 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
         face_.tokens,
         ServiceAccountTokens::Create(options.service_accounts, face_.member, face_.options.now));
     if (face_.options.authorization == Authorization::kRbac)
-      face_.authorizer = std::make_unique<RbacAuthorizer>(face_.member, *face_.indexes);
+      face_.authorizer = std::make_unique<AuthorizerChain>(face_.options.authorizers, face_.member,
+                                                           *face_.indexes, face_.options.now);
+    if (face_.admission.Has(AdmissionPlugin::kImagePolicyWebhook))
+      face_.image_policy =
+          std::make_shared<ImagePolicy>(*face_.admission.config().image_policy, face_.options.now);
     face_.authenticator = std::move(authenticator);
     if (face_.authenticator != nullptr || !options.enabled) return absl::OkStatus();
     PINTLE_ASSIGN_OR_RETURN(
@@ -192,6 +219,12 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     face_.indexes->KeepUp(executor);
   }
 
+  void BeginStop() {
+    face_.is_stopping = true;
+    bootstrap_.LookSoon();
+  }
+
+  const ResponseTotals& response_totals() const { return face_.metrics->totals(); }
   uint64_t unreadable_guard_rejections() const { return face_.unreadable_guard_rejections; }
 
  private:
@@ -199,6 +232,7 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
   struct Asked {
     net::HttpRequest request;
     Reply reply;
+    std::shared_ptr<MeasuredExchange> measured;
     std::shared_ptr<AuditRecord> audit;  // null: nobody wants to know
     bool confirmed = false;              // it has waited for a linearizable read
     AuthorizationTime authorized;
@@ -239,7 +273,12 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
   void Authenticate(const AskedPtr& asked) {
     asked->authorized = Now();
     Identify(face_, asked->request, asked->reply, [this, asked](UserPtr requester) {
-      if (asked->audit != nullptr) asked->audit->user = requester;
+      if (asked->audit != nullptr) {
+        asked->audit->user = requester;
+        NoteReceived(*asked->audit, asked->request, *face_.options.audit);
+      }
+      if (const auto& shown = asked->request.certificate; shown != nullptr && !asked->confirmed)
+        face_.metrics->RecordClientCertificate(shown->not_after - asked->authorized.at);
       if (!HasImpersonationHeaders(asked->request)) return HandleFor(std::move(requester), asked);
       Impersonate(face_, asked->request, AttributesOfRequest(requester, asked->request),
                   asked->reply, [this, asked, requester](UserPtr user) {
@@ -272,18 +311,25 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     record.user_agent = request.headers.Get("user-agent");
     record.source = request.peer;
     record.received = face_.options.now();
+    record.policy = face_.options.audit_policy.get();
+    if (record.policy != nullptr) {
+      record.wanted = AttributesOfRequest(nullptr, request);
+      record.forwarded_for = ForwardedFor(request.headers);
+    }
     asked.reply.exchange = Audited(std::move(asked.reply.exchange), asked.audit,
                                    face_.options.audit, face_.options.now);
   }
 
   // Nobody is refused before the rights are there that every cluster gives.
-  void Ask(Attributes wanted, const Reply& reply, absl::AnyInvocable<void()> next) {
+  void Ask(Attributes wanted, const Asked& asked, const Reply& reply,
+           absl::AnyInvocable<void()> next) {
+    if (asked.audit != nullptr) asked.audit->wanted = wanted;
     const bool is_sure = face_.authorizer == nullptr || bootstrap_.done() ||
                          face_.authorizer->Authorize(wanted).allowed;
-    if (is_sure) return Authorize(face_, std::move(wanted), reply, std::move(next));
-    bootstrap_.Ensure(reply.exchange, [this, wanted = std::move(wanted), reply,
+    if (is_sure) return Authorize(face_, std::move(wanted), reply, std::move(next), asked.audit);
+    bootstrap_.Ensure(reply.exchange, [this, wanted = std::move(wanted), reply, audit = asked.audit,
                                        next = std::move(next)](const Result<Done>&) mutable {
-      Authorize(face_, std::move(wanted), reply, std::move(next));
+      Authorize(face_, std::move(wanted), reply, std::move(next), std::move(audit));
     });
   }
 
@@ -300,17 +346,21 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
           is_resource
               ? AttributesOfUnknown(user, asked->request, path.group, path.version, path.rest)
               : AttributesOfPath(user, asked->request.method, asked->request.path);
-      if (asked->audit != nullptr) asked->audit->wanted = wanted;
-      return Ask(std::move(wanted), asked->reply, [this, asked, api, user = std::move(user)] {
-        PassOn(face_, *api, *user, asked->request, asked->reply);
-      });
+      return Ask(std::move(wanted), *asked, asked->reply,
+                 [this, asked, api, user = std::move(user)] {
+                   availability_.EnsureKnown(
+                       api, asked->reply.exchange->executor(), [this, asked, api, user] {
+                         PassOn(face_, *api, *user, asked->request, asked->reply);
+                       });
+                 });
     }
     if (is_resource) return HandleResource(path, std::move(user), asked);
     Attributes wanted =
         AttributesOfPath(std::move(user), asked->request.method, asked->request.path);
-    if (asked->audit != nullptr) asked->audit->wanted = wanted;
-    Ask(std::move(wanted), asked->reply, [this, asked] {
-      if (HandleHealthPage(face_, bootstrap_, asked->request, asked->reply)) return;
+    Ask(std::move(wanted), *asked, asked->reply, [this, asked] {
+      if (HandleHealthPage(face_, bootstrap_, asked->request, asked->reply, *asked->measured) ||
+          HandleStatusPage(face_, asked->request, asked->reply))
+        return;
       if (pages_.Handle(asked->request, asked->reply) || ConfirmNotFound(asked)) return;
       asked->reply.SendError(UnknownResource());
     });
@@ -326,19 +376,29 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     if (!form.ok()) return reply.SendError(form.error());
     info->user = std::move(user);
     Attributes wanted = AttributesOf(*info);
-    if (asked->audit != nullptr) {
-      asked->audit->wanted = wanted;
-      asked->audit->relayed = IsRelayed(info->handler());
-    }
+    if (asked->audit != nullptr) asked->audit->relayed = IsRelayed(info->handler());
     const CallPtr call = MakeCall(std::move(registry), std::move(asked->request), *std::move(info),
                                   *std::move(form), reply);
     call->authorized = asked->authorized;
     call->audit = asked->audit;
-    Ask(std::move(wanted), call->reply, [this, call] {
-      call->reply.exchange =
-          face_.metrics->Measure(call->reply.exchange, call->request, call->info);
+    call->measured = asked->measured;
+    Ask(std::move(wanted), *asked, call->reply, [this, call] {
+      call->measured->Label(call->request, call->info);
+      SetDeadline(*call);
       TakeTurn(call);
     });
+  }
+
+  void SetDeadline(Call& call) const {
+    absl::Duration timeout = face_.options.request_timeout;
+    if (timeout <= absl::ZeroDuration() || call.info.verb == Verb::kWatch ||
+        IsRelayed(call.info.handler()))
+      return;
+    if (absl::Duration asked;
+        absl::ParseDuration(std::string(call.info.query.Get("timeout")), &asked) &&
+        asked > absl::ZeroDuration())
+      timeout = std::min(timeout, asked);
+    call.reply.exchange = WithDeadline(call.reply, timeout, call.measured);
   }
 
   // A request for what does not exist, or cannot be done, is authorized like any other first.
@@ -346,8 +406,7 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     if (error.code == 404 && ConfirmNotFound(asked)) return;
     Attributes wanted =
         AttributesOfUnknown(std::move(user), asked->request, path.group, path.version, path.rest);
-    if (asked->audit != nullptr) asked->audit->wanted = wanted;
-    Ask(std::move(wanted), asked->reply,
+    Ask(std::move(wanted), *asked, asked->reply,
         [asked, error = std::move(error)] { asked->reply.SendError(error); });
   }
 
@@ -378,8 +437,9 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
           Serve(call);
         },
         call->info.user->name);
-    if (!waits)
-      call->reply.SendError(TooManyRequests("Too many requests, please try again later."));
+    if (waits) return;
+    call->measured->NoteTerminated();
+    call->reply.SendError(TooManyRequests("Too many requests, please try again later."));
   }
 
   void Serve(const CallPtr& call) {
@@ -421,9 +481,7 @@ absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(replica::LocalMember&
 absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(
     replica::LocalMember& member, KubeOptions options,
     std::unique_ptr<Authenticator> authenticator) {
-  absl::StatusOr<ServiceAddresses> addresses = ServiceAddresses::Create(
-      options.service_cluster_ip_range, options.first_node_port, options.last_node_port);
-  if (!addresses.ok()) return addresses.status();
+  PINTLE_ASSIGN_OR_RETURN(ServiceAddresses addresses, AddressesOf(options, member));
   if (options.bookmark_interval <= absl::ZeroDuration() ||
       options.default_watch_timeout <= absl::ZeroDuration())
     return absl::InvalidArgumentError("bookmark interval and watch timeout must be positive");
@@ -433,12 +491,14 @@ absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(
     options.bookmark_interval =
         std::min(options.bookmark_interval, std::max(kept / 2, absl::Seconds(5)));
   PINTLE_ASSIGN_OR_RETURN(const AdmissionPlugins admission,
-                          AdmissionPlugins::Create(options.enabled_admission_plugins,
-                                                   options.disabled_admission_plugins,
-                                                   options.authorization == Authorization::kRbac));
+                          AdmissionPlugins::Create(
+                              options.enabled_admission_plugins, options.disabled_admission_plugins,
+                              options.authorization == Authorization::kRbac, options.admission));
+  PINTLE_ASSIGN_OR_RETURN(std::vector<const Resource*> served,
+                          ServedResources(options.runtime_config));
   PINTLE_ASSIGN_OR_RETURN(NodeClients nodes, NodeClients::Create(options.kubelet));
-  auto impl = std::make_unique<Impl>(member, std::move(options), *std::move(addresses), admission,
-                                     std::move(nodes));
+  auto impl = std::make_unique<Impl>(member, std::move(options), std::move(addresses),
+                                     std::move(served), admission, std::move(nodes));
   PINTLE_RETURN_IF_ERROR(impl->SetUpAccess(std::move(authenticator)));
   return std::unique_ptr<KubeFace>(new KubeFace(std::move(impl)));
 }
@@ -453,6 +513,10 @@ void KubeFace::Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchang
 net::HttpHandler& KubeFace::local_copy() { return *impl_; }
 
 void KubeFace::KeepUp(net::Executor& executor) { impl_->KeepUp(executor); }
+
+void KubeFace::BeginStop() { impl_->BeginStop(); }
+
+const ResponseTotals& KubeFace::response_totals() const { return impl_->response_totals(); }
 
 void KubeFace::DropQueuedRequests() { impl_->DropQueuedRequests(); }
 

@@ -24,6 +24,7 @@
 namespace pintle::server::kube {
 
 class Authenticator;
+class ResponseTotals;
 
 class KubeFace : public net::HttpHandler {
  public:
@@ -42,6 +43,9 @@ class KubeFace : public net::HttpHandler {
   // Once, when it can be reached: from now on what every cluster has is kept there (bootstrap.h).
   // The executor stops before this is destroyed.
   void KeepUp(net::Executor& executor);
+  // /readyz fails and the Service default/kubernetes drops this member, which goes on serving.
+  void BeginStop();
+  const ResponseTotals& response_totals() const;
   // After all executors have stopped, and before any is destroyed: queued requests refer to them.
   void DropQueuedRequests();
   // Writes that were rejected because a webhook, policy, quota or limit range is unreadable.

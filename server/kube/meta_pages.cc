@@ -32,8 +32,8 @@ Json RootPaths(const ResourceList& resources) {
         paths.push_back(path);
     }
   }
-  for (const char* path :
-       {"/healthz", "/livez", "/openapi/v2", "/openapi/v3", "/readyz", "/version"})
+  for (const char* path : {"/flagz", "/healthz", "/livez", "/openapi/v2", "/openapi/v3", "/readyz",
+                           "/statusz", "/version"})
     paths.push_back(path);
   return {{"paths", std::move(paths)}};
 }

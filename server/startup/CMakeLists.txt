@@ -1,5 +1,6 @@
 pintle_sources(pintle_server
   COLD
+    api_access.cc
     api_options.cc
     encryption_file.cc
     etcd_files.cc
@@ -8,4 +9,5 @@ pintle_sources(pintle_server
     listeners.cc
     membership.cc
     notify.cc
+    restart_files.cc
     tls_policies.cc)

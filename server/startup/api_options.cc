@@ -11,16 +11,15 @@
 #include "base/line_ends.h"
 #include "base/status_macros.h"
 #include "net/io/listen.h"
-#include "server/config/api_urls.h"
 #include "server/config/default_host.h"
 #include "server/crypto/public_keys.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/member_certificates.h"
 #include "server/keyring/rotation.h"
-#include "server/kube/allocator/service_addresses.h"
+#include "server/kube/allocator/service_ranges.h"
 #include "server/kube/authentication/static_tokens.h"
-#include "server/logging/audit_file.h"
 #include "server/logging/logging.h"
+#include "server/startup/api_access.h"
 
 namespace pintle::server {
 namespace {
@@ -143,19 +142,19 @@ void LogKeyRotation(const keyring::Keyring& own) {
 absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
   kube::KubeOptions options;
   options.service_cluster_ip_range = config.service_cluster_ip_range;
+  options.service_range_is_explicit = config.service_range_is_explicit;
+  options.service_node_port_range = config.service_node_port_range;
   const Url& url = config.api_listen_urls.front();
   options.advertised_address = absl::StrCat(AdvertisedHost(config, url), ":", url.port);
   options.secure = url.tls();
   options.compaction = ApiCompactionOf(config);
   options.event_ttl = config.api.event_ttl;
-  options.authentication.enabled = KnowsUsers(config);
-  options.authentication.anonymous = config.api.anonymous_auth;
-  options.authentication.bootstrap_tokens = config.api.enable_bootstrap_token_auth;
   options.kubelet = KubeletOptionsOf(config.api);
-  const std::string& mode = config.api.authorization_mode;
-  if (mode.empty() ? KnowsUsers(config) : mode != "AlwaysAllow") {
-    options.authorization = kube::Authorization::kRbac;
-  }
+  options.runtime_config = config.api.runtime_config;
+  options.request_timeout = config.api.request_timeout;
+  options.publishes_endpoint = config.api.endpoint_reconciler_type != "none";
+  options.routes_to_endpoints = config.api.enable_aggregator_routing;
+  options.flags = config.api.given_flags;
   PINTLE_ASSIGN_OR_RETURN(options.authentication.service_accounts, AccountsOf(config));
   PINTLE_ASSIGN_OR_RETURN(options.authentication.static_tokens,
                           ReadTokenFile(config.api.token_auth_file));
@@ -166,16 +165,7 @@ absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
   PINTLE_ASSIGN_OR_RETURN(
       options.proxy_authorities,
       ReadCaBundle("api-requestheader-client-ca-file", config.api.requestheader_client_ca_file));
-  options.proxy_allowed_names = nlohmann::json(config.api.requestheader_allowed_names).dump();
-  options.enabled_admission_plugins = config.api.enabled_admission_plugins;
-  options.disabled_admission_plugins = config.api.disabled_admission_plugins;
-  if (!config.api.audit_log_path.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(
-        options.audit, AuditFile::Open(config.api.audit_log_path, config.api.audit_log_rotation));
-  }
-  if (!config.api.oidc.issuer_url.empty()) {
-    options.authentication.oidc.push_back(config.api.oidc);
-  }
+  PINTLE_RETURN_IF_ERROR(SetAccessOptions(config, options));
   return options;
 }
 
@@ -183,10 +173,11 @@ absl::Status KeepCertificates(const Config& config) {
   if (config.keyring.empty()) return absl::OkStatus();
   PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring own, keyring::ReadKeyring(config.keyring));
   LogKeyRotation(own);
-  PINTLE_ASSIGN_OR_RETURN(const kube::ServiceAddresses services,
-                          kube::ServiceAddresses::Create(config.service_cluster_ip_range, 1, 2));
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<kube::IpPrefix> ranges,
+                          kube::ParseServiceRanges(config.service_cluster_ip_range));
   return keyring::KeepMemberCertificates(own, keyring::CertificateFolder(config.data_dir),
-                                         services.first_ip(), absl::Now());
+                                         kube::AddressAt(ranges.front(), 0).ToString(),
+                                         absl::Now());
 }
 
 }  // namespace pintle::server

@@ -27,7 +27,8 @@ bool AnyTls(const std::vector<Url>& urls) {
 
 // Otherwise the API shows and asks what etcd's client URLs do.
 bool HasOwnApiTls(const Config& config) {
-  return !config.api.tls.cert_file.empty() || !config.api.tls.trusted_ca_file.empty();
+  return !config.api.tls.cert_file.empty() || !config.api.tls.trusted_ca_file.empty() ||
+         !config.api.tls_min_version.empty() || !config.api.tls_cipher_suites.empty();
 }
 
 bool HasPair(const net::TlsOptions& options) {
@@ -175,6 +176,12 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForPeers(const Config& config) {
 absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForApi(const Config& config) {
   net::TlsOptions options = WithShared(config, config.api.tls);
   options.ask_for_certificate = true;
+  options.proxy_ca_file = config.api.requestheader_client_ca_file;
+  if (!config.api.tls_min_version.empty()) {
+    options.min_version = config.api.tls_min_version;
+    options.max_version.clear();
+  }
+  if (!config.api.tls_cipher_suites.empty()) options.cipher_suites = config.api.tls_cipher_suites;
   if (options.cert_file.empty()) {
     options.cert_file = config.client_tls.cert_file;
     options.key_file = config.client_tls.key_file;

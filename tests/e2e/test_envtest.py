@@ -150,15 +150,18 @@ class ProgramsTest(EnvtestCase):
             "--feature-gates=A=true",
             "--feature-gates=B=false",
             "--api-audiences=suite",
+            "--runtime-config=api/all=true",
+            "--audit-policy-file=/no/such/file",
         )
         self.assertNotIn("taints", self.create("/api/v1/nodes", named("n")).get("spec", {}))
         self.assertNotIn("volumes", self.create(CORE + "/pods", {**named("p"), "spec": {"containers": CONTAINERS}})["spec"])
         self.create(CORE + "/serviceaccounts", named("robot"))
         self.assertEqual(self.create(CORE + "/serviceaccounts/robot/token", {"spec": {}})["spec"]["audiences"], ["suite"])
+        self.assertEqual(self.status_of("/apis/batch/v1beta1"), 200)
         for warning in (
+            "--runtime-config=api/all=true has no effect",
             "--feature-gates=A=true,B=false has no effect",
             "--v=4 has no effect",
-            "PodTopologyLabels is not implemented",
         ):
             self.assertIn(warning, self.plane.log("kube-apiserver"))
 
@@ -170,10 +173,9 @@ class ProgramsTest(EnvtestCase):
         for flag, text in {
             "--no-such-flag=1": "--no-such-flag is unknown",
             "--insecure=true": "--insecure is unknown",
-            "--authorization-config=file": "--authorization-config is unknown or not supported",
-            "--allow-privileged=false": "only true",
-            "--authorization-mode=Webhook": "expected RBAC",
-            "--disable-admission-plugins=NamespaceLifecycle": "cannot be disabled",
+            "--tls-sni-cert-key=a,b": "--tls-sni-cert-key=a,b is not supported",
+            "--etcd-prefix=/other": "only /registry",
+            "--authorization-mode=ABAC": "is not one of Node, RBAC",
             "--enable-admission-plugins=NoSuchPlugin": "NoSuchPlugin",
             "word": "unexpected argument",
         }.items():

@@ -12,7 +12,9 @@ pintle_test(kube_test
     admission/face_quota_test.cc
     admission/face_security_test.cc
     allocator/allocation_test.cc
+    allocator/face_address_repair_test.cc
     allocator/face_service_test.cc
+    apiextensions/face_crd_conformance_test.cc
     apiextensions/face_crd_changes_test.cc
     apiextensions/face_custom_test.cc
     audit/face_audit_test.cc
@@ -40,6 +42,7 @@ pintle_test(kube_test
     ownership/ownership_test.cc
     request/request_test.cc
     request/yaml_test.cc
+    storage/face_stored_values_test.cc
     storage/encryption_test.cc
     subresources/face_eviction_test.cc
     subresources/pod_changes_test.cc

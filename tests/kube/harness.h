@@ -12,6 +12,8 @@
 
 #include "server/kube/kube_face.h"
 #include "server/kube/resources/resource.h"
+#include "server/kube/storage/store_txn.h"
+#include "server/kube/storage/stored_form.h"
 #include "tests/etcd/fakes.h"
 
 namespace pintle::server::kube::testing {
@@ -168,6 +170,20 @@ class FaceTest : public ::testing::Test {
       work();
       executor_.Run();
     }
+  }
+
+  // As another program would, through the etcd port. An empty value deletes the key.
+  void PutValue(const std::string& key, const std::string& value) {
+    StoreTxn txn;
+    value.empty() ? txn.deletes.push_back(key) : txn.puts.push_back({key, value, kv::LeaseId()});
+    member_.Propose(replica::RequestKind::kTxn, EncodeTxn(txn), [](const auto&) {});
+    executor_.Run();
+  }
+  // Empty: there is none.
+  std::string ValueAt(const std::string& key) {
+    const kv::EncodedKeyValue found = *ReadPair(*member_.view(), key);
+    kv::KeyValueView pair;
+    return found != nullptr && kv::ParseKeyValue(*found, pair) ? std::string(pair.value) : "";
   }
 
   Json Patch(int status, const std::string& target, const std::string& type, const Json& patch) {

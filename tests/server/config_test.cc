@@ -277,7 +277,7 @@ INSTANTIATE_TEST_SUITE_P(
                 "only if the etcd ports also use TLS: http://10.0.0.1:2380"},
         Refusal{{"--api-authorization-mode=ABAC"},
                 absl::StatusCode::kInvalidArgument,
-                "expected RBAC, Node,RBAC or AlwaysAllow"},
+                "is not one of Node, RBAC, Webhook"},
         Refusal{{"--keyring=/nonexistent"},
                 absl::StatusCode::kFailedPrecondition,
                 "cannot read the keyring"},

@@ -19,10 +19,16 @@ class Availability {
   explicit Availability(FaceContext& face) : face_(face) {}
   // Once. The executor stops before this is destroyed.
   void KeepUp(net::Executor& executor);
+  // Calls `done` on the executor's thread; first asks the API for its resources, if they are not
+  // known. A client that it has served must find it in discovery.
+  void EnsureKnown(const std::shared_ptr<const RemoteApi>& api, net::Executor& executor,
+                   absl::AnyInvocable<void()> done);
 
  private:
   void Look();
-  void Ask(const std::shared_ptr<const RemoteApi>& api);
+  void Ask(const std::shared_ptr<const RemoteApi>& api, net::Executor& executor,
+           absl::AnyInvocable<void()> done);
+  void TakeResponse(const RemoteApi& api, const absl::StatusOr<net::HttpClientResponse>& response);
   void Tell(const RemoteApi& api, bool available, const std::string& reason,
             const std::string& message);
 

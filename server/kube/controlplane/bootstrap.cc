@@ -1,10 +1,15 @@
 #include "server/kube/controlplane/bootstrap.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
+#include "base/log.h"
+#include "server/kube/allocator/service_ranges.h"
 #include "server/kube/meta/object_meta.h"
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/registry/server_write.h"
+#include "server/kube/storage/server_leases.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -22,7 +27,7 @@ Json SystemClass(const char* name, int64_t value, const char* description) {
 }
 
 // Without a selector: where it leads is written by the façades themselves.
-Json KubernetesService(const FaceContext& face) {
+Json KubernetesService(const FaceContext& face, const kv::ReadView& view) {
   const ApiPort port = ApiPortOf(face.options);
   return {{"metadata",
            {{"name", "kubernetes"},
@@ -30,7 +35,7 @@ Json KubernetesService(const FaceContext& face) {
             {"labels", {{"component", "apiserver"}, {"provider", "kubernetes"}}}}},
           {"spec",
            {{"type", "ClusterIP"},
-            {"clusterIP", face.addresses.first_ip()},
+            {"clusterIP", face.addresses.FirstIp(view)},
             {"ipFamilyPolicy", "SingleStack"},
             {"ports", Json::array({{{"name", port.name},
                                     {"protocol", "TCP"},
@@ -40,19 +45,26 @@ Json KubernetesService(const FaceContext& face) {
 
 // What another server reads to know whom this one speaks for (aggregation/).
 Json ExtensionAuthentication(const KubeOptions& options) {
+  const FrontProxyOptions& proxy = options.authentication.front_proxy;
+  // With the headers that this server sends.
+  const auto with = [](std::vector<std::string> names, const char* own) {
+    if (std::ranges::count(names, own) == 0) names.insert(names.begin(), own);
+    return Dump(Json(names));
+  };
   return {
       {"metadata", {{"name", "extension-apiserver-authentication"}, {"namespace", "kube-system"}}},
       {"data",
        {{"client-ca-file", options.client_authorities},
         {"requestheader-client-ca-file", options.proxy_authorities},
-        {"requestheader-allowed-names", options.proxy_allowed_names},
-        {"requestheader-username-headers", "[\"X-Remote-User\"]"},
-        {"requestheader-uid-headers", "[\"X-Remote-Uid\"]"},
-        {"requestheader-group-headers", "[\"X-Remote-Group\"]"},
-        {"requestheader-extra-headers-prefix", "[\"X-Remote-Extra-\"]"}}}};
+        {"requestheader-allowed-names", Dump(Json(proxy.allowed_names))},
+        {"requestheader-username-headers", with(proxy.username_headers, "X-Remote-User")},
+        {"requestheader-uid-headers", with(proxy.uid_headers, "X-Remote-Uid")},
+        {"requestheader-group-headers", with(proxy.group_headers, "X-Remote-Group")},
+        {"requestheader-extra-headers-prefix",
+         with(proxy.extra_header_prefixes, "X-Remote-Extra-")}}}};
 }
 
-std::vector<FirstObject> FirstObjects(const FaceContext& face) {
+std::vector<FirstObject> FirstObjects(const FaceContext& face, const kv::ReadView& view) {
   const Resource* namespaces = FindResource("", "v1", "namespaces");
   const Resource* classes = FindResource("scheduling.k8s.io", "v1", "priorityclasses");
   std::vector<FirstObject> objects;
@@ -66,7 +78,7 @@ std::vector<FirstObject> FirstObjects(const FaceContext& face) {
       {classes, "",
        SystemClass("system-node-critical", 2'000'001'000,
                    "For pods that are critical to their node; the highest priority.")});
-  objects.push_back({FindResource("", "v1", "services"), "default", KubernetesService(face)});
+  objects.push_back({FindResource("", "v1", "services"), "default", KubernetesService(face, view)});
   if (!face.options.proxy_authorities.empty())
     objects.push_back({FindResource("", "v1", "configmaps"), "kube-system",
                        ExtensionAuthentication(face.options)});
@@ -82,7 +94,7 @@ std::vector<FirstObject> FirstObjects(const FaceContext& face) {
 // else has its address.
 std::vector<StoreTxn> PlanMissing(const FaceContext& face, const kv::ReadView& view) {
   std::vector<StoreTxn> txns;
-  for (FirstObject& each : FirstObjects(face)) {
+  for (FirstObject& each : FirstObjects(face, view)) {
     const ObjectKey key{each.name_space, Name(each.object)};
     const Result<kv::EncodedKeyValue> there = ReadPair(view, StorageKey(*each.row, key));
     if (!there.ok() || *there != nullptr) continue;
@@ -95,7 +107,8 @@ std::vector<StoreTxn> PlanMissing(const FaceContext& face, const kv::ReadView& v
 
 // Replaces the published CAs, which extension servers would otherwise trust after a rotation.
 StoreTxn PlanChangedCas(const FaceContext& face, const kv::ReadView& view) {
-  if (face.options.proxy_authorities.empty()) return {};
+  // kube-apiserver adds its own CAs, and would again.
+  if (face.options.proxy_authorities.empty() || HasKubeApiServer(view)) return {};
   const Json wanted = ExtensionAuthentication(face.options);
   const ServerWrite write(*FindResource("", "v1", "configmaps"), {"kube-system", Name(wanted)},
                           face.addresses, face.options.now());
@@ -139,7 +152,10 @@ void Bootstrap::Ensure(std::shared_ptr<net::HttpExchange> exchange, Finished nex
 }
 
 void Bootstrap::NoteApiUse() {
-  if (!compactor_.NoteApiUse() || !done()) return;
+  if (compactor_.NoteApiUse() && done()) LookSoon();
+}
+
+void Bootstrap::LookSoon() {
   if (net::Executor* keeper = keeper_.load(std::memory_order_acquire))
     keeper->Post([this] { Look(); });
 }
@@ -160,12 +176,26 @@ void Bootstrap::Look() {
   const bool in_use = first.ok() && *first != nullptr;
   if (!in_use) return;
   addresses_.Look(keeper);
+  face_.address_repair.Look(keeper);
+  WarnOfOtherServiceRange(*view);
   if (!published_cas_ || !Plan(*view).empty())
     Make(keeper, kMostRounds, [](const Result<Done>&) {});
 }
 
+void Bootstrap::WarnOfOtherServiceRange(const kv::ReadView& view) {
+  if (!published_cas_ || std::exchange(compared_ranges_, true)) return;
+  const Result<ServiceRanges> stored = ServiceRanges::Read(view, face_.addresses.ranges);
+  if (!stored.ok() || stored->defaults == face_.addresses.ranges) return;
+  base::LogWarning(
+      "--service-cluster-ip-range={} is ignored: the ServiceCIDR kubernetes has other ranges, and "
+      "can only be widened",
+      face_.options.service_cluster_ip_range);
+}
+
 std::vector<StoreTxn> Bootstrap::Plan(const kv::ReadView& view) {
   std::vector<StoreTxn> txns = PlanMissing(face_, view);
+  txns.push_back(PlanDefaultServiceCidr(
+      view, face_.addresses.ranges, face_.options.service_range_is_explicit, face_.options.now()));
   if (!published_cas_) txns.push_back(PlanChangedCas(face_, view));
   txns.push_back(compactor_.PlanMarker(view));
   if (face_.authorizer != nullptr) txns.push_back(policy_.Plan(view));

@@ -39,12 +39,14 @@ class Bootstrap {
 
   // For each authorized resource request, before Ensure.
   void NoteApiUse();
+  void LookSoon();
 
   // Once; also starts periodic compaction. The executor stops before this is destroyed.
   void KeepUp(net::Executor& executor);
 
  private:
   void Look();
+  void WarnOfOtherServiceRange(const kv::ReadView& view);
   std::vector<StoreTxn> Plan(const kv::ReadView& view);
   // Makes what is missing, as often as it takes to make what needs something that was missing too.
   void Make(net::Executor& executor, int rounds, Finished next);
@@ -59,6 +61,7 @@ class Bootstrap {
   std::atomic<bool> published_cas_ = false;
   std::atomic<net::Executor*> keeper_ = nullptr;
   std::unique_ptr<net::Executor::Timer> timer_;  // the keeper's
+  bool compared_ranges_ = false;                 // the keeper's
 };
 
 }  // namespace pintle::server::kube

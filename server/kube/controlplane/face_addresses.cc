@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -9,14 +10,13 @@
 #include "object/text.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/random.h"
-#include "server/kube/openapi/json_limits.h"
 #include "server/kube/resources/validation.h"
 #include "server/kube/storage/read_range.h"
+#include "server/kube/storage/server_leases.h"
 
 namespace pintle::server::kube {
 namespace {
 
-constexpr std::string_view kAnnounced = "/registry/masterleases/";
 constexpr const char* kName = "kubernetes";
 constexpr const char* kServiceLabel = "kubernetes.io/service-name";
 
@@ -115,41 +115,60 @@ Result<Done> DropOtherSlices(const std::vector<Json>& wanted, const kv::ReadView
   return Done{};
 }
 
-// Everybody's announcement; one's own is put when it is not there under this lease.
-Result<std::vector<Json>> Announced(const KubeOptions& options, kv::LeaseId lease,
-                                    const kv::ReadView& view, StoreTxn& txn) {
-  const std::string own_key = StrCat(kAnnounced, options.advertised_address);
-  const Json own = OwnSubset(options);
-  std::vector<Json> subsets = {own};
-  kv::RangeRequest request;
-  request.range = {std::string(kAnnounced), "/registry/masterleases0"};
-  absl::StatusOr<kv::RangeResult> found = view.Range(request);
+// Puts this member's announcement if it is not there under this lease. Returns all others.
+Result<std::vector<Json>> Announce(const FaceContext& face, kv::LeaseId lease,
+                                   const kv::ReadView& view, StoreTxn& txn) {
+  const std::string own_key = StrCat(kServerLeases, face.options.advertised_address);
+  const Json own = Json::array({OwnSubset(face.options)});
+  const absl::StatusOr<kv::RangeResult> found = view.Range({.range = ServerLeaseRange()});
   if (!found.ok()) return FromMember(found.status(), false);
+  std::vector<Json> subsets;
   bool announced = false;
   for (const kv::EncodedKeyValue& pair : found->kvs) {
     kv::KeyValueView parsed;
     if (!kv::ParseKeyValue(*pair, parsed)) continue;
-    const Json object = ParseBoundedJson(parsed.value);
+    const Json object = ParseStored(parsed.value);
     if (parsed.key != own_key) {
       for (const Json& subset : At(object, {"subsets"})) subsets.push_back(subset);
+    } else if (face.is_stopping) {
+      txn.deletes.push_back(own_key);
     } else {
-      announced = parsed.lease == lease && At(object, {"subsets"}) == Json::array({own});
+      announced = parsed.lease == lease && At(object, {"subsets"}) == own;
     }
   }
-  if (!announced)
+  if (!announced && !face.is_stopping)
     txn.puts.push_back({own_key,
                         EncodeStored({{"kind", "Endpoints"},
                                       {"apiVersion", "v1"},
-                                      {"metadata", {{"name", options.advertised_address}}},
-                                      {"subsets", Json::array({own})}}),
+                                      {"metadata", {{"name", face.options.advertised_address}}},
+                                      {"subsets", own}}),
                         lease});
   return subsets;
 }
 
-Result<StoreTxn> PlanAddresses(const KubeOptions& options, kv::LeaseId lease,
+template <typename Subsets>
+std::set<std::string> IpsOfSubsets(const Subsets& subsets) {
+  std::set<std::string> ips;
+  for (const Json& subset : subsets) ips.merge(ValuesOf(At(subset, {"addresses"}), "ip"));
+  return ips;
+}
+
+Result<StoreTxn> PlanAddresses(const FaceContext& face, kv::LeaseId lease,
                                const kv::ReadView& view) {
+  const KubeOptions& options = face.options;
   StoreTxn txn;
-  KUBE_ASSIGN_OR_RETURN(std::vector<Json> announced, Announced(options, lease, view, txn));
+  KUBE_ASSIGN_OR_RETURN(std::vector<Json> announced, Announce(face, lease, view, txn));
+  const Json own = OwnSubset(options);
+  if (!face.is_stopping || announced.empty()) announced.push_back(own);
+  // kube-apiserver announces no port, and lists every address with its own. That is left as it is.
+  bool has_upstream = false;
+  for (Json& subset : announced) has_upstream |= SetDefault(subset, "ports", own["ports"]);
+  if (has_upstream) {
+    KUBE_ASSIGN_OR_RETURN(const std::optional<Stored> stored,
+                          ReadObject(view, EndpointsKind(), {"default", kName}));
+    if (stored && IpsOfSubsets(At(stored->object, {"subsets"})) == IpsOfSubsets(announced))
+      return txn;
+  }
   const std::map<Json, Json> by_ports = ByPorts(announced);
   Json subsets = Json::array();
   for (const auto& [ports, addresses] : by_ports)
@@ -178,7 +197,7 @@ ApiPort ApiPortOf(const KubeOptions& options) {
 }
 
 void FaceAddresses::Look(net::Executor& executor) {
-  if (busy_ || !IsIpAddress(HostOf(face_.options))) return;
+  if (busy_ || !face_.options.publishes_endpoint || !IsIpAddress(HostOf(face_.options))) return;
   busy_ = true;
   if (lease_.value() == 0) return KeepLease(executor);
   face_.member.LeaseKeepAlive(lease_, [this, &executor](absl::StatusOr<int64_t> ttl) {
@@ -202,7 +221,7 @@ void FaceAddresses::KeepLease(net::Executor& executor) {
 }
 
 void FaceAddresses::Settle(net::Executor& executor) {
-  const Result<StoreTxn> txn = PlanAddresses(face_.options, lease_, *face_.member.view());
+  const Result<StoreTxn> txn = PlanAddresses(face_, lease_, *face_.member.view());
   if (!txn.ok() || txn->empty()) {
     busy_ = false;
     return;

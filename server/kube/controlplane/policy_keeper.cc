@@ -84,6 +84,7 @@ StoreTxn PolicyKeeper::PlanDefaults(const kv::ReadView& view) {
   written_.resize(policy.size());
   for (size_t i = 0; i < policy.size(); ++i) {
     const PolicyObject& each = policy[i];
+    if (!face_.options.has_own_roles && Name(each.object).starts_with("pintle:")) continue;
     const Result<kv::EncodedKeyValue> found =
         ReadPair(view, StorageKey(*each.row, {each.name_space, Name(each.object)}));
     kv::KeyValueView pair;
@@ -128,7 +129,8 @@ StoreTxn PolicyKeeper::PlanGathered(const kv::ReadView& view) {
     if (At(role.object, {"aggregationRule", "clusterRoleSelectors"}).empty()) continue;
     const std::string name = Name(role.object);
     const std::shared_ptr<const PolicyRules> rules = face_.authorizer->RulesOfRole("", name);
-    if (rules == nullptr || *rules == RulesIn(role.object)) continue;
+    // The controller manager writes the same rules, in an order of its own.
+    if (rules == nullptr || std::ranges::is_permutation(*rules, RulesIn(role.object))) continue;
     ServerWrite write(ClusterRoles(), {"", name}, face_.addresses, face_.options.now());
     write.set_field_manager("clusterrole-aggregation-controller");
     const auto gather = [&rules](const Json& old) -> Result<Json> {

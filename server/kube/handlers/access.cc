@@ -1,8 +1,17 @@
 #include "server/kube/handlers/access.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace pintle::server::kube {
+namespace {
+
+bool MayBeAnonymous(const AuthenticationOptions& options, const std::string& path) {
+  return options.anonymous &&
+         (options.anonymous_paths.empty() || std::ranges::count(options.anonymous_paths, path) > 0);
+}
+
+}  // namespace
 
 void Identify(FaceContext& face, const net::HttpRequest& request, const Reply& reply,
               absl::AnyInvocable<void(UserPtr)> next) {
@@ -10,10 +19,11 @@ void Identify(FaceContext& face, const net::HttpRequest& request, const Reply& r
   if (face.authenticator == nullptr) return next(anonymous);
   face.authenticator->Authenticate(
       request, reply.exchange->executor(),
-      [&face, reply, next = std::move(next)](Result<UserPtr> user) mutable {
+      [reply, may_be_anonymous = MayBeAnonymous(face.options.authentication, request.path),
+       next = std::move(next)](Result<UserPtr> user) mutable {
         if (!user.ok()) return reply.SendError(user.error());
         if (*user != nullptr) return next(*std::move(user));
-        if (!face.options.authentication.anonymous) return reply.SendError(Unauthorized());
+        if (!may_be_anonymous) return reply.SendError(Unauthorized());
         next(anonymous);
       });
 }
@@ -38,20 +48,25 @@ void IsAllowed(FaceContext& face, Attributes attributes, net::Executor& executor
   if (decision.allowed) return done(std::move(decision));
   face.member.LinearizableRead([&face, &executor, attributes = std::move(attributes),
                                 done = std::move(done)](const auto& view) mutable {
-    executor.Post([&face, attributes = std::move(attributes), done = std::move(done),
+    executor.Post([&face, &executor, attributes = std::move(attributes), done = std::move(done),
                    status = view.status()]() mutable {
       if (!status.ok()) return done(FromMember(status, false));
-      done(face.authorizer->Authorize(attributes));
+      face.authorizer->Ask(
+          attributes, executor,
+          [done = std::move(done)](Decision decided) mutable { done(std::move(decided)); });
     });
   });
 }
 
 void Authorize(FaceContext& face, Attributes attributes, const Reply& reply,
-               absl::AnyInvocable<void()> next) {
+               absl::AnyInvocable<void()> next, std::shared_ptr<AuditRecord> audit) {
   const Attributes same = attributes;
   IsAllowed(face, std::move(attributes), reply.exchange->executor(),
-            [same, reply, next = std::move(next)](Result<Decision> decision) mutable {
+            [same, reply, audit = std::move(audit),
+             next = std::move(next)](Result<Decision> decision) mutable {
               if (!decision.ok()) return reply.SendError(decision.error());
+              if (audit != nullptr) NoteAuthorization(*audit, decision->allowed, decision->reason);
+              if (decision->has_failed) return reply.SendError(InternalError(decision->reason));
               if (!decision->allowed) return reply.SendError(ForbiddenTo(same, decision->reason));
               next();
             });

@@ -18,7 +18,7 @@ void Identify(FaceContext& face, const net::HttpRequest& request, const Reply& r
 // Calls `next` when it is allowed; else answers 403. A refusal rests on a linearizable read: a
 // right may have been given through another member.
 void Authorize(FaceContext& face, Attributes attributes, const Reply& reply,
-               absl::AnyInvocable<void()> next);
+               absl::AnyInvocable<void()> next, std::shared_ptr<AuditRecord> audit = nullptr);
 // The same without an answer.
 void IsAllowed(FaceContext& face, Attributes attributes, net::Executor& executor,
                absl::AnyInvocable<void(Result<Decision>)> done);

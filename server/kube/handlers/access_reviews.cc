@@ -82,6 +82,8 @@ void AnswerAccess(const CallPtr& call, Json review) {
             [call, review = std::move(review)](Result<Decision> decision) mutable {
               if (!decision.ok()) return call->reply.SendError(decision.error());
               review["status"] = {{"allowed", decision->allowed}};
+              if (decision->is_denied) review["status"]["denied"] = true;
+              if (decision->has_failed) review["status"]["evaluationError"] = decision->reason;
               if (!decision->reason.empty()) review["status"]["reason"] = decision->reason;
               call->reply.Send(201, review);
             });
@@ -98,9 +100,10 @@ void AnswerRules(const CallPtr& call, Json review) {
   Json paths = Json::array();
   for (const PolicyRule& rule : rules)
     (rule.paths.empty() ? resources : paths).push_back(ToJson(rule));
-  review["status"] = {{"resourceRules", std::move(resources)},
-                      {"nonResourceRules", std::move(paths)},
-                      {"incomplete", false}};
+  review["status"] = {
+      {"resourceRules", std::move(resources)},
+      {"nonResourceRules", std::move(paths)},
+      {"incomplete", call->face.authorizer != nullptr && call->face.authorizer->has_webhooks()}};
   call->reply.Send(201, review);
 }
 

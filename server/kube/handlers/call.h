@@ -15,8 +15,8 @@
 #include "object/text.h"
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/policy/policy_set.h"
-#include "server/kube/admission/webhook/callee_client.h"
 #include "server/kube/admission/webhook/webhook_set.h"
+#include "server/kube/allocator/address_repair.h"
 #include "server/kube/allocator/service_addresses.h"
 #include "server/kube/apiextensions/custom_kinds.h"
 #include "server/kube/authentication/authenticator.h"
@@ -34,12 +34,15 @@
 #include "server/kube/response/shared_events.h"
 #include "server/kube/storage/shared_leases.h"
 #include "server/kube/storage/stored_form.h"
+#include "server/kube/webhook/callee_client.h"
 #include "server/replica/local_member.h"
 
 namespace pintle::server::kube {
 
 class ApiMetrics;
+class ImagePolicy;
 class IndexSet;
+class MeasuredExchange;
 
 struct Call;
 using CallPtr = std::shared_ptr<Call>;
@@ -70,6 +73,7 @@ struct FaceContext {
   const NodeClients nodes;
   const std::shared_ptr<IndexSet> indexes;
   const std::shared_ptr<ApiMetrics> metrics;
+  AddressRepair address_repair{member, addresses, options.now};
   UpstreamControllers upstream_controllers{};
   SharedEvents events{};
   kv::ValueCache messages{size_t{112} << 20};  // object_messages.h
@@ -80,7 +84,10 @@ struct FaceContext {
   Turns requests{400};
   Turns large_requests{2};
   std::unique_ptr<ServiceAccountTokens> tokens{};
-  NamedTurns quota_writes{};  // by namespace: creates and deletes where there are quotas
+  std::shared_ptr<ImagePolicy> image_policy{};  // null: the plugin is off
+  const absl::Time started = options.now();
+  std::atomic<bool> is_stopping{false};  // it still serves, but is not ready
+  NamedTurns quota_writes{};             // by namespace: creates and deletes where there are quotas
   std::atomic<uint64_t> unreadable_guard_rejections{0};
   std::atomic<int64_t> unreadable_guard_logged_at{0};  // Unix seconds
   // Null, both: everybody may do everything (access.h).
@@ -105,7 +112,8 @@ struct Call {
   int restarts = 0;
   Turns::TurnPtr turn{};                 // until it is answered, or its answer is a stream
   std::shared_ptr<AuditRecord> audit{};  // null: nobody wants to know
-  std::shared_ptr<void> presence{};      // UpstreamControllers::NoteWatch
+  std::shared_ptr<MeasuredExchange> measured{};
+  std::shared_ptr<void> presence{};  // UpstreamControllers::NoteWatch
 
   const Resource& resource() const { return *info.resource; }
   absl::Time now() const { return face.options.now(); }

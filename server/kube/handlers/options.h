@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -10,8 +11,10 @@
 #include "absl/time/time.h"
 #include "net/io/connection_bound.h"
 #include "net/io/executor.h"
+#include "server/kube/admission/admission_config.h"
 #include "server/kube/audit/audit.h"
 #include "server/kube/authentication/options.h"
+#include "server/kube/authorization/authorization_config.h"
 
 namespace pintle::server::admin {
 class Page;
@@ -21,7 +24,7 @@ namespace pintle::server::kube {
 
 class Encryption;
 
-// Who may do what: everybody everything, or what the cluster's roles and bindings say.
+// Who may do what: everybody everything, or what KubeOptions::authorizers say.
 enum class Authorization { kAlwaysAllow, kRbac };
 
 // See compactor.h.
@@ -37,17 +40,26 @@ struct KubeletOptions {
 };
 
 struct KubeOptions {
-  // IPv4, from /12 to /30; the first address belongs to the Service default/kubernetes.
+  // One CIDR, or one of each family. The first address belongs to the Service default/kubernetes.
   std::string service_cluster_ip_range = "10.96.0.0/16";
-  int first_node_port = 30000;
-  int last_node_port = 32767;
+  bool service_range_is_explicit = false;  // set by the operator, so it may widen the stored one
+  std::string service_node_port_range = "30000-32767";
   // "host:port" under which clients reach this member's façade; shown by GET /api and by the
   // Endpoints of the Service default/kubernetes.
   std::string advertised_address = "127.0.0.1:8080";
   bool secure = false;  // it is to be reached by HTTPS
   AuthenticationOptions authentication{};
-  std::shared_ptr<AuditSink> audit{};  // null: no audit log
+  std::shared_ptr<AuditSink> audit{};                 // null: no audit log
+  std::shared_ptr<const AuditPolicy> audit_policy{};  // null: the built-in one (audit.h)
   Authorization authorization = Authorization::kAlwaysAllow;
+  std::vector<AuthorizerOptions> authorizers = {{AuthorizerOptions::Type::kNode},
+                                                {AuthorizerOptions::Type::kRbac}};
+  bool has_own_roles = true;  // pintle:*, for the embedded controllers and the keyring
+  std::vector<std::string> runtime_config{};   // runtime_config.h
+  absl::Duration request_timeout{};            // 0: none
+  bool publishes_endpoint = true;              // in the Service default/kubernetes
+  bool routes_to_endpoints = false;            // callee_client.h
+  std::map<std::string, std::string> flags{};  // for /flagz
   absl::Duration bookmark_interval = absl::Minutes(1);
   // After an event a watch rests for so long; what comes meanwhile leaves in one piece.
   absl::Duration watch_rest = absl::Milliseconds(10);
@@ -58,11 +70,11 @@ struct KubeOptions {
   // Admission plug-ins beyond, and without, those that are on by default (admission/README.md).
   std::vector<std::string> enabled_admission_plugins{};
   std::vector<std::string> disabled_admission_plugins{};
+  AdmissionConfig admission{};
   // What this member shows to servers behind APIService objects (aggregation/): two files in PEM.
   std::string proxy_client_cert_file{}, proxy_client_key_file{};
-  // By what they know it: the authority of that certificate, and the names that it may have, as
-  // JSON. With the authority of this API's own users, in PEM.
-  std::string proxy_authorities{}, proxy_allowed_names = "[]", client_authorities{};
+  // Published for them, in PEM: the CA of that certificate, and that of this API's own users.
+  std::string proxy_authorities{}, client_authorities{};
   KubeletOptions kubelet{};
   // Shared with the listeners, so that proxied connections cannot use up the store's file
   // descriptors. Null: no limit.

@@ -75,7 +75,11 @@ class CollectionReader : public std::enable_shared_from_this<CollectionReader> {
   Result<Done> Add(const std::string& encoded) {
     kv::KeyValueView pair;
     kv::ParseKeyValue(encoded, pair);
-    KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(call_->resource(), pair));
+    Result<Json> decoded = DecodeStored(call_->resource(), pair);
+    // Or one such value would keep its namespace from being deleted.
+    if (!decoded.ok() && call_->info.verb == Verb::kDeleteCollection && !IsSealed(pair.value))
+      decoded = Json{{"metadata", {{"name", pair.key.substr(pair.key.rfind('/') + 1)}}}};
+    KUBE_ASSIGN_OR_RETURN(Json object, std::move(decoded));
     object.erase("kind");
     object.erase("apiVersion");
     items_.push_back(std::move(object));

@@ -61,6 +61,11 @@ void RemoteApis::Learn(const std::string& name, Kinds kinds) {
   });
 }
 
+bool RemoteApis::Knows(const std::string& name) {
+  const std::lock_guard lock(mutex_);
+  return kinds_.contains(name);
+}
+
 RemoteApis::Kinds RemoteApis::kinds() {
   const std::lock_guard lock(mutex_);
   apis_.CatchUp();

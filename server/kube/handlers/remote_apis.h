@@ -12,8 +12,8 @@
 #include <string_view>
 #include <vector>
 
-#include "server/kube/admission/webhook/callee.h"
 #include "server/kube/storage/kept_objects.h"
+#include "server/kube/webhook/callee.h"
 
 namespace pintle::server::kube {
 
@@ -38,6 +38,7 @@ class RemoteApis {
 
   // The kinds that a server has, for discovery.
   void Learn(const std::string& name, Kinds kinds);
+  bool Knows(const std::string& name);
   Kinds kinds();
 
  private:

@@ -3,6 +3,7 @@
 #include "object/path.h"
 #include "object/text.h"
 #include "server/kube/openapi/decode.h"
+#include "server/kube/resources/field_error.h"
 #include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {
@@ -25,6 +26,11 @@ Result<Done> CheckType(const ExpectedType& type, Json& body) {
   }
   const std::string kind = StringAt(body, {"kind"});
   const std::string api_version = StringAt(body, {"apiVersion"});
+  if (!kind.empty() && kind != type.kind && type.shape != nullptr) {
+    FieldErrors errors;
+    AddInvalid(errors, "kind", kind, StrCat("must be ", type.kind));
+    return InvalidKind(type.group, kind, StringAt(body, {"metadata", "name"}), errors);
+  }
   if (!kind.empty() && kind != type.kind) {
     const size_t slash = api_version.find('/');
     const std::string version =

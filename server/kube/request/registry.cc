@@ -7,8 +7,8 @@
 
 namespace pintle::server::kube {
 
-Registry::Registry(Resources custom) : custom_(std::move(custom)) {
-  for (const Resource& row : AllResources()) resources_.push_back(&row);
+Registry::Registry(std::vector<const Resource*> built_in, Resources custom)
+    : custom_(std::move(custom)), resources_(std::move(built_in)) {
   for (const std::shared_ptr<const Resource>& row : custom_) resources_.push_back(row.get());
   std::erase_if(resources_, [&](const Resource* row) {
     return !by_name_

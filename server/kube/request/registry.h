@@ -19,8 +19,8 @@ class Registry {
  public:
   using Resources = std::vector<std::shared_ptr<const Resource>>;
 
-  // The built-in kinds and `custom`, of which the first has a name that several want.
-  explicit Registry(Resources custom = {});
+  // `built_in` and `custom`, of which the first has a name that several want.
+  Registry(std::vector<const Resource*> built_in, Resources custom);
   Registry(const Registry&) = delete;
   Registry& operator=(const Registry&) = delete;
 

@@ -193,7 +193,8 @@ Result<RequestInfo> ParseResourceRequest(const Registry& registry, std::string_v
   const bool scoped = !info.resource->namespaced || place.in_namespace;
   if (!scoped && !info.name.empty()) return UnknownResource();
   KUBE_ASSIGN_OR_RETURN(info.verb, FindVerb(request, info, watch_alias));
-  if (!scoped && info.verb != Verb::kList && info.verb != Verb::kWatch) return MethodNotAllowed();
+  if (!scoped && info.verb != Verb::kList && info.verb != Verb::kWatch)
+    return info.resource->shape == nullptr ? MethodNotAllowed() : UnknownResource();
   const std::vector<std::string>& verbs =
       info.subresource != nullptr ? info.subresource->verbs : info.resource->verbs;
   if (info.verb != Verb::kNone && !Lists(verbs, VerbName(info.verb))) return MethodNotAllowed();

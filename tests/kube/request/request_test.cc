@@ -5,6 +5,7 @@
 #include "object/text.h"
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/request/media.h"
+#include "server/kube/request/runtime_config.h"
 #include "server/kube/resources/field_error.h"
 
 namespace pintle::server::kube {
@@ -18,8 +19,8 @@ std::string Route(const char* method, const char* path, const char* query = "") 
   const std::string_view whole = path;
   const bool core = whole.starts_with("/api/v1/");
   const std::string_view rest = whole.substr(core ? 8 : std::string_view("/apis/apps/v1/").size());
-  Result<RequestInfo> info =
-      ParseResourceRequest(Registry(), core ? "" : "apps", "v1", rest, request);
+  Result<RequestInfo> info = ParseResourceRequest(Registry(*ServedResources({}), {}),
+                                                  core ? "" : "apps", "v1", rest, request);
   if (!info.ok()) return StrCat(info.error().code);
   constexpr const char* kVerbs[] = {"get",    "list",  "watch",  "create",
                                     "update", "patch", "delete", "deletecollection"};

@@ -6,6 +6,7 @@
 
 #include "object/text.h"
 #include "server/kube/authorization/impersonation_modes.h"
+#include "server/kube/authorization/request_authorizer.h"
 #include "server/kube/handlers/access.h"
 
 namespace pintle::server::kube {
@@ -43,21 +44,39 @@ Result<User> WantedUser(const net::HttpRequest& request) {
 }
 
 // A denial rests on a linearizable read, as in access.h.
-void DecideImpersonation(FaceContext& face, Attributes request, User wanted, bool is_confirmed,
-                         const Reply& reply, absl::AnyInvocable<void(UserPtr)> next) {
-  Result<User> user = AuthorizeImpersonation(*face.authorizer, request, wanted);
-  if (user.ok()) return next(std::make_shared<const User>(*std::move(user)));
-  if (is_confirmed) return reply.SendError(user.error());
-  auto again = [&face, request = std::move(request), wanted = std::move(wanted), reply,
-                next = std::move(next)](const absl::Status& read) mutable {
-    if (!read.ok()) return reply.SendError(FromMember(read, /*was_write=*/false));
-    DecideImpersonation(face, std::move(request), std::move(wanted), true, reply, std::move(next));
-  };
-  face.member.LinearizableRead(
-      [&executor = reply.exchange->executor(), again = std::move(again)](const auto& view) mutable {
-        executor.Post([again = std::move(again), read = view.status()]() mutable { again(read); });
+struct Impersonation : std::enable_shared_from_this<Impersonation> {
+  Impersonation(FaceContext& context, Attributes attributes, User user, Reply response,
+                absl::AnyInvocable<void(UserPtr)> then)
+      : face(context),
+        authorizer(*context.authorizer),
+        request(std::move(attributes)),
+        wanted(std::move(user)),
+        reply(std::move(response)),
+        next(std::move(then)) {}
+
+  void Decide() {
+    net::Executor& executor = reply.exchange->executor();
+    Result<User> user = AuthorizeImpersonation(authorizer, request, wanted);
+    if (user.ok()) return next(std::make_shared<const User>(*std::move(user)));
+    if (authorizer.has_open_questions())
+      return authorizer.AskOpenQuestions(executor, [self = shared_from_this()] { self->Decide(); });
+    if (std::exchange(is_confirmed, true)) return reply.SendError(user.error());
+    face.member.LinearizableRead([&executor, self = shared_from_this()](const auto& view) mutable {
+      executor.Post([self = std::move(self), read = view.status()] {
+        if (!read.ok()) return self->reply.SendError(FromMember(read, /*was_write=*/false));
+        self->Decide();
       });
-}
+    });
+  }
+
+  FaceContext& face;
+  RequestAuthorizer authorizer;
+  const Attributes request;
+  const User wanted;
+  const Reply reply;
+  absl::AnyInvocable<void(UserPtr)> next;
+  bool is_confirmed = false;
+};
 
 }  // namespace
 
@@ -73,8 +92,9 @@ void Impersonate(FaceContext& face, const net::HttpRequest& request, Attributes 
   if (!wanted.ok()) return reply.SendError(wanted.error());
   if (wanted->name.empty()) return next(std::move(attributes.user));
   if (face.authorizer != nullptr)
-    return DecideImpersonation(face, std::move(attributes), *std::move(wanted),
-                               /*is_confirmed=*/false, reply, std::move(next));
+    return std::make_shared<Impersonation>(face, std::move(attributes), *std::move(wanted), reply,
+                                           std::move(next))
+        ->Decide();
   auto user = std::make_shared<const User>(WithImpliedGroups(*std::move(wanted)));
   Authorize(
       face,

@@ -9,17 +9,21 @@
 
 #include "base/log.h"
 #include "server/kube/admission/admission.h"
+#include "server/kube/admission/image_policy.h"
 #include "server/kube/admission/policy/policy_review.h"
 #include "server/kube/admission/quota_count.h"
 #include "server/kube/admission/quota_usage.h"
 #include "server/kube/admission/quotas.h"
+#include "server/kube/authorization/request_authorizer.h"
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/recheck.h"
 #include "server/kube/handlers/write/admission_webhooks.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/metrics/api_metrics.h"
+#include "server/kube/metrics/measured_exchange.h"
 #include "server/kube/registry/server_write.h"
 #include "server/kube/request/object_body.h"
+#include "server/kube/storage/server_leases.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -64,11 +68,14 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
         info_(info),
         operation_(operation),
         done_(std::move(done)),
+        authorizer_(face_.authorizer != nullptr && face_.authorizer->has_webhooks()
+                        ? std::make_unique<RequestAuthorizer>(*face_.authorizer)
+                        : nullptr),
         context_{.info = info,
                  .definition = TypeOf(*info.resource, face_.schema).definition,
                  .addresses = &face_.addresses,
                  .registry = call_->registry.get(),
-                 .authorizer = face_.authorizer.get(),
+                 .authorizer = authorizer_ != nullptr ? authorizer_.get() : face_.authorizer.get(),
                  .admission = &face_.admission,
                  .audit_notes = call_->audit == nullptr ? nullptr : &audit_notes_,
                  .may_wait_for_quota = !info.options.dry_run,
@@ -93,9 +100,14 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   // Writes that allocate addresses would only break each other's guards, so they queue.
   void TakeAddressTurn() {
-    if (info_.subresource != nullptr || !ServiceAddresses::Concerns(*info_.resource))
-      return Continue(Done{});
+    if (!allocates()) return Continue(Done{});
     TakeTurn(face_.address_writes, address_turn_);
+  }
+
+  // A delete must also work on a store that is full.
+  void AwaitAddressRepair() {
+    if (!allocates() || deletes()) return Continue(Done{});
+    face_.address_repair.Ensure(executor(), Continuation());
   }
 
   // The member's own view costs no round to the leader, and the guards make a write from it safe.
@@ -134,7 +146,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   void MutateByWebhooks() {
     if (mutating_webhooks_ == nullptr) return Continue(Done{});
-    RunMutatingWebhooks(call_, *mutating_webhooks_, *attempt_, Continuation());
+    RunMutatingWebhooks(call_, *mutating_webhooks_, *attempt_, AfterWebhooks());
   }
 
   void Reinvoke() {
@@ -150,6 +162,11 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     Continue(RunValidatingPlugins(*attempt_));
   }
 
+  void ValidateImages() {
+    if (face_.image_policy == nullptr) return Continue(Done{});
+    face_.image_policy->Review(*attempt_, executor(), Continuation());
+  }
+
   void ValidateByPolicies() {
     Continue(validating_policies_ == nullptr
                  ? Done{}
@@ -158,7 +175,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   void ValidateByWebhooks() {
     if (validating_webhooks_ == nullptr) return Continue(Done{});
-    RunValidatingWebhooks(call_, *validating_webhooks_, *attempt_, Continuation());
+    RunValidatingWebhooks(call_, *validating_webhooks_, *attempt_, AfterWebhooks());
   }
 
   void PlanOperation() {
@@ -193,6 +210,10 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   void Commit() {
     WritePlan& plan = attempt_->plan;
     if (plan.txn.empty() && !linearizable_) return Retry();
+    // kube-apiserver leaves it to the quota controller to release usage, whose write is dropped.
+    if (plan.txn.empty() && is_quota() && info_.scope() == UpdateScope::kStatus &&
+        HasKubeApiServer(*view_))
+      return AfterWrite(std::move(plan));
     if (plan.txn.empty() || info_.options.dry_run) return Finish(std::move(plan));
     ReleaseDocuments();
     ProposePlan(face_.member, call_->reply.exchange, std::move(plan),
@@ -205,6 +226,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   static constexpr Step kSteps[] = {
       &WritePipeline::AcquireLease,
       &WritePipeline::TakeAddressTurn,
+      &WritePipeline::AwaitAddressRepair,
       &WritePipeline::OpenView,
       &WritePipeline::RecheckAfterRead,
       &WritePipeline::ReadObject,
@@ -215,6 +237,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
       &WritePipeline::Reinvoke,
       &WritePipeline::ValidateObject,
       &WritePipeline::ValidateByPlugins,
+      &WritePipeline::ValidateImages,
       &WritePipeline::ValidateByPolicies,
       &WritePipeline::ValidateByWebhooks,
       &WritePipeline::PlanOperation,
@@ -239,9 +262,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   // The response to a quota waits until its usage is counted: from then on it holds.
   void AfterWrite(WritePlan plan) {
-    const bool is_quota =
-        info_.resource->group.empty() && info_.resource->plural == "resourcequotas";
-    if (!is_quota || !plan.txn.deletes.empty()) return Finish(std::move(plan));
+    if (!is_quota() || !plan.txn.deletes.empty()) return Finish(std::move(plan));
     quota_turn_.reset();
     ObjectKey key{info_.name_space, Name(plan.object)};
     CountQuota(face_.member, face_.kinds, executor(), std::move(key),
@@ -259,7 +280,12 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     if (!outcome.ok() && outcome.error().unreadable_guard)
       ReportUnreadableGuard(face_, outcome.error());
     if (attempt_ != nullptr) AddWarnings(attempt_->warnings);
-    if (call_->audit != nullptr) call_->audit->notes.merge(audit_notes_);
+    if (AuditRecord* audit = call_->audit.get()) {
+      audit->notes.merge(audit_notes_);
+      if (audit->policy != nullptr && audit->wanted.name.empty() && info_.verb == Verb::kCreate &&
+          attempt_ != nullptr)
+        audit->wanted.name = outcome.ok() ? Name(outcome->object) : attempt_->name();
+    }
     done_(std::move(outcome));
   }
 
@@ -271,6 +297,9 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   }
 
   void Continue(Result<Done> result) {
+    if (authorizer_ != nullptr && authorizer_->has_open_questions())
+      return authorizer_->AskOpenQuestions(executor(),
+                                           [self = shared_from_this()] { self->Retry(); });
     if (result.ok()) return (this->**++step_)();
     if (attempt_ != nullptr && attempt_->conversions.has_pending()) return ConvertAndRepeatStep();
     if (attempt_ != nullptr && !linearizable_) return Retry();
@@ -295,6 +324,14 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   absl::AnyInvocable<void(Result<Done>)> Continuation() {
     return [self = shared_from_this()](Result<Done> result) { self->Continue(std::move(result)); };
+  }
+
+  absl::AnyInvocable<void(Result<Done>)> AfterWebhooks() {
+    return [self = shared_from_this(), start = call_->now()](Result<Done> result) {
+      if (self->call_->measured != nullptr)
+        self->call_->measured->AddWebhookTime(self->call_->now() - start);
+      self->Continue(std::move(result));
+    };
   }
 
   // A callback for the member, which calls it on any thread: `take` gets the value on ours, and the
@@ -322,8 +359,9 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     if (face_.authorizer != nullptr && AuthorizationIsOld(*call_) &&
         info_.resource->group != "rbac.authorization.k8s.io") {
       const Attributes wanted = AttributesOf(call_->info);
-      const Decision decision = face_.authorizer->Authorize(wanted);
-      if (!decision.allowed) return Finish(ForbiddenTo(wanted, decision.reason));
+      const Decision decision = context_.authorizer->Authorize(wanted);
+      if (!decision.allowed && !(decision.is_open && authorizer_->has_open_questions()))
+        return Finish(ForbiddenTo(wanted, decision.reason));
     }
     Continue(Done{});
   }
@@ -353,8 +391,12 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   }
 
   Result<Done> FindDynamicAdmission() {
-    KUBE_ASSIGN_OR_RETURN(mutating_webhooks_, face_.webhooks.Mutating(info_));
-    KUBE_ASSIGN_OR_RETURN(validating_webhooks_, face_.webhooks.Validating(info_));
+    if (face_.admission.Has(AdmissionPlugin::kMutatingAdmissionWebhook)) {
+      KUBE_ASSIGN_OR_RETURN(mutating_webhooks_, face_.webhooks.Mutating(info_));
+    }
+    if (face_.admission.Has(AdmissionPlugin::kValidatingAdmissionWebhook)) {
+      KUBE_ASSIGN_OR_RETURN(validating_webhooks_, face_.webhooks.Validating(info_));
+    }
     if (face_.admission.Has(AdmissionPlugin::kMutatingAdmissionPolicy)) {
       KUBE_ASSIGN_OR_RETURN(mutating_policies_, face_.policies.Mutating(info_));
     }
@@ -404,6 +446,10 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     }
   }
 
+  bool is_quota() const { return info_.resource == &QuotaResource(); }
+  bool allocates() const {
+    return info_.subresource == nullptr && ServiceAddresses::Concerns(*info_.resource);
+  }
   bool deletes() const {
     return info_.verb == Verb::kDelete || info_.verb == Verb::kDeleteCollection;
   }
@@ -415,6 +461,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   WriteOperation& operation_;
   absl::AnyInvocable<void(Result<WritePlan>)> done_;
   AuditNotes audit_notes_;
+  const std::unique_ptr<RequestAuthorizer> authorizer_;  // null: there are no webhooks
   PlanContext context_;
 
   const Step* step_ = nullptr;

@@ -1,0 +1,143 @@
+#include "server/config/apiserver_file.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/str_replace.h"
+#include "base/line_ends.h"
+#include "base/status_macros.h"
+#include "object/path.h"
+#include "object/text.h"
+#include "server/config/default_host.h"
+#include "server/kube/authentication/claims.h"
+#include "server/kube/request/config_object.h"
+#include "server/kube/request/media.h"
+#include "server/kube/request/yaml_text.h"
+
+namespace pintle::server {
+namespace {
+
+using Arguments = std::vector<std::string>;
+
+// As a shell does, without expansions: quotes, backslashes and comments.
+absl::StatusOr<Arguments> SplitCommandLine(std::string_view text) {
+  Arguments words;
+  bool in_word = false;
+  char quote = 0;
+  const auto add = [&](std::string_view part) {
+    if (!std::exchange(in_word, true)) words.emplace_back();
+    words.back() += part;
+  };
+  for (size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    if (c == '\\' && quote != '\'' && i + 1 < text.size()) {
+      if (text[++i] != '\n') add(text.substr(i, 1));
+    } else if (quote != 0 ? c == quote : c == '"' || c == '\'') {
+      quote = quote == 0 ? c : '\0';
+      add("");
+    } else if (quote == 0 && c == '#' && !in_word) {
+      i = std::min(text.find('\n', i), text.size());
+    } else if (quote == 0 && (c == ' ' || c == '\t' || c == '\n')) {
+      in_word = false;
+    } else {
+      add(text.substr(i, 1));
+    }
+  }
+  if (quote != 0) return absl::InvalidArgumentError("a quote is not closed");
+  return words;
+}
+
+// Drops the program's name, and wrappers such as go-runner with their flags.
+Arguments AfterProgram(Arguments words) {
+  const auto program = std::ranges::find_if(words, [](const std::string& word) {
+    return !word.starts_with('-') && std::filesystem::path(word).filename() == "kube-apiserver";
+  });
+  if (program != words.end() && (program == words.begin() || !words.front().starts_with('-')))
+    words.erase(words.begin(), program + 1);
+  return words;
+}
+
+const Json& ApiServerContainer(const Json& pod) {
+  const Json& containers = At(pod, {"spec", "containers"});
+  for (const Json& container : containers) {
+    if (At(container, {"name"}) == "kube-apiserver" || containers.size() == 1) return container;
+  }
+  return At(containers, {""});
+}
+
+std::optional<std::string> ValueOfVariable(const Json& variable,
+                                           const std::map<std::string, std::string>& own) {
+  if (!variable.contains("valueFrom")) return StringAt(variable, {"value"});
+  if (const auto found = own.find(StringAt(variable, {"name"})); found != own.end())
+    return found->second;
+  const std::string field = StringAt(variable, {"valueFrom", "fieldRef", "fieldPath"});
+  if (field == "status.podIP" || field == "status.hostIP") return DefaultHost();
+  return std::nullopt;
+}
+
+// A member on the host finds a mounted file at the volume's own path.
+std::string PathOnHost(const Json& pod, const Json& container, const std::string& path) {
+  std::string found = path;
+  size_t longest = 0;
+  for (const Json& mount : At(container, {"volumeMounts"})) {
+    std::string inside = StringAt(mount, {"mountPath"});
+    if (inside.ends_with('/')) inside.pop_back();
+    if (inside.size() <= longest || !(path + "/").starts_with(inside + "/")) continue;
+    for (const Json& volume : At(pod, {"spec", "volumes"})) {
+      std::string outside = StringAt(volume, {"hostPath", "path"});
+      if (mount.contains("subPath")) StrAppend(&outside, "/", StringAt(mount, {"subPath"}));
+      std::error_code error;
+      if (At(volume, {"name"}) != At(mount, {"name"}) || !volume.contains("hostPath") ||
+          !std::filesystem::exists(outside, error))
+        continue;
+      found = outside + path.substr(inside.size());
+      longest = inside.size();
+    }
+  }
+  return found;
+}
+
+absl::StatusOr<Arguments> ArgumentsOfPod(const Json& pod,
+                                         const std::map<std::string, std::string>& own) {
+  const Json& container = ApiServerContainer(pod);
+  Arguments words = kube::StringsOf(At(container, {"command"}));
+  for (std::string& word : kube::StringsOf(At(container, {"args"})))
+    words.push_back(std::move(word));
+  if (words.empty()) return absl::InvalidArgumentError("the pod has no container kube-apiserver");
+  std::vector<std::pair<std::string, std::string>> variables;
+  for (const Json& variable : At(container, {"env"})) {
+    if (std::optional<std::string> value = ValueOfVariable(variable, own))
+      variables.emplace_back(StrCat("$(", StringAt(variable, {"name"}), ")"), *std::move(value));
+  }
+  words = AfterProgram(std::move(words));
+  for (std::string& word : words) {
+    word = absl::StrReplaceAll(word, variables);
+    if (Contains(word, "$("))
+      return absl::InvalidArgumentError(word + " needs a variable; set it for the member");
+    const size_t value = word.starts_with('-') ? word.find('=') + 1 : 0;
+    if (word[value] == '/')
+      word = word.substr(0, value) + PathOnHost(pod, container, word.substr(value));
+  }
+  return words;
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<std::string>> ReadApiServerArguments(
+    const std::string& path, const std::map<std::string, std::string>& variables) {
+  PINTLE_ASSIGN_OR_RETURN(const std::string bytes, kube::ReadConfigText(path));
+  const kube::Result<std::string> text = kube::YamlAsUtf8(bytes);
+  if (!text.ok()) return absl::InvalidArgumentError(text.error().message);
+  const kube::Result<Json> document = kube::ParseYaml(*text, nullptr);
+  if (document.ok() && At(*document, {"kind"}) == "Pod")
+    return ArgumentsOfPod(*document, variables);
+  if (!document.ok() && Contains(*text, "containers:"))
+    return absl::InvalidArgumentError(document.error().message);
+  PINTLE_ASSIGN_OR_RETURN(Arguments words, SplitCommandLine(base::NormalizeLineEnds(*text)));
+  return AfterProgram(std::move(words));
+}
+
+}  // namespace pintle::server

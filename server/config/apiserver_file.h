@@ -1,0 +1,17 @@
+// Reads kube-apiserver's arguments from its static pod manifest, or from a file with its command
+// line.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+
+namespace pintle::server {
+
+// `variables`: the member's environment, for what the manifest takes from the kubelet.
+absl::StatusOr<std::vector<std::string>> ReadApiServerArguments(
+    const std::string& path, const std::map<std::string, std::string>& variables);
+
+}  // namespace pintle::server

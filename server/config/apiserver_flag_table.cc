@@ -1,0 +1,212 @@
+#include "server/config/apiserver_flag_table.h"
+
+#include <algorithm>
+
+#include "object/text.h"
+
+namespace pintle::server {
+namespace {
+
+struct FlagGroup {
+  ApiServerFlag::Class kind;
+  std::string_view note;
+  std::string_view flags;  // "name", or "name=harmless value"
+};
+
+using enum ApiServerFlag::Class;
+constexpr FlagGroup kFlagGroups[] = {
+    {kWorks, "as the api- flag of the same name",
+     "admission-control-config-file advertise-address allow-privileged anonymous-auth "
+     "api-audiences audit-log-maxage audit-log-maxbackup audit-log-maxsize audit-log-path "
+     "audit-policy-file authentication-config authentication-token-webhook-cache-ttl "
+     "authentication-token-webhook-config-file authentication-token-webhook-version "
+     "authorization-config authorization-mode authorization-webhook-cache-authorized-ttl "
+     "authorization-webhook-cache-unauthorized-ttl authorization-webhook-config-file "
+     "authorization-webhook-version client-ca-file default-not-ready-toleration-seconds "
+     "default-unreachable-toleration-seconds disable-admission-plugins "
+     "enable-admission-plugins enable-aggregator-routing enable-bootstrap-token-auth "
+     "encryption-provider-config encryption-provider-config-automatic-reload "
+     "endpoint-reconciler-type etcd-compaction-interval event-ttl "
+     "kubelet-certificate-authority kubelet-client-certificate kubelet-client-key "
+     "kubelet-preferred-address-types oidc-ca-file oidc-client-id oidc-groups-claim "
+     "oidc-groups-prefix oidc-issuer-url oidc-required-claim oidc-signing-algs "
+     "oidc-username-claim oidc-username-prefix proxy-client-cert-file proxy-client-key-file "
+     "request-timeout requestheader-allowed-names requestheader-client-ca-file "
+     "requestheader-extra-headers-prefix requestheader-group-headers "
+     "requestheader-uid-headers requestheader-username-headers runtime-config "
+     "service-account-extend-token-expiration service-account-issuer service-account-jwks-uri "
+     "service-account-key-file service-account-max-token-expiration "
+     "service-account-signing-key-file service-cluster-ip-range service-node-port-range "
+     "shutdown-delay-duration tls-cert-file tls-cipher-suites tls-min-version "
+     "tls-private-key-file token-auth-file"},
+    {kWorks, "", "bind-address cert-dir secure-port"},
+    {kWorks, "must name this cluster", "etcd-servers etcd-servers-overrides"},
+    {kNoMeaning, "the store is in the same process",
+     "etcd-cafile etcd-certfile etcd-count-metric-poll-period etcd-db-metric-poll-interval "
+     "etcd-healthcheck-timeout etcd-keyfile etcd-readycheck-timeout "
+     "lease-reuse-duration-seconds storage-initialization-timeout storage-media-type"},
+    {kNoMeaning, "there is no watch cache",
+     "default-watch-cache-size watch-cache watch-cache-sizes"},
+    {kNoMeaning, "Pintle has its own limits and timeouts",
+     "delete-collection-workers enable-priority-and-fairness goaway-chance "
+     "http2-max-streams-per-connection kubelet-timeout livez-grace-period "
+     "max-connection-bytes-per-sec max-mutating-requests-inflight max-requests-inflight "
+     "min-request-timeout send-retry-after-while-not-ready-once shutdown-send-retry-after "
+     "shutdown-watch-termination-grace-period"},
+    {kNoMeaning, "the member's log has etcd's flags",
+     "log-flush-frequency log-json-info-buffer-size log-json-split-stream "
+     "log-text-info-buffer-size log-text-split-stream logging-format v version vmodule"},
+    {kNoMeaning, "the API has no profiling or tracing",
+     "contention-profiling debug-socket-path profiling tracing-config-file"},
+    {kNoMeaning, "the set of metrics is fixed",
+     "allow-metric-labels allow-metric-labels-manifest disabled-metrics "
+     "show-hidden-metrics-for-version"},
+    {kNoMeaning, "audit events are written one by one, uncompressed",
+     "audit-log-batch-buffer-size audit-log-batch-max-size audit-log-batch-max-wait "
+     "audit-log-batch-throttle-burst audit-log-batch-throttle-enable "
+     "audit-log-batch-throttle-qps audit-log-compress audit-log-mode "
+     "audit-log-truncate-enabled audit-log-truncate-max-batch-size "
+     "audit-log-truncate-max-event-size"},
+    {kNoMeaning, "it only tunes a feature that is absent",
+     "apiserver-count audit-webhook-batch-buffer-size audit-webhook-batch-initial-backoff "
+     "audit-webhook-batch-max-size audit-webhook-batch-max-wait "
+     "audit-webhook-batch-throttle-burst audit-webhook-batch-throttle-enable "
+     "audit-webhook-batch-throttle-qps audit-webhook-initial-backoff audit-webhook-mode "
+     "audit-webhook-truncate-enabled audit-webhook-truncate-max-batch-size "
+     "audit-webhook-truncate-max-event-size audit-webhook-version "
+     "coordinated-leadership-lease-duration coordinated-leadership-renew-deadline "
+     "coordinated-leadership-retry-period external-hostname kubelet-read-only-port "
+     "peer-advertise-ip peer-advertise-port peer-ca-file permit-address-sharing "
+     "permit-port-sharing"},
+    {kStops, "Pintle is one release",
+     "emulated-version emulation-forward-compatible=false min-compatibility-version "
+     "runtime-config-emulation-forward-compatible=false"},
+    {kStops, "accepted if every gate has its default of 1.36", "feature-gates"},
+    {kStops, "",
+     "admission-control aggregator-reject-forwarding-redirect=true audit-log-format=json "
+     "audit-log-version=audit.k8s.io/v1 audit-webhook-config-file authorization-policy-file "
+     "cors-allowed-origins disable-http2-serving=false egress-selector-config-file "
+     "enable-garbage-collector=true enable-logs-handler=false etcd-prefix=/registry "
+     "insecure-port=0 kubelet-port=10250 kubernetes-service-node-port=0 "
+     "service-account-lookup=true service-account-signing-endpoint storage-backend=etcd3 "
+     "strict-transport-security-directives tls-curve-preferences tls-sni-cert-key"},
+};
+
+constexpr std::string_view kListFlags =
+    "api-audiences authorization-mode disable-admission-plugins enable-admission-plugins "
+    "etcd-servers etcd-servers-overrides feature-gates kubelet-preferred-address-types "
+    "oidc-required-claim oidc-signing-algs requestheader-allowed-names "
+    "requestheader-extra-headers-prefix requestheader-group-headers requestheader-uid-headers "
+    "requestheader-username-headers runtime-config service-account-issuer "
+    "service-account-key-file tls-cipher-suites";
+
+constexpr std::string_view kGatesThatAreOn =
+    "AggregatedDiscoveryRemoveBetaType AllowParsingUserUIDFromCertAuth "
+    "AllowServiceExternalIPs AnonymousAuthConfigurableEndpoints AnyVolumeDataSource "
+    "APIResponseCompression APIServerIdentity APIServerTracing AuthorizeNodeWithSelectors "
+    "AuthorizePodWebsocketUpgradeCreatePermission AuthorizeWithSelectors BtreeWatchCache "
+    "ClearingNominatedNodeNameAfterBinding ComponentFlagz ComponentStatusz "
+    "ConsistentListFromCache ConstrainedImpersonation ContainerCheckpoint "
+    "ContainerRestartRules ContextualLogging CPUCFSQuotaPeriod CPUManagerPolicyBetaOptions "
+    "CPUManagerPolicyOptions CRDObservedGenerationTracking CRDValidationRatcheting "
+    "CSIServiceAccountTokenSecrets CustomResourceFieldSelectors DeclarativeValidation "
+    "DeclarativeValidationBeta DeploymentReplicaSetTerminatingReplicas "
+    "DetectCacheInconsistency DisableAllocatorDualWrite DisableCPUQuotaWithExclusiveCPUs "
+    "DisableNodeKubeProxyVersion DRAAdminAccess DRAConsumableCapacity "
+    "DRADeviceBindingConditions DRADeviceTaints DRAExtendedResource DRAPartitionableDevices "
+    "DRAPrioritizedList DRAResourceClaimDeviceStatus "
+    "DRAResourceClaimGranularStatusAuthorization DRASchedulerFilterTimeout "
+    "DynamicResourceAllocation EnvFiles ExecProbeTimeout ExtendWebSocketsToKubelet "
+    "ExternalServiceAccountTokenSigner GracefulNodeShutdown "
+    "GracefulNodeShutdownBasedOnPodPriority HostnameOverride HPAConfigurableTolerance "
+    "ImageMaximumGCAge ImageVolume InPlacePodLevelResourcesVerticalScaling "
+    "InPlacePodVerticalScaling InPlacePodVerticalScalingInitContainers "
+    "JobBackoffLimitPerIndex JobManagedBy JobPodReplacementPolicy JobSuccessPolicy "
+    "KubeletCgroupDriverFromCRI KubeletCrashLoopBackOffMax KubeletEnsureSecretPulledImages "
+    "KubeletFineGrainedAuthz KubeletPodResourcesDynamicResources KubeletPodResourcesGet "
+    "KubeletPodResourcesListUseActivePods KubeletPSI KubeletSeparateDiskGC "
+    "KubeletServiceAccountTokenForCredentialProviders KubeletTracing ListFromCacheSnapshot "
+    "LogarithmicScaleDown LoggingBetaOptions MatchLabelKeysInPodAffinity "
+    "MatchLabelKeysInPodTopologySpread MatchLabelKeysInPodTopologySpreadSelectorMerge "
+    "MultiCIDRServiceAllocator MutableCSINodeAllocatableCount "
+    "MutablePodResourcesForSuspendedJobs MutableSchedulingDirectivesForSuspendedJobs "
+    "MutatingAdmissionPolicy NFTablesProxyMode NodeDeclaredFeatures "
+    "NodeInclusionPolicyInPodTopologySpread NodeLogQuery NodeSwap "
+    "NominatedNodeNameForExpectation OpenAPIEnums OpportunisticBatching "
+    "OrderedNamespaceDeletion PLEGOnDemandRelist PodDeletionCost PodLevelResources "
+    "PodLifecycleSleepAction PodLifecycleSleepActionAllowZero PodObservedGenerationTracking "
+    "PodReadyToStartContainersCondition PodSchedulingReadiness PodTopologyLabelsAdmission "
+    "PortForwardWebsockets PreferSameTrafficDistribution PreventStaticPodAPIReferences "
+    "ProcMountType RecoverVolumeExpansionFailure RecursiveReadOnlyMounts "
+    "RelaxedDNSSearchValidation RelaxedEnvironmentVariableValidation "
+    "RelaxedServiceNameValidation ReloadKubeletClientCAFile "
+    "ReloadKubeletServerCertificateFile RemoteRequestHeaderUID "
+    "ResilientWatchCacheInitialization ResourceHealthStatus ResourceHealthStatusMessage "
+    "RestartAllContainersOnContainerExits RetryGenerateName RotateKubeletServerCertificate "
+    "SchedulerAsyncPreemption SchedulerPopFromBackoffQ SchedulerQueueingHints "
+    "SELinuxChangePolicy SELinuxMountReadWriteOncePod SeparateTaintEvictionController "
+    "ServiceAccountNodeAudienceRestriction ServiceAccountTokenJTI "
+    "ServiceAccountTokenNodeBinding ServiceAccountTokenNodeBindingValidation "
+    "ServiceAccountTokenPodNodeInfo ServiceCIDRStatusFieldWiping SidecarContainers "
+    "SizeBasedListCostEstimate StaleControllerConsistencyDaemonSet "
+    "StaleControllerConsistencyJob StaleControllerConsistencyReplicaSet "
+    "StaleControllerConsistencyStatefulSet StatefulSetSemanticRevisionComparison "
+    "StorageNamespaceIndex StorageVersionHash StreamingCollectionEncodingToJSON "
+    "StreamingCollectionEncodingToProtobuf StrictIPCIDRValidation "
+    "StructuredAuthenticationConfiguration "
+    "StructuredAuthenticationConfigurationEgressSelector "
+    "StructuredAuthenticationConfigurationJWKSMetrics SupplementalGroupsPolicy "
+    "SystemdWatchdog TokenRequestServiceAccountUIDValidation TopologyManagerPolicyBetaOptions "
+    "TopologyManagerPolicyOptions TranslateStreamCloseWebsocketRequests "
+    "UnauthenticatedHTTP2DOSMitigation UnknownVersionInteroperabilityProxy "
+    "UserNamespacesSupport VolumeAttributesClass WatchCacheInitializationPostStartHook "
+    "WatchList WindowsGracefulNodeShutdown WinDSR WinOverlay";
+
+bool HasWord(std::string_view words, std::string_view word) {
+  return std::ranges::count(object::Split(words, ' '), word) > 0;
+}
+
+std::vector<ApiServerFlag> MakeApiServerFlagTable() {
+  std::vector<ApiServerFlag> table;
+  for (const FlagGroup& group : kFlagGroups) {
+    for (const std::string_view flag : object::Split(group.flags, ' ')) {
+      const std::vector<std::string_view> parts = object::Split(flag, '=');
+      table.push_back({parts[0], group.kind, group.note, parts.size() > 1 ? parts[1] : ""});
+    }
+  }
+  return table;
+}
+
+}  // namespace
+
+const std::vector<ApiServerFlag>& ApiServerFlagTable() {
+  static const auto& table = *new std::vector<ApiServerFlag>(MakeApiServerFlagTable());
+  return table;
+}
+
+const ApiServerFlag* FindApiServerFlag(std::string_view name) {
+  const auto found = std::ranges::find(ApiServerFlagTable(), name, &ApiServerFlag::name);
+  return found == ApiServerFlagTable().end() ? nullptr : &*found;
+}
+
+bool IsApiServerListFlag(std::string_view name) { return HasWord(kListFlags, name); }
+
+bool IsFeatureGateOn(std::string_view name) { return HasWord(kGatesThatAreOn, name); }
+
+std::string ApiServerFlagsAsMarkdown() {
+  constexpr std::string_view kClasses[] = {"Works", "Logged and ignored", "Stops the start"};
+  std::string text = "| Class | Flags |\n|---|---|\n";
+  for (const FlagGroup& group : kFlagGroups) {
+    std::vector<std::string> names;
+    for (const std::string_view flag : object::Split(group.flags, ' ')) {
+      const std::vector<std::string_view> parts = object::Split(flag, '=');
+      names.push_back(StrCat("`", parts[0], "`"));
+      if (parts.size() > 1) StrAppend(&names.back(), " (unless ", parts[1], ")");
+    }
+    StrAppend(&text, "| ", kClasses[static_cast<size_t>(group.kind)],
+              group.note.empty() ? "" : ": ", group.note, " | ", Join(names, ", "), " |\n");
+  }
+  return text;
+}
+
+}  // namespace pintle::server

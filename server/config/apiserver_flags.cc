@@ -1,0 +1,197 @@
+#include "server/config/apiserver_flags.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "base/status_macros.h"
+#include "server/config/apiserver_flag_table.h"
+#include "server/config/flags.h"
+#include "server/kube/audit/audit_policy.h"
+#include "server/kube/request/runtime_config.h"
+
+namespace pintle::server {
+namespace {
+
+using FlagValues = std::map<std::string, std::string>;
+using Use = ApiServerFlags::Use;
+
+// kube-apiserver's defaults, where a member's differ.
+constexpr std::pair<const char*, const char*> kUpstreamDefaults[] = {
+    {"allow-privileged", "false"},
+    {"audit-log-maxage", "366"},
+    {"audit-log-maxbackup", "100"},
+    {"bind-address", "0.0.0.0"},
+    {"cert-dir", "/var/run/kubernetes"},
+    {"enable-bootstrap-token-auth", "false"},
+    {"etcd-compaction-interval", "5m"},
+    {"kubelet-preferred-address-types", "Hostname,InternalDNS,InternalIP,ExternalDNS,ExternalIP"},
+    {"request-timeout", "1m"}};
+
+constexpr std::string_view kOnceIgnoredByEnvtest[] = {
+    "audit-log-format",         "audit-policy-file",        "enable-aggregator-routing",
+    "enable-garbage-collector", "endpoint-reconciler-type", "feature-gates",
+    "request-timeout",          "runtime-config",           "shutdown-delay-duration",
+    "storage-backend"};
+
+absl::StatusOr<FlagValues> SplitApiServerFlags(const std::vector<std::string>& arguments) {
+  FlagValues values;
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    const std::string& argument = arguments[i];
+    if (argument.empty()) continue;  // from envtest's argument templates
+    const size_t start = argument.find_first_not_of('-');
+    if (start == 0 || start > 2) {
+      return absl::InvalidArgumentError("unexpected argument " + Quoted(argument));
+    }
+    const size_t equals = argument.find('=');
+    std::string name = argument.substr(start, equals - start);
+    std::ranges::replace(name, '_', '-');
+    std::string value = "true";
+    if (equals != std::string::npos) {
+      value = argument.substr(equals + 1);
+    } else if (i + 1 < arguments.size() && !arguments[i + 1].empty() &&
+               !arguments[i + 1].starts_with('-')) {
+      value = arguments[++i];
+    }
+    std::string& stored = values[name];
+    stored =
+        IsApiServerListFlag(name) && !stored.empty() ? absl::StrCat(stored, ",", value) : value;
+  }
+  return values;
+}
+
+std::string TakeFlag(FlagValues& values, const std::string& name, const std::string& fallback) {
+  const auto node = values.extract(name);
+  return node.empty() || node.mapped().empty() ? fallback : node.mapped();
+}
+
+absl::Status TranslateServing(FlagValues& values, Config& config) {
+  const std::string directory = TakeFlag(values, "cert-dir", "");
+  if (!values.contains("tls-cert-file")) {
+    if (directory.empty())
+      return absl::InvalidArgumentError("--cert-dir or --tls-cert-file is required");
+    values["tls-cert-file"] = directory + "/apiserver.crt";
+    values["tls-private-key-file"] = directory + "/apiserver.key";
+  }
+  std::string host = TakeFlag(values, "bind-address", "127.0.0.1");
+  if (host.find(':') != std::string::npos) host = absl::StrCat("[", host, "]");
+  return SetFlag(config, *FindFlag("api-listen-url"),
+                 absl::StrCat("https://", host, ":", TakeFlag(values, "secure-port", "6443")),
+                 "--bind-address and --secure-port");
+}
+
+void SetImpliedSettings(Use use, Config& config) {
+  ApiConfig& api = config.api;
+  api.rbac_implies_node = false;
+  // The embedded controllers would remove neither the finalizer nor the taint, so namespaces with a
+  // claim would never be deleted and pods never scheduled.
+  const bool has_upstream_controllers = use != Use::kEnvtestWithControllers;
+  api.admission_defaults = {{"NodeRestriction", false},
+                            {"ServiceAccount", true},
+                            {"StorageObjectInUseProtection", has_upstream_controllers},
+                            {"TaintNodesByCondition", has_upstream_controllers}};
+  if (use != Use::kMember) return;
+  api.is_from_kube_apiserver = true;
+  api.runtime_config = {"api/beta=false"};
+  config.service_cluster_ip_range = "10.0.0.0/24";
+}
+
+absl::Status CheckFeatureGates(const std::string& gates) {
+  for (const std::string& gate : SplitList(absl::StrReplaceAll(gates, {{"kube:", ""}}))) {
+    const size_t equals = std::min(gate.find('='), gate.size() - 1);
+    const std::string name(absl::StripAsciiWhitespace(gate.substr(0, equals)));
+    const absl::StatusOr<bool> on =
+        ParseGoTruth(std::string(absl::StripAsciiWhitespace(gate.substr(equals + 1))));
+    if (!on.ok() || *on != IsFeatureGateOn(name) || name == "AllBeta")
+      return absl::InvalidArgumentError(
+          absl::StrCat("--feature-gates ", gate,
+                       " is not supported: every gate keeps its default of Kubernetes 1.36"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckHarmless(const ApiServerFlag& flag, const std::string& value) {
+  if (flag.name == "feature-gates") return CheckFeatureGates(value);
+  const std::string harmless(flag.harmless_value);
+  const absl::StatusOr<bool> truth = ParseGoTruth(value);
+  const bool is_switch = harmless == "true" || harmless == "false";
+  if (value.empty() || value == harmless ||
+      (is_switch && truth.ok() && *truth == (harmless == "true")))
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("--", std::string(flag.name), "=", value,
+                                                 " is not supported",
+                                                 harmless.empty() ? "" : ", only ", harmless));
+}
+
+absl::Status SetMemberFlag(const std::string& name, std::string value, Config& config) {
+  if (name == "audit-log-maxsize" && value == "0")
+    value = "1048576";  // no rotation: the largest size
+  if (value.empty() && name.starts_with("service-") && name.ends_with("-range"))
+    return absl::OkStatus();
+  return SetFlag(config, *FindFlag(name == "api-audiences" ? name : "api-" + name), value,
+                 "--" + name);
+}
+
+// What a member would find wrong only when it starts.
+absl::Status CheckEarly(const std::string& name, const std::string& value) {
+  if (name == "runtime-config") return kube::ServedResources(SplitList(value)).status();
+  if (name == "audit-policy-file" && !value.empty()) return kube::AuditPolicy::Read(value).status();
+  return absl::OkStatus();
+}
+
+absl::Status TranslateFlag(const std::string& name, const std::string& value, Use use,
+                           Config& config) {
+  const ApiServerFlag* flag = FindApiServerFlag(name);
+  if (flag == nullptr) return absl::InvalidArgumentError(absl::StrCat("--", name, " is unknown"));
+  if (flag->kind == ApiServerFlag::Class::kStops) return CheckHarmless(*flag, value);
+  if (flag->kind == ApiServerFlag::Class::kNoMeaning) {
+    config.warnings.push_back(absl::StrCat("--", name, "=", value,
+                                           " has no effect in Pintle: ", std::string(flag->note)));
+    return absl::OkStatus();
+  }
+  if (use != Use::kMember) PINTLE_RETURN_IF_ERROR(CheckEarly(name, value));
+  return SetMemberFlag(name, value, config);
+}
+
+}  // namespace
+
+absl::StatusOr<ApiServerFlags> ApiServerFlags::Parse(const std::vector<std::string>& arguments,
+                                                     Use use) {
+  PINTLE_ASSIGN_OR_RETURN(FlagValues values, SplitApiServerFlags(arguments));
+  return ApiServerFlags{use, std::move(values)};
+}
+
+std::vector<std::vector<std::string>> ApiServerFlags::Stores() const {
+  FlagValues rest = values;
+  std::vector<std::vector<std::string>> stores = {SplitList(TakeFlag(rest, "etcd-servers", ""))};
+  for (const std::string& each : SplitList(TakeFlag(rest, "etcd-servers-overrides", "")))
+    stores.push_back(SplitList(absl::StrReplaceAll(each.substr(each.find('#') + 1), {{";", ","}})));
+  return stores;
+}
+
+absl::Status ApiServerFlags::ApplyTo(Config& config) const {
+  FlagValues rest = values;
+  rest.erase("etcd-servers");
+  rest.erase("etcd-servers-overrides");
+  if (use == Use::kMember) rest.insert(std::begin(kUpstreamDefaults), std::end(kUpstreamDefaults));
+  if (rest["authorization-mode"].empty()) rest.erase("authorization-mode");
+  if (rest["authorization-config"].empty()) {
+    rest.erase("authorization-config");
+    rest.emplace("authorization-mode", "AlwaysAllow");
+  }
+  SetImpliedSettings(use, config);
+  PINTLE_RETURN_IF_ERROR(TranslateServing(rest, config));
+  for (const auto& [name, value] : rest) {
+    const absl::Status status = TranslateFlag(name, value, use, config);
+    if (status.ok()) continue;
+    if (use == Use::kMember || std::ranges::count(kOnceIgnoredByEnvtest, name) == 0) return status;
+    config.warnings.push_back(
+        absl::StrCat("--", name, "=", value, " has no effect in Pintle: ", status.message()));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace pintle::server

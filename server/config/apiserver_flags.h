@@ -1,0 +1,31 @@
+// Translates kube-apiserver's command line into a member's settings, for --api-flags-from and for
+// envtest. No flag is dropped silently (apiserver_flag_table.h). Errors: INVALID_ARGUMENT, with the
+// flag's name.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "server/config/config.h"
+
+namespace pintle::server {
+
+struct ApiServerFlags {
+  // A member gets kube-apiserver's defaults. Test suites keep those that they have always had, and
+  // a flag that used to be ignored still cannot stop them.
+  enum class Use { kMember, kEnvtest, kEnvtestWithControllers };
+
+  static absl::StatusOr<ApiServerFlags> Parse(const std::vector<std::string>& arguments, Use use);
+
+  bool wants_help() const { return values.contains("help") || values.contains("h"); }
+  // The servers of --etcd-servers, then those of each override.
+  std::vector<std::vector<std::string>> Stores() const;
+  absl::Status ApplyTo(Config& config) const;
+
+  Use use = Use::kMember;
+  std::map<std::string, std::string> values;
+};
+
+}  // namespace pintle::server

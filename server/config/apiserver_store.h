@@ -1,0 +1,14 @@
+// Whether kube-apiserver's --etcd-servers name this member's cluster. If they name another store,
+// the member would serve a different cluster than kube-apiserver did.
+#pragma once
+
+#include "absl/status/status.h"
+#include "server/config/apiserver_flags.h"
+#include "server/config/config.h"
+
+namespace pintle::server {
+
+// `config` is complete. May look up a name.
+absl::Status CheckSameStore(const ApiServerFlags& flags, const Config& config);
+
+}  // namespace pintle::server

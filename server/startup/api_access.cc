@@ -1,0 +1,138 @@
+#include "server/startup/api_access.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "server/config/api_urls.h"
+#include "server/kube/authentication/authentication_config.h"
+#include "server/kube/webhook/kubeconfig.h"
+#include "server/logging/audit_file.h"
+
+namespace pintle::server {
+namespace {
+
+absl::Status OfFlag(const char* flag, const std::string& path, const absl::Status& status) {
+  if (status.ok()) return status;
+  return absl::FailedPreconditionError(
+      absl::StrCat("--api-", flag, "=", path, ": ", status.message()));
+}
+
+absl::Status Excludes(const char* flag, const char* others) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("--api-", flag, " cannot be used with --api-", others));
+}
+
+absl::StatusOr<kube::ReviewWebhookOptions> WebhookOf(const char* flag,
+                                                     const ApiConfig::Webhook& webhook) {
+  absl::StatusOr<kube::Callee> callee = kube::ReadWebhookKubeconfig(webhook.config_file);
+  PINTLE_RETURN_IF_ERROR(OfFlag(flag, webhook.config_file, callee.status()));
+  return kube::ReviewWebhookOptions{.callee = *std::move(callee),
+                                    .version = webhook.version,
+                                    .positive_ttl = webhook.positive_ttl,
+                                    .negative_ttl = webhook.negative_ttl};
+}
+
+absl::Status SetAuthentication(const ApiConfig& api, kube::AuthenticationOptions& options) {
+  options.anonymous = api.anonymous_auth;
+  options.bootstrap_tokens = api.enable_bootstrap_token_auth;
+  kube::FrontProxyOptions& proxy = options.front_proxy;
+  proxy.allowed_names = api.requestheader_allowed_names;
+  for (const auto& [given, headers] :
+       {std::pair(&api.requestheader_username_headers, &proxy.username_headers),
+        {&api.requestheader_uid_headers, &proxy.uid_headers},
+        {&api.requestheader_group_headers, &proxy.group_headers},
+        {&api.requestheader_extra_headers_prefix, &proxy.extra_header_prefixes}}) {
+    if (!given->empty() || api.is_from_kube_apiserver) *headers = *given;
+  }
+  if (!api.token_webhook.config_file.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(
+        options.token_webhook,
+        WebhookOf("authentication-token-webhook-config-file", api.token_webhook));
+    options.token_webhook->negative_ttl = options.token_webhook->positive_ttl;
+  }
+  if (!api.oidc.issuer_url.empty()) options.oidc.push_back(api.oidc);
+  if (api.authentication_config.empty()) return absl::OkStatus();
+  if (!options.oidc.empty()) return Excludes("authentication-config", "oidc-*");
+  return OfFlag("authentication-config", api.authentication_config,
+                kube::ReadAuthenticationConfig(api.authentication_config, options));
+}
+
+absl::Status SetAuthorization(const Config& config, kube::KubeOptions& options) {
+  const ApiConfig& api = config.api;
+  std::vector<std::string> modes = api.authorization_modes;
+  const bool has_webhook = std::ranges::count(modes, "Webhook") > 0;
+  if (has_webhook == api.authorization_webhook.config_file.empty())
+    return absl::FailedPreconditionError(
+        "--api-authorization-mode=Webhook and --api-authorization-webhook-config-file need each "
+        "other");
+  if (!api.authorization_config.empty()) {
+    if (!modes.empty()) return Excludes("authorization-config", "authorization-mode");
+    auto chain = kube::ReadAuthorizationConfig(api.authorization_config);
+    PINTLE_RETURN_IF_ERROR(
+        OfFlag("authorization-config", api.authorization_config, chain.status()));
+    options.authorizers = *std::move(chain);
+  } else if (modes.empty() ? !KnowsUsers(config)
+                           : !has_webhook && std::ranges::count(modes, "AlwaysAllow") > 0) {
+    return absl::OkStatus();
+  } else if (!modes.empty() &&
+             (!api.rbac_implies_node || modes != std::vector<std::string>{"RBAC"})) {
+    options.authorizers.clear();
+    for (const std::string& mode : modes) {
+      options.authorizers.push_back({*kube::ParseAuthorizerType(mode)});
+      if (mode != "Webhook") continue;
+      PINTLE_ASSIGN_OR_RETURN(
+          options.authorizers.back().webhook,
+          WebhookOf("authorization-webhook-config-file", api.authorization_webhook));
+    }
+  }
+  options.authorization = kube::Authorization::kRbac;
+  return absl::OkStatus();
+}
+
+absl::Status SetAdmission(const ApiConfig& api, kube::KubeOptions& options) {
+  std::vector<std::string>& enabled = options.enabled_admission_plugins =
+      api.enabled_admission_plugins;
+  std::vector<std::string>& disabled = options.disabled_admission_plugins =
+      api.disabled_admission_plugins;
+  for (const auto& [name, is_on] : api.admission_defaults) {
+    if (std::ranges::count(enabled, name) + std::ranges::count(disabled, name) == 0)
+      (is_on ? enabled : disabled).push_back(name);
+  }
+  options.admission.allows_privileged = api.allow_privileged;
+  options.admission.not_ready_toleration_seconds = api.default_not_ready_toleration_seconds;
+  options.admission.unreachable_toleration_seconds = api.default_unreachable_toleration_seconds;
+  const std::string& path = api.admission_control_config_file;
+  if (path.empty()) return absl::OkStatus();
+  return OfFlag("admission-control-config-file", path,
+                kube::ReadAdmissionConfig(path, options.admission));
+}
+
+absl::Status SetAudit(const ApiConfig& api, kube::KubeOptions& options) {
+  if (!api.audit_policy_file.empty()) {
+    absl::StatusOr<kube::AuditPolicy> policy = kube::AuditPolicy::Read(api.audit_policy_file);
+    PINTLE_RETURN_IF_ERROR(OfFlag("audit-policy-file", api.audit_policy_file, policy.status()));
+    options.audit_policy = std::make_shared<const kube::AuditPolicy>(*std::move(policy));
+  }
+  if (api.audit_log_path.empty()) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(options.audit,
+                          AuditFile::Open(api.audit_log_path, api.audit_log_rotation));
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status SetAccessOptions(const Config& config, kube::KubeOptions& options) {
+  options.authentication.enabled = KnowsUsers(config);
+  options.has_own_roles = !config.api.is_from_kube_apiserver;
+  PINTLE_RETURN_IF_ERROR(SetAuthentication(config.api, options.authentication));
+  PINTLE_RETURN_IF_ERROR(SetAuthorization(config, options));
+  PINTLE_RETURN_IF_ERROR(SetAdmission(config.api, options));
+  return SetAudit(config.api, options);
+}
+
+}  // namespace pintle::server
