@@ -70,11 +70,13 @@ struct ApiConfig {
   std::string audit_log_path;  // empty: none
   LogRotation audit_log_rotation;
   std::string audit_policy_file;
-  kube::OidcOptions oidc;  // without an issuer: none
+  kube::OidcOptions oidc;                      // without an issuer: none
+  std::vector<std::string> oidc_signing_algs;  // empty: those of `oidc`
 
   std::string flags_from;  // a file with kube-apiserver's command line
   // What that command line implies (apiserver_flags.h).
   bool is_from_kube_apiserver = false;
+  std::map<std::string, std::string> host_paths;  // of its manifest's mounts
   bool rbac_implies_node = true;
   std::map<std::string, bool> admission_defaults;  // where they differ from a member's
 

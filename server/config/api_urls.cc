@@ -30,8 +30,10 @@ bool KnowsUsers(const Config& config) {
 }
 
 absl::Status CheckApiUrls(const Config& config) {
-  const bool open =
-      !KnowsUsers(config) || std::ranges::count(config.api.authorization_modes, "AlwaysAllow") > 0;
+  // With kube-apiserver's command line, AlwaysAllow admits no anonymous request.
+  const bool open = !KnowsUsers(config) ||
+                    (std::ranges::count(config.api.authorization_modes, "AlwaysAllow") > 0 &&
+                     !config.api.is_from_kube_apiserver);
   for (const Url& url : config.api_listen_urls) {
     if (IsLoopback(url) || config.api.insecure) continue;
     if (!url.tls()) {

@@ -79,29 +79,25 @@ std::optional<std::string> ValueOfVariable(const Json& variable,
 }
 
 // A member on the host finds a mounted file at the volume's own path.
-std::string PathOnHost(const Json& pod, const Json& container, const std::string& path) {
-  std::string found = path;
-  size_t longest = 0;
+kube::HostPaths HostPathsOf(const Json& pod, const Json& container) {
+  kube::HostPaths paths;
   for (const Json& mount : At(container, {"volumeMounts"})) {
     std::string inside = StringAt(mount, {"mountPath"});
     if (inside.ends_with('/')) inside.pop_back();
-    if (inside.size() <= longest || !(path + "/").starts_with(inside + "/")) continue;
     for (const Json& volume : At(pod, {"spec", "volumes"})) {
       std::string outside = StringAt(volume, {"hostPath", "path"});
       if (mount.contains("subPath")) StrAppend(&outside, "/", StringAt(mount, {"subPath"}));
       std::error_code error;
-      if (At(volume, {"name"}) != At(mount, {"name"}) || !volume.contains("hostPath") ||
-          !std::filesystem::exists(outside, error))
-        continue;
-      found = outside + path.substr(inside.size());
-      longest = inside.size();
+      if (At(volume, {"name"}) == At(mount, {"name"}) && volume.contains("hostPath") &&
+          std::filesystem::exists(outside, error))
+        paths[inside] = outside;
     }
   }
-  return found;
+  return paths;
 }
 
-absl::StatusOr<Arguments> ArgumentsOfPod(const Json& pod,
-                                         const std::map<std::string, std::string>& own) {
+absl::StatusOr<ApiServerCommand> CommandOfPod(const Json& pod,
+                                              const std::map<std::string, std::string>& own) {
   const Json& container = ApiServerContainer(pod);
   Arguments words = kube::StringsOf(At(container, {"command"}));
   for (std::string& word : kube::StringsOf(At(container, {"args"})))
@@ -113,31 +109,31 @@ absl::StatusOr<Arguments> ArgumentsOfPod(const Json& pod,
       variables.emplace_back(StrCat("$(", StringAt(variable, {"name"}), ")"), *std::move(value));
   }
   words = AfterProgram(std::move(words));
+  kube::HostPaths host_paths = HostPathsOf(pod, container);
   for (std::string& word : words) {
     word = absl::StrReplaceAll(word, variables);
     if (Contains(word, "$("))
       return absl::InvalidArgumentError(word + " needs a variable; set it for the member");
     const size_t value = word.starts_with('-') ? word.find('=') + 1 : 0;
     if (word[value] == '/')
-      word = word.substr(0, value) + PathOnHost(pod, container, word.substr(value));
+      word = word.substr(0, value) + kube::PathOnHost(host_paths, word.substr(value));
   }
-  return words;
+  return ApiServerCommand{std::move(words), std::move(host_paths)};
 }
 
 }  // namespace
 
-absl::StatusOr<std::vector<std::string>> ReadApiServerArguments(
+absl::StatusOr<ApiServerCommand> ReadApiServerCommand(
     const std::string& path, const std::map<std::string, std::string>& variables) {
   PINTLE_ASSIGN_OR_RETURN(const std::string bytes, kube::ReadConfigText(path));
   const kube::Result<std::string> text = kube::YamlAsUtf8(bytes);
   if (!text.ok()) return absl::InvalidArgumentError(text.error().message);
   const kube::Result<Json> document = kube::ParseYaml(*text, nullptr);
-  if (document.ok() && At(*document, {"kind"}) == "Pod")
-    return ArgumentsOfPod(*document, variables);
+  if (document.ok() && At(*document, {"kind"}) == "Pod") return CommandOfPod(*document, variables);
   if (!document.ok() && Contains(*text, "containers:"))
     return absl::InvalidArgumentError(document.error().message);
   PINTLE_ASSIGN_OR_RETURN(Arguments words, SplitCommandLine(base::NormalizeLineEnds(*text)));
-  return AfterProgram(std::move(words));
+  return ApiServerCommand{AfterProgram(std::move(words))};
 }
 
 }  // namespace pintle::server

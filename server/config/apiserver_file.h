@@ -10,8 +10,13 @@
 
 namespace pintle::server {
 
+struct ApiServerCommand {
+  std::vector<std::string> arguments;
+  std::map<std::string, std::string> host_paths{};  // by mount path
+};
+
 // `variables`: the member's environment, for what the manifest takes from the kubelet.
-absl::StatusOr<std::vector<std::string>> ReadApiServerArguments(
+absl::StatusOr<ApiServerCommand> ReadApiServerCommand(
     const std::string& path, const std::map<std::string, std::string>& variables);
 
 }  // namespace pintle::server

@@ -39,7 +39,8 @@ constexpr FlagGroup kFlagGroups[] = {
      "service-account-signing-key-file service-cluster-ip-range service-node-port-range "
      "shutdown-delay-duration tls-cert-file tls-cipher-suites tls-min-version "
      "tls-private-key-file token-auth-file"},
-    {kWorks, "", "bind-address cert-dir secure-port"},
+    {kWorks, "", "bind-address external-hostname secure-port"},
+    {kWorks, "must hold the certificate that kube-apiserver has made", "cert-dir"},
     {kWorks, "must name this cluster", "etcd-servers etcd-servers-overrides"},
     {kNoMeaning, "the store is in the same process",
      "etcd-cafile etcd-certfile etcd-count-metric-poll-period etcd-db-metric-poll-interval "
@@ -64,7 +65,7 @@ constexpr FlagGroup kFlagGroups[] = {
     {kNoMeaning, "audit events are written one by one, uncompressed",
      "audit-log-batch-buffer-size audit-log-batch-max-size audit-log-batch-max-wait "
      "audit-log-batch-throttle-burst audit-log-batch-throttle-enable "
-     "audit-log-batch-throttle-qps audit-log-compress audit-log-mode "
+     "audit-log-batch-throttle-qps audit-log-compress "
      "audit-log-truncate-enabled audit-log-truncate-max-batch-size "
      "audit-log-truncate-max-event-size"},
     {kNoMeaning, "it only tunes a feature that is absent",
@@ -75,13 +76,14 @@ constexpr FlagGroup kFlagGroups[] = {
      "audit-webhook-truncate-enabled audit-webhook-truncate-max-batch-size "
      "audit-webhook-truncate-max-event-size audit-webhook-version "
      "coordinated-leadership-lease-duration coordinated-leadership-renew-deadline "
-     "coordinated-leadership-retry-period external-hostname kubelet-read-only-port "
+     "coordinated-leadership-retry-period kubelet-read-only-port "
      "peer-advertise-ip peer-advertise-port peer-ca-file permit-address-sharing "
      "permit-port-sharing"},
     {kStops, "Pintle is one release",
      "emulated-version emulation-forward-compatible=false min-compatibility-version "
      "runtime-config-emulation-forward-compatible=false"},
     {kStops, "accepted if every gate has its default of 1.36", "feature-gates"},
+    {kStops, "batch is accepted too", "audit-log-mode=blocking"},
     {kStops, "",
      "admission-control aggregator-reject-forwarding-redirect=true audit-log-format=json "
      "audit-log-version=audit.k8s.io/v1 audit-webhook-config-file authorization-policy-file "

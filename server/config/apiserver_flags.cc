@@ -31,11 +31,17 @@ constexpr std::pair<const char*, const char*> kUpstreamDefaults[] = {
     {"kubelet-preferred-address-types", "Hostname,InternalDNS,InternalIP,ExternalDNS,ExternalIP"},
     {"request-timeout", "1m"}};
 
-constexpr std::string_view kOnceIgnoredByEnvtest[] = {
-    "audit-log-format",         "audit-policy-file",        "enable-aggregator-routing",
-    "enable-garbage-collector", "endpoint-reconciler-type", "feature-gates",
-    "request-timeout",          "runtime-config",           "shutdown-delay-duration",
-    "storage-backend"};
+constexpr std::string_view kOnceIgnoredByEnvtest[] = {"audit-log-mode",
+                                                      "audit-log-format",
+                                                      "audit-policy-file",
+                                                      "enable-aggregator-routing",
+                                                      "enable-garbage-collector",
+                                                      "endpoint-reconciler-type",
+                                                      "feature-gates",
+                                                      "request-timeout",
+                                                      "runtime-config",
+                                                      "shutdown-delay-duration",
+                                                      "storage-backend"};
 
 absl::StatusOr<FlagValues> SplitApiServerFlags(const std::vector<std::string>& arguments) {
   FlagValues values;
@@ -78,8 +84,15 @@ absl::Status TranslateServing(FlagValues& values, Config& config) {
   }
   std::string host = TakeFlag(values, "bind-address", "127.0.0.1");
   if (host.find(':') != std::string::npos) host = absl::StrCat("[", host, "]");
-  return SetFlag(config, *FindFlag("api-listen-url"),
-                 absl::StrCat("https://", host, ":", TakeFlag(values, "secure-port", "6443")),
+  const std::string port = TakeFlag(values, "secure-port", "6443");
+  if (port == "0") return absl::InvalidArgumentError("--secure-port must be between 1 and 65535");
+  const std::string external = TakeFlag(values, "external-hostname", "");
+  if (!external.empty())
+    values.emplace(
+        "service-account-jwks-uri",
+        absl::StrCat("https://", external,
+                     external.find(':') == std::string::npos ? ":" + port : "", "/openid/v1/jwks"));
+  return SetFlag(config, *FindFlag("api-listen-url"), absl::StrCat("https://", host, ":", port),
                  "--bind-address and --secure-port");
 }
 
@@ -115,6 +128,7 @@ absl::Status CheckFeatureGates(const std::string& gates) {
 
 absl::Status CheckHarmless(const ApiServerFlag& flag, const std::string& value) {
   if (flag.name == "feature-gates") return CheckFeatureGates(value);
+  if (flag.name == "audit-log-mode" && value == "batch") return absl::OkStatus();
   const std::string harmless(flag.harmless_value);
   const absl::StatusOr<bool> truth = ParseGoTruth(value);
   const bool is_switch = harmless == "true" || harmless == "false";
@@ -183,9 +197,10 @@ absl::Status ApiServerFlags::ApplyTo(Config& config) const {
     rest.emplace("authorization-mode", "AlwaysAllow");
   }
   SetImpliedSettings(use, config);
+  config.api.host_paths = host_paths;
   PINTLE_RETURN_IF_ERROR(TranslateServing(rest, config));
   for (const auto& [name, value] : rest) {
-    const absl::Status status = TranslateFlag(name, value, use, config);
+    absl::Status status = TranslateFlag(name, value, use, config);
     if (status.ok()) continue;
     if (use == Use::kMember || std::ranges::count(kOnceIgnoredByEnvtest, name) == 0) return status;
     config.warnings.push_back(

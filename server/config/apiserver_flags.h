@@ -26,6 +26,7 @@ struct ApiServerFlags {
 
   Use use = Use::kMember;
   std::map<std::string, std::string> values;
+  std::map<std::string, std::string> host_paths{};  // apiserver_file.h
 };
 
 }  // namespace pintle::server

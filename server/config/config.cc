@@ -325,10 +325,12 @@ absl::Status ApplyOwnSettings(Config& config, const CommandLine& line,
 
 absl::StatusOr<ApiServerFlags> ReadApiServerFlags(
     const std::string& path, const std::map<std::string, std::string>& variables) {
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> arguments,
-                          ReadApiServerArguments(path, variables));
-  if (arguments.empty()) return Unusable("it holds no flags");
-  return ApiServerFlags::Parse(arguments, ApiServerFlags::Use::kMember);
+  PINTLE_ASSIGN_OR_RETURN(const ApiServerCommand command, ReadApiServerCommand(path, variables));
+  if (command.arguments.empty()) return Unusable("it holds no flags");
+  PINTLE_ASSIGN_OR_RETURN(ApiServerFlags flags,
+                          ApiServerFlags::Parse(command.arguments, ApiServerFlags::Use::kMember));
+  flags.host_paths = command.host_paths;
+  return flags;
 }
 
 absl::Status InApiServerFile(const std::string& path, const absl::Status& status) {

@@ -380,7 +380,7 @@ std::vector<Flag> OidcFlags() {
        SetRequiredClaims},
       {"api-oidc-signing-algs", "RS256",
        "Accepted signing algorithms for ID tokens, comma-separated.", false,
-       GrowingList(Oidc(&OidcOptions::signing_algorithms))},
+       GrowingList(Api(&ApiConfig::oidc_signing_algs))},
   };
 }
 

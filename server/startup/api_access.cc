@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "server/config/api_urls.h"
+#include "server/kube/admission/plugins.h"
 #include "server/kube/authentication/authentication_config.h"
 #include "server/kube/webhook/kubeconfig.h"
 #include "server/logging/audit_file.h"
@@ -27,9 +28,10 @@ absl::Status Excludes(const char* flag, const char* others) {
       absl::StrCat("--api-", flag, " cannot be used with --api-", others));
 }
 
-absl::StatusOr<kube::ReviewWebhookOptions> WebhookOf(const char* flag,
+absl::StatusOr<kube::ReviewWebhookOptions> WebhookOf(const ApiConfig& api, const char* flag,
                                                      const ApiConfig::Webhook& webhook) {
-  absl::StatusOr<kube::Callee> callee = kube::ReadWebhookKubeconfig(webhook.config_file);
+  absl::StatusOr<kube::Callee> callee =
+      kube::ReadWebhookKubeconfig({webhook.config_file, api.host_paths});
   PINTLE_RETURN_IF_ERROR(OfFlag(flag, webhook.config_file, callee.status()));
   return kube::ReviewWebhookOptions{.callee = *std::move(callee),
                                     .version = webhook.version,
@@ -38,10 +40,13 @@ absl::StatusOr<kube::ReviewWebhookOptions> WebhookOf(const char* flag,
 }
 
 absl::Status SetAuthentication(const ApiConfig& api, kube::AuthenticationOptions& options) {
-  options.anonymous = api.anonymous_auth;
+  // As kube-apiserver, which never lets anonymous requests do everything.
+  const bool allows_all = std::ranges::count(api.authorization_modes, "AlwaysAllow") > 0;
+  options.anonymous = api.anonymous_auth && !(api.is_from_kube_apiserver && allows_all);
   options.bootstrap_tokens = api.enable_bootstrap_token_auth;
   kube::FrontProxyOptions& proxy = options.front_proxy;
   proxy.allowed_names = api.requestheader_allowed_names;
+  proxy.allows_users = api.is_from_kube_apiserver;
   for (const auto& [given, headers] :
        {std::pair(&api.requestheader_username_headers, &proxy.username_headers),
         {&api.requestheader_uid_headers, &proxy.uid_headers},
@@ -52,10 +57,14 @@ absl::Status SetAuthentication(const ApiConfig& api, kube::AuthenticationOptions
   if (!api.token_webhook.config_file.empty()) {
     PINTLE_ASSIGN_OR_RETURN(
         options.token_webhook,
-        WebhookOf("authentication-token-webhook-config-file", api.token_webhook));
+        WebhookOf(api, "authentication-token-webhook-config-file", api.token_webhook));
     options.token_webhook->negative_ttl = options.token_webhook->positive_ttl;
   }
-  if (!api.oidc.issuer_url.empty()) options.oidc.push_back(api.oidc);
+  if (!api.oidc.issuer_url.empty()) {
+    options.oidc.push_back(api.oidc);
+    if (!api.oidc_signing_algs.empty())
+      options.oidc.back().signing_algorithms = api.oidc_signing_algs;
+  }
   if (api.authentication_config.empty()) return absl::OkStatus();
   if (!options.oidc.empty()) return Excludes("authentication-config", "oidc-*");
   return OfFlag("authentication-config", api.authentication_config,
@@ -72,7 +81,7 @@ absl::Status SetAuthorization(const Config& config, kube::KubeOptions& options) 
         "other");
   if (!api.authorization_config.empty()) {
     if (!modes.empty()) return Excludes("authorization-config", "authorization-mode");
-    auto chain = kube::ReadAuthorizationConfig(api.authorization_config);
+    auto chain = kube::ReadAuthorizationConfig({api.authorization_config, api.host_paths});
     PINTLE_RETURN_IF_ERROR(
         OfFlag("authorization-config", api.authorization_config, chain.status()));
     options.authorizers = *std::move(chain);
@@ -87,7 +96,7 @@ absl::Status SetAuthorization(const Config& config, kube::KubeOptions& options) 
       if (mode != "Webhook") continue;
       PINTLE_ASSIGN_OR_RETURN(
           options.authorizers.back().webhook,
-          WebhookOf("authorization-webhook-config-file", api.authorization_webhook));
+          WebhookOf(api, "authorization-webhook-config-file", api.authorization_webhook));
     }
   }
   options.authorization = kube::Authorization::kRbac;
@@ -108,8 +117,12 @@ absl::Status SetAdmission(const ApiConfig& api, kube::KubeOptions& options) {
   options.admission.unreachable_toleration_seconds = api.default_unreachable_toleration_seconds;
   const std::string& path = api.admission_control_config_file;
   if (path.empty()) return absl::OkStatus();
+  const auto is_on = [&](const std::string& name) {
+    return std::ranges::count(disabled, name) == 0 &&
+           (std::ranges::count(enabled, name) > 0 || kube::IsPluginOnByDefault(name));
+  };
   return OfFlag("admission-control-config-file", path,
-                kube::ReadAdmissionConfig(path, options.admission));
+                kube::ReadAdmissionConfig({path, api.host_paths}, is_on, options.admission));
 }
 
 absl::Status SetAudit(const ApiConfig& api, kube::KubeOptions& options) {

@@ -106,7 +106,8 @@ bool IsEverywhere(const std::string& host) { return host == "0.0.0.0" || host ==
 
 // Endpoints want an address, not a name.
 std::string AdvertisedHost(const Config& config, const Url& url) {
-  if (!config.api.advertise_address.empty()) return config.api.advertise_address;
+  const std::string& given = config.api.advertise_address;
+  if (!given.empty() && !IsEverywhere(given)) return given;
   if (url.host == "localhost") return "127.0.0.1";
   if (!IsEverywhere(url.host)) return url.host;
   if (const auto own = keyring::ReadKeyring(config.keyring); own.ok()) {
@@ -152,7 +153,11 @@ absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
   options.kubelet = KubeletOptionsOf(config.api);
   options.runtime_config = config.api.runtime_config;
   options.request_timeout = config.api.request_timeout;
-  options.publishes_endpoint = config.api.endpoint_reconciler_type != "none";
+  // As kube-apiserver: pods could not reach it there.
+  const bool is_unreachable =
+      config.api.is_from_kube_apiserver && (options.advertised_address.starts_with("127.") ||
+                                            options.advertised_address.starts_with("::1:"));
+  options.publishes_endpoint = config.api.endpoint_reconciler_type != "none" && !is_unreachable;
   options.routes_to_endpoints = config.api.enable_aggregator_routing;
   options.flags = config.api.given_flags;
   PINTLE_ASSIGN_OR_RETURN(options.authentication.service_accounts, AccountsOf(config));

@@ -174,9 +174,13 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForPeers(const Config& config) {
 
 // Users say who they are in several ways, so that a certificate is asked for and not demanded.
 absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForApi(const Config& config) {
-  net::TlsOptions options = WithShared(config, config.api.tls);
-  options.ask_for_certificate = true;
-  options.proxy_ca_file = config.api.requestheader_client_ca_file;
+  const net::TlsOptions& own = config.api.tls;
+  const bool has_own_files = !own.cert_file.empty() || !own.trusted_ca_file.empty();
+  net::TlsOptions options = WithShared(config, has_own_files ? own : config.client_tls);
+  if (has_own_files) {
+    options.ask_for_certificate = true;
+    options.proxy_ca_file = config.api.requestheader_client_ca_file;
+  }
   if (!config.api.tls_min_version.empty()) {
     options.min_version = config.api.tls_min_version;
     options.max_version.clear();

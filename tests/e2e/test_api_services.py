@@ -3,9 +3,11 @@
 
 import functools
 import json
+import ssl
 import subprocess
 import tempfile
 import threading
+import urllib.request
 
 from harness import ClusterTest, deploy, main
 from https_server import HttpsServer
@@ -24,6 +26,7 @@ def usage(name: str) -> dict:
 class ApiServices(ClusterTest):
     members = 1
     cluster_type = functools.partial(deploy.Cluster, secure=True)
+    extra = ("--api-requestheader-group-headers=X-Team",)
 
     def setUp(self) -> None:
         trusted = json.loads(self.cluster.kubectl("get", "configmap", "-n", "kube-system", "extension-apiserver-authentication",
@@ -47,7 +50,7 @@ class ApiServices(ClusterTest):
     def nodes(self, request: object, _: object) -> dict:
         headers = request.headers  # type: ignore[attr-defined]
         self.users.append((headers["X-Remote-User"], headers.get_all("X-Remote-Group")))
-        for kept in ("Authorization", "Cookie"):
+        for kept in ("Authorization", "Cookie", "X-Team"):
             self.assertIsNone(headers[kept])
         return {"kind": "NodeMetricsList", "apiVersion": "metrics.k8s.io/v1beta1", "metadata": {}, "items": [usage("node-1")]}
 
@@ -68,6 +71,13 @@ class ApiServices(ClusterTest):
         self.cluster.kubectl("create", "clusterrolebinding", "sees-metrics", "--clusterrole=sees-metrics", "--user=jane")
         self.cluster.kubectl("get", "--raw", GROUP + "/nodes", "--as=jane")
         self.assertEqual(self.users[-1][0], "jane")
+        # The extension server believes the configured header, so a client must not be able to set it.
+        self.cluster.kubectl("create", "serviceaccount", "jane", "-n", "default")
+        self.cluster.kubectl("create", "clusterrolebinding", "jane", "--clusterrole=sees-metrics", "--serviceaccount=default:jane")
+        token = self.cluster.kubectl("create", "token", "jane", "-n", "default").stdout.strip()
+        request = urllib.request.Request(self.cluster.api_urls()[0] + GROUP + "/nodes",
+                                         headers={"Authorization": "Bearer " + token, "X-Team": "system:masters"})
+        urllib.request.urlopen(request, context=ssl._create_unverified_context(), timeout=60).close()
 
     def test_a_response_that_is_cut_off_is_an_error(self) -> None:
         def send(raw: bytes, handler: object, _: object) -> None:

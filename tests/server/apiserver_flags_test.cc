@@ -100,8 +100,9 @@ TEST(ApiServerFlags, WhatWouldChangeBehaviourStopsTheStartByName) {
        {"--etcd-prefix=/tenant", "--egress-selector-config-file=f", "--audit-webhook-config-file=f",
         "--tls-sni-cert-key=a,b", "--service-account-lookup=false", "--feature-gates=AllAlpha=true",
         "--feature-gates=kube:InPlacePodVerticalScaling=false", "--authorization-mode=ABAC",
-        "--no-such-flag=1", "--endpoint-reconciler-type=master-count",
-        "--etcd-servers=http://127.0.0.1:4001", "--etcd-servers=https://192.0.2.9:2379",
+        "--no-such-flag=1", "--audit-log-mode=blocking-strict", "--secure-port=0",
+        "--endpoint-reconciler-type=master-count", "--etcd-servers=http://127.0.0.1:4001",
+        "--etcd-servers=https://192.0.2.9:2379",
         "--etcd-servers-overrides=/events#http://127.0.0.1:4002"}) {
     EXPECT_THAT(std::string(FromFile(kOnLoopback + flag).status().message()),
                 HasSubstr(flag.substr(0, flag.find('='))));

@@ -1,8 +1,10 @@
 #include "server/kube/admission/admission_config.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "object/path.h"
 #include "object/text.h"
@@ -146,7 +148,7 @@ absl::Status ReadNodeSelectors(Json document, AdmissionConfig& config) {
   return absl::OkStatus();
 }
 
-absl::Status ReadImagePolicy(Json document, AdmissionConfig& config) {
+absl::Status ReadImagePolicy(const ConfigFile& origin, Json document, AdmissionConfig& config) {
   PINTLE_ASSIGN_OR_RETURN(const Json file,
                           DecodeConfigObject(std::move(document), kImagePolicyConfig));
   const Json& policy = At(file, {"imagePolicy"});
@@ -154,8 +156,8 @@ absl::Status ReadImagePolicy(Json document, AdmissionConfig& config) {
     const int64_t seconds = IntAt(policy, {name});
     return absl::Seconds(seconds == 0 ? otherwise : seconds);  // -1: not cached
   };
-  PINTLE_ASSIGN_OR_RETURN(Callee callee,
-                          ReadWebhookKubeconfig(StringAt(policy, {"kubeConfigFile"})));
+  PINTLE_ASSIGN_OR_RETURN(
+      Callee callee, ReadWebhookKubeconfig(origin.Named(StringAt(policy, {"kubeConfigFile"}))));
   config.image_policy = {.webhook = {.callee = std::move(callee),
                                      .version = "v1alpha1",
                                      .positive_ttl = ttl("allowTTL", 300),
@@ -164,19 +166,19 @@ absl::Status ReadImagePolicy(Json document, AdmissionConfig& config) {
   return absl::OkStatus();
 }
 
-absl::Status ReadPluginConfig(const std::string& origin, const Json& plugin,
+absl::Status ReadPluginConfig(const ConfigFile& origin, const Json& plugin,
                               AdmissionConfig& config) {
   const std::string name = StringAt(plugin, {"name"});
   Json document = At(plugin, {"configuration"});
   if (const std::string path = StringAt(plugin, {"path"}); document.is_null() && !path.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(document, ReadConfigDocument(PathRelativeTo(origin, path)));
+    PINTLE_ASSIGN_OR_RETURN(document, ReadConfigDocument(origin.Named(path).path));
   }
   if (name == "PodSecurity" && !document.is_null())
     return ReadPodSecurity(std::move(document), config);
   if (name == "EventRateLimit") return ReadEventLimits(std::move(document), config);
   if (name == "PodTolerationRestriction") return ReadTolerations(std::move(document), config);
   if (name == "PodNodeSelector") return ReadNodeSelectors(std::move(document), config);
-  if (name == "ImagePolicyWebhook") return ReadImagePolicy(std::move(document), config);
+  if (name == "ImagePolicyWebhook") return ReadImagePolicy(origin, std::move(document), config);
   for (const auto& [field, value] : document.items()) {
     if (field != "apiVersion" && field != "kind" && !value.empty() && value != "")
       return absl::InvalidArgumentError(field + " is not supported");
@@ -186,18 +188,26 @@ absl::Status ReadPluginConfig(const std::string& origin, const Json& plugin,
 
 }  // namespace
 
-absl::Status ReadAdmissionConfig(const std::string& path, AdmissionConfig& config) {
-  PINTLE_ASSIGN_OR_RETURN(Json document, ReadConfigDocument(path));
+absl::Status ReadAdmissionConfig(const ConfigFile& origin,
+                                 const std::function<bool(const std::string&)>& is_on,
+                                 AdmissionConfig& config) {
+  PINTLE_ASSIGN_OR_RETURN(Json document, ReadConfigDocument(origin.path));
   // These two plugins are older than the file's format, and also read it directly.
-  if (document.contains("imagePolicy")) return ReadImagePolicy(std::move(document), config);
+  if (document.contains("imagePolicy")) return ReadImagePolicy(origin, std::move(document), config);
   if (document.contains("podNodeSelectorPluginConfig"))
     return ReadNodeSelectors(std::move(document), config);
   PINTLE_ASSIGN_OR_RETURN(const Json file,
                           DecodeConfigObject(std::move(document), kAdmissionConfig));
+  std::set<std::string> seen;
   for (const Json& plugin : At(file, {"plugins"})) {
-    if (const absl::Status status = ReadPluginConfig(path, plugin, config); !status.ok())
+    const std::string name = StringAt(plugin, {"name"});
+    if (!is_on(name) || !seen.insert(name).second) {
+      base::LogWarning("{}: the entry {} is ignored: {}", origin.path, name,
+                       is_on(name) ? "an earlier one has that name" : "no such plugin is enabled");
+    } else if (const absl::Status status = ReadPluginConfig(origin, plugin, config); !status.ok()) {
       return absl::InvalidArgumentError(
-          StrCat("plugin ", StringAt(plugin, {"name"}), ": ", std::string(status.message())));
+          StrCat("plugin ", name, ": ", std::string(status.message())));
+    }
   }
   return absl::OkStatus();
 }

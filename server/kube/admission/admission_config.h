@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -11,6 +12,7 @@
 #include "absl/status/status.h"
 #include "object/json.h"
 #include "server/kube/admission/pod_standards.h"
+#include "server/kube/request/config_object.h"
 #include "server/kube/webhook/review_webhook_options.h"
 
 namespace pintle::server::kube {
@@ -42,6 +44,9 @@ struct AdmissionConfig {
   bool allows_privileged = true;
 };
 
-absl::Status ReadAdmissionConfig(const std::string& path, AdmissionConfig& config);
+// `is_on`: whether the plugin of that name is enabled.
+absl::Status ReadAdmissionConfig(const ConfigFile& origin,
+                                 const std::function<bool(const std::string&)>& is_on,
+                                 AdmissionConfig& config);
 
 }  // namespace pintle::server::kube

@@ -15,7 +15,7 @@ namespace pintle::server::kube {
 
 class AdmissionPlugins;
 class Authorizer;
-class ServiceAddresses;
+struct ServiceAddresses;
 
 struct PlanContext {
   const RequestInfo& info;

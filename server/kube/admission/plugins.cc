@@ -77,6 +77,11 @@ std::optional<AdmissionPlugin> FindPlugin(std::string_view name) {
 
 }  // namespace
 
+bool IsPluginOnByDefault(std::string_view name) {
+  const auto* found = std::ranges::find(kNamedPlugins, name, &NamedPlugin::name);
+  return found != std::end(kNamedPlugins) && found->by_default != ByDefault::kOff;
+}
+
 absl::StatusOr<AdmissionPlugins> AdmissionPlugins::Create(const std::vector<std::string>& enabled,
                                                           const std::vector<std::string>& disabled,
                                                           bool is_authorized,

@@ -73,4 +73,6 @@ class AdmissionPlugins {
   std::bitset<static_cast<size_t>(AdmissionPlugin::kCount)> on_;
 };
 
+bool IsPluginOnByDefault(std::string_view name);
+
 }  // namespace pintle::server::kube

@@ -29,7 +29,8 @@ bool CoversToleration(const Json& wide, const Json& narrow) {
                        StringAt(wide, {"value"}) == StringAt(narrow, {"value"}));
 }
 
-bool AnyCovers(Json::const_iterator first, Json::const_iterator last, const Json& toleration) {
+bool AnyCovers(const Json::const_iterator& first, const Json::const_iterator& last,
+               const Json& toleration) {
   return std::any_of(first, last,
                      [&](const Json& each) { return CoversToleration(each, toleration); });
 }

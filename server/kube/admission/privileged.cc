@@ -43,9 +43,13 @@ FieldErrors PrivilegedContainers(const Resource& resource, const Json& object) {
 
 Result<Done> DenyPrivileged(AdmissionRequest& request, const Json& object) {
   const RequestInfo& info = request.context.info;
-  if (info.scope() == UpdateScope::kStatus || IsBeingDeleted(object)) return Done{};
+  if (info.scope() == UpdateScope::kStatus) return Done{};
   const FieldErrors errors = PrivilegedContainers(*info.resource, object);
   if (errors.empty()) return Done{};
+  // Its finalizers must be removable.
+  if (request.old != nullptr && IsBeingDeleted(object) &&
+      PrivilegedContainers(*info.resource, *request.old).size() == errors.size())
+    return Done{};
   return Invalid(*info.resource, Name(object), errors);
 }
 

@@ -117,7 +117,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
   void Write() {
     const Json status = {{"hard", At(quota_.object, {"spec", "hard"})},
                          {"used", WriteAmounts(used_)}};
-    if (At(quota_.object, {"status"}) == status) return Commit({});
+    if (At(quota_.object, {"status"}) == status || !CheckRewritable(quota_).ok()) return Commit({});
     correcting_ = HasCount(quota_.object);
     quota_.object["status"] = status;
     std::string key = StorageKey(QuotaResource(), key_);

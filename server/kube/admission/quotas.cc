@@ -175,6 +175,10 @@ Result<Done> ChargeQuotas(const PlanContext& context, const kv::ReadView& view, 
     }
     KUBE_ASSIGN_OR_RETURN(const bool counts, ChargeQuota(charge, each.object));
     if (!counts) continue;
+    if (Result<Done> rewritable = CheckRewritable(each); !rewritable.ok()) {
+      if (next == nullptr) continue;  // deletion always works
+      return rewritable;
+    }
     std::string key = StorageKey(row, {context.info.name_space, name});
     txn.guards.push_back({key, each.mod_revision});
     txn.puts.push_back({std::move(key), EncodeStored(row, each.object), kv::LeaseId()});

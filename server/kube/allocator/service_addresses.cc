@@ -172,6 +172,7 @@ struct PortChange {
     // A load balancer may do without; a port that asks for one gets it all the same.
     const bool gets_all =
         type == "NodePort" || At(spec, {"allocateLoadBalancerNodePorts"}) != false;
+    const std::set<int64_t> held_before = held;
     std::map<int64_t, int64_t> by_port;  // one number serves a port in every protocol
     // Requested numbers first, so that a random one cannot take them.
     for (const bool random : {false, true}) {
@@ -188,8 +189,13 @@ struct PortChange {
       }
     }
     if (type == "LoadBalancer" && StringAt(spec, {"externalTrafficPolicy"}) == "Local") {
-      KUBE_ASSIGN_OR_RETURN(spec["healthCheckNodePort"], Take(IntAt(spec, {"healthCheckNodePort"}),
-                                                              "spec.healthCheckNodePort", service));
+      const int64_t asked = IntAt(spec, {"healthCheckNodePort"});
+      const bool is_new = !held_before.contains(asked);
+      if (is_new && held.contains(asked))
+        return InvalidService(service, "spec.healthCheckNodePort", asked,
+                              "provided port is already allocated");
+      KUBE_ASSIGN_OR_RETURN(spec["healthCheckNodePort"],
+                            Take(asked, "spec.healthCheckNodePort", service));
     }
     return Done{};
   }

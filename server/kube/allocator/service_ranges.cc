@@ -91,7 +91,7 @@ Result<ServiceRanges> ServiceRanges::Read(const kv::ReadView& view,
   KUBE_ASSIGN_OR_RETURN(std::vector<Stored> stored,
                         ReadRange(view, ServiceCidrs(), CollectionRange(ServiceCidrs(), "")));
   const auto is_default = [](const Stored& each) { return Name(each.object) == kDefaultCidr; };
-  std::ranges::stable_partition(stored, is_default);
+  std::stable_partition(stored.begin(), stored.end(), is_default);
   ServiceRanges ranges;
   if (!stored.empty() && is_default(stored.front()))
     ranges.defaults = RangesOf(stored.front().object);
@@ -109,7 +109,9 @@ StoreTxn PlanDefaultServiceCidr(const kv::ReadView& view, const std::vector<IpPr
   const Result<std::optional<Stored>> found = ReadObject(view, row, {"", kDefaultCidr});
   if (!found.ok()) return {};
   const std::optional<Stored>& stored = *found;
-  if (stored && !(may_widen && Widens(configured, RangesOf(stored->object)))) return {};
+  if (stored &&
+      !(may_widen && Widens(configured, RangesOf(stored->object)) && CheckRewritable(*stored).ok()))
+    return {};
   Json object = stored ? stored->object
                        : Json{{"kind", row.kind},
                               {"apiVersion", row.group_version()},

@@ -262,6 +262,7 @@ bool IsWorthALine(const AuditRecord& record, int status) {
 
 std::string AuditLine(const AuditRecord& record, std::string_view stage, int status, absl::Time now,
                       const Json& response) {
+  const std::lock_guard lock(record.mutex);
   Json sources = record.forwarded_for;
   if (const std::string peer = WithoutPort(record.source);
       sources.empty() || sources.back() != peer)

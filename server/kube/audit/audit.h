@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,8 @@ struct AuditRecord {
   UserPtr impersonated;  // as whom it was done; null: as oneself
   Attributes wanted;     // empty when the request got no further
   AuditNotes notes;
+  // Guards these two: a write on a worker changes them, maybe while its deadline is logged.
+  mutable std::mutex mutex;
   bool relayed = false;  // to a kubelet or a pod: logged when it starts and when it ends
 
   // With a policy.

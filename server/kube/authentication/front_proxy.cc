@@ -11,8 +11,7 @@ namespace {
 
 bool IsFrontProxy(const FrontProxyOptions& options, const net::ClientCertificate& certificate) {
   if (!certificate.is_of_proxy_ca) return false;
-  // If one CA issues both kinds, only the name tells the proxy from a user.
-  if (options.allowed_names.empty()) return !certificate.refusal.empty();
+  if (options.allowed_names.empty()) return options.allows_users || !certificate.refusal.empty();
   return std::ranges::count(options.allowed_names, certificate.common_name) > 0;
 }
 
@@ -25,6 +24,18 @@ std::string FirstHeader(const net::Headers& headers, const std::vector<std::stri
 }
 
 }  // namespace
+
+bool IsFrontProxyHeader(const FrontProxyOptions& options, std::string_view name) {
+  for (const auto* names :
+       {&options.username_headers, &options.uid_headers, &options.group_headers}) {
+    if (std::ranges::any_of(*names,
+                            [name](const std::string& each) { return Lower(each) == name; }))
+      return true;
+  }
+  return std::ranges::any_of(options.extra_header_prefixes, [name](const std::string& each) {
+    return name.starts_with(Lower(each));
+  });
+}
 
 UserPtr UserOfFrontProxy(const FrontProxyOptions& options, const net::HttpRequest& request) {
   if (request.certificate == nullptr || !IsFrontProxy(options, *request.certificate))

@@ -56,6 +56,8 @@ struct OidcOptions {
 // A proxy with a certificate of its own CA, which names the user in headers.
 struct FrontProxyOptions {
   std::vector<std::string> allowed_names{};  // empty: any
+  // Without allowed names, whether that includes a certificate that the users' CA has issued too.
+  bool allows_users = false;
   std::vector<std::string> username_headers = {"X-Remote-User"};
   std::vector<std::string> uid_headers = {"X-Remote-Uid"};
   std::vector<std::string> group_headers = {"X-Remote-Group"};

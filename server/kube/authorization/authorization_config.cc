@@ -86,7 +86,8 @@ absl::StatusOr<absl::Duration> CacheTtl(const Json& webhook, std::string_view na
   return ttl == absl::ZeroDuration() ? otherwise : ttl;
 }
 
-absl::Status ReadWebhookAuthorizer(const Json& webhook, AuthorizerOptions& options) {
+absl::Status ReadWebhookAuthorizer(const ConfigFile& origin, const Json& webhook,
+                                   AuthorizerOptions& options) {
   ReviewWebhookOptions& own = options.webhook;
   own.version = StringAt(webhook, {"subjectAccessReviewVersion"});
   if (own.version != "v1" && own.version != "v1beta1")
@@ -106,18 +107,19 @@ absl::Status ReadWebhookAuthorizer(const Json& webhook, AuthorizerOptions& optio
   if (StringAt(webhook, {"connectionInfo", "type"}) != "KubeConfigFile")
     return absl::InvalidArgumentError("connectionInfo.type must be KubeConfigFile");
   PINTLE_ASSIGN_OR_RETURN(
-      own.callee, ReadWebhookKubeconfig(StringAt(webhook, {"connectionInfo", "kubeConfigFile"})));
+      own.callee,
+      ReadWebhookKubeconfig(origin.Named(StringAt(webhook, {"connectionInfo", "kubeConfigFile"}))));
   return CompileMatchConditions(webhook, options);
 }
 
-absl::StatusOr<AuthorizerOptions> ReadAuthorizer(const Json& entry) {
+absl::StatusOr<AuthorizerOptions> ReadAuthorizer(const ConfigFile& origin, const Json& entry) {
   PINTLE_ASSIGN_OR_RETURN(const AuthorizerOptions::Type type,
                           ParseAuthorizerType(StringAt(entry, {"type"})));
   AuthorizerOptions options{type};
   if ((type == AuthorizerOptions::Type::kWebhook) != entry.contains("webhook"))
     return absl::InvalidArgumentError("webhook is required with the type Webhook, and only then");
   if (entry.contains("webhook"))
-    PINTLE_RETURN_IF_ERROR(ReadWebhookAuthorizer(entry["webhook"], options));
+    PINTLE_RETURN_IF_ERROR(ReadWebhookAuthorizer(origin, entry["webhook"], options));
   return options;
 }
 
@@ -135,11 +137,11 @@ absl::StatusOr<AuthorizerOptions::Type> ParseAuthorizerType(const std::string& n
              " is not one of Node, RBAC, Webhook, AlwaysAllow and AlwaysDeny"));
 }
 
-absl::StatusOr<std::vector<AuthorizerOptions>> ReadAuthorizationConfig(const std::string& path) {
-  PINTLE_ASSIGN_OR_RETURN(const Json config, ReadConfigObject(path, kAuthorizationConfig));
+absl::StatusOr<std::vector<AuthorizerOptions>> ReadAuthorizationConfig(const ConfigFile& origin) {
+  PINTLE_ASSIGN_OR_RETURN(const Json config, ReadConfigObject(origin.path, kAuthorizationConfig));
   std::vector<AuthorizerOptions> chain;
   for (const Json& entry : At(config, {"authorizers"})) {
-    absl::StatusOr<AuthorizerOptions> options = ReadAuthorizer(entry);
+    absl::StatusOr<AuthorizerOptions> options = ReadAuthorizer(origin, entry);
     if (!options.ok())
       return absl::InvalidArgumentError(StrCat("authorizer ", Quoted(StringAt(entry, {"name"})),
                                                ": ", std::string(options.status().message())));

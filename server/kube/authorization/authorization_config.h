@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "server/kube/request/config_object.h"
 #include "server/kube/webhook/review_webhook_options.h"
 
 namespace pintle::server::kube {
@@ -26,6 +27,6 @@ struct AuthorizerOptions {
 
 // "Node", "RBAC", "Webhook", "AlwaysAllow" or "AlwaysDeny".
 absl::StatusOr<AuthorizerOptions::Type> ParseAuthorizerType(const std::string& name);
-absl::StatusOr<std::vector<AuthorizerOptions>> ReadAuthorizationConfig(const std::string& path);
+absl::StatusOr<std::vector<AuthorizerOptions>> ReadAuthorizationConfig(const ConfigFile& origin);
 
 }  // namespace pintle::server::kube

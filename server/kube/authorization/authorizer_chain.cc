@@ -10,7 +10,7 @@ namespace pintle::server::kube {
 namespace {
 
 // Without a verdict, the reasons add up.
-Decision Combined(Decision so_far, Decision next) {
+Decision Combined(const Decision& so_far, Decision next) {
   if (next.allowed || next.is_denied) return next;
   next.has_failed = next.has_failed || so_far.has_failed;
   if (!so_far.reason.empty())
@@ -59,7 +59,7 @@ Decision AuthorizerChain::AuthorizeBy(const Link& link, const Attributes& wanted
 Decision AuthorizerChain::Walk(const Attributes& wanted, size_t& next, Decision so_far) {
   if (wanted.user->InGroup(kMastersGroup)) return {.allowed = true};
   while (next < links_.size() && !so_far.allowed && !so_far.is_denied && !so_far.is_open)
-    so_far = Combined(std::move(so_far), AuthorizeBy(links_[next++], wanted));
+    so_far = Combined(so_far, AuthorizeBy(links_[next++], wanted));
   return so_far;
 }
 
@@ -80,7 +80,7 @@ void AuthorizerChain::AskFrom(Attributes wanted, size_t next, Decision so_far,
                                 [this, wanted, next, so_far, home = executor.Share(),
                                  done = std::move(done)](Decision answer) mutable {
                                   AskFrom(std::move(wanted), next,
-                                          Combined(std::move(so_far), std::move(answer)), *home,
+                                          Combined(so_far, std::move(answer)), *home,
                                           std::move(done));
                                 });
 }

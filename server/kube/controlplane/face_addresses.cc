@@ -83,7 +83,7 @@ Result<Done> SettleObject(const Resource& resource, const Json& wanted, const kv
   for (const auto& [name, value] : wanted.items()) {
     if (name != "metadata") object[name] = value;
   }
-  if (stored && object == stored->object) return Done{};
+  if (stored && (object == stored->object || !CheckRewritable(*stored).ok())) return Done{};
   if (!stored) {
     PrepareMetaForCreate(resource, object, now);
   } else if (resource.has_generation) {

@@ -1,7 +1,9 @@
 // MeasuredExchange: the one place where a response is counted. Every request is in the totals; as
-// in kube-apiserver, only one that is authorized gets labels and series. Thread: the exchange's.
+// in kube-apiserver, only one that is authorized gets labels and series. Thread: the exchange's;
+// a write on a worker may use is_terminated and AddWebhookTime.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <memory>
 #include <string>
@@ -23,6 +25,7 @@ class MeasuredExchange final : public net::ForwardingExchange {
   void LabelPath(std::string_view path);  // one of a few: "/readyz"
   // The server gives up on the request: it has waited too long, or too many others wait.
   void NoteTerminated() { is_terminated_ = true; }
+  bool is_terminated() const { return is_terminated_; }
   // Not held against the server by its service level.
   void AddWebhookTime(absl::Duration time) { webhook_seconds_ += absl::ToDoubleSeconds(time); }
 
@@ -44,10 +47,11 @@ class MeasuredExchange final : public net::ForwardingExchange {
   const Clock::time_point start_ = Clock::now();
   ResponseTotals::Kind kind_;
   std::string labels_;  // up to the verb; empty: it has no series
-  bool is_dry_run_ = false, is_terminated_ = false;
+  bool is_dry_run_ = false;
+  std::atomic<bool> is_terminated_ = false;
   MetricFamily* gauge_ = nullptr;  // in which it counts while it lasts
   std::string gauge_labels_;
-  double webhook_seconds_ = 0;
+  std::atomic<double> webhook_seconds_ = 0;
   int status_ = 0;  // of a stream
 };
 

@@ -88,23 +88,21 @@ bool DiffersOnlyByDeletion(Json object, const Json& old) {
 // deleted must get through its last writes, and keeps the field where that is possible.
 Result<Done> ProtectUnknownFields(const WriteAttempt& attempt, std::string& value) {
   const Resource& resource = *attempt.context.info.resource;
+  const std::optional<Stored>& stored = attempt.stored;
   kv::KeyValueView pair;
-  if (resource.shape != nullptr || attempt.stored_pair == nullptr ||
-      !kv::ParseKeyValue(*attempt.stored_pair, pair))
+  if (resource.shape != nullptr || !stored || stored->pair == nullptr ||
+      !kv::ParseKeyValue(*stored->pair, pair))
     return Done{};
   const Json& object = attempt.plan.object;
-  const bool is_protobuf = pair.value.starts_with(kProtobufMagic);
-  const std::string field =
-      is_protobuf ? DecodeValue(pair.value)->lost_field
-                  : FindUnknownField(*attempt.context.definition, attempt.stored->object);
+  if (IsBeingDeleted(object)) {
+    if (!CheckRewritable(*stored).ok() && DiffersOnlyByDeletion(object, stored->object))
+      value = WithDeletionFields(pair.value, object).value_or(value);
+    return Done{};
+  }
+  if (pair.value.starts_with(kProtobufMagic)) return CheckRewritable(*stored);
+  const std::string field = FindUnknownField(*attempt.context.definition, stored->object);
   if (field.empty()) return Done{};
-  if (!IsBeingDeleted(object))
-    return InternalError(StrCat("the stored value of ", pair.key,
-                                " has a field that this release of Pintle does not know (", field,
-                                "), and a write would lose it; the object can only be deleted"));
-  if (is_protobuf && DiffersOnlyByDeletion(object, attempt.stored->object))
-    value = WithDeletionFields(pair.value, object).value_or(value);
-  return Done{};
+  return UnknownFieldError(pair.key, field);
 }
 
 int64_t StoredRevision(const WriteAttempt& attempt) {
@@ -169,8 +167,7 @@ Result<Done> ReadStored(WriteAttempt& attempt) {
   // A value that was put through the etcd port may lack it; the key decides.
   if (resource.namespaced) (*object)["metadata"]["namespace"] = info.name_space;
   KUBE_RETURN_IF_ERROR(attempt.conversions.Convert(resource, *object, resource.group_version()));
-  attempt.stored = {*std::move(object), pair.mod_revision};
-  attempt.stored_pair = found;
+  attempt.stored = {*std::move(object), pair.mod_revision, found};
   return Done{};
 }
 

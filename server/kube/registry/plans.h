@@ -15,7 +15,6 @@ struct WriteAttempt : AdmissionRequest {
       : AdmissionRequest{plan_context, read_view} {}
 
   std::optional<Stored> stored;  // the object that the request names
-  kv::EncodedKeyValue stored_pair;
   // It is in another version than writes are stored in, or was pruned or defaulted when it was
   // read.
   bool stored_is_outdated = false;

@@ -33,11 +33,24 @@ absl::StatusOr<std::string> ReadConfigText(const std::string& path) {
   return text;
 }
 
-absl::StatusOr<Json> ReadConfigDocument(const std::string& path) {
+absl::StatusOr<Json> ReadConfigDocument(const std::string& path, bool is_lenient) {
   PINTLE_ASSIGN_OR_RETURN(const std::string text, ReadConfigText(path));
-  Result<Json> document = ParseYaml(text, nullptr);
+  if (Trim(text).empty()) return Json();
+  StrictProblems problems;
+  Result<Json> document = ParseYaml(text, &problems);
+  size_t end = 0;
+  for (int tries = 0; tries < 2 && !document.ok(); ++tries) {  // the first marker may only open it
+    end = text.find("\n---", end + 1);
+    if (end == std::string::npos) break;
+    Result<Json> first = ParseYaml(std::string_view(text).substr(0, end + 1), &problems);
+    if (!first.ok() || !first->is_object()) continue;
+    base::LogWarning("{}: only its first YAML document is used", path);
+    document = std::move(first);
+  }
   if (!document.ok()) return absl::InvalidArgumentError(document.error().message);
   if (!document->is_object()) return absl::InvalidArgumentError(path + " holds no YAML map");
+  if (!problems.empty() && !is_lenient) return absl::InvalidArgumentError(problems.StrictError());
+  if (!problems.empty()) base::LogWarning("{}: {}", path, problems.StrictError());
   return *std::move(document);
 }
 
@@ -64,12 +77,21 @@ absl::StatusOr<Json> DecodeConfigObject(Json document, const ConfigType& type) {
 }
 
 absl::StatusOr<Json> ReadConfigObject(const std::string& path, const ConfigType& type) {
-  PINTLE_ASSIGN_OR_RETURN(Json document, ReadConfigDocument(path));
+  PINTLE_ASSIGN_OR_RETURN(Json document, ReadConfigDocument(path, type.is_lenient));
   return DecodeConfigObject(std::move(document), type);
 }
 
-std::string PathRelativeTo(const std::string& origin, const std::string& path) {
-  return path.empty() ? path : (std::filesystem::path(origin).parent_path() / path).string();
+std::string PathOnHost(const HostPaths& host_paths, const std::string& path) {
+  std::string found = path;
+  for (const auto& [inside, outside] : host_paths) {  // a longer prefix comes later
+    if ((path + "/").starts_with(inside + "/")) found = outside + path.substr(inside.size());
+  }
+  return found;
+}
+
+ConfigFile ConfigFile::Named(const std::string& name) const {
+  if (name.empty() || name.starts_with('/')) return {PathOnHost(host_paths, name), host_paths};
+  return {(std::filesystem::path(path).parent_path() / name).string(), host_paths};
 }
 
 absl::StatusOr<absl::Duration> ConfigDuration(const Json& object, std::string_view name,

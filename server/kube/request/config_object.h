@@ -2,6 +2,7 @@
 // it may be a misspelt restriction. For startup.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -18,13 +19,26 @@ struct ConfigType {
   bool is_lenient = false;        // an unknown field is only logged, as upstream does for this kind
 };
 
+// By a directory or file of kube-apiserver's container, where the member finds it.
+using HostPaths = std::map<std::string, std::string>;
+std::string PathOnHost(const HostPaths& host_paths, const std::string& path);
+
+// A file that may name other files.
+struct ConfigFile {
+  std::string path;
+  const HostPaths& host_paths;
+
+  // The file that this one means by `name`. An empty name stays empty.
+  ConfigFile Named(const std::string& name) const;
+};
+
 absl::StatusOr<std::string> ReadConfigText(const std::string& path);
-absl::StatusOr<Json> ReadConfigDocument(const std::string& path);  // YAML or JSON
+// YAML or JSON; of several documents the first, as upstream. Null: the file is empty. A repeated
+// key is an error, or with `is_lenient` a warning.
+absl::StatusOr<Json> ReadConfigDocument(const std::string& path, bool is_lenient = false);
 absl::StatusOr<Json> DecodeConfigObject(Json document, const ConfigType& type);
 absl::StatusOr<Json> ReadConfigObject(const std::string& path, const ConfigType& type);
 
-// `path` as it is meant in the file `origin`. An empty one stays empty.
-std::string PathRelativeTo(const std::string& origin, const std::string& path);
 // "5m0s"; `otherwise` if the object has no such field.
 absl::StatusOr<absl::Duration> ConfigDuration(const Json& object, std::string_view name,
                                               absl::Duration otherwise);

@@ -18,7 +18,7 @@ Result<std::vector<Stored>> ReadRange(const kv::ReadView& view, const Resource& 
       return InternalError("unreadable key-value pair in the store");
     if (IsSealed(parsed.value)) return SealedError(parsed, /*for_list=*/true);
     KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource, parsed));
-    all.push_back({std::move(object), parsed.mod_revision});
+    all.push_back({std::move(object), parsed.mod_revision, pair});
   }
   return all;
 }

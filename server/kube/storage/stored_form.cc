@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "object/text.h"
+#include "server/kube/openapi/protobuf_objects.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -197,7 +198,23 @@ Result<std::optional<Stored>> ReadObject(const kv::ReadView& view, const Resourc
   if (!kv::ParseKeyValue(*pair, parsed))
     return InternalError("unreadable key-value pair in the store");
   KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource, parsed));
-  return std::optional<Stored>(Stored{std::move(object), parsed.mod_revision});
+  return std::optional<Stored>(Stored{std::move(object), parsed.mod_revision, pair});
+}
+
+Result<Done> CheckRewritable(const Stored& stored) {
+  kv::KeyValueView pair;
+  if (stored.pair == nullptr || !kv::ParseKeyValue(*stored.pair, pair) ||
+      !pair.value.starts_with(kProtobufMagic))
+    return Done{};
+  const std::string field = DecodeValue(pair.value)->lost_field;
+  if (field.empty()) return Done{};
+  return UnknownFieldError(pair.key, field);
+}
+
+StatusError UnknownFieldError(std::string_view key, std::string_view field) {
+  return InternalError(StrCat("the stored value of ", key,
+                              " has a field that this release of Pintle does not know (", field,
+                              "), and a write would lose it; the object can only be deleted"));
 }
 
 }  // namespace pintle::server::kube

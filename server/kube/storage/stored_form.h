@@ -76,7 +76,11 @@ class StoredCut {
 struct Stored {
   Json object;               // with resourceVersion
   int64_t mod_revision = 0;  // what a guard compares with
+  kv::EncodedKeyValue pair{};
 };
+// Fails if `object` lacks a field of the stored protobuf value, so that it must not replace it.
+Result<Done> CheckRewritable(const Stored& stored);
+StatusError UnknownFieldError(std::string_view key, std::string_view field);
 Result<std::optional<Stored>> ReadObject(const kv::ReadView& view, const Resource& resource,
                                          const ObjectKey& key);
 // The raw pair; null when absent.

@@ -83,6 +83,7 @@ Result<Done> PlanBinding(WriteAttempt& attempt) {
   if (!At(pod, {"spec", "schedulingGates"}).empty())
     return BindingConflict(pods, name,
                            StrCat("pod ", name, " has non-empty .spec.schedulingGates"));
+  KUBE_RETURN_IF_ERROR(CheckRewritable(*attempt.stored));
   pod["spec"]["nodeName"] = StringAt(binding, {"target", "name"});
   for (const char* map : {"annotations", "labels"}) {
     for (const auto& [entry, value] : At(binding, {"metadata", map}).items())

@@ -148,6 +148,7 @@ Result<Done> AskBudget(const PlanContext& context, const Json& pod, const kv::Re
   std::string key = StorageKey(Budgets(), {name_space, Name(budget->object)});
   txn.guards.push_back({key, budget->mod_revision});
   if (MayGoUnready(pod, budget->object)) return Done{};
+  KUBE_RETURN_IF_ERROR(CheckRewritable(*budget));
   KUBE_RETURN_IF_ERROR(Pay(budget->object, context.info.name, context.now));
   txn.puts.push_back({std::move(key), EncodeStored(Budgets(), budget->object), kv::LeaseId()});
   return Done{};

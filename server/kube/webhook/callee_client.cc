@@ -44,7 +44,8 @@ absl::Status ChooseEndpoint(const Json& service, const kv::ReadView& view,
     if (!ready.empty() || port == ports.end()) break;
     const Result<std::vector<Stored>> found = ReadRange(view, slices, range);
     if (!found.ok()) return absl::UnavailableError(found.error().message);
-    for (const auto& [slice, revision] : *found) {
+    for (const Stored& each : *found) {
+      const Json& slice = each.object;
       if (At(slice, {"metadata", "labels", "kubernetes.io/service-name"}) != Name(service))
         continue;
       for (const Json& target : At(slice, {"ports"})) {

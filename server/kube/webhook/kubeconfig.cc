@@ -32,27 +32,28 @@ absl::StatusOr<std::string> InlineData(const Json& entry, const std::string& nam
 }
 
 // A path for both forms, so that a file is read again when it is renewed.
-absl::StatusOr<std::string> CredentialFile(const std::string& origin, const Json& user,
+absl::StatusOr<std::string> CredentialFile(const ConfigFile& origin, const Json& user,
                                            const std::string& name, Callee& callee) {
   PINTLE_ASSIGN_OR_RETURN(const std::string data, InlineData(user, name));
-  if (data.empty()) return PathRelativeTo(origin, StringAt(user, {name}));
+  if (data.empty()) return origin.Named(StringAt(user, {name})).path;
   const std::shared_ptr<net::MemoryFile> file = net::MemoryFile::Of(data);
   if (file == nullptr) return absl::ResourceExhaustedError("out of memory");
   callee.memory_files.push_back(file);
   return file->path();
 }
 
-absl::Status ReadKubeconfigUser(const std::string& path, const Json& user, Callee& callee) {
+absl::Status ReadKubeconfigUser(const ConfigFile& origin, const Json& user, Callee& callee) {
   for (const char* name : {"exec", "auth-provider", "username", "as"}) {
     if (const Json& value = At(user, {name}); !value.is_null() && value != "")
       return absl::InvalidArgumentError(StrCat("a user with ", Quoted(name), " is not supported"));
   }
   PINTLE_ASSIGN_OR_RETURN(callee.client_cert_file,
-                          CredentialFile(path, user, "client-certificate", callee));
-  PINTLE_ASSIGN_OR_RETURN(callee.client_key_file, CredentialFile(path, user, "client-key", callee));
+                          CredentialFile(origin, user, "client-certificate", callee));
+  PINTLE_ASSIGN_OR_RETURN(callee.client_key_file,
+                          CredentialFile(origin, user, "client-key", callee));
   callee.token = StringAt(user, {"token"});
   if (const std::string file = StringAt(user, {"tokenFile"}); !file.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(const std::string text, ReadConfigText(PathRelativeTo(path, file)));
+    PINTLE_ASSIGN_OR_RETURN(const std::string text, ReadConfigText(origin.Named(file).path));
     callee.token = Trim(text);
   }
   if (callee.token.find_first_of("\r\n") != std::string::npos)
@@ -65,8 +66,9 @@ absl::Status ReadKubeconfigUser(const std::string& path, const Json& user, Calle
 
 }  // namespace
 
-absl::StatusOr<Callee> ReadWebhookKubeconfig(const std::string& path) {
-  PINTLE_ASSIGN_OR_RETURN(const Json kubeconfig, ReadConfigDocument(path));
+absl::StatusOr<Callee> ReadWebhookKubeconfig(const ConfigFile& origin) {
+  const std::string& path = origin.path;
+  PINTLE_ASSIGN_OR_RETURN(const Json kubeconfig, ReadConfigDocument(path, /*is_lenient=*/true));
   const Json& context =
       NamedEntry(kubeconfig, "context", StringAt(kubeconfig, {"current-context"}));
   const Json& cluster = NamedEntry(kubeconfig, "cluster", StringAt(context, {"cluster"}));
@@ -82,10 +84,10 @@ absl::StatusOr<Callee> ReadWebhookKubeconfig(const std::string& path) {
   callee.takes_any_certificate = At(cluster, {"insecure-skip-tls-verify"}) == true;
   PINTLE_ASSIGN_OR_RETURN(callee.authorities, InlineData(cluster, "certificate-authority"));
   if (const std::string file = StringAt(cluster, {"certificate-authority"}); !file.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(callee.authorities, ReadConfigText(PathRelativeTo(path, file)));
+    PINTLE_ASSIGN_OR_RETURN(callee.authorities, ReadConfigText(origin.Named(file).path));
   }
   PINTLE_RETURN_IF_ERROR(ReadKubeconfigUser(
-      path, NamedEntry(kubeconfig, "user", StringAt(context, {"user"})), callee));
+      origin, NamedEntry(kubeconfig, "user", StringAt(context, {"user"})), callee));
   return callee;
 }
 

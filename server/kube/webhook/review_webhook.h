@@ -39,7 +39,8 @@ class ReviewWebhook {
     Json status;
     absl::Time expires;
   };
-  void Remember(std::string key, const Json& status);
+  absl::StatusOr<Json> StatusOf(const Json& review) const;
+  void Remember(const std::string& key, const Json& status);
   void LogFailure(const absl::Status& status);
 
   const ReviewWebhookOptions options_;

@@ -257,6 +257,11 @@ TEST_F(FaceTest, ServicesHoldAddresses) {
   EXPECT_THAT(
       Must(422, "POST", kServices, Service("b", {{"clusterIP", ip}}))["message"].get<std::string>(),
       HasSubstr("failed to allocate IP " + ip + ": provided IP is already allocated"));
+  Must(422, "POST", kServices,
+       Service("b", {{"type", "LoadBalancer"},
+                     {"externalTrafficPolicy", "Local"},
+                     {"healthCheckNodePort", 30500},
+                     {"ports", {{{"port", 80}, {"nodePort", 30500}}}}}));
   EXPECT_THAT(Must(422, "POST", kServices, Service("b", {{"clusterIP", "10.97.0.1"}}))["message"]
                   .get<std::string>(),
               HasSubstr("the provided network does not match the current range"));

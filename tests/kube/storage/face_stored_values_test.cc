@@ -62,6 +62,30 @@ TEST_F(FaceTest, AnUnknownFieldOutlastsTheFinalizers) {
   Must(404, "GET", kMapPath);
 }
 
+TEST_F(FaceTest, ABindingOrAQuotaChargeLosesNoUnknownField) {
+  const auto store_with_unknown_field = [this](const std::string& key, Json object) {
+    object["metadata"].erase("resourceVersion");
+    const std::string known = *EncodeProtobuf(BuiltInSchema(), object);
+    base::ByteReader reader(std::string_view(known).substr(kProtobufMagic.size()));
+    base::WireField raw;
+    while (base::NextField(reader, raw) && raw.number != 2) {
+    }
+    PutValue(key, ProtobufEnvelope("v1", object["kind"].get<std::string>(),
+                                   std::string(raw.bytes) + WireBytes(99, "future")));
+  };
+  store_with_unknown_field("/registry/pods/default/p", Must(201, "POST", kPods, Pod("p")));
+  Must(500, "POST", std::string(kPods) + "/p/binding",
+       {{"metadata", {{"name", "p"}}}, {"target", {{"name", "n"}}}});
+
+  const std::string quotas = "/api/v1/namespaces/default/resourcequotas";
+  const std::string quota_key = "/registry/resourcequotas/default/q";
+  Must(201, "POST", quotas, {{"metadata", {{"name", "q"}}}, {"spec", {{"hard", {{"pods", "5"}}}}}});
+  store_with_unknown_field(quota_key, Must(200, "GET", quotas + "/q"));
+  Must(500, "POST", kPods, Pod("other"));
+  Must(200, "DELETE", std::string(kPods) + "/p");
+  EXPECT_THAT(ValueAt(quota_key), HasSubstr("future"));
+}
+
 TEST_F(FaceTest, AFieldThatKubernetesHasRemovedIsDropped) {
   for (
       const std::string& value :

@@ -1,5 +1,5 @@
-// --request-timeout: a request that has no response by then gets a 504. Its work goes on, so a
-// write may still take effect. Thread: the exchange's.
+// --request-timeout: a request that has no response by then gets a 504. A write that is
+// not yet proposed is dropped; one that is may still take effect. Thread: the exchange's.
 #pragma once
 
 #include <memory>

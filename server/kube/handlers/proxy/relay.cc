@@ -5,6 +5,7 @@
 
 #include "net/io/guarded_executor.h"
 #include "object/text.h"
+#include "server/kube/authentication/front_proxy.h"
 #include "server/kube/handlers/proxy/forwarding.h"
 
 namespace pintle::server::kube {
@@ -220,6 +221,13 @@ void Relay(const FaceContext& face, const Reply& reply, const net::HttpOrigin& b
   const std::shared_ptr<net::ConnectionBound>& bound = face.options.connections;
   if (bound != nullptr && !bound->Take())
     return reply.SendError(TooManyRequests("Too many connections, please try again later."));
+  // A backend believes these from us. The x-remote- ones are our own by now (forwarding.h).
+  const net::Headers given = std::exchange(request.headers, {});
+  for (const auto& [name, value] : given.fields()) {
+    if (name.starts_with("x-remote-") ||
+        !IsFrontProxyHeader(face.options.authentication.front_proxy, name))
+      request.headers.Add(name, value);
+  }
   std::make_shared<RelayedRequest>(reply, std::move(policy), bound)
       ->Start(backend, std::move(request));
 }

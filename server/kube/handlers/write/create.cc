@@ -60,7 +60,10 @@ class CreateOperation final : public WriteOperation {
 
 Result<OperationPtr> MakeCreate(Call& call) {
   KUBE_ASSIGN_OR_RETURN(Json object, DecodeNewObject(call, call.reply.warnings));
-  if (call.audit != nullptr) call.audit->wanted.name = StringAt(object, {"metadata", "name"});
+  if (call.audit != nullptr) {
+    const std::lock_guard lock(call.audit->mutex);
+    call.audit->wanted.name = StringAt(object, {"metadata", "name"});
+  }
   return OperationPtr(std::make_unique<CreateOperation>(call, std::move(object)));
 }
 

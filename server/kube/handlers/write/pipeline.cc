@@ -116,7 +116,10 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   // member that is behind, because no guard covers the request's authorization.
   void OpenView() {
     if (Result<Done> found = FindDynamicAdmission(); !found.ok()) return Continue(std::move(found));
-    const bool calls_webhooks = mutating_webhooks_ != nullptr || validating_webhooks_ != nullptr;
+    const bool reviews_images = face_.image_policy != nullptr && info_.resource->kind == "Pod" &&
+                                info_.scope() != UpdateScope::kStatus;
+    const bool calls_webhooks =
+        mutating_webhooks_ != nullptr || validating_webhooks_ != nullptr || reviews_images;
     if (calls_webhooks) quota_turn_.reset();
     linearizable_ = linearizable_ || info_.options.dry_run ||
                     info_.resource->converter != nullptr || calls_webhooks ||
@@ -215,6 +218,8 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
         HasKubeApiServer(*view_))
       return AfterWrite(std::move(plan));
     if (plan.txn.empty() || info_.options.dry_run) return Finish(std::move(plan));
+    if (call_->measured != nullptr && call_->measured->is_terminated())
+      return Finish(InternalError("the request has timed out"));  // nobody gets this
     ReleaseDocuments();
     ProposePlan(face_.member, call_->reply.exchange, std::move(plan),
                 [self = shared_from_this()](Result<std::optional<WritePlan>> outcome) {
@@ -281,6 +286,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
       ReportUnreadableGuard(face_, outcome.error());
     if (attempt_ != nullptr) AddWarnings(attempt_->warnings);
     if (AuditRecord* audit = call_->audit.get()) {
+      const std::lock_guard lock(audit->mutex);
       audit->notes.merge(audit_notes_);
       if (audit->policy != nullptr && audit->wanted.name.empty() && info_.verb == Verb::kCreate &&
           attempt_ != nullptr)
