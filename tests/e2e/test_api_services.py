@@ -74,10 +74,16 @@ class ApiServices(ClusterTest):
         # The extension server believes the configured header, so a client must not be able to set it.
         self.cluster.kubectl("create", "serviceaccount", "jane", "-n", "default")
         self.cluster.kubectl("create", "clusterrolebinding", "jane", "--clusterrole=sees-metrics", "--serviceaccount=default:jane")
-        token = self.cluster.kubectl("create", "token", "jane", "-n", "default").stdout.strip()
+        asked = json.dumps({"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": {}})
+        path = "/api/v1/namespaces/default/serviceaccounts/jane/token"
+        token = json.loads(self.cluster.kubectl("create", "--raw", path, "-f", "-", stdin=asked).stdout)["status"]["token"]
         request = urllib.request.Request(self.cluster.api_urls()[0] + GROUP + "/nodes",
                                          headers={"Authorization": "Bearer " + token, "X-Team": "system:masters"})
         urllib.request.urlopen(request, context=ssl._create_unverified_context(), timeout=60).close()
+
+    def test_discovery_has_the_group_once_a_request_has_reached_it(self) -> None:
+        self.cluster.kubectl("get", "--raw", GROUP + "/nodes")
+        self.assertIn("NodeMetrics", self.cluster.kubectl("api-resources", "--api-group=metrics.k8s.io").stdout)
 
     def test_a_response_that_is_cut_off_is_an_error(self) -> None:
         def send(raw: bytes, handler: object, _: object) -> None:

@@ -83,6 +83,13 @@ class Conversion(ClusterTest):
         created = json.loads(self.cluster.kubectl("create", "-f", "-", "-o", "json", stdin=sent).stdout)
         self.assertEqual(created["spec"], {"host": "a", "port": 1})
 
+    def test_a_read_has_only_the_defaults_of_the_stored_version(self) -> None:
+        self.cluster.kubectl("apply", "-f", "-", stdin=door("v1", "plain", address="a:1"))
+        self.cluster.kubectl("patch", "crd", "doors.example.com", "--type=json", "-p", json.dumps([{
+            "op": "add", "value": 5,
+            "path": "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/copies/default"}]))
+        self.assertEqual(self.spec("v1alpha1", "plain"), {"host": "a", "port": 1})
+
     def test_a_watch_sees_what_others_write(self) -> None:
         watch = subprocess.Popen(
             [deploy.KUBECTL, "get", "doors.v1alpha1.example.com", "--watch",
