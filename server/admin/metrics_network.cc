@@ -116,11 +116,12 @@ void AddPeers(Page& page, const MetricsSources& sources) {
   }
   const uint64_t self = sources.member.status().member_id;
   for (const replica::ClusterMember& member : sources.member.members()) {
-    if (member.id == self) continue;
     const Labels labels = {{"Local", HexId(self)}, {"Remote", HexId(member.id)}};
+    page.Gauge("etcd_network_known_peers", "Known members, this one included, 1 for each.", 1,
+               labels);
+    if (member.id == self) continue;
     const auto known = peers.find(member.id);
     const bool met = known != peers.end();
-    page.Gauge("etcd_network_known_peers", "Known peers, 1 for each.", 1, labels);
     page.Gauge("etcd_network_active_peers",
                "Whether a peer is considered reachable (1) or not (0).",
                !met || known->second.reachable, labels);

@@ -341,6 +341,11 @@ absl::Status InApiServerFile(const std::string& path, const absl::Status& status
 }  // namespace
 
 absl::Status CheckInitialCluster(const Config& config) {
+  if (config.discovery) {
+    return absl::UnimplementedError(
+        "discovery is unimplemented, and this member has no data yet: remove the --discovery flags "
+        "and list the members with --initial-cluster");
+  }
   const InitialMember* self = nullptr;
   std::set<std::string> seen;
   std::vector<std::string> all;
@@ -427,6 +432,7 @@ void PrintUsage(std::ostream& out) {
          "flags)\n"
          "  pintle inspect         inspect a member's WAL, store or snapshot files\n"
          "  pintle snapshot        save, inspect and restore backups\n"
+         "  pintle migrate         move a running etcd member to Pintle\n"
          "  pintle rollback        convert a stopped member's data directory to etcd's format\n"
          "  pintle envtest         print a KUBEBUILDER_ASSETS directory for controller tests\n"
          "  pintle --version       print the version, in etcd's format\n"

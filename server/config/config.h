@@ -51,6 +51,7 @@ struct Config {
   std::vector<std::string> advertise_client_urls;
   std::vector<InitialMember> initial_cluster;
   bool initial_cluster_given = false;
+  bool discovery = false;  // a discovery flag is set, which only a member with data can ignore
   std::string initial_cluster_state = "new";
   std::string initial_cluster_token = "etcd-cluster";
   bool strict_reconfig_check = true;

@@ -165,7 +165,12 @@ absl::Status ApplyTopLevelKey(Config& config, const std::string& key, const Yaml
       return ApplyTls(config, key, node);
     if (key == "socket-options")
       return ApplyMap(config, key, node, [](const auto& option) { return "socket-" + option; });
-    if (key == "discovery-config") return ApplyDiscovery(config, key, node);
+    if (key == "discovery-config") {
+      const bool by_flags = config.discovery;
+      absl::Status applied = ApplyDiscovery(config, key, node);
+      config.discovery = by_flags;  // see IsLenient
+      return applied;
+    }
     return ApplyKey(config, key, entry, key);
   } catch (const YAML::Exception& error) {
     return absl::InvalidArgumentError(absl::StrCat(LinePrefix(error.mark), key, ": ", error.msg));

@@ -146,7 +146,6 @@ std::vector<Flag> RowsWithoutEffect() {
 }
 
 std::vector<Flag> RowsNotBuilt() {
-  constexpr std::string_view kDiscovery = "list the members with --initial-cluster";
   constexpr std::string_view kTracing = "remove the flag";
   std::vector<Flag> rows = {
       NotBuilt("memory-mlock", "false", "remove the flag", true, {"experimental-memory-mlock"}),
@@ -161,11 +160,24 @@ std::vector<Flag> RowsNotBuilt() {
       NotBuilt("distributed-tracing-sampling-rate", "0", kTracing, false,
                {"experimental-distributed-tracing-sampling-rate"}),
   };
+  return rows;
+}
+
+std::vector<Flag> DiscoveryRows() {
+  std::vector<Flag> rows;
   for (const std::string_view name :
        {"discovery", "discovery-srv", "discovery-srv-name", "discovery-token",
         "discovery-endpoints", "discovery-cert", "discovery-key", "discovery-cacert",
         "discovery-user", "discovery-password"}) {
-    rows.push_back(NotBuilt(name, "", kDiscovery));
+    rows.push_back(
+        {.name = name,
+         .help = "discovery is unimplemented, and a member that has data does not need it",
+         .set =
+             [](Config& config, std::string_view value) {
+               config.discovery = config.discovery || !value.empty();
+               return absl::OkStatus();
+             },
+         .standing = FlagStanding::kNoEffect});
   }
   return rows;
 }
@@ -226,6 +238,7 @@ std::vector<Flag> OwnFlags() {
 
 std::vector<Flag> OtherFlags() {
   std::vector<Flag> rows = RowsWithoutEffect();
+  Add(rows, DiscoveryRows());
   Add(rows, RowsNotBuilt());
   Add(rows, ObsoleteRows());
   return rows;

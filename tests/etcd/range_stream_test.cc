@@ -87,6 +87,13 @@ TEST_F(RangeStreamTest, PiecesGrowToWhatAMessageMayBe) {
   EXPECT_EQ(got.keys.size(), 300u);
 }
 
+TEST_F(RangeStreamTest, ASortTargetWithoutAnOrderIsOneMessage) {
+  Fill(30);
+  const Got got = Stream(R"(key: "k" range_end: "l" sort_target: MOD)");
+  EXPECT_THAT(got.sizes, ElementsAre(30));
+  EXPECT_EQ(got.last, "revision 31 count 30");
+}
+
 TEST_F(RangeStreamTest, PiecesShrinkWhenValuesAreLarge) {
   Fill(30, 1000);
   const Got got = Stream(R"(key: "k" range_end: "l")");
@@ -189,7 +196,7 @@ TEST_F(RangeStreamTest, RefusesWhatItCannotDo) {
        "INVALID_ARGUMENT: etcdserver: key is not provided"},
       {R"(key: "k" sort_order: DESCEND)",
        "UNIMPLEMENTED: RangeStream does not support custom sort orders"},
-      {R"(key: "k" sort_target: VALUE)",
+      {R"(key: "k" sort_target: VALUE sort_order: ASCEND)",
        "UNIMPLEMENTED: RangeStream does not support custom sort orders"},
       {R"(key: "k" min_mod_revision: 2)",
        "UNIMPLEMENTED: RangeStream does not support revision filters"},

@@ -76,6 +76,7 @@ TEST_F(MetricsTest, Facts) {
            "\netcd_network_peer_sent_failures_total{To=\"32\"} 1\n",
            "\netcd_network_peer_received_failures_total{From=\"32\"} 2\n",
            "\netcd_network_peer_round_trip_time_seconds_count{To=\"32\"} 1\n",
+           "\netcd_network_known_peers{Local=\"31\",Remote=\"31\"} 1\n",
            "\netcd_network_known_peers{Local=\"31\",Remote=\"32\"} 1\n",
            "\netcd_network_active_peers{Local=\"31\",Remote=\"32\"} 0\n",
            "\netcd_network_disconnected_peers_total{Local=\"31\",Remote=\"32\"} 1\n",

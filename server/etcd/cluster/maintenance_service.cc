@@ -39,10 +39,11 @@ void Status(const ServicePtr& service, const etcdserverpb::StatusRequest&, std::
   response.mutable_header()->set_revision(view->revision());
   response.set_version(service->options.version);
   response.set_storageversion(ClusterVersion(*service));
+  // Never zero, as in etcd: JSON would omit it, and scripts divide by it.
+  const int64_t in_use = std::max<int64_t>(status.db_size_bytes, 1);
   // Never below the size in use, though files are compressed: clients compare it with the quota.
-  response.set_dbsize(
-      std::max(status.db_size_bytes, static_cast<int64_t>(service->options.store_disk_bytes())));
-  response.set_dbsizeinuse(status.db_size_bytes);
+  response.set_dbsize(std::max(in_use, static_cast<int64_t>(service->options.store_disk_bytes())));
+  response.set_dbsizeinuse(in_use);
   response.set_dbsizequota(service->options.quota_backend_bytes);
   response.set_leader(status.leader_id);
   response.set_raftindex(status.committed_index);

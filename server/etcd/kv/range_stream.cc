@@ -19,7 +19,8 @@ constexpr int64_t kFirstKeys = 10;
 
 absl::Status Check(const kv::RangeRequest& request) {
   if (absl::Status bad = kv::ValidateRange(request); !bad.ok()) return bad;
-  if (!request.in_key_order()) return ErrRangeStreamSort();
+  if (!request.in_key_order() && request.sort_order != kv::SortOrder::kNone)
+    return ErrRangeStreamSort();
   return request.filtered() ? ErrRangeStreamFilter() : absl::OkStatus();
 }
 
@@ -73,7 +74,8 @@ class Pieces : public std::enable_shared_from_this<Pieces> {
       return Fail(refused);
     }
     kv::RangeRequest first = request_;
-    first.limit = Next(kFirstKeys);
+    // A sort target without an order is accepted, as in etcd, and cannot be served in key ranges.
+    if (request_.in_key_order()) first.limit = Next(kFirstKeys);
     const auto result = view.Range(first);
     absl::Status status = Recheck(*service_, caller);
     status.Update(result.status());

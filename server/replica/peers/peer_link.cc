@@ -167,7 +167,9 @@ bool PeerLink::OnFrame(const ConnectionPtr& connection, const Frame& frame) {
   timer_.cancel();
   backoff_ = options_.redial_min;
   last_reason_.clear();
-  base::LogInfo("peer {:x}: connected to {}", peer_.value(), address().text());
+  // etcd's words: start scripts wait for them.
+  base::LogInfo("established TCP streaming connection with remote peer {:x} at {}", peer_.value(),
+                address().text());
   {
     const std::lock_guard lock(mutex_);
     accepting_ = true;
