@@ -93,6 +93,8 @@ absl::StatusOr<Pairs> Meta(const kv::BackendReader& content, const kv::StoredSta
   if (!conf_bytes.empty()) {
     if (!raft::DecodeConfChange(conf_bytes, conf)) return Damaged("voters");
     pairs[kConfStateName] = ConfStateJson(conf.conf_state);
+    // The oldest version that has this field: etcd rejects one that is newer than itself.
+    pairs[kStorageVersionName] = "3.6.0";
   }
   const std::pair<const char*, std::string> compactions[] = {
       {kScheduledCompactionName, kv::ScheduledCompactionKey()},
@@ -238,9 +240,12 @@ class EtcdExport::Pass {
   }
 
   absl::Status OneLease(std::string_view, std::string_view value) {
-    const std::optional<kv::StoredLease> lease = kv::ParseLease(value);
+    std::optional<kv::StoredLease> lease = kv::ParseLease(value);
     if (!lease) return Damaged("leases");
-    return writer_.Put(BigEndian64(static_cast<uint64_t>(lease->id.value())), value);
+    // Without lease checkpoints, etcd never clears this, and would renew the lease to it for ever.
+    lease->remaining_ttl_seconds = 0;
+    return writer_.Put(BigEndian64(static_cast<uint64_t>(lease->id.value())),
+                       kv::EncodeLease(*lease));
   }
 
   // etcd's ids are sorted as if they had no sign.

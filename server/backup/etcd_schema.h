@@ -30,6 +30,7 @@ inline constexpr char kConfStateName[] = "confState";
 inline constexpr char kConsistentIndexName[] = "consistent_index";
 inline constexpr char kFinishedCompactionName[] = "finishedCompactRev";
 inline constexpr char kScheduledCompactionName[] = "scheduledCompactRev";
+inline constexpr char kStorageVersionName[] = "storageVersion";
 inline constexpr char kTermName[] = "term";
 
 // Of the bucket "key": main (8 bytes, big-endian), '_', sub (8), and 't' for a tombstone. So in

@@ -68,6 +68,11 @@ class Source {
     }
   }
 
+  void Checkpoint(int64_t id, int64_t remaining_seconds) {
+    Apply(kv::LeaseCheckpointRequest{.items = {{kv::LeaseId(id), remaining_seconds}}});
+    Write();
+  }
+
   std::string File() {
     EtcdExport file(store_->NewSnapshot());
     while (*file.Measure()) {
@@ -270,6 +275,15 @@ TEST_F(RestoreTest, BumpsTheRevisionAndRefusesOlderOnes) {
   EXPECT_EQ(KeysOf(*OpenStore(second)), KeysOf(*backend));
 }
 
+TEST_F(RestoreTest, ALeaseHasItsFullLengthInAFile) {
+  Source source;
+  source.Checkpoint(77, 12);
+  const RestoreOptions options = Options();
+  ASSERT_TRUE(RestoreFile(source.File(), options).ok());
+  EXPECT_EQ(*OpenStore(options)->Get(kv::LeaseKey(kv::LeaseId(77))),
+            kv::EncodeLease({.id = kv::LeaseId(77), .ttl_seconds = 600}));
+}
+
 TEST_F(RestoreTest, RefusesAFileWithoutAHashUnlessToldTo) {
   Source source;
   const std::string file = source.File();
@@ -347,10 +361,10 @@ TEST_F(RestoreTest, StatusCountsEverything) {
   const auto status = StatusOf(**snapshot, kSilent);
   ASSERT_TRUE(status.ok());
   EXPECT_EQ(status->revision, source.store().view()->revision());
-  // Records, two leases, one member; confState, index and term; whether authentication is on, and
-  // its revision.
+  // Records, two leases, one member; confState, index, term and storage version; whether
+  // authentication is on, and its revision.
   EXPECT_EQ(status->total_keys,
-            static_cast<int64_t>(KeysOf(source.backend()).size()) + 2 + 1 + 3 + 2);
+            static_cast<int64_t>(KeysOf(source.backend()).size()) + 2 + 1 + 4 + 2);
 }
 
 TEST(StatusText, SaysBytesAsEtcdctlDoes) {
