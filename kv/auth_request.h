@@ -33,6 +33,7 @@ struct UserDelete {
 struct UserChangePassword {
   std::string name;
   std::string password_hash;
+  bool keeps_revision = false;  // another hash of the same password: tokens stay valid
 };
 struct UserGrantRole {
   std::string user;

@@ -90,7 +90,10 @@ absl::Status AuthTable::Do(const UserChangePassword& request, BackendBatch& batc
   if (found == nullptr) return ErrUserNotFound();
   User user = *found;
   user.password_hash = user.no_password ? std::string() : request.password_hash;
-  return PutUser(std::move(user), batch);
+  const uint64_t revision = state_->revision_;
+  PINTLE_RETURN_IF_ERROR(PutUser(std::move(user), batch));
+  if (request.keeps_revision) Own().revision_ = revision;
+  return absl::OkStatus();
 }
 
 absl::Status AuthTable::Do(const UserGrantRole& request, BackendBatch& batch) {

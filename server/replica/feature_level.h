@@ -10,7 +10,8 @@
 //   1   nothing more in the log
 //   2   kDowngrade
 //   3   kTakenOver
-//   4   nothing more in the log; the Kubernetes API records cluster IPs as IPAddress objects alone
+//   4   kTakenOver keeps the auth revision; the Kubernetes API records cluster IPs as IPAddress
+//       objects alone
 #pragma once
 
 #include <cstdint>

@@ -70,8 +70,8 @@ std::string EncodeFeatureLevel(uint32_t level) {
   return out;
 }
 
-std::string EncodePasswords(const kv::auth::AuthState& auth) {
-  std::string out;
+std::string EncodePasswords(const kv::auth::AuthState& auth, uint32_t feature_level) {
+  std::string out(feature_level >= 4 ? 2 : 0, '\0');
   for (const auto& [name, user] : auth.users()) {
     if (user->no_password || user->password_hash.empty()) continue;
     for (const std::string& text : {name, user->password_hash}) {
@@ -163,9 +163,14 @@ void Cluster::FinishTakeOver(std::string_view passwords) {
   base::ByteReader reader(passwords);
   std::string_view name;
   std::string_view hash;
+  bool keeps_revision = false;
   while (!reader.empty() && reader.TakeDelimited(name) && reader.TakeDelimited(hash)) {
-    store_.Apply(
-        kv::auth::Request(kv::auth::UserChangePassword{std::string(name), std::string(hash)}));
+    if (name.empty()) {
+      keeps_revision = true;
+      continue;
+    }
+    store_.Apply(kv::auth::Request(
+        kv::auth::UserChangePassword{std::string(name), std::string(hash), keeps_revision}));
   }
   store_.PutMeta(kTakenOverMeta, "");
   store_.BeginHashChain();

@@ -28,8 +28,9 @@ std::string EncodeAttributes(const ClusterMember& member);
 // The body of a kFeatureLevel proposal.
 std::string EncodeFeatureLevel(uint32_t level);
 // The body of a kTakenOver proposal: of each user with a password its name and its password's hash,
-// each behind its length (varint).
-std::string EncodePasswords(const kv::auth::AuthState& auth);
+// each behind its length (varint). From feature level 4 on, an empty pair comes first, which says
+// that the auth revision stays.
+std::string EncodePasswords(const kv::auth::AuthState& auth, uint32_t feature_level = 3);
 
 class Cluster {
  public:

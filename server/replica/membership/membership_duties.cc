@@ -61,8 +61,8 @@ void MembershipDuties::RaiseFeatureLevel(const MemberList& list, Replica& replic
 void MembershipDuties::FinishMigration(const MemberList& list, Replica& replica) {
   constexpr RequestKind kKind = RequestKind::kTakenOver;
   if (list.feature_level < FeatureLevelOf(kKind) || deps_.lifecycle.repairing()) return;
-  (void)replica.node().Propose(
-      deps_.intake.NewPayload(kKind, EncodePasswords(deps_.store.view()->auth())));
+  (void)replica.node().Propose(deps_.intake.NewPayload(
+      kKind, EncodePasswords(deps_.store.view()->auth(), list.feature_level)));
   (void)replica.node().Propose(deps_.intake.NewPayload(RequestKind::kHashCheck, ""));
 }
 
