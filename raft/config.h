@@ -17,6 +17,8 @@ struct Config {
   // election_ticks steps down.
   uint32_t election_ticks = 10;
   uint32_t heartbeat_ticks = 1;
+  // False: a sole voter, too, waits for a timeout or for Campaign.
+  bool sole_voter_campaigns_at_start = true;
 
   // One AppendEntries or ForwardedProposal message carries at most this much (Entry::cost_bytes),
   // but always at least one entry. Small enough that a heartbeat does not wait long behind it on

@@ -49,7 +49,7 @@ Raft::Raft(const Config& config, const RestoredState& restored, const LogStorage
             random.Next()},
       role_(Follower(core_, kNoMember)) {
   Start(restored);
-  if (core_.quorum.IsOnly(config.id)) Campaign();
+  if (config.sole_voter_campaigns_at_start && core_.quorum.IsOnly(config.id)) Campaign();
 }
 
 void Raft::Start(const RestoredState& restored) {

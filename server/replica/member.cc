@@ -33,15 +33,26 @@ absl::Status Member::Start(const Recovered& recovered) {
   Lifecycle::Start start{
       .commit_index = std::max(state.hard_state.commit_index, recovered.last_auth_change),
       .rebuilds_store = !repair_.usable()};
-  if (recovered.sole_voter) start.sole_voter_last_index = recovered.last_index;
+  if (recovered.sole_voter && !options_->standby)
+    start.sole_voter_last_index = recovered.last_index;
   start.blank_founder = !options_->members.empty() && !recovered.store_replaced &&
                         start.commit_index == raft::Index{};
   lifecycle_.Opened(start);
   lifecycle_.Applied(state.applied_index, peers_.HasJoined());
+  origin_ = peers_.Origin();
+  return options_->standby ? absl::OkStatus() : StartTransport();
+}
+
+absl::Status Member::Activate() {
+  driver_.Activate();
+  return StartTransport();
+}
+
+absl::Status Member::StartTransport() {
   return environment_.transport.Start({.data_dir = files_.data_dir->id(),
                                        .feature_level = options_->feature_level,
                                        .peer_urls = options_->peer_urls,
-                                       .restored = peers_.Origin()},
+                                       .restored = origin_},
                                       peer_dispatcher_);
 }
 

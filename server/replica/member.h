@@ -68,6 +68,9 @@ class Member final : public LocalMember {
                                                       const MemberEnvironment& environment);
   ~Member() override;
 
+  // Ends MemberOptions::standby. Once. Errors: the peer port cannot be opened.
+  absl::Status Activate();
+
   // To stop: Close, which rejects new requests; then end the threads; then FailWaiting.
   void Close();
   void FailWaiting();
@@ -130,12 +133,14 @@ class Member final : public LocalMember {
   Member(std::unique_ptr<const MemberOptions> options, const MemberEnvironment& environment,
          Recovered& recovered);
   absl::Status Start(const Recovered& recovered);
+  absl::Status StartTransport();
 
   const std::unique_ptr<const MemberOptions> options_;
   const MemberEnvironment environment_;
   const std::shared_ptr<MemberCounters> counters_ = std::make_shared<MemberCounters>();
   const MemberFiles files_;
   kv::Store& store_;
+  RestoreOrigin origin_;
 
   // The parts refer to each other, also to later ones: a constructor may use only earlier ones.
 

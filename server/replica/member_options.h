@@ -47,6 +47,9 @@ struct MemberOptions {
   // The others are lost for good: this member goes on alone, with what it has. They must never be
   // started again with their data. Once: a flag that is still there at the next start does nothing.
   bool force_new_cluster = false;
+  // Until Member::Activate, it neither talks to peers nor campaigns: another program still has its
+  // member ID, and the owner passes that program's log to Driver::Receive.
+  bool standby = false;
   int64_t heartbeat_interval_ms = 100;
   int64_t election_timeout_ms = 1000;
   size_t max_request_bytes = 1572864;

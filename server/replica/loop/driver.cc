@@ -242,6 +242,14 @@ bool Driver::TransferToMemberWithSpace() {
   return successor != raft::kNoMember && Transfer(successor) == raft::TransferOutcome::kStarted;
 }
 
+void Driver::Activate() {
+  Post([this](Replica& replica) {
+    standby_ = false;
+    if (raft::Quorum(replica.node().conf_state()).IsOnly(deps_.options.self()))
+      replica.node().Campaign();
+  });
+}
+
 void Driver::Restored(raft::SnapshotMeta meta, uint64_t epoch) {
   Post([this, meta = std::move(meta), epoch](Replica& replica) {
     apply_epoch_ = epoch;
@@ -300,7 +308,7 @@ void Driver::NoteHeartbeats(std::span<const raft::Message> sent) {
 void Driver::Tick() {
   const ThreadRole::Scope role(kLoopThread);
   CountLateTick();
-  replica_->node().Tick();
+  if (!standby_) replica_->node().Tick();
   AnswerExpired();
   RetryUnsent();
   RetryChanges();

@@ -95,6 +95,9 @@ class Driver {
   using TransferDone = absl::AnyInvocable<void(raft::TransferOutcome)>;
   void TransferLeadership(raft::MemberId target, TransferDone done);
 
+  // Ends MemberOptions::standby.
+  void Activate();
+
   // Runs on the replica thread, before the next Dispatch.
   using Task = absl::AnyInvocable<void(Replica&)>;
   void Post(Task task) { events_.Push(std::move(task)); }
@@ -208,6 +211,7 @@ class Driver {
   std::set<raft::MemberId> linked_;       // Connected, and not lost since
   std::deque<Proposed> unsent_;  // raft would not take them yet (no leader, too much uncommitted)
   std::deque<ChangeWanted> waiting_changes_;  // bounded by Proposals, as unsent_ is
+  bool standby_ = deps_.options.standby;
   bool reads_wait_ = false;
   uint64_t last_read_id_ = 0;
   std::optional<absl::Time> campaign_at_;  // our leader's process is gone

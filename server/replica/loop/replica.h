@@ -62,6 +62,8 @@ class Replica {
   const raft::MemoryLog& log() const { return *log_; }
 
   bool HasWork() const { return node_.HasReady() || !released_.empty(); }
+  // Term, vote and log are durable.
+  bool IsPersisted() const { return !node_.HasReady() && held_.empty(); }
   Work TakeWork();
 
  private:
