@@ -9,8 +9,11 @@
 #include <cctype>
 #include <cerrno>
 #include <cstring>
+#include <mutex>
 #include <optional>
 #include <system_error>
+#include <utility>
+#include <vector>
 
 #include "base/advice.h"
 #include "base/status_macros.h"
@@ -93,12 +96,39 @@ absl::Status BindAndListen(int file, const BindAddress& address, bool reuse_port
   return listen(file, SOMAXCONN) == 0 ? absl::OkStatus() : ListenFailed(address, "listen");
 }
 
+struct InheritedSockets {
+  std::mutex mutex;
+  std::vector<int> files;
+};
+
+InheritedSockets& Inherited() {
+  static InheritedSockets sockets;
+  return sockets;
+}
+
+// -1: there is none.
+int TakeInherited(const BindAddress& address) {
+  InheritedSockets& inherited = Inherited();
+  const std::lock_guard lock(inherited.mutex);
+  for (int& file : inherited.files) {
+    sockaddr_storage bound{};
+    socklen_t size = sizeof bound;
+    if (getsockname(file, reinterpret_cast<sockaddr*>(&bound), &size) == 0 &&
+        size == address.size && std::memcmp(&bound, &address.bytes, size) == 0)
+      return std::exchange(file, -1);
+  }
+  return -1;
+}
+
 absl::StatusOr<ListeningSocket> ListenAt(const BindAddress& address, bool reuse_port) {
-  const int file = socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (file < 0) return ListenFailed(address, "socket");
-  if (absl::Status failed = BindAndListen(file, address, reuse_port); !failed.ok()) {
-    close(file);
-    return failed;
+  int file = TakeInherited(address);
+  if (file < 0) {
+    file = socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (file < 0) return ListenFailed(address, "socket");
+    if (absl::Status failed = BindAndListen(file, address, reuse_port); !failed.ok()) {
+      close(file);
+      return failed;
+    }
   }
   sockaddr_storage bound{};
   socklen_t size = sizeof bound;
@@ -126,6 +156,18 @@ absl::StatusOr<ListeningSocket> ListenTcp(const std::string& host, uint16_t port
         Concat("listen tcp: lookup ", host, ": not an address of this machine"));
   }
   return ListenAt(*address, reuse_port);
+}
+
+void InheritListeningSocket(int file) {
+  const std::lock_guard lock(Inherited().mutex);
+  Inherited().files.push_back(file);
+}
+
+void CloseInheritedSockets() {
+  const std::lock_guard lock(Inherited().mutex);
+  for (const int file : std::exchange(Inherited().files, {})) {
+    if (file >= 0) close(file);
+  }
 }
 
 bool IsAddressToListenOn(const std::string& host) {

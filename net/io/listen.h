@@ -25,6 +25,12 @@ struct ListeningSocket {
 
 absl::StatusOr<ListeningSocket> ListenTcp(const std::string& host, uint16_t port, bool reuse_port);
 
+// Takes ownership of a listening socket that another process has opened. ListenTcp returns it for
+// its address, so that no connection is refused in between.
+void InheritListeningSocket(int file);
+// Closes those that ListenTcp has not returned.
+void CloseInheritedSockets();
+
 // An address of 4 or 16 bytes, also "fe80::1%eth0".
 bool IsAddressToListenOn(const std::string& host);
 
