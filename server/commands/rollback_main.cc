@@ -12,14 +12,31 @@
 namespace pintle::server::commands {
 namespace {
 
-absl::Status RunRollback(const takeover::Place& place, bool dry_run) {
+// Pintle counts the bytes of keys and values, etcd its pages, which can be twice as much.
+void ReportSize(uint64_t bytes, int64_t quota) {
+  const uint64_t mebibytes = (bytes >> 20) + 1;
+  if (quota >= 0 &&
+      bytes >= static_cast<uint64_t>(quota == 0 ? int64_t{2} << 30 : quota) / 10 * 9) {
+    std::cerr
+        << "pintle: warning: etcd's database has " << mebibytes
+        << " MiB, which leaves no room under its quota. Start etcd with --quota-backend-bytes="
+        << (2 * mebibytes << 20) << ", or it will reject writes\n";
+    return;
+  }
+  std::cout << "etcd's database has " << mebibytes
+            << " MiB; its --quota-backend-bytes must be above that\n";
+}
+
+absl::Status RunRollback(const takeover::Place& place, int64_t quota, bool dry_run) {
   const auto files = storage::MakePosixFileSystem();
   if (dry_run) {
-    PINTLE_RETURN_IF_ERROR(takeover::CheckRollBack(*files, place));
+    PINTLE_ASSIGN_OR_RETURN(const uint64_t bytes, takeover::CheckRollBack(*files, place));
+    ReportSize(bytes, quota);
     std::cout << place.data_dir << " can be rolled back\n";
     return absl::OkStatus();
   }
   PINTLE_ASSIGN_OR_RETURN(const std::string previous, takeover::RollBack(*files, place));
+  ReportSize(files->FileSize(place.data_dir + "/member/snap/db").value_or(0), quota);
   std::cout << place.data_dir << " is now an etcd data directory; the previous files are in "
             << previous
             << "\n"
@@ -35,14 +52,17 @@ int RollbackMain(int argc, char** argv) {
       "first, then run it on each. Exit status: 0 success, 1 failure, 2 usage error.",
       "pintle rollback");
   takeover::Place place;
+  int64_t quota = 0;
   bool dry_run = false;
   app.add_option("--data-dir", place.data_dir, "The member's --data-dir")
       ->required()
       ->check(CLI::ExistingDirectory.description(""));
   app.add_option("--wal-dir", place.wal_dir, "The member's --wal-dir, if it has one");
+  app.add_option("--quota-backend-bytes", quota,
+                 "etcd's quota, to warn if the database would exceed it (default 2 GiB)");
   app.add_flag("--dry-run", dry_run, "Convert the data, then discard the result");
   if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
-  const absl::Status done = RunRollback(place, dry_run);
+  const absl::Status done = RunRollback(place, quota, dry_run);
   if (!done.ok()) std::cerr << "pintle: " << done.message() << '\n';
   return done.ok() ? 0 : 1;
 }

@@ -11,4 +11,5 @@ pintle_sources(pintle_etcd
     guard.cc
     layout.cc
     origin.cc
+    replayed_member.cc
     rollback.cc)

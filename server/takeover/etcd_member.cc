@@ -11,6 +11,7 @@
 #include "server/backup/etcd_schema.h"
 #include "server/takeover/etcd_entry.h"
 #include "server/takeover/etcd_members.h"
+#include "server/takeover/origin.h"
 
 namespace pintle::server::takeover {
 namespace {
@@ -41,22 +42,41 @@ absl::StatusOr<Noted> NotedIn(const backup::EtcdSnapshot& database) {
 
 class Opener {
  public:
-  Opener(storage::FileSystem& files, const std::string& data_dir, const std::string& wal_dir,
-         const backup::StoppableProgress& progress, int64_t max_learners)
-      : files_(files),
-        data_dir_(data_dir),
-        wal_folder_(wal_dir.empty() ? data_dir + "/member/wal" : wal_dir),
-        progress_(progress),
-        max_learners_(max_learners) {}
+  Opener(storage::FileSystem& files, const std::string& data_dir, int64_t max_learners)
+      : files_(files), data_dir_(data_dir), max_learners_(max_learners) {}
 
-  absl::StatusOr<EtcdMember> Open() {
+  absl::StatusOr<EtcdMember> OpenStopped(const std::string& wal_folder,
+                                         const backup::StoppableProgress& progress) {
     PINTLE_RETURN_IF_ERROR(Lock());
-    PINTLE_ASSIGN_OR_RETURN(member_.wal, EtcdWal::Read(files_, wal_folder_, progress_));
-    PINTLE_ASSIGN_OR_RETURN(
-        members_, EtcdMembers::Load(files_, SnapFolder(data_dir_), member_.wal->snapshots()));
+    PINTLE_ASSIGN_OR_RETURN(member_.wal, EtcdWal::Read(files_, wal_folder, progress));
+    PINTLE_RETURN_IF_ERROR(LoadMembers());
+    PINTLE_RETURN_IF_ERROR(OpenDatabase());
+    return Finish();
+  }
+
+  // Raft's newest snapshot may be later than the database. A change of members in between then
+  // fails when the log is translated.
+  absl::StatusOr<EtcdMember> OpenRunning(std::unique_ptr<EtcdWal> wal,
+                                         const std::string& snapshot) {
+    member_.wal = std::move(wal);
+    PINTLE_ASSIGN_OR_RETURN(noted_, OpenDatabaseAt(snapshot));
+    PINTLE_RETURN_IF_ERROR(member_.wal->ReadMore(EtcdWal::Writer::kRunning));
+    PINTLE_RETURN_IF_ERROR(LoadMembers());
+    return Finish();
+  }
+
+ private:
+  const EtcdWal& wal() const { return *member_.wal; }
+
+  absl::Status LoadMembers() {
+    PINTLE_ASSIGN_OR_RETURN(members_,
+                            EtcdMembers::Load(files_, SnapFolder(data_dir_), wal().snapshots()));
     if (wal().first() > members_.as_of().index + 1 && wal().last() >= wal().first())
       return Contradiction("the WAL starts after the newest snapshot");
-    PINTLE_RETURN_IF_ERROR(OpenDatabase());
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<EtcdMember> Finish() {
     PINTLE_RETURN_IF_ERROR(NoteAcceptedMembers());
     PINTLE_RETURN_IF_ERROR(FindPosition());
     if (wal().hard_state().commit_index > std::max(wal().last(), member_.position.index))
@@ -68,9 +88,6 @@ class Opener {
     return std::move(member_);
   }
 
- private:
-  const EtcdWal& wal() const { return *member_.wal; }
-
   absl::Status Contradiction(std::string_view what) const {
     return absl::DataLossError(
         absl::StrCat("etcd's files in ", data_dir_, " are inconsistent (", std::string(what),
@@ -81,6 +98,12 @@ class Opener {
   absl::Status Lock() {
     absl::StatusOr<std::unique_ptr<storage::FileLock>> lock =
         files_.LockUnchanged(SnapFolder(data_dir_) + "/db");
+    if (absl::IsNotFound(lock.status()) && files_.Exists(data_dir_ + kOutdatedDatabase)) {
+      return absl::FailedPreconditionError(absl::StrCat("Pintle's data is missing from ", data_dir_,
+                                                        ", and etcd's lacks every write since the "
+                                                        "migration. To use it anyway, rename ",
+                                                        data_dir_, kOutdatedDatabase, " to db"));
+    }
     if (absl::IsNotFound(lock.status())) {
       return absl::FailedPreconditionError(
           absl::StrCat(data_dir_,
@@ -153,7 +176,7 @@ class Opener {
     for (raft::Index index = noted + 1; index <= committed; ++index) {
       PINTLE_ASSIGN_OR_RETURN(const std::string data, wal().DataOf(index));
       if (!KeepsContent(wal().At(index).type, data)) break;
-      PINTLE_RETURN_IF_ERROR(FollowMembers(index));
+      if (index > members_.as_of().index) PINTLE_RETURN_IF_ERROR(FollowMembers(index));
       member_.position = *IdAt(index);
     }
     return absl::OkStatus();
@@ -205,8 +228,6 @@ class Opener {
 
   storage::FileSystem& files_;
   const std::string& data_dir_;
-  const std::string wal_folder_;
-  const backup::StoppableProgress& progress_;
   const int64_t max_learners_;
   EtcdMember member_;
   EtcdMembers members_;
@@ -219,7 +240,16 @@ absl::StatusOr<EtcdMember> OpenEtcdMember(storage::FileSystem& files, const std:
                                           const std::string& wal_dir,
                                           const backup::StoppableProgress& progress,
                                           int64_t max_learners) {
-  return Opener(files, data_dir, wal_dir, progress, max_learners).Open();
+  return Opener(files, data_dir, max_learners)
+      .OpenStopped(EtcdWalFolder({data_dir, wal_dir}), progress);
+}
+
+absl::StatusOr<EtcdMember> OpenRunningEtcdMember(storage::FileSystem& files,
+                                                 const std::string& data_dir,
+                                                 std::unique_ptr<EtcdWal> wal,
+                                                 const std::string& snapshot,
+                                                 int64_t max_learners) {
+  return Opener(files, data_dir, max_learners).OpenRunning(std::move(wal), snapshot);
 }
 
 uint64_t DatabaseVersion(storage::FileSystem& files, const std::string& data_dir) {

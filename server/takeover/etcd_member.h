@@ -50,6 +50,13 @@ absl::StatusOr<EtcdMember> OpenEtcdMember(storage::FileSystem& files, const std:
                                           const backup::StoppableProgress& progress,
                                           int64_t max_learners = 1);
 
+// The same while etcd runs, without the lock: `snapshot` is a file from its Maintenance.Snapshot,
+// and `wal` was opened before that was taken.
+absl::StatusOr<EtcdMember> OpenRunningEtcdMember(storage::FileSystem& files,
+                                                 const std::string& data_dir,
+                                                 std::unique_ptr<EtcdWal> wal,
+                                                 const std::string& snapshot, int64_t max_learners);
+
 // The newest transaction of the database: another one when etcd has run since. 0: there is none.
 uint64_t DatabaseVersion(storage::FileSystem& files, const std::string& data_dir);
 

@@ -63,23 +63,18 @@ struct EtcdWal::Record {
 
 absl::StatusOr<std::unique_ptr<EtcdWal>> EtcdWal::Read(storage::FileSystem& files,
                                                        const std::string& folder,
-                                                       const backup::StoppableProgress& progress) {
+                                                       const backup::StoppableProgress& progress,
+                                                       Writer writer) {
   std::unique_ptr<EtcdWal> wal(new EtcdWal(files, folder));
+  wal->writer_ = writer;
   PINTLE_RETURN_IF_ERROR(wal->FindFiles());
   uint64_t all = 0;
-  for (const std::string& name : wal->names_) {
-    PINTLE_ASSIGN_OR_RETURN(const uint64_t size, files.FileSize(absl::StrCat(folder, "/", name)));
-    if (size > kMaxFileBytes)
-      return absl::DataLossError(
-          absl::StrCat(folder, "/", name, " is too large to be an etcd WAL file"));
-    all += size;
-  }
-  for (uint64_t done = 0; wal->file_ < wal->names_.size(); ++wal->file_) {
+  for (const auto& file : wal->open_) all += file->Size().value_or(0);
+  for (uint64_t done = 0;; ++wal->file_) {
     PINTLE_RETURN_IF_ERROR(progress("reading etcd's WAL", done, all));
-    PINTLE_ASSIGN_OR_RETURN(const std::string bytes,
-                            files.ReadWhole(absl::StrCat(folder, "/", wal->names_[wal->file_])));
-    PINTLE_RETURN_IF_ERROR(wal->ReadFile(bytes));
-    done += bytes.size();
+    PINTLE_RETURN_IF_ERROR(wal->ReadFile());
+    if (wal->in_last_file()) break;
+    done += std::exchange(wal->offset_, 0);
   }
   if (wal->member_id_ == 0 || wal->cluster_id_ == 0)
     return absl::DataLossError(
@@ -90,16 +85,39 @@ absl::StatusOr<std::unique_ptr<EtcdWal>> EtcdWal::Read(storage::FileSystem& file
   return wal;
 }
 
+// etcd completes a file before it creates the next, so the names are listed first.
+absl::Status EtcdWal::ReadMore(Writer writer) {
+  writer_ = writer;
+  torn_.clear();
+  PINTLE_RETURN_IF_ERROR(FindFiles());
+  for (;; ++file_, offset_ = 0) {
+    PINTLE_RETURN_IF_ERROR(ReadFile());
+    if (in_last_file()) return absl::OkStatus();
+  }
+}
+
+void EtcdWal::DropBefore(raft::Index index) {
+  for (; first_ < index && entries_.size() > 1; ++first_) entries_.pop_front();
+  if (entries_.empty()) return;
+  for (uint32_t file = 0; file < entries_.front().file; ++file) open_[file].reset();
+}
+
 // Old files are removed from the front, so that all up to the newest follow each other.
 absl::Status EtcdWal::FindFiles() {
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(folder_));
-  std::optional<uint64_t> before;
   for (const std::string& name : names) {
     const std::optional<uint64_t> sequence = SequenceOf(name);
-    if (!sequence) continue;
-    if (before && *sequence != *before + 1) names_.clear();
+    if (!sequence || (!names_.empty() && name <= names_.back())) continue;
+    if (!names_.empty() && SequenceOf(names_.back()) != *sequence - 1) {
+      if (!open_.empty()) return absl::AbortedError("etcd deleted WAL files before they were read");
+      names_.clear();
+    }
     names_.push_back(name);
-    before = sequence;
+  }
+  while (open_.size() < names_.size()) {
+    PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<storage::File> file,
+                            files_.OpenForRead(absl::StrCat(folder_, "/", names_[open_.size()])));
+    open_.push_back(std::move(file));
   }
   if (!names_.empty()) return absl::OkStatus();
   return absl::NotFoundError(
@@ -111,7 +129,7 @@ absl::Status EtcdWal::FindFiles() {
 // The end of the file, if a write that was cut short is what is there; else damage.
 absl::Status EtcdWal::EndOr(bool torn, uint64_t at, const char* what) {
   std::string where = absl::StrCat(folder_, "/", names_[file_], ", byte ", at, ": ", what);
-  if (torn && in_last_file()) {
+  if ((torn || writer_ == Writer::kRunning) && in_last_file()) {
     torn_ = std::move(where);
     return absl::OkStatus();
   }
@@ -121,28 +139,60 @@ absl::Status EtcdWal::EndOr(bool torn, uint64_t at, const char* what) {
                    "remove the member and add it again with an empty one"));
 }
 
-absl::Status EtcdWal::ReadFile(std::string_view bytes) {
-  uint64_t at = 0;
-  while (at < bytes.size()) {
-    base::ByteReader reader(bytes.substr(at));
+// In growing pieces: most of the newest file is empty, and a follower comes back often.
+absl::Status EtcdWal::ReadFile() {
+  constexpr uint64_t kLargestPiece = uint64_t{4} << 20;
+  PINTLE_ASSIGN_OR_RETURN(const uint64_t file_bytes, open_[file_]->Size());
+  if (file_bytes > kMaxFileBytes)
+    return absl::DataLossError(
+        absl::StrCat(folder_, "/", names_[file_], " is too large to be an etcd WAL file"));
+  std::string bytes;
+  for (uint64_t wanted = kLengthBytes, piece = 16 << 10; wanted > 0 && offset_ < file_bytes;
+       piece = std::min(2 * piece, kLargestPiece)) {
+    bytes.resize(std::min(std::max(wanted, piece), file_bytes - offset_));
+    PINTLE_ASSIGN_OR_RETURN(const size_t read,
+                            open_[file_]->ReadAt(offset_, bytes.size(), bytes.data()));
+    const uint64_t end = read < bytes.size() ? offset_ + read : file_bytes;
+    PINTLE_RETURN_IF_ERROR(ReadRecords({bytes.data(), read}, end, wanted));
+  }
+  return absl::OkStatus();
+}
+
+// `bytes` begin at offset_. `wanted`: how many the next record needs; 0 at the end of the file.
+absl::Status EtcdWal::ReadRecords(std::string_view bytes, uint64_t file_bytes, uint64_t& wanted) {
+  wanted = 0;
+  while (offset_ < file_bytes) {
+    if (file_bytes - offset_ < kLengthBytes)
+      return EndOr(true, offset_, "a record length is truncated");
     uint64_t length = 0;
-    if (!reader.TakeFixed64(length)) return EndOr(true, at, "a record length is truncated");
-    if (length == 0) return absl::OkStatus();  // room that was made ahead of need
-    const uint64_t size = length & kLengthMask;
-    const uint64_t padding = (length >> 63) != 0 ? (length >> 56) & 7 : 0;
-    std::string_view framed;
-    if (!reader.TakeBytes(size, framed) || !reader.TakeBytes(padding, framed))
-      return EndOr(true, at, "a record is truncated");
-    framed = bytes.substr(at + kLengthBytes, size + padding);
-    Record record;
-    const bool whole = record.Parse(framed.substr(0, size)) && TakeChecksum(record).ok();
-    if (!whole) {
-      const bool torn = record.type != kChecksumRecord && HasZeroSector(framed, at + kLengthBytes);
-      return EndOr(torn, at, "a record is corrupt");
+    if (!base::ByteReader(bytes).TakeFixed64(length)) {
+      wanted = kLengthBytes;
+      break;
     }
-    if (const absl::Status taken = Take(record, bytes.data()); !taken.ok())
-      return EndOr(false, at, std::string(taken.message()).c_str());
-    at += kLengthBytes + size + padding;
+    if (length == 0) break;  // room that was made ahead of need
+    const uint64_t size = length & kLengthMask;
+    const uint64_t all = kLengthBytes + size + ((length >> 63) != 0 ? (length >> 56) & 7 : 0);
+    if (all > file_bytes - offset_) return EndOr(true, offset_, "a record is truncated");
+    if (all > bytes.size()) {
+      wanted = all;
+      break;
+    }
+    const std::string_view framed = bytes.substr(kLengthBytes, all - kLengthBytes);
+    Record record;
+    if (!record.Parse(framed.substr(0, size)) || !TakeChecksum(record).ok()) {
+      const bool torn =
+          record.type != kChecksumRecord && HasZeroSector(framed, offset_ + kLengthBytes);
+      return EndOr(torn, offset_, "a record is corrupt");
+    }
+    const uint64_t data_offset =
+        record.data.empty() ? 0
+                            : offset_ + static_cast<uint64_t>(record.data.data() - bytes.data());
+    if (const absl::Status taken = Take(record, data_offset); !taken.ok()) {
+      writer_ = Writer::kStopped;  // the record is complete
+      return EndOr(false, offset_, std::string(taken.message()).c_str());
+    }
+    offset_ += all;
+    bytes.remove_prefix(all);
   }
   return absl::OkStatus();
 }
@@ -160,12 +210,12 @@ absl::Status EtcdWal::TakeChecksum(const Record& record) {
   return absl::OkStatus();
 }
 
-absl::Status EtcdWal::Take(const Record& record, const char* file) {
+absl::Status EtcdWal::Take(const Record& record, uint64_t data_offset) {
   switch (record.type) {
     case kMetadataRecord:
       return TakeMetadata(record.data);
     case kEntryRecord:
-      return TakeEntry(record.data, file);
+      return TakeEntry(record.data, data_offset);
     case kStateRecord: {
       base::ByteReader reader(record.data);
       base::WireField field;
@@ -200,7 +250,7 @@ absl::Status EtcdWal::TakeMetadata(std::string_view data) {
   return reader.ok() ? absl::OkStatus() : absl::DataLossError("the metadata record cannot be read");
 }
 
-absl::Status EtcdWal::TakeEntry(std::string_view data, const char* file) {
+absl::Status EtcdWal::TakeEntry(std::string_view data, uint64_t data_offset) {
   base::ByteReader reader(data);
   base::WireField field;
   Entry entry{.file = file_};
@@ -211,7 +261,7 @@ absl::Status EtcdWal::TakeEntry(std::string_view data, const char* file) {
     if (field.number == 2) entry.term = field.integer;
     if (field.number == 3) index = field.integer;
     if (field.number != 4 || field.bytes.empty()) continue;
-    entry.offset = static_cast<uint64_t>(field.bytes.data() - file);
+    entry.offset = data_offset + static_cast<uint64_t>(field.bytes.data() - data.data());
     entry.bytes = static_cast<uint32_t>(field.bytes.size());
   }
   if (!reader.ok() || index == 0 || index > kMostIndex ||
@@ -258,12 +308,8 @@ absl::StatusOr<std::string> EtcdWal::DataOf(raft::Index index) const {
   const Entry& entry = At(index);
   std::string data(entry.bytes, '\0');
   if (data.empty()) return data;
-  if (open_ == nullptr || open_file_ != entry.file) {
-    PINTLE_ASSIGN_OR_RETURN(open_,
-                            files_.OpenForRead(absl::StrCat(folder_, "/", names_[entry.file])));
-    open_file_ = entry.file;
-  }
-  PINTLE_ASSIGN_OR_RETURN(const size_t read, open_->ReadAt(entry.offset, data.size(), data.data()));
+  PINTLE_ASSIGN_OR_RETURN(const size_t read,
+                          open_[entry.file]->ReadAt(entry.offset, data.size(), data.data()));
   if (read == data.size()) return data;
   return absl::DataLossError("etcd's WAL was truncated while being read");
 }

@@ -10,7 +10,9 @@
 // anything else is DATA_LOSS, and etcd would not start either. Entries that were replaced later are
 // not there. Nothing is written.
 //
-// Owner and thread: one at a time. Memory: a file (64 MB) while it is read, then 32 bytes an entry.
+// The log of a running etcd can be followed. Its files stay open, since etcd deletes old ones.
+//
+// Owner and thread: one at a time. Memory: the largest record, and 32 bytes an entry.
 // Limit: kMaxFileBytes.
 #pragma once
 
@@ -51,10 +53,19 @@ class EtcdWal {
     EtcdEntryType type = EtcdEntryType::kNormal;
   };
 
+  // While etcd runs, an unreadable end of the log is a write in progress.
+  enum class Writer : bool { kStopped, kRunning };
+
   // NOT_FOUND: there is no log in the folder.
   static absl::StatusOr<std::unique_ptr<EtcdWal>> Read(storage::FileSystem& files,
                                                        const std::string& folder,
-                                                       const backup::StoppableProgress& progress);
+                                                       const backup::StoppableProgress& progress,
+                                                       Writer writer = Writer::kStopped);
+
+  // Reads what has been written since.
+  absl::Status ReadMore(Writer writer);
+  // Forgets the entries before `index`, and closes the files that held only those.
+  void DropBefore(raft::Index index);
 
   uint64_t cluster_id() const { return cluster_id_; }
   uint64_t member_id() const { return member_id_; }
@@ -77,10 +88,11 @@ class EtcdWal {
       : files_(files), folder_(std::move(folder)) {}
 
   absl::Status FindFiles();
-  absl::Status ReadFile(std::string_view bytes);
+  absl::Status ReadFile();
+  absl::Status ReadRecords(std::string_view bytes, uint64_t file_bytes, uint64_t& wanted);
   absl::Status TakeChecksum(const Record& record);
-  absl::Status Take(const Record& record, const char* file);
-  absl::Status TakeEntry(std::string_view data, const char* file);
+  absl::Status Take(const Record& record, uint64_t data_offset);
+  absl::Status TakeEntry(std::string_view data, uint64_t data_offset);
   absl::Status TakeSnapshot(std::string_view data);
   absl::Status TakeMetadata(std::string_view data);
   absl::Status EndOr(bool torn, uint64_t at, const char* what);
@@ -89,7 +101,10 @@ class EtcdWal {
   storage::FileSystem& files_;
   const std::string folder_;
   std::vector<std::string> names_;
-  uint32_t file_ = 0;  // the one that is read
+  std::vector<std::unique_ptr<storage::File>> open_;  // as names_
+  Writer writer_ = Writer::kStopped;
+  uint32_t file_ = 0;    // the one that is read
+  uint64_t offset_ = 0;  // of its next record
   uint32_t checksum_ = 0;
   std::string metadata_;
   uint64_t cluster_id_ = 0;
@@ -99,8 +114,6 @@ class EtcdWal {
   raft::Index first_{1};
   std::deque<Entry> entries_;
   std::string torn_;
-  mutable std::unique_ptr<storage::File> open_;  // DataOf's
-  mutable uint32_t open_file_ = 0;
 };
 
 }  // namespace pintle::server::takeover

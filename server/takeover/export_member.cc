@@ -5,27 +5,28 @@
 #include <span>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "base/byte_codec.h"
 #include "base/status_macros.h"
 #include "kv/store.h"
 #include "server/backup/etcd_export.h"
-#include "server/inspect/overlay_file_system.h"
 #include "server/replica/apply/proposal_codec.h"
 #include "server/storage/log/checked_text.h"
-#include "server/storage/log/wal.h"
-#include "server/storage/store/leveldb_backend.h"
 #include "server/takeover/etcd_entry.h"
 #include "server/takeover/etcd_writer.h"
 #include "server/takeover/guard.h"
+#include "server/takeover/replayed_member.h"
 
 namespace pintle::server::takeover {
 namespace {
 
-absl::Status NeedsCleanStop(const std::string& reason) {
+absl::Status NeedsOtherMembers(const std::string& reason) {
   return absl::FailedPreconditionError(absl::StrCat(
-      reason, ". Start Pintle, let this member catch up, stop it with SIGTERM, and try again"));
+      reason,
+      ". Start Pintle, let this member catch up, stop it with SIGTERM, and try again. If it "
+      "cannot start, roll back the others, and add it to etcd again with an empty data directory"));
 }
 
 // Only requests that every etcd release applies as Pintle does: other members may have applied the
@@ -39,9 +40,9 @@ absl::StatusOr<std::string> EtcdRequestOf(const raft::Entry& entry,
   replica::DecodedProposal proposal;
   if (entry.kind != raft::EntryKind::kNormal || !replica::DecodeProposal(entry.bytes(), proposal) ||
       std::ranges::count(kPortable, proposal.kind) == 0) {
-    return NeedsCleanStop(
+    return NeedsOtherMembers(
         absl::StrCat("log entry ", entry.id.index.value(),
-                     " changes members, users or alarms and is not in the store yet"));
+                     " changes members, users or alarms and may not be committed"));
   }
   // etcd authorizes a compaction before it proposes it, and would apply a denied one.
   if (proposal.kind == kCompaction && !auth.CheckRoot(proposal.caller).ok()) return "";
@@ -57,29 +58,21 @@ absl::StatusOr<std::string> EtcdRequestOf(const raft::Entry& entry,
   return request;
 }
 
-absl::Status ReadLogTail(storage::FileSystem& files, const storage::DataDir& source,
-                         const kv::auth::AuthState& auth, EtcdRaftState& state) {
-  storage::WalContents log;
-  PINTLE_RETURN_IF_ERROR(
-      storage::Wal::Open(
-          files, source.log_folder(), source.identity(),
-          {.most_stored_entries = 0, .witness_path = source.witness_path(), .prepare_inline = true},
-          state.position, log)
-          .status());
-  raft::EntryId last = state.position;
-  // Otherwise the store is ahead of the log, or has superseded it.
-  if (log.base == state.position) {
-    for (const raft::Entry& entry : log.entries) {
-      PINTLE_ASSIGN_OR_RETURN(std::string request, EtcdRequestOf(entry, auth));
-      state.entries.push_back({entry.id, std::move(request)});
-      last = entry.id;
-    }
+absl::Status ReadLogTail(const replica::Member& member, EtcdRaftState& state) {
+  const raft::RawNode& node = member.replica().node();
+  const raft::Status status = node.GetStatus();
+  if (status.doubtful || status.store_behind_log || state.position.index < status.commit_index)
+    return NeedsOtherMembers("the member has lost data and has not been repaired yet");
+  std::vector<raft::Entry> tail;
+  if (state.position.index < status.last_entry.index)
+    node.ReadLog({state.position.index + 1, status.last_entry.index}, tail);
+  for (const raft::Entry& entry : tail) {
+    PINTLE_ASSIGN_OR_RETURN(std::string request, EtcdRequestOf(entry, member.view()->auth()));
+    state.entries.push_back({entry.id, std::move(request)});
   }
-  if (log.damaged || log.base.index > state.position.index || log.hard_state.vote_floor > last)
-    return NeedsCleanStop("the member has lost log entries and has not been repaired yet");
-  state.hard_state = log.hard_state;
-  if (state.hard_state.term < last.term) state.hard_state = {.term = last.term};
-  state.hard_state.commit_index = state.position.index;  // the next leader commits the rest
+  // The next leader commits the tail.
+  state.hard_state = {
+      .term = status.term, .vote = status.vote, .commit_index = state.position.index};
   return absl::OkStatus();
 }
 
@@ -87,7 +80,7 @@ absl::Status ReadMembers(const kv::Store& store, EtcdRaftState& state) {
   replica::MemberList& list = state.members;
   const auto bytes = store.GetMeta(replica::kMembersMeta);
   if (!bytes || !replica::DecodeMemberList(*bytes, list))
-    return NeedsCleanStop("the store has no member list yet");
+    return NeedsOtherMembers("the store has no member list yet");
   if (list.Find(state.member_id) == nullptr)
     return absl::FailedPreconditionError("this member does not belong to the cluster");
   if (list.pending || std::ranges::any_of(list.members, &replica::ClusterMember::promotes_itself)) {
@@ -98,7 +91,8 @@ absl::Status ReadMembers(const kv::Store& store, EtcdRaftState& state) {
   return absl::OkStatus();
 }
 
-absl::Status WriteDatabase(storage::FileSystem& files, kv::Store& store, const std::string& path) {
+absl::Status WriteDatabase(storage::FileSystem& files, const kv::Store& store,
+                           const std::string& path) {
   backup::EtcdExport database(store.NewSnapshot());
   for (bool more = true; more;) {
     PINTLE_ASSIGN_OR_RETURN(more, database.Measure());
@@ -115,24 +109,21 @@ absl::Status WriteDatabase(storage::FileSystem& files, kv::Store& store, const s
 
 }  // namespace
 
-absl::Status ExportMember(storage::FileSystem& files, const storage::DataDir& source,
-                          const std::string& snap_dir, const std::string& wal_dir) {
-  inspect::OverlayFileSystem read_only(files);
-  PINTLE_ASSIGN_OR_RETURN(
-      const std::unique_ptr<storage::LeveldbBackend> backend,
-      storage::LeveldbBackend::Open(
-          {.directory = source.store_folder(), .files = &read_only, .flush_on_close = false}));
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<kv::Store> store,
-                          kv::Store::Open(*backend, {.value_cache_bytes = size_t{1} << 20}));
+absl::Status ExportMember(storage::FileSystem& files, const Place& own,
+                          const storage::WalIdentity& identity, const std::string& snap_dir,
+                          const std::string& wal_dir) {
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<ReplayedMember> replayed,
+                          ReplayedMember::Open(files, own, identity));
+  const kv::Store& store = replayed->member().store();
   EtcdRaftState state{
-      .cluster_id = source.identity().cluster_id,
-      .member_id = source.identity().member_id,
-      .position = {raft::Term(store->term()), raft::Index(store->sequence().value())}};
-  PINTLE_RETURN_IF_ERROR(ReadMembers(*store, state));
-  PINTLE_RETURN_IF_ERROR(ReadLogTail(read_only, source, store->view()->auth(), state));
+      .cluster_id = identity.cluster_id,
+      .member_id = identity.member_id,
+      .position = {raft::Term(store.term()), raft::Index(store.sequence().value())}};
+  PINTLE_RETURN_IF_ERROR(ReadLogTail(replayed->member(), state));
+  PINTLE_RETURN_IF_ERROR(ReadMembers(store, state));
   PINTLE_RETURN_IF_ERROR(storage::MakeFolders(files, snap_dir));
   PINTLE_RETURN_IF_ERROR(storage::MakeFolders(files, wal_dir));
-  PINTLE_RETURN_IF_ERROR(WriteDatabase(files, *store, snap_dir + "/db"));
+  PINTLE_RETURN_IF_ERROR(WriteDatabase(files, store, snap_dir + "/db"));
   PINTLE_RETURN_IF_ERROR(storage::WriteDurably(files, snap_dir + "/" + EtcdSnapName(state.position),
                                                EncodeEtcdSnap(state)));
   return storage::WriteDurably(files, wal_dir + "/" + kFirstEtcdWalName, EncodeEtcdWal(state));

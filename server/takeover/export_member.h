@@ -1,6 +1,6 @@
 // ExportMember: converts a stopped member's data to etcd's formats, the inverse of TakeOver.
 //
-// The store becomes etcd's database and a raft snapshot; the log entries after it become etcd's
+// What is committed becomes etcd's database and a raft snapshot; later entries become etcd's
 // log. IDs, term and vote are kept, so members that stopped at different entries converge by raft.
 //
 // One thread. The member's files are only read. Memory: the key index and the log's tail. Errors
@@ -12,11 +12,13 @@
 #include "absl/status/status.h"
 #include "server/storage/data_dir.h"
 #include "server/storage/file_system.h"
+#include "server/takeover/layout.h"
 
 namespace pintle::server::takeover {
 
 // Creates both directories. Their content is durable when it returns OK.
-absl::Status ExportMember(storage::FileSystem& files, const storage::DataDir& source,
-                          const std::string& snap_dir, const std::string& wal_dir);
+absl::Status ExportMember(storage::FileSystem& files, const Place& own,
+                          const storage::WalIdentity& identity, const std::string& snap_dir,
+                          const std::string& wal_dir);
 
 }  // namespace pintle::server::takeover

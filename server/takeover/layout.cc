@@ -42,6 +42,10 @@ Place Beside(const Place& etcd) {
           .wal_dir = etcd.wal_dir.empty() ? "" : etcd.wal_dir + kOurs};
 }
 
+std::string EtcdWalFolder(const Place& etcd) {
+  return etcd.wal_dir.empty() ? etcd.data_dir + "/member/wal" : etcd.wal_dir;
+}
+
 Found Look(storage::FileSystem& files, const Place& etcd) {
   const std::string member = etcd.data_dir + "/member";
   if (files.Exists(Beside(etcd).data_dir + "/member")) return Found::kTakenOver;

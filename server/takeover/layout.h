@@ -20,6 +20,8 @@ struct Place {
 // Ours, beside etcd's.
 Place Beside(const Place& etcd);
 
+std::string EtcdWalFolder(const Place& etcd);
+
 enum class Found {
   kNothingOfEtcd,  // ours alone, or nothing
   kEtcd,           // etcd's alone

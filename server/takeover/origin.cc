@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/hash64.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "server/backup/guard_file.h"
 #include "server/storage/log/checked_text.h"
@@ -143,12 +144,29 @@ absl::StatusOr<raft::Index> CheckOrigin(storage::FileSystem& files, const Place&
 }
 
 absl::Status MarkOriginOutdated(storage::FileSystem& files, const Place& etcd) {
-  if (files.Exists(etcd.data_dir + kDatabaseFile)) {
-    absl::Status tagged = backup::WriteGuardFile(files, etcd.data_dir + kTagFile);
-    if (absl::IsPermissionDenied(tagged)) return absl::OkStatus();  // etcd's files may be read-only
-    if (!tagged.ok()) return tagged;
+  const std::string database = etcd.data_dir + kDatabaseFile;
+  if (files.Exists(database)) {
+    absl::Status marked = backup::WriteGuardFile(files, etcd.data_dir + kTagFile);
+    if (marked.ok()) marked = MoveIfPresent(files, database, etcd.data_dir + kOutdatedDatabase);
+    if (absl::IsPermissionDenied(marked)) {  // etcd's files may be read-only
+      base::LogWarning("{} is outdated and cannot be renamed: do not copy it as a backup",
+                       database);
+      return absl::OkStatus();
+    }
+    if (!marked.ok()) return marked;
   }
   return backup::WriteGuardFile(files, Beside(etcd).data_dir + kTaggedFile);
+}
+
+absl::Status CheckNotOutdated(storage::FileSystem& files, const std::string& database) {
+  const std::string path = storage::AbsolutePath(database);
+  if (!path.ends_with(kDatabaseFile)) return absl::OkStatus();
+  const std::string data_dir = path.substr(0, path.size() - std::size(kDatabaseFile) + 1);
+  if (!backup::IsGuardFile(files, data_dir + backup::kMigratedGuard)) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrFormat(
+      "%1$s is etcd's database from before the migration, and lacks every write since. To get a "
+      "current one, run: pintle rollback --data-dir=%2$s",
+      database, data_dir));
 }
 
 }  // namespace pintle::server::takeover

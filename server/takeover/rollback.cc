@@ -28,10 +28,14 @@ Place Absolute(const Place& place) {
           place.wal_dir.empty() ? "" : storage::AbsolutePath(place.wal_dir)};
 }
 
+Place OwnPlace(storage::FileSystem& files, const Place& place) {
+  return Look(files, place) == Found::kTakenOver ? Beside(place) : place;
+}
+
 absl::StatusOr<std::unique_ptr<storage::DataDir>> ClaimSource(storage::FileSystem& files,
                                                               const Place& place) {
   const bool migrated = Look(files, place) == Found::kTakenOver;
-  const Place own = migrated ? Beside(place) : place;
+  const Place own = OwnPlace(files, place);
   const std::optional<storage::DataDirIdentity> identity = IdentityIn(files, own.data_dir);
   if (!identity)
     return absl::FailedPreconditionError(place.data_dir + " holds no readable Pintle data");
@@ -52,7 +56,7 @@ absl::Status Stage(storage::FileSystem& files, const Place& place, const storage
   const bool inside = wal_dir.starts_with(member + "/");
   PINTLE_RETURN_IF_ERROR(files.RemoveFolder(staging));
   absl::Status staged =
-      ExportMember(files, source, staging + kNewMember + "/snap",
+      ExportMember(files, OwnPlace(files, place), source.identity(), staging + kNewMember + "/snap",
                    staging + (inside ? kNewMember + wal_dir.substr(member.size()) : kNewWal));
   if (staged.ok() && !inside) staged = storage::WriteDurably(files, staging + kWalDirFile, wal_dir);
   if (!staged.ok()) files.RemoveFolder(staging).IgnoreError();
@@ -109,13 +113,17 @@ absl::StatusOr<std::string> RollBack(storage::FileSystem& files, const Place& gi
   return SwitchToEtcd(files, place.data_dir);
 }
 
-absl::Status CheckRollBack(storage::FileSystem& files, const Place& given) {
+absl::StatusOr<uint64_t> CheckRollBack(storage::FileSystem& files, const Place& given) {
   const Place place = Absolute(given);
-  if (files.Exists(place.data_dir + kReady)) return absl::OkStatus();
+  if (files.Exists(place.data_dir + kReady))
+    return files.FileSize(place.data_dir + kReady + kNewMember + "/snap/db").value_or(0);
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<storage::DataDir> source,
                           ClaimSource(files, place));
   PINTLE_RETURN_IF_ERROR(Stage(files, place, *source));
-  return files.RemoveFolder(place.data_dir + kStaging);
+  absl::StatusOr<uint64_t> bytes =
+      files.FileSize(place.data_dir + kStaging + kNewMember + "/snap/db");
+  PINTLE_RETURN_IF_ERROR(files.RemoveFolder(place.data_dir + kStaging));
+  return bytes;
 }
 
 absl::Status CheckNoPendingRollback(storage::FileSystem& files, const std::string& data_dir) {

@@ -20,8 +20,8 @@ namespace pintle::server::takeover {
 // Returns the directory that holds the previous files.
 absl::StatusOr<std::string> RollBack(storage::FileSystem& files, const Place& given);
 
-// Fails as RollBack would, and changes no data.
-absl::Status CheckRollBack(storage::FileSystem& files, const Place& given);
+// Fails as RollBack would, and changes no data. Returns the size of etcd's database.
+absl::StatusOr<uint64_t> CheckRollBack(storage::FileSystem& files, const Place& given);
 
 // FAILED_PRECONDITION: a rollback was interrupted past its commit point.
 absl::Status CheckNoPendingRollback(storage::FileSystem& files, const std::string& data_dir);

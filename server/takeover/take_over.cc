@@ -13,7 +13,6 @@
 #include "server/storage/log/wal.h"
 #include "server/storage/store/leveldb_backend.h"
 #include "server/takeover/etcd_entry.h"
-#include "server/takeover/etcd_member.h"
 #include "server/takeover/origin.h"
 
 namespace pintle::server::takeover {
@@ -117,13 +116,27 @@ absl::StatusOr<TakenOver> TakeOver(storage::FileSystem& files, const Place& etcd
   PINTLE_ASSIGN_OR_RETURN(
       const EtcdMember member,
       OpenEtcdMember(files, etcd.data_dir, etcd.wal_dir, progress, max_learners));
-  Place unfinished = Beside(etcd);
-  unfinished.data_dir = etcd.data_dir + kUnfinished;
+  return Convert(files, etcd, member, fresh, progress, [&](const std::string& own_dir) {
+    return RecordOrigin(files, etcd, own_dir, member.position.index);
+  });
+}
+
+absl::Status RemoveConverted(storage::FileSystem& files, const Place& etcd) {
+  const Place unfinished{etcd.data_dir + kUnfinished, Beside(etcd).wal_dir};
+  PINTLE_RETURN_IF_ERROR(MoveIfPresent(files, Beside(etcd).data_dir, unfinished.data_dir));
+  return RemoveUnfinished(files, unfinished);
+}
+
+absl::StatusOr<TakenOver> Convert(storage::FileSystem& files, const Place& etcd,
+                                  const EtcdMember& member, storage::DataDirId fresh,
+                                  const backup::StoppableProgress& progress,
+                                  absl::FunctionRef<absl::Status(const std::string&)> complete) {
+  const Place unfinished{etcd.data_dir + kUnfinished, Beside(etcd).wal_dir};
   PINTLE_RETURN_IF_ERROR(RemoveUnfinished(files, unfinished));
   absl::StatusOr<backup::Restored> made = MakeDataDir(files, unfinished, member, fresh, progress);
   if (made.ok()) {
     base::FaultPoint("takeover.made");
-    absl::Status done = RecordOrigin(files, etcd, unfinished.data_dir, member.position.index);
+    absl::Status done = complete(unfinished.data_dir);
     if (done.ok()) done = files.Rename(unfinished.data_dir, Beside(etcd).data_dir);
     if (done.ok()) done = files.SyncFolder(etcd.data_dir);
     if (!done.ok()) made = done;

@@ -15,12 +15,14 @@
 
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "server/backup/progress.h"
 #include "server/backup/restore.h"
 #include "server/storage/data_dir.h"
 #include "server/storage/file_system.h"
+#include "server/takeover/etcd_member.h"
 #include "server/takeover/layout.h"
 
 namespace pintle::server::takeover {
@@ -38,5 +40,13 @@ absl::StatusOr<TakenOver> TakeOver(storage::FileSystem& files, const Place& etcd
                                    storage::DataDirId fresh,
                                    const backup::StoppableProgress& progress,
                                    int64_t max_learners = 1);
+
+// The conversion itself. `complete` runs on the new directory before it gets its name.
+absl::StatusOr<TakenOver> Convert(storage::FileSystem& files, const Place& etcd,
+                                  const EtcdMember& member, storage::DataDirId fresh,
+                                  const backup::StoppableProgress& progress,
+                                  absl::FunctionRef<absl::Status(const std::string&)> complete);
+// Removes the result of Convert, or what an interrupted one has left.
+absl::Status RemoveConverted(storage::FileSystem& files, const Place& etcd);
 
 }  // namespace pintle::server::takeover

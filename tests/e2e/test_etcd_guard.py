@@ -57,7 +57,11 @@ class GuardTest(ServerTest):
         put_and_stop(etcd, "old")
         original = files_in(etcd.data_dir)
         put_and_stop(pintle, "new", signal.SIGKILL)
+        original["member/snap/db.outdated"] = original.pop("member/snap/db")
         self.assertLessEqual(original.items(), files_in(etcd.data_dir).items())
+        restore = run(deploy.BINARY, "snapshot", "restore", etcd.data_dir + "/member/snap/db", "--skip-hash-check",
+                      "--data-dir=" + self.path("stale"), check=False)
+        self.assertIn("lacks every write since", restore.stderr)
         self.fails(etcd, PROXY_GUARD)
         shutil.rmtree(etcd.data_dir + "/member")
         self.fails(etcd, PROXY_GUARD)
@@ -78,12 +82,10 @@ class GuardTest(ServerTest):
         self.assertIn("in use by another process", roll_back(pintle, check=False).stderr)
         pintle.ctl("auth", "enable")
         pintle.process.stop(signal.SIGKILL)
-        self.assertIn("stop it with SIGTERM", roll_back(pintle, check=False).stderr)
-        pintle.start().process.stop(seconds=60)
-        roll_back(pintle, "--dry-run")
+        self.assertIn("leaves no room under its quota", roll_back(pintle, "--dry-run", "--quota-backend-bytes=9999").stderr)
         self.fails(etcd, "not a directory")
 
-        # These stay in the log, and etcd must authorize them as Pintle did.
+        # These are only in the log.
         root = "--user=root:the root"
         pintle.start().ctl(root, "lease", "grant", "9999")
         for denied in (("put", "key", "denied"), ("compaction", str(content["revision"]))):
@@ -175,6 +177,7 @@ class GuardTest(ServerTest):
         put_and_stop(etcd, "old")
         put_and_stop(pintle, "new")
         os.remove(etcd.data_dir + "/member/outdated")  # as in a copy from before the migration
+        os.rename(etcd.data_dir + "/member/snap/db.outdated", etcd.data_dir + "/member/snap/db")
         self.fails(pintle, r"\(and \S+/proxy, to run etcd on it\).*leave \S+/member/wal/pintle in place")
         for name in ("pintle", "member/wal/pintle", "proxy"):
             os.rename(f"{etcd.data_dir}/{name}", self.path(name.replace("/", "-")))

@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <map>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -53,6 +54,42 @@ class EtcdWalTest : public testing::Test {
 
   storage::MemoryFileSystem files_;
 };
+
+TEST_F(EtcdWalTest, AFollowerSeesWhatAReaderOfTheWholeLogSees) {
+  constexpr auto kRunning = EtcdWal::Writer::kRunning;
+  std::mt19937 random(7);
+  EtcdLog log;
+  Keep(log);
+  const auto follower = *EtcdWal::Read(files_, kFolder, kSilent, kRunning);
+  for (uint64_t step = 0, term = 1, index = 0; step < 100; ++step) {
+    if (index > 2 && random() % 8 == 0) {  // a new leader replaces the last entries
+      ++term;
+      index -= 2;
+    }
+    const size_t before = log.bytes().size();
+    log.Entry(term, ++index, std::string(random() % (step % 10 == 0 ? 70'000 : 300), 'd'));
+    const size_t written = before + random() % (log.bytes().size() - before);
+    Keep(log.name(), log.bytes().substr(0, written) + std::string(random() % 2 * 80'000, '\0'));
+    ASSERT_TRUE(follower->ReadMore(kRunning).ok());
+    Keep(log);
+    if (random() % 10 == 0) {
+      log.Cut();
+      Keep(log);
+    }
+    ASSERT_TRUE(follower->ReadMore(kRunning).ok());
+    ASSERT_EQ(Entries(*follower), Entries(**Read())) << step;
+  }
+}
+
+TEST_F(EtcdWalTest, AFollowerNoticesAFileThatItHasMissed) {
+  EtcdLog log;
+  Keep(log);
+  const auto follower = *Read();
+  log.Cut();
+  log.Cut();
+  Keep(log);
+  EXPECT_TRUE(absl::IsAborted(follower->ReadMore(EtcdWal::Writer::kRunning)));
+}
 
 TEST_F(EtcdWalTest, ReadsWhatSeveralFilesSay) {
   EtcdLog log;

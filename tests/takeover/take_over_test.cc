@@ -216,6 +216,15 @@ TEST_F(TakeOverTest, GuardsOnlyWhenEtcdsFilesMayBeOutdated) {
 }
 
 TEST_F(TakeOverTest, RollbackKeepsTheVoteAndTheUncommittedTail) {
+  // A second voter, or the tail would be committed.
+  std::string add_other;
+  EtcdLog::Number(add_other, 3, EtcdLog::kMember + 1);
+  base::AppendBytesField(add_other, 4, R"({"peerURLs":["http://b:2380"]})");
+  log_.Entry(2, 2, add_other, 1);
+  log_.Entry(2, 3, Put("one"));
+  log_.Entry(2, 4, Put("two"));
+  log_.Entry(2, 5, Put("three"));
+  WriteLog();
   ASSERT_TRUE(Take().ok());
   const auto previous = RollBack(*files_, etcd_);
   ASSERT_TRUE(previous.ok()) << previous.status();
