@@ -23,6 +23,7 @@
 #include "server/commands/envtest_main.h"
 #include "server/commands/inspect_main.h"
 #include "server/commands/join_main.h"
+#include "server/commands/migrate_main.h"
 #include "server/commands/rollback_main.h"
 #include "server/commands/snapshot_main.h"
 #include "server/config/config.h"
@@ -197,7 +198,7 @@ int Main(int argc, char** argv) {
   const std::string_view verb = argc > 1 ? argv[1] : "";
   const bool tool = verb == "controllers" || verb == "inspect" || verb == "snapshot" ||
                     verb == "certs" || verb == "kubeconfig" || verb == "page" ||
-                    verb == "rollback" || verb == "join-command";
+                    verb == "rollback" || verb == "join-command" || verb == "migrate";
   OpenEarlyLog(tool ? LogReader::kPerson : LogReader::kMachine);
   if (verb == "controllers") {
     return commands::ControllersMain(argc - 1, argv + 1);
@@ -206,6 +207,7 @@ int Main(int argc, char** argv) {
   if (verb == "kubeconfig") return commands::KubeconfigMain(argc - 1, argv + 1);
   if (verb == "page") return commands::PageMain(argc - 1, argv + 1);
   if (verb == "join-command") return commands::JoinCommandMain(argc - 1, argv + 1);
+  if (verb == "migrate") return commands::MigrateMain(argc - 1, argv + 1);
   if (verb == "rollback") return commands::RollbackMain(argc - 1, argv + 1);
   if (verb == "inspect") {
     return commands::InspectMain(argc - 1, argv + 1);

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "net/io/guarded_executor.h"
+#include "net/io/listen.h"
 #include "net/server.h"
 #include "server/admin/metrics.h"
 #include "server/config/api_urls.h"
@@ -454,7 +455,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   PINTLE_ASSIGN_OR_RETURN(
       replica::ReplicaOptions options,
       ReplicaOptionsOf(own.config, files, tls.peers, std::move(must_stop), wait));
-  options.member.wal.before_append = std::bind_front(&takeover::Guard::BeforeAppend, own.guard);
+  options.member.standby = own.standby != nullptr;
+  if (own.standby == nullptr)
+    options.member.wal.before_append = std::bind_front(&takeover::Guard::BeforeAppend, own.guard);
   options.wait_for_room = std::move(wait);
   Log(spdlog::level::info, "starting an etcd server",
       {{"name", config.name},
@@ -471,7 +474,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   PINTLE_ASSIGN_OR_RETURN(impl.node, replica::ReplicaNode::Start(options));
   impl.connections = BoundConnections(files);
   PINTLE_RETURN_IF_ERROR(impl.StartFaces(config));
+  if (own.standby != nullptr) PINTLE_RETURN_IF_ERROR(own.standby->TakeOver(impl.node->member()));
   PINTLE_RETURN_IF_ERROR(impl.StartListeners(config));
+  net::CloseInheritedSockets();
   impl.io->executor(0).Post([&impl, config] { impl.RenewCertificates(config); });
   for (const Url& url : config.listen_peer_urls) {
     Log(spdlog::level::info, "serving peer traffic", {{"address", Addresses({url})}});

@@ -5,5 +5,7 @@ pintle_sources(pintle_server
     envtest_main.cc
     inspect_main.cc
     join_main.cc
+    migrate_main.cc
     rollback_main.cc
-    snapshot_main.cc)
+    snapshot_main.cc
+    terminal_progress.cc)

@@ -1,10 +1,7 @@
 #include "server/commands/snapshot_main.h"
 
-#include <unistd.h>
-
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <chrono>
 #include <cstdio>
 #include <random>
 
@@ -16,8 +13,10 @@
 #include "server/backup/save.h"
 #include "server/backup/status_text.h"
 #include "server/commands/parse_tool.h"
+#include "server/commands/terminal_progress.h"
 #include "server/config/config.h"
 #include "server/startup/membership.h"
+#include "server/takeover/origin.h"
 
 namespace pintle::server::commands {
 namespace {
@@ -47,21 +46,6 @@ struct SnapshotArguments {
   bool mark_compacted = false;
   uint64_t memory_map_size = 0;
 };
-
-// On a terminal: one line that is overwritten, five times a second.
-backup::Progress TerminalProgress() {
-  using Clock = std::chrono::steady_clock;
-  return [last = Clock::time_point(), shown = isatty(STDERR_FILENO) != 0](
-             const char* what, uint64_t done, uint64_t all) mutable {
-    if (!shown) return;
-    const Clock::time_point now = Clock::now();
-    const bool end = done >= all;
-    if (!end && now - last < std::chrono::milliseconds(200)) return;
-    last = now;
-    std::fprintf(stderr, "\r%s %s of %s\033[K%s", what, backup::HumanBytes(done).c_str(),
-                 backup::HumanBytes(all).c_str(), end ? "\n" : "");
-  };
-}
 
 absl::Status RunSave(const SnapshotArguments& arguments) {
   if (arguments.endpoints.size() != 1) {
@@ -127,6 +111,7 @@ absl::Status RunRestore(const SnapshotArguments& arguments) {
   options.data_dir_id = {.high = uint64_t{random()} << 32 | random(),
                          .low = uint64_t{random()} << 32 | random()};
   const auto files = storage::MakePosixFileSystem();
+  PINTLE_RETURN_IF_ERROR(takeover::CheckNotOutdated(*files, arguments.file));
   const backup::Progress progress = TerminalProgress();
   PINTLE_ASSIGN_OR_RETURN(
       const std::unique_ptr<backup::EtcdSnapshot> snapshot,

@@ -8,6 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "base/status_macros.h"
 #include "server/logging/logging.h"
+#include "server/migration/directory.h"
 #include "server/startup/notify.h"
 #include "server/storage/file_system.h"
 #include "server/takeover/origin.h"
@@ -50,15 +51,25 @@ class Reporter {
   Clock::time_point say_at_;
 };
 
+storage::DataDirId NewDataDirId() {
+  std::random_device random;
+  return {.high = uint64_t{random()} << 32 | random(), .low = uint64_t{random()} << 32 | random()};
+}
+
+Config BesideEtcd(Config config) {
+  const takeover::Place place = takeover::Beside({config.data_dir, config.wal_dir});
+  config.data_dir = place.data_dir;
+  config.wal_dir = place.wal_dir;
+  config.initial_cluster_state = "existing";
+  return config;
+}
+
 absl::Status TakeOverFrom(storage::FileSystem& files, const takeover::Place& etcd,
                           int64_t max_learners, const Wait& wait) {
-  std::random_device random;
-  const storage::DataDirId fresh{.high = uint64_t{random()} << 32 | random(),
-                                 .low = uint64_t{random()} << 32 | random()};
   Reporter reporter(wait);
   PINTLE_ASSIGN_OR_RETURN(const takeover::TakenOver taken,
                           takeover::TakeOver(
-                              files, etcd, fresh,
+                              files, etcd, NewDataDirId(),
                               [&](const char* what, uint64_t done, uint64_t all) {
                                 return reporter.Report(what, done, all);
                               },
@@ -83,23 +94,31 @@ absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const Wait& wait) {
   const auto files = storage::MakePosixFileSystem();
   const takeover::Place etcd{config.data_dir, config.wal_dir};
   PINTLE_RETURN_IF_ERROR(takeover::CheckNoPendingRollback(*files, etcd.data_dir));
+  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<migration::Standby> standby,
+                          migration::Standby::Prepare({.etcd = etcd,
+                                                       .new_id = NewDataDirId(),
+                                                       .max_learners = config.max_learners,
+                                                       .wait = wait}));
+  if (standby != nullptr)
+    return OwnFiles{BesideEtcd(config), takeover::Guard(etcd, raft::Index()), std::move(standby)};
   const takeover::Found found = takeover::Look(*files, etcd);
   // Look cannot see into a directory that belongs to another user, so test the directory itself.
-  if (!files->Exists(takeover::Beside(etcd).data_dir))
+  if (!files->Exists(takeover::Beside(etcd).data_dir) &&
+      !files->Exists(etcd.data_dir + migration::kDirectory))
     PINTLE_RETURN_IF_ERROR(takeover::RemoveMigratedGuard(*files, etcd.data_dir));
   if (found == takeover::Found::kNothingOfEtcd) {
     PINTLE_RETURN_IF_ERROR(takeover::SetAsideEmptyEtcdData(*files, etcd.data_dir));
     return OwnFiles{config, takeover::Guard(etcd, std::nullopt)};
   }
-  if (found == takeover::Found::kEtcd)
-    PINTLE_RETURN_IF_ERROR(TakeOverFrom(*files, etcd, config.max_learners, wait));
+  if (found == takeover::Found::kEtcd) {
+    const absl::Status converted = TakeOverFrom(*files, etcd, config.max_learners, wait);
+    // The remedy is to run etcd once more, which a live migration's fence would prevent.
+    if (absl::IsFailedPrecondition(converted))
+      PINTLE_RETURN_IF_ERROR(takeover::RemoveMigratedGuard(*files, etcd.data_dir));
+    PINTLE_RETURN_IF_ERROR(converted);
+  }
   PINTLE_ASSIGN_OR_RETURN(const raft::Index migrated_at, takeover::CheckOrigin(*files, etcd));
-  Config own = config;
-  const takeover::Place place = takeover::Beside(etcd);
-  own.data_dir = place.data_dir;
-  own.wal_dir = place.wal_dir;
-  own.initial_cluster_state = "existing";
-  return OwnFiles{own, takeover::Guard(etcd, migrated_at)};
+  return OwnFiles{BesideEtcd(config), takeover::Guard(etcd, migrated_at)};
 }
 
 }  // namespace pintle::server

@@ -6,8 +6,11 @@
 // etcd. Blocks; errors are one line and say what to do, and leave etcd's files as they are.
 #pragma once
 
+#include <memory>
+
 #include "absl/status/statusor.h"
 #include "server/config/config.h"
+#include "server/migration/standby.h"
 #include "server/startup/membership.h"
 #include "server/takeover/guard.h"
 
@@ -16,6 +19,8 @@ namespace pintle::server {
 struct OwnFiles {
   Config config;  // with the directories that hold the member's own files
   takeover::Guard guard;
+  // In a live migration: the files are only a copy until this has taken over, and need no guard.
+  std::shared_ptr<migration::Standby> standby{};
 };
 absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const Wait& wait);
 

@@ -42,6 +42,7 @@ class ManualTest(unittest.TestCase):
         pages: dict[str, list[list[str]]] = {
             "pintle": [[]], "pintle-certs": [["certs"]], "pintle-kubeconfig": [["kubeconfig"]],
             "pintle-join-command": [["join-command"]], "pintle-page": [["page"]], "pintle-rollback": [["rollback"]],
+            "pintle-migrate": [["migrate"]],
             "pintle-controllers": [["controllers"]], "pintle-envtest": [["envtest"]],
             "pintle-inspect": [["inspect", verb] for verb in ("wal", "store", "snapshot")],
             "pintle-snapshot": [["snapshot", verb] for verb in ("save", "status", "restore")]}
@@ -70,7 +71,7 @@ class ManualTest(unittest.TestCase):
 
     def test_bash_completes(self) -> None:
         self.assertEqual(self.complete(""), ["certs", "kubeconfig", "join-command", "page", "controllers", "inspect", "snapshot",
-                                             "rollback", "envtest"])
+                                             "migrate", "rollback", "envtest"])
         self.assertEqual(self.complete("snapshot", ""), ["save", "status", "restore"])
         self.assertEqual(self.complete("snapshot", "restore", "--data"), ["--data-dir"])
         self.assertEqual(self.complete("snapshot", "status", "--write-out", "t"), ["table"])

@@ -157,6 +157,21 @@ class PackageTest(unittest.TestCase):
         self.assertEqual(self.get("greeting"), "from etcd")
         self.machine.run("apt purge pintle etcd-server; rm -rf /var/lib/etcd")
 
+    def test_08_then_migrates_a_running_etcd_and_goes_back(self) -> None:
+        def active(unit: str) -> bool:
+            return self.machine.run(f"systemctl is-active {unit}", check=False).strip() == "active"
+
+        self.machine.run("apt install ./pintle_*.deb etcd-server", network=True)
+        self.machine.run("etcdctl put greeting 'from etcd'")
+        self.assertIn("this member runs Pintle", self.machine.shell(guide.blocks("from-etcd.md", "Migrate a running cluster")[0]))
+        self.machine.run("etcdctl put greeting 'from Pintle'; systemctl stop pintle-etcd; systemctl start etcd pintle-etcd")
+        self.assertEqual((active("etcd"), active("pintle-etcd"), self.get("greeting")), (False, True, "from Pintle"))
+        self.assertEqual(self.machine.run("systemctl is-enabled pintle-etcd; systemctl --failed --no-legend"), "enabled\n")
+        self.machine.shell(guide.blocks("from-etcd.md", "Rollback")[0])
+        self.machine.run("systemctl start pintle-etcd")
+        self.assertEqual((active("etcd"), active("pintle-etcd"), self.get("greeting")), (True, False, "from Pintle"))
+        self.machine.run("apt purge pintle etcd-server; rm -rf /var/lib/etcd")
+
     def test_09_image_runs_kubeadms_manifest(self) -> None:
         """What kubelet would do of it: command, folders of the host, the host's network, and then the probes."""
         image = self.follow("Run it in place of kubeadm's etcd").splitlines()[-1]

@@ -51,7 +51,10 @@ MAY_INCLUDE = [
     ("server/logging/", ["base/", "net/", "server/config/", "server/logging/", "server/kube/audit/audit.h"]),
     ("server/startup/", ["base/", "kv/", "raft/", "net/", "server/config/", "server/logging/", "server/startup/",
                          "server/inspect/", "server/keyring/", "server/kube/", "server/replica/", "server/storage/",
-                         "server/takeover/", "server/crypto/public_keys.h"]),
+                         "server/takeover/", "server/migration/", "server/crypto/public_keys.h"]),
+    ("server/migration/", ["base/", "object/", "raft/", "proto/", "net/", "server/backup/", "server/config/",
+                           "server/kube/request/", "server/migration/", "server/replica/", "server/storage/",
+                           "server/takeover/"]),
     ("server/commands/", ["base/", "object/", "net/", "server/", "client/"]),
     ("server/", ["base/", "object/", "kv/", "watch/", "raft/", "proto/", "net/", "server/"]),
     ("bench/micro/", ["base/", "object/", "raft/", "kv/", "watch/", "proto/", "net/", "server/", "bench/"]),
@@ -67,7 +70,7 @@ LAYERS = {
     "client/controllers/": ["framework", "deployment", "replicaset", "disruption", "endpoints", "garbagecollector",
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],
     "server/": ["storage", "replica", "crypto", "backup", "inspect", "takeover", "etcd", "admin", "kube", "page", "keyring",
-                "config", "logging", "startup", "envtest", "commands", "."],
+                "config", "logging", "migration", "startup", "envtest", "commands", "."],
     # After k8s.io/apiserver.
     "server/kube/": ["formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership", "meta", "flowcontrol",
                      "request", "storage", "selection", "response", "metrics", "allocator", "apiextensions", "webhook",
@@ -240,7 +243,7 @@ def check_namespace(path, text):
     shared = [f"pintle::{part}" for part in SHARED_NAMESPACES if folder.startswith(f"pintle::{part}::")]
     if folder.startswith("pintle::server::kube::cel::"):
         shared.append("pintle::server::kube::cel")
-    if folder in [f"pintle::server::{part}" for part in ("config", "logging", "startup")]:
+    if folder in [f"pintle::server::{part}" for part in ("config", "logging", "migration", "startup")]:
         shared.append("pintle::server")
     without_declarations = re.sub(r"^namespace [\w:]+ \{\n(class \w+;\n)+\}", "", text, flags=re.M)
     top = re.findall(r"^namespace (pintle[\w:]*)", without_declarations.replace("::inline object", "::object"), re.M)

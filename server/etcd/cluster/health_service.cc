@@ -43,7 +43,8 @@ class HealthWatch final : public net::GrpcStreamHandler {
 };
 
 void Check(const ServicePtr&, const HealthCheckRequest& request, std::string, CallPtr call) {
-  if (request.service().empty()) {
+  // By the second name, pintle migrate tells a member that has switched from one that runs etcd.
+  if (request.service().empty() || request.service() == "pintle") {
     call->Reply(Encode(HealthCheckResponse::SERVING));
   } else {
     call->Finish(absl::NotFoundError("unknown service"));

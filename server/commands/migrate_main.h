@@ -1,0 +1,8 @@
+// pintle migrate: moves a running etcd member to Pintle.
+#pragma once
+
+namespace pintle::server::commands {
+
+int MigrateMain(int argc, char** argv);
+
+}  // namespace pintle::server::commands

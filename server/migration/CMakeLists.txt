@@ -1,0 +1,13 @@
+pintle_sources(pintle_server
+  COLD
+    agreement.cc
+    control_socket.cc
+    coordinator.cc
+    directory.cc
+    etcd_client.cc
+    etcd_process.cc
+    log_feeder.cc
+    preflight.cc
+    standby.cc
+    static_pod.cc
+    systemd_service.cc)

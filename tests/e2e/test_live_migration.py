@@ -1,0 +1,191 @@
+"""`pintle migrate` on running etcd members under load, with the history checked. etcd and Pintle are plain processes here;
+tests/nodes has them as systemd units and static pods."""
+
+import json
+import os
+import signal
+import subprocess
+import types
+
+import harness
+from fault_cluster import Load
+from harness import deploy, wait_for
+from test_backup import ServerTest, fill, run
+from test_etcd_guard import PROXY_GUARD, roll_back, value
+from test_take_over import SERIES, start_all, tools_of
+
+
+class Machine:
+    """One member: its etcd, its Pintle, and the operator's command."""
+
+    def __init__(self, test, tools, name, **options):
+        self.test, self.data_dir = test, test.path(f"{name}-{tools.series}")
+        self.etcd, self.pintle = (test.server(name, binary, self.data_dir, tools.etcdctl, **options)
+                                  for binary in (tools.etcd, deploy.BINARY))
+        arguments = self.pintle.process.arguments
+        self.pintle.process = deploy.Process(f"{name}-{tools.series}-pintle", test.folder, arguments)
+        self.command = None
+
+    def arguments(self, *more):
+        return [deploy.BINARY, "migrate", *more, "--data-dir=" + self.data_dir, "--no-service"]
+
+    def migrate(self, *more):
+        self.command = subprocess.Popen(self.arguments(*more), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        self.test.addCleanup(self.kill_command, self.command)
+        return self
+
+    @staticmethod
+    def kill_command(command):
+        command.kill()
+        command.communicate()
+
+    def until(self, words):
+        """Reads the command's output, and starts Pintle when it says so."""
+        said = ""
+        for line in self.command.stdout:
+            said += line
+            if "start Pintle now" in line and self.pintle.process.pid() is None:
+                self.pintle.process.start()
+            if words in line:
+                return said
+        raise AssertionError(f"never said {words!r}:\n{said}\n{self.pintle.process.log_tail()}")
+
+    def finish(self):
+        self.until("this member runs Pintle")
+        self.test.assertEqual(self.command.wait(), 0)
+        self.test.assertIsNone(self.etcd.process.pid())
+        self.test.assertEqual(sorted(os.listdir(self.data_dir)), ["member", "pintle", "proxy"])
+
+
+class LiveMigrationTest(ServerTest):
+    def cluster(self, series="3.5", size=3, extra=()):
+        ports = deploy.free_ports(2 * size)
+        peers = ",".join(f"m{i}=http://127.0.0.1:{ports[2 * i + 1]}" for i in range(size))
+        machines = [Machine(self, tools_of(series), f"m{i}", peers=peers, ports=ports[2 * i:2 * i + 2],
+                            extra=["--snapshot-count=500", "--bcrypt-cost=4", *extra]) for i in range(size)]
+        start_all([machine.etcd for machine in machines])
+        return machines
+
+    def load(self, machines):
+        load = Load(types.SimpleNamespace(folder=self.folder, client_urls=lambda: [each.etcd.url for each in machines]),
+                    clients=3)
+        self.addCleanup(load.kill)
+        load.more(100)
+        return load
+
+    def check(self, machines, load):
+        load.more(100)
+        load.finish()
+
+        def hashes():
+            return {machine.pintle.json("endpoint", "hashkv")[0]["HashKV"]["hash"] for machine in machines}
+        wait_for("equal hashes", lambda: len(hashes()) == 1, 30)
+        self.assertEqual(machines[0].pintle.ctl("alarm", "list").stdout, "")
+
+    def migrate_all(self, machines, *more):
+        for machine in machines:
+            machine.migrate(*more).until("comparing hashes")
+        for machine in machines:
+            machine.finish()
+
+    def test_three_members_switch_under_load_and_go_back(self):
+        for series in SERIES:
+            with self.subTest(series):
+                machines = self.cluster(series)
+                members = machines[0].etcd.json("member", "list")["members"]
+                load = self.load(machines)
+                self.migrate_all(machines)
+                self.check(machines, load)
+                self.assertEqual(machines[1].pintle.json("member", "list")["members"], members)
+                self.assertRegex(run(*machines[0].etcd.process.arguments, check=False).stderr, PROXY_GUARD)
+                machines[0].pintle.ctl("put", "key", "written by Pintle")
+                for machine in machines:
+                    machine.pintle.process.stop(signal.SIGKILL)
+                    roll_back(machine.pintle)
+                start_all([machine.etcd for machine in machines])
+                self.assertEqual(value(machines[2].etcd), "written by Pintle")
+                for machine in machines:
+                    machine.etcd.process.stop(signal.SIGKILL)
+
+    def test_the_command_is_killed_at_each_step_and_resumes(self):
+        machines = *others, last = self.cluster()
+        load = self.load(machines)
+        for step in ("start Pintle now", "taking a snapshot", "converting it", "comparing hashes", "waiting for m0, m1"):
+            last.migrate().until(step)
+            last.command.kill()
+            if step == "taking a snapshot":  # it may have got further, which would skip the next step
+                run(*last.arguments("abort"))
+                wait_for("Pintle's end", lambda: last.pintle.process.pid() is None)
+        for machine in others:
+            machine.migrate().until("comparing hashes")
+        last.migrate().until("switching")
+        last.command.kill()
+        for machine in others:
+            machine.finish()
+        load.more(100)
+        last.migrate().finish()
+        self.check(machines, load)
+
+    def test_pintle_is_killed_before_and_during_the_switch(self):
+        machines = self.cluster()
+        last, load = machines[-1], self.load(machines)
+        last.migrate().until("waiting for")
+        last.pintle.process.stop(signal.SIGKILL)
+        last.until("etcd is unchanged")
+        self.assertEqual(os.listdir(last.data_dir), ["member"])
+        for machine in machines:
+            machine.migrate().until("comparing hashes")
+        last.until("switching")
+        last.pintle.process.stop(signal.SIGKILL)
+        wait_for("etcd's end", lambda: last.etcd.process.pid() is None)
+        last.pintle.process.start()
+        for machine in machines:
+            machine.finish()
+        self.check(machines, load)
+
+    def test_an_interruption_or_a_change_of_members_leaves_etcd_as_it_was(self):
+        first, second, _ = self.cluster()
+        first.etcd.ctl("put", "key", "old")
+        revision = first.etcd.json("get", "key")["header"]["revision"]
+        for machine in (first, second):
+            machine.migrate().until("waiting for")
+        first.command.send_signal(signal.SIGINT)
+        first.until("interrupted. etcd is unchanged")
+        second.etcd.ctl("member", "update", format(second.etcd.json("member", "list")["header"]["member_id"], "x"),
+                        "--peer-urls=" + second.etcd.peer_url)
+        second.until("changed during the migration. etcd is unchanged")
+        wait_for("Pintle's end", lambda: first.pintle.process.pid() is None)
+        first.migrate().until("waiting for")
+        first.command.kill()
+        run(*first.arguments("abort"))
+        for machine in (first, second):
+            self.assertEqual(os.listdir(machine.data_dir), ["member"])
+            self.assertEqual(machine.etcd.json("get", "key")["header"]["revision"], revision)
+
+    def test_one_member_with_authentication_and_a_wal_directory(self):
+        key, public = self.path("key"), self.path("public")
+        run("openssl", "ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", key)
+        run("openssl", "ec", "-in", key, "-pubout", "-out", public)
+        [machine] = self.cluster(size=1, extra=["--wal-dir=" + self.path("wal"), "--discovery-srv-name=unused",
+                                                f"--auth-token=jwt,pub-key={public},priv-key={key},sign-method=ES256,ttl=1h"])
+        fill(machine.etcd)
+        machine.etcd.ctl("auth", "enable")
+
+        def post(path, body, token=""):
+            return json.loads(run("curl", "-s", "-H", "Authorization: " + token, machine.etcd.url + "/v3/" + path,
+                                  "-d", json.dumps(body)).stdout)
+        token = post("auth/authenticate", {"name": "root", "password": "the root"})["token"]
+        before = post("kv/put", {"key": "aw=="}, token)["header"]
+        refused = run(*machine.arguments("check", "--json"), check=False)
+        self.assertEqual((refused.returncode, json.loads(refused.stdout)["go"]), (1, False))
+        self.assertRegex(run(*machine.arguments("check", "--user=root:the root")).stdout, r"(?s)disk .* free.*\ngo\n$")
+        self.assertEqual(os.listdir(machine.data_dir), ["member"])
+        machine.migrate("--user=root:the root").finish()
+        wait_for("the migration's last entry", lambda: "finished the migration" in machine.pintle.process.log_tail(100000))
+        self.assertEqual(int(post("kv/put", {"key": "aw=="}, token)["header"]["revision"]), int(before["revision"]) + 1)
+        machine.pintle.process.stop(signal.SIGKILL)
+        self.assertEqual(machine.pintle.start().ctl("--user=root:the root", "get", "k", "--keys-only").stdout.split(), ["k"])
+
+
+if __name__ == "__main__":
+    harness.main()
