@@ -32,6 +32,7 @@ add_subdirectory(config)
 add_subdirectory(logging)
 add_subdirectory(migration)
 add_subdirectory(startup)
+add_subdirectory(api_migration)
 add_subdirectory(envtest)
 add_subdirectory(commands)
 pintle_library(pintle_server

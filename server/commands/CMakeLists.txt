@@ -7,5 +7,6 @@ pintle_sources(pintle_server
     join_main.cc
     migrate_main.cc
     rollback_main.cc
+    running_member.cc
     snapshot_main.cc
     terminal_progress.cc)

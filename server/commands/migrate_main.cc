@@ -1,17 +1,20 @@
 #include "server/commands/migrate_main.h"
 
-#include <unistd.h>
+#include <fcntl.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <csignal>
 #include <iostream>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/status_macros.h"
+#include "server/api_migration/api_check.h"
+#include "server/api_migration/api_switch.h"
+#include "server/api_migration/kubeadm_config.h"
 #include "server/commands/parse_tool.h"
+#include "server/commands/running_member.h"
 #include "server/commands/terminal_progress.h"
 #include "server/migration/agreement.h"
 #include "server/migration/coordinator.h"
@@ -25,32 +28,13 @@ using migration::Finding;
 using migration::MemberProcess;
 
 struct MigrateArguments {
-  std::string data_dir;
-  std::string endpoint;
-  net::ClientTlsFlags tls;
-  std::string user;
-  std::string password;
+  MemberArguments member;
   std::string image;
   bool no_service = false;
+  bool now = false;
+  bool api_server = false;
   bool as_json = false;
 };
-
-// The first one asks for a clean end, the second ends the process.
-bool Interrupted() {
-  static volatile std::sig_atomic_t interrupted = 0;
-  static const bool kInstalled = [] {
-    struct sigaction action {};
-    action.sa_handler = [](int) { interrupted = 1; };
-    action.sa_flags = static_cast<int>(SA_RESETHAND | SA_RESTART);
-    for (const int number : {SIGINT, SIGTERM, SIGHUP}) sigaction(number, &action, nullptr);
-    return std::signal(SIGPIPE, SIG_IGN) != SIG_ERR;
-  }();
-  return kInstalled && interrupted != 0;
-}
-
-void Say(const std::string& text) {
-  std::cout << text << (isatty(STDOUT_FILENO) != 0 ? "\033[K\n" : "\n") << std::flush;
-}
 
 // The migration of the member on this machine.
 class MigrateCommand {
@@ -62,13 +46,15 @@ class MigrateCommand {
     const auto obstacle = [](const char* topic, const absl::Status& status) {
       return Finding{Finding::Level::kObstacle, topic, std::string(status.message())};
     };
-    if (!member_.is_etcd)
-      return {{Finding::Level::kObstacle, "process", "Pintle runs here, and etcd does not"}};
     if (!config_.ok()) return {obstacle("flags", config_.status())};
     if (const absl::Status connected = Connect(); !connected.ok())
       return {obstacle("access", connected)};
+    if (!member_.is_etcd) {
+      return {{arguments_.api_server ? Finding::Level::kOk : Finding::Level::kObstacle, "process",
+               "Pintle runs here, and etcd does not"}};
+    }
     std::vector<Finding> findings = migration::Preflight(member_, *config_, *client_);
-    if (const auto agreement = migration::Agreement::Open(*client_, arguments_.tls);
+    if (const auto agreement = migration::Agreement::Open(*client_, arguments_.member.tls);
         !agreement.ok())
       findings.push_back(obstacle("members", agreement.status()));
     if (service_ == nullptr) {
@@ -82,17 +68,27 @@ class MigrateCommand {
     return findings;
   }
 
+  std::vector<Finding> CheckApi() {
+    if (!Connect().ok()) return {};
+    std::vector<Finding> findings =
+        api_migration::CheckApiSwitch(member_, *client_, arguments_.member.api_flags_from);
+    if (findings.empty() && arguments_.api_server)
+      findings.push_back(
+          {Finding::Level::kObstacle, "objects", "this is not a Kubernetes cluster"});
+    return findings;
+  }
+
   absl::Status Run() {
-    if (member_.is_etcd) {
-      PINTLE_RETURN_IF_ERROR(RefuseObstacles());
-      PINTLE_RETURN_IF_ERROR(migration::Migrate(Describe(), *client_, arguments_.tls));
-    } else if (migration::IsFenced(*files_, Directory()) ||
-               migration::IsMigrated(*files_, Directory())) {
-      PINTLE_RETURN_IF_ERROR(migration::FinishMigration(Describe()));
-    } else {
-      return absl::FailedPreconditionError("etcd is not running: start it, then run this again");
-    }
-    Say("this member runs Pintle");
+    if (!arguments_.api_server) return MigrateStore();
+    if (!api_migration::KubeadmManifests::Of(member_)) return NotKubeadm();
+    // Before the store, too, so that the command does all that was asked or nothing.
+    PINTLE_RETURN_IF_ERROR(Connect());
+    PINTLE_RETURN_IF_ERROR(Refuse(CheckApi()));
+    PINTLE_RETURN_IF_ERROR(MigrateStore());
+    PINTLE_ASSIGN_OR_RETURN(const MemberProcess pintle, MemberProcess::Find(Directory()));
+    PINTLE_RETURN_IF_ERROR(
+        MoveApiServer(pintle, arguments_.member, api_migration::SwitchApiServer));
+    Say("this member serves the Kubernetes API");
     return absl::OkStatus();
   }
 
@@ -103,6 +99,36 @@ class MigrateCommand {
   }
 
  private:
+  absl::Status MigrateStore() {
+    if (member_.is_etcd && arguments_.now) {
+      PINTLE_RETURN_IF_ERROR(config_.status());
+      PINTLE_RETURN_IF_ERROR(migration::MigrateNow(Describe()));
+    } else if (member_.is_etcd) {
+      PINTLE_RETURN_IF_ERROR(Refuse(Check()));
+      PINTLE_RETURN_IF_ERROR(migration::Migrate(Describe(), *client_, arguments_.member.tls));
+    } else if (files_->Exists(Directory() + migration::kDirectory)) {
+      if (!migration::IsFenced(*files_, Directory()) &&
+          !migration::IsMigrated(*files_, Directory()))
+        return absl::FailedPreconditionError("etcd is not running: start it, then run this again");
+      PINTLE_RETURN_IF_ERROR(migration::FinishMigration(Describe()));
+    }
+    Say("this member runs Pintle");
+    if (arguments_.image.empty()) return absl::OkStatus();
+    if (const absl::Status set = api_migration::SetKubeadmEtcdImage(arguments_.image); !set.ok()) {
+      Say(
+          absl::StrCat("warning: kubeadm join --control-plane will fail until the ConfigMap "
+                       "kubeadm-config names Pintle's image: ",
+                       set.message()));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Connect() {
+    if (client_ != nullptr) return absl::OkStatus();
+    PINTLE_ASSIGN_OR_RETURN(client_, ConnectTo(member_, arguments_.member));
+    return absl::OkStatus();
+  }
+
   std::string Directory() const { return member_.directory.path(); }
 
   std::unique_ptr<migration::Service> FindService() const {
@@ -120,41 +146,18 @@ class MigrateCommand {
   migration::Migration Describe() const {
     Interrupted();
     return {.member = member_,
-            .place = {Directory(), config_.ok() ? member_.Resolve(config_->wal_dir) : ""},
+            .place = {Directory(), wal_dir_.valid() ? wal_dir_.path() : ""},
             .service = service_.get(),
             .say = Say,
             .progress = TerminalProgress(),
             .interrupted = Interrupted};
   }
 
-  // By default with the member's own certificate, as etcd's gateway does.
-  absl::Status Connect() {
-    std::string url = arguments_.endpoint;
-    if (url.empty()) url = config_->advertise_client_urls.front();
-    net::ClientTlsFlags& tls = arguments_.tls;
-    const net::TlsOptions& own = config_->client_tls;
-    if (url.starts_with("https:") && tls.ca_file.empty()) {
-      tls.ca_file = member_.Resolve(own.trusted_ca_file);
-      tls.skip_verify = tls.skip_verify || config_->client_auto_tls;
-    }
-    if (url.starts_with("https:") && tls.cert_file.empty() && !own.trusted_ca_file.empty()) {
-      tls.cert_file = member_.Resolve(own.cert_file);
-      tls.key_file = member_.Resolve(own.key_file);
-    }
-    PINTLE_ASSIGN_OR_RETURN(const std::vector<net::Endpoint> endpoints,
-                            net::ParseEndpoints(url, tls));
-    PINTLE_ASSIGN_OR_RETURN(auto credentials,
-                            backup::CredentialsOf(arguments_.user, arguments_.password));
-    client_ = std::make_unique<migration::EtcdClient>(
-        migration::ClientSettings{endpoints.front(), std::move(credentials)});
-    return absl::OkStatus();
-  }
-
   // A migration that is resumed has used its disk space, and etcd may have lost its quorum to
   // Pintle.
-  absl::Status RefuseObstacles() {
+  absl::Status Refuse(const std::vector<Finding>& findings) const {
     const bool resumed = files_->Exists(Directory() + migration::kDirectory);
-    for (const Finding& finding : Check()) {
+    for (const Finding& finding : findings) {
       if (finding.level == Finding::Level::kWarning) Say("warning: " + finding.text);
       if (finding.level != Finding::Level::kObstacle) continue;
       if (resumed && (finding.topic == "disk" || finding.topic == "health")) continue;
@@ -167,45 +170,58 @@ class MigrateCommand {
   MigrateArguments arguments_;
   const MemberProcess member_;
   const absl::StatusOr<Config> config_ = member_.ReadConfig();
+  // Opened now, since the path through /proc ends with the process.
+  const migration::Descriptor wal_dir_{
+      config_.ok() ? open(member_.Resolve(config_->wal_dir).c_str(), O_DIRECTORY | O_CLOEXEC) : -1};
   const std::unique_ptr<storage::FileSystem> files_ = storage::MakePosixFileSystem();
   const std::unique_ptr<migration::Service> service_;
   std::unique_ptr<migration::EtcdClient> client_;
 };
 
-int PrintFindings(const std::vector<Finding>& findings, bool as_json) {
-  const bool go = std::ranges::count(findings, Finding::Level::kObstacle, &Finding::level) == 0;
-  nlohmann::json report{{"go", go}};
+bool IsGo(const std::vector<Finding>& findings) {
+  return std::ranges::count(findings, Finding::Level::kObstacle, &Finding::level) == 0;
+}
+
+nlohmann::json Section(const std::vector<Finding>& findings, std::string& lines) {
+  nlohmann::json section{{"go", IsGo(findings)}};
   for (const auto& [level, topic, text] : findings) {
     const char* name = std::array{"ok", "warning", "obstacle"}[static_cast<size_t>(level)];
-    report["findings"].push_back({{"level", name}, {"topic", topic}, {"text", text}});
-    if (!as_json) std::cout << absl::StrFormat("%-9s %-8s %s\n", name, topic, text);
+    section["findings"].push_back({{"level", name}, {"topic", topic}, {"text", text}});
+    absl::StrAppendFormat(&lines, "%-9s %-8s %s\n", name, topic, text);
   }
-  if (as_json)
-    std::cout << report.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) << '\n';
-  if (!as_json) std::cout << (go ? "go\n" : "no go\n");
+  return section;
+}
+
+int PrintFindings(const std::vector<Finding>& store, const std::vector<Finding>& api,
+                  const MigrateArguments& arguments) {
+  const bool go = IsGo(store) && (!arguments.api_server || IsGo(api));
+  std::string lines;
+  nlohmann::json report = Section(store, lines);
+  report["go"] = go;
+  if (!api.empty()) {
+    lines += IsGo(api) ? "\nThe API server can be switched too:\n"
+                       : "\nThe API server cannot be switched:\n";
+    report["apiServer"] = Section(api, lines);
+    lines += arguments.api_server ? "\n" : "\nFor the store alone:\n";
+  }
+  lines += go ? "go" : "no go";
+  if (arguments.as_json)
+    lines = report.dump(2, ' ', false, nlohmann::json::error_handler_t::replace);
+  std::cout << lines << '\n';
   return go ? 0 : 1;
 }
 
 void AddMigrateOptions(CLI::App& app, MigrateArguments& arguments) {
-  net::ClientTlsFlags& tls = arguments.tls;
-  app.add_option("--data-dir", arguments.data_dir,
+  app.add_option("--data-dir", arguments.member.data_dir,
                  "etcd's data directory, if several members run here");
+  app.add_flag("--api-server", arguments.api_server,
+               "After the store, also replace kubeadm's kube-apiserver");
   app.add_option("--image", arguments.image, "Pintle's image, if etcd is a static pod");
   app.add_flag("--no-service", arguments.no_service,
                "Do not create a systemd unit or a static pod");
-  app.add_option("--endpoint", arguments.endpoint,
-                 "This member's client URL (default: the one it advertises)");
-  app.add_option("--cacert", tls.ca_file, "CA bundle (default: etcd's --trusted-ca-file)")
-      ->envname("ETCDCTL_CACERT");
-  app.add_option("--cert", tls.cert_file, "Client certificate (default: etcd's --cert-file)")
-      ->envname("ETCDCTL_CERT");
-  app.add_option("--key", tls.key_file, "Its private key")->envname("ETCDCTL_KEY");
-  app.add_flag("--insecure-skip-tls-verify", tls.skip_verify,
-               "Do not verify the members' certificates");
-  app.add_option("--user", arguments.user, "root[:password], if authentication is enabled")
-      ->envname("ETCDCTL_USER");
-  app.add_option("--password", arguments.password, "That user's password")
-      ->envname("ETCDCTL_PASSWORD");
+  app.add_flag("--now", arguments.now,
+               "Switch without preparation, because the other members already have");
+  AddMemberOptions(app, arguments.member);
 }
 
 }  // namespace
@@ -223,17 +239,19 @@ int MigrateMain(int argc, char** argv) {
   CLI::App* check =
       app.add_subcommand("check", "Report whether the migration can run; change nothing");
   check->add_flag("--json", arguments.as_json, "Print the report as JSON");
+  check->add_option("--api-flags-from", arguments.member.api_flags_from,
+                    "kube-apiserver's manifest or command line, if it runs elsewhere");
   const CLI::App* abort = app.add_subcommand("abort", "Undo a migration that has not switched yet");
   if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
-  absl::StatusOr<MemberProcess> member = MemberProcess::Find(arguments.data_dir);
+  absl::StatusOr<MemberProcess> member = MemberProcess::Find(arguments.member.data_dir);
   absl::Status done = member.status();
   if (member.ok()) {
     MigrateCommand command(arguments, *std::move(member));
-    if (check->parsed()) return PrintFindings(command.Check(), arguments.as_json);
+    if (check->parsed()) return PrintFindings(command.Check(), command.CheckApi(), arguments);
     done = abort->parsed() ? command.Abort() : command.Run();
   } else if (check->parsed()) {
-    return PrintFindings({{Finding::Level::kObstacle, "process", std::string(done.message())}},
-                         arguments.as_json);
+    return PrintFindings({{Finding::Level::kObstacle, "process", std::string(done.message())}}, {},
+                         arguments);
   }
   if (!done.ok()) std::cerr << "pintle: " << done.message() << '\n';
   return done.ok() ? 0 : 1;

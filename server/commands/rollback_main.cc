@@ -6,7 +6,9 @@
 #include <string>
 
 #include "base/status_macros.h"
+#include "server/api_migration/api_check.h"
 #include "server/commands/parse_tool.h"
+#include "server/commands/running_member.h"
 #include "server/takeover/rollback.h"
 
 namespace pintle::server::commands {
@@ -27,16 +29,36 @@ void ReportSize(uint64_t bytes, int64_t quota) {
             << " MiB; its --quota-backend-bytes must be above that\n";
 }
 
-absl::Status RunRollback(const takeover::Place& place, int64_t quota, bool dry_run) {
+void ReportObjects(const std::vector<migration::Finding>& findings) {
+  if (!findings.empty()) std::cerr << "pintle: warning: for an older kube-apiserver:\n";
+  for (const migration::Finding& finding : findings) std::cerr << "  " << finding.text << '\n';
+}
+
+absl::Status RollBackApi(MemberArguments& arguments, bool dry_run) {
+  PINTLE_ASSIGN_OR_RETURN(const migration::MemberProcess member,
+                          migration::MemberProcess::Find(arguments.data_dir));
+  PINTLE_ASSIGN_OR_RETURN(const auto client, ConnectTo(member, arguments));
+  ReportObjects(api_migration::CheckApiRollback(member, *client));
+  if (dry_run) return absl::OkStatus();
+  PINTLE_RETURN_IF_ERROR(MoveApiServer(member, arguments, api_migration::RollBackApiServer));
+  Say("kube-apiserver serves the Kubernetes API");
+  return absl::OkStatus();
+}
+
+absl::Status RunRollback(const takeover::Place& place, int64_t quota,
+                         const std::string& encryption_file, bool dry_run) {
   const auto files = storage::MakePosixFileSystem();
+  const auto report = [&](const std::string& database) {
+    ReportSize(files->FileSize(database).value_or(0), quota);
+    ReportObjects(api_migration::CheckApiRollback(database, encryption_file));
+  };
   if (dry_run) {
-    PINTLE_ASSIGN_OR_RETURN(const uint64_t bytes, takeover::CheckRollBack(*files, place));
-    ReportSize(bytes, quota);
+    PINTLE_RETURN_IF_ERROR(takeover::CheckRollBack(*files, place, report));
     std::cout << place.data_dir << " can be rolled back\n";
     return absl::OkStatus();
   }
   PINTLE_ASSIGN_OR_RETURN(const std::string previous, takeover::RollBack(*files, place));
-  ReportSize(files->FileSize(place.data_dir + "/member/snap/db").value_or(0), quota);
+  report(place.data_dir + "/member/snap/db");
   std::cout << place.data_dir << " is now an etcd data directory; the previous files are in "
             << previous
             << "\n"
@@ -54,15 +76,27 @@ int RollbackMain(int argc, char** argv) {
   takeover::Place place;
   int64_t quota = 0;
   bool dry_run = false;
+  bool api_server = false;
+  std::string encryption_file;
+  MemberArguments running;
   app.add_option("--data-dir", place.data_dir, "The member's --data-dir")
-      ->required()
       ->check(CLI::ExistingDirectory.description(""));
   app.add_option("--wal-dir", place.wal_dir, "The member's --wal-dir, if it has one");
   app.add_option("--quota-backend-bytes", quota,
                  "etcd's quota, to warn if the database would exceed it (default 2 GiB)");
   app.add_flag("--dry-run", dry_run, "Convert the data, then discard the result");
+  app.add_option("--encryption-provider-config", encryption_file,
+                 "kube-apiserver's file, to examine encrypted objects too");
+  app.add_flag("--api-server", api_server,
+               "Only put kubeadm's kube-apiserver back; the member must be running");
+  AddMemberOptions(app, running);
+  app.callback([&] {
+    if (!api_server && place.data_dir.empty()) throw CLI::RequiredError("--data-dir");
+  });
   if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
-  const absl::Status done = RunRollback(place, quota, dry_run);
+  running.data_dir = place.data_dir;
+  const absl::Status done = api_server ? RollBackApi(running, dry_run)
+                                       : RunRollback(place, quota, encryption_file, dry_run);
   if (!done.ok()) std::cerr << "pintle: " << done.message() << '\n';
   return done.ok() ? 0 : 1;
 }

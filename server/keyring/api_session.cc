@@ -35,11 +35,13 @@ absl::StatusOr<std::unique_ptr<ApiSession>> ApiSession::Open(const Keyring& keyr
                           net::ParseEndpoints(url, {.ca_file = files[0]->path(),
                                                     .cert_file = files[1]->path(),
                                                     .key_file = files[2]->path()}));
-  const net::Endpoint& server = endpoints.front();
-  session->client_ =
-      std::make_unique<net::HttpClient>(session->threads_.executor(0), server.host, server.port,
-                                        net::HttpClientOptions{.tls = server.tls});
+  session->Connect(endpoints.front());
   return session;
+}
+
+void ApiSession::Connect(const net::Endpoint& server) {
+  client_ = std::make_unique<net::HttpClient>(threads_.executor(0), server.host, server.port,
+                                              net::HttpClientOptions{.tls = server.tls});
 }
 
 absl::StatusOr<net::HttpClientResponse> ApiSession::Send(net::HttpClientRequest request) {

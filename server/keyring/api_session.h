@@ -1,4 +1,4 @@
-// ApiSession: blocking requests to the Kubernetes API, for commands that have a keyring. The client
+// ApiSession: blocking requests to the Kubernetes API, for commands. With a keyring, the client
 // certificate is issued for the session and is on no disk. One thread.
 #pragma once
 
@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "net/client/endpoint.h"
 #include "net/client/http_client.h"
 #include "net/server.h"
 #include "net/tls/memory_file.h"
@@ -25,6 +26,7 @@ class ApiSession {
                                                           const std::string& user,
                                                           const std::vector<std::string>& groups,
                                                           absl::Duration lifetime);
+  explicit ApiSession(const net::Endpoint& server) { Connect(server); }
   ~ApiSession() { threads_.Stop(); }
   ApiSession(const ApiSession&) = delete;
   ApiSession& operator=(const ApiSession&) = delete;
@@ -33,6 +35,7 @@ class ApiSession {
 
  private:
   ApiSession() = default;
+  void Connect(const net::Endpoint& server);
 
   std::vector<std::shared_ptr<net::MemoryFile>> files_;
   net::IoThreads threads_{1};

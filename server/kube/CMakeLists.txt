@@ -218,6 +218,7 @@ pintle_sources(pintle_kube
     response/table.cc
     status_pages.cc
     storage/encryption/encryption_config.cc
+    storage/older_releases.cc
     storage/server_leases.cc
     storage/stored_versions.cc
     subresources/backends.cc

@@ -79,7 +79,7 @@ bool MayBeAdded(std::string_view path) {
 }
 
 absl::StatusOr<ServiceAddresses> AddressesOf(const KubeOptions& options,
-                                             const replica::LocalMember& member) {
+                                             const replica::LocalMember* member) {
   constexpr uint32_t kLevelWithoutBitmap = 4;
   PINTLE_ASSIGN_OR_RETURN(std::vector<IpPrefix> ranges,
                           ParseServiceRanges(options.service_cluster_ip_range));
@@ -89,7 +89,13 @@ absl::StatusOr<ServiceAddresses> AddressesOf(const KubeOptions& options,
                                              options.service_node_port_range,
                                              "' is not a port range like 30000-32767"));
   return ServiceAddresses{std::move(ranges), *ports,
-                          [&member] { return member.feature_level() < kLevelWithoutBitmap; }};
+                          [member] { return member->feature_level() < kLevelWithoutBitmap; }};
+}
+
+absl::StatusOr<AdmissionPlugins> PluginsOf(const KubeOptions& options) {
+  return AdmissionPlugins::Create(options.enabled_admission_plugins,
+                                  options.disabled_admission_plugins,
+                                  options.authorization == Authorization::kRbac, options.admission);
 }
 
 }  // namespace
@@ -481,7 +487,7 @@ absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(replica::LocalMember&
 absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(
     replica::LocalMember& member, KubeOptions options,
     std::unique_ptr<Authenticator> authenticator) {
-  PINTLE_ASSIGN_OR_RETURN(ServiceAddresses addresses, AddressesOf(options, member));
+  PINTLE_ASSIGN_OR_RETURN(ServiceAddresses addresses, AddressesOf(options, &member));
   if (options.bookmark_interval <= absl::ZeroDuration() ||
       options.default_watch_timeout <= absl::ZeroDuration())
     return absl::InvalidArgumentError("bookmark interval and watch timeout must be positive");
@@ -490,10 +496,7 @@ absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(
   if (const absl::Duration kept = options.compaction.interval; kept > absl::ZeroDuration())
     options.bookmark_interval =
         std::min(options.bookmark_interval, std::max(kept / 2, absl::Seconds(5)));
-  PINTLE_ASSIGN_OR_RETURN(const AdmissionPlugins admission,
-                          AdmissionPlugins::Create(
-                              options.enabled_admission_plugins, options.disabled_admission_plugins,
-                              options.authorization == Authorization::kRbac, options.admission));
+  PINTLE_ASSIGN_OR_RETURN(const AdmissionPlugins admission, PluginsOf(options));
   PINTLE_ASSIGN_OR_RETURN(std::vector<const Resource*> served,
                           ServedResources(options.runtime_config));
   PINTLE_ASSIGN_OR_RETURN(NodeClients nodes, NodeClients::Create(options.kubelet));
@@ -501,6 +504,13 @@ absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(
                                      std::move(served), admission, std::move(nodes));
   PINTLE_RETURN_IF_ERROR(impl->SetUpAccess(std::move(authenticator)));
   return std::unique_ptr<KubeFace>(new KubeFace(std::move(impl)));
+}
+
+absl::Status KubeFace::Check(const KubeOptions& options) {
+  PINTLE_RETURN_IF_ERROR(AddressesOf(options, nullptr).status());
+  PINTLE_RETURN_IF_ERROR(PluginsOf(options).status());
+  PINTLE_RETURN_IF_ERROR(ServedResources(options.runtime_config).status());
+  return NodeClients::Create(options.kubelet).status();
 }
 
 KubeFace::KubeFace(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}

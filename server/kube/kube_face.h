@@ -35,6 +35,8 @@ class KubeFace : public net::HttpHandler {
   static absl::StatusOr<std::unique_ptr<KubeFace>> Create(
       replica::LocalMember& member, KubeOptions options,
       std::unique_ptr<Authenticator> authenticator);
+  // Finds the errors of Create that need no member.
+  static absl::Status Check(const KubeOptions& options);
   ~KubeFace() override;
 
   void Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange) override;

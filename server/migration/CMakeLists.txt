@@ -8,6 +8,8 @@ pintle_sources(pintle_server
     etcd_process.cc
     log_feeder.cc
     preflight.cc
+    proc.cc
     standby.cc
     static_pod.cc
-    systemd_service.cc)
+    systemd_service.cc
+    token_copier.cc)

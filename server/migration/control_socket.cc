@@ -14,7 +14,7 @@
 namespace pintle::server::migration {
 namespace {
 
-constexpr size_t kMaxMessageBytes = 4096;
+constexpr size_t kMaxMessageBytes = size_t{64} << 10;
 constexpr size_t kMaxSockets = 64;
 
 struct ControlAddress {

@@ -2,7 +2,9 @@
 // JSON request and one response per connection.
 //
 //   {"do": "status"}              {"stage": "waiting"}, {"stage": "converting", "done", "all"} or
-//                                 {"stage": "following", "revision", "caught_up"}
+//                                 {"stage": "following", "revision", "caught_up"}, with
+//                                 "auth_revision" if authentication is enabled
+//   {"do": "adopt", "tokens", "auth_revision"}   the status; "tokens" maps each to its user
 //   {"do": "convert"}             the status; the snapshot file is complete
 //   {"do": "hash", "revision"}    {"hash", "compact_revision", "hash_revision"}
 //   {"do": "inherit"}             the status; etcd's listening sockets are attached

@@ -15,6 +15,7 @@
 #include "server/migration/agreement.h"
 #include "server/migration/control_socket.h"
 #include "server/migration/directory.h"
+#include "server/migration/token_copier.h"
 #include "server/storage/log/checked_text.h"
 #include "server/takeover/guard.h"
 #include "server/takeover/take_over.h"
@@ -27,6 +28,7 @@ constexpr absl::Duration kStartTimeout = absl::Minutes(5);
 constexpr absl::Duration kHashTimeout = absl::Minutes(30);
 // From the decision to the kill: the other members learn of it from etcd.
 constexpr absl::Duration kNoticePeriod = absl::Milliseconds(500);
+constexpr absl::Duration kTokenInterval = absl::Seconds(10);
 constexpr int kHashAttempts = 20;
 
 class Coordinator {
@@ -41,7 +43,15 @@ class Coordinator {
     if (status.value("stage", "") == "waiting") PINTLE_RETURN_IF_ERROR(SendSnapshot(client));
     PINTLE_RETURN_IF_ERROR(WaitUntilFollowing().status());
     PINTLE_RETURN_IF_ERROR(CompareHashes(client));
-    return WaitForOthers(agreement);
+    TokenCopier tokens(*files_, migration_.place, client);
+    return WaitForOthers(agreement, tokens);
+  }
+
+  absl::Status SwitchUnprepared() {
+    PINTLE_RETURN_IF_ERROR(StartStandby());
+    PINTLE_RETURN_IF_ERROR(StandbyStatus().status());
+    PINTLE_RETURN_IF_ERROR(Switch());
+    return Finish();
   }
 
   absl::Status Switch() {
@@ -195,11 +205,18 @@ class Coordinator {
         absl::StrCat("found no revision at which to compare the hashes. ", problem.message()));
   }
 
-  absl::Status WaitForOthers(Agreement& agreement) const {
+  absl::Status WaitForOthers(Agreement& agreement, TokenCopier& tokens) const {
     std::vector<std::string> missing;
     std::vector<std::string> said;
     absl::Time next_look = absl::InfinitePast();
+    absl::Time next_copy = absl::InfinitePast();
     for (;; absl::SleepFor(kPoll)) {
+      if (absl::Now() > next_copy) {
+        if (const absl::Status copied = tokens.Copy(); !copied.ok())
+          migration_.say(
+              absl::StrCat("warning: clients may have to log in again: ", copied.message()));
+        next_copy = absl::Now() + kTokenInterval;
+      }
       if (const absl::Status ready = CheckReady(); !ready.ok())
         return agreement.Withdraw() == Agreement::Decision::kSwitch ? absl::OkStatus() : ready;
       if (agreement.Offer(missing) == Agreement::Decision::kSwitch) return absl::OkStatus();
@@ -246,6 +263,10 @@ absl::Status Migrate(const Migration& migration, EtcdClient& client,
   absl::SleepFor(kNoticePeriod);
   agreement.CleanUp();
   return absl::OkStatus();
+}
+
+absl::Status MigrateNow(const Migration& migration) {
+  return Coordinator(migration).SwitchUnprepared();
 }
 
 absl::Status FinishMigration(const Migration& migration) { return Coordinator(migration).Finish(); }

@@ -28,6 +28,9 @@ struct Migration {
 // `member` is etcd. A failure or an interruption before the switch is followed by Abort.
 absl::Status Migrate(const Migration& migration, EtcdClient& client,
                      const net::ClientTlsFlags& tls);
+// For a member whose etcd cannot serve because the others have switched: kills etcd at once, and
+// Pintle converts its files.
+absl::Status MigrateNow(const Migration& migration);
 // The rest of it, once etcd has been fenced and killed.
 absl::Status FinishMigration(const Migration& migration);
 // Removes all that a migration has added. FAILED_PRECONDITION: it is too late for that.

@@ -38,10 +38,19 @@ bool EtcdClient::IsPintle() {
       .ok();
 }
 
+bool EtcdClient::AcceptsToken(const std::string& token) {
+  etcdserverpb::RangeRequest request;
+  request.set_key("pintle migrate");
+  request.set_serializable(true);
+  const absl::Status status =
+      Send("/etcdserverpb.KV/Range", request.SerializeAsString(), absl::Seconds(5), token).status();
+  return status.ok() || absl::IsPermissionDenied(status);
+}
+
 absl::StatusOr<std::string> EtcdClient::CallAsUser(const std::string& path,
                                                    const std::string& request,
                                                    absl::Duration timeout) {
-  absl::StatusOr<std::string> response = Send(path, request, timeout);
+  absl::StatusOr<std::string> response = Send(path, request, timeout, token_);
   if (!settings_.credentials || !NeedsLogin(response.status())) return response;
   etcdserverpb::AuthenticateRequest login;
   login.set_name(settings_.credentials->user);
@@ -51,25 +60,26 @@ absl::StatusOr<std::string> EtcdClient::CallAsUser(const std::string& path,
                                                         login.SerializeAsString(), timeout));
   etcdserverpb::AuthenticateResponse granted;
   if (granted.ParseFromString(bytes)) token_ = granted.token();
-  return Send(path, request, timeout);
+  return Send(path, request, timeout, token_);
 }
 
 absl::StatusOr<std::string> EtcdClient::Send(const std::string& path, const std::string& request,
-                                             absl::Duration timeout) {
+                                             absl::Duration timeout, const std::string& token) {
   std::promise<absl::StatusOr<std::string>> promise;
   std::future<absl::StatusOr<std::string>> response = promise.get_future();
-  thread_.executor(0).Post([this, path, request, timeout, promise = std::move(promise)]() mutable {
-    const net::Endpoint& member = settings_.endpoint;
-    if (channel_ == nullptr)
-      channel_ = std::make_unique<net::GrpcChannel>(thread_.executor(0), member.host, member.port,
-                                                    member.tls);
-    channel_->Unary(
-        path, request, timeout,
-        [promise = std::move(promise)](absl::StatusOr<std::string> result) mutable {
-          promise.set_value(std::move(result));
-        },
-        token_);
-  });
+  thread_.executor(0).Post(
+      [this, path, request, timeout, token, promise = std::move(promise)]() mutable {
+        const net::Endpoint& member = settings_.endpoint;
+        if (channel_ == nullptr)
+          channel_ = std::make_unique<net::GrpcChannel>(thread_.executor(0), member.host,
+                                                        member.port, member.tls);
+        channel_->Unary(
+            path, request, timeout,
+            [promise = std::move(promise)](absl::StatusOr<std::string> result) mutable {
+              promise.set_value(std::move(result));
+            },
+            token);
+      });
   return response.get();
 }
 

@@ -43,12 +43,14 @@ class EtcdClient {
   }
 
   bool IsPintle();
+  // A simple token that is accepted starts its TTL again.
+  bool AcceptsToken(const std::string& token);
 
  private:
   absl::StatusOr<std::string> CallAsUser(const std::string& path, const std::string& request,
                                          absl::Duration timeout);
   absl::StatusOr<std::string> Send(const std::string& path, const std::string& request,
-                                   absl::Duration timeout);
+                                   absl::Duration timeout, const std::string& token = "");
 
   const ClientSettings settings_;
   net::IoThreads thread_{1};

@@ -9,58 +9,24 @@
 #include <cerrno>
 #include <csignal>
 #include <filesystem>
-#include <fstream>
-#include <sstream>
 
 #include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 #include "server/migration/directory.h"
+#include "server/migration/proc.h"
 
 namespace pintle::server::migration {
 namespace {
-
-std::string ProcPath(pid_t pid, const char* name) { return absl::StrCat("/proc/", pid, "/", name); }
-
-std::string ProcText(pid_t pid, const char* name) {
-  std::ostringstream text;
-  text << std::ifstream(ProcPath(pid, name)).rdbuf();
-  return text.str();
-}
-
-std::vector<std::string> ProcList(pid_t pid, const char* name) {
-  std::vector<std::string> items = absl::StrSplit(ProcText(pid, name), '\0');
-  items.pop_back();  // each item ends in a separator
-  return items;
-}
-
-std::string LinkTarget(const std::string& path) {
-  std::error_code ignored;
-  return std::filesystem::read_symlink(path, ignored);
-}
-
-// The entries of a directory of /proc whose names are numbers.
-std::vector<int> NumbersIn(const std::string& directory) {
-  std::vector<int> numbers;
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
-       entry.increment(error)) {
-    if (int number = 0; absl::SimpleAtoi(entry->path().filename().string(), &number))
-      numbers.push_back(number);
-  }
-  return numbers;
-}
 
 // By the files that it has open: in a container, Pintle is called etcd too.
 void Identify(MemberProcess& process) {
   const std::string directory = ProcPath(process.pid, "fd");
   for (const int number : NumbersIn(directory)) {
     const std::string path = LinkTarget(absl::StrCat(directory, "/", number));
-    for (const std::string name :
-         {kLockFile, "/pintle/member/lock", "/pintle.unfinished/member/lock", kDatabase}) {
+    for (const std::string name : {kLockFile, "/pintle/member/lock",
+                                   "/pintle.unfinished/member/lock", "/member/lock", kDatabase}) {
       if (!path.ends_with(name)) continue;
       process.data_dir = path.substr(0, path.size() - name.size());
       process.is_etcd = name == kDatabase;
@@ -117,7 +83,7 @@ absl::StatusOr<MemberProcess> MemberProcess::Find(const std::string& data_dir) {
                                        absl::StrJoin(found, ", ", name));
 }
 
-absl::StatusOr<Config> MemberProcess::ReadConfig() const {
+absl::StatusOr<Config> MemberProcess::ReadConfig(const ApiServerFlags* api_server) const {
   std::vector<std::string> arguments = ProcList(pid, "cmdline");
   std::vector<std::string> environment = ProcList(pid, "environ");
   if (arguments.empty()) return absl::NotFoundError("etcd has exited");
@@ -133,7 +99,16 @@ absl::StatusOr<Config> MemberProcess::ReadConfig() const {
       }
     }
   }
-  PINTLE_ASSIGN_OR_RETURN(Invocation invocation, ParseCommandLine(arguments, environment));
+  // The files that it names may exist only in the member's container.
+  constexpr std::string_view kFlagsFrom = "--api-flags-from=";
+  std::string flags_from;
+  std::erase_if(arguments, [&](const std::string& each) {
+    if (each.starts_with(kFlagsFrom)) flags_from = each.substr(kFlagsFrom.size());
+    return each.starts_with(kFlagsFrom);
+  });
+  PINTLE_ASSIGN_OR_RETURN(Invocation invocation,
+                          ParseCommandLine(arguments, environment, api_server));
+  if (!flags_from.empty()) invocation.config.api.flags_from = flags_from;
   return std::move(invocation.config);
 }
 

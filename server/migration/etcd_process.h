@@ -20,7 +20,7 @@ struct MemberProcess {
   static absl::StatusOr<MemberProcess> Find(const std::string& data_dir);
 
   // Its flags, variables and configuration file, as Pintle reads them.
-  absl::StatusOr<Config> ReadConfig() const;
+  absl::StatusOr<Config> ReadConfig(const ApiServerFlags* api_server = nullptr) const;
   // Where this process finds a file that the member calls `path`. Empty stays empty.
   std::string Resolve(const std::string& path) const;
   std::string Program() const;

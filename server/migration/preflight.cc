@@ -35,7 +35,8 @@ class Checks {
     if (!status.ok()) {
       Add(Level::kObstacle, "access",
           absl::StrCat("etcd's status cannot be read (", status.status().message(),
-                       "): see --endpoint, --cacert, --cert, --key and --user"));
+                       "): see --endpoint, --cacert, --cert, --key and --user, or --now if the "
+                       "others have switched"));
       return std::move(findings_);
     }
     Version(status->version());

@@ -34,6 +34,7 @@ std::string SystemdUnitOf(const MemberProcess& process);
 std::unique_ptr<Service> SystemdService(std::string unit);
 
 inline constexpr char kKubeadmManifest[] = "/etc/kubernetes/manifests/etcd.yaml";
+absl::Status WriteManifest(const std::string& path, const std::string& text);
 // Empty: the process does not run in a pod, or there is no manifest of kubeadm's.
 std::string StaticPodOf(const MemberProcess& process);
 std::unique_ptr<Service> StaticPod(std::string manifest, std::string image);

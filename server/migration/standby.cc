@@ -91,6 +91,7 @@ absl::Status Standby::Follow() {
     status_ = {{"stage", "following"},
                {"revision", member_->view()->revision()},
                {"caught_up", caught_up}};
+    if (member_->auth_enabled()) status_["auth_revision"] = member_->view()->auth().revision();
     const bool switching = close_sockets_at_ != absl::InfiniteFuture();
     const absl::Duration interval = switching ? kPollIntervalAtSwitch : kPollInterval;
     PINTLE_RETURN_IF_ERROR(Pause(caught_up ? interval : absl::ZeroDuration()));
@@ -123,6 +124,13 @@ absl::Status Standby::Handle(ControlRequest request) {
     });
     return absl::OkStatus();
   }
+  // At another revision, a password change may have withdrawn them. The next copy makes up for it.
+  if (action == "adopt" && status_.contains("auth_revision") &&
+      status_["auth_revision"] == request.body["auth_revision"]) {
+    for (const auto& [token, user] : request.body["tokens"].items()) {
+      if (user.is_string()) member_->AdoptToken(token, user);
+    }
+  }
   if (action == "convert" && !std::exchange(has_snapshot_, true))
     status_ = {{"stage", "converting"}, {"done", 0}, {"all", 0}};
   if (action == "inherit") {
@@ -134,13 +142,12 @@ absl::Status Standby::Handle(ControlRequest request) {
   return action == "quit" ? absl::CancelledError("the migration was aborted") : absl::OkStatus();
 }
 
-// Without the fence, etcd may only be restarting. With it, the lock proves that etcd is dead; an
-// etcd that was starting when the fence went up then waits for that lock.
+// Without the fence, etcd may only be restarting.
 bool Standby::EtcdHasEnded() {
   const std::string& data_dir = options_.etcd.data_dir;
   if (!IsFenced(*files_, data_dir)) return false;
   absl::StatusOr<std::unique_ptr<storage::FileLock>> lock =
-      files_->LockUnchanged(data_dir + kDatabase);
+      takeover::LockOutEtcd(*files_, data_dir, takeover::EtcdWalFolder(options_.etcd));
   if (lock.ok()) etcd_lock_ = *std::move(lock);
   return etcd_lock_ != nullptr;
 }

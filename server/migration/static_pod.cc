@@ -45,10 +45,7 @@ class Pod final : public Service {
 
   absl::Status StartPintle(const MemberProcess&) override {
     PINTLE_ASSIGN_OR_RETURN(const std::string text, ManifestText());
-    // The kubelet ignores names that begin with a dot, but not a temporary file's suffix.
-    const std::string hidden = storage::ParentOf(manifest_) + "/.pintle.yaml";
-    PINTLE_RETURN_IF_ERROR(storage::WriteDurably(*files_, hidden, text));
-    return takeover::MoveIfPresent(*files_, hidden, PintleManifest());
+    return WriteManifest(PintleManifest(), text);
   }
 
   absl::Status RetireEtcd() override {
@@ -84,6 +81,14 @@ class Pod final : public Service {
 };
 
 }  // namespace
+
+// The kubelet ignores names that begin with a dot, but not a temporary file's suffix.
+absl::Status WriteManifest(const std::string& path, const std::string& text) {
+  const auto files = storage::MakePosixFileSystem();
+  const std::string hidden = storage::ParentOf(path) + "/.pintle.yaml";
+  PINTLE_RETURN_IF_ERROR(storage::WriteDurably(*files, hidden, text));
+  return takeover::MoveIfPresent(*files, hidden, path);
+}
 
 std::string StaticPodOf(const MemberProcess& process) {
   std::error_code ignored;

@@ -95,6 +95,11 @@ absl::Status Member::CheckRoom(RequestKind kind, std::string_view body) {
   return disk_space_.Check(kind, body);
 }
 
+void Member::AdoptToken(std::string token, std::string user) {
+  if (!UserOfToken(token))
+    tokens_.Issue(std::move(token), std::move(user), environment_.clock.Now());
+}
+
 std::optional<std::string> Member::UserOfToken(std::string_view token) {
   return tokens_.Use(token, environment_.clock.Now());
 }

@@ -70,6 +70,8 @@ class Member final : public LocalMember {
 
   // Ends MemberOptions::standby. Once. Errors: the peer port cannot be opened.
   absl::Status Activate();
+  // A simple token that etcd issued before the first entry of this member's log.
+  void AdoptToken(std::string token, std::string user);
 
   // To stop: Close, which rejects new requests; then end the threads; then FailWaiting.
   void Close();

@@ -196,6 +196,8 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForApi(const Config& config) {
 
 }  // namespace
 
+absl::Status CheckApiTls(const Config& config) { return ForApi(config).status(); }
+
 absl::StatusOr<TlsPolicies> MakeTlsPolicies(const Config& config) {
   TlsPolicies policies;
   PINTLE_ASSIGN_OR_RETURN(policies.clients, ForClients(config));

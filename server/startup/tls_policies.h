@@ -20,5 +20,7 @@ struct TlsPolicies {
 };
 
 absl::StatusOr<TlsPolicies> MakeTlsPolicies(const Config& config);
+// Reads only the API's files, and creates none.
+absl::Status CheckApiTls(const Config& config);
 
 }  // namespace pintle::server

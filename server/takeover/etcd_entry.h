@@ -9,6 +9,7 @@
 // Pure functions, any thread.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -27,5 +28,12 @@ absl::StatusOr<raft::Entry> Translated(const raft::EntryId& id, EtcdEntryType ty
 
 // Neither keys, leases, users nor alarms are changed by it, though members may be.
 bool KeepsContent(EtcdEntryType type, std::string_view data);
+
+struct Login {
+  std::string user;
+  std::string token;
+};
+// The simple token that the entry issues if its login succeeds.
+std::optional<Login> LoginIn(raft::Index index, std::string_view data);
 
 }  // namespace pintle::server::takeover

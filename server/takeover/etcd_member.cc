@@ -1,5 +1,8 @@
 #include "server/takeover/etcd_member.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -40,6 +43,16 @@ absl::StatusOr<Noted> NotedIn(const backup::EtcdSnapshot& database) {
   return noted;
 }
 
+bool HasRecordLock(const std::string& path) {
+  const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (file < 0) return false;
+  struct flock lock {};
+  lock.l_type = F_WRLCK;
+  const bool locked = fcntl(file, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+  close(file);
+  return locked;
+}
+
 class Opener {
  public:
   Opener(storage::FileSystem& files, const std::string& data_dir, int64_t max_learners)
@@ -47,7 +60,7 @@ class Opener {
 
   absl::StatusOr<EtcdMember> OpenStopped(const std::string& wal_folder,
                                          const backup::StoppableProgress& progress) {
-    PINTLE_RETURN_IF_ERROR(Lock());
+    PINTLE_RETURN_IF_ERROR(Lock(wal_folder));
     PINTLE_ASSIGN_OR_RETURN(member_.wal, EtcdWal::Read(files_, wal_folder, progress));
     PINTLE_RETURN_IF_ERROR(LoadMembers());
     PINTLE_RETURN_IF_ERROR(OpenDatabase());
@@ -95,9 +108,9 @@ class Opener {
                      "remove the member and add it again with an empty one"));
   }
 
-  absl::Status Lock() {
+  absl::Status Lock(const std::string& wal_folder) {
     absl::StatusOr<std::unique_ptr<storage::FileLock>> lock =
-        files_.LockUnchanged(SnapFolder(data_dir_) + "/db");
+        LockOutEtcd(files_, data_dir_, wal_folder);
     if (absl::IsNotFound(lock.status()) && files_.Exists(data_dir_ + kOutdatedDatabase)) {
       return absl::FailedPreconditionError(absl::StrCat("Pintle's data is missing from ", data_dir_,
                                                         ", and etcd's lacks every write since the "
@@ -250,6 +263,18 @@ absl::StatusOr<EtcdMember> OpenRunningEtcdMember(storage::FileSystem& files,
                                                  const std::string& snapshot,
                                                  int64_t max_learners) {
   return Opener(files, data_dir, max_learners).OpenRunning(std::move(wal), snapshot);
+}
+
+// The WAL comes first: etcd holds a lock there as long as it lives, but lets go of its database to
+// defragment it or to install a snapshot, and would then wait for our lock.
+absl::StatusOr<std::unique_ptr<storage::FileLock>> LockOutEtcd(storage::FileSystem& files,
+                                                               const std::string& data_dir,
+                                                               const std::string& wal_folder) {
+  for (const std::string& name : files.List(wal_folder).value_or(std::vector<std::string>())) {
+    if (name.ends_with(".wal") && HasRecordLock(absl::StrCat(wal_folder, "/", name)))
+      return absl::FailedPreconditionError("etcd holds the lock on its WAL");
+  }
+  return files.LockUnchanged(SnapFolder(data_dir) + "/db");
 }
 
 uint64_t DatabaseVersion(storage::FileSystem& files, const std::string& data_dir) {

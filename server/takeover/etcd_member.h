@@ -57,6 +57,11 @@ absl::StatusOr<EtcdMember> OpenRunningEtcdMember(storage::FileSystem& files,
                                                  std::unique_ptr<EtcdWal> wal,
                                                  const std::string& snapshot, int64_t max_learners);
 
+// Keeps etcd from opening its database. FAILED_PRECONDITION: etcd is running.
+absl::StatusOr<std::unique_ptr<storage::FileLock>> LockOutEtcd(storage::FileSystem& files,
+                                                               const std::string& data_dir,
+                                                               const std::string& wal_folder);
+
 // The newest transaction of the database: another one when etcd has run since. 0: there is none.
 uint64_t DatabaseVersion(storage::FileSystem& files, const std::string& data_dir);
 

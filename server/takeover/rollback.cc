@@ -113,17 +113,18 @@ absl::StatusOr<std::string> RollBack(storage::FileSystem& files, const Place& gi
   return SwitchToEtcd(files, place.data_dir);
 }
 
-absl::StatusOr<uint64_t> CheckRollBack(storage::FileSystem& files, const Place& given) {
+absl::Status CheckRollBack(storage::FileSystem& files, const Place& given,
+                           const std::function<void(const std::string&)>& inspect) {
   const Place place = Absolute(given);
-  if (files.Exists(place.data_dir + kReady))
-    return files.FileSize(place.data_dir + kReady + kNewMember + "/snap/db").value_or(0);
+  if (files.Exists(place.data_dir + kReady)) {
+    inspect(place.data_dir + kReady + kNewMember + "/snap/db");
+    return absl::OkStatus();
+  }
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<storage::DataDir> source,
                           ClaimSource(files, place));
   PINTLE_RETURN_IF_ERROR(Stage(files, place, *source));
-  absl::StatusOr<uint64_t> bytes =
-      files.FileSize(place.data_dir + kStaging + kNewMember + "/snap/db");
-  PINTLE_RETURN_IF_ERROR(files.RemoveFolder(place.data_dir + kStaging));
-  return bytes;
+  inspect(place.data_dir + kStaging + kNewMember + "/snap/db");
+  return files.RemoveFolder(place.data_dir + kStaging);
 }
 
 absl::Status CheckNoPendingRollback(storage::FileSystem& files, const std::string& data_dir) {

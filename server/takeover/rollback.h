@@ -8,6 +8,7 @@
 // One thread. Errors are one line and say what to do.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -20,8 +21,9 @@ namespace pintle::server::takeover {
 // Returns the directory that holds the previous files.
 absl::StatusOr<std::string> RollBack(storage::FileSystem& files, const Place& given);
 
-// Fails as RollBack would, and changes no data. Returns the size of etcd's database.
-absl::StatusOr<uint64_t> CheckRollBack(storage::FileSystem& files, const Place& given);
+// Fails as RollBack would, and changes no data. `inspect` gets the path of the converted database.
+absl::Status CheckRollBack(storage::FileSystem& files, const Place& given,
+                           const std::function<void(const std::string&)>& inspect);
 
 // FAILED_PRECONDITION: a rollback was interrupted past its commit point.
 absl::Status CheckNoPendingRollback(storage::FileSystem& files, const std::string& data_dir);

@@ -47,7 +47,7 @@ class RefusesToStart(unittest.TestCase):
     def test_wrong_flags(self):
         self.unusable(self.run_member("--no-such-flag"), "flag provided but not defined: -no-such-flag")
         self.unusable(self.run_member("--heartbeat-interval=soon"), 'invalid value "soon" for flag -heartbeat-interval: parse error')
-        self.refused(self.run_member("--discovery=http://x"), "unimplemented", "warn")
+        self.refused(self.run_member("--discovery=http://x"), "unimplemented")
         self.refused(self.run_member("--api-listen-url=http://0.0.0.0:1"), "loopback", "warn")
         self.refused(self.run_member(environment={"ETCD_DATA_DIR": "/x"}), "conflicting environment variable", "warn")
         # No matter of usage, as to etcd.

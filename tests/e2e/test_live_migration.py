@@ -3,8 +3,11 @@ tests/nodes has them as systemd units and static pods."""
 
 import json
 import os
+import shutil
 import signal
 import subprocess
+import threading
+import time
 import types
 
 import harness
@@ -29,6 +32,10 @@ class Machine:
     def arguments(self, *more):
         return [deploy.BINARY, "migrate", *more, "--data-dir=" + self.data_dir, "--no-service"]
 
+    def post(self, path, body, token=""):
+        return json.loads(run("curl", "-s", "-H", "Authorization: " + token, self.etcd.url + "/v3/" + path,
+                              "-d", json.dumps(body)).stdout)
+
     def migrate(self, *more):
         self.command = subprocess.Popen(self.arguments(*more), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         self.test.addCleanup(self.kill_command, self.command)
@@ -42,12 +49,17 @@ class Machine:
     def until(self, words):
         """Reads the command's output, and starts Pintle when it says so."""
         said = ""
-        for line in self.command.stdout:
-            said += line
-            if "start Pintle now" in line and self.pintle.process.pid() is None:
-                self.pintle.process.start()
-            if words in line:
-                return said
+        watchdog = threading.Timer(120, self.command.kill)
+        watchdog.start()
+        try:
+            for line in self.command.stdout:
+                said += line
+                if "start Pintle now" in line and self.pintle.process.pid() is None:
+                    self.pintle.process.start()
+                if words in line:
+                    return said
+        finally:
+            watchdog.cancel()
         raise AssertionError(f"never said {words!r}:\n{said}\n{self.pintle.process.log_tail()}")
 
     def finish(self):
@@ -162,6 +174,30 @@ class LiveMigrationTest(ServerTest):
             self.assertEqual(os.listdir(machine.data_dir), ["member"])
             self.assertEqual(machine.etcd.json("get", "key")["header"]["revision"], revision)
 
+    def test_a_fenced_etcd_that_defragments_is_not_taken_for_dead_and_can_switch_late(self):
+        machines = self.cluster()
+        late = machines[0]
+        late.etcd.ctl("put", "key", "old")
+        late.migrate().until("waiting for")
+        late.command.kill()
+        open(late.data_dir + "/proxy", "w").close()
+        # As during a defragmentation, nobody holds the lock on the file of this name.
+        database = late.data_dir + "/member/snap/db"
+        os.rename(database, self.path("db"))
+        shutil.copy(self.path("db"), database)
+        time.sleep(1)
+        self.assertNotIn("taking its place", late.pintle.process.log_tail(100000))
+        os.rename(self.path("db"), database)
+        run(*late.arguments("abort"))
+        wait_for("Pintle's end", lambda: late.pintle.process.pid() is None)
+        for machine in machines[1:]:
+            machine.etcd.process.stop(signal.SIGKILL)
+        start_all([machine.pintle for machine in machines[1:]])
+        machines[1].pintle.ctl("put", "key", "new")
+        late.migrate("--now").finish()
+        wait_for("the late member", late.pintle.healthy, 60)
+        self.assertEqual(value(late.pintle), "new")
+
     def test_one_member_with_authentication_and_a_wal_directory(self):
         key, public = self.path("key"), self.path("public")
         run("openssl", "ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", key)
@@ -171,9 +207,7 @@ class LiveMigrationTest(ServerTest):
         fill(machine.etcd)
         machine.etcd.ctl("auth", "enable")
 
-        def post(path, body, token=""):
-            return json.loads(run("curl", "-s", "-H", "Authorization: " + token, machine.etcd.url + "/v3/" + path,
-                                  "-d", json.dumps(body)).stdout)
+        post = machine.post
         token = post("auth/authenticate", {"name": "root", "password": "the root"})["token"]
         before = post("kv/put", {"key": "aw=="}, token)["header"]
         refused = run(*machine.arguments("check", "--json"), check=False)
@@ -185,6 +219,26 @@ class LiveMigrationTest(ServerTest):
         self.assertEqual(int(post("kv/put", {"key": "aw=="}, token)["header"]["revision"]), int(before["revision"]) + 1)
         machine.pintle.process.stop(signal.SIGKILL)
         self.assertEqual(machine.pintle.start().ctl("--user=root:the root", "get", "k", "--keys-only").stdout.split(), ["k"])
+
+    def test_simple_tokens_stay_valid_and_withdrawn_ones_stay_invalid(self):
+        [machine] = self.cluster(size=1, extra=["--auth-token-ttl=15"])
+        for user in ("root", "changed"):
+            machine.etcd.ctl("user", "add", f"{user}:old")
+            machine.etcd.ctl("user", "grant-role", user, "root")
+        machine.etcd.ctl("auth", "enable")
+
+        def log_in(user):
+            return machine.post("auth/authenticate", {"name": user, "password": "old"})["token"]
+
+        def works(token):
+            return "header" in machine.post("kv/range", {"key": "aw=="}, token)
+        tokens = {"used": log_in("root"), "expired": log_in("root"), "withdrawn": log_in("changed")}
+        machine.etcd.ctl("--user=root:old", "user", "passwd", "changed", "--interactive=false", stdin="new\n")
+        for _ in range(17):
+            time.sleep(1)
+            self.assertTrue(works(tokens["used"]))
+        machine.migrate("--user=root:old").finish()
+        self.assertEqual([name for name, token in tokens.items() if works(token)], ["used"])
 
 
 if __name__ == "__main__":

@@ -6,3 +6,4 @@ pintle_process_test(oracle LABELS apiserver TIMEOUT 1200 COMMAND ${Python3_EXECU
 pintle_process_test(oracle_store_1_20 LABELS apiserver COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/stores 1.20.3)
 pintle_process_test(oracle_store_1_34 LABELS apiserver COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/stores)
 pintle_process_test(oracle_side_by_side LABELS apiserver COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/side_by_side)
+pintle_process_test(oracle_migration LABELS apiserver COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/migration)

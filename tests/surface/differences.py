@@ -157,7 +157,8 @@ METRICS = [
     Difference(r"metrics pintle_\w+ there", "3.4 3.5", "our own"),
     Difference(r"metrics etcd_debugging_store_(reads|writes)_total there", "3.4 3.5", "of the second version of the API"),
     Difference(r"metrics etcd_(server_(range|request)_duration_seconds|network_server_stream_failures_total|server_feature_enabled|"
-               r"debugging_server_watch_send_loop_\w+) there", "3.4 3.5", "of later releases", lambda ours, theirs: ours),
+               r"debugging_server_watch_send_loop_\w+|network_known_peers) there", "3.4 3.5", "of later releases",
+               lambda ours, theirs: ours),
     Difference(r"metrics (etcd_(server_apply_duration_seconds|disk_wal_write_duration_seconds|debugging_mvcc_db_compaction_last)|"
                r"process_network_\w+) there", "3.4", "of later releases", lambda ours, theirs: ours),
     Difference(r"metrics etcd_debugging_mvcc_((put|delete|txn)_total|db_total_size_in_bytes) there", "3.5",

@@ -1,0 +1,148 @@
+#include "server/api_migration/kubeadm_manifests.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "absl/strings/match.h"
+#include "absl/time/clock.h"
+#include "base/status_macros.h"
+#include "object/path.h"
+#include "server/kube/request/config_object.h"
+#include "server/kube/request/yaml_text.h"
+#include "server/migration/service.h"
+#include "server/takeover/layout.h"
+
+namespace pintle::server::api_migration {
+namespace {
+
+constexpr char kActiveManifest[] = "/etc/kubernetes/manifests/kube-apiserver.yaml";
+constexpr char kSavedManifest[] = "/etc/kubernetes/kube-apiserver.yaml";
+constexpr char kFlagsFrom[] = "--api-flags-from=/etc/kubernetes/kube-apiserver.yaml";
+constexpr char kVolumePrefix[] = "pintle-api-";
+constexpr char kPlaceholderSince[] = "pintle.dev/replaced-at";
+
+bool HasFile(const std::string& path) {
+  std::error_code ignored;
+  return std::filesystem::exists(path, ignored);
+}
+
+absl::StatusOr<Json> ReadPod(const std::string& path) {
+  PINTLE_ASSIGN_OR_RETURN(Json pod, kube::ReadConfigDocument(path));
+  const Json& containers = At(pod, {"spec", "containers"});
+  if (!containers.is_array() || containers.size() != 1 || !At(pod, {"metadata"}).is_object() ||
+      !At(containers[0], {"command"}).is_array())
+    return absl::FailedPreconditionError(path + " is not a pod with one container and a command");
+  return pod;
+}
+
+Json& ContainerOf(Json& pod) { return pod["spec"]["containers"][0]; }
+
+bool ApiServerIsActive() {
+  const absl::StatusOr<Json> pod = kube::ReadConfigDocument(kActiveManifest);
+  return HasFile(kActiveManifest) &&
+         (!pod.ok() || At(*pod, {"metadata", "annotations", kPlaceholderSince}).is_null());
+}
+
+void EraseItems(Json& list, bool (*unwanted)(const Json&)) {
+  if (list.is_array()) std::erase_if(list.get_ref<Json::array_t&>(), unwanted);
+}
+
+void RemoveApi(Json& pod) {
+  EraseItems(ContainerOf(pod)["command"], [](const Json& word) { return word == kFlagsFrom; });
+  for (Json* list : {&ContainerOf(pod)["volumeMounts"], &pod["spec"]["volumes"]}) {
+    EraseItems(*list, [](const Json& each) {
+      return StringAt(each, {"name"}).starts_with(kVolumePrefix);
+    });
+  }
+}
+
+// A host's directory gets the host's path, to which the member translates the flags.
+void AddVolume(Json& pod, Json volume, Json mount) {
+  volume["name"] = mount["name"] = kVolumePrefix + StringAt(mount, {"name"});
+  if (volume.contains("hostPath")) {
+    mount["mountPath"] = StringAt(volume, {"hostPath", "path"});
+    mount.erase("subPath");
+  }
+  Json& mounts = ContainerOf(pod)["volumeMounts"];
+  if (!ValuesOf(mounts, "mountPath").contains(StringAt(mount, {"mountPath"})))
+    mounts.push_back(std::move(mount));
+  Json& volumes = pod["spec"]["volumes"];
+  if (!ValuesOf(volumes, "name").contains(StringAt(volume, {"name"})))
+    volumes.push_back(std::move(volume));
+}
+
+}  // namespace
+
+std::optional<KubeadmManifests> KubeadmManifests::Of(const migration::MemberProcess& member) {
+  if (!absl::StrContains(member.Cgroup(), "kubepods") ||
+      (!HasFile(kActiveManifest) && !HasFile(kSavedManifest)))
+    return std::nullopt;
+  for (const char* path : {"/etc/kubernetes/manifests/pintle.yaml", migration::kKubeadmManifest}) {
+    if (HasFile(path)) return KubeadmManifests(path);
+  }
+  return std::nullopt;
+}
+
+std::string KubeadmManifests::ApiServerFile() const {
+  return ApiServerIsActive() ? kActiveManifest : kSavedManifest;
+}
+
+bool KubeadmManifests::MemberServesApi() const {
+  return absl::StrContains(kube::ReadConfigText(member_).value_or(""), kFlagsFrom);
+}
+
+absl::Status KubeadmManifests::StopApiServer() const {
+  if (!ApiServerIsActive()) return absl::OkStatus();
+  PINTLE_RETURN_IF_ERROR(ReadPod(kActiveManifest).status());
+  PINTLE_RETURN_IF_ERROR(ReadPod(member_).status());
+  return takeover::MoveIfPresent(*storage::MakePosixFileSystem(), kActiveManifest, kSavedManifest);
+}
+
+absl::Status KubeadmManifests::AddApiToMember() const {
+  PINTLE_ASSIGN_OR_RETURN(Json pod, ReadPod(member_));
+  PINTLE_ASSIGN_OR_RETURN(Json api_server, ReadPod(kSavedManifest));
+  RemoveApi(pod);
+  ContainerOf(pod)["command"].push_back(kFlagsFrom);
+  for (const Json& mount : At(ContainerOf(api_server), {"volumeMounts"})) {
+    for (const Json& volume : At(api_server, {"spec", "volumes"})) {
+      if (At(volume, {"name"}) == At(mount, {"name"})) AddVolume(pod, volume, mount);
+    }
+  }
+  AddVolume(pod, {{"hostPath", {{"path", kSavedManifest}, {"type", "File"}}}},
+            {{"name", "flags"}, {"readOnly", true}});
+  return migration::WriteManifest(member_, kube::WriteYaml(pod));
+}
+
+// kubeadm needs the file, and reads the machine's address and release from the pod.
+absl::Status KubeadmManifests::WritePlaceholder() const {
+  PINTLE_ASSIGN_OR_RETURN(Json pod, ReadPod(kSavedManifest));
+  pod["metadata"]["annotations"][kPlaceholderSince] =
+      absl::FormatTime(absl::RFC3339_sec, absl::Now(), absl::UTCTimeZone());
+  pod["spec"]["restartPolicy"] = "OnFailure";
+  pod["spec"].erase("volumes");
+  Json& container = ContainerOf(pod);
+  container["command"] = Json::array({"kube-apiserver", "--version"});
+  for (const char* field : {"args", "ports", "resources", "volumeMounts", "startupProbe",
+                            "livenessProbe", "readinessProbe"})
+    container.erase(field);
+  return migration::WriteManifest(
+      kActiveManifest,
+      "# A placeholder for kubeadm. Pintle serves the API, with the flags in "
+      "../kube-apiserver.yaml.\n" +
+          kube::WriteYaml(pod));
+}
+
+absl::Status KubeadmManifests::RemoveApiFromMember() const {
+  if (!MemberServesApi()) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(Json pod, ReadPod(member_));
+  RemoveApi(pod);
+  return migration::WriteManifest(member_, kube::WriteYaml(pod));
+}
+
+// If kubeadm has written a manifest meanwhile, that one is newer.
+absl::Status KubeadmManifests::RestoreApiServer() const {
+  if (ApiServerIsActive()) return absl::OkStatus();
+  return takeover::MoveIfPresent(*storage::MakePosixFileSystem(), kSavedManifest, kActiveManifest);
+}
+
+}  // namespace pintle::server::api_migration
