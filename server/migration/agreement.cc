@@ -43,6 +43,7 @@ absl::StatusOr<Agreement> Agreement::Open(EtcdClient& client, const net::ClientT
       member.client =
           std::make_unique<EtcdClient>(ClientSettings{endpoints->front(), std::nullopt});
   }
+  std::ranges::sort(agreement.members_, {}, &Member::name);
   return agreement;
 }
 

@@ -70,7 +70,11 @@ nlohmann::json ReceiveMessage(int connection, absl::Duration timeout,
   message.msg_iovlen = 1;
   message.msg_control = rights.bytes.data();
   message.msg_controllen = rights.bytes.size();
-  const ssize_t size = recvmsg(connection, &message, MSG_CMSG_CLOEXEC);
+  // With a timeout, a signal interrupts the call in spite of SA_RESTART.
+  ssize_t size = 0;
+  do {
+    size = recvmsg(connection, &message, MSG_CMSG_CLOEXEC);
+  } while (size < 0 && errno == EINTR);
   if (size <= 0) return nullptr;
   const cmsghdr* header = CMSG_FIRSTHDR(&message);
   if (header != nullptr && header->cmsg_type == SCM_RIGHTS) {

@@ -41,6 +41,10 @@ absl::StatusOr<bool> LogFeeder::Step() {
   if (fed_.index < committed) {
     PINTLE_RETURN_IF_ERROR(FeedBatch(committed));
     PINTLE_RETURN_IF_ERROR(WaitUntilStored(fed_.index));
+    for (const auto& logins : std::exchange(logins_, {})) {
+      if (member_.UserOfToken(logins.front().token))
+        member_.AdoptToken(logins.back().token, logins.back().user);
+    }
     wal_->DropBefore(fed_.index);
   }
   return fed_.index >= committed;
@@ -88,6 +92,8 @@ absl::Status LogFeeder::FeedBatch(raft::Index last) {
       return absl::AbortedError(
           "etcd's members or, with etcd 3.4, a password changed during the migration");
     }
+    if (auto logins = takeover::LoginsIn(index, data); !logins.empty())
+      logins_.push_back(std::move(logins));
     bytes += translated->cost_bytes();
     append.entries.push_back(*std::move(translated));
   }

@@ -6,9 +6,11 @@
 
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "server/replica/member.h"
+#include "server/takeover/etcd_entry.h"
 #include "server/takeover/etcd_wal.h"
 
 namespace pintle::server::migration {
@@ -34,6 +36,7 @@ class LogFeeder {
   replica::Member& member_;
   const std::unique_ptr<takeover::EtcdWal> wal_;
   raft::EntryId fed_;
+  std::vector<std::vector<takeover::Login>> logins_;  // of the entries that are being applied
 };
 
 }  // namespace pintle::server::migration

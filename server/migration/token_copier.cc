@@ -35,7 +35,8 @@ absl::Status TokenCopier::ReadLogins() {
   const raft::Index committed = std::min(wal_->hard_state().commit_index, wal_->last());
   for (next_ = std::max(next_, wal_->first()); next_ <= committed; next_ = next_ + 1) {
     PINTLE_ASSIGN_OR_RETURN(const std::string data, wal_->DataOf(next_));
-    if (auto login = takeover::LoginIn(next_, data)) logins_.push_back(*std::move(login));
+    for (takeover::Login& login : takeover::LoginsIn(next_, data))
+      logins_.push_back(std::move(login));
   }
   wal_->DropBefore(committed);
   return absl::OkStatus();

@@ -142,18 +142,19 @@ bool KeepsContent(EtcdEntryType type, std::string_view data) {
          MeaningOf(Parse(data).field) == Meaning::kNothing;
 }
 
-std::optional<Login> LoginIn(raft::Index index, std::string_view data) {
+std::vector<Login> LoginsIn(raft::Index index, std::string_view data) {
   const Request request = Parse(data);
-  if (request.field != static_cast<uint32_t>(RequestKind::kAuthenticate)) return std::nullopt;
-  Login login;
+  if (request.field != static_cast<uint32_t>(RequestKind::kAuthenticate)) return {};
+  std::string user;
+  std::string prefix;
   base::ByteReader reader(request.body);
   for (base::WireField field; base::NextField(reader, field);) {
-    if (field.number == 1) login.user = field.bytes;
-    if (field.number == 3) login.token = field.bytes;
+    if (field.number == 1) user = field.bytes;
+    if (field.number == 3) prefix = field.bytes;
   }
-  if (login.token.empty()) return std::nullopt;
-  absl::StrAppend(&login.token, ".", index.value());
-  return login;
+  if (prefix.empty()) return {};
+  return {{user, absl::StrCat(prefix, ".", index.value())},
+          {user, absl::StrCat(prefix, ".", index.value() - 1)}};
 }
 
 }  // namespace pintle::server::takeover

@@ -9,9 +9,9 @@
 // Pure functions, any thread.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "raft/entry.h"
@@ -33,7 +33,8 @@ struct Login {
   std::string user;
   std::string token;
 };
-// The simple token that the entry issues if its login succeeds.
-std::optional<Login> LoginIn(raft::Index index, std::string_view data);
+// The simple tokens that the entry may issue; none if it is not a login. A token ends in an index:
+// first the entry's own, as in etcd 3.4 and Pintle, then the one before, as in etcd 3.5.
+std::vector<Login> LoginsIn(raft::Index index, std::string_view data);
 
 }  // namespace pintle::server::takeover

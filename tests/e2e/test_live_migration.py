@@ -221,7 +221,7 @@ class LiveMigrationTest(ServerTest):
         self.assertEqual(machine.pintle.start().ctl("--user=root:the root", "get", "k", "--keys-only").stdout.split(), ["k"])
 
     def test_simple_tokens_stay_valid_and_withdrawn_ones_stay_invalid(self):
-        [machine] = self.cluster(size=1, extra=["--auth-token-ttl=15"])
+        machines = machine, *_ = self.cluster(extra=["--auth-token-ttl=15"])
         for user in ("root", "changed"):
             machine.etcd.ctl("user", "add", f"{user}:old")
             machine.etcd.ctl("user", "grant-role", user, "root")
@@ -237,8 +237,13 @@ class LiveMigrationTest(ServerTest):
         for _ in range(17):
             time.sleep(1)
             self.assertTrue(works(tokens["used"]))
-        machine.migrate("--user=root:old").finish()
-        self.assertEqual([name for name, token in tokens.items() if works(token)], ["used"])
+        machine.migrate("--user=root:old").until("waiting for")
+        tokens["late"] = log_in("root")
+        for other in machines[1:]:
+            other.migrate("--user=root:old").until("comparing hashes")
+        for each in machines:
+            each.finish()
+        self.assertEqual([name for name, token in tokens.items() if works(token)], ["used", "late"])
 
 
 if __name__ == "__main__":
