@@ -85,7 +85,7 @@ class Coordinator {
   }
 
   absl::Status Abort() {
-    const absl::Status too_late = absl::FailedPreconditionError(
+    absl::Status too_late = absl::FailedPreconditionError(
         "this member has already switched: see pintle rollback --help");
     const bool taking_over = !migration_.member.is_etcd && IsFenced(*files_, data_dir_);
     if (taking_over || IsMigrated(*files_, data_dir_)) return too_late;

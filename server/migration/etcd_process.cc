@@ -95,7 +95,8 @@ absl::StatusOr<Config> MemberProcess::ReadConfig(const ApiServerFlags* api_serve
   for (auto* list : {&arguments, &environment}) {
     for (std::string& item : *list) {
       for (const std::string prefix : {"--config-file=", "-config-file=", "ETCD_CONFIG_FILE="}) {
-        if (item.starts_with(prefix)) item = prefix + Resolve(item.substr(prefix.size()));
+        if (item.starts_with(prefix))
+          item = absl::StrCat(prefix, Resolve(item.substr(prefix.size())));
       }
     }
   }

@@ -164,7 +164,7 @@ class Systemd final : public Service {
 std::string SystemdUnitOf(const MemberProcess& process) {
   const std::string cgroups = process.Cgroup();
   for (const absl::string_view line : absl::StrSplit(cgroups, '\n')) {
-    const std::string unit(line.substr(line.rfind('/') + 1));
+    std::string unit(line.substr(line.rfind('/') + 1));
     if (!unit.ends_with(".service")) continue;
     const absl::StatusOr<std::string> main =
         Systemctl({"show", "--value", "--property=MainPID", unit});

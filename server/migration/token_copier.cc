@@ -9,7 +9,7 @@
 namespace pintle::server::migration {
 
 absl::Status TokenCopier::Copy() {
-  constexpr size_t kBatchBytes = size_t{16} << 10;
+  constexpr size_t kRequestBytes = size_t{16} << 10;
   PINTLE_ASSIGN_OR_RETURN(const nlohmann::json status,
                           AskStandby(etcd_.data_dir, {{"do", "status"}}));
   if (!status.contains("auth_revision")) return absl::OkStatus();
@@ -17,7 +17,7 @@ absl::Status TokenCopier::Copy() {
   std::erase_if(logins_, [this](const auto& login) { return !client_.AcceptsToken(login.token); });
   for (auto login = logins_.begin(); login != logins_.end();) {
     nlohmann::json request{{"do", "adopt"}, {"auth_revision", status["auth_revision"]}};
-    for (size_t bytes = 0; login != logins_.end() && bytes < kBatchBytes; ++login) {
+    for (size_t bytes = 0; login != logins_.end() && bytes < kRequestBytes; ++login) {
       request["tokens"][login->token] = login->user;
       bytes += login->token.size() + login->user.size();
     }

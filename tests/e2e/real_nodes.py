@@ -17,7 +17,7 @@ from nodes.commands import retry
 from nodes.node_cluster import NodeCluster
 from upstream_controllers import PACKAGE, VERSION
 
-CONDA = {PACKAGE: VERSION, "kubernetes-client": VERSION, "coredns": requirements.COREDNS_VERSION}
+CONDA = {"kubernetes-helm": "4.2.0", PACKAGE: VERSION, "kubernetes-client": VERSION, "coredns": requirements.COREDNS_VERSION}
 
 
 @functools.cache
