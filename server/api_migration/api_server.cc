@@ -1,6 +1,5 @@
 #include "server/api_migration/api_server.h"
 
-#include <filesystem>
 #include <utility>
 #include <vector>
 
@@ -8,7 +7,6 @@
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "server/api_migration/kubeadm_manifests.h"
-#include "server/config/apiserver_file.h"
 #include "server/config/apiserver_store.h"
 #include "server/config/flags.h"
 #include "server/keyring/api_session.h"
@@ -18,10 +16,7 @@ namespace pintle::server::api_migration {
 namespace {
 
 absl::StatusOr<ApiServer> ApiServerInFile(const std::string& path) {
-  PINTLE_ASSIGN_OR_RETURN(const ApiServerCommand command, ReadApiServerCommand(path, {}));
-  PINTLE_ASSIGN_OR_RETURN(ApiServerFlags flags,
-                          ApiServerFlags::Parse(command.arguments, ApiServerFlags::Use::kMember));
-  flags.host_paths = command.host_paths;
+  PINTLE_ASSIGN_OR_RETURN(ApiServerFlags flags, ApiServerFlags::Read(path, {}));
   return ApiServer{path, std::move(flags)};
 }
 

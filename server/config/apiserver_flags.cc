@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "base/status_macros.h"
+#include "server/config/apiserver_file.h"
 #include "server/config/apiserver_flag_table.h"
 #include "server/config/flags.h"
 #include "server/kube/audit/audit_policy.h"
@@ -176,6 +177,15 @@ absl::StatusOr<ApiServerFlags> ApiServerFlags::Parse(const std::vector<std::stri
                                                      Use use) {
   PINTLE_ASSIGN_OR_RETURN(FlagValues values, SplitApiServerFlags(arguments));
   return ApiServerFlags{use, std::move(values)};
+}
+
+absl::StatusOr<ApiServerFlags> ApiServerFlags::Read(
+    const std::string& path, const std::map<std::string, std::string>& variables) {
+  PINTLE_ASSIGN_OR_RETURN(const ApiServerCommand command, ReadApiServerCommand(path, variables));
+  if (command.arguments.empty()) return absl::InvalidArgumentError("it holds no flags");
+  PINTLE_ASSIGN_OR_RETURN(ApiServerFlags flags, Parse(command.arguments, Use::kMember));
+  flags.host_paths = command.host_paths;
+  return flags;
 }
 
 std::vector<std::vector<std::string>> ApiServerFlags::Stores() const {

@@ -18,6 +18,9 @@ struct ApiServerFlags {
   enum class Use { kMember, kEnvtest, kEnvtestWithControllers };
 
   static absl::StatusOr<ApiServerFlags> Parse(const std::vector<std::string>& arguments, Use use);
+  // For a member, from a file as in apiserver_file.h.
+  static absl::StatusOr<ApiServerFlags> Read(const std::string& path,
+                                             const std::map<std::string, std::string>& variables);
 
   bool wants_help() const { return values.contains("help") || values.contains("h"); }
   // The servers of --etcd-servers, then those of each override.

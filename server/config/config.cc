@@ -16,7 +16,6 @@
 #include "base/status_macros.h"
 #include "net/io/listen.h"
 #include "server/config/api_urls.h"
-#include "server/config/apiserver_file.h"
 #include "server/config/apiserver_flags.h"
 #include "server/config/apiserver_store.h"
 #include "server/config/config_file.h"
@@ -323,16 +322,6 @@ absl::Status ApplyOwnSettings(Config& config, const CommandLine& line,
   return NotUsage(ApplyConfigFile(config, line.config_file));
 }
 
-absl::StatusOr<ApiServerFlags> ReadApiServerFlags(
-    const std::string& path, const std::map<std::string, std::string>& variables) {
-  PINTLE_ASSIGN_OR_RETURN(const ApiServerCommand command, ReadApiServerCommand(path, variables));
-  if (command.arguments.empty()) return Unusable("it holds no flags");
-  PINTLE_ASSIGN_OR_RETURN(ApiServerFlags flags,
-                          ApiServerFlags::Parse(command.arguments, ApiServerFlags::Use::kMember));
-  flags.host_paths = command.host_paths;
-  return flags;
-}
-
 absl::Status InApiServerFile(const std::string& path, const absl::Status& status) {
   if (status.ok() || path.empty()) return status;
   return Contradiction(absl::StrCat("--api-flags-from=", path, ": ", status.message()));
@@ -403,7 +392,7 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
   std::optional<ApiServerFlags> base;
   if (api_server != nullptr) base = *api_server;
   if (const std::string path = config.api.flags_from; !base && !path.empty()) {
-    const absl::StatusOr<ApiServerFlags> read = ReadApiServerFlags(path, variables);
+    const absl::StatusOr<ApiServerFlags> read = ApiServerFlags::Read(path, variables);
     if (!read.ok()) return InApiServerFile(path, read.status());
     base = *read;
   }
