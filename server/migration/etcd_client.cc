@@ -38,13 +38,15 @@ bool EtcdClient::IsPintle() {
       .ok();
 }
 
-bool EtcdClient::AcceptsToken(const std::string& token) {
+absl::StatusOr<bool> EtcdClient::AcceptsToken(const std::string& token) {
   etcdserverpb::RangeRequest request;
   request.set_key("pintle migrate");
   request.set_serializable(true);
   const absl::Status status =
       Send("/etcdserverpb.KV/Range", request.SerializeAsString(), absl::Seconds(5), token).status();
-  return status.ok() || absl::IsPermissionDenied(status);
+  if (status.ok() || absl::IsPermissionDenied(status)) return true;
+  if (absl::IsUnauthenticated(status) || absl::IsInvalidArgument(status)) return false;
+  return status;
 }
 
 absl::StatusOr<std::string> EtcdClient::CallAsUser(const std::string& path,

@@ -44,7 +44,7 @@ class EtcdClient {
 
   bool IsPintle();
   // A simple token that is accepted starts its TTL again.
-  bool AcceptsToken(const std::string& token);
+  absl::StatusOr<bool> AcceptsToken(const std::string& token);
 
  private:
   absl::StatusOr<std::string> CallAsUser(const std::string& path, const std::string& request,

@@ -14,7 +14,15 @@ absl::Status TokenCopier::Copy() {
                           AskStandby(etcd_.data_dir, {{"do", "status"}}));
   if (!status.contains("auth_revision")) return absl::OkStatus();
   PINTLE_RETURN_IF_ERROR(ReadLogins());
-  std::erase_if(logins_, [this](const auto& login) { return !client_.AcceptsToken(login.token); });
+  // Without a response, the token is neither copied nor forgotten.
+  absl::Status asked;
+  std::erase_if(logins_, [this, &asked](const auto& login) {
+    if (!asked.ok()) return false;
+    const absl::StatusOr<bool> accepted = client_.AcceptsToken(login.token);
+    asked = accepted.status();
+    return accepted.ok() && !*accepted;
+  });
+  PINTLE_RETURN_IF_ERROR(asked);
   for (auto login = logins_.begin(); login != logins_.end();) {
     nlohmann::json request{{"do", "adopt"}, {"auth_revision", status["auth_revision"]}};
     for (size_t bytes = 0; login != logins_.end() && bytes < kRequestBytes; ++login) {
