@@ -74,9 +74,11 @@ void AddVolume(Json& pod, Json volume, Json mount) {
 }  // namespace
 
 std::optional<KubeadmManifests> KubeadmManifests::Of(const migration::MemberProcess& member) {
-  if (!absl::StrContains(member.Cgroup(), "kubepods") ||
-      (!HasFile(kActiveManifest) && !HasFile(kSavedManifest)))
-    return std::nullopt;
+  return absl::StrContains(member.Cgroup(), "kubepods") ? OnThisMachine() : std::nullopt;
+}
+
+std::optional<KubeadmManifests> KubeadmManifests::OnThisMachine() {
+  if (!HasFile(kActiveManifest) && !HasFile(kSavedManifest)) return std::nullopt;
   for (const char* path : {"/etc/kubernetes/manifests/pintle.yaml", migration::kKubeadmManifest}) {
     if (HasFile(path)) return KubeadmManifests(path);
   }

@@ -17,6 +17,8 @@ class KubeadmManifests {
  public:
   // Nothing unless both the member and kube-apiserver are, or were, kubeadm's static pods.
   static std::optional<KubeadmManifests> Of(const migration::MemberProcess& member);
+  // The same, going by the files alone.
+  static std::optional<KubeadmManifests> OnThisMachine();
 
   // Where kube-apiserver's own manifest is at the moment.
   std::string ApiServerFile() const;

@@ -69,23 +69,18 @@ class MigrateCommand {
   }
 
   std::vector<Finding> CheckApi() {
-    if (!Connect().ok()) return {};
-    std::vector<Finding> findings =
-        api_migration::CheckApiSwitch(member_, *client_, arguments_.member.api_flags_from);
-    if (findings.empty() && arguments_.api_server)
-      findings.push_back(
-          {Finding::Level::kObstacle, "objects", "this is not a Kubernetes cluster"});
-    return findings;
+    return Connect().ok() ? CheckApi(member_) : std::vector<Finding>();
   }
 
   absl::Status Run() {
     if (!arguments_.api_server) return MigrateStore();
     if (!api_migration::KubeadmManifests::Of(member_)) return NotKubeadm();
-    // Before the store, too, so that the command does all that was asked or nothing.
-    PINTLE_RETURN_IF_ERROR(Connect());
-    PINTLE_RETURN_IF_ERROR(Refuse(CheckApi()));
+    // Before the store, so that the command does all that was asked or nothing. With --now, etcd
+    // may have no quorum to read the objects with.
+    if (!arguments_.now) PINTLE_RETURN_IF_ERROR(RefuseApi(member_));
     PINTLE_RETURN_IF_ERROR(MigrateStore());
     PINTLE_ASSIGN_OR_RETURN(const MemberProcess pintle, MemberProcess::Find(Directory()));
+    if (arguments_.now) PINTLE_RETURN_IF_ERROR(RefuseApi(pintle));
     PINTLE_RETURN_IF_ERROR(
         MoveApiServer(pintle, arguments_.member, api_migration::SwitchApiServer));
     Say("this member serves the Kubernetes API");
@@ -99,6 +94,20 @@ class MigrateCommand {
   }
 
  private:
+  std::vector<Finding> CheckApi(const MemberProcess& member) {
+    std::vector<Finding> findings =
+        api_migration::CheckApiSwitch(member, *client_, arguments_.member.api_flags_from);
+    if (findings.empty() && arguments_.api_server)
+      findings.push_back(
+          {Finding::Level::kObstacle, "objects", "this is not a Kubernetes cluster"});
+    return findings;
+  }
+
+  absl::Status RefuseApi(const MemberProcess& member) {
+    PINTLE_ASSIGN_OR_RETURN(client_, ConnectTo(member, arguments_.member));
+    return Refuse(CheckApi(member));
+  }
+
   absl::Status MigrateStore() {
     if (member_.is_etcd && arguments_.now) {
       PINTLE_RETURN_IF_ERROR(config_.status());

@@ -34,9 +34,24 @@ void ReportObjects(const std::vector<migration::Finding>& findings) {
   for (const migration::Finding& finding : findings) std::cerr << "  " << finding.text << '\n';
 }
 
+// A member that is down needs no turn, and the API's flags may be why it cannot start.
+absl::Status RollBackApiOfStoppedMember(bool dry_run) {
+  const auto manifests = api_migration::KubeadmManifests::OnThisMachine();
+  if (!manifests) return NotKubeadm();
+  Say("warning: the member is not running, so its objects are not examined");
+  if (dry_run) return absl::OkStatus();
+  PINTLE_RETURN_IF_ERROR(manifests->RemoveApiFromMember());
+  PINTLE_RETURN_IF_ERROR(manifests->RestoreApiServer());
+  Say("the manifests are restored; the kubelet now starts the member and kube-apiserver");
+  return absl::OkStatus();
+}
+
 absl::Status RollBackApi(MemberArguments& arguments, bool dry_run) {
-  PINTLE_ASSIGN_OR_RETURN(const migration::MemberProcess member,
-                          migration::MemberProcess::Find(arguments.data_dir));
+  auto found = migration::MemberProcess::Find(arguments.data_dir);
+  // Without --data-dir only: a mistyped one also finds nothing.
+  if (absl::IsNotFound(found.status()) && arguments.data_dir.empty())
+    return RollBackApiOfStoppedMember(dry_run);
+  PINTLE_ASSIGN_OR_RETURN(const migration::MemberProcess member, std::move(found));
   PINTLE_ASSIGN_OR_RETURN(const auto client, ConnectTo(member, arguments));
   ReportObjects(api_migration::CheckApiRollback(member, *client));
   if (dry_run) return absl::OkStatus();
@@ -88,7 +103,7 @@ int RollbackMain(int argc, char** argv) {
   app.add_option("--encryption-provider-config", encryption_file,
                  "kube-apiserver's file, to examine encrypted objects too");
   app.add_flag("--api-server", api_server,
-               "Only put kubeadm's kube-apiserver back; the member must be running");
+               "Only put kubeadm's kube-apiserver back, and leave the store alone");
   AddMemberOptions(app, running);
   app.callback([&] {
     if (!api_server && place.data_dir.empty()) throw CLI::RequiredError("--data-dir");
