@@ -43,6 +43,23 @@ bool ApiServerIsActive() {
          (!pod.ok() || At(*pod, {"metadata", "annotations", kPlaceholderSince}).is_null());
 }
 
+std::string AnnotationTime() {
+  return absl::FormatTime(absl::RFC3339_sec, absl::Now(), absl::UTCTimeZone());
+}
+
+// The same manifest would be the same pod, with a crash back-off of up to five minutes. It is
+// edited as text, in kubeadm's layout, to keep the operator's comments.
+std::string WithRestoreTime(std::string text) {
+  const std::string annotations = "\n  annotations:\n", indent = "    ";
+  const std::string key = indent + "pintle.dev/restored-at: ";
+  if (const size_t old = text.find("\n" + key); old != std::string::npos)
+    text.erase(old, text.find('\n', old + 1) - old);
+  const size_t found = text.find(annotations + indent);
+  if (found == std::string::npos || text[found + annotations.size() + indent.size()] == ' ')
+    return text;
+  return text.insert(found + annotations.size(), key + '"' + AnnotationTime() + "\"\n");
+}
+
 void EraseItems(Json& list, bool (*unwanted)(const Json&)) {
   if (list.is_array()) std::erase_if(list.get_ref<Json::array_t&>(), unwanted);
 }
@@ -118,8 +135,7 @@ absl::Status KubeadmManifests::AddApiToMember() const {
 // kubeadm needs the file, and reads the machine's address and release from the pod.
 absl::Status KubeadmManifests::WritePlaceholder() const {
   PINTLE_ASSIGN_OR_RETURN(Json pod, ReadPod(kSavedManifest));
-  pod["metadata"]["annotations"][kPlaceholderSince] =
-      absl::FormatTime(absl::RFC3339_sec, absl::Now(), absl::UTCTimeZone());
+  pod["metadata"]["annotations"][kPlaceholderSince] = AnnotationTime();
   pod["spec"]["restartPolicy"] = "OnFailure";
   pod["spec"].erase("volumes");
   Json& container = ContainerOf(pod);
@@ -144,6 +160,8 @@ absl::Status KubeadmManifests::RemoveApiFromMember() const {
 // If kubeadm has written a manifest meanwhile, that one is newer.
 absl::Status KubeadmManifests::RestoreApiServer() const {
   if (ApiServerIsActive()) return absl::OkStatus();
+  if (const absl::StatusOr<std::string> text = kube::ReadConfigText(kSavedManifest); text.ok())
+    PINTLE_RETURN_IF_ERROR(migration::WriteManifest(kSavedManifest, WithRestoreTime(*text)));
   return takeover::MoveIfPresent(*storage::MakePosixFileSystem(), kSavedManifest, kActiveManifest);
 }
 

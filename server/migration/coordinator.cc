@@ -137,7 +137,10 @@ class Coordinator {
 
   absl::Status CheckStillWanted() const {
     if (migration_.interrupted()) return absl::CancelledError("interrupted");
-    if (!migration_.member.IsRunning()) return absl::AbortedError("etcd has exited");
+    if (!migration_.member.IsRunning())
+      return absl::AbortedError(
+          "etcd has exited: start it and run this again, or start Pintle if the other members have "
+          "switched meanwhile");
     const absl::StatusOr<std::string> error = files_->ReadWhole(data_dir_ + kErrorFile);
     return error.ok() ? absl::AbortedError(*error) : absl::OkStatus();
   }
