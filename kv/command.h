@@ -36,6 +36,8 @@ struct RangeRequest {
   int64_t max_create_revision = 0;
   // The answer's `count` is not asked for: nothing behind the limit is looked at but the next key.
   bool skip_count = false;
+  // With skip_count and a limit: it also stops once it has about so many bytes. 0: it does not.
+  size_t max_bytes = 0;
 
   [[nodiscard]] bool filtered() const {
     return min_mod_revision != 0 || max_mod_revision != 0 || min_create_revision != 0 ||

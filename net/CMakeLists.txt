@@ -23,15 +23,18 @@ pintle_library(pintle_net
     http2/session.cc
     io/asio_impl.cc
     io/backlog.cc
+    io/budget.cc
     io/byte_queue.cc
     io/dial.cc
     io/event_loop.cc
     io/guarded_executor.cc
     io/listen.cc
+    io/lookup.cc
     io_threads.cc
     server.cc
     server_session.cc
     tls/certificates.cc
+    tls/client_chain.cc
     tls/memory_file.cc
     tls/private_file.cc
     tls/tls_checks.cc

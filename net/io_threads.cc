@@ -20,8 +20,6 @@ IoThreads::IoThreads(EventLoop& loop) : impl_(std::make_unique<Impl>()) {
 
 IoThreads::~IoThreads() { Stop(); }
 
-void IoThreads::ShareLimitsOf(const IoThreads& other) { impl_->backlogs = other.impl_->backlogs; }
-
 int IoThreads::count() const { return static_cast<int>(impl_->loops.size()); }
 
 Executor& IoThreads::executor(int i) { return *impl_->loops.at(static_cast<size_t>(i)); }

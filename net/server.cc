@@ -71,8 +71,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   Impl(IoThreads& io_threads, ServerOptions options, const GrpcRouter* grpc, HttpHandler& http)
       : bound(options.connections != nullptr ? options.connections
                                              : std::make_shared<ConnectionBound>(kMostConnections)),
-        context(std::make_shared<const ServerContext>(std::move(options), grpc, http,
-                                                      io_threads.impl().backlogs)) {
+        context(std::make_shared<const ServerContext>(std::move(options), grpc, http)) {
     for (EventLoop* const loop : io_threads.impl().loops) {
       connections.push_back(std::make_unique<LoopConnections>(*loop));
     }

@@ -19,6 +19,7 @@
 #include "absl/time/time.h"
 #include "net/grpc/grpc.h"
 #include "net/http/http.h"
+#include "net/io/backlog.h"
 #include "net/io/connection_bound.h"
 #include "net/io/executor.h"
 #include "net/io/keepalive.h"
@@ -37,9 +38,6 @@ class IoThreads {
   ~IoThreads();  // Stop()
   IoThreads(const IoThreads&) = delete;
   IoThreads& operator=(const IoThreads&) = delete;
-
-  // What connections of both keep is bounded as one. Before there is any.
-  void ShareLimitsOf(const IoThreads& other);
 
   int count() const;
   Executor& executor(int i);
@@ -61,6 +59,9 @@ struct ServerOptions {
   uint32_t max_concurrent_streams = 10000;
   // Null: one of this server's own, of 10,000.
   std::shared_ptr<ConnectionBound> connections;
+  // What connections are charged to until a handler assigns them to their client's account.
+  std::shared_ptr<Account> account = std::make_shared<Account>();
+  FindAccount find_account;  // on any I/O thread; may be empty
   Keepalive keepalive;
   bool reuse_port = false;  // SO_REUSEPORT on listeners
   // A request was refused before anybody saw it, for its head; a few per second at most. Any I/O

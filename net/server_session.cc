@@ -44,14 +44,14 @@ std::unique_ptr<Session> ServerSession::MakeSession(bool http2) {
   };
   if (http2) {
     return std::make_unique<Http2Session>(
-        host_, *this, *context_.backlogs,
+        host_, *this, backlog_,
         Http2Session::Options{.max_header_bytes = options.max_header_bytes,
                               .max_concurrent_streams = options.max_concurrent_streams,
                               .keepalive = options.keepalive,
                               .on_refused = on_refused});
   }
   return std::make_unique<Http1Session>(
-      host_, context_.http, *context_.backlogs,
+      host_, context_.http, backlog_,
       Http1Session::Options{.max_header_bytes = options.max_header_bytes,
                             .max_body_bytes = options.max_http_body_bytes,
                             .answer_large_body = options.answer_large_body,
@@ -92,6 +92,7 @@ void ServerSession::Shutdown() {
 void ServerSession::Closed() {
   timer_.reset();
   if (inner_ != nullptr) return inner_->Closed();
+  backlog_.End();
   over_ = true;
 }
 

@@ -20,15 +20,10 @@
 
 namespace pintle::net {
 
-// What all connections of a server share. Immutable while they run, but for the count of refusals,
-// and the backlogs, which all servers on the same threads share.
+// What all connections of a server share. Immutable while they run, but for the count of refusals.
 struct ServerContext {
-  ServerContext(ServerOptions server_options, const GrpcRouter* router, HttpHandler& http_handler,
-                std::shared_ptr<Backlogs> shared_backlogs)
-      : options(std::move(server_options)),
-        methods{router},
-        http(http_handler),
-        backlogs(std::move(shared_backlogs)) {}
+  ServerContext(ServerOptions server_options, const GrpcRouter* router, HttpHandler& http_handler)
+      : options(std::move(server_options)), methods{router}, http(http_handler) {}
 
   void NoteRefused(const PeerIdentity& peer, const std::string& why) const {
     if (options.on_refused && refusals.Take()) options.on_refused(peer.address, why);
@@ -38,13 +33,15 @@ struct ServerContext {
   const GrpcMethods methods;
   HttpHandler& http;
   mutable FewPerSecond refusals;
-  const std::shared_ptr<Backlogs> backlogs;
 };
 
 class ServerSession final : public Session, public Http2Application {
  public:
   // `context` outlives the session.
-  ServerSession(SessionHost& host, const ServerContext& context) : host_(host), context_(context) {}
+  ServerSession(SessionHost& host, const ServerContext& context)
+      : host_(host),
+        context_(context),
+        backlog_(context.options.account, host, &context.options.find_account) {}
 
   void Receive(std::string_view bytes) override;
   void ReceiveEnd() override;
@@ -66,6 +63,7 @@ class ServerSession final : public Session, public Http2Application {
 
   SessionHost& host_;
   const ServerContext& context_;
+  Backlog backlog_;
   std::string first_bytes_;  // while they may still become the preface
   std::unique_ptr<Executor::Timer> timer_;
   std::unique_ptr<Session> inner_;

@@ -36,6 +36,7 @@
 #include "server/startup/keyring_check.h"
 #include "server/startup/listeners.h"
 #include "server/startup/membership.h"
+#include "server/startup/memory_limits.h"
 #include "server/startup/restart_files.h"
 #include "server/startup/tls_policies.h"
 
@@ -264,7 +265,7 @@ struct Server::Impl {
   std::unique_ptr<net::IoThreads> io;
   std::unique_ptr<net::IoThreads> api_io;
   std::shared_ptr<net::ConnectionBound> connections;  // of clients, and to what they proxy to
-  std::unique_ptr<net::IoThreads> api_workers;        // for heavy writes
+  std::unique_ptr<net::IoThreads> api_workers;        // for heavy writes and OpenAPI
   std::unique_ptr<page::Overview> overview;  // asks the other members on the first I/O thread
   std::unique_ptr<page::ClientPages> client_pages;
   std::unique_ptr<page::ApiPages> api_pages;
@@ -273,6 +274,7 @@ struct Server::Impl {
   std::unique_ptr<net::Server> client_http;  // with --listen-client-http-urls
   std::unique_ptr<net::Server> api;
   TlsPolicies tls;
+  MemoryLimits memory;
   bool stopped = false;
 
   bool Published() const;
@@ -346,7 +348,11 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   if (encryption_file != nullptr) kube_options.encryption = encryption_file->encryption();
   kube_options.connections = connections;
   kube_options.add_process_metrics = admin::AddProcess;
-  api_workers = std::make_unique<net::IoThreads>(kApiWorkers);
+  kube_options.flow.limits = memory.api_clients;
+  kube_options.message_cache_bytes = memory.message_cache;
+  kube_options.index_bytes = memory.indexes;
+  api_workers = std::make_unique<net::IoThreads>(kApiWorkers + 1);
+  kube_options.openapi_worker = &api_workers->executor(kApiWorkers);
   for (int i = 0; i < kApiWorkers; ++i) kube_options.workers.push_back(&api_workers->executor(i));
   PINTLE_ASSIGN_OR_RETURN(kube_face,
                           kube::KubeFace::Create(node->member(), std::move(kube_options)));
@@ -356,6 +362,7 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
 absl::Status Server::Impl::StartListeners(const Config& config) {
   net::ServerOptions options;
   options.connections = connections;
+  options.account = std::make_shared<net::Account>(memory.etcd_clients);
   options.max_grpc_message_bytes =
       static_cast<size_t>(config.max_request_bytes) + etcd::kMessageAllowance;
   options.max_concurrent_streams = config.max_concurrent_streams == 0
@@ -393,12 +400,9 @@ absl::Status Server::Impl::StartListeners(const Config& config) {
   PINTLE_RETURN_IF_ERROR(ListenOn(*client_http, config.listen_client_http_urls, tls.clients));
   PINTLE_RETURN_IF_ERROR(ListenOn(*metrics, config.listen_metrics_urls, tls.clients));
   if (kube_face == nullptr) return absl::OkStatus();
-  options.answer_large_body = [](const net::HttpRequest&, uint64_t) {
-    return kube::KubeFace::AnswerToLargeBody();
-  };
+  kube_face->ConfigureListener(options);
   // Its documents take long: raft does not wait for them.
   api_io = std::make_unique<net::IoThreads>(io_threads);
-  api_io->ShareLimitsOf(*io);
   api = std::make_unique<net::Server>(*api_io, options, nullptr, *api_pages);
   PINTLE_RETURN_IF_ERROR(ListenOn(*api, config.api_listen_urls, tls.api));
   api_tasks = std::make_shared<net::BackgroundExecutor>(api_io->executor(0), "an API server task");
@@ -455,6 +459,12 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   PINTLE_ASSIGN_OR_RETURN(
       replica::ReplicaOptions options,
       ReplicaOptionsOf(own.config, files, tls.peers, std::move(must_stop), wait));
+  const MemoryLimits memory =
+      DivideMemory(config.memory_limit_bytes > 0 ? static_cast<uint64_t>(config.memory_limit_bytes)
+                                                 : AvailableMemory(),
+                   files.connections, static_cast<uint64_t>(config.max_request_bytes));
+  options.member.store.value_cache_bytes = memory.value_cache;
+  options.member.hub.window_bytes = memory.watch_window;
   options.member.standby = own.standby != nullptr;
   if (own.standby == nullptr)
     options.member.wal.before_append = std::bind_front(&takeover::Guard::BeforeAppend, own.guard);
@@ -462,6 +472,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   Log(spdlog::level::info, "starting an etcd server",
       {{"name", config.name},
        {"data-dir", config.data_dir},
+       {"memory-limit-bytes", static_cast<int64_t>(memory.total)},
        {"etcd-version", etcd::ReportedVersion()}});
   const std::string peers = Addresses(config.listen_peer_urls);
   const std::string clients = Addresses(config.listen_client_urls);
@@ -470,6 +481,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   std::unique_ptr<Server> server(new Server(std::make_unique<Impl>()));
   Impl& impl = *server->impl_;
   impl.tls = std::move(tls);
+  impl.memory = memory;
   impl.encryption_file = std::move(encryption);
   PINTLE_ASSIGN_OR_RETURN(impl.node, replica::ReplicaNode::Start(options));
   impl.connections = BoundConnections(files);

@@ -79,6 +79,21 @@ void CollectFirst(const RangeSource& source, const KeyRange& range, int64_t revi
   });
 }
 
+// By the sizes that the index knows, so that nothing is read in vain. False: all stay.
+bool CutToBytes(std::vector<Found>& found, size_t max_bytes) {
+  size_t kept = 0;
+  for (size_t bytes = 0; kept < found.size() && bytes < max_bytes; ++kept) {
+    const KeyEntry& entry = *found[kept].entry;
+    const bool is_newest = found[kept].revision == entry.revision();
+    bytes += is_newest
+                 ? entry.AsOld().record_bytes
+                 : entry.past().items()[entry.OldUpTo(found[kept].revision.main) - 1].record_bytes;
+  }
+  if (kept == found.size()) return false;
+  found.resize(kept);
+  return true;
+}
+
 // Collects at most `limit` of the pairs seen at `revision`; returns how many there are.
 int64_t Collect(const RangeSource& source, const KeyRange& range, int64_t revision, int64_t limit,
                 std::vector<Found>& found) {
@@ -186,6 +201,7 @@ absl::StatusOr<RangeResult> EvaluateRange(const RangeSource& source, const Range
     CollectFirst(source, request.range, at, limit + 1, found);
     result.more = static_cast<int64_t>(found.size()) > limit;
     if (result.more) found.pop_back();
+    if (request.max_bytes > 0 && CutToBytes(found, request.max_bytes)) result.more = true;
     PINTLE_RETURN_IF_ERROR(AnswerInOrder(source, request, found, result));
     return result;
   }

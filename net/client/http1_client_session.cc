@@ -176,6 +176,10 @@ int Http1ClientSession::OnBody(std::string_view piece) {
         Concat("the response is larger than ", max_body_bytes_, " bytes"));
     return -1;
   }
+  if (call->request.may_keep && !call->request.may_keep(piece.size())) {
+    error_ = absl::ResourceExhaustedError("no memory is left for the response");
+    return -1;
+  }
   call->response.body.append(piece);
   return 0;
 }

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -37,6 +38,8 @@ struct HttpClientRequest {
   std::string upgrade{};  // Stream only: the protocol to switch to
   absl::Duration timeout =
       absl::Seconds(30);  // until the answer is whole; for Stream: until its head
+  // Send only: asked before more of the response's body is kept. False: RESOURCE_EXHAUSTED.
+  std::function<bool(size_t bytes)> may_keep{};
 };
 
 struct HttpClientResponse {

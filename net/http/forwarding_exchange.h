@@ -30,6 +30,10 @@ class ForwardingExchange : public HttpExchange {
     inner_->OnClose(std::move(callback));
   }
   Executor& executor() override { return inner_->executor(); }
+  std::shared_ptr<Account> account() const override { return inner_->account(); }
+  void AssignConnection(const std::shared_ptr<Account>& account) override {
+    inner_->AssignConnection(account);
+  }
   bool Upgrade(Headers headers, absl::AnyInvocable<void(std::string)> on_message) override {
     return inner_->Upgrade(std::move(headers), std::move(on_message));
   }

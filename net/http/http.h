@@ -70,6 +70,8 @@ struct HttpRequest {
   std::shared_ptr<const ClientCertificate> certificate{};  // that the client has shown; or null
 };
 
+struct Account;  // net/io/budget.h
+
 class HttpExchange : public Room {
  public:
   // The whole answer at once. Content-Length is filled in. Once per exchange, instead of
@@ -93,6 +95,11 @@ class HttpExchange : public Room {
       absl::AnyInvocable<void()> callback) = 0;  // client gone or answer finished; once
 
   virtual Executor& executor() = 0;
+
+  // What the connection's buffers are charged to; null: there is no connection.
+  virtual std::shared_ptr<Account> account() const { return nullptr; }
+  // Once the client is known. Only a connection's first call counts.
+  virtual void AssignConnection(const std::shared_ptr<Account>& /*account*/) {}
 
   // Takes a WebSocket client's offer (OffersWebSocket), instead of Respond or Start. From then on
   // each Write is one text message, Finish closes, and `on_message` gets what the client sends,

@@ -139,7 +139,7 @@ void Http1Exchange::OnRoom(size_t answer_bytes, absl::AnyInvocable<void()> work)
 
 bool Http1Exchange::WantsMore(size_t most_unsent_bytes) {
   if (session_ == nullptr || session_->unsent_.size() >= most_unsent_bytes) return false;
-  if (session_->HasRoom(0)) return true;
+  if (session_->MayStream()) return true;
   stopped_ = true;
   session_->LookAgain();
   return false;
@@ -147,7 +147,8 @@ bool Http1Exchange::WantsMore(size_t most_unsent_bytes) {
 
 void Http1Exchange::LookAgain() {
   if (session_ == nullptr || (!on_room_ && !stopped_)) return;
-  if (!session_->HasRoom(on_room_ ? wanted_bytes_ : 0)) return session_->LookAgain();
+  if (on_room_ ? !session_->HasRoom(wanted_bytes_) : !session_->MayStream())
+    return session_->LookAgain();
   if (std::exchange(stopped_, false)) Drained();
   if (auto work = std::exchange(on_room_, nullptr)) Invoke([&work] { work(); });
 }

@@ -36,6 +36,12 @@ class Http1Exchange final : public HttpExchange, public GuardedExecutor {
   }
   void OnRoom(size_t answer_bytes, absl::AnyInvocable<void()> work) override;
   bool WantsMore(size_t most_unsent_bytes) override;
+  std::shared_ptr<Account> account() const override {
+    return session_ == nullptr ? nullptr : session_->backlog_.account();
+  }
+  void AssignConnection(const std::shared_ptr<Account>& account) override {
+    if (session_ != nullptr) session_->backlog_.AssignTo(account);
+  }
   Executor& executor() override { return *this; }
 
   bool started() const { return started_; }

@@ -60,15 +60,9 @@ struct Http1Callbacks : ParserCalls<Http1Session> {
   }
 };
 
-Http1Session::Http1Session(SessionHost& host, HttpHandler& handler, Backlogs& backlogs,
+Http1Session::Http1Session(SessionHost& host, HttpHandler& handler, Backlog& backlog,
                            Options options)
-    : host_(host),
-      handler_(handler),
-      options_(std::move(options)),
-      answers_(backlogs.answers, &host),
-      requests_(backlogs.requests, &host),
-      heads_(backlogs.heads, nullptr),
-      partial_head_(backlogs.partial_heads, nullptr) {
+    : host_(host), handler_(handler), options_(std::move(options)), backlog_(backlog) {
   llhttp_init(&parser_, HTTP_REQUEST, Http1Callbacks::Settings());
   parser_.data = this;
 }
@@ -98,9 +92,9 @@ int Http1Session::CountHeader(size_t bytes) {
   header_bytes_ += bytes;
   if (header_bytes_ <= options_.max_header_bytes) {
     head_memory_bytes_ = std::max(header_bytes_, request_.headers.table_bytes());
-    const bool fits =
-        partial_head_.MayGrow(head_memory_bytes_, 0) && heads_.MayGrow(head_memory_bytes_, 0);
-    return fits ? 0 : RefuseWith(503);
+    const bool fits = backlog_.partial_head.MayGrow(head_memory_bytes_, 0) &&
+                      backlog_.heads.MayGrow(head_memory_bytes_, 0);
+    return fits ? 0 : RefuseWith(backlog_.heads.http_status());
   }
   if (options_.on_refused) options_.on_refused(HeadTooLarge(options_.max_header_bytes));
   return RefuseWith(431);
@@ -139,6 +133,10 @@ int Http1Session::OnValueComplete() {
 int Http1Session::OnHeadersComplete() {
   if (const int refused = CheckHead(); refused != 0) return refused;
   phase_ = Phase::kBody;
+  request_.peer = host_.peer()->address;
+  request_.secure = host_.peer()->secure;
+  request_.certificate = host_.peer()->certificate;
+  if (parser_.content_length > BacklogPart::kShareBytes) backlog_.Identify(request_);
   const bool has_body = parser_.content_length > 0 || (parser_.flags & F_CHUNKED) != 0;
   const std::string_view expect = request_.headers.Get("expect");
   if (!expect.empty() && !http_1_0_) {
@@ -188,8 +186,10 @@ bool Http1Session::SetTarget() {
 int Http1Session::OnBody(std::string_view piece) {
   if (request_.body.size() + piece.size() > options_.max_body_bytes) return RefuseWith(413);
   request_.body.append(piece);
-  requests_.ReportGrowth(request_.body.size());
-  return requests_.MayGrow(request_.body.size(), 0) ? 0 : RefuseWith(503);
+  backlog_.requests.ReportGrowth(request_.body.size());
+  return backlog_.requests.MayGrow(request_.body.size(), 0)
+             ? 0
+             : RefuseWith(backlog_.requests.http_status());
 }
 
 int Http1Session::OnMessageComplete() {
@@ -235,9 +235,6 @@ void Http1Session::ParseStash() {
 void Http1Session::Dispatch() {
   timer_.reset();
   timed_phase_ = Phase::kIdle;
-  request_.peer = host_.peer()->address;
-  request_.secure = host_.peer()->secure;
-  request_.certificate = host_.peer()->certificate;
   const auto exchange =
       std::make_shared<Http1Exchange>(*this, host_.executor(), request_, http_1_0_);
   exchange_ = exchange;
@@ -271,6 +268,7 @@ void Http1Session::Refuse(int status) {
   LargeBodyAnswer answer = AnswerTo(status);
   Headers headers;
   headers.Add("content-type", std::move(answer.content_type));
+  if (status == 429) headers.Add("retry-after", "1");
   SendHead(answer.status, headers, Concat("Content-Length: ", answer.text.size(), "\r\n"));
   Queue(std::move(answer.text));
   closing_ = true;
@@ -357,19 +355,17 @@ void Http1Session::Closed() {
   timer_.reset();
   look_again_.reset();
   DropExchange();
-  answers_.End();
-  requests_.End();
-  heads_.End();
-  partial_head_.End();
+  backlog_.End();
 }
 
 void Http1Session::Report() {
-  answers_.Report(unsent_.size(), std::exchange(sent_bytes_, 0));
+  backlog_.responses.Report(unsent_.size(), std::exchange(sent_bytes_, 0));
   const size_t body_bytes = phase_ == Phase::kBody ? request_.body.size() : 0;
   const size_t message_bytes = websocket_ != nullptr ? websocket_->buffered_bytes() : 0;
-  requests_.Report(body_bytes + message_bytes + stash_.size(), std::exchange(received_bytes_, 0));
-  partial_head_.Report(phase_ != Phase::kIdle ? head_memory_bytes_ : 0, 0);
-  heads_.Report(exchange_ != nullptr ? head_memory_bytes_ : 0, 0);
+  backlog_.requests.Report(body_bytes + message_bytes + stash_.size(),
+                           std::exchange(received_bytes_, 0));
+  backlog_.partial_head.Report(phase_ != Phase::kIdle ? head_memory_bytes_ : 0, 0);
+  backlog_.heads.Report(exchange_ != nullptr ? head_memory_bytes_ : 0, 0);
 }
 
 void Http1Session::LookAgain() {
@@ -418,7 +414,7 @@ void Http1Session::Queue(ByteQueue pieces) {
 
 void Http1Session::Queued() {
   if (unsent_.size() >= Room::kDrainBytes) above_drain_mark_ = true;
-  answers_.ReportGrowth(unsent_.size());
+  backlog_.responses.ReportGrowth(unsent_.size());
   host_.RequestFlush();
 }
 

@@ -46,8 +46,8 @@ class Http1Session final : public Session {
     std::function<void(const std::string& why)> on_refused;  // a head that is too large
   };
 
-  // `backlogs` outlive the session.
-  Http1Session(SessionHost& host, HttpHandler& handler, Backlogs& backlogs, Options options);
+  // `backlog` outlives the session.
+  Http1Session(SessionHost& host, HttpHandler& handler, Backlog& backlog, Options options);
   ~Http1Session() override;
   Http1Session(const Http1Session&) = delete;
   Http1Session& operator=(const Http1Session&) = delete;
@@ -83,7 +83,10 @@ class Http1Session final : public Session {
   bool SetTarget();
   int RefuseWith(int status);
 
-  bool HasRoom(size_t answer_bytes) const { return answers_.MayGrow(unsent_.size(), answer_bytes); }
+  bool HasRoom(size_t answer_bytes) const {
+    return backlog_.responses.MayGrow(unsent_.size(), answer_bytes);
+  }
+  bool MayStream() const { return backlog_.responses.MayStream(unsent_.size()); }
   void LookAgain();  // soon, for the exchange
   void BeforeSending();
   void AfterSending();
@@ -132,10 +135,7 @@ class Http1Session final : public Session {
   ByteQueue unsent_;
   size_t sent_bytes_ = 0;      // since the last Report
   size_t received_bytes_ = 0;  // of whole bodies, likewise
-  BacklogPart answers_;
-  BacklogPart requests_;
-  BacklogPart heads_;
-  BacklogPart partial_head_;
+  Backlog& backlog_;
   std::unique_ptr<Executor::Timer> look_again_;
   bool above_drain_mark_ = false;
   bool closing_ = false;  // what is in unsent_ is the last

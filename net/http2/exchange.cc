@@ -27,8 +27,19 @@ Http2Exchange::Http2Exchange(Http2Stream& stream, SessionHost& host, HttpHandler
 }
 
 void Http2Exchange::Begin(bool over_limit) {
-  if (over_limit) return Refuse(503);
+  if (over_limit) return Refuse(stream_->backlog().heads.http_status());
   if (request_.method == "CONNECT") return Refuse(405);
+  if (!stream_->peer_done()) body_timer_ = After(kBodyTimeout, [this] { Refuse(408); });
+  if (head_->content_length.value_or(0) > BacklogPart::kShareBytes)
+    stream_->backlog().Identify(request_);
+}
+
+std::shared_ptr<Account> Http2Exchange::account() const {
+  return stream_ == nullptr ? nullptr : stream_->backlog().account();
+}
+
+void Http2Exchange::AssignConnection(const std::shared_ptr<Account>& account) {
+  if (stream_ != nullptr) stream_->backlog().AssignTo(account);
 }
 
 std::string Http2Exchange::Describe() const {
@@ -43,8 +54,10 @@ void Http2Exchange::Fail() {
 }
 
 void Http2Exchange::Refuse(int status) {
+  std::string().swap(request_.body);
   Headers headers;
   headers.Add("content-type", "text/plain; charset=utf-8");
+  if (status == 429) headers.Add("retry-after", "1");
   Respond(status, std::move(headers), PlainErrorBody(status));
 }
 
@@ -128,6 +141,7 @@ void Http2Exchange::OnStreamData(std::string_view bytes) {
 }
 
 void Http2Exchange::OnStreamEnd() {
+  body_timer_.reset();
   if (ended_) return;
   if (body_bytes_ > max_body_bytes_) return RefuseBody();
   const auto handle = [this] { handler_.Handle(std::move(request_), SharedAs<Http2Exchange>()); };
@@ -136,6 +150,7 @@ void Http2Exchange::OnStreamEnd() {
 }
 
 void Http2Exchange::OnStreamClose() {
+  body_timer_.reset();
   stream_ = nullptr;
   ended_ = true;
   RunAndDropCallbacks();

@@ -22,15 +22,19 @@ class Http2Exchange final : public Http2Answer<HttpExchange> {
   bool Write(std::string chunk) override;
   bool WritePieces(ByteQueue chunk) override;
   void Finish() override;
+  std::shared_ptr<Account> account() const override;
+  void AssignConnection(const std::shared_ptr<Account>& account) override;
 
   void OnStreamData(std::string_view bytes) override;
   void OnStreamEnd() override;
   void OnStreamClose() override;
+  void OnOverShare() override { Refuse(429); }
   size_t held_bytes() const override { return ended_ ? 0 : request_.body.size(); }
 
   // Bodies that are too large are read on, and forgotten, up to so many times their limit: clients
   // that are still sending when the answer comes, with the reset behind it, may miss it (curl).
   static constexpr size_t kReadOn = 16;
+  static constexpr absl::Duration kBodyTimeout = absl::Seconds(60);  // as in HTTP/1
 
  private:
   std::string Describe() const override;
@@ -45,6 +49,7 @@ class Http2Exchange final : public Http2Answer<HttpExchange> {
   const std::shared_ptr<const Http2Request> head_;
   HttpRequest request_;
   uint64_t body_bytes_ = 0;  // received, kept or not
+  std::unique_ptr<Timer> body_timer_;
   bool head_only_ = false;
 };
 

@@ -149,7 +149,7 @@ void Http2Stream::Write(ByteQueue pieces) {
 void Http2Stream::Written(size_t bytes) {
   if (closed() || bytes == 0) return;
   session_.unsent_bytes_ += bytes;
-  session_.answers_.ReportGrowth(session_.unsent_bytes_);
+  session_.backlog_.responses.ReportGrowth(session_.unsent_bytes_);
   if (whole_answer_) {
     session_.unsent_answer_bytes_ += bytes;
     session_.NoteLargest(*this);
@@ -185,6 +185,8 @@ void Http2Stream::BeginAnswer() {
   session_.unsent_answer_bytes_ += unsent_bytes();
 }
 
+Backlog& Http2Stream::backlog() const { return session_.backlog_; }
+
 bool Http2Stream::HasRoom(size_t answer_bytes) const { return session_.HasRoom(answer_bytes); }
 
 void Http2Stream::WaitForRoom(size_t answer_bytes) {
@@ -203,7 +205,7 @@ bool Http2Stream::WantsMore(size_t most_unsent_bytes) {
 
 // ---- Http2Session ----
 
-Http2Session::Http2Session(SessionHost& host, Http2Application& application, Backlogs& backlogs,
+Http2Session::Http2Session(SessionHost& host, Http2Application& application, Backlog& backlog,
                            Options options)
     : host_(host),
       application_(application),
@@ -214,10 +216,7 @@ Http2Session::Http2Session(SessionHost& host, Http2Application& application, Bac
                           .max_header_bytes = static_cast<uint32_t>(options_.max_header_bytes),
                           .max_concurrent_streams = options_.max_concurrent_streams,
                           .overlook_idle_resets = options_.overlook_idle_resets}),
-      answers_(backlogs.answers, &host),
-      requests_(backlogs.requests, &host),
-      heads_(backlogs.heads, nullptr),
-      partial_head_(backlogs.partial_heads, nullptr) {
+      backlog_(backlog) {
   if (options_.keepalive.silence > absl::ZeroDuration()) WatchSilence();
 }
 
@@ -265,10 +264,7 @@ void Http2Session::Closed() {
   partial_head_timeout_.reset();
   connection_.CloseAll();
   TellUsers();
-  answers_.End();
-  requests_.End();
-  heads_.End();
-  partial_head_.End();
+  backlog_.End();
 }
 
 std::shared_ptr<Http2Head> Http2Session::MakeHead() {
@@ -293,9 +289,11 @@ void Http2Session::OnHead(Http2Connection::Stream& of, std::shared_ptr<const Htt
   }
   if (!request->complete()) return stream.Reset(Http2Error::kProtocolError);
   const size_t bytes = kStreamBytes + request->memory_bytes();
-  const size_t limit = heads_.full() ? kMaxHeadBytesWhenFull : kMaxHeadBytes;
-  if (connection_.stream_count() > options_.max_concurrent_streams || !heads_.MayGrow(0, bytes) ||
-      head_bytes_ + bytes > limit + kMaxRejectedHeadBytes) {
+  size_t limit = backlog_.heads.full() ? kMaxHeadBytesWhenFull : kMaxHeadBytes;
+  size_t rejected = kMaxRejectedHeadBytes;
+  if (backlog_.heads.is_over_share()) limit = rejected = BacklogPart::kShareBytes / 2;
+  if (connection_.stream_count() > options_.max_concurrent_streams ||
+      !backlog_.heads.MayGrow(0, bytes) || head_bytes_ + bytes > limit + rejected) {
     return stream.Reset(Http2Error::kRefusedStream);
   }
   stream.request_ = std::move(request);
@@ -310,10 +308,10 @@ void Http2Session::LimitPartialHead() {
   const auto reject = [this] {
     NoteRefused("large headers arrive too slowly, or on too many connections at once");
     connection_.Fail(Http2Error::kEnhanceYourCalm);
-    partial_head_.End();
+    backlog_.partial_head.End();
     host_.RequestFlush();
   };
-  if (partial_head_.full()) return reject();
+  if (backlog_.partial_head.full()) return reject();
   if (partial_head_timeout_ == nullptr) {
     partial_head_timeout_ = host_.executor().After(kLargeHeadTimeout, reject);
   }
@@ -340,7 +338,11 @@ void Http2Session::OnData(Http2Connection::Stream& of, std::string_view bytes) {
   stream.unconsumed_bytes_ += bytes.size();
   stream.user_->OnStreamData(bytes);
   CountHeld(stream, stream.user_->held_bytes());
-  const bool too_much = held_bytes_ > kMaxHeldBytes || !requests_.MayGrow(held_bytes_, 0);
+  if (backlog_.requests.is_over_share() && held_bytes_ > BacklogPart::kShareBytes) {
+    stream.user_->OnOverShare();
+    CountHeld(stream, stream.user_->held_bytes());
+  }
+  const bool too_much = held_bytes_ > kMaxHeldBytes || !backlog_.requests.MayGrow(held_bytes_, 0);
   if (too_much && stream.held_bytes_ > 0) stream.Reset(Http2Error::kEnhanceYourCalm);
   ConsumeReceived(stream);
 }
@@ -399,13 +401,13 @@ void Http2Session::CountHeld(Http2Stream& stream, size_t held_bytes) {
   if (held_bytes < stream.held_bytes_) released_bytes_ += stream.held_bytes_ - held_bytes;
   held_bytes_ += held_bytes - stream.held_bytes_;
   stream.held_bytes_ = held_bytes;
-  requests_.ReportGrowth(held_bytes_);
+  backlog_.requests.ReportGrowth(held_bytes_);
 }
 
 void Http2Session::CountHead(Http2Stream& stream, size_t head_bytes) {
   head_bytes_ += head_bytes - stream.head_bytes_;
   stream.head_bytes_ = head_bytes;
-  heads_.ReportGrowth(head_bytes_);
+  backlog_.heads.ReportGrowth(head_bytes_);
 }
 
 bool Http2Session::HasOwnRoom(size_t answer_bytes) const {
@@ -415,12 +417,12 @@ bool Http2Session::HasOwnRoom(size_t answer_bytes) const {
 }
 
 bool Http2Session::HasRoom(size_t answer_bytes) const {
-  return HasOwnRoom(answer_bytes) && answers_.MayGrow(unsent_bytes_, answer_bytes);
+  return HasOwnRoom(answer_bytes) && backlog_.responses.MayGrow(unsent_bytes_, answer_bytes);
 }
 
 bool Http2Session::StreamMayGrow(const Http2Stream& stream) const {
   return (stream.unsent_bytes() == 0 || unsent_stream_bytes() < kMaxUnsentStreamBytes) &&
-         answers_.MayGrow(unsent_bytes_, 0);
+         backlog_.responses.MayStream(unsent_bytes_);
 }
 
 void Http2Session::NoteLargest(Http2Stream& stream) {
@@ -572,7 +574,7 @@ void Http2Session::AdmitWaiting(std::set<uint32_t>& waiting, size_t answer_bytes
 
 // Each asks again whether it may.
 void Http2Session::GoOnWithStopped() {
-  if (stopped_.empty() || !answers_.MayGrow(unsent_bytes_, 0)) return;
+  if (stopped_.empty() || !backlog_.responses.MayStream(unsent_bytes_)) return;
   for (const uint32_t id : std::exchange(stopped_, {})) {
     const Http2Stream* stream = Find(id);
     if (stream == nullptr || stream->user_ == nullptr) continue;
@@ -586,10 +588,10 @@ void Http2Session::GoOnWithStopped() {
 }
 
 void Http2Session::Report() {
-  answers_.Report(unsent_bytes_, std::exchange(sent_bytes_, 0));
-  requests_.Report(held_bytes_, std::exchange(released_bytes_, 0));
-  heads_.Report(head_bytes_ + connection_.cached_head_bytes(), 0);
-  partial_head_.Report(connection_.partial_head_bytes(), 0);
+  backlog_.responses.Report(unsent_bytes_, std::exchange(sent_bytes_, 0));
+  backlog_.requests.Report(held_bytes_, std::exchange(released_bytes_, 0));
+  backlog_.heads.Report(head_bytes_ + connection_.cached_head_bytes(), 0);
+  backlog_.partial_head.Report(connection_.partial_head_bytes(), 0);
 }
 
 // And not only for what this connection's own client takes, which is seen as it goes.

@@ -64,7 +64,9 @@ class Http2StreamUser {
  public:
   virtual ~Http2StreamUser() = default;
   virtual void OnStreamData(std::string_view bytes) = 0;
-  virtual void OnStreamEnd() = 0;    // the client's half is complete
+  virtual void OnStreamEnd() = 0;  // the client's half is complete
+  // The client holds more than its share: what is not rejected here is reset.
+  virtual void OnOverShare() {}
   virtual void OnStreamDrain() = 0;  // unsent_bytes fell below Room::kDrainBytes, or it was stopped
   virtual void OnStreamRoom() = 0;   // after WaitForRoom
   virtual void OnStreamClose() = 0;  // the stream is gone: forget it
@@ -123,6 +125,7 @@ class Http2Stream final : public Http2Connection::Stream {
   // The user has processed buffered data outside the session's callbacks.
   void DataConsumed();
 
+  Backlog& backlog() const;
   bool HasRoom(size_t answer_bytes) const;
   void WaitForRoom(size_t answer_bytes);
   bool WantsMore(size_t most_unsent_bytes);
@@ -170,9 +173,8 @@ class Http2Session final : public Session, private Http2Connection::User {
     std::function<void(const std::string& why)> on_refused;  // a head, for its size
   };
 
-  // `backlogs` outlive the session.
-  Http2Session(SessionHost& host, Http2Application& application, Backlogs& backlogs,
-               Options options);
+  // `backlog` outlives the session.
+  Http2Session(SessionHost& host, Http2Application& application, Backlog& backlog, Options options);
   Http2Session(const Http2Session&) = delete;
   Http2Session& operator=(const Http2Session&) = delete;
 
@@ -235,10 +237,7 @@ class Http2Session final : public Session, private Http2Connection::User {
   size_t unsent_answer_bytes_ = 0;  // of those with whole answers
   size_t sent_bytes_ = 0;           // since the last Report
   size_t released_bytes_ = 0;       // of held_bytes_, likewise
-  BacklogPart answers_;
-  BacklogPart requests_;
-  BacklogPart heads_;
-  BacklogPart partial_head_;
+  Backlog& backlog_;
   std::unique_ptr<Executor::Timer> partial_head_timeout_;
   Http2Stream* largest_answer_ = nullptr;  // of those written since the last largest one went
   std::set<uint32_t> waiting_;             // for room

@@ -1,24 +1,14 @@
 #include "net/io/backlog.h"
 
-#include "base/free_memory.h"
+#include <utility>
 
 namespace pintle::net {
-
-// Once what had filled it is gone, the memory goes back to the system: malloc would keep it.
-void Backlog::Add(int64_t bytes) {
-  const int64_t sum = bytes_.fetch_add(bytes, std::memory_order_relaxed) + bytes;
-  if (sum >= limit_bytes_) was_full_.store(true, std::memory_order_relaxed);
-  if (bytes < 0 && sum < limit_bytes_ / 8 && was_full_.load(std::memory_order_relaxed) &&
-      was_full_.exchange(false)) {
-    base::ReturnFreeMemory();
-  }
-}
 
 void BacklogPart::Report(size_t bytes, size_t taken_bytes) {
   taken_bytes_ += taken_bytes;
   if (bytes < kWorthReporting) bytes = 0;
   if (bytes == reported_bytes_) return;
-  backlog_.Add(static_cast<int64_t>(bytes) - static_cast<int64_t>(reported_bytes_));
+  budget_->Add(static_cast<int64_t>(bytes) - static_cast<int64_t>(reported_bytes_));
   reported_bytes_ = bytes;
   if (host_ != nullptr && bytes > kShareBytes && timer_ == nullptr) WatchTaking();
 }
@@ -28,7 +18,7 @@ void BacklogPart::WatchTaking() {
   timer_ = host_->executor().After(kPatience, [this] {
     timer_.reset();
     if (reported_bytes_ <= kShareBytes) return;
-    if (backlog_.full() && taken_bytes_ < kLeastTakenBytes) return host_->Abort();
+    if (budget_->full() && taken_bytes_ < kLeastTakenBytes) return host_->Abort();
     WatchTaking();
   });
 }
@@ -36,6 +26,62 @@ void BacklogPart::WatchTaking() {
 void BacklogPart::End() {
   timer_.reset();
   Report(0, 0);
+}
+
+void BacklogPart::MoveTo(Budget& budget) {
+  budget.Add(static_cast<int64_t>(reported_bytes_));
+  std::exchange(budget_, &budget)->Add(-static_cast<int64_t>(reported_bytes_));
+}
+
+Backlog::Backlog(const std::shared_ptr<Account>& account, SessionHost& host,
+                 const FindAccount* find)
+    : host_(host),
+      connection_(account, &Account::connections),
+      find_(find),
+      responses(account->responses, &host),
+      requests(account->requests, &host),
+      heads(account->heads, nullptr),
+      partial_head(account->partial_heads, nullptr) {
+  connection_.Set(1);
+  if (account->parent != nullptr) WatchConnections(BacklogPart::kPatience);
+}
+
+void Backlog::AssignTo(const std::shared_ptr<Account>& account) {
+  if (std::exchange(is_assigned_, true)) return;
+  responses.MoveTo(account->responses);
+  requests.MoveTo(account->requests);
+  heads.MoveTo(account->heads);
+  partial_head.MoveTo(account->partial_heads);
+  connection_.MoveTo(account);
+  timer_.reset();
+  // Time enough to tell the client why.
+  if (connection_.account()->has_too_many_connections()) WatchConnections(absl::Milliseconds(200));
+}
+
+void Backlog::Identify(const HttpRequest& head) {
+  if (is_assigned_ || finding_ != nullptr || find_ == nullptr || !*find_) return;
+  finding_ = std::make_shared<Backlog*>(this);
+  (*find_)(head, host_.executor(),
+           [weak = std::weak_ptr(finding_)](const std::shared_ptr<Account>& found) {
+             if (const auto self = weak.lock()) (*self)->AssignTo(found);
+           });
+}
+
+void Backlog::WatchConnections(absl::Duration delay) {
+  timer_ = host_.executor().After(delay, [this] {
+    if (account()->has_too_many_connections()) {
+      connection_.Set(0);
+      return host_.Abort();
+    }
+    if (!is_assigned_) WatchConnections(BacklogPart::kPatience);
+  });
+}
+
+void Backlog::End() {
+  is_assigned_ = true;
+  timer_.reset();
+  connection_.Set(0);
+  for (BacklogPart* part : {&responses, &requests, &heads, &partial_head}) part->End();
 }
 
 }  // namespace pintle::net

@@ -1,62 +1,26 @@
-// Backlog: what all connections of a process keep for their clients, against many that each keep to
-// the limits of one.
+// Backlog: what one connection keeps for its client, charged to the client's account (budget.h).
 //
-// Each connection reports its part, when that is worth it, once per batch of what it reads or
-// writes. While the sum is below the limit nothing else happens. While it is not, the backlog is
-// full: a connection goes on as long as its own part is small (kShareBytes), so that small clients
-// notice nothing; what would make it larger waits until others have taken theirs (net/io/room.h),
-// or is refused where waiting would keep what was received. Whoever has more than that and takes
-// next to nothing for kPatience is closed, so that the sum falls again. What is kept is at most the
-// limit, and a share and one small answer, or one piece of a stream, for each connection, and one
-// large answer for each I/O thread.
+// A connection reports its parts, when that is worth it, once per batch of what it reads or writes.
+// While a budget is full, a connection goes on as long as its own part is small (kShareBytes), so
+// that small clients notice nothing. What would make it larger waits (net/io/room.h), or is
+// rejected where waiting would keep what was received. A connection that has more than that and
+// takes next to nothing for kPatience is closed, so that the sum falls again.
 //
-// Owner: net::IoThreads, so that all listeners of a process share one; sessions borrow it. Threads:
-// Backlog any, BacklogPart its connection's. Reason: docs/decisions/0013-backlog.md.
+// Thread: the connection's. Reason: docs/decisions/0013-backlog.md.
 #pragma once
 
-#include <atomic>
 #include <cstddef>
-#include <cstdint>
+#include <functional>
 #include <memory>
 
 #include "absl/time/time.h"
+#include "net/io/budget.h"
 #include "net/io/room.h"
 #include "net/io/session.h"
 
 namespace pintle::net {
 
-class Backlog {
- public:
-  static constexpr size_t kLimitBytes = size_t{256} << 20;
-
-  explicit Backlog(size_t limit_bytes) : limit_bytes_(static_cast<int64_t>(limit_bytes)) {}
-
-  bool full() const { return bytes_.load(std::memory_order_relaxed) >= limit_bytes_; }
-
- private:
-  friend class BacklogPart;
-  void Add(int64_t bytes);
-
-  const int64_t limit_bytes_;
-  std::atomic<bool> was_full_ = false;
-  std::atomic<int64_t> bytes_ = 0;  // signed: parts are added in any order
-};
-
-// Kept apart, so that a flood of requests holds up no answer.
-struct Backlogs {
-  explicit Backlogs(size_t limit_bytes = Backlog::kLimitBytes)
-      : answers(limit_bytes),
-        requests(limit_bytes),
-        heads(limit_bytes),
-        partial_heads(limit_bytes / 8) {}
-
-  Backlog answers;        // unsent
-  Backlog requests;       // not yet whole, or waiting for room
-  Backlog heads;          // of open streams, and cached ones: nobody is closed for them
-  Backlog partial_heads;  // still arriving: large ones are rejected while it is full
-};
-
-// One connection's part of one backlog.
+// One connection's part of one budget.
 class BacklogPart {
  public:
   static constexpr size_t kShareBytes = Room::kSmallAnswerBytes;
@@ -67,7 +31,7 @@ class BacklogPart {
   static constexpr absl::Duration kLookAgain = absl::Milliseconds(50);
 
   // `host`: is closed when it takes nothing; null: is not.
-  BacklogPart(Backlog& backlog, SessionHost* host) : backlog_(backlog), host_(host) {}
+  BacklogPart(Budget& budget, SessionHost* host) : budget_(&budget), host_(host) {}
   ~BacklogPart() { End(); }
   BacklogPart(const BacklogPart&) = delete;
   BacklogPart& operator=(const BacklogPart&) = delete;
@@ -80,19 +44,58 @@ class BacklogPart {
   }
   // Whether a connection that keeps so much may keep `more_bytes` beside it.
   bool MayGrow(size_t bytes, size_t more_bytes) const {
-    return (bytes <= kShareBytes && more_bytes <= kShareBytes) || !backlog_.full();
+    return (bytes <= kShareBytes && more_bytes <= kShareBytes) || !budget_->full();
   }
-  bool full() const { return backlog_.full(); }
+  // A stream's next piece may be large, and one client may have thousands of connections.
+  bool MayStream(size_t bytes) const { return !is_over_share() && MayGrow(bytes, 0); }
+  bool full() const { return budget_->full(); }
+  bool is_over_share() const { return budget_->over_share(); }
+  // For a request that does not fit.
+  int http_status() const { return budget_->is_share() ? 429 : 503; }
+  void MoveTo(Budget& budget);
   void End();  // the connection keeps nothing any more
 
  private:
   void WatchTaking();
 
-  Backlog& backlog_;
+  Budget* budget_;
   SessionHost* const host_;
   size_t reported_bytes_ = 0;
   size_t taken_bytes_ = 0;                  // since timer_ began
   std::unique_ptr<Executor::Timer> timer_;  // while more than a share is kept
+};
+
+struct HttpRequest;
+// Authenticates the head of an upload, before its body is there. `done` is called now or later on
+// the executor's thread, or never.
+using FindAccount = std::function<void(const HttpRequest& head, Executor& executor,
+                                       std::function<void(const std::shared_ptr<Account>&)> done)>;
+
+class Backlog {
+ public:
+  // `account`: that of all connections whose client is not known. `find` may be null.
+  Backlog(const std::shared_ptr<Account>& account, SessionHost& host,
+          const FindAccount* find = nullptr);
+
+  const std::shared_ptr<Account>& account() const { return connection_.account(); }
+  // Only the first call counts: a proxy's connection stays with its first user.
+  void AssignTo(const std::shared_ptr<Account>& account);
+  // So that anonymous uploads cannot crowd out a user's first request.
+  void Identify(const HttpRequest& head);
+  void End();
+
+ private:
+  void WatchConnections(absl::Duration delay);
+
+  SessionHost& host_;
+  Charge connection_;  // before the parts: it keeps their account alive
+  const FindAccount* const find_;
+  std::shared_ptr<Backlog*> finding_;  // what `find_` may still call back
+  bool is_assigned_ = false;
+  std::unique_ptr<Executor::Timer> timer_;
+
+ public:
+  BacklogPart responses, requests, heads, partial_head;
 };
 
 }  // namespace pintle::net

@@ -2,8 +2,10 @@
 
 #include <asio/connect.hpp>
 #include <utility>
+#include <vector>
 
 #include "net/io/concat.h"
+#include "net/io/lookup.h"
 
 namespace pintle::net {
 namespace {
@@ -12,10 +14,7 @@ using asio::ip::tcp;
 
 struct State : std::enable_shared_from_this<State> {
   State(EventLoop& event_loop, const std::string& host, uint16_t port, Dialed dialed)
-      : address(HostPort(host, port)),
-        resolver(event_loop.io()),
-        socket(event_loop.io()),
-        done(std::move(dialed)) {}
+      : address(HostPort(host, port)), socket(event_loop.io()), done(std::move(dialed)) {}
 
   void End(absl::StatusOr<tcp::socket> result) {
     timer.reset();
@@ -27,11 +26,15 @@ struct State : std::enable_shared_from_this<State> {
   void Cancel() {
     done = nullptr;
     timer.reset();
-    resolver.cancel();
+    lookup.reset();
     asio::error_code ignored;
     socket.close(ignored);
   }
-  void Connect(const tcp::resolver::results_type& endpoints) {
+  void Connect(const std::vector<asio::ip::address>& addresses, uint16_t port) {
+    if (addresses.empty()) return Fail("lookup: ", "no such host");
+    std::vector<tcp::endpoint> endpoints;
+    endpoints.reserve(addresses.size());
+    for (const asio::ip::address& each : addresses) endpoints.emplace_back(each, port);
     asio::async_connect(
         socket, endpoints,
         [self = shared_from_this()](const asio::error_code& error, const tcp::endpoint&) {
@@ -43,7 +46,7 @@ struct State : std::enable_shared_from_this<State> {
   }
 
   const std::string address;
-  tcp::resolver resolver;
+  std::unique_ptr<Lookup> lookup;
   tcp::socket socket;
   Dialed done;
   std::unique_ptr<Executor::Timer> timer;
@@ -68,20 +71,10 @@ std::unique_ptr<DialAttempt> Dial(EventLoop& loop, const std::string& host, uint
     self->Fail("", "i/o timeout");
     self->Cancel();
   });
-  asio::error_code error;
-  const asio::ip::address address = asio::ip::make_address(host, error);
-  if (!error) {
-    const tcp::endpoint endpoint(address, port);
-    state->Connect(tcp::resolver::results_type::create(endpoint, host, std::to_string(port)));
-  } else {
-    state->resolver.async_resolve(
-        host, std::to_string(port),
-        [state](const asio::error_code& failed, const tcp::resolver::results_type& endpoints) {
-          if (!state->done) return;
-          if (failed) return state->Fail("lookup: ", "no such host");
-          state->Connect(endpoints);
-        });
-  }
+  state->lookup =
+      LookUp(loop.io().get_executor(), host, [raw = state.get(), port](const auto& addresses) {
+        if (raw->done) raw->shared_from_this()->Connect(addresses, port);
+      });
   return std::make_unique<Attempt>(state);
 }
 

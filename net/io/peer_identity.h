@@ -10,6 +10,19 @@
 
 namespace pintle::net {
 
+struct ClientVerdict {
+  std::string refusal{};  // as in ClientCertificate
+  bool is_of_proxy_ca = false;
+  absl::Time expiry = absl::InfiniteFuture();  // of the first certificate in its chains to expire
+};
+
+// Whether a client's certificate is still good, by the CA files as of a second ago. Any thread.
+class ClientTrust {
+ public:
+  virtual ~ClientTrust() = default;
+  virtual ClientVerdict Current() = 0;
+};
+
 // What a client has shown under TLS.
 struct ClientCertificate {
   std::string common_name;
@@ -20,6 +33,14 @@ struct ClientCertificate {
   // certificate without wanting one (TlsOptions::ask_for_certificate) let such clients in.
   std::string refusal;
   bool is_of_proxy_ca = false;  // TlsOptions::proxy_ca_file vouches for it, whatever `refusal` is
+  std::shared_ptr<ClientTrust> trust{};  // null: the verdict cannot change
+
+  // It was good at the handshake, but its CA has been removed since, or it is revoked or expired.
+  bool IsWithdrawn() const {
+    if (trust == nullptr) return false;
+    const ClientVerdict now = trust->Current();
+    return (refusal.empty() && !now.refusal.empty()) || (is_of_proxy_ca && !now.is_of_proxy_ca);
+  }
 };
 
 struct PeerIdentity {

@@ -9,7 +9,7 @@
 //
 // Streamed answers do not wait here: their producers ask WantsMore before each piece, so that a
 // stream which nobody reads holds up no call beside it. Thread: the connection's. Limits:
-// Http2Session::kMaxUnsentAnswerBytes and kMaxUnsentStreamBytes; Backlog::kLimitBytes for all.
+// Http2Session::kMaxUnsentAnswerBytes and kMaxUnsentStreamBytes; net/io/budget.h for all.
 #pragma once
 
 #include <cstddef>

@@ -89,13 +89,13 @@ std::string Sha256Of(const X509* certificate) {
   return hex;
 }
 
-absl::Time TimeOf(const ASN1_TIME* time) {
+}  // namespace
+
+absl::Time NotAfterOf(const X509* certificate) {
   std::tm parts{};
-  if (ASN1_TIME_to_tm(time, &parts) != 1) return absl::InfinitePast();
+  if (ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &parts) != 1) return absl::InfinitePast();
   return absl::FromTM(parts, absl::UTCTimeZone());
 }
-
-}  // namespace
 
 std::string CommonNameOf(const X509* certificate) {
   std::vector<std::string> names = SubjectParts(certificate, NID_commonName);
@@ -106,7 +106,7 @@ ClientCertificate FactsOf(const X509* certificate) {
   return {.common_name = CommonNameOf(certificate),
           .organizations = SubjectParts(certificate, NID_organizationName),
           .sha256 = Sha256Of(certificate),
-          .not_after = TimeOf(X509_get0_notAfter(certificate)),
+          .not_after = NotAfterOf(certificate),
           .refusal = {}};
 }
 

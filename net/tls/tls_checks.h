@@ -26,6 +26,7 @@ std::string ObjectionTo(X509* certificate, STACK_OF(X509) * chain, const TlsMate
 
 // The subject's last common name, as in Go's crypto/x509.
 std::string CommonNameOf(const X509* certificate);
+absl::Time NotAfterOf(const X509* certificate);
 ClientCertificate FactsOf(const X509* certificate);  // without a refusal
 bool IsAddress(const std::string& host);
 

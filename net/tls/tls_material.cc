@@ -145,6 +145,27 @@ absl::Status UsePair(SSL_CTX* context, const std::string& cert_file, const std::
   return absl::OkStatus();
 }
 
+// OpenSSL takes the first CA with the issuer's name, and tries no other if its signature is wrong.
+void TellNamesakesApart(X509_STORE* store) {
+  STACK_OF(X509)* cas = X509_STORE_get1_all_certs(store);
+  const auto is_less = [](const X509_NAME* a, const X509_NAME* b) {
+    return X509_NAME_cmp(a, b) < 0;
+  };
+  std::set<const X509_NAME*, decltype(is_less)> names;
+  for (int i = 0; i < sk_X509_num(cas); ++i)
+    names.insert(X509_get_subject_name(sk_X509_value(cas, i)));
+  if (std::ssize(names) < sk_X509_num(cas)) {
+    X509_STORE_set_check_issued(store, [](X509_STORE_CTX*, X509* subject, X509* issuer) {
+      ERR_set_mark();
+      const bool has_signed = X509_check_issued(issuer, subject) == X509_V_OK &&
+                              X509_verify(subject, X509_get0_pubkey(issuer)) == 1;
+      ERR_pop_to_mark();
+      return has_signed ? 1 : 0;
+    });
+  }
+  sk_X509_pop_free(cas, X509_free);
+}
+
 absl::Status UseAuthorities(SSL_CTX* context, const std::string& ca_file, bool tell_clients) {
   // As Go: whatever stands in the file is believed, also when it is not its own issuer.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
@@ -155,6 +176,7 @@ absl::Status UseAuthorities(SSL_CTX* context, const std::string& ca_file, bool t
   if (SSL_CTX_load_verify_file(context, bundle.path()) != 1) {
     return Bad(Concat(ca_file, ": no PEM CA certificates found: ", TakeTlsError()));
   }
+  TellNamesakesApart(SSL_CTX_get_cert_store(context));
   if (tell_clients) SSL_CTX_set_client_CA_list(context, SSL_load_client_CA_file(bundle.path()));
   return absl::OkStatus();
 }

@@ -9,6 +9,7 @@
 
 #include "base/status_macros.h"
 #include "net/io/concat.h"
+#include "net/tls/client_chain.h"
 #include "net/tls/tls_checks.h"
 #include "net/tls/tls_material.h"
 
@@ -30,18 +31,6 @@ std::string WithoutPort(std::string_view address) {
   return std::string(address);
 }
 
-bool IsOfProxyCa(X509_STORE_CTX* shown, const TlsMaterial& material) {
-  const OpensslPointer<X509_STORE_CTX, X509_STORE_CTX_free> check(X509_STORE_CTX_new());
-  if (check == nullptr ||
-      X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(material.proxy_ca.get()),
-                          X509_STORE_CTX_get0_cert(shown),
-                          X509_STORE_CTX_get0_untrusted(shown)) != 1)
-    return false;
-  X509_STORE_CTX_set_default(check.get(), "ssl_client");
-  X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_PARTIAL_CHAIN);
-  return X509_verify_cert(check.get()) == 1;
-}
-
 }  // namespace
 
 // OpenSSL's question whether a chain is good: its own answer, and then what the options ask for.
@@ -51,30 +40,24 @@ struct TlsVerifier {
     auto* ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(store, ssl_index));
     auto& connection = *static_cast<TlsConnection*>(SSL_get_ex_data(ssl, ConnectionIndex()));
     const TlsMaterial& material = *connection.material_;
-    if (connection.dialed_ && !material.options.verify_server) return 1;
-    if (!connection.dialed_ && material.proxy_ca != nullptr) {
-      connection.is_of_proxy_ca_ = IsOfProxyCa(store, material);
-      // Without a CA for users, the system's must not vouch for one.
-      if (material.options.trusted_ca_file.empty()) {
-        connection.refusal_ = "no CA is configured for client certificates";
-        X509_STORE_CTX_set_error(store, X509_V_ERR_APPLICATION_VERIFICATION);
-        return material.options.ask_for_certificate ? 1 : 0;
-      }
+    std::string& refusal = connection.verdict_.refusal;
+    if (!connection.dialed_) {
+      connection.verdict_ =
+          JudgeClient(store, material, connection.other_side_, connection.hosts_to_look_up_);
+      return refusal.empty() || material.options.ask_for_certificate ? 1 : 0;
     }
-    material.TrustSystem(X509_STORE_CTX_get0_store(store), connection.dialed_);
-    const int refused = !connection.dialed_ && material.options.ask_for_certificate ? 1 : 0;
+    if (!material.options.verify_server) return 1;
+    material.TrustSystem(X509_STORE_CTX_get0_store(store), /*dialed=*/true);
     if (X509_verify_cert(store) != 1) {
-      const int error = X509_STORE_CTX_get_error(store);
-      connection.refusal_ = X509_verify_cert_error_string(error);
-      return refused;
+      refusal = X509_verify_cert_error_string(X509_STORE_CTX_get_error(store));
+      return 0;
     }
-    connection.refusal_ =
-        ObjectionTo(X509_STORE_CTX_get0_cert(store), X509_STORE_CTX_get0_untrusted(store), material,
-                    {.dialed = connection.dialed_, .other_side = connection.other_side_},
-                    connection.hosts_to_look_up_);
-    if (connection.refusal_.empty()) return 1;
+    refusal = ObjectionTo(X509_STORE_CTX_get0_cert(store), X509_STORE_CTX_get0_untrusted(store),
+                          material, {.dialed = true, .other_side = connection.other_side_},
+                          connection.hosts_to_look_up_);
+    if (refusal.empty()) return 1;
     X509_STORE_CTX_set_error(store, X509_V_ERR_APPLICATION_VERIFICATION);
-    return refused;
+    return 0;
   }
 };
 
@@ -90,8 +73,11 @@ std::shared_ptr<const ClientCertificate> TlsConnection::certificate() const {
   const X509* shown = dialed_ ? nullptr : SSL_get0_peer_certificate(ssl_);
   if (shown == nullptr) return nullptr;
   ClientCertificate certificate = FactsOf(shown);
-  certificate.refusal = refusal_;
-  certificate.is_of_proxy_ca = is_of_proxy_ca_;
+  certificate.refusal = verdict_.refusal;
+  certificate.is_of_proxy_ca = verdict_.is_of_proxy_ca;
+  if (std::shared_ptr<TlsPolicy> policy = policy_.lock())
+    certificate.trust =
+        std::make_shared<ClientChain>(std::move(policy), material_, ssl_, other_side_, verdict_);
   return std::make_shared<const ClientCertificate>(std::move(certificate));
 }
 
@@ -124,9 +110,19 @@ std::shared_ptr<const TlsMaterial> TlsPolicy::Current() {
   return material_;
 }
 
+std::shared_ptr<const TlsMaterial> TlsPolicy::Recent(absl::Time now) {
+  {
+    const std::lock_guard lock(mutex_);
+    if (absl::AbsDuration(now - looked_at_) < absl::Seconds(1)) return material_;
+    looked_at_ = now;
+  }
+  return Current();
+}
+
 std::unique_ptr<TlsConnection> TlsPolicy::New(bool dialed, std::string other_side) {
   std::unique_ptr<TlsConnection> connection(new TlsConnection());
   connection->material_ = Current();
+  connection->policy_ = weak_from_this();
   connection->dialed_ = dialed;
   connection->other_side_ = std::move(other_side);
   SSL_CTX* context =

@@ -5,8 +5,8 @@
 // have another). The files are looked at (stat) at every handshake and read again when one of them
 // has changed, so that certificates, keys, authorities and revocation lists are replaced without a
 // restart; files that do not fit together (half of a new pair) leave the old ones in force, and
-// `on_event` is told. Established connections go on. Sessions are never resumed: each handshake is
-// judged by the files of its moment.
+// `on_event` is told. A client's certificate is judged again by the new files (client_chain.h).
+// Sessions are never resumed: each handshake is judged by the files of its moment.
 //
 // Threads: any; NewServer and NewClient hold a lock for as long as reading the files takes. What
 // they return belongs to one connection's thread. Errors: INVALID_ARGUMENT, one line, in etcd's
@@ -56,6 +56,7 @@ struct TlsOptions {
   bool http2 = true;                       // is what a client gets that offers it
 };
 
+class TlsPolicy;
 struct TlsMaterial;  // what the files held when they were read; private to net/
 
 // One connection's end. Lives as long as its ssl_st is used.
@@ -71,7 +72,7 @@ class TlsConnection {
   // What a client has shown; null: nothing.
   std::shared_ptr<const ClientCertificate> certificate() const;
   // Why the other side's certificate was not taken; empty: it was, or it is something else.
-  const std::string& refusal() const { return refusal_; }
+  const std::string& refusal() const { return verdict_.refusal; }
   // After the handshake, with check_client_address: the certificate has names and no fitting
   // address, so it is good only if one of these resolves to where the client is ("*.x": if the
   // client's address has such a name, which resolves back). A look-up takes its time and is
@@ -87,12 +88,12 @@ class TlsConnection {
   std::shared_ptr<const TlsMaterial> material_;
   bool dialed_ = false;
   std::string other_side_;  // the host that was dialed, or the client's address without its port
-  std::string refusal_;
-  bool is_of_proxy_ca_ = false;
+  std::weak_ptr<TlsPolicy> policy_;
+  ClientVerdict verdict_;  // of a server, only the refusal
   std::vector<std::string> hosts_to_look_up_;
 };
 
-class TlsPolicy {
+class TlsPolicy : public std::enable_shared_from_this<TlsPolicy> {
  public:
   enum class Event { kReloaded, kNotReloaded, kRefused };
   // `text`: for the log.
@@ -113,7 +114,9 @@ class TlsPolicy {
   const TlsOptions& options() const { return options_; }
 
  private:
+  friend class ClientChain;
   TlsPolicy(TlsOptions options, OnEvent on_event);
+  std::shared_ptr<const TlsMaterial> Recent(absl::Time now);  // looks once a second at most
   std::shared_ptr<const TlsMaterial> Current();
   std::unique_ptr<TlsConnection> New(bool dialed, std::string other_side);
 
@@ -122,6 +125,7 @@ class TlsPolicy {
   FewPerSecond refusals_;
   std::mutex mutex_;  // guards the rest
   std::shared_ptr<const TlsMaterial> material_;
+  absl::Time looked_at_;
   std::vector<std::string> stamps_;  // of the files that were last looked at
 };
 

@@ -16,6 +16,7 @@ namespace pintle::net {
 namespace {
 
 constexpr absl::Duration kHandshakeTimeout = absl::Seconds(10);
+constexpr absl::Duration kCertificateInterval = absl::Seconds(5);
 constexpr unsigned char kHandshakeRecord = 22;
 constexpr size_t kRecordBytes = size_t{16} << 10;
 // As Go's server says it to who forgot the "s".
@@ -143,7 +144,17 @@ void TlsSession::OnHandshaken() {
                                                             .common_name = tls_->common_name(),
                                                             .secure = true,
                                                             .certificate = tls_->certificate()});
+  if (peer_->certificate != nullptr) WatchCertificate();
   StartInner();
+}
+
+// Watches and sessions that are already open are not authenticated again.
+void TlsSession::WatchCertificate() {
+  timer_ = host_.executor().After(kCertificateInterval, [this] {
+    if (!peer_->certificate->IsWithdrawn()) return WatchCertificate();
+    policy_->NoteRefused(peer_->address, "the client certificate is no longer valid");
+    host_.Abort();
+  });
 }
 
 void TlsSession::StartInner() {

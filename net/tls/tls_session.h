@@ -58,6 +58,7 @@ class TlsSession final : public Session, public SessionHost {
   void StartInner();
   void Handshake();
   void OnHandshaken();
+  void WatchCertificate();
   void ReadPlain();
   void WritePlain(std::string& out, size_t limit_bytes);
   void Fail(std::string_view why);

@@ -60,7 +60,9 @@ struct ApiConfig {
   bool allow_privileged = true;
   int64_t default_not_ready_toleration_seconds = 300, default_unreachable_toleration_seconds = 300;
   std::vector<std::string> runtime_config;
-  absl::Duration request_timeout, shutdown_delay_duration;  // 0: none
+  absl::Duration request_timeout = absl::Minutes(1), shutdown_delay_duration;  // 0: none
+  bool enable_priority_and_fairness = true;
+  int64_t max_requests_inflight = 400, max_mutating_requests_inflight = 200;
   bool enable_aggregator_routing = false;
   std::string endpoint_reconciler_type = "lease";
   std::string encryption_provider_config;  // a file; empty: everything is stored as it is

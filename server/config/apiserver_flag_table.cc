@@ -25,10 +25,12 @@ constexpr FlagGroup kFlagGroups[] = {
      "authorization-webhook-version client-ca-file default-not-ready-toleration-seconds "
      "default-unreachable-toleration-seconds disable-admission-plugins "
      "enable-admission-plugins enable-aggregator-routing enable-bootstrap-token-auth "
+     "enable-priority-and-fairness "
      "encryption-provider-config encryption-provider-config-automatic-reload "
      "endpoint-reconciler-type etcd-compaction-interval event-ttl "
      "kubelet-certificate-authority kubelet-client-certificate kubelet-client-key "
-     "kubelet-preferred-address-types oidc-ca-file oidc-client-id oidc-groups-claim "
+     "kubelet-preferred-address-types max-mutating-requests-inflight max-requests-inflight "
+     "oidc-ca-file oidc-client-id oidc-groups-claim "
      "oidc-groups-prefix oidc-issuer-url oidc-required-claim oidc-signing-algs "
      "oidc-username-claim oidc-username-prefix proxy-client-cert-file proxy-client-key-file "
      "request-timeout requestheader-allowed-names requestheader-client-ca-file "
@@ -49,9 +51,9 @@ constexpr FlagGroup kFlagGroups[] = {
     {kNoMeaning, "there is no watch cache",
      "default-watch-cache-size watch-cache watch-cache-sizes"},
     {kNoMeaning, "Pintle has its own limits and timeouts",
-     "delete-collection-workers enable-priority-and-fairness goaway-chance "
+     "delete-collection-workers goaway-chance "
      "http2-max-streams-per-connection kubelet-timeout livez-grace-period "
-     "max-connection-bytes-per-sec max-mutating-requests-inflight max-requests-inflight "
+     "max-connection-bytes-per-sec "
      "min-request-timeout send-retry-after-while-not-ready-once shutdown-send-retry-after "
      "shutdown-watch-termination-grace-period"},
     {kNoMeaning, "the member's log has etcd's flags",

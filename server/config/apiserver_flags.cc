@@ -29,8 +29,7 @@ constexpr std::pair<const char*, const char*> kUpstreamDefaults[] = {
     {"cert-dir", "/var/run/kubernetes"},
     {"enable-bootstrap-token-auth", "false"},
     {"etcd-compaction-interval", "5m"},
-    {"kubelet-preferred-address-types", "Hostname,InternalDNS,InternalIP,ExternalDNS,ExternalIP"},
-    {"request-timeout", "1m"}};
+    {"kubelet-preferred-address-types", "Hostname,InternalDNS,InternalIP,ExternalDNS,ExternalIP"}};
 
 constexpr std::string_view kOnceIgnoredByEnvtest[] = {"audit-log-mode",
                                                       "audit-log-format",

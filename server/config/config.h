@@ -100,7 +100,8 @@ struct Config {
   std::vector<std::string> log_outputs = {"default"};
   bool enable_log_rotation = false;
   std::string log_rotation_config_json;
-  int64_t io_threads = 0;  // 0: min(4, cores / 2), at least 1
+  int64_t io_threads = 0;          // 0: min(4, cores / 2), at least 1
+  int64_t memory_limit_bytes = 0;  // 0: what is available
 
   std::string keyring;  // a file (keyring/keyring.h); empty: none
 

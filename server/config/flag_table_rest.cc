@@ -227,6 +227,10 @@ std::vector<Flag> OwnFlags() {
   return {
       {"io-threads", "0", "Number of threads that serve clients; 0: half the cores, from 1 to 4.",
        false, Number(&Config::io_threads, 0, 64)},
+      {"memory-limit-bytes", "0",
+       "Memory that caches and clients' buffers are sized for; 0: the cgroup's limit, or the "
+       "machine's memory.",
+       false, Number(&Config::memory_limit_bytes, 0, int64_t{1} << 50)},
       {"keyring", "",
        "This member's keyring file from 'pintle certs'. It replaces the flags for URLs, members "
        "and TLS.",

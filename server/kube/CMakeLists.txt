@@ -50,14 +50,18 @@ pintle_sources(pintle_kube
     authorization/policy_rule.cc
     authorization/rbac_authorizer.cc
     authorization/rbac_index.cc
-    flowcontrol/turns.cc
+    flowcontrol/fair_semaphore.cc
+    flowcontrol/flow_controller.cc
+    flowcontrol/flow_rules.cc
+    flowcontrol/seats.cc
+    flowcontrol/ticket.cc
+    flowcontrol/user_shares.cc
     handlers/access.cc
-    handlers/filters/deadline.cc
+    handlers/filters/flow_control.cc
     handlers/filters/offload.cc
     handlers/list.cc
     handlers/list_options.cc
     handlers/page_reader.cc
-    handlers/read_collection.cc
     handlers/reads.cc
     handlers/recheck.cc
     handlers/remote_apis.cc
@@ -157,6 +161,7 @@ pintle_sources(pintle_kube
     allocator/service_families.cc
     allocator/service_ranges.cc
     apiextensions/conversions.cc
+    apiextensions/converted_objects.cc
     apiextensions/custom_kinds.cc
     apiextensions/definition_cleanup.cc
     apiextensions/definition_status.cc
@@ -181,6 +186,7 @@ pintle_sources(pintle_kube
     controlplane/compactor.cc
     controlplane/crd_keeper.cc
     controlplane/face_addresses.cc
+    controlplane/flow_keeper.cc
     controlplane/policy_keeper.cc
     controlplane/quota_keeper.cc
     handlers/access_reviews.cc
@@ -202,6 +208,7 @@ pintle_sources(pintle_kube
     meta/status_error.cc
     meta/user.cc
     meta_pages.cc
+    openapi_pages.cc
     registry/admin_access.cc
     registry/claim_access.cc
     registry/escalation.cc

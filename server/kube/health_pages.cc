@@ -18,7 +18,7 @@ namespace {
 constexpr std::string_view kPlainText = "text/plain; charset=utf-8";
 
 // What a check requires beyond a member that serves requests. Each includes kQuorum.
-enum class Condition { kServing, kQuorum, kVote, kBootstrapped, kNotStopping };
+enum class Condition { kServing, kQuorum, kVote, kBootstrapped, kNotStopping, kHasMemory };
 
 struct HealthCheck {
   std::string_view name;
@@ -35,6 +35,7 @@ std::vector<HealthCheck> ChecksOf(std::string_view page) {
        {"poststarthook/start-system-namespaces-controller", "poststarthook/rbac/bootstrap-roles",
         "poststarthook/bootstrap-controller"})
     checks.push_back({hook, kBootstrapped});
+  if (page == "readyz") checks.push_back({"memory", kHasMemory});
   if (page == "readyz") checks.push_back({"shutdown", kNotStopping});
   return checks;
 }
@@ -103,6 +104,8 @@ class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
     if (condition == Condition::kVote) return vote_error_;
     if (condition == Condition::kNotStopping && face_.is_stopping)
       return "process is shutting down";
+    if (condition == Condition::kHasMemory && face_.flow.is_out_of_memory())
+      return "the memory for requests is used up";
     return condition == Condition::kBootstrapped ? bootstrap_error_ : std::string_view();
   }
 
@@ -145,6 +148,7 @@ class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
 void SendMetrics(FaceContext& face, const Reply& reply) {
   admin::Page page;
   face.metrics->AddTo(page, *face.kinds.registry(), *face.member.view());
+  face.flow.AddTo(page);
   page.Gauge("pintle_selector_index_bytes", "Estimated memory of the label and field indexes.",
              static_cast<double>(face.indexes->budget().used_bytes));
   if (face.options.add_process_metrics != nullptr) face.options.add_process_metrics(page);

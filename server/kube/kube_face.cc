@@ -12,6 +12,7 @@
 #include "server/kube/authentication/request_authenticator.h"
 #include "server/kube/authorization/authorizer_chain.h"
 #include "server/kube/authorization/default_policy.h"
+#include "server/kube/authorization/node_authorizer.h"
 #include "server/kube/controlplane/availability.h"
 #include "server/kube/controlplane/bootstrap.h"
 #include "server/kube/controlplane/crd_keeper.h"
@@ -19,7 +20,7 @@
 #include "server/kube/handlers/access.h"
 #include "server/kube/handlers/aggregation/proxy.h"
 #include "server/kube/handlers/call.h"
-#include "server/kube/handlers/filters/deadline.h"
+#include "server/kube/handlers/filters/flow_control.h"
 #include "server/kube/handlers/filters/impersonation.h"
 #include "server/kube/handlers/filters/offload.h"
 #include "server/kube/handlers/recheck.h"
@@ -37,9 +38,6 @@
 
 namespace pintle::server::kube {
 namespace {
-
-// More is a document that takes long to work through.
-constexpr size_t kLargeBodyBytes = size_t{256} << 10;
 
 constexpr int kMaxRestarts = 20;  // of one request, because its CRD has changed
 
@@ -121,7 +119,7 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
               PolicySet(member_),
               RemoteApis(member_),
               std::move(nodes),
-              std::make_shared<IndexSet>(member_),
+              std::make_shared<IndexSet>(member_, options.index_bytes),
               std::make_shared<ApiMetrics>()},
         bootstrap_(face_),
         quotas_(member_, face_.kinds),
@@ -138,6 +136,7 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     asked->reply.exchange = asked->measured;
     if (face_.options.audit != nullptr) BeginAudit(request, *asked);
     asked->request = std::move(request);
+    if (!HoldBody(*asked)) return asked->reply.SendError(Overloaded());
     const std::optional<replica::Access> access = AccessOf(asked->request.path, local_copy);
     if (!access || member_.Serves(*access)) return Authenticate(asked);
     member_.WhenServing(*access, [this, asked = std::move(asked)](absl::Status status) mutable {
@@ -151,6 +150,11 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
   }
 
   void Reauthorize(const CallPtr& call, absl::AnyInvocable<void()> next) override {
+    // Either step may call a webhook.
+    next = [pause = call->ticket->BeginPause(), then = std::move(next)]() mutable {
+      pause.reset();
+      then();
+    };
     call->authorized = Now();
     Identify(face_, call->request, call->reply,
              [this, call, next = std::move(next)](UserPtr requester) mutable {
@@ -182,7 +186,7 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     const CallPtr call =
         MakeCall(std::move(registry), old->request, *std::move(info), old->form, std::move(reply));
     call->restarts = old->restarts + 1;
-    call->turn = std::move(old->turn);
+    call->ticket = old->ticket;
     call->audit = old->audit;
     call->measured = old->measured;
     Reauthorize(call, [call] { Dispatch(call); });
@@ -209,11 +213,21 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
   }
 
   void DropQueuedRequests() {
-    for (Turns* turns : {&face_.requests, &face_.large_requests, &face_.large_reads,
-                         &face_.kept_lists, &face_.address_writes})
-      turns->DropWaiting();
-    face_.quota_writes.DropWaiting();
+    face_.flow.DropWaiting();
+    face_.address_lock.DropWaiting();
+    for (FairSemaphore& lock : face_.quota_locks) lock.DropWaiting();
     face_.indexes->DropWaiters();
+  }
+
+  void ConfigureListener(net::ServerOptions& options) {
+    options.account = face_.flow.AccountOf(User::Anonymous());
+    options.find_account = [this](const net::HttpRequest& head, net::Executor& executor,
+                                  auto done) {
+      if (face_.authenticator == nullptr || !member_.Serves(replica::Access::kObjects)) return;
+      face_.authenticator->Authenticate(head, executor, [this, done](const Result<UserPtr>& user) {
+        if (user.ok() && *user != nullptr) done(face_.flow.AccountOf(**user));
+      });
+    };
   }
 
   void KeepUp(net::Executor& executor) {
@@ -242,8 +256,35 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     std::shared_ptr<AuditRecord> audit;  // null: nobody wants to know
     bool confirmed = false;              // it has waited for a linearizable read
     AuthorizationTime authorized;
+    net::Charge body;  // to the connection, until there is a ticket
+    TicketPtr ticket;
   };
   using AskedPtr = std::shared_ptr<Asked>;
+
+  // Authentication may have to wait.
+  static bool HoldBody(Asked& asked) {
+    if (asked.request.body.size() <= net::Room::kSmallAnswerBytes) return true;
+    asked.body.MoveTo(asked.reply.exchange->account());
+    return asked.body.TryAdd(asked.request.body.capacity());
+  }
+
+  // False: it has been rejected.
+  bool Admit(const Attributes& wanted, Asked& asked) {
+    asked.body.Set(0);
+    if (asked.audit != nullptr) asked.audit->wanted = wanted;
+    if (asked.ticket == nullptr)
+      asked.ticket = AdmitRequest(face_, wanted, asked.request, asked.reply, asked.measured);
+    if (face_.flow.TakeChange() && bootstrap_.done()) bootstrap_.LookSoon();
+    return asked.ticket != nullptr;
+  }
+
+  // Admits and authorizes a request that does not become a Call, and gives it a seat.
+  void AskAndSeat(Attributes wanted, const AskedPtr& asked, absl::AnyInvocable<void()> next) {
+    if (!Admit(wanted, *asked)) return;
+    Ask(std::move(wanted), *asked, asked->reply, [this, asked, next = std::move(next)]() mutable {
+      TakeSeat(face_, *asked->ticket, asked->reply, asked->measured, std::move(next));
+    });
+  }
 
   // nullopt: served in every state.
   std::optional<replica::Access> AccessOf(std::string_view path, bool local_copy) const {
@@ -283,6 +324,8 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
         asked->audit->user = requester;
         NoteReceived(*asked->audit, asked->request, *face_.options.audit);
       }
+      if (!asked->confirmed && requester->name != User::Anonymous().name)
+        asked->reply.exchange->AssignConnection(face_.flow.AccountOf(*requester));
       if (const auto& shown = asked->request.certificate; shown != nullptr && !asked->confirmed)
         face_.metrics->RecordClientCertificate(shown->not_after - asked->authorized.at);
       if (!HasImpersonationHeaders(asked->request)) return HandleFor(std::move(requester), asked);
@@ -329,7 +372,6 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
   // Nobody is refused before the rights are there that every cluster gives.
   void Ask(Attributes wanted, const Asked& asked, const Reply& reply,
            absl::AnyInvocable<void()> next) {
-    if (asked.audit != nullptr) asked.audit->wanted = wanted;
     const bool is_sure = face_.authorizer == nullptr || bootstrap_.done() ||
                          face_.authorizer->Authorize(wanted).allowed;
     if (is_sure) return Authorize(face_, std::move(wanted), reply, std::move(next), asked.audit);
@@ -352,22 +394,26 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
           is_resource
               ? AttributesOfUnknown(user, asked->request, path.group, path.version, path.rest)
               : AttributesOfPath(user, asked->request.method, asked->request.path);
-      return Ask(std::move(wanted), *asked, asked->reply,
-                 [this, asked, api, user = std::move(user)] {
-                   availability_.EnsureKnown(
-                       api, asked->reply.exchange->executor(), [this, asked, api, user] {
-                         PassOn(face_, *api, *user, asked->request, asked->reply);
-                       });
-                 });
+      const bool streams = IsLongRunning(wanted);
+      return AskAndSeat(
+          std::move(wanted), asked, [this, asked, api, streams, user = std::move(user)] {
+            if (streams) asked->ticket->Leave();
+            availability_.EnsureKnown(
+                api, asked->reply.exchange->executor(),
+                [this, asked, api, user, pause = asked->ticket->BeginPause()] {
+                  PassOn(face_, *api, *user, asked->request, asked->reply, asked->ticket);
+                });
+          });
     }
     if (is_resource) return HandleResource(path, std::move(user), asked);
     Attributes wanted =
         AttributesOfPath(std::move(user), asked->request.method, asked->request.path);
-    Ask(std::move(wanted), *asked, asked->reply, [this, asked] {
+    AskAndSeat(std::move(wanted), asked, [this, asked] {
       if (HandleHealthPage(face_, bootstrap_, asked->request, asked->reply, *asked->measured) ||
           HandleStatusPage(face_, asked->request, asked->reply))
         return;
-      if (pages_.Handle(asked->request, asked->reply) || ConfirmNotFound(asked)) return;
+      if (pages_.Handle(asked->request, asked->reply, asked->ticket) || ConfirmNotFound(asked))
+        return;
       asked->reply.SendError(UnknownResource());
     });
   }
@@ -382,29 +428,22 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     if (!form.ok()) return reply.SendError(form.error());
     info->user = std::move(user);
     Attributes wanted = AttributesOf(*info);
+    asked->reply.encoding = form->encoding;
+    if (!Admit(wanted, *asked)) return;
     if (asked->audit != nullptr) asked->audit->relayed = IsRelayed(info->handler());
     const CallPtr call = MakeCall(std::move(registry), std::move(asked->request), *std::move(info),
                                   *std::move(form), reply);
     call->authorized = asked->authorized;
     call->audit = asked->audit;
     call->measured = asked->measured;
-    Ask(std::move(wanted), *asked, call->reply, [this, call] {
+    call->ticket = asked->ticket;
+    const auto serve = [this, call] {
       call->measured->Label(call->request, call->info);
-      SetDeadline(*call);
-      TakeTurn(call);
-    });
-  }
-
-  void SetDeadline(Call& call) const {
-    absl::Duration timeout = face_.options.request_timeout;
-    if (timeout <= absl::ZeroDuration() || call.info.verb == Verb::kWatch ||
-        IsRelayed(call.info.handler()))
-      return;
-    if (absl::Duration asked;
-        absl::ParseDuration(std::string(call.info.query.Get("timeout")), &asked) &&
-        asked > absl::ZeroDuration())
-      timeout = std::min(timeout, asked);
-    call.reply.exchange = WithDeadline(call.reply, timeout, call.measured);
+      TakeSeat(face_, *call->ticket, call->reply, call->measured, [this, call] { Serve(call); });
+    };
+    if (!NeedsPodIndex(wanted)) return Ask(std::move(wanted), *asked, call->reply, serve);
+    AfterPodIndex(face_, reply.exchange->executor(),
+                  [this, wanted, asked, call, serve] { Ask(wanted, *asked, call->reply, serve); });
   }
 
   // A request for what does not exist, or cannot be done, is authorized like any other first.
@@ -412,8 +451,8 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     if (error.code == 404 && ConfirmNotFound(asked)) return;
     Attributes wanted =
         AttributesOfUnknown(std::move(user), asked->request, path.group, path.version, path.rest);
-    Ask(std::move(wanted), *asked, asked->reply,
-        [asked, error = std::move(error)] { asked->reply.SendError(error); });
+    AskAndSeat(std::move(wanted), asked,
+               [asked, error = std::move(error)] { asked->reply.SendError(error); });
   }
 
   CallPtr MakeCall(RegistryPtr registry, net::HttpRequest request, RequestInfo info,
@@ -427,27 +466,6 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     return call;
   }
 
-  // Leases keep nodes and controllers alive: they wait for nobody.
-  void TakeTurn(const CallPtr& call) {
-    const bool large = call->request.body.size() >= kLargeBodyBytes;
-    const Resource& resource = call->resource();
-    if (!large && resource.kind == "Lease" && resource.group == "coordination.k8s.io")
-      return Serve(call);
-    Turns& turns = large ? face_.large_requests : face_.requests;
-    call->turn = turns.TryEnter();
-    if (call->turn != nullptr) return Serve(call);
-    const bool waits = turns.Enter(
-        call->reply.exchange->executor(),
-        [this, call](Turns::TurnPtr turn) {
-          call->turn = std::move(turn);
-          Serve(call);
-        },
-        call->info.user->name);
-    if (waits) return;
-    call->measured->NoteTerminated();
-    call->reply.SendError(TooManyRequests("Too many requests, please try again later."));
-  }
-
   void Serve(const CallPtr& call) {
     bootstrap_.NoteApiUse();
     if (bootstrap_.done() || !member_.Serves(replica::Access::kObjects)) return Run(call);
@@ -456,12 +474,19 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
   }
 
   void Run(const CallPtr& call) {
-    AfterWait(call, [this, call] { DispatchOrOffload(call); });
+    const WriteCost cost = CostOfWrite(*call);
+    call->ticket->ReserveDocuments(
+        call->reply.exchange->executor(), cost.text_bytes,
+        [this, call, cost](const Result<Done>& reserved) {
+          if (!reserved.ok()) return call->reply.SendError(reserved.error());
+          if (call->measured->is_terminated()) return;
+          AfterWait(call, [this, call, cost] { cost.is_heavy ? Offload(call) : Dispatch(call); });
+        });
   }
 
-  void DispatchOrOffload(const CallPtr& call) {
+  void Offload(const CallPtr& call) {
     const std::vector<net::Executor*>& workers = face_.options.workers;
-    if (workers.empty() || !IsHeavyWrite(*call)) return Dispatch(call);
+    if (workers.empty()) return Dispatch(call);
     std::shared_ptr<net::HttpExchange>& exchange = call->reply.exchange;
     exchange = OffloadExchange(std::move(exchange), *workers[next_worker_++ % workers.size()],
                                StrCat(call->request.method, " ", call->request.path));
@@ -500,6 +525,7 @@ absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(
   PINTLE_ASSIGN_OR_RETURN(std::vector<const Resource*> served,
                           ServedResources(options.runtime_config));
   PINTLE_ASSIGN_OR_RETURN(NodeClients nodes, NodeClients::Create(options.kubelet));
+  options.flow.knows_users = authenticator != nullptr || options.authentication.enabled;
   auto impl = std::make_unique<Impl>(member, std::move(options), std::move(addresses),
                                      std::move(served), admission, std::move(nodes));
   PINTLE_RETURN_IF_ERROR(impl->SetUpAccess(std::move(authenticator)));
@@ -537,6 +563,11 @@ uint64_t KubeFace::unreadable_guard_rejections() const {
 void KubeFace::Preload() {
   BuiltInSchema();
   DefaultPolicy();
+}
+
+void KubeFace::ConfigureListener(net::ServerOptions& options) {
+  options.answer_large_body = [](const net::HttpRequest&, uint64_t) { return AnswerToLargeBody(); };
+  impl_->ConfigureListener(options);
 }
 
 net::LargeBodyAnswer KubeFace::AnswerToLargeBody() {

@@ -18,6 +18,7 @@
 
 #include "absl/status/statusor.h"
 #include "net/http/http.h"
+#include "net/server.h"
 #include "server/kube/handlers/options.h"
 #include "server/replica/local_member.h"
 
@@ -52,6 +53,8 @@ class KubeFace : public net::HttpHandler {
   void DropQueuedRequests();
   // Writes that were rejected because a webhook, policy, quota or limit range is unreadable.
   uint64_t unreadable_guard_rejections() const;
+  // Makes a listener charge its connections to their users.
+  void ConfigureListener(net::ServerOptions& options);
   // For net::ServerOptions: a Status that names the limit.
   static net::LargeBodyAnswer AnswerToLargeBody();
 

@@ -9,9 +9,6 @@
 namespace pintle::server::kube {
 namespace {
 
-constexpr std::string_view kTextType = "text/plain; charset=utf-8";
-constexpr std::string_view kV2Protobuf = "application/com.github.proto-openapi.spec.v2";
-
 void SendDiscovery(const net::HttpRequest& request, const Reply& reply,
                    const ResourceList& resources, bool core, const Json& plain) {
   const std::optional<std::string> version = AggregatedVersion(request.headers.Get("accept"));
@@ -40,8 +37,9 @@ Json RootPaths(const ResourceList& resources) {
 
 }  // namespace
 
-bool MetaPages::Handle(const net::HttpRequest& request, const Reply& reply) {
-  return HandleDiscovery(request, reply) || HandleOpenApi(request, reply) ||
+bool MetaPages::Handle(const net::HttpRequest& request, const Reply& reply,
+                       const TicketPtr& ticket) {
+  return HandleDiscovery(request, reply) || openapi_.Handle(request, reply, ticket) ||
          HandleIssuer(request, reply);
 }
 
@@ -81,55 +79,6 @@ bool MetaPages::HandleDiscovery(const net::HttpRequest& request, const Reply& re
   } else {
     return false;
   }
-  return true;
-}
-
-void MetaPages::SendDocument(const net::HttpRequest& request, const Reply& reply,
-                             std::string_view content_type, const OpenApiDocuments::Body& body) {
-  const std::string etag = StrCat("\"", body.hash, "\"");
-  net::Headers headers;
-  headers.Add("content-type", std::string(content_type));
-  headers.Add("etag", etag);
-  headers.Add("vary", "Accept");
-  headers.Add("cache-control", "no-cache, private");
-  if (Contains(request.headers.Get("if-none-match"), etag))
-    return reply.exchange->Respond(304, std::move(headers), "");
-  reply.exchange->Respond(200, std::move(headers), body.bytes);
-}
-
-bool MetaPages::HandleOpenApi(const net::HttpRequest& request, const Reply& reply) {
-  constexpr std::string_view kV3 = "/openapi/v3/";
-  if (request.method != "GET") return false;
-  const std::string_view path = request.path;
-  if (!path.starts_with("/openapi/")) return false;
-  const RegistryPtr registry = face_.kinds.registry();
-  OpenApiDocuments& documents = registry->documents();
-  if (path == "/openapi/v2") {
-    const bool protobuf = Contains(request.headers.Get("accept"), kV2Protobuf);
-    if (protobuf) {
-      SendDocument(request, reply, "application/octet-stream", documents.V2Protobuf());
-    } else {
-      SendDocument(request, reply, kJsonType, documents.V2Json());
-    }
-    return true;
-  }
-  if (path == "/openapi/v3") {
-    SendDocument(request, reply, kJsonType, documents.V3Index());
-    return true;
-  }
-  if (!path.starts_with(kV3)) return false;
-  const std::string_view group_version = path.substr(kV3.size());
-  const OpenApiDocuments::Body* body = documents.V3(group_version);
-  if (body == nullptr) return false;
-  const QueryParameters query = QueryParameters::Parse(request.query);
-  const std::string_view hash = query.Get("hash");
-  if (!hash.empty() && hash != body->hash) {
-    net::Headers headers = reply.MakeHeaders(kTextType);
-    headers.Add("location", StrCat(path, "?hash=", body->hash));
-    reply.exchange->Respond(301, std::move(headers), "");
-    return true;
-  }
-  SendDocument(request, reply, kJsonType, *body);
   return true;
 }
 

@@ -64,7 +64,7 @@ void Dispatch(const CallPtr& call) {
     case Verb::kList:
       return HandleList(call);
     case Verb::kWatch:
-      call->turn.reset();
+      call->ticket->Leave();
       call->presence = call->face.upstream_controllers.NoteWatch(call->request);
       return HandleWatch(call);
     case Verb::kCreate:

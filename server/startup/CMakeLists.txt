@@ -5,6 +5,7 @@ pintle_sources(pintle_server
     encryption_file.cc
     etcd_files.cc
     file_limits.cc
+    memory_limits.cc
     keyring_check.cc
     listeners.cc
     membership.cc

@@ -153,6 +153,9 @@ absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
   options.kubelet = KubeletOptionsOf(config.api);
   options.runtime_config = config.api.runtime_config;
   options.request_timeout = config.api.request_timeout;
+  options.flow.uses_priorities = config.api.enable_priority_and_fairness;
+  options.flow.seats = std::min<int64_t>(
+      config.api.max_requests_inflight + config.api.max_mutating_requests_inflight, INT32_MAX);
   // As kube-apiserver: pods could not reach it there.
   const bool is_unreachable =
       config.api.is_from_kube_apiserver && (options.advertised_address.starts_with("127.") ||

@@ -90,6 +90,32 @@ class Conversion(ClusterTest):
             "path": "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/copies/default"}]))
         self.assertEqual(self.spec("v1alpha1", "plain"), {"host": "a", "port": 1})
 
+    def test_an_object_is_converted_once_for_all_readers(self) -> None:
+        converted: list[object] = []
+
+        def relabel(hooks: object, review: dict) -> dict:
+            converted.extend(review["request"]["objects"])
+            for each in review["request"]["objects"]:
+                each["metadata"]["labels"]["converted"] = "yes"
+            return convert(hooks, review)
+        self.hooks.pages["/convert"] = relabel
+        url = self.cluster.api_url(0) + "/apis/example.com/{}/namespaces/default/doors?labelSelector={}"
+        watches = [self.enterContext(urllib.request.urlopen(url.format("v1alpha1", "converted,odd=1&watch=1"), timeout=20))
+                   for _ in range(30)]
+        for i in range(40):  # more than are always scanned
+            sent = json.loads(door("v1", f"d{i:02}", address="a:1"))
+            sent["metadata"]["labels"] = {"odd": str(i % 2)}
+            urllib.request.urlopen(urllib.request.Request(url.format("v1", ""), json.dumps(sent).encode(),
+                                                          {"Content-Type": "application/json"})).close()
+        odd = [f"d{i:02}" for i in range(1, 40, 2)]
+        for watch in watches:
+            self.assertEqual([json.loads(watch.readline())["object"]["metadata"]["name"] for _ in odd], odd)
+        for version, selector, names in (("v1alpha1", "converted,odd=1", odd), ("v1", "odd=1", odd), ("v1", "converted", [])):
+            with urllib.request.urlopen(url.format(version, selector)) as listed:
+                self.assertEqual([each["metadata"]["name"] for each in json.load(listed)["items"]], names)
+        self.assertEqual(len(converted), 40)
+        self.hooks.pages["/convert"] = convert
+
     def test_a_watch_sees_what_others_write(self) -> None:
         watch = subprocess.Popen(
             [deploy.KUBECTL, "get", "doors.v1alpha1.example.com", "--watch",

@@ -67,7 +67,7 @@ void Feed(std::string_view bytes, size_t piece, bool hello) {
   options.max_grpc_message_bytes = 4096;
   options.max_http_body_bytes = 4096;
   options.keepalive = {.least_between_pings = absl::Seconds(5), .silence = absl::Hours(2)};
-  const ServerContext context(options, &router, http, std::make_shared<Backlogs>());
+  const ServerContext context(options, &router, http);
   QuietHost host;
   ServerSession session(host, context);
   std::string out;

@@ -23,7 +23,8 @@ pintle_test(kube_test
     controlplane/compactor_test.cc
     controlplane/face_bootstrap_test.cc
     custom/custom_values_test.cc
-    flowcontrol/turns_test.cc
+    flowcontrol/fair_semaphore_test.cc
+    flowcontrol/flow_control_test.cc
     handlers/face_access_test.cc
     handlers/face_delete_test.cc
     handlers/face_kinds_test.cc

@@ -161,7 +161,7 @@ KNOWN_IN_SWEEP = {
         and probe.value.count("/") > 1 and statuses(difference) == (201, 422),
     "Upstream counts the updates of a CSIDriver's spec in its generation.":
         lambda probe, difference: probe.body["kind"] == "CSIDriver" and difference.path == ".metadata.generation",
-    "Upstream marks a FlowSchema whose priority level does not exist as Dangling.":
+    "Both mark a FlowSchema whose priority level does not exist as Dangling, each in its own time.":
         lambda probe, difference: probe.body["kind"] == "FlowSchema" and probe.operation == "update"
         and difference.path.startswith(".status.conditions"),
     "OpenShift's kube-apiserver projects its service CA into the token's volume.":

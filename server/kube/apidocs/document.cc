@@ -10,6 +10,7 @@
 #include "server/kube/apidocs/protobuf_document.h"
 #include "server/kube/apidocs/schema_json.h"
 #include "server/kube/openapi/json_write.h"
+#include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -108,7 +109,12 @@ Json OpenApiDocuments::MakeV3(const std::string& group_version_path) const {
       collect(schema_.FindByKind(subresource.group, subresource.version, subresource.kind));
     }
   }
-  const Json group_versions = ServedGroupVersions(resources_);
+  // Without other groups' CRDs, or every document would change with each of them.
+  std::vector<const Resource*> related = resources_;
+  std::erase_if(related, [&](const Resource* each) {
+    return each->crd != nullptr && GroupVersionPath(*each) != group_version_path;
+  });
+  const Json group_versions = ServedGroupVersions(related);
   const Json scalars = ScalarSchemas();
   for (const std::string& name : names) {
     const Definition* definition = schema_.Find(name);
@@ -119,33 +125,48 @@ Json OpenApiDocuments::MakeV3(const std::string& group_version_path) const {
   return document;
 }
 
-void OpenApiDocuments::MakeAllV3() {
+void OpenApiDocuments::ListGroupVersions() {
   if (!v3_.empty()) return;
   for (const Resource* resource : resources_) {
-    std::string path = GroupVersionPath(*resource);
-    if (v3_.contains(path)) continue;
-    Body body = MakeBody(Dump(MakeV3(path)));
-    v3_.emplace(std::move(path), std::move(body));
+    std::string& sources = v3_[GroupVersionPath(*resource)].sources;
+    if (resource->crd != nullptr)
+      sources += resource->crd->identity + (resource->crd->is_terminating ? "-" : "+");
   }
+}
+
+void OpenApiDocuments::Reuse(OpenApiDocuments& older) {
+  const std::scoped_lock lock(mutex_, older.mutex_);
+  ListGroupVersions();
+  for (auto& [path, group] : v3_) {
+    const auto known = older.v3_.find(path);
+    if (group.body == nullptr && known != older.v3_.end() && known->second.sources == group.sources)
+      group.body = known->second.body;
+  }
+}
+
+const OpenApiDocuments::Body& OpenApiDocuments::V3Of(const std::string& path, GroupVersion& group) {
+  if (group.body == nullptr)
+    group.body = std::make_shared<const Body>(MakeBody(Dump(MakeV3(path))));
+  return *group.body;
 }
 
 const OpenApiDocuments::Body& OpenApiDocuments::V3Index() {
   const std::lock_guard lock(mutex_);
-  MakeAllV3();
   if (!v3_index_.bytes.empty()) return v3_index_;
+  ListGroupVersions();
   Json index = {{"paths", Json::object()}};
-  for (const auto& [path, body] : v3_) {
-    index["paths"][path]["serverRelativeURL"] = "/openapi/v3/" + path + "?hash=" + body.hash;
-  }
+  for (auto& [path, group] : v3_)
+    index["paths"][path]["serverRelativeURL"] =
+        "/openapi/v3/" + path + "?hash=" + V3Of(path, group).hash;
   v3_index_ = MakeBody(Dump(index));
   return v3_index_;
 }
 
 const OpenApiDocuments::Body* OpenApiDocuments::V3(std::string_view path) {
   const std::lock_guard lock(mutex_);
-  MakeAllV3();
-  const auto it = v3_.find(path);
-  return it == v3_.end() ? nullptr : &it->second;
+  ListGroupVersions();
+  const auto found = v3_.find(path);
+  return found == v3_.end() ? nullptr : &V3Of(found->first, found->second);
 }
 
 }  // namespace pintle::server::kube

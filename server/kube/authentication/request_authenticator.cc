@@ -68,8 +68,8 @@ Result<UserPtr> RequestAuthenticator::UserOfCertificate(
 
 void RequestAuthenticator::Authenticate(const net::HttpRequest& request, net::Executor& executor,
                                         Done done) {
-  bool refused = false;
-  if (request.certificate != nullptr) {
+  bool refused = request.certificate != nullptr && request.certificate->IsWithdrawn();
+  if (request.certificate != nullptr && !refused) {
     if (UserPtr proxied = UserOfFrontProxy(front_proxy_, request);
         proxied != nullptr && now_() <= request.certificate->not_after)
       return done(std::move(proxied));

@@ -39,6 +39,13 @@ std::string NodeOf(const User& user) {
   return user.name.substr(kNodeUser.size());
 }
 
+bool NeedsPodIndex(const Attributes& wanted) {
+  return !wanted.name.empty() &&
+         IsOneOf(wanted.resource, {"configmaps", "persistentvolumeclaims", "persistentvolumes",
+                                   "resourceclaims", "secrets", "serviceaccounts"}) &&
+         !NodeOf(*wanted.user).empty();
+}
+
 Decision NodeAuthorizer::Authorize(const std::string& node, const Attributes& wanted) {
   const PolicyRules& rules = RulesOfNodes();
   const bool may_any = std::any_of(rules.begin(), rules.end(),

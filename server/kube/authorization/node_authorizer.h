@@ -14,6 +14,8 @@ namespace pintle::server::kube {
 
 // Empty: no node.
 std::string NodeOf(const User& user);
+// Whether the decision may read the index of pods, and would block until that is loaded.
+bool NeedsPodIndex(const Attributes& wanted);
 
 class NodeAuthorizer {
  public:

@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "server/kube/allocator/service_ranges.h"
+#include "server/kube/controlplane/flow_keeper.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/registry/server_write.h"
@@ -14,7 +15,7 @@
 namespace pintle::server::kube {
 namespace {
 
-constexpr int kMostRounds = 8;  // two are enough unless others write the same at the same time
+constexpr int kMostRounds = 8;  // three are enough unless others write the same at the same time
 
 struct FirstObject {
   const Resource* row;
@@ -198,6 +199,7 @@ std::vector<StoreTxn> Bootstrap::Plan(const kv::ReadView& view) {
       view, face_.addresses.ranges, face_.options.service_range_is_explicit, face_.options.now()));
   if (!published_cas_) txns.push_back(PlanChangedCas(face_, view));
   txns.push_back(compactor_.PlanMarker(view));
+  for (StoreTxn& txn : PlanFlowObjects(face_, view)) txns.push_back(std::move(txn));
   if (face_.authorizer != nullptr) txns.push_back(policy_.Plan(view));
   std::erase_if(txns, [](const StoreTxn& txn) { return txn.empty(); });
   return txns;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/kube/selection/index_set.h"
+
 namespace pintle::server::kube {
 namespace {
 
@@ -55,6 +57,17 @@ void IsAllowed(FaceContext& face, Attributes attributes, net::Executor& executor
           attributes, executor,
           [done = std::move(done)](Decision decided) mutable { done(std::move(decided)); });
     });
+  });
+}
+
+void AfterPodIndex(FaceContext& face, net::Executor& executor, absl::AnyInvocable<void()> next) {
+  if (face.authorizer == nullptr) return next();
+  const std::shared_ptr<CollectionIndex> index = face.indexes->Of(*FindResource("", "v1", "pods"));
+  index->RunOn(executor);
+  if (!index->is_loading()) return next();
+  index->NotifyAt(face.member.view()->revision(), [index = index, home = executor.Share(),
+                                                   next = std::move(next)]() mutable {
+    home->Post([index = std::move(index), next = std::move(next)]() mutable { next(); });
   });
 }
 

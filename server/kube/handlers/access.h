@@ -23,4 +23,7 @@ void Authorize(FaceContext& face, Attributes attributes, const Reply& reply,
 void IsAllowed(FaceContext& face, Attributes attributes, net::Executor& executor,
                absl::AnyInvocable<void(Result<Decision>)> done);
 
+// Calls `next` once the node authorizer would not hold up the thread to load the index of pods.
+void AfterPodIndex(FaceContext& face, net::Executor& executor, absl::AnyInvocable<void()> next);
+
 }  // namespace pintle::server::kube

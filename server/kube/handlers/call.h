@@ -3,6 +3,7 @@
 // Owner: whoever continues the work holds the shared_ptr. Thread: the exchange's.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <memory>
 #include <string>
@@ -18,11 +19,12 @@
 #include "server/kube/admission/webhook/webhook_set.h"
 #include "server/kube/allocator/address_repair.h"
 #include "server/kube/allocator/service_addresses.h"
+#include "server/kube/apiextensions/converted_objects.h"
 #include "server/kube/apiextensions/custom_kinds.h"
 #include "server/kube/authentication/authenticator.h"
 #include "server/kube/authentication/service_account_tokens.h"
 #include "server/kube/authorization/authorizer.h"
-#include "server/kube/flowcontrol/turns.h"
+#include "server/kube/flowcontrol/flow_controller.h"
 #include "server/kube/handlers/node_clients.h"
 #include "server/kube/handlers/options.h"
 #include "server/kube/handlers/remote_apis.h"
@@ -76,18 +78,17 @@ struct FaceContext {
   AddressRepair address_repair{member, addresses, options.now};
   UpstreamControllers upstream_controllers{};
   SharedEvents events{};
-  kv::ValueCache messages{size_t{112} << 20};  // object_messages.h
-  Turns large_reads{2};                        // how many whole collections are documents at a time
-  Turns kept_lists{4};                         // how many keep what they have, up to 32 MiB each
-  Turns address_writes{1};                     // writes of Services
-  // Requests of all sorts, and those whose bodies take long to work through (kube_face.cc).
-  Turns requests{400};
-  Turns large_requests{2};
+  kv::ValueCache messages{options.message_cache_bytes};  // object_messages.h
+  ConvertedObjects converted{messages};
+  FlowController flow{member, options.flow};
+  // Writes that change the same keys would only break each other's guards. Held only while a write
+  // waits for the store.
+  FairSemaphore address_lock{};
+  std::array<FairSemaphore, 64> quota_locks{};  // by the hash of the namespace
   std::unique_ptr<ServiceAccountTokens> tokens{};
   std::shared_ptr<ImagePolicy> image_policy{};  // null: the plugin is off
   const absl::Time started = options.now();
   std::atomic<bool> is_stopping{false};  // it still serves, but is not ready
-  NamedTurns quota_writes{};             // by namespace: creates and deletes where there are quotas
   std::atomic<uint64_t> unreadable_guard_rejections{0};
   std::atomic<int64_t> unreadable_guard_logged_at{0};  // Unix seconds
   // Null, both: everybody may do everything (access.h).
@@ -110,7 +111,7 @@ struct Call {
   Reply reply;
   AuthorizationTime authorized{};
   int restarts = 0;
-  Turns::TurnPtr turn{};                 // until it is answered, or its answer is a stream
+  TicketPtr ticket{};
   std::shared_ptr<AuditRecord> audit{};  // null: nobody wants to know
   std::shared_ptr<MeasuredExchange> measured{};
   std::shared_ptr<void> presence{};  // UpstreamControllers::NoteWatch

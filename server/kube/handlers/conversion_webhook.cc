@@ -13,19 +13,118 @@ namespace {
 
 constexpr absl::Duration kConversionTimeout = absl::Seconds(30);
 
-// Replaces the pairs whose conversion is known; the others become pending.
-void ConvertKnownPairs(const Resource& resource, Conversions& conversions, Pairs& pairs) {
-  for (kv::EncodedKeyValue& encoded : pairs) {
-    kv::KeyValueView pair;
-    if (encoded == nullptr || !kv::ParseKeyValue(*encoded, pair)) continue;
-    Result<Json> object = DecodeStored(resource, pair);
-    if (!object.ok() || !conversions.Convert(resource, *object, resource.group_version()).ok())
-      continue;
-    const std::string value = EncodeConverted(*object);
-    pair.value = value;
-    encoded = std::make_shared<const std::string>(kv::EncodeKeyValue(pair));
+// One call of ConvertPairs. It sends the webhook what nobody else is converting, and waits for the
+// rest. What fails in another request it sends itself, to get its own verdict.
+class PairConversion : public std::enable_shared_from_this<PairConversion> {
+ public:
+  PairConversion(CallPtr call, Pairs pairs, absl::AnyInvocable<void(Result<Pairs>)> next)
+      : call_(std::move(call)),
+        pairs_(std::move(pairs)),
+        duties_(pairs_.size()),
+        memory_(call_->ticket->account()),
+        next_(std::move(next)) {}
+
+  void Start() {
+    for (size_t i = 0; i < pairs_.size(); ++i) Begin(i);
+    if (awaited_ > 0) pause_ = call_->ticket->BeginPause();
+    Advance();
   }
-}
+
+ private:
+  const Resource& resource() const { return call_->resource(); }
+
+  void Begin(size_t i) {
+    kv::KeyValueView pair;
+    if (pairs_[i] == nullptr || !kv::ParseKeyValue(*pairs_[i], pair)) return;
+    if (kv::EncodedKeyValue known = call_->face.converted.Find(resource(), pair)) {
+      pairs_[i] = std::move(known);
+      return;
+    }
+    const Result<Json> object = DecodeStored(resource(), pair);
+    if (!object.ok()) return;
+    if (StringAt(*object, {"apiVersion"}) == resource().group_version()) return Replace(i, *object);
+    memory_.Add(pair.value.size());
+    duties_[i] = call_->face.converted.Begin(
+        resource(), pair, [self = shared_from_this(), i](kv::EncodedKeyValue result) mutable {
+          net::Executor& home = self->call_->reply.exchange->executor();
+          home.Post(
+              [self = std::move(self), i, result = std::move(result)] { self->OnTold(i, result); });
+        });
+    if (duties_[i] == nullptr) {
+      ++awaited_;
+    } else {
+      unsent_.push_back(i);
+    }
+  }
+
+  void OnTold(size_t i, const kv::EncodedKeyValue& result) {
+    if (result == nullptr) {
+      unsent_.push_back(i);
+    } else {
+      pairs_[i] = result;
+    }
+    if (--awaited_ == 0) Advance();
+  }
+
+  void Replace(size_t i, const Json& object) {
+    kv::KeyValueView pair;
+    kv::ParseKeyValue(*pairs_[i], pair);
+    const std::string value = EncodeConverted(object);
+    pair.value = value;
+    pairs_[i] = std::make_shared<const std::string>(kv::EncodeKeyValue(pair));
+  }
+
+  // The first call makes an object pending, and the second takes the result.
+  void Convert(size_t i) {
+    kv::KeyValueView pair;
+    kv::ParseKeyValue(*pairs_[i], pair);
+    Result<Json> object = DecodeStored(resource(), pair);
+    if (!object.ok() ||
+        !conversions_.Convert(resource(), *object, resource().group_version()).ok()) {
+      return memory_.Add(pair.value.size() * Ticket::kDocumentFactor);
+    }
+    Replace(i, *object);
+    if (duties_[i] != nullptr) duties_[i]->result = pairs_[i];
+  }
+
+  void Advance() {
+    if (is_calling_ || next_ == nullptr) return;
+    if (unsent_.empty()) {
+      if (awaited_ == 0) Finish(std::move(pairs_));
+      return;
+    }
+    for (const size_t i : unsent_) Convert(i);
+    const auto called = [self = shared_from_this(),
+                         sent = std::exchange(unsent_, {})](Result<Done> outcome) {
+      self->is_calling_ = false;
+      for (const size_t i : sent) {
+        if (outcome.ok()) self->Convert(i);
+        self->duties_[i].reset();
+      }
+      if (!outcome.ok()) return self->Finish(std::move(outcome).error());
+      self->Advance();
+    };
+    is_calling_ = true;
+    if (!conversions_.has_pending()) return called(Done{});
+    CallConversionWebhooks(call_, conversions_, called);
+  }
+
+  void Finish(Result<Pairs> outcome) {
+    pause_.reset();
+    std::exchange(next_, nullptr)(std::move(outcome));
+  }
+
+  const CallPtr call_;
+  Pairs pairs_;
+  std::vector<std::unique_ptr<ConvertedObjects::Duty>> duties_;  // by pair
+  std::vector<size_t> unsent_;
+  size_t awaited_ = 0;
+  bool is_calling_ = false;
+  Conversions conversions_;
+  net::Charge memory_;
+  PausePtr pause_;
+  absl::AnyInvocable<void(Result<Pairs>)> next_;
+};
 
 }  // namespace
 
@@ -52,14 +151,18 @@ void CallConversionWebhooks(const CallPtr& call, Conversions& conversions,
     review["kind"] = "ConversionReview";
     review["request"]["desiredAPIVersion"] = batch.api_version;
     review["request"]["objects"] = batch.objects;
+    PausePtr pause = call->ticket->BeginPause();
+    std::function<bool(size_t)> meter = pause->ResponseMeter();
     call->face.callees.Ask(
         Callee::Of(At(*batch.webhook, {"clientConfig"})), kConversionTimeout, review,
-        *call->face.member.view(), call->reply.exchange->executor(),
-        [&conversions, round, &batch, question](const absl::StatusOr<Json>& response) {
+        *call->face.member.view(), call->reply.exchange->executor(), std::move(meter),
+        [&conversions, round, &batch, question,
+         pause = std::move(pause)](const absl::StatusOr<Json>& response) mutable {
           Result<Done> added = response.ok()
                                    ? conversions.AddResponse(batch, question, *response)
                                    : ConversionFailed(batch.objects.front(),
                                                       std::string(response.status().message()));
+          if (std::exchange(pause, nullptr)->ran_out_of_memory()) added = Overloaded();
           if (!added.ok()) {
             conversions.AddFailure(batch, added.error());
             round->outcome = std::move(added);
@@ -71,16 +174,7 @@ void CallConversionWebhooks(const CallPtr& call, Conversions& conversions,
 
 void ConvertPairs(const CallPtr& call, Pairs pairs, absl::AnyInvocable<void(Result<Pairs>)> next) {
   if (call->resource().converter == nullptr) return next(std::move(pairs));
-  const auto conversions = std::make_shared<Conversions>();
-  ConvertKnownPairs(call->resource(), *conversions, pairs);
-  if (!conversions->has_pending()) return next(std::move(pairs));
-  CallConversionWebhooks(call, *conversions,
-                         [call, conversions, pairs = std::move(pairs),
-                          next = std::move(next)](Result<Done> called) mutable {
-                           if (!called.ok()) return next(std::move(called).error());
-                           ConvertKnownPairs(call->resource(), *conversions, pairs);
-                           next(std::move(pairs));
-                         });
+  std::make_shared<PairConversion>(call, std::move(pairs), std::move(next))->Start();
 }
 
 }  // namespace pintle::server::kube

@@ -24,7 +24,8 @@ constexpr size_t kMostUnsent = size_t{256} << 10;
 // Where the length has to be in front so much is kept, by a few lists more; what is larger is
 // measured, and made again.
 constexpr size_t kMostKept = size_t{1} << 20;
-constexpr size_t kMostKeptInTurn = size_t{32} << 20;
+constexpr size_t kMaxKeptWhenIdle = size_t{32} << 20;
+constexpr int64_t kIdleBelowBytes = int64_t{128} << 20;  // that the user holds
 
 class ListJob : public std::enable_shared_from_this<ListJob> {
  public:
@@ -33,6 +34,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
         options_(std::move(options)),
         whole_(TakeRange(call_->info, options_.selection)),
         reader_(call_, options_.selection),
+        kept_(call_->ticket->account()),
         body_(
             ListBody::Create(call_->resource(), call_->form, call_->now(), call_->face.messages)) {}
 
@@ -94,6 +96,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
     taken_ += std::ssize(page.pairs);
     const bool more = page.next_key.has_value();
     if (more) range_.key = *std::move(page.next_key);
+    if (body_->size() >= kSliceBytes) call_->ticket->Widen();
     const bool small = body_->size() - before < kSliceBytes;
     slice_ = small ? std::min(slice_ * 2, kMostInSlice) : std::max<int64_t>(slice_ / 2, 1);
     GoOn(more, !more || full());
@@ -115,6 +118,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
     if (way_ == Way::kSend) return SendPiece();
     measured_ += body_->size();
     body_->Drop();
+    kept_.Set(0);
     if (!last) return PostStep();
     way_ = Way::kSend;
     Begin();
@@ -122,8 +126,10 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
 
   bool MayKeep(size_t bytes) {
     if (!body_->needs_size()) return bytes <= net::Room::kSmallAnswerBytes;
-    if (bytes > kMostKept && turn_ == nullptr) turn_ = call_->face.kept_lists.TryEnter();
-    return bytes <= (turn_ != nullptr ? kMostKeptInTurn : kMostKept);
+    kept_.Set(bytes);
+    const net::Budget& own = kept_.account()->work;
+    return !own.full() &&
+           (bytes <= kMostKept || (bytes <= kMaxKeptWhenIdle && own.used() < kIdleBelowBytes));
   }
 
   void PostStep() {
@@ -134,32 +140,48 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
     call_->reply.SendBytes(200, ContentTypeOf(call_->form.encoding), body_->TakeAll());
   }
 
+  // Only a list that was kept whole leaves in parts: the rest is better counted with the
+  // connection.
   void SendPiece() {
     if (*gone_) return;
-    if (!std::exchange(started_, true)) StartPieces();
-    exchange().WritePieces(body_->Take(kSliceBytes));
-    if (all_seen_ && body_->size() == 0) return exchange().Finish();
-    waits_for_client_ = !exchange().WantsMore(kMostUnsent);
-    if (!waits_for_client_)
-      exchange().executor().Post([self = shared_from_this()] { self->MakeNextPiece(); });
+    if (!started_) {
+      if (const Result<Done> held = call_->ticket->Hold(0); !held.ok()) return Fail(held.error());
+      StartPieces();
+    }
+    exchange().WritePieces(body_->Take(all_seen_ && body_->needs_size() ? kSliceBytes : SIZE_MAX));
+    kept_.Set(body_->size());
+    if (all_seen_ && body_->size() == 0) {
+      call_->ticket->Leave();
+      return exchange().Finish();
+    }
+    exchange().executor().Post([self = shared_from_this()] { self->MakeNextPiece(); });
   }
 
-  void MakeNextPiece() { return body_->size() > 0 ? SendPiece() : Step(); }
+  void MakeNextPiece() {
+    if (*gone_) return;
+    if (!exchange().WantsMore(kMostUnsent)) {
+      pause_ = call_->ticket->BeginPause();
+      return;
+    }
+    return body_->size() > 0 ? SendPiece() : Step();
+  }
 
   void StartPieces() {
-    call_->turn.reset();  // how long the client takes is nobody else's matter
+    started_ = true;
     exchange().Start(200, call_->reply.MakeHeaders(ContentTypeOf(call_->form.encoding)));
     exchange().OnClose([self = shared_from_this()] { self->End(); });
     exchange().OnDrain([weak = weak_from_this()] {
       const auto self = weak.lock();
-      if (self != nullptr && std::exchange(self->waits_for_client_, false)) self->MakeNextPiece();
+      if (self == nullptr || self->pause_ == nullptr) return;
+      self->pause_.reset();
+      self->MakeNextPiece();
     });
   }
 
   void End() {
     *gone_ = true;
     body_->Drop();
-    turn_.reset();
+    kept_.Set(0);
   }
 
   // What has begun to leave can only be broken off: the client finds it incomplete.
@@ -186,6 +208,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   ListOptions options_;
   const kv::KeyRange whole_;
   PageReader reader_;
+  net::Charge kept_;
   const std::unique_ptr<ListBody> body_;
   int64_t revision_ = 0;
   kv::KeyRange range_;  // what is still to be looked at
@@ -194,10 +217,9 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   Json metadata_;  // the list's
   Way way_ = Way::kKeep;
   size_t measured_ = 0;
-  Turns::TurnPtr turn_;    // to keep more
+  PausePtr pause_;         // while it waits for the client
   bool all_seen_ = false;  // what body_ has is the last
   bool started_ = false;
-  bool waits_for_client_ = false;
   const std::shared_ptr<bool> gone_ = std::make_shared<bool>(false);  // the client is
 };
 

@@ -13,6 +13,7 @@ namespace {
 
 constexpr size_t kMaxToken = 4096;
 constexpr size_t kMaxSelector = 64 << 10;
+constexpr size_t kMaxSelectorTerms = 500;  // each is tested against every object
 
 constexpr std::string_view kMatchField = "resourceVersionMatch";
 constexpr std::string_view kInitialField = "sendInitialEvents";
@@ -85,6 +86,8 @@ Result<Selection> ParseSelection(const Resource& resource, const QueryParameters
   if (!by_labels.ok()) return BadRequest(std::string(by_labels.status().message()));
   absl::StatusOr<FieldSelector> by_fields = FieldSelector::Parse(resource.field_labels, fields);
   if (!by_fields.ok()) return BadRequest(std::string(by_fields.status().message()));
+  if (by_labels->requirements().size() + by_fields->terms().size() > kMaxSelectorTerms)
+    return BadRequest(StrCat("the selector has more than ", kMaxSelectorTerms, " terms"));
   return Selection{*std::move(by_labels), *std::move(by_fields)};
 }
 

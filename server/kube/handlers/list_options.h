@@ -66,8 +66,4 @@ Result<std::optional<int64_t>> ParseResourceVersion(const QueryParameters& query
 Json ListMetadata(const Call& call, const ListOptions& options, int64_t revision,
                   const kv::KeyRange* rest);
 
-// What a list with these options returns, as a List object (read_collection.cc). `done` on the
-// exchange's thread.
-void ReadCollection(CallPtr call, ListOptions options, absl::AnyInvocable<void(Result<Json>)> done);
-
 }  // namespace pintle::server::kube

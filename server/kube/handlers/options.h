@@ -15,6 +15,7 @@
 #include "server/kube/audit/audit.h"
 #include "server/kube/authentication/options.h"
 #include "server/kube/authorization/authorization_config.h"
+#include "server/kube/flowcontrol/flow_controller.h"
 
 namespace pintle::server::admin {
 class Page;
@@ -55,8 +56,11 @@ struct KubeOptions {
   std::vector<AuthorizerOptions> authorizers = {{AuthorizerOptions::Type::kNode},
                                                 {AuthorizerOptions::Type::kRbac}};
   bool has_own_roles = true;  // pintle:*, for the embedded controllers and the keyring
-  std::vector<std::string> runtime_config{};   // runtime_config.h
-  absl::Duration request_timeout{};            // 0: none
+  std::vector<std::string> runtime_config{};  // runtime_config.h
+  absl::Duration request_timeout{};           // 0: none
+  FlowController::Options flow{};
+  size_t message_cache_bytes = size_t{112} << 20;
+  size_t index_bytes = size_t{512} << 20;
   bool publishes_endpoint = true;              // in the Service default/kubernetes
   bool routes_to_endpoints = false;            // callee_client.h
   std::map<std::string, std::string> flags{};  // for /flagz
@@ -83,6 +87,7 @@ struct KubeOptions {
   // Event loops for heavy writes; they stop before the API server is destroyed. None: every
   // request stays on its I/O thread.
   std::vector<net::Executor*> workers{};
+  net::Executor* openapi_worker = nullptr;  // likewise, for building OpenAPI documents
   std::function<void(admin::Page&)> add_process_metrics{};  // to /metrics; may be empty
   // The wall clock: creationTimestamp, ages, expiry. Replaced in tests.
   std::function<absl::Time()> now = absl::Now;

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "kv/errors.h"
 #include "object/selectors.h"
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/selection/index_set.h"
@@ -29,8 +30,7 @@ int64_t PageReader::ObjectsIn(const kv::KeyRange& range) {
 }
 
 void PageReader::Read(Request request, Finished done) {
-  if (matcher_.matches_all() || call_->resource().converter != nullptr ||
-      ObjectsIn(request.range) <= kAlwaysScanned)
+  if (matcher_.matches_all() || ObjectsIn(request.range) <= kAlwaysScanned)
     return Scan(request, std::move(done));
   net::Executor& executor = call_->reply.exchange->executor();
   std::shared_ptr<CollectionIndex> index = call_->face.indexes->Of(call_->resource());
@@ -38,6 +38,8 @@ void PageReader::Read(Request request, Finished done) {
   CollectionIndex::Lookup lookup =
       index->Find(matcher_.requirements(), request.range, request.revision,
                   static_cast<size_t>(std::min(request.max_read, request.wanted)));
+  if (lookup.candidates && call_->resource().converter != nullptr)
+    return ReadCandidates(request, *lookup.candidates, std::move(done));
   if (lookup.candidates)
     return done(PageOfCandidates(matcher_, *call_->face.member.view(), request.revision,
                                  *std::move(lookup.candidates), static_cast<size_t>(request.wanted),
@@ -46,11 +48,13 @@ void PageReader::Read(Request request, Finished done) {
     return Scan(request, std::move(done));
   const int64_t revision = request.revision;
   // Holding the index keeps it from being replaced and destroyed while this request waits.
-  index->NotifyAt(revision, [this, &executor, index, request = std::move(request),
-                             done = std::move(done)]() mutable {
-    executor.Post(
-        [this, index = std::move(index), request = std::move(request),
-         done = std::move(done)]() mutable { Read(std::move(request), std::move(done)); });
+  index->NotifyAt(revision, [this, &executor, index, pause = call_->ticket->BeginPause(),
+                             request = std::move(request), done = std::move(done)]() mutable {
+    executor.Post([this, index = std::move(index), pause = std::move(pause),
+                   request = std::move(request), done = std::move(done)]() mutable {
+      pause.reset();
+      Read(std::move(request), std::move(done));
+    });
   });
 }
 
@@ -58,16 +62,47 @@ void PageReader::Scan(const Request& request, Finished done) {
   const int64_t limit =
       matcher_.matches_all() ? std::min(request.max_read, request.wanted) : request.max_read;
   // Each time the newest view: an old one would be kept for as long as a client does not read.
-  absl::StatusOr<kv::RangeResult> scanned = call_->face.member.view()->Range(
-      {.range = request.range, .limit = limit, .revision = request.revision, .skip_count = true});
+  absl::StatusOr<kv::RangeResult> scanned =
+      call_->face.member.view()->Range({.range = request.range,
+                                        .limit = limit,
+                                        .revision = request.revision,
+                                        .skip_count = true,
+                                        .max_bytes = kMaxPageBytes});
   if (!scanned.ok()) return done(FromMember(scanned.status(), false));
-  Pairs pairs = std::move(scanned->kvs);
+  ConvertAndSelect(*std::move(scanned), request.wanted, std::nullopt, std::move(done));
+}
+
+void PageReader::ReadCandidates(const Request& request, const Candidates& candidates,
+                                Finished done) {
+  const ViewPtr view = call_->face.member.view();
+  if (request.revision < view->compact_revision())
+    return done(FromMember(kv::ErrCompacted(), false));
+  kv::RangeResult found;
+  size_t bytes = 0;
+  for (const Candidates::Candidate& candidate : candidates.sorted) {
+    found.more = bytes >= kMaxPageBytes;
+    if (found.more) break;
+    const auto one =
+        view->Range({.range = {std::string(candidate.key), ""}, .revision = request.revision});
+    if (!one.ok()) return done(FromMember(one.status(), false));
+    if (one->kvs.empty()) continue;  // created after the revision
+    bytes += found.kvs.emplace_back(one->kvs.front())->size();
+  }
+  ConvertAndSelect(std::move(found), request.wanted, candidates.next_key, std::move(done));
+}
+
+void PageReader::ConvertAndSelect(kv::RangeResult read, int64_t wanted,
+                                  std::optional<std::string> next_key, Finished done) {
+  Pairs pairs = std::move(read.kvs);
   ConvertPairs(call_, std::move(pairs),
-               [this, scanned = *std::move(scanned), wanted = static_cast<size_t>(request.wanted),
+               [this, read = std::move(read), wanted, next_key = std::move(next_key),
                 done = std::move(done)](Result<Pairs> converted) mutable {
                  if (!converted.ok()) return done(std::move(converted).error());
-                 scanned.kvs = *std::move(converted);
-                 done(PageOfScan(matcher_, scanned, wanted));
+                 read.kvs = *std::move(converted);
+                 Result<SelectedPage> page =
+                     PageOfScan(matcher_, read, static_cast<size_t>(wanted));
+                 if (page.ok() && !page->next_key) page->next_key = std::move(next_key);
+                 done(std::move(page));
                });
 }
 

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "absl/functional/any_invocable.h"
 #include "object/selectors.h"
@@ -36,6 +37,11 @@ class PageReader {
  private:
   int64_t ObjectsIn(const kv::KeyRange& range);
   void Scan(const Request& request, Finished done);
+  // For a resource with a conversion webhook, whose selector sees the converted objects.
+  void ReadCandidates(const Request& request, const Candidates& candidates, Finished done);
+  // `next_key`: where to go on if all of `read` is used.
+  void ConvertAndSelect(kv::RangeResult read, int64_t wanted, std::optional<std::string> next_key,
+                        Finished done);
 
   const CallPtr call_;
   const Matcher matcher_;

@@ -93,23 +93,11 @@ void SendObject(const Call& call, int http_status, Json object) {
 }
 
 void WaitForClient(const CallPtr& call, size_t bytes, absl::AnyInvocable<void()> next) {
-  net::HttpExchange& exchange = *call->reply.exchange;
-  if (call->turn == nullptr) return exchange.OnRoom(bytes, std::move(next));
-  call->turn.reset();
-  exchange.OnRoom(bytes, [call, bytes, next = std::move(next)]() mutable {
-    call->turn = call->face.requests.TryEnter();
-    if (call->turn != nullptr) return next();
-    const bool queued = call->face.requests.Enter(
-        call->reply.exchange->executor(),
-        [call, bytes, next = std::move(next)](Turns::TurnPtr turn) mutable {
-          call->turn = std::move(turn);
-          if (call->reply.exchange->HasRoom(bytes)) return next();
-          WaitForClient(call, bytes, std::move(next));
-        },
-        call->info.user->name);
-    if (!queued)
-      call->reply.SendError(TooManyRequests("Too many requests, please try again later."));
-  });
+  call->reply.exchange->OnRoom(
+      bytes, [pause = call->ticket->BeginPause(), next = std::move(next)]() mutable {
+        pause.reset();
+        next();
+      });
 }
 
 void WithView(const CallPtr& call, bool newest_local, UseView use) {

@@ -8,10 +8,8 @@
 
 namespace pintle::server::kube {
 
-// Runs `next` once the connection can take a response of `bytes` (0: not known yet). The client
-// decides how long that takes, so the call gives up its slot among the concurrent requests, and
-// queues for one again afterwards; a full queue ends it with 429. The caller must hold no other
-// slot.
+// Runs `next` once the connection can take a response of `bytes` (0: not known yet). The call has
+// no seat meanwhile.
 void WaitForClient(const CallPtr& call, size_t bytes, absl::AnyInvocable<void()> next);  // reads.cc
 
 }  // namespace pintle::server::kube

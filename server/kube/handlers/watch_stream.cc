@@ -161,16 +161,15 @@ void WatchStream::RestartBookmarks() {
 void WatchStream::Subscribe(int64_t from_revision) {
   last_revision_ = from_revision - 1;
   const Matcher& matcher = reader_.matcher();
-  if (!matcher.matches_all() && call_->resource().converter == nullptr) {
+  if (!matcher.matches_all()) {
     subscription_ = SubscribeToSelection(call_->face.member, *call_->face.indexes,
                                          call_->reply.exchange->executor(), matcher, range_,
                                          from_revision, Waker());
     return;
   }
-  // A DELETED event carries the last state, and a selector needs the state before every change.
+  // A DELETED event carries the last state.
   subscription_ = SubscribeTo({.range = range_,
                                .start_revision = from_revision,
-                               .prev_kv = !matcher.matches_all(),
                                .prev_kv_of_deletes = true,
                                .encoded = false});
 }

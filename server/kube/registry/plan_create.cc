@@ -51,8 +51,7 @@ Result<Done> PrepareCreate(WriteAttempt& attempt, Json& object) {
 
   if (IsDefinitionKind(resource)) SettleDefinitionStatus(*context.registry, object, context.now);
   if (ServiceAddresses::Concerns(resource))
-    KUBE_RETURN_IF_ERROR(
-        context.addresses->Allocate(attempt.view, object, nullptr, context.now, attempt.plan.txn));
+    KUBE_RETURN_IF_ERROR(ChooseAddresses(attempt, object, nullptr));
   attempt.effect = WriteAttempt::Effect::kPut;
   attempt.plan.http_status = 201;
   return Done{};

@@ -110,7 +110,7 @@ int64_t StoredRevision(const WriteAttempt& attempt) {
   return attempt.unreadable ? attempt.unreadable->mod_revision : 0;
 }
 
-Result<Done> PlanPut(WriteAttempt& attempt, const kv::ReadView& quota_view) {
+Result<Done> PlanPut(WriteAttempt& attempt, const kv::ReadView& newest) {
   const PlanContext& context = attempt.context;
   const Json& object = attempt.plan.object;
   StoreTxn& txn = attempt.plan.txn;
@@ -118,8 +118,13 @@ Result<Done> PlanPut(WriteAttempt& attempt, const kv::ReadView& quota_view) {
   KUBE_ASSIGN_OR_RETURN(std::string value, Encode(attempt));
   KUBE_RETURN_IF_ERROR(ProtectUnknownFields(attempt, value));
   const Json* old = attempt.stored ? &attempt.stored->object : nullptr;
-  KUBE_RETURN_IF_ERROR(
-      ChargeQuotas(context, quota_view, old, &object, txn, attempt.uncounted_quota));
+  if (attempt.has_addresses) {
+    Json service = object;
+    Result<Done> taken = context.addresses->Allocate(newest, service, old, context.now, txn);
+    attempt.lost_addresses = !taken.ok();
+    KUBE_RETURN_IF_ERROR(std::move(taken));
+  }
+  KUBE_RETURN_IF_ERROR(ChargeQuotas(context, newest, old, &object, txn, attempt.uncounted_quota));
   std::string key = StorageKey(*context.info.resource, {context.info.name_space, Name(object)});
   const int64_t revision = StoredRevision(attempt);
   if (context.info.resource->crd != nullptr) KUBE_RETURN_IF_ERROR(GuardDefinition(attempt));
@@ -129,7 +134,7 @@ Result<Done> PlanPut(WriteAttempt& attempt, const kv::ReadView& quota_view) {
   return Done{};
 }
 
-Result<Done> PlanRemoval(WriteAttempt& attempt, const kv::ReadView& quota_view) {
+Result<Done> PlanRemoval(WriteAttempt& attempt, const kv::ReadView& newest) {
   const PlanContext& context = attempt.context;
   const RequestInfo& info = context.info;
   StoreTxn& txn = attempt.plan.txn;
@@ -138,8 +143,8 @@ Result<Done> PlanRemoval(WriteAttempt& attempt, const kv::ReadView& quota_view) 
   txn.deletes.push_back(std::move(key));
   const Json& old = attempt.stored->object;
   if (ServiceAddresses::Concerns(*info.resource))
-    KUBE_RETURN_IF_ERROR(context.addresses->Release(attempt.view, old, context.now, txn));
-  return ChargeQuotas(context, quota_view, &old, nullptr, txn, attempt.uncounted_quota);
+    KUBE_RETURN_IF_ERROR(context.addresses->Release(newest, old, context.now, txn));
+  return ChargeQuotas(context, newest, &old, nullptr, txn, attempt.uncounted_quota);
 }
 
 }  // namespace
@@ -177,9 +182,16 @@ Result<Done> RequireStored(const WriteAttempt& attempt) {
   return NotFound(*attempt.context.info.resource, attempt.context.info.name);
 }
 
-Result<Done> PlanStore(WriteAttempt& attempt, const kv::ReadView& quota_view) {
-  if (attempt.effect == WriteAttempt::Effect::kPut) return PlanPut(attempt, quota_view);
-  if (attempt.effect == WriteAttempt::Effect::kRemove) return PlanRemoval(attempt, quota_view);
+Result<Done> ChooseAddresses(WriteAttempt& attempt, Json& service, const Json* old) {
+  attempt.has_addresses = true;
+  StoreTxn unused;
+  return attempt.context.addresses->Allocate(attempt.view, service, old, attempt.context.now,
+                                             unused);
+}
+
+Result<Done> PlanStore(WriteAttempt& attempt, const kv::ReadView& newest) {
+  if (attempt.effect == WriteAttempt::Effect::kPut) return PlanPut(attempt, newest);
+  if (attempt.effect == WriteAttempt::Effect::kRemove) return PlanRemoval(attempt, newest);
   if (attempt.effect == WriteAttempt::Effect::kNone) attempt.plan.txn = {};
   return Done{};
 }

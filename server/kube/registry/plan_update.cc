@@ -166,8 +166,7 @@ Result<Done> PrepareUpdate(WriteAttempt& attempt, Json& object, UpdateKind kind)
     SettleDefinitionStatus(*context.registry, object, context.now);
   const bool finalized = IsBeingDeleted(object) && NothingHoldsIt(object);
   if (ServiceAddresses::Concerns(resource) && is_main && !finalized)
-    KUBE_RETURN_IF_ERROR(
-        context.addresses->Allocate(attempt.view, object, &old, context.now, attempt.plan.txn));
+    KUBE_RETURN_IF_ERROR(ChooseAddresses(attempt, object, &old));
   SetResourceVersion(object, stored.mod_revision);
 
   // What changes nothing writes nothing, and no watcher hears of it: controllers come to rest. The

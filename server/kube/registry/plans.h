@@ -30,6 +30,9 @@ struct WriteAttempt : AdmissionRequest {
   enum class Effect { kNone, kPut, kRemove, kPlanned };
   Effect effect = Effect::kNone;  // kPut stores plan.object
   std::string uncounted_quota;    // why PlanStore has failed, if it is set
+  // plan.object has been given addresses, which PlanStore takes. If another write has got one of
+  // them first, the attempt is lost.
+  bool has_addresses = false, lost_addresses = false;
 };
 
 // Fills in `stored` or `unreadable`, in the version of the request.
@@ -48,8 +51,11 @@ Result<Done> CheckPreconditions(const WriteAttempt& attempt, const DeleteOptions
 // Chooses the effect, and sets plan.object: the object marked as deleted, or the response.
 void PlanDeletion(WriteAttempt& attempt, const DeleteOptions& options);
 
+// Fills in the cluster IPs and node ports that a Service lacks. `old` null: create.
+Result<Done> ChooseAddresses(WriteAttempt& attempt, Json& service, const Json* old);
+
 // Adds the effect to plan.txn, with what it changes in quotas and allocated addresses.
-// `quota_view` is at least as new as the attempt's.
-Result<Done> PlanStore(WriteAttempt& attempt, const kv::ReadView& quota_view);
+// `newest` is at least as new as the attempt's.
+Result<Done> PlanStore(WriteAttempt& attempt, const kv::ReadView& newest);
 
 }  // namespace pintle::server::kube

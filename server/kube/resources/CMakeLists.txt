@@ -37,6 +37,7 @@ pintle_sources(pintle_kube
     apiserver/api_service.cc
     apiserver/custom_resource_definition.cc
     apiserver/flow_control.cc
+    apiserver/flow_defaults.cc
     apiserver/webhook_client.cc
     apiserver/webhook_configurations.cc
     apps/controller_revision.cc

@@ -95,10 +95,12 @@ bool CollectionIndex::Advance() {
 }
 
 void CollectionIndex::LoadPage() {
-  const absl::StatusOr<kv::RangeResult> page = member_.view()->Range({.range = unloaded_,
-                                                                      .limit = kLoadedPerStep,
-                                                                      .revision = feed_.revision(),
-                                                                      .skip_count = true});
+  const absl::StatusOr<kv::RangeResult> page =
+      member_.view()->Range({.range = unloaded_,
+                             .limit = kLoadedPerStep,
+                             .revision = feed_.revision(),
+                             .skip_count = true,
+                             .max_bytes = kFollowedBytesPerStep});
   if (!page.ok()) return End(page.status());
   for (const kv::EncodedKeyValue& encoded : page->kvs) {
     kv::KeyValueView pair;
@@ -157,6 +159,11 @@ void CollectionIndex::End(absl::Status status) {
   table_ = {};
   feed_.WakeAll();
   scheduler_->Schedule(scheduler_);  // for the waiters
+}
+
+bool CollectionIndex::is_loading() const {
+  const std::lock_guard lock(mutex_);
+  return status_.ok() && subscription_ == nullptr;
 }
 
 absl::Status CollectionIndex::status() const {

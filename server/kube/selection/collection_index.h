@@ -27,7 +27,9 @@ namespace pintle::server::kube {
 
 // The memory of all indexes. Beyond `max_bytes` an index keeps only the keys of further objects.
 struct IndexBudget {
-  size_t max_bytes = size_t{512} << 20;
+  static constexpr size_t kDefaultBytes = size_t{512} << 20;
+
+  size_t max_bytes = kDefaultBytes;
   size_t max_feed_bytes = size_t{16} << 20;  // of each index
   std::atomic<size_t> used_bytes = 0;
 };
@@ -45,6 +47,7 @@ class CollectionIndex : public std::enable_shared_from_this<CollectionIndex> {
   void RunOn(net::Executor& executor);
   // Loads and follows on the calling thread until it has reached `revision`.
   void BlockUntil(int64_t revision);
+  bool is_loading() const;
   // Why it has ended; OK while it has not.
   absl::Status status() const;
 

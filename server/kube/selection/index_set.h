@@ -20,9 +20,12 @@ class IndexSet {
   static constexpr absl::Duration kSweepInterval = absl::Minutes(10);
 
   // `member` outlives this.
-  explicit IndexSet(replica::LocalMember& member) : member_(member) {}
+  explicit IndexSet(replica::LocalMember& member, size_t max_bytes = IndexBudget::kDefaultBytes)
+      : member_(member) {
+    budget_->max_bytes = max_bytes;
+  }
 
-  // Never null. Not for a resource with a conversion webhook, which may change what selectors see.
+  // Never null.
   std::shared_ptr<CollectionIndex> Of(const Resource& resource);
 
   // Once. The executor stops before this is destroyed.

@@ -62,17 +62,18 @@ Result<SelectedPage> PageOfCandidates(const Matcher& matcher, const kv::ReadView
   if (revision < view.compact_revision()) return FromMember(kv::ErrCompacted(), false);
   SelectedPage page{{}, std::move(candidates.next_key)};
   kv::RangeRequest request{.range = {}, .revision = revision};
-  for (size_t i = 0; i < candidates.sorted.size(); ++i) {
+  for (size_t i = 0, bytes = 0; i < candidates.sorted.size(); ++i) {
     const Candidates::Candidate& candidate = candidates.sorted[i];
     if (!AddIfCached(candidate, revision, find_cached, page)) {
       request.range.key = candidate.key;
       const absl::StatusOr<kv::RangeResult> found = view.Range(request);
       if (!found.ok()) return FromMember(found.status(), false);
       if (found->kvs.empty()) continue;  // created after the revision
+      bytes += found->kvs.front()->size();
       KUBE_RETURN_IF_ERROR(
           AddIfSelected(matcher, found->kvs.front(), candidate.matching_revision, page));
     }
-    if (page.pairs.size() < wanted) continue;
+    if (page.pairs.size() < wanted && bytes < kMaxPageBytes) continue;
     if (page.next_key || i + 1 < candidates.sorted.size()) page.next_key = KeyAfter(candidate.key);
     break;
   }

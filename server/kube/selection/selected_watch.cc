@@ -65,6 +65,9 @@ class SelectedSubscription final : public watch::Subscription {
   void StandFor(int64_t /*watches*/) override {}
 
  private:
+  // The caller then narrows the events, after their conversion.
+  bool is_converted() const { return matcher_.resource().converter != nullptr; }
+
   bool JoinIndex() {
     std::shared_ptr<CollectionIndex> index = indexes_.Of(matcher_.resource());
     index->RunOn(loop_);
@@ -92,7 +95,7 @@ class SelectedSubscription final : public watch::Subscription {
     const int64_t through =
         batch.events.empty() ? own_->synced_revision() : batch.events.back().event->revision.main;
     watcher_.next_revision = std::max(watcher_.next_revision, through + 1);
-    NarrowToSelection(matcher_, batch);
+    if (!is_converted()) NarrowToSelection(matcher_, batch);
     // Only after progress: the index may be unable to serve the revision at which it was left.
     if (!batch.compacted && batch.error.ok() && watcher_.next_revision > left_at_ && JoinIndex())
       batch.more = true;
@@ -133,7 +136,7 @@ class SelectedSubscription final : public watch::Subscription {
   // False: a state that it needs cannot be read.
   bool AddChange(const kv::ReadView& view, const ObjectChange& change, watch::Batch& batch,
                  size_t& bytes) const {
-    const bool opaque = change.before.is_opaque() || change.after.is_opaque();
+    const bool opaque = is_converted() || change.before.is_opaque() || change.after.is_opaque();
     const bool was = change.before.MayMatch(matcher_.requirements());
     const bool is = change.after.MayMatch(matcher_.requirements());
     const auto read = [&](bool needed, kv::Revision revision, kv::EncodedKeyValue& pair) {
@@ -151,11 +154,13 @@ class SelectedSubscription final : public watch::Subscription {
     if (!read(opaque ? change.after.exists : is, change.revision, event.kv) ||
         !read(opaque ? change.before.exists : !is, change.previous, previous))
       return false;
-    if (opaque)
-      return AddNarrowed(matcher_,
-                         {std::make_shared<const kv::Event>(std::move(event)), previous, nullptr},
-                         batch);
-    AddTransition(std::move(event), std::move(previous), was, is, batch);
+    if (!opaque) {
+      AddTransition(std::move(event), std::move(previous), was, is, batch);
+      return true;
+    }
+    watch::Delivered whole{std::make_shared<const kv::Event>(std::move(event)), previous, nullptr};
+    if (!is_converted()) return AddNarrowed(matcher_, whole, batch);
+    batch.events.push_back(std::move(whole));
     return true;
   }
 

@@ -78,6 +78,7 @@ void ProjectField(const Resource& resource, std::string_view path, JsonProjectio
 
 ValuesReader::ValuesReader(const Resource& resource) : resource_(resource) {
   projection_.Add("metadata.labels");
+  if (resource.converter != nullptr) projection_.Add("apiVersion");
   projection_.Add(kNamePath);
   projection_.Add(kNamespacePath);
   for (const FieldLabel& field : resource.field_labels)
@@ -87,6 +88,10 @@ ValuesReader::ValuesReader(const Resource& resource) : resource_(resource) {
 ValuesPtr ValuesReader::Read(const kv::KeyValueView& pair) const {
   const Result<Json> object = DecodeStoredPart(resource_, pair, projection_);
   if (!object.ok()) return nullptr;
+  // A conversion webhook may change labels and fields.
+  if (resource_.converter != nullptr &&
+      StringAt(*object, {"apiVersion"}) != resource_.group_version())
+    return nullptr;
   SelectorValues values;
   bool fits = true;
   const auto add = [&](std::string_view key, std::string_view value) {

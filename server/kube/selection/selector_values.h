@@ -37,7 +37,8 @@ class SelectorValues {
   std::string packed_;
 };
 
-// Null stands for an opaque object: it cannot be decoded, or its values are too large to keep.
+// Null stands for an opaque object: it cannot be decoded, needs a conversion webhook, or has values
+// that are too large to keep.
 // Whether it matches is decided from the store each time.
 using ValuesPtr = std::shared_ptr<const SelectorValues>;
 

@@ -38,7 +38,7 @@ void Connect(const CallPtr& call, Json options, OpenConnection open) {
   WriteOperation& operation = *owned;
   RunWritePipeline(call, call->info, operation,
                    [call, open, owned = std::move(owned)](Result<WritePlan> admitted) {
-                     call->turn.reset();
+                     call->ticket->Leave();
                      if (!admitted.ok()) return call->reply.SendError(admitted.error());
                      const Result<Done> opened =
                          open(*call, admitted->object, *call->face.member.view());

@@ -130,7 +130,7 @@ Result<Done> OpenLog(const Call& call, const kv::ReadView& view) {
   request.timeout = absl::Minutes(1);
   auto policy = std::make_unique<LogPolicy>(
       call, StrCat("https://", kubelet.host, ":", kubelet.port, request.target));
-  Relay(call.face, call.reply, kubelet, std::move(request), std::move(policy));
+  Relay(call.face, call.reply, call.ticket, kubelet, std::move(request), std::move(policy));
   return Done{};
 }
 
@@ -138,7 +138,7 @@ Result<Done> OpenLog(const Call& call, const kv::ReadView& view) {
 
 void HandlePodLog(CallPtr call) {  // NOLINT(*-value-param): the route's signature
   WithView(call, /*newest_local=*/false, [call](const absl::StatusOr<ViewPtr>& view) {
-    call->turn.reset();
+    call->ticket->Leave();
     if (!view.ok()) return call->reply.SendError(FromMember(view.status(), false));
     const Result<Done> opened = OpenLog(*call, **view);
     if (!opened.ok()) call->reply.SendError(opened.error());

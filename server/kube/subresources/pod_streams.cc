@@ -95,7 +95,8 @@ Result<Done> OpenPodStream(const Call& call, const Json& options, const kv::Read
   KUBE_ASSIGN_OR_RETURN(const net::HttpOrigin kubelet, call.face.nodes.Kubelet(node));
   if (request.upgrade.empty()) return BadRequest("Upgrade request required");
   request.body.clear();  // the kubelet would read a form in it as options that admission never saw
-  Relay(call.face, call.reply, kubelet, std::move(request), std::make_unique<PodStreamPolicy>());
+  Relay(call.face, call.reply, call.ticket, kubelet, std::move(request),
+        std::make_unique<PodStreamPolicy>());
   return Done{};
 }
 

@@ -28,8 +28,12 @@ class ApplicationPolicy final : public RelayPolicy {
     const net::Headers forwarded = ForwardedHeaders(headers, Cookies::kKeep);
     const std::string length(headers.Has("transfer-encoding") ? "" : headers.Get("content-length"));
     headers = {};
-    for (const auto& [name, value] : forwarded.fields())
-      headers.Add(name, name == "location" ? RewriteUrl(value, base_) : value);
+    // One Location, as upstream: the client chooses how long the prefix is.
+    for (const auto& [name, value] : forwarded.fields()) {
+      if (name != "location") headers.Add(name, value);
+    }
+    if (forwarded.Has("location"))
+      headers.Add("location", RewriteUrl(forwarded.Get("location"), base_));
     const bool is_html = Lower(headers.Get("content-type")).starts_with("text/html");
     const bool rewrites = is_html && !headers.Has("content-encoding");
     if (!rewrites && !length.empty()) headers.Add("content-length", length);
@@ -92,7 +96,7 @@ Result<Done> OpenProxy(const Call& call, const Json& options, const kv::ReadView
   ProxyBase base{prefix,
                  {backend.host, StrCat(backend.host, ":", backend.port),
                   std::string(from.headers.Get("host"))}};
-  Relay(call.face, call.reply, backend, std::move(request),
+  Relay(call.face, call.reply, call.ticket, backend, std::move(request),
         std::make_unique<ApplicationPolicy>(std::move(base), from.method == "HEAD",
                                             IsAwayFromSessions(call)));
   return Done{};

@@ -115,12 +115,15 @@ absl::StatusOr<Json> AnswerOf(const std::string& url,
 
 void PostReview(const Callee& callee, absl::StatusOr<CalleeClient::Destination> to,
                 absl::Duration timeout, const Json& question, net::Executor& executor,
-                CalleeClient::Done done) {
+                std::function<bool(size_t)> may_keep, CalleeClient::Done done) {
   if (!to.ok()) return done(to.status());
   const absl::StatusOr<std::string> target = WebhookTarget(to->path, timeout);
   if (!target.ok()) return done(target.status());
-  net::HttpClientRequest request{
-      .method = "POST", .target = *target, .body = Dump(question), .timeout = timeout};
+  net::HttpClientRequest request{.method = "POST",
+                                 .target = *target,
+                                 .body = Dump(question),
+                                 .timeout = timeout,
+                                 .may_keep = std::move(may_keep)};
   request.headers.Add("host", to->authority);
   request.headers.Add("content-type", "application/json");
   request.headers.Add("accept", "application/json");
@@ -202,15 +205,16 @@ void CalleeClient::Send(const Callee& callee, bool shows_certificate,
 }
 
 void CalleeClient::Ask(const Callee& callee, absl::Duration timeout, const Json& question,
-                       const kv::ReadView& view, net::Executor& executor, Done done) {
+                       const kv::ReadView& view, net::Executor& executor,
+                       std::function<bool(size_t)> may_keep, Done done) {
   PostReview(callee, Resolve(callee, /*shows_certificate=*/false, view), timeout, question,
-             executor, std::move(done));
+             executor, std::move(may_keep), std::move(done));
 }
 
 void CalleeClient::Ask(const Callee& callee, absl::Duration timeout, const Json& question,
                        net::Executor& executor, Done done) {
   PostReview(callee, ResolveUrl(callee, /*shows_certificate=*/false), timeout, question, executor,
-             std::move(done));
+             nullptr, std::move(done));
 }
 
 }  // namespace pintle::server::kube

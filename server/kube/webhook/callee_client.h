@@ -5,6 +5,7 @@
 // Limits: answers of kMostAnswerBytes; the caller's timeout.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -37,9 +38,11 @@ class CalleeClient {
 
   // Posts a review to a webhook. `view`: where a Service is looked up. A transport error reads as
   // upstream's: Post "https://host/path?timeout=10s": context deadline exceeded.
+  // `may_keep`: as in net::HttpClientRequest.
   using Done = absl::AnyInvocable<void(absl::StatusOr<Json> answer)>;
   void Ask(const Callee& callee, absl::Duration timeout, const Json& question,
-           const kv::ReadView& view, net::Executor& executor, Done done);
+           const kv::ReadView& view, net::Executor& executor, std::function<bool(size_t)> may_keep,
+           Done done);
   // The same for a callee with a URL.
   void Ask(const Callee& callee, absl::Duration timeout, const Json& question,
            net::Executor& executor, Done done);

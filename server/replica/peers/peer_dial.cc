@@ -23,20 +23,23 @@ void Connect(PeerStream& stream, const Endpoints& endpoints, std::shared_ptr<voi
 
 }  // namespace
 
-void DialPeer(asio::ip::tcp::resolver& resolver, PeerStream& stream, const PeerAddress& address,
-              std::shared_ptr<void> keep, PeerDialed done) {
+std::unique_ptr<net::Lookup> DialPeer(PeerStream& stream, const PeerAddress& address,
+                                      std::shared_ptr<void> keep, PeerDialed done) {
   if (address.local) {
     const asio::local::stream_protocol::endpoint socket(address.host);
-    return Connect(stream, {socket}, std::move(keep), std::move(done));
+    Connect(stream, {socket}, std::move(keep), std::move(done));
+    return nullptr;
   }
-  resolver.async_resolve(address.host, std::to_string(address.port),
-                         [&stream, keep = std::move(keep), done = std::move(done)](
-                             const asio::error_code& error, const auto& found) {
-                           if (error) return done("resolve", error);
-                           Endpoints endpoints;
-                           for (const auto& entry : found) endpoints.emplace_back(entry.endpoint());
-                           Connect(stream, endpoints, keep, done);
-                         });
+  return net::LookUp(stream.socket().get_executor(), address.host,
+                     [&stream, port = address.port, keep = std::move(keep),
+                      done = std::move(done)](const auto& found) mutable {
+                       const PeerDialed dialed = std::move(done);  // it may own this lookup
+                       if (found.empty()) return dialed("resolve", asio::error::host_not_found);
+                       Endpoints endpoints;
+                       for (const auto& each : found)
+                         endpoints.emplace_back(asio::ip::tcp::endpoint(each, port));
+                       Connect(stream, endpoints, std::move(keep), dialed);
+                     });
 }
 
 bool IsRefusal(const PeerAddress& address, const asio::error_code& error) {

@@ -1,6 +1,6 @@
 // Dialling another member: a name is resolved, a Unix socket is just there.
 //
-// Thread: the stream's. Bounded in time by the caller, who cancels the resolver and closes the
+// Thread: the stream's. Bounded in time by the caller, who destroys the lookup and closes the
 // stream; `done` is called then, too. `keep` is held until it is.
 #pragma once
 
@@ -10,6 +10,7 @@
 #include <memory>
 #include <string_view>
 
+#include "net/io/lookup.h"
 #include "server/replica/peers/peer_address.h"
 #include "server/replica/peers/peer_stream.h"
 
@@ -18,8 +19,8 @@ namespace pintle::server::replica {
 // `step`: what failed, "resolve" or "connect". Never called from inside.
 using PeerDialed = std::function<void(std::string_view step, const asio::error_code& error)>;
 
-void DialPeer(asio::ip::tcp::resolver& resolver, PeerStream& stream, const PeerAddress& address,
-              std::shared_ptr<void> keep, PeerDialed done);
+[[nodiscard]] std::unique_ptr<net::Lookup> DialPeer(PeerStream& stream, const PeerAddress& address,
+                                                    std::shared_ptr<void> keep, PeerDialed done);
 
 // Nobody listens there.
 bool IsRefusal(const PeerAddress& address, const asio::error_code& error);

@@ -1,5 +1,6 @@
 #include "server/replica/peers/peer_join.h"
 
+#include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 #include <asio/read.hpp>
@@ -28,7 +29,6 @@ constexpr size_t kMostAnswerBytes = size_t{2} << 20;
 // One question over a connection of its own: the other side answers and closes.
 struct Conversation {
   asio::io_context io;
-  tcp::resolver resolver{io};
   PeerStream stream{io};
   const PeerAddress& address;
   net::TlsPolicy* tls;
@@ -41,17 +41,21 @@ struct Conversation {
       : address(to), tls(policy), question(std::move(text)) {}
 
   void Run(const Join::Wait& wait) {
-    DialPeer(resolver, stream, address, nullptr,
-             [this](std::string_view, const asio::error_code& error) {
-               if (error) return Fail(error);
-               Dialed();
-             });
+    auto dialing = asio::make_work_guard(io);
+    auto lookup = DialPeer(stream, address, nullptr,
+                           [this, &dialing](std::string_view, const asio::error_code& error) {
+                             dialing.reset();
+                             if (error) return Fail(error);
+                             Dialed();
+                           });
     const auto deadline = std::chrono::steady_clock::now() + kDialTimeout;
     bool goes_on = true;
     while (goes_on && !io.stopped() && std::chrono::steady_clock::now() < deadline) {
       io.run_for(kLook);
       goes_on = io.stopped() || wait(absl::ZeroDuration());
     }
+    lookup.reset();
+    dialing.reset();
     stream.Close();
     if (goes_on) io.run_for(kDialTimeout);  // what is still under way ends now
   }

@@ -57,7 +57,6 @@ PeerLink::PeerLink(net::EventLoop& loop, const PeerOptions& options, Target targ
       hello_(std::move(hello)),
       counters_(std::move(counters)),
       callbacks_(std::move(callbacks)),
-      resolver_(io_),
       timer_(io_),
       backoff_(options.redial_min),
       random_(std::random_device{}()) {}
@@ -70,7 +69,7 @@ void PeerLink::Start() {
 void PeerLink::Stop() {
   stopped_ = true;
   timer_.cancel();
-  resolver_.cancel();
+  lookup_.reset();
   if (connection_ != nullptr) connection_->stream.Close();
   const std::lock_guard lock(mutex_);
   accepting_ = false;
@@ -92,11 +91,11 @@ void PeerLink::Dial() {
   timer_.async_wait([self = shared_from_this(), connection](const asio::error_code& error) {
     if (!error && !self->connected_) self->Lose(connection, "timed out waiting for a response");
   });
-  DialPeer(resolver_, connection->stream, address(), connection,
-           [self = shared_from_this(), connection](std::string_view step,
-                                                   const asio::error_code& error) {
-             if (self->current(connection)) self->Dialed(connection, step, error);
-           });
+  lookup_ = DialPeer(connection->stream, address(), connection,
+                     [self = shared_from_this(), connection](std::string_view step,
+                                                             const asio::error_code& error) {
+                       if (self->current(connection)) self->Dialed(connection, step, error);
+                     });
 }
 
 void PeerLink::Dialed(const ConnectionPtr& connection, std::string_view step,
@@ -195,7 +194,7 @@ void PeerLink::AnswerRefusal(const ConnectionPtr& connection, const Frame& frame
 void PeerLink::Lose(const ConnectionPtr& connection, const std::string& reason) {
   if (!current(connection)) return;
   connection->stream.Close();
-  resolver_.cancel();
+  lookup_.reset();
   connection_.reset();
   if (std::exchange(connected_, false)) quick_dials_ = kQuickDials + 1;
   writing_ = false;

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "net/io/event_loop.h"
+#include "net/io/lookup.h"
 #include "server/replica/peers/peer_frame_reader.h"
 #include "server/replica/peers/peer_transport.h"
 
@@ -95,7 +96,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   const std::shared_ptr<PeerCounters> counters_;
   const Callbacks callbacks_;
 
-  asio::ip::tcp::resolver resolver_;
+  std::unique_ptr<net::Lookup> lookup_;
   asio::steady_timer timer_;  // ends an attempt, or the wait before the next
   ConnectionPtr connection_;
   bool stopped_ = false;

@@ -52,7 +52,9 @@ TEST_F(FaceTest, CreateRefuses) {
   Must(422, "POST", kMaps, ConfigMap("Bad_Name"));
   Must(415, "POST", kMaps, ConfigMap("b"), {{"content-type", "application/xml"}});
   EXPECT_EQ(Begin("POST", kMaps, "{bad")->status(), 400);
-  EXPECT_EQ(Begin("POST", kMaps, std::string(100'000, '['))->status(), 400);
+  const auto nested = Begin("POST", kMaps, std::string(100'000, '['));
+  executor_.Run();
+  EXPECT_EQ(nested->status(), 400);
   Must(422, "POST", std::string(kMaps) + "?dryRun=Foo", ConfigMap("b"));
 }
 

@@ -174,6 +174,8 @@ TEST(Table, TellsWhatIsNotObeyed) {
                                            "EndpointSlice",
                                            "Endpoints",
                                            "Event",
+                                           "FlowSchema",
+                                           "PriorityLevelConfiguration",
                                            "IPAddress",
                                            "Lease",
                                            "LimitRange",

@@ -32,9 +32,9 @@ class Http1SessionTest : public ::testing::Test {
       EchoHandler(std::move(request), std::move(exchange));
     }
   }};
-  Backlogs backlogs_;
+  Backlog backlog_{std::make_shared<Account>(), host_};
   Http1Session session_{
-      host_, handler_, backlogs_, {.max_header_bytes = 1000, .max_body_bytes = 100}};
+      host_, handler_, backlog_, {.max_header_bytes = 1000, .max_body_bytes = 100}};
 };
 
 TEST_F(Http1SessionTest, AnswersAndStaysOpen) {
@@ -319,7 +319,7 @@ TEST_F(Http1SessionTest, ALargeBodyMayHaveAnotherAnswer) {
   for (const auto& [path, status, text] :
        {std::tuple("/v3/x", "429", "5000"),
         std::tuple("/x", "413", "413 Request Entity Too Large")}) {
-    Http1Session session(host_, handler_, backlogs_,
+    Http1Session session(host_, handler_, backlog_,
                          {.max_body_bytes = 100, .answer_large_body = answer});
     const std::string said = host_.Exchange(session, std::string("PUT ") + path + rest);
     EXPECT_THAT(said, StartsWith(std::string("HTTP/1.1 ") + status)) << path;
@@ -331,7 +331,7 @@ TEST_F(Http1SessionTest, ALargeBodyMayHaveAnotherAnswer) {
 TEST_F(Http1SessionTest, AHeadThatIsTooLargeIsSpokenOf) {
   std::vector<std::string> refused;
   Http1Session session(
-      host_, handler_, backlogs_,
+      host_, handler_, backlog_,
       {.max_header_bytes = 1000, .on_refused = [&](const auto& why) { refused.push_back(why); }});
   const std::string head = "GET / HTTP/1.1\r\nHost: x\r\nA: ";
   EXPECT_THAT(host_.Exchange(session, head + std::string(900, 'a') + "\r\n\r\n"),

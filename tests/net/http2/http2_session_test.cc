@@ -35,8 +35,7 @@ class Http2SessionTest : public ::testing::Test {
   }
 
   void Open() {
-    context_ =
-        std::make_unique<ServerContext>(options_, &router_, handler_, std::make_shared<Backlogs>());
+    context_ = std::make_unique<ServerContext>(options_, &router_, handler_);
     session_ = std::make_unique<ServerSession>(host_, *context_);
   }
   // Feeds the bytes, adds the answer's frames to frames_.
@@ -197,8 +196,8 @@ TEST_F(Http2SessionTest, ResetOfAnIdleStreamKeepsTheConnection) {
 TEST_F(Http2SessionTest, ResetOfAnIdleStreamIsAnErrorWithoutTheOption) {
   Open();
   ServerSession application(host_, *context_);
-  Backlogs backlogs;
-  Http2Session session(host_, application, backlogs, {.overlook_idle_resets = false});
+  Backlog backlog(std::make_shared<Account>(), host_);
+  Http2Session session(host_, application, backlog, {.overlook_idle_resets = false});
   std::string bytes = host_.Exchange(session, Hello() + Frame(kRstStreamFrame, 0, 1, Fixed32(8)));
   EXPECT_EQ(Select(TakeFrames(bytes), kGoawayFrame, 0).size(), 1u);
   EXPECT_TRUE(session.done());

@@ -116,14 +116,15 @@ class BacklogTest : public ::testing::Test {
     if (exchange->HasRoom(size)) return answer();
     exchange->OnRoom(size, answer);
   }};
-  const std::shared_ptr<Backlogs> backlogs_ = std::make_shared<Backlogs>(kLimitBytes);
-  const ServerContext context_{ServerOptions(), &router_, handler_, backlogs_};
+  const std::shared_ptr<Account> account_ =
+      std::make_shared<Account>(Account::Limits{kLimitBytes, kLimitBytes, kLimitBytes});
+  const ServerContext context_{ServerOptions{.account = account_}, &router_, handler_};
   std::vector<std::unique_ptr<Client>> silent_;
 };
 
 TEST_F(BacklogTest, ManyClientsThatDoNotReadKeepAShareEach) {
   Fill();
-  EXPECT_TRUE(backlogs_->answers.full());
+  EXPECT_TRUE(account_->responses.full());
   EXPECT_LE(UnsentBytes(), kLimitBytes + silent_.size() * (kShareBytes + 2 * kSmall));
   // Each has what was ready when the sum was reached; of the later ones none has much.
   const size_t before = UnsentBytes();
@@ -142,7 +143,7 @@ TEST_F(BacklogTest, SmallClientsGoOnAndLargeAnswersWait) {
   EXPECT_TRUE(Answered(large->Call(1, "/t.T/Answer", "100"), 3));
   EXPECT_FALSE(Answered(large->Wait(absl::Minutes(1)), 1));
   silent_.clear();
-  EXPECT_FALSE(backlogs_->answers.full());
+  EXPECT_FALSE(account_->responses.full());
   EXPECT_TRUE(Answered(large->Wait(BacklogPart::kLookAgain), 1));
 }
 
@@ -181,7 +182,7 @@ TEST_F(BacklogTest, WhoTakesNothingIsClosedWhileTheOthersNeedTheRoom) {
     client->Wait(BacklogPart::kPatience);
     if (client->host.aborted) client->session.Closed();
   }
-  EXPECT_FALSE(backlogs_->answers.full());
+  EXPECT_FALSE(account_->responses.full());
   // Not all had to go: those that are left are patient.
   size_t left = 0;
   for (auto& client : silent_) {
@@ -194,14 +195,13 @@ TEST_F(BacklogTest, WhoTakesNothingIsClosedWhileTheOthersNeedTheRoom) {
 TEST_F(BacklogTest, WhatIsNotFullClosesNobody) {
   auto silent = Connect();
   silent->Call(10, "/t.T/Answer", std::to_string(kSmall));
-  ASSERT_FALSE(backlogs_->answers.full());
+  ASSERT_FALSE(account_->responses.full());
   silent->Wait(10 * BacklogPart::kPatience);
   EXPECT_FALSE(silent->host.aborted);
 }
 
 TEST_F(BacklogTest, StreamsOfAConnectionShareABound) {
-  auto roomy = std::make_shared<Backlogs>();
-  const ServerContext context{ServerOptions(), &router_, handler_, roomy};
+  const ServerContext context{ServerOptions(), &router_, handler_};
   Client client(context);
   client.Exchange(Hello() + Frame(kSettingsFrame, kAck, 0, ""));
   constexpr size_t kStreams = 20;
@@ -259,7 +259,7 @@ TEST_F(BacklogTest, RequestsThatWouldFillItAreReset) {
   // Who asks for little is served. Then what is left goes, too.
   auto client = Connect();
   EXPECT_TRUE(Answered(client->Call(1, "/t.T/Answer", "100"), 1));
-  for (int call = 0; !backlogs_->requests.full(); ++call) {
+  for (int call = 0; !account_->requests.full(); ++call) {
     ASSERT_LT(call, 100);
     silent_.push_back(Connect());
     begin(*silent_.back(), kShareBytes - 20'000);
@@ -286,7 +286,7 @@ TEST_F(BacklogTest, OpenStreamsAreBoundedTogether) {
   };
   auto greedy = Connect();
   EXPECT_NEAR(static_cast<double>(open(*greedy, 200)), 200 - (1 << 20) / 16'000, 5);
-  EXPECT_TRUE(backlogs_->heads.full());
+  EXPECT_TRUE(account_->heads.full());
   auto modest = Connect();
   EXPECT_EQ(open(*modest, 20), 0u);
   greedy.reset();

@@ -45,8 +45,7 @@ class RoomTest : public ::testing::Test {
 
   std::vector<ReceivedFrame> Exchange(std::string_view bytes) {
     if (session_ == nullptr) {
-      context_ = std::make_unique<ServerContext>(options_, &router_, handler_,
-                                                 std::make_shared<Backlogs>());
+      context_ = std::make_unique<ServerContext>(options_, &router_, handler_);
       session_ = std::make_unique<ServerSession>(host_, *context_);
       bytes_ = host_.Exchange(*session_, Hello() + Frame(kSettingsFrame, kAck, 0, ""));
       TakeFrames(bytes_);

@@ -48,7 +48,7 @@ void AddRemoteUser(const User& user, net::Headers& headers) {
 }
 
 void PassOn(FaceContext& face, const RemoteApi& api, const User& user,
-            const net::HttpRequest& request, const Reply& reply) {
+            const net::HttpRequest& request, const Reply& reply, const TicketPtr& ticket) {
   Result<std::string> target = UnambiguousTarget(request);
   if (!target.ok()) return reply.SendError(target.error());
   auto policy = std::make_unique<AggregationPolicy>();
@@ -58,7 +58,7 @@ void PassOn(FaceContext& face, const RemoteApi& api, const User& user,
   net::HttpClientRequest passed = ForwardedRequest(request, Cookies::kDrop);
   passed.target = *std::move(target);
   AddRemoteUser(user, passed.headers);
-  Relay(face, reply, to->origin, std::move(passed), std::move(policy));
+  Relay(face, reply, ticket, to->origin, std::move(passed), std::move(policy));
 }
 
 }  // namespace pintle::server::kube

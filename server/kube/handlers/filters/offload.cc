@@ -1,5 +1,6 @@
 #include "server/kube/handlers/filters/offload.h"
 
+#include <algorithm>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -67,17 +68,19 @@ bool CanExpand(const net::HttpRequest& request) {
 
 }  // namespace
 
-bool IsHeavyWrite(const Call& call) {
+WriteCost CostOfWrite(const Call& call) {
   const RequestInfo& info = call.info;
-  if (IsRelayed(info.handler())) return false;
+  if (IsRelayed(info.handler())) return {};
   if (info.verb != Verb::kCreate && info.verb != Verb::kUpdate && info.verb != Verb::kPatch &&
       info.verb != Verb::kDelete)
-    return false;
-  if (call.request.body.size() >= kHeavyBytes || CanExpand(call.request)) return true;
-  if (info.name.empty()) return false;
-  const Result<kv::EncodedKeyValue> stored =
-      ReadPair(*call.face.member.view(), StorageKey(*info.resource, {info.name_space, info.name}));
-  return stored.ok() && *stored != nullptr && (*stored)->size() >= kHeavyBytes;
+    return {};
+  size_t bytes = call.request.body.size();
+  if (!info.name.empty()) {
+    const Result<kv::EncodedKeyValue> stored = ReadPair(
+        *call.face.member.view(), StorageKey(*info.resource, {info.name_space, info.name}));
+    if (stored.ok() && *stored != nullptr) bytes = std::max(bytes, (*stored)->size());
+  }
+  return {.text_bytes = bytes, .is_heavy = bytes >= kHeavyBytes || CanExpand(call.request)};
 }
 
 std::shared_ptr<net::HttpExchange> OffloadExchange(std::shared_ptr<net::HttpExchange> exchange,

@@ -11,8 +11,11 @@
 
 namespace pintle::server::kube {
 
-// By the size of its body and of the stored object, and by whether a small body can expand.
-bool IsHeavyWrite(const Call& call);
+struct WriteCost {
+  size_t text_bytes = 0;  // of its body or of the stored object, whichever is larger
+  bool is_heavy = false;  // by that, or because a small body can expand
+};
+WriteCost CostOfWrite(const Call& call);  // nothing for a read
 
 // An exchange whose executor is `worker`. Its response goes to `exchange`, on that one's thread. It
 // cannot stream.

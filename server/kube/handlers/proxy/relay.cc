@@ -1,8 +1,8 @@
 #include "server/kube/handlers/proxy/relay.h"
 
-#include <atomic>
 #include <utility>
 
+#include "net/io/backlog.h"
 #include "net/io/guarded_executor.h"
 #include "object/text.h"
 #include "server/kube/authentication/front_proxy.h"
@@ -12,7 +12,7 @@ namespace pintle::server::kube {
 namespace {
 
 constexpr size_t kRelayWindowBytes = size_t{64} << 10;  // unsent, in each direction
-constexpr size_t kMaxRelayHeldBytes = size_t{128} << 20;
+constexpr size_t kRelayBytes = size_t{64} << 10;        // its connection, with TLS and buffers
 constexpr absl::Duration kRelayConnectTimeout = absl::Seconds(10);
 constexpr absl::Duration kRelayFlushTimeout = absl::Seconds(10);
 
@@ -21,38 +21,21 @@ constexpr absl::Duration kRelayFlushTimeout = absl::Seconds(10);
 constexpr std::string_view kRelaySandbox =
     "sandbox allow-downloads allow-forms allow-modals allow-popups allow-scripts";
 
-// One relay's share of the request bodies and collected responses of the whole process. Their
-// backends can belong to users, and take as long as they like.
-class HeldBytes {
- public:
-  HeldBytes() = default;
-  ~HeldBytes() { Release(); }
-  HeldBytes(const HeldBytes&) = delete;
-  HeldBytes& operator=(const HeldBytes&) = delete;
-
-  // False: over the limit.
-  bool Add(size_t bytes) {
-    own_ += bytes;
-    return (Total() += bytes) <= kMaxRelayHeldBytes || bytes == 0;
-  }
-  void Release() { Total() -= std::exchange(own_, 0); }
-
- private:
-  static std::atomic<size_t>& Total() {
-    static std::atomic<size_t> total = 0;
-    return total;
-  }
-
-  size_t own_ = 0;
-};
-
 // Kept alive by the exchange's OnClose.
 class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
  public:
   // Takes over one connection of `bound`, which may be null.
-  RelayedRequest(Reply reply, std::unique_ptr<RelayPolicy> policy,
+  RelayedRequest(Reply reply, const TicketPtr& ticket, std::unique_ptr<RelayPolicy> policy,
                  std::shared_ptr<net::ConnectionBound> bound)
-      : reply_(std::move(reply)), policy_(std::move(policy)), bound_(std::move(bound)) {}
+      : reply_(std::move(reply)),
+        policy_(std::move(policy)),
+        bound_(std::move(bound)),
+        pause_(ticket->BeginPause()),
+        connection_(ticket->account(), &net::Account::connections),
+        head_bytes_(ticket->account()),
+        collected_bytes_(ticket->account()) {
+    connection_.Set(1);
+  }
   ~RelayedRequest() {
     if (bound_ != nullptr) bound_->Give();
   }
@@ -60,8 +43,6 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
   RelayedRequest& operator=(const RelayedRequest&) = delete;
 
   void Start(const net::HttpOrigin& backend, net::HttpClientRequest request) {
-    if (!request_bytes_.Add(request.body.size()))
-      return reply_.SendError(TooManyRequests("Too many requests, please try again later."));
     client_ = std::make_unique<net::HttpClient>(
         exchange().executor(), backend.host, backend.port,
         net::HttpClientOptions{.connect_timeout = kRelayConnectTimeout,
@@ -97,6 +78,14 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
     headers_ = headers;
     const Result<RelayPolicy::Body> body = policy_->OnHead(status, headers_);
     if (!body.ok()) return Fail(body.error());
+    size_t bytes = headers_.table_bytes();
+    for (const auto& [name, value] : headers_.fields()) bytes += name.size() + value.size();
+    // For as long as the relay lasts: a client that does not read leaves them with the connection.
+    if (bytes <= net::BacklogPart::kWorthReporting) {
+      head_bytes_.Add(bytes);
+    } else if (!head_bytes_.TryAdd(2 * bytes)) {
+      return Fail(Overloaded());
+    }
     if (status == 101) return SwitchProtocols(headers.Get("upgrade"));
     if (!policy_->SkipsSandbox())
       headers_.Add("content-security-policy", std::string(kRelaySandbox));
@@ -113,7 +102,7 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
 
   void StartStreaming() {
     state_ = State::kStreaming;
-    collected_bytes_.Release();
+    collected_bytes_.Set(0);
     if (!policy_->Start(reply_, status_, std::move(headers_))) state_ = State::kEnded;
     if (!collected_.empty()) OnPiece(std::exchange(collected_, {}));
   }
@@ -121,7 +110,7 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
   void OnPiece(std::string_view piece) {
     if (state_ == State::kCollecting) {
       collected_ += piece;
-      if (!collected_bytes_.Add(piece.size()) ||
+      if (!collected_bytes_.TryAdd(piece.size()) ||
           collected_.size() > RelayPolicy::kMaxCollectedBytes)
         StartStreaming();
     } else if (state_ == State::kStreaming && exchange().Write(policy_->Encode(piece)) &&
@@ -139,6 +128,7 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
       return exchange().Finish();
     }
     if (!status.ok()) return Fail(policy_->Unreachable(std::string(status.message())));
+    if (collected_bytes_.account()->responses.over_share()) return Fail(Overloaded());
     policy_->Respond(reply_, status_, std::move(headers_), std::move(collected_));
   }
 
@@ -186,6 +176,8 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
   const Reply reply_;
   const std::unique_ptr<RelayPolicy> policy_;
   const std::shared_ptr<net::ConnectionBound> bound_;
+  const PausePtr pause_;  // keeps the ticket
+  net::Charge connection_, head_bytes_, collected_bytes_;
   std::unique_ptr<net::HttpClient> client_;
   std::unique_ptr<net::HttpClient::StreamHandle> stream_;
   std::unique_ptr<net::Executor::Timer> flush_timer_;
@@ -193,7 +185,6 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
   int status_ = 0;
   net::Headers headers_;
   std::string collected_;
-  HeldBytes request_bytes_, collected_bytes_;
 };
 
 }  // namespace
@@ -216,8 +207,11 @@ void RelayPolicy::Respond(const Reply& reply, int status, net::Headers headers, 
   reply.exchange->Respond(status, std::move(headers), std::move(body));
 }
 
-void Relay(const FaceContext& face, const Reply& reply, const net::HttpOrigin& backend,
-           net::HttpClientRequest request, std::unique_ptr<RelayPolicy> policy) {
+void Relay(const FaceContext& face, const Reply& reply, const TicketPtr& ticket,
+           const net::HttpOrigin& backend, net::HttpClientRequest request,
+           std::unique_ptr<RelayPolicy> policy) {
+  if (const Result<Done> held = ticket->Hold(kRelayBytes + request.body.size()); !held.ok())
+    return reply.SendError(held.error());
   const std::shared_ptr<net::ConnectionBound>& bound = face.options.connections;
   if (bound != nullptr && !bound->Take())
     return reply.SendError(TooManyRequests("Too many connections, please try again later."));
@@ -228,7 +222,7 @@ void Relay(const FaceContext& face, const Reply& reply, const net::HttpOrigin& b
         !IsFrontProxyHeader(face.options.authentication.front_proxy, name))
       request.headers.Add(name, value);
   }
-  std::make_shared<RelayedRequest>(reply, std::move(policy), bound)
+  std::make_shared<RelayedRequest>(reply, ticket, std::move(policy), bound)
       ->Start(backend, std::move(request));
 }
 

@@ -3,7 +3,7 @@
 //
 // Each relay has a connection of its own, closed when the response ends: a client never gets to
 // send a second request with this member's identity. The slower side pauses the faster one.
-// Thread: the exchange's. Limits: the connection counts against the member's connection limit.
+// Thread: the exchange's. Limits: the connection and the buffers are charged to the user.
 #pragma once
 
 #include <memory>
@@ -39,8 +39,9 @@ class RelayPolicy {
   virtual void Respond(const Reply& reply, int status, net::Headers headers, std::string body);
 };
 
-void Relay(const FaceContext& face, const Reply& reply, const net::HttpOrigin& backend,
-           net::HttpClientRequest request, std::unique_ptr<RelayPolicy> policy);
+void Relay(const FaceContext& face, const Reply& reply, const TicketPtr& ticket,
+           const net::HttpOrigin& backend, net::HttpClientRequest request,
+           std::unique_ptr<RelayPolicy> policy);
 
 bool IsRedirect(int status, const net::Headers& headers);
 

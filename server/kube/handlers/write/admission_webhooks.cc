@@ -77,11 +77,14 @@ void Invoke(const Call& call, std::string_view type, const Invocation& invocatio
             AdmissionRequest& request, absl::AnyInvocable<void(Result<Json> patch)> done) {
   const Webhook& hook = *invocation.hook;
   const std::string uid = RandomUid();
+  PausePtr pause = call.ticket->BeginPause();
+  std::function<bool(size_t)> meter = pause->ResponseMeter();
   call.face.callees.Ask(
       hook.callee, hook.timeout, ReviewOf(hook, invocation.attributes, invocation.objects, uid),
-      request.view, call.reply.exchange->executor(),
-      [&face = call.face, &hook, &request, type, uid, start = call.now(),
+      request.view, call.reply.exchange->executor(), std::move(meter),
+      [pause = std::move(pause), &face = call.face, &hook, &request, type, uid, start = call.now(),
        done = std::move(done)](const absl::StatusOr<Json>& response) mutable {
+        if (std::exchange(pause, nullptr)->ran_out_of_memory()) return done(Overloaded());
         constexpr int kMaxCode = 600;  // a webhook chooses it, and it is a label
         bool failed = false;
         Result<Json> patch = PatchIn(hook, type == "admit", response, uid, request, failed);

@@ -98,12 +98,6 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
                          }));
   }
 
-  // Writes that allocate addresses would only break each other's guards, so they queue.
-  void TakeAddressTurn() {
-    if (!allocates()) return Continue(Done{});
-    TakeTurn(face_.address_writes, address_turn_);
-  }
-
   // A delete must also work on a store that is full.
   void AwaitAddressRepair() {
     if (!allocates() || deletes()) return Continue(Done{});
@@ -120,7 +114,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
                                 info_.scope() != UpdateScope::kStatus;
     const bool calls_webhooks =
         mutating_webhooks_ != nullptr || validating_webhooks_ != nullptr || reviews_images;
-    if (calls_webhooks) quota_turn_.reset();
+    if (calls_webhooks) Unlock();
     linearizable_ = linearizable_ || info_.options.dry_run ||
                     info_.resource->converter != nullptr || calls_webhooks ||
                     !call_->authorized.in_step;
@@ -167,7 +161,12 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   void ValidateImages() {
     if (face_.image_policy == nullptr) return Continue(Done{});
-    face_.image_policy->Review(*attempt_, executor(), Continuation());
+    face_.image_policy->Review(*attempt_, executor(),
+                               [self = shared_from_this(),
+                                pause = call_->ticket->BeginPause()](Result<Done> result) mutable {
+                                 pause.reset();
+                                 self->Continue(std::move(result));
+                               });
   }
 
   void ValidateByPolicies() {
@@ -186,14 +185,18 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     Continue(operation_.Plan(*attempt_));
   }
 
-  // Writes that change the usage of their namespace's quotas queue. Only after the webhooks, which
-  // may be slow or write to the same namespace.
-  void TakeQuotaTurn() {
+  // Locks come after the webhooks, which may be slow, or write a Service or to the same namespace.
+  void LockAddresses() {
+    if (!allocates()) return Continue(Done{});
+    Lock(face_.address_lock, address_permit_);
+  }
+
+  void LockQuotas() {
     const bool changes_count =
         info_.subresource == nullptr && (info_.verb == Verb::kCreate || deletes());
     if (!changes_count || !IsCounted(*info_.resource) || !HasQuotas(*view_, info_.name_space))
       return Continue(Done{});
-    TakeTurn(face_.quota_writes.Of(info_.name_space), quota_turn_);
+    Lock(quota_lock(), quota_permit_);
   }
 
   void RecheckBeforeWrite() {
@@ -202,10 +205,11 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   }
 
   // Includes the ResourceQuota plug-in, which charges in the same transaction. It reads the newest
-  // usage: others have changed that while this write waited for its turn.
+  // usage and addresses: others have changed those while this write waited for its locks.
   void PlanTransaction() {
-    Result<Done> planned =
-        PlanStore(*attempt_, quota_turn_ == nullptr ? *view_ : *face_.member.view());
+    const bool is_locked = quota_permit_ != nullptr || address_permit_ != nullptr;
+    Result<Done> planned = PlanStore(*attempt_, is_locked ? *face_.member.view() : *view_);
+    if (!planned.ok() && attempt_->lost_addresses && ++conflicts_ <= kMaxConflicts) return Retry();
     if (!planned.ok() && !attempt_->uncounted_quota.empty()) return WaitForQuotaCount();
     Continue(std::move(planned));
   }
@@ -230,7 +234,6 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   using Step = void (WritePipeline::*)();
   static constexpr Step kSteps[] = {
       &WritePipeline::AcquireLease,
-      &WritePipeline::TakeAddressTurn,
       &WritePipeline::AwaitAddressRepair,
       &WritePipeline::OpenView,
       &WritePipeline::RecheckAfterRead,
@@ -246,7 +249,8 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
       &WritePipeline::ValidateByPolicies,
       &WritePipeline::ValidateByWebhooks,
       &WritePipeline::PlanOperation,
-      &WritePipeline::TakeQuotaTurn,
+      &WritePipeline::LockAddresses,
+      &WritePipeline::LockQuotas,
       &WritePipeline::RecheckBeforeWrite,
       &WritePipeline::PlanTransaction,
       &WritePipeline::Commit,
@@ -268,7 +272,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   // The response to a quota waits until its usage is counted: from then on it holds.
   void AfterWrite(WritePlan plan) {
     if (!is_quota() || !plan.txn.deletes.empty()) return Finish(std::move(plan));
-    quota_turn_.reset();
+    quota_permit_.reset();
     ObjectKey key{info_.name_space, Name(plan.object)};
     CountQuota(face_.member, face_.kinds, executor(), std::move(key),
                [self = shared_from_this(), plan = std::move(plan)]() mutable {
@@ -279,8 +283,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   // Only the last attempt's warnings and audit annotations count.
   void Finish(Result<WritePlan> outcome) {
     EndAdmissionStep(/*rejected=*/true);
-    quota_turn_.reset();
-    address_turn_.reset();
+    Unlock();
     if (outcome.ok()) face_.kinds.AfterWrite(*info_.resource, info_.name);
     if (!outcome.ok() && outcome.error().unreadable_guard)
       ReportUnreadableGuard(face_, outcome.error());
@@ -303,9 +306,12 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   }
 
   void Continue(Result<Done> result) {
-    if (authorizer_ != nullptr && authorizer_->has_open_questions())
-      return authorizer_->AskOpenQuestions(executor(),
-                                           [self = shared_from_this()] { self->Retry(); });
+    if (authorizer_ != nullptr && authorizer_->has_open_questions()) {
+      Unlock();
+      return authorizer_->AskOpenQuestions(
+          executor(),
+          [self = shared_from_this(), pause = call_->ticket->BeginPause()] { self->Retry(); });
+    }
     if (result.ok()) return (this->**++step_)();
     if (attempt_ != nullptr && attempt_->conversions.has_pending()) return ConvertAndRepeatStep();
     if (attempt_ != nullptr && !linearizable_) return Retry();
@@ -314,9 +320,12 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   // Also after a failed call: the step decides what that means, as by a failurePolicy.
   void ConvertAndRepeatStep() {
+    Unlock();
+    step_ = std::min(step_, std::ranges::find(kSteps, &WritePipeline::LockAddresses));
     CallConversionWebhooks(call_, attempt_->conversions,
                            [self = shared_from_this()](Result<Done> called) {
-                             if (self->attempt_->conversions.exhausted())
+                             const bool is_overloaded = !called.ok() && called.error().code == 429;
+                             if (is_overloaded || self->attempt_->conversions.exhausted())
                                return self->Finish(std::move(called).error());
                              self->GoTo(*self->step_);
                            });
@@ -372,28 +381,43 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     Continue(Done{});
   }
 
-  // In the namespace's turn, so that only one write of this member counts.
+  // Under the namespace's lock, so that only one write of this member counts.
   void WaitForQuotaCount() {
     context_.may_wait_for_quota = ++quota_counts_ < kMaxQuotaCounts;
-    auto count = [self = shared_from_this()](Turns::TurnPtr turn) {
-      self->quota_turn_ = std::move(turn);
+    address_permit_.reset();
+    WhenLocked(quota_lock(), quota_permit_, [self = shared_from_this()] {
       CountQuota(self->face_.member, self->face_.kinds, self->executor(),
-                 {self->info_.name_space, self->attempt_->uncounted_quota},
-                 [self] { self->Retry(); });
-    };
-    if (quota_turn_ != nullptr) return count(std::move(quota_turn_));
-    if (!face_.quota_writes.Of(info_.name_space).Enter(executor(), std::move(count)))
-      Finish(TooManyRequests("Too many requests, please try again later."));
+                 {self->info_.name_space, self->attempt_->uncounted_quota}, [self] {
+                   if (self->allocates()) self->Unlock();  // the address lock is taken first
+                   self->Retry();
+                 });
+    });
   }
 
-  void TakeTurn(Turns& turns, Turns::TurnPtr& held) {
-    if (held != nullptr || info_.options.dry_run) return Continue(Done{});
-    const bool waits =
-        turns.Enter(executor(), [self = shared_from_this(), &held](Turns::TurnPtr turn) {
-          held = std::move(turn);
-          self->Continue(Done{});
-        });
-    if (!waits) Finish(TooManyRequests("Too many requests, please try again later."));
+  void Lock(FairSemaphore& lock, FairSemaphore::PermitPtr& held) {
+    if (info_.options.dry_run) return Continue(Done{});
+    WhenLocked(lock, held, [self = shared_from_this()] { self->Continue(Done{}); });
+  }
+
+  void WhenLocked(FairSemaphore& lock, FairSemaphore::PermitPtr& held,
+                  absl::AnyInvocable<void()> next) {
+    if (held != nullptr) return next();
+    auto locked = [&held, pause = call_->ticket->BeginPause(),
+                   next = std::move(next)](FairSemaphore::PermitPtr permit) mutable {
+      pause.reset();
+      held = std::move(permit);
+      next();
+    };
+    if (!lock.Acquire(executor(), info_.user->name, 1, std::move(locked))) Finish(Overloaded());
+  }
+
+  void Unlock() {
+    quota_permit_.reset();
+    address_permit_.reset();
+  }
+
+  FairSemaphore& quota_lock() const {
+    return face_.quota_locks[std::hash<std::string>()(info_.name_space) % face_.quota_locks.size()];
   }
 
   Result<Done> FindDynamicAdmission() {
@@ -471,7 +495,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   PlanContext context_;
 
   const Step* step_ = nullptr;
-  Turns::TurnPtr quota_turn_, address_turn_;
+  FairSemaphore::PermitPtr quota_permit_, address_permit_;
   bool linearizable_ = false;
   int leases_ = 0;
   int conflicts_ = 0;

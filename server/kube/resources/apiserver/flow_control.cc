@@ -6,9 +6,11 @@
 
 #include "object/names.h"
 #include "object/path.h"
+#include "server/kube/resources/apiserver/flow_defaults.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
@@ -121,6 +123,19 @@ void ValidateFlowRule(const Json& rule, const std::string& field, FieldErrors& e
   }
 }
 
+void ValidateMandatorySpec(const Json& object, const FlowSpecs& defaults, FieldErrors& errors) {
+  const std::string name = StringAt(object, {"metadata", "name"});
+  if (!IsMandatoryFlowObject(name)) return;
+  const Json& spec = At(object, {"spec"});
+  Json fixed = defaults.at(name);
+  const bool has_shares = fixed.contains("exempt");
+  if (has_shares) fixed["exempt"] = At(spec, {"exempt"});
+  if (SemanticEqual(spec, fixed)) return;
+  AddInvalid(errors, "spec", spec,
+             "spec of '" + name + (has_shares ? "' except the 'spec.exempt' field" : "'") +
+                 " must equal the fixed value");
+}
+
 void ValidateFlowSchema(const Json& object, const Json*, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
   const int64_t precedence = IntAt(spec, {"matchingPrecedence"});
@@ -133,6 +148,7 @@ void ValidateFlowSchema(const Json& object, const Json*, FieldErrors& errors) {
   for (size_t i = 0; i < rules.size(); ++i) {
     ValidateFlowRule(rules[i], Indexed("spec.rules", i), errors);
   }
+  ValidateMandatorySpec(object, DefaultFlowSchemas(), errors);
 }
 
 void SetPriorityLevelDefaults(Json& object) {
@@ -180,6 +196,7 @@ void ValidatePriorityLevel(const Json& object, const Json*, FieldErrors& errors)
   if ((StringAt(object, {"metadata", "name"}) == "exempt") != (type == "Exempt")) {
     AddInvalid(errors, "spec.type", type, "type must be 'Exempt' if and only if name is 'exempt'");
   }
+  ValidateMandatorySpec(object, DefaultPriorityLevels(), errors);
   if (type == "Exempt") {
     if (!limited.is_null()) {
       AddForbidden(errors, "spec.limited", "must be nil if the type is not Limited");
@@ -227,10 +244,6 @@ Resource FlowControlRow(const char* kind, const char* plural) {
       PlainRow("flowcontrol.apiserver.k8s.io", "io.k8s.api.flowcontrol.v1", kind, plural);
   row.namespaced = false;
   row.has_generation = true;
-  row.unobeyed =
-      "Pintle stores FlowSchemas and PriorityLevelConfigurations, but does not use them to queue "
-      "requests";
-  row.reconciler = Reconciler::kApiServer;
   GiveStatus(row, Json::object(), AllClientMetadata());
   return row;
 }

@@ -1,0 +1,43 @@
+// ClientChain: the certificates that a client has shown, judged again whenever the CA files change
+// or one of them expires. Private to net/. Threads: any.
+#pragma once
+
+#include <openssl/x509.h>
+
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "net/io/peer_identity.h"
+#include "net/tls/tls_material.h"
+
+namespace pintle::net {
+
+// Verifies a client's chain, for which `store` is set up, by the CAs, the CRL and the options.
+ClientVerdict JudgeClient(X509_STORE_CTX* store, const TlsMaterial& material,
+                          const std::string& address, std::vector<std::string>& hosts_to_look_up);
+
+class ClientChain final : public ClientTrust {
+ public:
+  // `verdict`: that of the handshake, by `material`.
+  ClientChain(std::shared_ptr<TlsPolicy> policy, std::shared_ptr<const TlsMaterial> material,
+              const SSL* ssl, std::string address, ClientVerdict verdict);
+  ~ClientChain() override;
+  ClientChain(const ClientChain&) = delete;
+  ClientChain& operator=(const ClientChain&) = delete;
+
+  ClientVerdict Current() override;
+
+ private:
+  const std::shared_ptr<TlsPolicy> policy_;
+  X509* const leaf_;
+  STACK_OF(X509) * const sent_;  // may be null
+  const std::string address_;
+  std::mutex mutex_;  // guards the rest
+  std::shared_ptr<const TlsMaterial> judged_by_;
+  ClientVerdict verdict_;
+};
+
+}  // namespace pintle::net

@@ -1,0 +1,79 @@
+#include "server/kube/flowcontrol/flow_controller.h"
+
+#include <utility>
+#include <vector>
+
+#include "object/text.h"
+#include "server/admin/page.h"
+
+namespace pintle::server::kube {
+namespace {
+
+std::vector<FlowObject> FlowObjectsOf(const KeptObjects<FlowObject>& kept) {
+  std::vector<FlowObject> objects;
+  for (const auto& [key, object] : kept.all()) objects.push_back(object);
+  return objects;
+}
+
+}  // namespace
+
+FlowController::FlowController(replica::LocalMember& member, const Options& options)
+    : options_(options),
+      shares_(options.limits, options.knows_users),
+      schemas_(member, kFlowControlGroup, "flowschemas", FlowObject::Of),
+      levels_(member, kFlowControlGroup, "prioritylevelconfigurations", FlowObject::Of) {}
+
+// An object that cannot be read is left out: its requests fall to the next schema.
+std::shared_ptr<const FlowRules> FlowController::Rules() {
+  const std::lock_guard lock(mutex_);
+  const bool schemas_changed = options_.uses_priorities && schemas_.CatchUp();
+  const bool levels_changed = options_.uses_priorities && levels_.CatchUp();
+  if (rules_ != nullptr && !schemas_changed && !levels_changed) return rules_;
+  if (rules_ != nullptr) has_changed_ = true;
+  const int64_t seats = options_.seats > 0 ? options_.seats : INT32_MAX;
+  rules_ = std::make_shared<const FlowRules>(
+      options_.uses_priorities ? FlowRules(FlowObjectsOf(schemas_), FlowObjectsOf(levels_), seats)
+                               : FlowRules::Flat(seats));
+  state_->seats.Configure(rules_->levels());
+  return rules_;
+}
+
+// A flow is always one user's, whatever the distinguisher: its paused requests hold up nobody else.
+TicketPtr FlowController::Classify(const Attributes& request) {
+  std::shared_ptr<const FlowRules> rules = Rules();
+  const FlowSchema& schema = options_.knows_users ? rules->Match(request) : rules->exempt();
+  std::string flow = StrCat(schema.name, "/", schema.by_namespace ? request.name_space : "", "/",
+                            request.user->name);
+  return std::make_shared<Ticket>(state_,
+                                  std::shared_ptr<const FlowSchema>(std::move(rules), &schema),
+                                  std::move(flow), shares_.Of(*request.user));
+}
+
+void FlowController::AddTo(admin::Page& page) {
+  const FlowMetrics& metrics = state_->metrics;
+  for (const MetricFamily* family : {&metrics.dispatched, &metrics.rejected, &metrics.queued,
+                                     &metrics.executing, &metrics.seats, &metrics.waits})
+    family->AddTo(page);
+  const std::shared_ptr<const FlowRules> rules = Rules();
+  for (const auto& [name, limits] : rules->levels()) {
+    page.Gauge("apiserver_flowcontrol_nominal_limit_seats", "A priority level's own seats.",
+               static_cast<double>(limits.nominal), {{"priority_level", name}});
+  }
+  const net::Account& total = shares_.total();
+  for (const auto& [kind, budget] : {std::pair("responses", &total.responses),
+                                     {"requests", &total.requests},
+                                     {"headers", &total.heads},
+                                     {"work", &total.work}}) {
+    page.Gauge("pintle_api_memory_bytes", "Memory that is charged to the API's clients.",
+               static_cast<double>(budget->used()), {{"kind", kind}});
+    page.Gauge("pintle_api_memory_limit_bytes", "The limit of that memory.",
+               static_cast<double>(budget->limit()), {{"kind", kind}});
+  }
+}
+
+void FlowController::DropWaiting() {
+  state_->seats.DropWaiting();
+  shares_.DropWaiting();
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,59 @@
+// FlowRules: the FlowSchemas and PriorityLevelConfigurations of one moment, prepared for matching.
+// Immutable; any thread. Source: kubernetes.io/docs/concepts/cluster-administration/flow-control.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "server/kube/authorization/attributes.h"
+#include "server/kube/flowcontrol/seats.h"
+
+namespace pintle::server::kube {
+
+// Of a stored object of either kind.
+struct FlowObject {
+  static FlowObject Of(const Json& object);
+
+  std::string name, uid;
+  Json spec;
+};
+
+struct FlowSchema {
+  using Words = std::vector<std::string>;
+  struct Target {
+    Words verbs, groups, resources, namespaces, paths;
+    bool cluster_scope = false;
+  };
+  struct Rule {
+    Words users, groups;
+    Words user_prefixes;  // all ServiceAccounts of a namespace
+    std::vector<Target> resources, paths;
+  };
+
+  std::string name, uid;
+  std::string level, level_uid;
+  std::string metric_labels;
+  int64_t precedence = 0;
+  bool by_namespace = false;
+  std::vector<Rule> rules;
+};
+
+class FlowRules {
+ public:
+  // The mandatory objects apply whatever is stored. A schema without its level is ignored.
+  FlowRules(std::vector<FlowObject> schemas, std::vector<FlowObject> levels, int64_t seats);
+  // Without priorities: administrators are exempt, and all others queue in one level.
+  static FlowRules Flat(int64_t seats);
+
+  const FlowSchema& Match(const Attributes& request) const;
+  const FlowSchema& exempt() const { return schemas_.front(); }
+  const std::map<std::string, LevelLimits>& levels() const { return levels_; }
+
+ private:
+  std::vector<FlowSchema> schemas_;  // in matching order: exempt first, catch-all last
+  std::map<std::string, LevelLimits> levels_;
+};
+
+}  // namespace pintle::server::kube

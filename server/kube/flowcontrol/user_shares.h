@@ -1,0 +1,58 @@
+// UserShares: each user's share of the API server's memory and connections (net/io/budget.h).
+//
+//   total                       administrators draw on it directly
+//     each node and control plane component
+//     tenants                   three quarters
+//       each namespace          its ServiceAccounts together, since it can create any number
+//         each ServiceAccount
+//       each other user
+//       anonymous               with connections that are not authenticated yet
+//
+// Threads: any.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "absl/container/flat_hash_map.h"
+#include "net/io/budget.h"
+#include "server/kube/flowcontrol/fair_semaphore.h"
+#include "server/kube/meta/user.h"
+
+namespace pintle::server::kube {
+
+struct UserShare {
+  // Keeps `share` alive.
+  static std::shared_ptr<net::Account> AccountOf(const std::shared_ptr<UserShare>& share) {
+    return {share, share->account.get()};
+  }
+
+  const std::shared_ptr<net::Account> account;
+  FairSemaphore documents;  // bytes that the user's large writes work on at once
+};
+
+class UserShares {
+ public:
+  // Without authentication everybody is an administrator.
+  UserShares(const net::Account::Limits& limits, bool knows_users);
+
+  std::shared_ptr<UserShare> Of(const User& user);
+  const net::Account& total() const { return *total_; }
+  void DropWaiting();
+
+ private:
+  // These need the mutex.
+  std::shared_ptr<net::Account> NewAccount(const User& user);
+  template <typename Make>
+  std::shared_ptr<UserShare> Find(const std::string& key, Make make_account);
+
+  const std::shared_ptr<net::Account> total_, tenants_;
+  const bool knows_users_;
+  std::mutex mutex_;
+  absl::flat_hash_map<std::string, std::weak_ptr<UserShare>> shares_;
+  size_t sweep_at_ = 0;
+};
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,144 @@
+#include "server/kube/handlers/filters/flow_control.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "net/http/forwarding_exchange.h"
+#include "net/io/guarded_executor.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// Adds upstream's headers to every response, and drops one that comes too late.
+class FlowExchange final : public net::ForwardingExchange {
+ public:
+  FlowExchange(std::shared_ptr<net::HttpExchange> inner, std::shared_ptr<const FlowSchema> schema)
+      : ForwardingExchange(std::move(inner)), schema_(std::move(schema)) {}
+
+  void Respond(int status, net::Headers headers, std::string body) override {
+    timer_.reset();
+    if (!expired_) inner().Respond(status, Labeled(std::move(headers)), std::move(body));
+  }
+  void Start(int status, net::Headers headers) override {
+    started_ = true;
+    if (!expired_) inner().Start(status, Labeled(std::move(headers)));
+  }
+  bool Write(std::string chunk) override { return !expired_ && inner().Write(std::move(chunk)); }
+  bool WritePieces(net::ByteQueue chunk) override {
+    return !expired_ && inner().WritePieces(std::move(chunk));
+  }
+  void Finish() override {
+    if (!expired_) inner().Finish();
+  }
+  bool SwitchProtocols(std::string_view protocol, const net::Headers& headers,
+                       absl::AnyInvocable<void(std::string)> on_bytes) override {
+    timer_.reset();
+    return !expired_ && inner().SwitchProtocols(protocol, headers, std::move(on_bytes));
+  }
+
+  static void SetDeadline(const std::shared_ptr<FlowExchange>& exchange, absl::Duration timeout,
+                          Encoding encoding, std::shared_ptr<MeasuredExchange> measured) {
+    const std::weak_ptr<FlowExchange> weak = exchange;
+    exchange->timer_ =
+        exchange->executor().After(timeout, [weak, encoding, measured = std::move(measured)] {
+          const std::shared_ptr<FlowExchange> self = weak.lock();
+          if (self == nullptr) return;
+          measured->NoteTerminated();
+          if (self->started_) {
+            net::GuardedExecutor::AbortRequest(self->executor());
+          } else {
+            Reply{.exchange = self, .encoding = encoding, .warnings = {}}.SendError(
+                {.code = 504,
+                 .reason = "Timeout",
+                 .message = "Timeout: request did not complete within the allotted timeout",
+                 .details = Json::object()});
+          }
+          self->expired_ = true;
+        });
+    // Here, because the handler may let go of the exchange on another thread.
+    exchange->OnClose([weak] {
+      if (const std::shared_ptr<FlowExchange> self = weak.lock()) self->timer_.reset();
+    });
+  }
+
+ private:
+  net::Headers Labeled(net::Headers headers) const {
+    if (schema_->uid.empty()) return headers;
+    headers.Add("x-kubernetes-pf-flowschema-uid", schema_->uid);
+    headers.Add("x-kubernetes-pf-prioritylevel-uid", schema_->level_uid);
+    return headers;
+  }
+
+  const std::shared_ptr<const FlowSchema> schema_;
+  std::unique_ptr<net::Executor::Timer> timer_;
+  bool started_ = false, expired_ = false;
+};
+
+// With the handler's state, and the parsed query: a selector's terms and values are separated by
+// commas, which may be escaped.
+size_t BytesOfRequest(const net::HttpRequest& request) {
+  constexpr size_t kFixedBytes = 4096, kTermBytes = 512;
+  const auto terms = static_cast<size_t>(std::ranges::count_if(
+      request.query, [](char c) { return c == ',' || c == '%' || c == '&'; }));
+  size_t bytes = kFixedBytes + request.body.capacity() + request.headers.table_bytes() +
+                 4 * (request.path.size() + request.query.size()) + terms * kTermBytes;
+  for (const auto& [name, value] : request.headers.fields()) bytes += name.size() + value.size();
+  return bytes;
+}
+
+// Or an anonymous flood would take the member out of its load balancer.
+bool IsProbe(const Attributes& request) {
+  return request.is_path() && request.verb == "get" &&
+         (request.path == "/readyz" || request.path == "/livez" || request.path == "/healthz");
+}
+
+absl::Duration TimeoutOf(const FaceContext& face, const net::HttpRequest& request) {
+  absl::Duration asked;
+  const bool asks =
+      request.query.find("timeout=") != std::string::npos &&
+      absl::ParseDuration(std::string(QueryParameters::Parse(request.query).Get("timeout")),
+                          &asked) &&
+      asked > absl::ZeroDuration();
+  return asks ? std::min(asked, face.options.request_timeout) : face.options.request_timeout;
+}
+
+}  // namespace
+
+bool IsLongRunning(const Attributes& request) {
+  static constexpr std::string_view kSubresources[] = {"attach", "exec", "log", "portforward",
+                                                       "proxy"};
+  return !request.is_path() && (request.verb == "watch" || request.verb == "proxy" ||
+                                std::ranges::count(kSubresources, request.subresource) > 0);
+}
+
+TicketPtr AdmitRequest(FaceContext& face, const Attributes& wanted, const net::HttpRequest& request,
+                       Reply& reply, const std::shared_ptr<MeasuredExchange>& measured) {
+  TicketPtr ticket = face.flow.Classify(wanted);
+  const auto exchange = std::make_shared<FlowExchange>(std::move(reply.exchange), ticket->schema());
+  reply.exchange = exchange;
+  if (IsProbe(wanted) && request.body.empty()) {
+    ticket->Add(BytesOfRequest(request));
+  } else if (const Result<Done> held = ticket->Hold(BytesOfRequest(request)); !held.ok()) {
+    reply.SendError(held.error());
+    return nullptr;
+  }
+  if (face.options.request_timeout > absl::ZeroDuration() && !IsLongRunning(wanted))
+    FlowExchange::SetDeadline(exchange, TimeoutOf(face, request), reply.encoding, measured);
+  return ticket;
+}
+
+void TakeSeat(const FaceContext& face, Ticket& ticket, const Reply& reply,
+              std::shared_ptr<MeasuredExchange> measured, absl::AnyInvocable<void()> next) {
+  const absl::Duration timeout = face.options.request_timeout;
+  ticket.TakeSeat(*reply.exchange,
+                  (timeout > absl::ZeroDuration() ? timeout : absl::Minutes(1)) / 4,
+                  [reply, measured = std::move(measured),
+                   next = std::move(next)](const Result<Done>& seated) mutable {
+                    if (seated.ok()) return next();
+                    measured->NoteTerminated();
+                    reply.SendError(seated.error());
+                  });
+}
+
+}  // namespace pintle::server::kube

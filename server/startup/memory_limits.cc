@@ -1,0 +1,69 @@
+#include "server/startup/memory_limits.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+
+namespace pintle::server {
+namespace {
+
+constexpr uint64_t kMebibyte = uint64_t{1} << 20;
+
+// Inside a container the directory of its own cgroup is mounted as the root, which is read last.
+uint64_t LowestCgroupLimit(const std::string& mount, std::filesystem::path cgroup,
+                           const char* file) {
+  uint64_t lowest = UINT64_MAX;
+  for (;; cgroup = cgroup.parent_path()) {
+    uint64_t limit = 0;  // "max" is no number
+    if (std::ifstream(mount + (cgroup / file).string()) >> limit) lowest = std::min(lowest, limit);
+    if (!cgroup.has_relative_path()) return lowest;
+  }
+}
+
+}  // namespace
+
+MemoryLimits DivideMemory(uint64_t total, int max_connections, uint64_t max_request_bytes) {
+  const auto part = [total](uint64_t divisor, uint64_t least_mebibytes, uint64_t most_mebibytes) {
+    return std::clamp(total / divisor, least_mebibytes * kMebibyte, most_mebibytes * kMebibyte);
+  };
+  constexpr uint64_t kBytesPerConnection = 256 << 10;
+  const uint64_t etcd_buffers = part(32, 16, 256);
+  return {
+      .total = total,
+      .value_cache = part(16, 4, 88),
+      .watch_window = part(32, 4, 64),
+      .message_cache = part(16, 4, 112),
+      .indexes = part(16, 4, 512),
+      .etcd_clients = {.responses = etcd_buffers,
+                       .requests =
+                           std::max(etcd_buffers, std::min(4 * max_request_bytes, 256 * kMebibyte)),
+                       .heads = etcd_buffers},
+      .api_clients = {.responses = part(16, 16, 256),
+                      .requests = part(16, 32, 256),
+                      .heads = part(32, 16, 256),
+                      .work = std::max(total / 4, 64 * kMebibyte),
+                      .connections = std::min(std::max<uint64_t>(total / kBytesPerConnection, 1024),
+                                              static_cast<uint64_t>(max_connections))}};
+}
+
+uint64_t AvailableMemory(const std::string& root) {
+  uint64_t bytes =
+      static_cast<uint64_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
+  std::ifstream cgroups(root + "/proc/self/cgroup");
+  for (std::string line; std::getline(cgroups, line);) {
+    const size_t path = line.find(":/");
+    if (path == std::string::npos) continue;
+    const std::string controller = line.substr(0, path), cgroup = line.substr(path + 1);
+    if (controller == "0:") {
+      bytes = std::min(bytes, LowestCgroupLimit(root + "/sys/fs/cgroup", cgroup, "memory.max"));
+    } else if (controller.ends_with(":memory")) {
+      bytes = std::min(bytes, LowestCgroupLimit(root + "/sys/fs/cgroup/memory", cgroup,
+                                                "memory.limit_in_bytes"));
+    }
+  }
+  return bytes;
+}
+
+}  // namespace pintle::server
