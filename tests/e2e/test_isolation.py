@@ -10,10 +10,12 @@ import socket
 import tempfile
 import time
 import unittest
+import unittest.mock
 
 import noisy_neighbour
 from harness import deploy, main, wait_for
-from noisy_neighbour import NOISY, User
+from https_server import HttpsServer
+from noisy_neighbour import MEGABYTE, NOISY, User
 
 FLOW = "/apis/flowcontrol.apiserver.k8s.io/v1/"
 MEMORY_LIMIT = 1 << 30
@@ -108,6 +110,50 @@ class Isolation(unittest.TestCase):
         self.occupy_three_seats()
         response, _ = self.user("noisy").request("GET", NOISY + "secrets")
         self.assertEqual((response.status, response.headers[SCHEMA_HEADER]), (200, None))
+
+    def add_webhook(self, resource, client, seconds=10):
+        configuration = noisy_neighbour.silent_webhook(0, [resource])
+        configuration["metadata"]["name"] = resource
+        configuration["webhooks"][0].update(clientConfig=client, timeoutSeconds=seconds, namespaceSelector={
+            "matchLabels": {"kubernetes.io/metadata.name": "quiet"}})
+        self.admin.must("POST", "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations", configuration)
+
+    def test_a_webhook_writes_a_service_while_another_name_does_not_resolve(self):
+        # glibc reads this file for a name without a dot, before it sends a query. Nobody writes to it.
+        aliases = self.enterContext(tempfile.TemporaryDirectory()) + "/aliases"
+        os.mkfifo(aliases)
+        with unittest.mock.patch.dict(os.environ, HOSTALIASES=aliases):
+            self.start(1)
+        service = {"metadata": {"name": "s"}, "spec": {"type": "NodePort", "ports": [{"port": 80}]}}
+
+        def write_service(_, review):
+            self.user("admin").must("POST", "/api/v1/namespaces/default/services", service)
+            return {**review, "response": {"uid": review["request"]["uid"], "allowed": True}}
+        hooks = HttpsServer(self.cluster.folder, deploy.free_ports(1)[0])
+        self.addCleanup(hooks.close)
+        hooks.pages["/"] = write_service
+        self.add_webhook("secrets", {"url": "https://hangs/"}, seconds=1)
+        self.add_webhook("services", {"url": hooks.url, "caBundle": hooks.bundle()})
+        _, text = self.admin.request("POST", "/api/v1/namespaces/quiet/secrets", {"metadata": {"name": "s"}})
+        self.assertIn(b"deadline exceeded", text)
+        self.admin.must("POST", "/api/v1/namespaces/quiet/services", service)
+        self.admin.must("GET", "/api/v1/namespaces/default/services/s")
+
+    def test_large_writes_that_wait_hold_up_no_other_of_their_user(self):
+        self.start(1)
+        secret = {"metadata": {"generateName": "s"}, "stringData": {"a": MEGABYTE}}
+        pool = self.enterContext(concurrent.futures.ThreadPoolExecutor(10))
+        writes = [pool.submit(self.user("admin").request, "POST", NOISY + "secrets", secret) for _ in range(10)]
+        wait_for("the writes", lambda: self.metric("apiserver_flowcontrol_current_executing_requests") == 11)
+        self.admin.must("POST", "/api/v1/namespaces/quiet/secrets", secret)
+        self.assertFalse(any(write.done() for write in writes))
+
+    def test_a_collection_above_the_share_is_deleted(self):
+        self.start(1, f"--memory-limit-bytes={MEMORY_LIMIT // 4}")
+        response, text = self.user("noisy").request("DELETE", NOISY + "configmaps")
+        self.assertIn("30 objects were deleted", response.headers["Warning"])
+        self.assertIn(len(json.loads(text)["items"]), range(1, 30))
+        self.assertEqual(json.loads(self.admin.must("GET", NOISY + "configmaps"))["items"], [])
 
     def test_default_objects_are_kept(self):
         self.start(1)

@@ -8,6 +8,7 @@ import http.client
 import json
 import os
 import queue
+import select
 import socket
 import ssl
 import subprocess
@@ -91,6 +92,7 @@ class NodeConnections(unittest.TestCase):
             secure=True,
             extra=[
                 f"--api-token-auth-file={folder}/tokens",
+                f"--memory-limit-bytes={512 * MIB}",  # a quarter is for requests in progress
                 f"--api-audit-log-path={cls.audit}",
                 f"--api-kubelet-certificate-authority={cls.ca.ca}",
             ],
@@ -410,9 +412,11 @@ class NodeConnections(unittest.TestCase):
             return self.ask("POST", PODS + "a/proxy/", {"Content-Length": 3 * MIB}, after=bytes(3 * MIB))
 
         for _ in range(128 // 3):
-            upload()
+            client = upload()
+            if self.app.listener not in select.select([self.app.listener, client.socket], [], [], 30)[0]:
+                break
             self.accept(self.app)
-        self.assertEqual(self.response(upload())[0], 429)
+        self.assertEqual(self.response(client)[0], 429)
 
     def test_the_join_command_prepares_the_cluster(self):
         def token():

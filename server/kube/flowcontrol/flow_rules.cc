@@ -7,6 +7,7 @@
 
 #include "object/path.h"
 #include "object/text.h"
+#include "server/kube/authentication/claims.h"
 #include "server/kube/metrics/metric_family.h"
 #include "server/kube/resources/apiserver/flow_defaults.h"
 

@@ -1,5 +1,6 @@
 #include "server/kube/flowcontrol/ticket.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -19,7 +20,8 @@ Pause::Pause(TicketPtr ticket) : ticket_(std::move(ticket)), response_(ticket_->
 
 Pause::~Pause() { ticket_->Adjust(-1, 0); }
 
-std::function<bool(size_t)> Pause::ResponseMeter() {
+std::function<bool(size_t)> Pause::CallWebhook() {
+  ticket_->documents_.reset();  // they stay charged
   return [weak = weak_from_this()](size_t bytes) {
     const PausePtr self = weak.lock();
     return self != nullptr && self->MayKeep(bytes);
@@ -70,7 +72,7 @@ Result<Done> Ticket::Hold(size_t bytes) {
 void Ticket::TakeSeat(net::HttpExchange& exchange, absl::Duration max_wait, Next next) {
   if (std::exchange(has_entered_, true)) return next(Done{});
   const auto waiting = std::make_shared<Waiting>(Waiting{std::move(next)});
-  Seats::OnSeated on_seated = [self = shared_from_this(), waiting,
+  Seats::OnSeated on_seated = [self = shared_from_this(), waiting = waiting,
                                home = exchange.executor().Share()]() mutable {
     home->Post([self = std::move(self), waiting = std::move(waiting)] {
       self->EndWait(*waiting, /*executes=*/true);
@@ -124,7 +126,7 @@ void Ticket::NoteSeated() {
 }
 
 void Ticket::ReserveDocuments(net::Executor& executor, size_t text_bytes, Next next) {
-  const size_t bytes = text_bytes * kDocumentFactor;
+  const size_t bytes = std::min(text_bytes * kDocumentFactor, share_->max_document_bytes);
   if (text_bytes < kSmallTextBytes) {
     memory_.Add(bytes);
     return next(Done{});
@@ -134,9 +136,8 @@ void Ticket::ReserveDocuments(net::Executor& executor, size_t text_bytes, Next n
              shared](FairSemaphore::PermitPtr permit) mutable {
     pause.reset();
     self->documents_ = std::move(permit);
-    self->memory_.Add(bytes);
     self->Widen();
-    (*shared)(self->Hold(0));  // its response will be large too
+    (*shared)(self->Hold(bytes));
   };
   if (!share_->documents.Acquire(executor, "", bytes, std::move(go))) (*shared)(Reject("memory"));
 }

@@ -36,8 +36,9 @@ class Pause : public std::enable_shared_from_this<Pause> {
   Pause(const Pause&) = delete;
   Pause& operator=(const Pause&) = delete;
 
-  // For net::HttpClientRequest::may_keep: charges a response that will be parsed.
-  std::function<bool(size_t)> ResponseMeter();
+  // Lets the user's other large writes go ahead. Returns a net::HttpClientRequest::may_keep, which
+  // charges the response.
+  std::function<bool(size_t)> CallWebhook();
   // Not the other server's fault, so no failurePolicy may ignore it.
   bool ran_out_of_memory() const { return ran_out_; }
 

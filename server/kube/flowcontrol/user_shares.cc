@@ -35,9 +35,9 @@ std::shared_ptr<UserShare> UserShares::Find(const std::string& key, Make make_ac
     absl::erase_if(shares_, [](const auto& each) { return each.second.expired(); });
     sweep_at_ = 2 * shares_.size() + 64;
   }
-  const size_t documents =
-      std::min(static_cast<size_t>(total_->work.limit()) / 16, kMaxDocumentBytes);
-  std::shared_ptr<UserShare> share(new UserShare{make_account(), FairSemaphore(documents)});
+  const auto work = static_cast<size_t>(total_->work.limit());
+  std::shared_ptr<UserShare> share(new UserShare{
+      make_account(), FairSemaphore(std::min(work / 16, kMaxDocumentBytes)), work / 8});
   shares_[key] = share;
   return share;
 }

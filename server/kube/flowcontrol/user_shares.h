@@ -30,7 +30,8 @@ struct UserShare {
   }
 
   const std::shared_ptr<net::Account> account;
-  FairSemaphore documents;  // bytes that the user's large writes work on at once
+  FairSemaphore documents;          // bytes that the user's large writes work on at once
+  const size_t max_document_bytes;  // charged to one write, so that it fits on a small member too
 };
 
 class UserShares {

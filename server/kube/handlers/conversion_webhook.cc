@@ -152,7 +152,7 @@ void CallConversionWebhooks(const CallPtr& call, Conversions& conversions,
     review["request"]["desiredAPIVersion"] = batch.api_version;
     review["request"]["objects"] = batch.objects;
     PausePtr pause = call->ticket->BeginPause();
-    std::function<bool(size_t)> meter = pause->ResponseMeter();
+    std::function<bool(size_t)> meter = pause->CallWebhook();
     call->face.callees.Ask(
         Callee::Of(At(*batch.webhook, {"clientConfig"})), kConversionTimeout, review,
         *call->face.member.view(), call->reply.exchange->executor(), std::move(meter),

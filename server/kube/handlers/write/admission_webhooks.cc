@@ -78,7 +78,7 @@ void Invoke(const Call& call, std::string_view type, const Invocation& invocatio
   const Webhook& hook = *invocation.hook;
   const std::string uid = RandomUid();
   PausePtr pause = call.ticket->BeginPause();
-  std::function<bool(size_t)> meter = pause->ResponseMeter();
+  std::function<bool(size_t)> meter = pause->CallWebhook();
   call.face.callees.Ask(
       hook.callee, hook.timeout, ReviewOf(hook, invocation.attributes, invocation.objects, uid),
       request.view, call.reply.exchange->executor(), std::move(meter),

@@ -57,13 +57,13 @@ class CollectionDeletion : public std::enable_shared_from_this<CollectionDeletio
   }
 
   Result<Done> TakePage(SelectedPage page) {
+    // Once it has begun it goes on, or its own response could keep it from finishing.
+    if (found_ == 0 && page_memory_.account()->work.over_share()) return Overloaded();
     names_.clear();
     started_ = 0;
     page_memory_.Set(0);
     for (const kv::EncodedKeyValue& encoded : page.pairs) {
-      // Once it has begun it goes on, or its own response could keep it from finishing.
-      if (!page_memory_.TryAdd(encoded->size() * Ticket::kDocumentFactor) && found_ == 0)
-        return Overloaded();
+      page_memory_.Add(encoded->size() * Ticket::kDocumentFactor);
       KUBE_RETURN_IF_ERROR(TakeObject(*encoded));
       ++found_;
     }

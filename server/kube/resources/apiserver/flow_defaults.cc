@@ -62,7 +62,7 @@ FlowSpecs MakeDefaultFlowSchemas() {
                     FlowResourceRule({"*"}, "coordination.k8s.io", {"leases"}, false)})}};
   const std::vector<Json> everybody = {GroupSubject("system:unauthenticated"),
                                        GroupSubject("system:authenticated")};
-  const auto only = [](Json subject) { return std::vector<Json>(1, std::move(subject)); };
+  const auto only = [](const Json& subject) { return std::vector<Json>(1, subject); };
   const Json manager = UserSubject("system:kube-controller-manager");
   const Json scheduler = UserSubject("system:kube-scheduler");
   const Json nodes = GroupSubject("system:nodes");
