@@ -107,5 +107,7 @@ class KubeadmTest(unittest.TestCase):
         retry("three Ready nodes", lambda: sum(map(is_ready, self.items("nodes"))) == 3)
 
     def wait_for_etcd_pods(self, image):
+        """Without a quorum, each of a kubelet's requests for a mirror pod delays its static pod by 34 s."""
         retry(f"three Ready pods of {image}", lambda: [image] * 3 == [
-            pod["spec"]["containers"][0]["image"] for pod in self.items("pods", "-A", "-l", "component=etcd") if is_ready(pod)])
+            pod["spec"]["containers"][0]["image"] for pod in self.items("pods", "-A", "-l", "component=etcd") if is_ready(pod)],
+            seconds=300)
