@@ -7,6 +7,7 @@
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "object/path.h"
+#include "object/times.h"
 #include "server/kube/request/config_object.h"
 #include "server/kube/request/yaml_text.h"
 #include "server/migration/service.h"
@@ -43,10 +44,6 @@ bool ApiServerIsActive() {
          (!pod.ok() || At(*pod, {"metadata", "annotations", kPlaceholderSince}).is_null());
 }
 
-std::string AnnotationTime() {
-  return absl::FormatTime(absl::RFC3339_sec, absl::Now(), absl::UTCTimeZone());
-}
-
 // The same manifest would be the same pod, with a crash back-off of up to five minutes. It is
 // edited as text, in kubeadm's layout, to keep the operator's comments.
 std::string WithRestoreTime(std::string text) {
@@ -57,7 +54,7 @@ std::string WithRestoreTime(std::string text) {
   const size_t found = text.find(annotations + indent);
   if (found == std::string::npos || text[found + annotations.size() + indent.size()] == ' ')
     return text;
-  return text.insert(found + annotations.size(), key + '"' + AnnotationTime() + "\"\n");
+  return text.insert(found + annotations.size(), key + '"' + Rfc3339Seconds(absl::Now()) + "\"\n");
 }
 
 void EraseItems(Json& list, bool (*unwanted)(const Json&)) {
@@ -135,7 +132,7 @@ absl::Status KubeadmManifests::AddApiToMember() const {
 // kubeadm needs the file, and reads the machine's address and release from the pod.
 absl::Status KubeadmManifests::WritePlaceholder() const {
   PINTLE_ASSIGN_OR_RETURN(Json pod, ReadPod(kSavedManifest));
-  pod["metadata"]["annotations"][kPlaceholderSince] = AnnotationTime();
+  pod["metadata"]["annotations"][kPlaceholderSince] = Rfc3339Seconds(absl::Now());
   pod["spec"]["restartPolicy"] = "OnFailure";
   pod["spec"].erase("volumes");
   Json& container = ContainerOf(pod);

@@ -77,10 +77,11 @@ class MigrateCommand {
     if (!api_migration::KubeadmManifests::Of(member_)) return NotKubeadm();
     // Before the store, so that the command does all that was asked or nothing. With --now, etcd
     // may have no quorum to read the objects with.
-    if (!arguments_.now) PINTLE_RETURN_IF_ERROR(RefuseApi(member_));
+    if (!arguments_.now) PINTLE_RETURN_IF_ERROR(RefuseApi(member_, kUnchanged));
     PINTLE_RETURN_IF_ERROR(MigrateStore());
     PINTLE_ASSIGN_OR_RETURN(const MemberProcess pintle, MemberProcess::Find(Directory()));
-    if (arguments_.now) PINTLE_RETURN_IF_ERROR(RefuseApi(pintle));
+    if (arguments_.now)
+      PINTLE_RETURN_IF_ERROR(RefuseApi(pintle, "The store runs Pintle, and kube-apiserver stays"));
     PINTLE_RETURN_IF_ERROR(
         MoveApiServer(pintle, arguments_.member, api_migration::SwitchApiServer));
     Say("this member serves the Kubernetes API");
@@ -94,6 +95,8 @@ class MigrateCommand {
   }
 
  private:
+  static constexpr char kUnchanged[] = "Nothing was changed";
+
   std::vector<Finding> CheckApi(const MemberProcess& member) {
     std::vector<Finding> findings =
         api_migration::CheckApiSwitch(member, *client_, arguments_.member.api_flags_from);
@@ -103,9 +106,9 @@ class MigrateCommand {
     return findings;
   }
 
-  absl::Status RefuseApi(const MemberProcess& member) {
+  absl::Status RefuseApi(const MemberProcess& member, const char* state) {
     PINTLE_ASSIGN_OR_RETURN(client_, ConnectTo(member, arguments_.member));
-    return Refuse(CheckApi(member));
+    return Refuse(CheckApi(member), state);
   }
 
   absl::Status MigrateStore() {
@@ -113,7 +116,7 @@ class MigrateCommand {
       PINTLE_RETURN_IF_ERROR(config_.status());
       PINTLE_RETURN_IF_ERROR(migration::MigrateNow(Describe()));
     } else if (member_.is_etcd) {
-      PINTLE_RETURN_IF_ERROR(Refuse(Check()));
+      PINTLE_RETURN_IF_ERROR(Refuse(Check(), kUnchanged));
       PINTLE_RETURN_IF_ERROR(migration::Migrate(Describe(), *client_, arguments_.member.tls));
     } else if (files_->Exists(Directory() + migration::kDirectory)) {
       if (!migration::IsFenced(*files_, Directory()) &&
@@ -164,14 +167,13 @@ class MigrateCommand {
 
   // A migration that is resumed has used its disk space, and etcd may have lost its quorum to
   // Pintle.
-  absl::Status Refuse(const std::vector<Finding>& findings) const {
+  absl::Status Refuse(const std::vector<Finding>& findings, const char* state) const {
     const bool resumed = files_->Exists(Directory() + migration::kDirectory);
     for (const Finding& finding : findings) {
       if (finding.level == Finding::Level::kWarning) Say("warning: " + finding.text);
       if (finding.level != Finding::Level::kObstacle) continue;
       if (resumed && (finding.topic == "disk" || finding.topic == "health")) continue;
-      return absl::FailedPreconditionError(finding.text +
-                                           ". Nothing was changed; see pintle migrate check");
+      return absl::FailedPreconditionError(absl::StrCat(finding.text, ". ", state, "; see pintle migrate check"));
     }
     return absl::OkStatus();
   }

@@ -1,7 +1,7 @@
 // Dialling another member: a name is resolved, a Unix socket is just there.
 //
 // Thread: the stream's. Bounded in time by the caller, who destroys the lookup and closes the
-// stream; `done` is called then, too. `keep` is held until it is.
+// stream; `done` is not called for a destroyed lookup. `keep` is held until then.
 #pragma once
 
 #include <asio/error_code.hpp>
