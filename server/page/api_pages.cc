@@ -251,6 +251,8 @@ std::string ApiPages::LendCredentials(net::HttpRequest& request) {
   }
   // Another site can read a WebSocket's messages, and its handshake may lack Sec-Fetch-Site.
   if (request.headers.Has("upgrade")) return "";
+  // A stream would outlive the sign-in, and the credentials behind it.
+  if (AsksForStream(request.query)) return "";
   const std::string cookie = CookieOf(request);
   if (cookie.empty()) return "";
   const std::optional<Credentials> credentials = sign_ins_.Find(cookie);

@@ -76,6 +76,15 @@ bool IsShownByPage(std::string_view path) {
   return rest.size() == 1 || (resource->plural == "pods" && rest.size() == 2 && rest[1] == "log");
 }
 
+bool AsksForStream(std::string_view query) {
+  const std::vector<std::string> parameters =
+      absl::StrSplit(std::string(query), absl::ByAnyChar("&;"));
+  return std::ranges::any_of(parameters, [](const std::string& parameter) {
+    const std::string name = parameter.substr(0, parameter.find('='));
+    return name == "watch" || name == "follow" || name.find('%') != std::string::npos;
+  });
+}
+
 std::optional<CollectionKeys> KeysOfCollection(std::string_view path) {
   const std::optional<ShownPath> parsed = ParseShownPath(path);
   if (!parsed || !parsed->rest.empty()) return std::nullopt;

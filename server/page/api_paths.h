@@ -11,6 +11,9 @@ namespace pintle::server::page {
 // A list or an object of a resource that the web UI shows, or a pod's log.
 bool IsShownByPage(std::string_view path);
 
+// A watch, or a log that is followed. The web UI asks for neither.
+bool AsksForStream(std::string_view query);
+
 // The keys behind such a list.
 struct CollectionKeys {
   std::string resource_prefix;  // "/registry/pods/"; followed by "NAMESPACE/NAME" or "NAME"

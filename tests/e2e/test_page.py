@@ -468,7 +468,9 @@ class SignInTest(BrowserTest):
         status = "fetch('{}', {{method: '{}', body: {}}}).then((answer) => answer.status)"
         self.assertEqual(page.run(status.format("/api/v1/namespaces/default/pods", "GET", "undefined")), 200)
         for path in ("/api/v1/secrets", "/api/v1/namespaces/default/configmaps", "/api/v1/namespaces/default", "/metrics",
-                     "/api/v1/namespaces/default/pods/web/proxy", "/api/v1/namespaces/default/pods/web/exec"):
+                     "/api/v1/namespaces/default/pods/web/proxy", "/api/v1/namespaces/default/pods/web/exec",
+                     "/api/v1/pods?watch=1", "/api/v1/pods?limit=1&w%61tch=true",
+                     "/api/v1/namespaces/default/pods/web/log?follow=true"):
             self.assertEqual(page.run(status.format(path, "GET", "undefined")), 403, path)
         body = "JSON.stringify({apiVersion: 'v1', kind: 'Pod', metadata: {name: 'no'}})"
         self.assertEqual(page.run(status.format("/api/v1/namespaces/default/pods", "POST", body)), 403)
