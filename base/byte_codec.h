@@ -25,6 +25,35 @@ void AppendMessageField(std::string& out, uint32_t field, std::string_view encod
 
 size_t VarintSize(uint64_t value);
 
+// A few Protobuf fields on the stack, to be appended in one go.
+class WireFields {
+ public:
+  static constexpr size_t kMaxFields = 4;
+
+  // Both are left out when zero.
+  WireFields& Integer(uint32_t field, uint64_t value) { return Field(field << 3, value); }
+  WireFields& Length(uint32_t field, size_t bytes) { return Field(field << 3 | 2, bytes); }
+  std::string_view bytes() const { return {bytes_, size_}; }
+
+ private:
+  WireFields& Field(uint32_t tag, uint64_t value) {
+    if (value == 0) return *this;
+    Varint(tag);
+    Varint(value);
+    return *this;
+  }
+  void Varint(uint64_t value) {
+    size_t size = size_;
+    for (; value >= 0x80; value >>= 7) bytes_[size++] = static_cast<char>(value | 0x80);
+    bytes_[size] = static_cast<char>(value);
+    size_ = size + 1;
+  }
+
+  char
+      bytes_[kMaxFields * 15];  // NOLINT(cppcoreguidelines-pro-type-member-init): size_ are written
+  size_t size_ = 0;
+};
+
 class ByteReader {
  public:
   explicit ByteReader(std::string_view bytes) : rest_(bytes) {}

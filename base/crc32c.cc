@@ -1,6 +1,7 @@
 #include "base/crc32c.h"
 
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <cstring>
 
@@ -20,6 +21,24 @@ constexpr std::array<uint32_t, 256> MakeTable() {
 }
 
 constexpr std::array<uint32_t, 256> kTable = MakeTable();
+
+// Polynomials modulo the CRC's; the highest bit is x^0.
+constexpr uint32_t MultiplyPolynomials(uint32_t a, uint32_t b) {
+  uint32_t product = 0;
+  for (; a != 0; a <<= 1) {
+    product ^= b & -(a >> 31);
+    b = (b >> 1) ^ (kReversedPolynomial & -(b & 1));
+  }
+  return product;
+}
+
+// Appending 2^i bytes multiplies a checksum by the i-th of these.
+constexpr std::array<uint32_t, 32> kShiftFactors = [] {
+  std::array<uint32_t, 32> factors{uint32_t{1} << (31 - 8)};
+  for (size_t i = 1; i < factors.size(); ++i)
+    factors[i] = MultiplyPolynomials(factors[i - 1], factors[i - 1]);
+  return factors;
+}();
 
 uint32_t ExtendByTable(uint32_t crc, std::string_view bytes) {
   for (const char c : bytes) crc = kTable[(crc ^ static_cast<uint8_t>(c)) & 0xff] ^ (crc >> 8);
@@ -53,6 +72,12 @@ uint32_t ExtendCrc32c(uint32_t crc, std::string_view bytes) {
 #else
   return ~ExtendByTable(crc, bytes);
 #endif
+}
+
+uint32_t ConcatCrc32c(uint32_t first, uint32_t second, uint32_t second_bytes) {
+  for (; second_bytes != 0; second_bytes &= second_bytes - 1)
+    first = MultiplyPolynomials(first, kShiftFactors[std::countr_zero(second_bytes)]);
+  return first ^ second;
 }
 
 }  // namespace pintle::base

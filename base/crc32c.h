@@ -11,6 +11,9 @@ namespace pintle::base {
 
 uint32_t ExtendCrc32c(uint32_t crc, std::string_view bytes);
 
+// The checksum of two texts behind each other, from their own checksums.
+uint32_t ConcatCrc32c(uint32_t first, uint32_t second, uint32_t second_bytes);
+
 inline uint32_t Crc32c(std::string_view bytes) { return ExtendCrc32c(0, bytes); }
 
 }  // namespace pintle::base

@@ -7,6 +7,7 @@ pintle_library(pintle_kv
     auth_state.cc
     errors.cc
     hash/content_hash.cc
+    hash/dead_records.cc
     hash/hash_chain.cc
     hash/kv_hash.cc
     index/index_file.cc

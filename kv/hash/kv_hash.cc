@@ -1,5 +1,7 @@
 #include "kv/hash/kv_hash.h"
 
+#include <algorithm>
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -23,6 +25,23 @@ std::string EtcdKey(Revision revision, bool tombstone) {
 
 }  // namespace
 
+RecordDigest DigestOfRecord(Revision revision, bool tombstone, std::string_view key,
+                            std::string_view record) {
+  const std::string etcd_key = EtcdKey(revision, tombstone);
+  // etcd keeps only the key of what was deleted.
+  const std::string deleted = tombstone ? EncodeKeyValue(KeyValueView{.key = key}) : "";
+  if (tombstone) record = deleted;
+  return {.main = revision.main,
+          .sub = static_cast<uint32_t>(revision.sub),
+          .crc = base::ExtendCrc32c(base::Crc32c(etcd_key), record),
+          .bytes = static_cast<uint32_t>(etcd_key.size() + record.size())};
+}
+
+bool HasLiveKey(const KeyTree::Node* keys, int64_t revision) {
+  return !KeyTree::Walk<Visiting::kAll>(
+      keys, {}, [revision](const KeyEntry& entry) { return !entry.LiveAt(revision).has_value(); });
+}
+
 KvHash::KvHash(Parts parts, Span span)
     : parts_(std::move(parts)),
       span_(span),
@@ -30,10 +49,29 @@ KvHash::KvHash(Parts parts, Span span)
       hash_(base::Crc32c("key")),
       done_(span.revision <= 0) {}
 
-bool KvHash::Counts(Revision revision, const KeyValueView& pair) const {
+void KvHash::AddDeleted(int64_t compacted, std::vector<RecordDigest> deleted) {
+  kept_at_ = compacted;
+  deleted_ = std::move(deleted);
+  std::ranges::sort(deleted_, std::greater(), &RecordDigest::revision);
+}
+
+bool KvHash::Counts(Revision revision, std::string_view key) const {
   if (revision.main > span_.compact_revision) return true;
-  const int64_t at = parts_.keeps_some ? span_.revision : span_.compact_revision;
-  return parts_.live_at(pair.key, at) == revision;
+  const KeyEntry* const entry = KeyTree::Find(parts_.keys, key);
+  return entry != nullptr && entry->LiveAt(kept_at_) == revision;
+}
+
+void KvHash::Add(const RecordDigest& digest) {
+  hash_ = base::ConcatCrc32c(hash_, digest.crc, digest.bytes);
+}
+
+bool KvHash::AddDeletedUpTo(Revision revision) {
+  bool found = false;
+  for (; !deleted_.empty() && deleted_.back().revision() <= revision; deleted_.pop_back()) {
+    Add(deleted_.back());
+    found = deleted_.back().revision() == revision;
+  }
+  return found;
 }
 
 absl::Status KvHash::Take(std::string_view record_key, std::string_view record) {
@@ -42,16 +80,15 @@ absl::Status KvHash::Take(std::string_view record_key, std::string_view record) 
   if (!id.has_value() || !ParseKeyValue(record, pair)) {
     return absl::DataLossError(absl::StrCat("invalid record: ", Printable(record_key)));
   }
-  if (!Counts(id->revision, pair)) return absl::OkStatus();
-  hash_ = base::ExtendCrc32c(hash_, EtcdKey(id->revision, id->tombstone));
-  // etcd keeps only the key of what was deleted.
-  const std::string deleted = id->tombstone ? EncodeKeyValue(KeyValueView{.key = pair.key}) : "";
-  hash_ = base::ExtendCrc32c(hash_, id->tombstone ? std::string_view(deleted) : record);
+  if (!AddDeletedUpTo(id->revision) && Counts(id->revision, pair.key))
+    Add(DigestOfRecord(id->revision, id->tombstone, pair.key, record));
   return absl::OkStatus();
 }
 
 absl::Status KvHash::Step(size_t max_bytes) {
   if (done_) return absl::OkStatus();
+  if (kept_at_ == 0)
+    kept_at_ = HasLiveKey(parts_.keys, span_.revision) ? span_.revision : span_.compact_revision;
   std::string next;
   size_t bytes = 0;
   absl::Status taken;
@@ -67,6 +104,7 @@ absl::Status KvHash::Step(size_t max_bytes) {
                                               }));
   PINTLE_RETURN_IF_ERROR(taken);
   done_ = next.empty();
+  if (done_) AddDeletedUpTo({span_.revision, INT64_MAX});
   from_ = std::move(next);
   return absl::OkStatus();
 }

@@ -3,7 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
+#include <map>
 #include <memory>
+#include <random>
 #include <string>
 #include <utility>
 #include <vector>
@@ -76,6 +79,60 @@ TEST_F(KvHashesTest, RemembersTheNewestOnes) {
   EXPECT_EQ(HashKv(6), kv::ErrCompacted().message());
   EXPECT_EQ(HashKv(7), before[2]);
   EXPECT_EQ(HashKv(16), before.back());
+}
+
+// The simple way is to hash everything just before each compaction.
+TEST_F(KvHashesTest, DigestsGiveTheHashFromBeforeEachCompaction) {
+  std::mt19937 random(7);
+  std::deque<std::pair<int64_t, std::string>> expected;
+  const auto without_revision = [](const std::string& text) {
+    return text.substr(0, text.rfind(" at "));
+  };
+  for (int round = 0; round < 400; ++round) {
+    for (uint32_t i = random() % 12; i > 0; --i) {
+      const std::string key = "key" + std::to_string(random() % 9);
+      if (random() % 40 == 0) {
+        Delete(kv::testing::All());
+      } else if (random() % 4 == 0) {
+        Delete({key, random() % 2 == 0 ? "key9" : ""});
+      } else {
+        Put(key, std::string(random() % 300, static_cast<char>('a' + round % 26)));
+      }
+    }
+    const int64_t revision = store_->view()->revision() - static_cast<int64_t>(random() % 4);
+    if (revision <= store_->view()->compact_revision()) continue;
+    expected.emplace_back(revision, without_revision(HashKv(revision)));
+    if (expected.size() > KvHashes::kMostRemembered) expected.pop_front();
+    CompactTo(revision);
+    for (uint32_t i = random() % 8; i > 0; --i) ASSERT_TRUE(store_->CompactSlice().ok());
+    if (random() % 3 != 0) continue;
+    const auto& [asked, hash] = expected[random() % expected.size()];
+    ASSERT_EQ(without_revision(HashKv(asked)), hash) << "round " << round;
+  }
+}
+
+TEST_F(KvHashesTest, ACompactionReadsOnlyWhatItDeletes) {
+  for (int i = 0; i < 100; ++i) Put("large" + std::to_string(i), std::string(1 << 20, 'v'));
+  CompactTo(store_->view()->revision());
+  int slices = 0;
+  for (; hashes_->busy(); ++slices) ASSERT_TRUE(hashes_->Step().ok());
+  EXPECT_LE(slices, 2);
+}
+
+TEST_F(KvHashesTest, WithoutRoomForDigestsTheOldestAreForgotten) {
+  hashes_ = std::make_unique<KvHashes>(*store_, 4);
+  std::map<int64_t, std::string> before;
+  const auto compact = [&](int64_t revision) {
+    before[revision] = HashKv(revision);
+    CompactTo(revision);
+    CompactAll();
+  };
+  compact(11);  // deletes three
+  compact(14);
+  EXPECT_EQ(HashKv(11), kv::ErrCompacted().message());
+  EXPECT_EQ(HashKv(14), before[14]);
+  compact(21);  // seven: hashed at once
+  EXPECT_EQ(HashKv(21), before[21]);
 }
 
 TEST_F(KvHashesTest, WhoWaitsHearsThatTheStoreIsAnother) {

@@ -1,8 +1,10 @@
 #include "server/replica/integrity/kv_hashes.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "kv/errors.h"
 #include "server/replica/errors.h"
 
@@ -11,14 +13,6 @@ namespace {
 
 constexpr size_t kSliceBytes = size_t{512} << 10;
 constexpr int kMaxOvertaken = 8;
-
-absl::Status StepOf(auto& work) {
-  return std::visit([](auto& hash) { return hash->Step(kSliceBytes); }, work);
-}
-
-bool IsDone(const auto& work) {
-  return std::visit([](const auto& hash) { return hash->done(); }, work);
-}
 
 KvHashes::Answer ResultOf(const kv::KvHash& hash) {
   return {.hash = hash.hash(),
@@ -33,71 +27,89 @@ KvHashes::Answer ResultOf(const kv::ContentHash& hash) {
 }  // namespace
 
 void KvHashes::Compacted(const kv::ReadView& view, kv::KvHash::Span span) {
-  auto hash = view.StartKvHash(span);
-  if (!hash.ok()) return;
-  auto job = std::make_shared<Job>();
-  job->work = *std::move(hash);
-  job->remember = true;
-  Begin(std::move(job));
+  const auto hash = view.StartKvHash(span);
+  const std::lock_guard lock(mutex_);  // no request for it may get ahead of its job
+  compactions_.emplace_back().span = span;
+  if (compactions_.size() > kMostRemembered) compactions_.pop_front();
+  if (!hash.ok() || jobs_.size() >= kMostJobs) return;
+  jobs_.push_back(std::make_shared<Job>(
+      Job{std::make_unique<kv::DeadRecords>((*hash)->parts(), span, max_digests_)}));
 }
 
 void KvHashes::HashKv(int64_t revision, Done done) {
-  if (revision > 0 && FindRemembered(revision, done)) return;
   for (int i = 0; i < kMaxOvertaken; ++i) {
-    const std::shared_ptr<const kv::ReadView> view = store_.view();
-    if (revision > 0 && revision < view->compact_revision()) return done(kv::ErrCompacted());
-    if (revision > view->revision()) return done(kv::ErrFutureRevision());
-    auto hash = view->StartKvHash({.compact_revision = view->compact_revision(),
-                                   .revision = revision == 0 ? view->revision() : revision});
-    if (kv::IsCompacted(hash.status())) continue;
-    if (!hash.ok()) return done(hash.status());
-    auto job = std::make_shared<Job>();
-    job->work = *std::move(hash);
-    job->waiting.push_back(std::move(done));
-    return Begin(std::move(job));
+    const absl::Status begun = BeginKvHash(revision, done);
+    if (begun.ok()) return;
+    if (!absl::IsAborted(begun)) return done(begun);
   }
   done(ErrTimeout());
 }
 
-void KvHashes::HashAll(Done done) {
-  auto job = std::make_shared<Job>();
-  job->work = store_.view()->StartContentHash();
-  job->waiting.push_back(std::move(done));
-  Begin(std::move(job));
+// ABORTED: a compaction came in between. `done` is taken only on success.
+absl::Status KvHashes::BeginKvHash(int64_t revision, Done& done) {
+  const std::shared_ptr<const kv::ReadView> view = store_.view();
+  if (revision > view->revision()) return kv::ErrFutureRevision();
+  auto frozen = view->StartKvHash({.compact_revision = view->compact_revision(),
+                                   .revision = revision == 0 ? view->revision() : revision});
+  if (kv::IsCompacted(frozen.status())) return absl::AbortedError("overtaken");
+  PINTLE_RETURN_IF_ERROR(frozen.status());
+  const auto job = std::make_shared<Job>();
+  {
+    const std::lock_guard lock(mutex_);
+    if (const Compaction* const known = revision > 0 ? FindCompaction(revision) : nullptr) {
+      // The view may show a later compaction, but nothing is deleted before Compacted returns.
+      job->deleted_up_to = compactions_.back().span.revision;
+      if (job->deleted_up_to > view->compact_revision()) return absl::AbortedError("overtaken");
+      job->work = std::make_unique<kv::KvHash>((*frozen)->parts(), known->span);
+    } else if (revision > 0 && revision < view->compact_revision()) {
+      return kv::ErrCompacted();
+    } else {
+      job->work = *std::move(frozen);
+    }
+  }
+  job->done = std::move(done);
+  Begin(job);
+  return absl::OkStatus();
 }
 
-bool KvHashes::FindRemembered(int64_t revision, Done& done) {
-  std::unique_lock lock(mutex_);
-  const auto known = std::ranges::find(remembered_, revision, &Answer::hash_revision);
-  if (known != remembered_.end()) {
-    Answer answer = *known;
-    lock.unlock();
-    answer.revision = store_.view()->revision();
-    done(answer);
-    return true;
-  }
-  for (const std::shared_ptr<Job>& job : jobs_) {
-    if (!job->remember ||
-        std::get<std::unique_ptr<kv::KvHash>>(job->work)->span().revision != revision) {
-      continue;
-    }
-    if (job->waiting.size() == kMostJobs) return false;
-    job->waiting.push_back(std::move(done));
-    return true;
-  }
-  return false;
+void KvHashes::HashAll(Done done) {
+  Begin(std::make_shared<Job>(Job{store_.view()->StartContentHash(), std::move(done)}));
+}
+
+KvHashes::Compaction* KvHashes::FindCompaction(int64_t revision) {
+  const auto found = std::ranges::find_if(
+      compactions_, [revision](const Compaction& each) { return each.span.revision == revision; });
+  return found == compactions_.end() ? nullptr : &*found;
 }
 
 void KvHashes::Begin(std::shared_ptr<Job> job) {
   {
     const std::lock_guard lock(mutex_);
-    if (jobs_.size() < kMostJobs) {
-      jobs_.push_back(std::move(job));
-      job = nullptr;
+    if (jobs_.size() < kMostJobs) return jobs_.push_back(std::move(job));
+  }
+  job->done(ErrTooManyRequests());
+}
+
+// The compactions' own jobs came before this one. Returns the answer if it is known already.
+absl::StatusOr<std::optional<KvHashes::Answer>> KvHashes::AddDeleted(Job& job) {
+  kv::KvHash& hash = *std::get<std::unique_ptr<kv::KvHash>>(job.work);
+  const int64_t revision = hash.span().revision, last = std::exchange(job.deleted_up_to, 0);
+  std::vector<kv::RecordDigest> deleted;
+  {
+    const std::lock_guard lock(mutex_);
+    const Compaction* const own = FindCompaction(revision);
+    if (own == nullptr) return kv::ErrCompacted();
+    if (own->answer) return own->answer;
+    for (const Compaction& each : compactions_) {
+      if (each.span.revision < revision || each.span.revision > last) continue;
+      if (!each.digests) return kv::ErrCompacted();
+      std::ranges::copy_if(*each.digests, std::back_inserter(deleted), [&](const auto& digest) {
+        return digest.main <= revision && (&each != own || digest.counts_in_own_compaction);
+      });
     }
   }
-  if (job == nullptr) return;
-  for (Done& done : job->waiting) done(ErrTooManyRequests());
+  hash.AddDeleted(last, std::move(deleted));
+  return std::optional<Answer>();
 }
 
 absl::Status KvHashes::Step() {
@@ -107,9 +119,46 @@ absl::Status KvHashes::Step() {
     if (jobs_.empty()) return absl::OkStatus();
     job = jobs_.front();
   }
-  absl::Status status = StepOf(job->work);
-  if (!status.ok() || IsDone(job->work)) Finish(job.get(), status);
+  if (job->deleted_up_to != 0) {
+    const absl::StatusOr<std::optional<Answer>> known = AddDeleted(*job);
+    if (!known.ok()) Finish(job.get(), known.status());
+    if (known.ok() && *known) Finish(job.get(), **known);
+    return absl::OkStatus();
+  }
+  absl::Status status = std::visit([](auto& work) { return work->Step(kSliceBytes); }, job->work);
+  if (!status.ok()) {
+    Finish(job.get(), status);
+  } else if (!std::visit([](const auto& work) { return work->done(); }, job->work)) {
+    return status;
+  } else if (const auto* hash = std::get_if<std::unique_ptr<kv::KvHash>>(&job->work)) {
+    Finish(job.get(), ResultOf(**hash));
+  } else if (const auto* all = std::get_if<std::unique_ptr<kv::ContentHash>>(&job->work)) {
+    Finish(job.get(), ResultOf(**all));
+  } else {
+    KeepDigests(job);
+  }
   return status;
+}
+
+void KvHashes::KeepDigests(const std::shared_ptr<Job>& job) {
+  kv::DeadRecords& dead = *std::get<std::unique_ptr<kv::DeadRecords>>(job->work);
+  if (dead.too_many()) {
+    job->work = std::make_unique<kv::KvHash>(dead.parts(), dead.span());
+    return;
+  }
+  const std::lock_guard lock(mutex_);
+  if (jobs_.empty() || jobs_.front() != job) return;  // dropped meanwhile
+  jobs_.pop_front();
+  if (Compaction* const own = FindCompaction(dead.span().revision))
+    own->digests = dead.TakeDigests();
+  DropOldDigests();
+}
+
+void KvHashes::DropOldDigests() {
+  size_t count = 0;
+  for (Compaction& each : std::views::reverse(compactions_)) {
+    if (each.digests && (count += each.digests->size()) > max_digests_) each.digests.reset();
+  }
 }
 
 bool KvHashes::busy() const {
@@ -119,34 +168,22 @@ bool KvHashes::busy() const {
 
 bool KvHashes::urgent() const {
   const std::lock_guard lock(mutex_);
-  return jobs_.size() > 1 || (!jobs_.empty() && !jobs_.front()->waiting.empty());
+  return jobs_.size() > 1 || (!jobs_.empty() && jobs_.front()->done);
 }
 
-void KvHashes::Finish(const Job* job, const absl::Status& status) {
-  Answer answer;
-  if (status.ok()) answer = std::visit([](const auto& hash) { return ResultOf(*hash); }, job->work);
-  std::vector<Done> waiting;
+void KvHashes::Finish(const Job* job, absl::StatusOr<Answer> answer) {
+  Done done;
   {
     const std::lock_guard lock(mutex_);
     if (jobs_.empty() || jobs_.front().get() != job) return;  // dropped meanwhile
-    waiting = std::move(jobs_.front()->waiting);
+    done = std::move(jobs_.front()->done);
     jobs_.pop_front();
-    if (job->remember && status.ok()) Remember(answer);
+    Compaction* const own = answer.ok() ? FindCompaction(answer->hash_revision) : nullptr;
+    if (own != nullptr && own->span.compact_revision == answer->compact_revision)
+      own->answer = *answer;
   }
-  answer.revision = store_.view()->revision();
-  for (Done& done : waiting) {
-    if (status.ok()) {
-      done(answer);
-    } else {
-      done(status);
-    }
-  }
-}
-
-void KvHashes::Remember(const Answer& answer) {
-  remembered_.push_back(answer);
-  std::ranges::sort(remembered_, {}, &Answer::hash_revision);
-  if (remembered_.size() > kMostRemembered) remembered_.erase(remembered_.begin());
+  if (answer.ok()) answer->revision = store_.view()->revision();
+  if (done) done(std::move(answer));
 }
 
 void KvHashes::DropAll(const absl::Status& why) {
@@ -154,10 +191,10 @@ void KvHashes::DropAll(const absl::Status& why) {
   {
     const std::lock_guard lock(mutex_);
     jobs.swap(jobs_);
-    remembered_.clear();
+    compactions_.clear();
   }
   for (const std::shared_ptr<Job>& job : jobs) {
-    for (Done& done : std::exchange(job->waiting, {})) done(why);
+    if (Done done = std::move(job->done)) done(why);
   }
 }
 
