@@ -77,7 +77,7 @@ class ReloadableStore final : public Store {
     return content_->NewSnapshot();
   }
 
-  ByteSource IndexFile() const override { return content_->IndexFile(); }
+  IndexSource IndexFile() const override { return content_->IndexFile(); }
 
   std::shared_ptr<const ReadView> view() const override {
     return newest_.With([](const auto& view) { return view; });

@@ -110,10 +110,10 @@ class Store {
   virtual std::shared_ptr<const BackendReader> NewSnapshot() const = 0;
 
   // The keys of the newest view as the bytes of a file, with which the store is opened faster the
-  // next time (kv/index/index_file.h). Nothing while a compaction is under way: the index forgets
-  // before the backend does. Between batches; the bytes from any one thread at a time, without the
-  // disk.
-  virtual ByteSource IndexFile() const = 0;
+  // next time (kv/index/index_file.h). Null from a compaction's first slice to its last: the index
+  // forgets before the backend does. Between batches; the bytes from any one thread at a time,
+  // without the disk.
+  virtual IndexSource IndexFile() const = 0;
 
   // The newest published view. Any thread, never blocks.
   virtual std::shared_ptr<const ReadView> view() const = 0;

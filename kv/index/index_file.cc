@@ -14,6 +14,7 @@ namespace {
 constexpr uint64_t kIndexFileFormat = 1;
 constexpr std::string_view kIndexFileMagic = "PINTLEIX";
 constexpr char kIndexHead = 'h';
+constexpr char kUpdateHead = 'u';
 constexpr char kIndexKeys = 'k';
 constexpr char kIndexEnd = 'e';
 constexpr size_t kPartBytes = size_t{1} << 20;
@@ -48,8 +49,9 @@ void AppendEntry(std::string& out, const KeyEntry& entry, std::string_view befor
 
 class IndexFileWriter {
  public:
-  IndexFileWriter(std::shared_ptr<const void> holder, const KeyTree::Node* keys, int64_t revision)
-      : holder_(std::move(holder)), keys_(keys), revision_(revision) {}
+  IndexFileWriter(std::shared_ptr<const void> holder, const KeyTree::Node* keys, int64_t revision,
+                  int64_t since)
+      : holder_(std::move(holder)), keys_(keys), revision_(revision), since_(since) {}
 
   std::string Next() {
     std::string out;
@@ -57,7 +59,8 @@ class IndexFileWriter {
       std::string body(kIndexFileMagic);
       base::AppendFixed64(body, kIndexFileFormat);
       base::AppendFixed64(body, static_cast<uint64_t>(revision_));
-      checksum_ = AppendPart(out, kIndexHead, body, 0);
+      if (since_ > 0) base::AppendFixed64(body, static_cast<uint64_t>(since_));
+      checksum_ = AppendPart(out, since_ > 0 ? kUpdateHead : kIndexHead, body, 0);
       step_ = Step::kKeys;
     } else if (step_ == Step::kKeys) {
       checksum_ = AppendPart(out, kIndexKeys, Keys(), checksum_);
@@ -78,6 +81,7 @@ class IndexFileWriter {
     std::string_view before;
     std::string next;
     KeyTree::Walk<Visiting::kAll>(keys_, {.first = next_}, [&](const KeyEntry& entry) {
+      if (entry.mod_revision() <= since_) return true;
       if (body.size() >= kPartBytes) {
         next = entry.key();
         return false;
@@ -94,7 +98,7 @@ class IndexFileWriter {
 
   const std::shared_ptr<const void> holder_;
   const KeyTree::Node* const keys_;
-  const int64_t revision_;
+  const int64_t revision_, since_;
   Step step_ = Step::kHead;
   std::string next_;  // the first key that has not been written
   uint64_t count_ = 0;
@@ -132,21 +136,21 @@ bool TakePast(base::ByteReader& reader, Past& past) {
   return reader.ok();
 }
 
+void FreeWithPast(KeyEntry* entry) {
+  OldVersions::Free(entry->past().versions);
+  KeyEntry::Free(entry);
+}
+
 }  // namespace
 
 ByteSource IndexFileOf(std::shared_ptr<const void> holder, const KeyTree::Node* keys,
-                       int64_t revision) {
-  return [writer = std::make_shared<IndexFileWriter>(std::move(holder), keys, revision)] {
+                       int64_t revision, int64_t since) {
+  return [writer = std::make_shared<IndexFileWriter>(std::move(holder), keys, revision, since)] {
     return writer->Next();
   };
 }
 
-IndexFileReader::~IndexFileReader() {
-  for (KeyEntry* entry : entries_) {
-    OldVersions::Free(entry->past().versions);
-    KeyEntry::Free(entry);
-  }
-}
+IndexFileReader::~IndexFileReader() { std::ranges::for_each(entries_, FreeWithPast); }
 
 absl::Status IndexFileReader::ReadPart(char kind, std::string_view& body) {
   for (;;) {
@@ -168,7 +172,11 @@ absl::Status IndexFileReader::ReadPart(char kind, std::string_view& body) {
 
 absl::StatusOr<int64_t> IndexFileReader::ReadRevision() {
   std::string_view body;
-  PINTLE_RETURN_IF_ERROR(ReadPart(kIndexHead, body));
+  checksum_ = 0;
+  absl::Status read = ReadPart(kIndexHead, body);
+  const bool is_update = absl::IsNotFound(read);
+  if (is_update) read = ReadPart(kUpdateHead, body);
+  PINTLE_RETURN_IF_ERROR(read);
   base::ByteReader reader(body);
   std::string_view magic;
   uint64_t format = 0;
@@ -176,22 +184,64 @@ absl::StatusOr<int64_t> IndexFileReader::ReadRevision() {
   reader.TakeBytes(kIndexFileMagic.size(), magic);
   reader.TakeFixed64(format);
   reader.TakeFixed64(revision);
+  since_ = 0;
+  if (uint64_t since = 0; is_update && reader.TakeFixed64(since))
+    since_ = static_cast<int64_t>(since);
   if (!reader.ok() || magic != kIndexFileMagic || format != kIndexFileFormat) return NotWritten();
   return revision_ = static_cast<int64_t>(revision);
 }
 
-absl::Status IndexFileReader::ReadKeys() {
+absl::StatusOr<int64_t> IndexFileReader::ReadKeys(int64_t newest) {
+  if (since_ != 0 || revision_ > newest) return NotWritten();
+  PINTLE_RETURN_IF_ERROR(ReadSection(entries_));
+  int64_t reached = revision_;
+  std::vector<KeyEntry*> changed;
+  while (ReadRevision().ok() && since_ == reached && revision_ <= newest) {
+    std::vector<KeyEntry*> update;
+    if (!ReadSection(update).ok()) {
+      std::ranges::for_each(update, FreeWithPast);
+      break;
+    }
+    changed.insert(changed.end(), update.begin(), update.end());
+    reached = revision_;
+  }
+  if (!changed.empty()) Merge(std::move(changed));
+  for (const KeyEntry* entry : entries_) {
+    has_leases_ = has_leases_ || entry->lease();
+    record_bytes_ += entry->AsOld().bytes_with_key();
+    for (const OldVersion& old : entry->past().items()) record_bytes_ += old.bytes_with_key();
+  }
+  return reached;
+}
+
+// Of each key the entry that was read last stays.
+void IndexFileReader::Merge(std::vector<KeyEntry*> changed) {
+  std::ranges::stable_sort(changed, {}, &KeyEntry::key);
+  std::vector<KeyEntry*> merged(entries_.size() + changed.size());
+  std::ranges::merge(entries_, changed, merged.begin(), {}, &KeyEntry::key, &KeyEntry::key);
+  entries_.clear();
+  for (KeyEntry* entry : merged) {
+    if (entries_.empty() || entries_.back()->key() != entry->key()) {
+      entries_.push_back(entry);
+    } else {
+      FreeWithPast(std::exchange(entries_.back(), entry));
+    }
+  }
+}
+
+absl::Status IndexFileReader::ReadSection(std::vector<KeyEntry*>& entries) {
   std::string_view body;
   absl::Status read;
-  while ((read = ReadPart(kIndexKeys, body)).ok()) PINTLE_RETURN_IF_ERROR(TakeKeys(body));
+  while ((read = ReadPart(kIndexKeys, body)).ok()) PINTLE_RETURN_IF_ERROR(TakeKeys(body, entries));
   if (!absl::IsNotFound(read)) return read;
   PINTLE_RETURN_IF_ERROR(ReadPart(kIndexEnd, body));
   uint64_t count = 0;
   base::ByteReader(body).TakeFixed64(count);
-  return count == entries_.size() ? absl::OkStatus() : NotWritten();
+  return count == entries.size() ? absl::OkStatus() : NotWritten();
 }
 
-absl::Status IndexFileReader::TakeKeys(std::string_view body) {
+absl::Status IndexFileReader::TakeKeys(std::string_view body,
+                                       std::vector<KeyEntry*>& entries) const {
   base::ByteReader reader(body);
   std::string key;
   while (!reader.empty()) {
@@ -202,7 +252,7 @@ absl::Status IndexFileReader::TakeKeys(std::string_view body) {
     }
     key.resize(shared);
     key.append(rest);
-    const std::string_view before = entries_.empty() ? "" : entries_.back()->key();
+    const std::string_view before = entries.empty() ? "" : entries.back()->key();
     if (key <= before) return NotWritten();
     NewVersion newest;
     newest.revision.main = TakeNumber64(reader);
@@ -213,11 +263,8 @@ absl::Status IndexFileReader::TakeKeys(std::string_view body) {
     newest.record_bytes = TakeNumber32(reader);
     Past past;
     const bool whole = TakePast(reader, past);
-    entries_.push_back(KeyEntry::New(key, newest, past));
+    entries.push_back(KeyEntry::New(key, newest, past));
     if (!whole || newest.revision.main > revision_) return NotWritten();
-    has_leases_ = has_leases_ || newest.lease;
-    record_bytes_ += entries_.back()->AsOld().bytes_with_key();
-    for (const OldVersion& old : past.items()) record_bytes_ += old.bytes_with_key();
   }
   return absl::OkStatus();
 }

@@ -9,7 +9,7 @@ namespace pintle::kv {
 absl::StatusOr<bool> Compaction::Run(WorkingState& state, int64_t compact_revision) {
   if (compact_revision <= finished_) return false;
   if (target_ <= finished_) {
-    target_ = compact_revision;
+    begun_ = target_ = compact_revision;
     next_key_.clear();
     gathering_ = true;
   }

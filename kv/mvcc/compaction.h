@@ -29,13 +29,19 @@ class Compaction {
   Compaction(Backend& backend, ValueCache& cache, int slice)
       : backend_(backend), cache_(cache), slice_(static_cast<size_t>(slice)) {}
 
-  // What Open found: everything below this is gone already.
-  void SetFinished(int64_t revision) { finished_ = revision; }
+  // What Open found: everything below `finished` is gone already, and below `scheduled` some may
+  // be.
+  void Resume(int64_t finished, int64_t scheduled) {
+    finished_ = finished;
+    begun_ = scheduled;
+  }
 
   // Since it was made.
   uint64_t deleted_records() const { return deleted_records_; }
 
   bool FinishedUpTo(int64_t compact_revision) const { return compact_revision <= finished_; }
+  // The index may have forgotten records that the backend still has.
+  bool under_way() const { return begun_ > finished_; }
   int64_t finished() const { return finished_; }  // -1: none
 
   // Forgets, or deletes, up to one slice of what is dead at `compact_revision`; true while there is
@@ -51,6 +57,7 @@ class Compaction {
   const size_t slice_;
   uint64_t deleted_records_ = 0;
   int64_t finished_ = -1;
+  int64_t begun_ = -1;
   int64_t target_ = -1;  // of the walk under way; equal to finished_ when there is none
   std::string next_key_;
   bool walked_ = false;     // the whole index

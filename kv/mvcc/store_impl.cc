@@ -221,10 +221,12 @@ absl::StatusOr<bool> StoreImpl::CompactSlice() {
   return more;
 }
 
-ByteSource StoreImpl::IndexFile() const {
-  if (!compacted()) return {};
-  return shared_->views.With([](const SharedState::Views& views) { return views.newest; })
-      ->IndexFile();
+IndexSource StoreImpl::IndexFile() const {
+  if (compaction_.under_way()) return {};
+  return [view = shared_->views.With([](const SharedState::Views& views) { return views.newest; }),
+          forgotten = compaction_.finished()](int64_t since) {
+    return since > 0 && since < forgotten ? ByteSource() : view->IndexFile(since);
+  };
 }
 
 std::shared_ptr<const BackendReader> StoreImpl::NewSnapshot() const {

@@ -46,7 +46,7 @@ class StoreImpl {
   uint64_t compacted_records() const { return compaction_.deleted_records(); }
   bool compacted() const { return compaction_.FinishedUpTo(state_.compact_revision); }
   std::shared_ptr<const BackendReader> NewSnapshot() const;
-  ByteSource IndexFile() const;
+  IndexSource IndexFile() const;
 
  private:
   absl::Status LoadMeta(BackendBatch& first);

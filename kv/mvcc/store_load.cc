@@ -138,10 +138,10 @@ absl::StatusOr<bool> LoadWithIndexFile(const Backend& backend, const ByteSource&
                                        bool& has_leases) {
   if (!file) return false;
   IndexFileReader index(file);
-  const absl::StatusOr<int64_t> revision = index.ReadRevision();
-  if (!revision.ok() || *revision > state.revision) return false;
+  if (!index.ReadRevision().ok()) return false;
+  const absl::StatusOr<int64_t> revision = index.ReadKeys(state.revision);
+  if (!revision.ok()) return false;
   if (state.compact_revision > *revision) return false;
-  if (!index.ReadKeys().ok()) return false;
   has_leases = index.has_leases();
   state.size_bytes += index.record_bytes();
   index.Fill(state.keys);
@@ -178,7 +178,7 @@ absl::Status StoreImpl::LoadMeta(BackendBatch& first) {
   shared_->opened_sequence = written_.sequence;
   state_.revision = written_.revision;
   state_.compact_revision = scheduled.value_or(-1);
-  compaction_.SetFinished(finished.value_or(-1));
+  compaction_.Resume(finished.value_or(-1), state_.compact_revision);
   PINTLE_RETURN_IF_ERROR(backend_->Scan(ServerKey(""), EndOfServerKeys(),
                                         [&](std::string_view key, std::string_view value) {
                                           state_.server.emplace(key.substr(1), value);

@@ -132,14 +132,13 @@ std::optional<LeaseInfo> StoreView::Lease(LeaseId id) const {
   return ToInfo(*lease);
 }
 
-// What is stored now. Held together with this view: of use only while its backend is there.
+// What is stored now. It holds its backend, but not this view.
 std::shared_ptr<const BackendReader> StoreView::Freeze() const {
   struct Frozen {
-    std::shared_ptr<const StoreView> view;
+    std::shared_ptr<Backend> backend;
     std::unique_ptr<const BackendReader> reader;  // goes first
   };
-  auto frozen =
-      std::make_shared<Frozen>(Frozen{shared_from_this(), shared_->backend->NewSnapshot()});
+  auto frozen = std::make_shared<Frozen>(Frozen{shared_->backend, shared_->backend->NewSnapshot()});
   return {frozen, frozen->reader.get()};
 }
 
@@ -151,18 +150,8 @@ absl::StatusOr<std::unique_ptr<KvHash>> StoreView::StartKvHash(KvHash::Span span
   std::shared_ptr<const BackendReader> content = Freeze();
   // Records are deleted only after a newer view has said up to where.
   if (shared_->compact_revision > content_.compact_revision) return ErrCompacted();
-  bool keeps_some = false;
-  KeyTree::Walk<Visiting::kAll>(content_.keys, {}, [&](const KeyEntry& entry) {
-    keeps_some = entry.LiveAt(span.revision).has_value();
-    return !keeps_some;
-  });
-  const auto live_at = [keys = content_.keys](std::string_view key, int64_t at) {
-    const KeyEntry* const entry = KeyTree::Find(keys, key);
-    return entry == nullptr ? Revision{} : entry->LiveAt(at).value_or(Revision{});
-  };
   return std::make_unique<KvHash>(
-      KvHash::Parts{.content = std::move(content), .live_at = live_at, .keeps_some = keeps_some},
-      span);
+      KvHash::Parts{std::move(content), shared_from_this(), content_.keys}, span);
 }
 
 void StoreView::VisitSizes(std::string_view from, const VisitSize& visit) const {

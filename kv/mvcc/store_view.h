@@ -92,8 +92,8 @@ class StoreView : public ReadView, public std::enable_shared_from_this<StoreView
   absl::StatusOr<std::unique_ptr<KvHash>> StartKvHash(KvHash::Span span) const override;
   std::unique_ptr<ContentHash> StartContentHash() const override;
   // kv/index/index_file.h
-  ByteSource IndexFile() const {
-    return IndexFileOf(shared_from_this(), content_.keys, content_.revision);
+  ByteSource IndexFile(int64_t since) const {
+    return IndexFileOf(shared_from_this(), content_.keys, content_.revision, since);
   }
   void VisitSizes(std::string_view from, const VisitSize& visit) const override;
   std::vector<LeaseInfo> Leases() const override { return ListLeases(content_.leases); }

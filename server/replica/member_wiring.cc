@@ -129,6 +129,7 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
                 .host = environment.host,
                 .integrity = integrity_,
                 .scanner = scanner_,
+                .freezer = freezer_,
                 .driver = driver_},
                options_->feature_level, recovered.last_index),
       repair_({.store = store_,

@@ -54,7 +54,9 @@ class IndexKeeperTest : public testing::Test {
   // Of the file; 0: there is none.
   int64_t Revision() {
     const kv::ByteSource bytes = IndexKeeper::FileIn(files_, kFolder);
-    return bytes ? kv::IndexFileReader(bytes).ReadRevision().value_or(-1) : 0;
+    if (!bytes) return 0;
+    kv::IndexFileReader reader(bytes);
+    return reader.ReadRevision().ok() ? reader.ReadKeys(INT64_MAX).value_or(-1) : -1;
   }
 
   storage::MemoryFileSystem files_;
@@ -111,6 +113,28 @@ TEST_F(IndexKeeperTest, MakesItAgainWhenItHelpsLittle) {
   Compact();
   Look(2);
   EXPECT_EQ(Revision(), 1121) << "a compaction has passed the old one";
+}
+
+TEST_F(IndexKeeperTest, ACompactionCostsAnUpdateUntilThoseAreAsLargeAsTheFile) {
+  Put(kKeys);
+  Look(2);
+  const uint64_t whole = *files_.FileSize("/store/index");
+  size_t most_files = 0;
+  for (int i = 0; i < 60; ++i) {
+    Put(100);
+    Apply(kv::CompactRequest{store_->view()->revision()});
+    Look();
+    while (*store_->CompactSlice()) {
+    }
+    if (i < 10) {
+      ASSERT_EQ(Revision(), store_->view()->revision());
+      EXPECT_LT(*files_.FileSize("/store/index." + std::to_string(i + 1)), whole / 20);
+    }
+    Look();
+    ASSERT_EQ(Revision(), store_->view()->revision());
+    most_files = std::max(most_files, files_.List(kFolder)->size());
+  }
+  EXPECT_LT(files_.List(kFolder)->size(), most_files);
 }
 
 TEST_F(IndexKeeperTest, GivesUpWhatFailsAndLeavesNothing) {

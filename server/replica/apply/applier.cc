@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/check.h"
@@ -17,6 +18,7 @@
 #include "server/replica/integrity/integrity.h"
 #include "server/replica/loop/driver.h"
 #include "server/replica/member_options.h"
+#include "server/replica/store/store_freezer.h"
 #include "server/replica/store/store_scanner.h"
 #include "server/replica/thread_role.h"
 #include "server/storage/fatal.h"
@@ -73,6 +75,7 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
   base::FaultPoint("apply.published");
   for (const Checkpoint& checkpoint : checkpoints_) deps_.integrity.Reached(checkpoint);
   for (const kv::KvHashSpan& span : compacted_) deps_.scanner.ScheduleCompactionHash(*view(), span);
+  if (!compacted_.empty()) deps_.freezer.BeforeCompaction();
   AnswerAll(last);
   return applied;
 }
@@ -239,7 +242,7 @@ void Applier::FollowAuth(const kv::auth::Request& request, raft::Index index) {
 }
 
 void Applier::AnswerAll(raft::Index applied_index) {
-  std::vector<uint64_t> ids;
+  absl::InlinedVector<uint64_t, 8> ids;
   ids.reserve(answers_.size());
   for (const Answer& answer : answers_) ids.push_back(answer.request_id);
   std::vector<std::optional<Proposals::Done>> waiters = deps_.proposals.TakeMany(ids);

@@ -39,6 +39,7 @@ namespace pintle::server::replica {
 class Driver;
 class Integrity;
 class MemberHost;
+class StoreFreezer;
 class StoreScanner;
 
 class Applier {
@@ -56,6 +57,7 @@ class Applier {
     MemberHost& host;
     Integrity& integrity;
     StoreScanner& scanner;
+    StoreFreezer& freezer;
     Driver& driver;
   };
   // `feature_level`: the highest that this member knows. `last_index`: the end of the log at the

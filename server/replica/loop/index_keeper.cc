@@ -4,6 +4,7 @@
 #include <span>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "base/fault_point.h"
@@ -18,8 +19,11 @@ constexpr int64_t kWorthIt = 10;      // one in so many records is not in the fi
 constexpr int64_t kHardly = 100;      // one in so many is written between two looks
 constexpr int64_t kRoomOfKey = 1024;  // that has to be free: ten times what is taken
 constexpr size_t kReadBytes = size_t{1} << 20;
+constexpr int kMaxUpdates = 300;  // a day's compactions
 
-std::string PathIn(const std::string& folder) { return folder + "/index"; }
+std::string PathIn(const std::string& folder, int number = 0) {
+  return folder + (number == 0 ? "/index" : "/index." + std::to_string(number));
+}
 std::string UnfinishedIn(const std::string& folder) { return folder + "/index.tmp"; }
 
 int64_t KeysOf(const kv::ReadView& view) {
@@ -28,18 +32,32 @@ int64_t KeysOf(const kv::ReadView& view) {
   return all.ok() ? all->count : 0;
 }
 
-}  // namespace
-
-kv::ByteSource IndexKeeper::FileIn(storage::FileSystem& files, const std::string& folder) {
-  auto opened = files.OpenForRead(PathIn(folder));
+kv::ByteSource BytesOfFile(storage::FileSystem& files, const std::string& path,
+                           size_t piece_bytes) {
+  auto opened = files.OpenForRead(path);
   if (!opened.ok()) return {};
-  return [file = std::shared_ptr<storage::File>(*std::move(opened)),
+  return [file = std::shared_ptr<storage::File>(*std::move(opened)), piece_bytes,
           offset = uint64_t{0}]() mutable -> absl::StatusOr<std::string> {
-    std::string bytes(kReadBytes, '\0');
+    std::string bytes(piece_bytes, '\0');
     PINTLE_ASSIGN_OR_RETURN(const size_t size, file->ReadAt(offset, bytes.size(), bytes.data()));
     offset += size;
     bytes.resize(size);
     return bytes;
+  };
+}
+
+}  // namespace
+
+kv::ByteSource IndexKeeper::FileIn(storage::FileSystem& files, const std::string& folder) {
+  kv::ByteSource first = BytesOfFile(files, PathIn(folder), kReadBytes);
+  if (!first) return {};
+  return [&files, folder, file = std::move(first),
+          number = 0]() mutable -> absl::StatusOr<std::string> {
+    for (; file; file = BytesOfFile(files, PathIn(folder, ++number), kReadBytes)) {
+      absl::StatusOr<std::string> bytes = file();
+      if (!bytes.ok() || !bytes->empty()) return bytes;
+    }
+    return std::string();
   };
 }
 
@@ -63,34 +81,59 @@ void IndexKeeper::Step(const Moment& moment) {
 }
 
 void IndexKeeper::RemoveIfStale(const std::string& folder, int64_t compact_revision) {
-  const kv::ByteSource bytes = FileIn(files_, folder);
-  if (!bytes || kv::IndexFileReader(bytes).ReadRevision().value_or(0) >= compact_revision) return;
+  FindFiles(folder);
+  if (kept_revision_ >= compact_revision || writing_ != nullptr) return;
+  RemoveUpdates(folder);
   files_.Remove(PathIn(folder)).IgnoreError();
+  kept_revision_ = 0;
 }
 
-// Records that a start would have to read now.
-int64_t IndexKeeper::UnreadOf(const Moment& moment) {
-  if (known_folder_ != moment.folder) {
-    known_folder_ = moment.folder;
-    const kv::ByteSource bytes = FileIn(files_, moment.folder);
-    kept_revision_ = bytes ? kv::IndexFileReader(bytes).ReadRevision().value_or(0) : 0;
+// Only their heads are read, so nothing is built on what an earlier run has written.
+void IndexKeeper::FindFiles(const std::string& folder) {
+  constexpr size_t kHeadBytes = 64;
+  if (std::exchange(known_folder_, folder) == folder) return;
+  kept_revision_ = update_room_ = 0;
+  for (int number = 0;; ++number) {
+    const kv::ByteSource bytes = BytesOfFile(files_, PathIn(folder, number), kHeadBytes);
+    if (!bytes) return;
+    kv::IndexFileReader reader(bytes);
+    const absl::StatusOr<int64_t> revision = reader.ReadRevision();
+    if (!revision.ok() || reader.since() != kept_revision_) return;
+    kept_revision_ = *revision;
   }
-  const bool holds = kept_revision_ > 0 && kept_revision_ >= moment.view->compact_revision();
-  return moment.view->revision() - (holds ? kept_revision_ : 0);
+}
+
+void IndexKeeper::RemoveUpdates(const std::string& folder) {
+  for (const std::string& name : files_.List(folder).value_or(std::vector<std::string>())) {
+    const std::string path = folder + "/" + name;
+    if (name.starts_with("index.") && path != UnfinishedIn(folder))
+      files_.Remove(path).IgnoreError();
+  }
+  updates_ = 0;
+  update_room_ = 0;
+}
+
+bool IndexKeeper::MayUpdate(const Moment& moment) const {
+  return update_room_ > 0 && updates_ < kMaxUpdates && moment.index &&
+         moment.index(kept_revision_) != nullptr;
 }
 
 bool IndexKeeper::Wants(const Moment& moment) {
+  FindFiles(moment.folder);
   const int64_t revision = moment.view->revision();
   const int64_t written = revision - std::exchange(seen_revision_, revision);
   const int64_t keys = KeysOf(*moment.view);
-  if (keys < options_.least_keys || UnreadOf(moment) < std::max<int64_t>(1, keys / kWorthIt)) {
+  const bool holds = kept_revision_ > 0 && kept_revision_ >= moment.view->compact_revision();
+  const int64_t unread = revision - (holds ? kept_revision_ : 0);  // records, at a start
+  if (keys < options_.least_keys || unread < std::max<int64_t>(1, keys / kWorthIt)) {
     wanted_since_ = absl::InfiniteFuture();
     return false;
   }
   wanted_since_ = std::min(wanted_since_, moment.now);
   if (!moment.index) return false;
   const bool calm = written <= keys / kHardly;
-  return (calm || moment.now - wanted_since_ >= options_.longest_wait) &&
+  const bool saves_file = !holds && MayUpdate(moment);
+  return (calm || saves_file || moment.now - wanted_since_ >= options_.longest_wait) &&
          HasRoom(moment.folder, keys);
 }
 
@@ -102,9 +145,11 @@ bool IndexKeeper::HasRoom(const std::string& folder, int64_t keys) const {
 absl::Status IndexKeeper::Begin(const Moment& moment) {
   PINTLE_ASSIGN_OR_RETURN(auto file, files_.OpenForWrite(UnfinishedIn(moment.folder)));
   PINTLE_RETURN_IF_ERROR(file->Truncate(0));
+  const bool updates = MayUpdate(moment);
   writing_ = std::make_unique<Writing>(Writing{.folder = moment.folder,
                                                .revision = moment.view->revision(),
-                                               .bytes = moment.index,
+                                               .number = updates ? updates_ + 1 : 0,
+                                               .bytes = moment.index(updates ? kept_revision_ : 0),
                                                .file = std::move(file)});
   return absl::OkStatus();
 }
@@ -123,10 +168,15 @@ absl::Status IndexKeeper::Finish(const Moment& moment) {
   PINTLE_RETURN_IF_ERROR(moment.flush());
   PINTLE_RETURN_IF_ERROR(writing_->file->Sync());
   base::FaultPoint("index.synced");
-  PINTLE_RETURN_IF_ERROR(files_.Rename(UnfinishedIn(moment.folder), PathIn(moment.folder)));
+  PINTLE_RETURN_IF_ERROR(
+      files_.Rename(UnfinishedIn(moment.folder), PathIn(moment.folder, writing_->number)));
   PINTLE_RETURN_IF_ERROR(files_.SyncFolder(moment.folder));
   base::FaultPoint("index.kept");
   kept_revision_ = writing_->revision;
+  if (writing_->number == 0) RemoveUpdates(moment.folder);  // which no longer fit
+  updates_ = writing_->number;
+  const auto size = static_cast<int64_t>(writing_->size);
+  update_room_ = updates_ == 0 ? size : update_room_ - size;
   writing_.reset();
   return absl::OkStatus();
 }

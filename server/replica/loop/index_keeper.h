@@ -6,6 +6,10 @@
 // about a hundred bytes a key, as many a second as a content check reads (content_check.h), and
 // never the last room on the disk. What fails is given up, and tried again later.
 //
+// A compaction that passes the file would make it useless, so an update with the keys that have
+// changed is taken before its first slice. The whole file is written again once after a start, and
+// when the updates are many or as large as itself.
+//
 // Threads: Due from the driver's, everything else from the snapshot thread. Owner: Member.
 #pragma once
 
@@ -34,7 +38,7 @@ class IndexKeeper {
   struct Moment {
     absl::Time now;
     std::shared_ptr<const kv::ReadView> view;
-    kv::ByteSource index;  // of the view; nothing while the store is being compacted
+    kv::IndexSource index;  // of the view; null while the store is being compacted
     std::string folder;
     // Makes everything durable that the view shows.
     std::function<absl::Status()> flush;
@@ -43,7 +47,7 @@ class IndexKeeper {
   IndexKeeper(storage::FileSystem& files, const Options& options)
       : files_(files), options_(options) {}
 
-  // What lies in the folder of a store; nothing when there is none.
+  // What lies in the folder of a store, with its updates; nothing when there is none.
   static kv::ByteSource FileIn(storage::FileSystem& files, const std::string& folder);
 
   // Whether there may be something to do: Step, then.
@@ -57,13 +61,16 @@ class IndexKeeper {
   struct Writing {
     std::string folder;
     int64_t revision = 0;
+    int number = 0;  // of the update; 0: the whole index
     kv::ByteSource bytes;
     std::unique_ptr<storage::File> file;
     uint64_t size = 0;
   };
 
   bool Wants(const Moment& moment);
-  int64_t UnreadOf(const Moment& moment);
+  void FindFiles(const std::string& folder);
+  void RemoveUpdates(const std::string& folder);
+  bool MayUpdate(const Moment& moment) const;
   bool HasRoom(const std::string& folder, int64_t keys) const;
   absl::Status Begin(const Moment& moment);
   absl::Status WritePiece(const Moment& moment);
@@ -76,7 +83,9 @@ class IndexKeeper {
   std::atomic<bool> busy_{false};
   std::unique_ptr<Writing> writing_;
   std::string known_folder_;   // of the store that the next is said of
-  int64_t kept_revision_ = 0;  // of the file that lies there; 0: none
+  int64_t kept_revision_ = 0;  // of the file that lies there, with its updates; 0: none
+  int updates_ = 0;
+  int64_t update_room_ = 0;    // bytes of updates until the whole is written again
   int64_t seen_revision_ = 0;  // at the last look
   absl::Time wanted_since_ = absl::InfiniteFuture();
 };

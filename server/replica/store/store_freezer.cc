@@ -66,11 +66,15 @@ void StoreFreezer::BeginContentCheck(raft::Index index) {
 }
 
 void StoreFreezer::ScheduleIndexStep() {
-  if (index_step_.Claim()) deps_.apply_worker.Post([this] { FreezeForIndex(); });
+  if (index_step_.Claim()) deps_.apply_worker.Post([this] { FreezeForIndex(index_step_); });
+}
+
+void StoreFreezer::BeforeCompaction() {
+  if (index_update_.Claim()) FreezeForIndex(index_update_);
 }
 
 // Only between two batches do the view and the directory certainly belong to the same backend.
-void StoreFreezer::FreezeForIndex() {
+void StoreFreezer::FreezeForIndex(TaskSlot& claimed) {
   IndexKeeper::Moment moment{.now = deps_.clock.Now(),
                              .view = deps_.store.store().view(),
                              .index = deps_.store.store().IndexFile(),
@@ -81,8 +85,8 @@ void StoreFreezer::FreezeForIndex() {
                                  deps_.repair.ReportCorruption(flushed);
                                return flushed;
                              }};
-  deps_.snapshot_worker.Post([this, moment = std::move(moment)] {
-    index_step_.Release();
+  deps_.snapshot_worker.Post([this, &claimed, moment = std::move(moment)] {
+    claimed.Release();
     deps_.index_keeper.Step(moment);
   });
 }

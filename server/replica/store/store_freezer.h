@@ -49,14 +49,17 @@ class StoreFreezer {
 
   // The kHashCheck entry at `index` is the last one applied.
   void BeginContentCheck(raft::Index index);
+  // A compaction has been applied, and has deleted nothing yet.
+  void BeforeCompaction();
 
  private:
   std::shared_ptr<const kv::BackendReader> Freeze();
   void FreezeForSnapshot(raft::MemberId follower);
-  void FreezeForIndex();
+  void FreezeForIndex(TaskSlot& claimed);
 
   const Dependencies deps_;
   TaskSlot index_step_;
+  TaskSlot index_update_;  // a step that is queued may come after the compaction has begun
 };
 
 }  // namespace pintle::server::replica

@@ -27,12 +27,24 @@ ByteSource SourceOf(std::string bytes, size_t size = 1000) {
 
 class IndexFileTest : public StoreTest {
  protected:
-  std::string File() { return Whole(store_->IndexFile()); }
+  std::string File(int64_t since = 0) { return Whole(store_->IndexFile()(since)); }
 
-  // What can be asked of a store.
+  // What can be asked of a store. Sizes only once a compaction is finished: until then the file
+  // counts records that are deleted already.
   static std::string Said(Store& store) {
+    std::string said = Content(store);
+    while (store.CompactSlice().value_or(false)) {
+    }
+    said += std::to_string(store.size_bytes()) + " bytes\n";
+    store.view()->VisitSizes("", [&](std::string_view key, int64_t bytes, bool live) {
+      said.append(key).append(live ? " " : " deleted ") += std::to_string(bytes) + "\n";
+      return true;
+    });
+    return said + Content(store);
+  }
+  static std::string Content(Store& store) {
     const std::shared_ptr<const ReadView> view = store.view();
-    std::string said = std::to_string(store.size_bytes()) + " bytes\n";
+    std::string said;
     for (int64_t at = std::max<int64_t>(1, view->compact_revision()); at <= view->revision();
          ++at) {
       said += Text(view->Range(RangeOf(All(), at))) + "\n";
@@ -42,10 +54,6 @@ class IndexFileTest : public StoreTest {
     if (history.ok()) {
       for (const std::string& event : Text(history->events)) said += event + "\n";
     }
-    view->VisitSizes("", [&](std::string_view key, int64_t bytes, bool live) {
-      said.append(key).append(live ? " " : " deleted ") += std::to_string(bytes) + "\n";
-      return true;
-    });
     for (const LeaseInfo& lease : view->Leases()) {
       said += ToString(lease.id) + ":";
       for (const std::string& key : view->LeaseKeys(lease.id)) said += " " + key;
@@ -92,9 +100,30 @@ TEST_F(IndexFileTest, HoldsNoMoreOnceACompactionHasPassedIt) {
   EXPECT_TRUE(ReadsAll(file, 3));
 }
 
+TEST_F(IndexFileTest, AnUpdateCarriesItPastACompaction) {
+  Put("a", "1");
+  Put("b", "2");
+  const std::string file = File();  // as of 3
+  Delete({"a"});
+  Put("c", "3");
+  Compact(5);
+  const std::string update = File(3);
+  CompactAll();
+  EXPECT_FALSE(store_->IndexFile()(3)) << "the deletion is forgotten";
+  EXPECT_FALSE(ReadsAll(file + update, 3));
+  EXPECT_EQ(Opened(SourceOf(file + update)), Opened({}));
+  EXPECT_TRUE(ReadsAll(update, 3));
+  for (size_t i = 0; i < update.size(); ++i) {
+    std::string damaged = update;
+    damaged[i] ^= 1;
+    ASSERT_EQ(Opened(SourceOf(file + damaged)), Opened({})) << "byte " << i;
+  }
+}
+
 TEST_F(IndexFileTest, IsNotMadeWhileTheIndexHasForgottenWhatIsStored) {
   for (int i = 0; i < 10; ++i) Put("a", std::to_string(i));
   Compact(11);
+  ASSERT_TRUE(store_->CompactSlice().ok());
   EXPECT_FALSE(store_->IndexFile());
   CompactAll();
   EXPECT_TRUE(store_->IndexFile());
@@ -125,6 +154,7 @@ TEST_F(IndexFileTest, DamageIsNoticed) {
 TEST_F(IndexFileTest, MakesNoDifference) {
   std::mt19937 random(5);
   std::string file;
+  int64_t file_revision = 0;
   Ask(LeaseGrantRequest{LeaseId(5), 60});
   for (int i = 0; i < 3000; ++i) {
     const std::string key = "/registry/" + std::to_string(random() % 40);
@@ -141,8 +171,10 @@ TEST_F(IndexFileTest, MakesNoDifference) {
         Put(key, "x", 5);
         break;
       case 4:
-        if (const ByteSource bytes = store_->IndexFile(); bytes && random() % 4 == 0) {
-          file = Whole(bytes);
+        if (const IndexSource index = store_->IndexFile(); index && random() % 4 == 0) {
+          const bool updates = file_revision > 0 && random() % 8 != 0 && index(file_revision);
+          file = updates ? file + File(file_revision) : File();
+          file_revision = revision;
         }
         break;
       case 5:
