@@ -19,5 +19,6 @@ pintle_sources(pintle_member
     store/leveldb_env.cc
     store/leveldb_files.cc
     store/leveldb_manifest.cc
+    store/leveldb_overrides.cc
     store/leveldb_state.cc
     store/write_behind.cc)

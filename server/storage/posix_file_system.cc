@@ -16,6 +16,7 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
 #include "base/large_pages.h"
@@ -80,8 +81,7 @@ class PosixFile final : public File {
 
   absl::Status WriteAt(uint64_t offset, std::span<const std::string_view> pieces) override {
     if (!writable_) return ReadOnly();
-    std::vector<iovec> parts;
-    parts.reserve(pieces.size());
+    absl::InlinedVector<iovec, 2> parts;
     for (const auto piece : pieces) {
       if (!piece.empty()) parts.push_back({const_cast<char*>(piece.data()), piece.size()});
     }

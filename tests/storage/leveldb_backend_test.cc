@@ -265,6 +265,23 @@ TEST_F(LeveldbBackendTest, RunsAreRepeatableWhenItWaits) {
   }
 }
 
+TEST_F(LeveldbBackendTest, ReadsRewriteNoTables) {
+  ASSERT_TRUE(Open().ok());
+  MustPut(1, 300);
+  kv::BackendBatch both_ends;
+  both_ends.Delete(Key(1));
+  both_ends.Delete(Key(300));
+  ASSERT_TRUE(backend_->Apply(both_ends).ok());
+  ASSERT_TRUE(backend_->Flush().ok());
+  const std::vector<std::string> tables = Names(".ldb");
+  const auto all = [](std::string_view, std::string_view) { return true; };
+  for (uint64_t i = 2; i < 300; ++i) {
+    ASSERT_TRUE(backend_->Get(Key(i)).ok());
+    ASSERT_TRUE(backend_->Scan("", "z", all).ok());
+  }
+  EXPECT_EQ(Names(".ldb"), tables);
+}
+
 TEST_F(LeveldbBackendTest, AMissingFileIsDataLoss) {
   ASSERT_TRUE(Open().ok());
   MustPut(1, 200);

@@ -2,6 +2,7 @@
 
 #include <leveldb/cache.h>
 #include <leveldb/db.h>
+#include <leveldb/filter_policy.h>
 #include <leveldb/iterator.h>
 #include <leveldb/options.h>
 #include <leveldb/write_batch.h>
@@ -15,6 +16,7 @@
 #include "base/status_macros.h"
 #include "server/storage/store/leveldb_env.h"
 #include "server/storage/store/leveldb_manifest.h"
+#include "server/storage/store/leveldb_overrides.h"
 #include "server/storage/store/overlay.h"
 
 namespace pintle::server::storage {
@@ -206,7 +208,11 @@ absl::Status LeveldbBackend::OpenTables() {
   options.max_file_size = size_t{2} << 20;
   // A read of one object checks and decompresses its whole block.
   options.block_size = size_t{4} << 10;
+  // A table of deletions spans many others, and most reads that pass it find nothing there.
+  static const leveldb::FilterPolicy* const bloom = leveldb::NewBloomFilterPolicy(10);
+  options.filter_policy = bloom;
   options.max_open_files = options_.max_open_files;
+  LinkLeveldbOverrides();
   leveldb::DB* db = nullptr;
   const leveldb::Status opened = leveldb::DB::Open(options, options_.directory, &db);
   db_.reset(db);

@@ -120,7 +120,6 @@ absl::Status WriteBehind::TakeBatch(BackendBatch&& batch) {
     const std::lock_guard lock(mutex_);
     PINTLE_RETURN_IF_ERROR(failure_);
     waiting = waiting_bytes_ += item.bytes;
-    Count(*item.batch);
     items_.push_back(std::move(item));
   }
   doors_.waits(waiting);
@@ -132,13 +131,16 @@ size_t WriteBehind::waiting_bytes() const {
   return waiting_bytes_;
 }
 
-void WriteBehind::Count(const BackendBatch& batch) {
-  for (const BackendBatch::Op& op : batch.ops) {
-    const auto [at, is_new] = newest_.try_emplace(op.key, &op);
-    if (is_new) continue;
-    // The key goes with its batch, and so must be this one's, too.
-    newest_.erase(at);
-    newest_.emplace(op.key, &op);
+// Under the lock.
+void WriteBehind::IndexWaiting() const {
+  for (; indexed_ < items_.size(); ++indexed_) {
+    for (const BackendBatch::Op& op : items_[indexed_].batch->ops) {
+      const auto [at, is_new] = newest_.try_emplace(op.key, &op);
+      if (is_new) continue;
+      // The key goes with its batch, and so must be this one's, too.
+      newest_.erase(at);
+      newest_.emplace(op.key, &op);
+    }
   }
 }
 
@@ -168,6 +170,7 @@ absl::StatusOr<std::string> WriteBehind::Get(std::string_view key) const {
     std::optional<std::shared_ptr<const std::string>> waiting;
     {
       const std::lock_guard lock(mutex_);
+      IndexWaiting();
       backend = backend_;
       const auto found = newest_.find(key);
       if (found != newest_.end()) waiting = found->second->value;
@@ -220,6 +223,7 @@ std::vector<WriteBehind::Item> WriteBehind::TakeFront(size_t count) {
   std::vector<Item> taken(std::make_move_iterator(items_.begin()), std::make_move_iterator(end));
   items_.erase(items_.begin(), end);
   written_ -= count;
+  indexed_ -= count;
   for (const Item& item : taken) kept_bytes_ -= item.bytes;
   return taken;
 }
@@ -229,6 +233,10 @@ void WriteBehind::MarkWritten() {
   const Item& item = items_[written_++];
   waiting_bytes_ -= item.bytes;
   kept_bytes_ += item.bytes;
+  if (indexed_ < written_) {
+    indexed_ = written_;
+    return;
+  }
   for (const BackendBatch::Op& op : item.batch->ops) {
     const auto found = newest_.find(op.key);
     if (found != newest_.end() && found->second == &op) newest_.erase(found);
@@ -278,10 +286,9 @@ absl::Status WriteBehind::Reopen() {
   written_ = has;
   waiting_bytes_ = kept_bytes_ = 0;
   newest_.clear();
-  for (size_t i = 0; i < items_.size(); ++i) {
+  indexed_ = has;
+  for (size_t i = 0; i < items_.size(); ++i)
     (i < has ? kept_bytes_ : waiting_bytes_) += items_[i].bytes;
-    if (i >= has) Count(*items_[i].batch);
-  }
   out_of_room_ = false;
   return absl::OkStatus();
 }

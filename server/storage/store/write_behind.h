@@ -94,7 +94,7 @@ class WriteBehind final : public kv::Backend {
 
   Moment Now() const;
   Moment NowLocked() const;
-  void Count(const kv::BackendBatch& batch);
+  void IndexWaiting() const;
   bool IsCurrent(const kv::Backend& backend) const;
   absl::Status WriteOne(const kv::BackendBatch& batch);
   absl::Status Reopen();  // under reopening_
@@ -115,8 +115,10 @@ class WriteBehind final : public kv::Backend {
   std::shared_ptr<kv::Backend> backend_;
   std::deque<Item> items_;  // oldest first: those that are written, then those that wait
   size_t written_ = 0;      // so many of them are
-  // The newest of each key among those that wait.
-  absl::flat_hash_map<std::string_view, const kv::BackendBatch::Op*> newest_;
+  // The newest of each key in the items from written_ to indexed_. Get brings it up to date, since
+  // most batches are written before anybody misses the value cache.
+  mutable absl::flat_hash_map<std::string_view, const kv::BackendBatch::Op*> newest_;
+  mutable size_t indexed_ = 0;
   size_t waiting_bytes_ = 0;
   size_t kept_bytes_ = 0;
   kv::Sequence durable_;
