@@ -93,8 +93,8 @@ absl::Status GrpcServerCall::FindMethod(const std::string& path) {
 }
 
 void GrpcServerCall::StartDeadline() {
-  if (timeout_ == absl::InfiniteDuration() || ended_ || deadline_ != nullptr) return;
-  deadline_ = executor_.After(timeout_, [this] { OnDeadline(); });
+  if (timeout_ == absl::InfiniteDuration() || ended_ || stream_ == nullptr) return;
+  stream_->SetDeadline(std::exchange(timeout_, absl::InfiniteDuration()));
 }
 
 void GrpcServerCall::OnDeadline() {
@@ -244,7 +244,6 @@ void GrpcServerCall::OnStreamClose() {
 void GrpcServerCall::Release() {
   ended_ = true;
   stats_.End(absl::StatusCode::kCancelled);
-  if (stream_ == nullptr) deadline_.reset();
   RunAndDropCallbacks();
   handler_.reset();
   std::string().swap(undelivered_);

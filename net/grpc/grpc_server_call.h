@@ -42,6 +42,9 @@ class GrpcServerCall final : public Http2Answer<GrpcCall> {
 
   void OnStreamData(std::string_view bytes) override;
   void OnStreamEnd() override;
+  void OnStreamDeadline() override {
+    Invoke([this] { OnDeadline(); });
+  }
   void OnStreamClose() override;
   size_t held_bytes() const override {
     return ended_ ? 0 : deframer_.buffered_bytes() + unary_request_.size() + undelivered_.size();
@@ -71,10 +74,9 @@ class GrpcServerCall final : public Http2Answer<GrpcCall> {
   const GrpcEntry<UnaryMethod>* unary_ = nullptr;
   GrpcCallStats stats_;
   std::unique_ptr<GrpcStreamHandler> handler_;
-  absl::Duration timeout_ = absl::InfiniteDuration();
-  std::unique_ptr<Executor::Timer> deadline_;
-  std::string unary_request_;  // before it is handed over
-  bool unary_begun_ = false;   // the one request message is here
+  absl::Duration timeout_ = absl::InfiniteDuration();  // until the stream has been told
+  std::string unary_request_;                          // before it is handed over
+  bool unary_begun_ = false;                           // the one request message is here
   bool paused_ = false;
   std::string undelivered_;  // received while paused; bounded by the stream's window
   bool end_undelivered_ = false;

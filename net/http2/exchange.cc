@@ -29,7 +29,7 @@ Http2Exchange::Http2Exchange(Http2Stream& stream, SessionHost& host, HttpHandler
 void Http2Exchange::Begin(bool over_limit) {
   if (over_limit) return Refuse(stream_->backlog().heads.http_status());
   if (request_.method == "CONNECT") return Refuse(405);
-  if (!stream_->peer_done()) body_timer_ = After(kBodyTimeout, [this] { Refuse(408); });
+  if (!stream_->peer_done()) stream_->SetDeadline(kBodyTimeout);
   if (head_->content_length.value_or(0) > BacklogPart::kShareBytes)
     stream_->backlog().Identify(request_);
 }
@@ -141,7 +141,7 @@ void Http2Exchange::OnStreamData(std::string_view bytes) {
 }
 
 void Http2Exchange::OnStreamEnd() {
-  body_timer_.reset();
+  if (stream_ != nullptr) stream_->ClearDeadline();
   if (ended_) return;
   if (body_bytes_ > max_body_bytes_) return RefuseBody();
   const auto handle = [this] { handler_.Handle(std::move(request_), SharedAs<Http2Exchange>()); };
@@ -150,7 +150,6 @@ void Http2Exchange::OnStreamEnd() {
 }
 
 void Http2Exchange::OnStreamClose() {
-  body_timer_.reset();
   stream_ = nullptr;
   ended_ = true;
   RunAndDropCallbacks();

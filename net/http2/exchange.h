@@ -28,6 +28,7 @@ class Http2Exchange final : public Http2Answer<HttpExchange> {
   void OnStreamData(std::string_view bytes) override;
   void OnStreamEnd() override;
   void OnStreamClose() override;
+  void OnStreamDeadline() override { Refuse(408); }
   void OnOverShare() override { Refuse(429); }
   size_t held_bytes() const override { return ended_ ? 0 : request_.body.size(); }
 
@@ -49,7 +50,6 @@ class Http2Exchange final : public Http2Answer<HttpExchange> {
   const std::shared_ptr<const Http2Request> head_;
   HttpRequest request_;
   uint64_t body_bytes_ = 0;  // received, kept or not
-  std::unique_ptr<Timer> body_timer_;
   bool head_only_ = false;
 };
 

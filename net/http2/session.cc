@@ -179,6 +179,12 @@ void Http2Stream::DataConsumed() {
   session_.host_.RequestFlush();
 }
 
+void Http2Stream::SetDeadline(absl::Duration from_now) {
+  constexpr absl::Duration kMaxTimeout = absl::Hours(24 * 3650);  // keeps the sum in range
+  deadline_ = Clock::now() + absl::ToChronoNanoseconds(std::min(from_now, kMaxTimeout));
+  session_.WakeAt(deadline_);
+}
+
 void Http2Stream::BeginAnswer() {
   if (closed() || whole_answer_) return;
   whole_answer_ = true;
@@ -260,6 +266,7 @@ void Http2Session::Closed() {
   resets_timer_.reset();
   silence_timer_.reset();
   look_again_.reset();
+  deadline_timer_.reset();
   final_goaway_.reset();
   partial_head_timeout_.reset();
   connection_.CloseAll();
@@ -606,6 +613,33 @@ void Http2Session::LookAgain() {
     look_again_.reset();
     TellUsers();
   });
+}
+
+void Http2Session::WakeAt(Clock::time_point deadline) {
+  if (deadline >= next_deadline_ || failed_) return;
+  next_deadline_ = deadline;
+  deadline_timer_ =
+      host_.executor().After(absl::FromChrono(deadline - Clock::now()), [this] { TellLate(); });
+}
+
+// It looks at every stream, so it pauses in proportion to their number.
+void Http2Session::TellLate() {
+  constexpr std::chrono::microseconds kPausePerStream(2);
+  const Clock::time_point now =
+      std::max(Clock::now(), std::exchange(next_deadline_, Clock::time_point::max()));
+  Clock::time_point next = Clock::time_point::max();
+  std::vector<std::shared_ptr<Http2StreamUser>> late;
+  connection_.ForEach([&](Http2Connection::Stream& each) {
+    auto& stream = static_cast<Http2Stream&>(each);
+    if (stream.deadline_ <= now) {
+      stream.ClearDeadline();
+      if (stream.user_ != nullptr) late.push_back(stream.user_);
+    }
+    next = std::min(next, stream.deadline_);
+  });
+  const auto streams = static_cast<int64_t>(connection_.stream_count());
+  WakeAt(std::max<Clock::time_point>(next, now + kPausePerStream * streams));
+  for (const std::shared_ptr<Http2StreamUser>& user : late) user->OnStreamDeadline();
 }
 
 }  // namespace pintle::net

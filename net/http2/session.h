@@ -36,6 +36,7 @@
 // Source: RFC 9113.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -69,7 +70,8 @@ class Http2StreamUser {
   virtual void OnOverShare() {}
   virtual void OnStreamDrain() = 0;  // unsent_bytes fell below Room::kDrainBytes, or it was stopped
   virtual void OnStreamRoom() = 0;   // after WaitForRoom
-  virtual void OnStreamClose() = 0;  // the stream is gone: forget it
+  virtual void OnStreamDeadline() = 0;  // of Http2Stream::SetDeadline
+  virtual void OnStreamClose() = 0;     // the stream is gone: forget it
   // Received bytes that wait for the rest of their request, or for room; the session bounds their
   // sum.
   virtual size_t held_bytes() const = 0;
@@ -124,6 +126,9 @@ class Http2Stream final : public Http2Connection::Stream {
   void Reset(Http2Error error);
   // The user has processed buffered data outside the session's callbacks.
   void DataConsumed();
+  // Costs no timer: nearly every call has a deadline, and hardly any reaches it.
+  void SetDeadline(absl::Duration from_now);
+  void ClearDeadline() { deadline_ = Clock::time_point::max(); }
 
   Backlog& backlog() const;
   bool HasRoom(size_t answer_bytes) const;
@@ -132,6 +137,7 @@ class Http2Stream final : public Http2Connection::Stream {
 
  private:
   friend class Http2Session;
+  using Clock = std::chrono::steady_clock;
   void Written(size_t bytes);
   bool AcceptsData() const;
 
@@ -142,6 +148,7 @@ class Http2Stream final : public Http2Connection::Stream {
   size_t unconsumed_bytes_ = 0;  // received, its window not yet given back
   size_t held_bytes_ = 0;        // its part of the session's
   size_t head_bytes_ = 0;        // likewise
+  Clock::time_point deadline_ = Clock::time_point::max();
   bool whole_answer_ = false;
   bool above_drain_mark_ = false;
 };
@@ -225,6 +232,9 @@ class Http2Session final : public Session, private Http2Connection::User {
   void Report();
   bool WaitsForOthers() const;
   void LookAgain();
+  using Clock = Http2Stream::Clock;
+  void WakeAt(Clock::time_point deadline);
+  void TellLate();
 
   SessionHost& host_;
   Http2Application& application_;
@@ -246,6 +256,8 @@ class Http2Session final : public Session, private Http2Connection::User {
   bool throttled_ = false;
   std::set<uint32_t> uploads_;  // while throttled: streams in the middle of a large request
   std::unique_ptr<Executor::Timer> look_again_;
+  std::unique_ptr<Executor::Timer> deadline_timer_;  // no later than any stream's deadline
+  Clock::time_point next_deadline_ = Clock::time_point::max();
   std::unique_ptr<Executor::Timer> final_goaway_;  // set by Shutdown
   bool failed_ = false;
   // Pings: exist for as long as one more would come too soon, with and without calls.

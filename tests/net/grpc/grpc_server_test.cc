@@ -179,12 +179,14 @@ TEST_F(GrpcServerTest, DeadlineEndsTheCallOnBothSides) {
   EXPECT_TRUE(Flush().empty());
 }
 
-TEST_F(GrpcServerTest, AnsweredCallsLeaveNoDeadlineBehind) {
+TEST_F(GrpcServerTest, DeadlinesShareOneTimerThatSparesAnsweredCalls) {
   Exchange(UnaryCall(1, "/t.T/Echo", "", Field("grpc-timeout", "5S")));
   Exchange(UnaryCall(3, "/t.T/Hold", "", Field("grpc-timeout", "5S")));
   EXPECT_EQ(host_.manual.pending_timers(), 1u);
   call_->Reply("");
   Flush();
+  host_.manual.Advance(absl::Seconds(6));
+  EXPECT_TRUE(Flush().empty());
   EXPECT_EQ(host_.manual.pending_timers(), 0u);
 }
 
