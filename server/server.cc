@@ -65,8 +65,8 @@ int IoThreadCount(const Config& config) {
   return config.io_threads > 0 ? static_cast<int>(config.io_threads) : SomeThreads();
 }
 
-std::shared_ptr<net::ConnectionBound> BoundConnections(const FileLimits& files) {
-  return std::make_shared<net::ConnectionBound>(files.connections, [files](int open, int most) {
+std::shared_ptr<net::ConnectionBound> BoundConnections(const FileLimits& files, int limit) {
+  return std::make_shared<net::ConnectionBound>(limit, [files](int open, int most) {
     Log(spdlog::level::warn,
         open > most ? "rejected a connection: too many open connections"
                     : "open connections are at 80% of the limit",
@@ -465,6 +465,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
                    files.connections, static_cast<uint64_t>(config.max_request_bytes));
   options.member.store.value_cache_bytes = memory.value_cache;
   options.member.hub.window_bytes = memory.watch_window;
+  options.member.retention.max_large_store_bytes = memory.catch_up_log;
   options.member.standby = own.standby != nullptr;
   if (own.standby == nullptr)
     options.member.wal.before_append = std::bind_front(&takeover::Guard::BeforeAppend, own.guard);
@@ -484,7 +485,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   impl.memory = memory;
   impl.encryption_file = std::move(encryption);
   PINTLE_ASSIGN_OR_RETURN(impl.node, replica::ReplicaNode::Start(options));
-  impl.connections = BoundConnections(files);
+  impl.connections = BoundConnections(files, memory.connections);
   PINTLE_RETURN_IF_ERROR(impl.StartFaces(config));
   if (own.standby != nullptr) PINTLE_RETURN_IF_ERROR(own.standby->TakeOver(impl.node->member()));
   PINTLE_RETURN_IF_ERROR(impl.StartListeners(config));

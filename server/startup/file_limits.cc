@@ -11,7 +11,7 @@ constexpr uint64_t kForPeers = 128;   // as many as they may open to us, and we 
 constexpr uint64_t kForTheRest = 64;  // log, locks, listeners, threads' own
 constexpr uint64_t kStores = 2;       // a new one is made beside the old one
 constexpr uint64_t kFewestTables = 74, kMostTables = 1000;  // LevelDB's own bounds
-constexpr uint64_t kFewestConnections = 16, kMostConnections = 10000;
+constexpr uint64_t kFewestConnections = 16, kMostConnections = INT32_MAX;
 
 }  // namespace
 

@@ -29,6 +29,8 @@ MemoryLimits DivideMemory(uint64_t total, int max_connections, uint64_t max_requ
     return std::clamp(total / divisor, least_mebibytes * kMebibyte, most_mebibytes * kMebibyte);
   };
   constexpr uint64_t kBytesPerConnection = 256 << 10;
+  const uint64_t connections = std::min(std::max<uint64_t>(2 * total / kBytesPerConnection, 10'000),
+                                        static_cast<uint64_t>(max_connections));
   const uint64_t etcd_buffers = part(32, 16, 256);
   return {
       .total = total,
@@ -36,6 +38,8 @@ MemoryLimits DivideMemory(uint64_t total, int max_connections, uint64_t max_requ
       .watch_window = part(32, 4, 64),
       .message_cache = part(16, 4, 112),
       .indexes = part(16, 4, 512),
+      .catch_up_log = total / 8,
+      .connections = static_cast<int>(connections),
       .etcd_clients = {.responses = etcd_buffers,
                        .requests =
                            std::max(etcd_buffers, std::min(4 * max_request_bytes, 256 * kMebibyte)),

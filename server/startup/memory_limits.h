@@ -14,6 +14,8 @@ namespace pintle::server {
 struct MemoryLimits {
   uint64_t total = 0;
   size_t value_cache = 0, watch_window = 0, message_cache = 0, indexes = 0;
+  size_t catch_up_log = 0;  // the most that a large store keeps of its log for a follower
+  int connections = 0;      // on all ports
   net::Account::Limits etcd_clients, api_clients;
 };
 

@@ -17,7 +17,7 @@ TEST(DivideFiles, NobodyIsPromisedWhatIsNotThere) {
 }
 
 TEST(DivideFiles, CommonLimits) {
-  EXPECT_EQ(DivideFiles(524288).connections, 10000);  // systemd's
+  EXPECT_GT(DivideFiles(524288).connections, 500'000);  // systemd's
   EXPECT_EQ(DivideFiles(524288).store, 1000);
   EXPECT_GE(DivideFiles(1024).connections, 400);
   EXPECT_GT(DivideFiles(64).connections, 0);

@@ -20,6 +20,14 @@ TEST(DivideMemory, ThePartsLeaveRoomForTheStore) {
   }
 }
 
+TEST(DivideMemory, ConnectionsFollowTheFilesAndTheMemory) {
+  constexpr uint64_t kGibibyte = uint64_t{1} << 30;
+  EXPECT_EQ(DivideMemory(8 * kGibibyte, 500, 1 << 20).connections, 500);
+  EXPECT_EQ(DivideMemory(8 * kGibibyte, 500'000, 1 << 20).connections, 65'536);
+  EXPECT_EQ(DivideMemory(8 * kGibibyte, 500'000, 1 << 20).api_clients.connections, 32'768);
+  EXPECT_EQ(DivideMemory(kGibibyte / 2, 500'000, 1 << 20).connections, 10'000);
+}
+
 TEST(AvailableMemory, IsTheLowestLimitAboveTheProcess) {
   const std::filesystem::path root = ::testing::TempDir() + "cgroups" + std::to_string(getpid());
   const auto write = [&root](const char* path, const char* text) {

@@ -328,7 +328,8 @@ void Driver::LeaveIfStoreIsBehind() {
 
 void Driver::DropOldEntries() {
   const raft::Index before = replica_->log().FirstIndex();
-  replica_->DropOldEntries(DurableIndex(), deps_.options.retention);
+  replica_->DropOldEntries(DurableIndex(),
+                           ForStoreOf(deps_.store.size_bytes(), deps_.options.retention));
   const raft::Index first = replica_->log().FirstIndex();
   if (first == before) return;
   base::FaultPoint("member.log_dropped");

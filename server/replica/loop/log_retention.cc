@@ -4,6 +4,13 @@
 
 namespace pintle::server::replica {
 
+LogRetention ForStoreOf(int64_t store_bytes, LogRetention retention) {
+  retention.most_bytes =
+      std::max(retention.most_bytes,
+               std::min(static_cast<size_t>(store_bytes) / 8, retention.max_large_store_bytes));
+  return retention;
+}
+
 raft::Index FirstNeeded(const raft::Status& status) {
   raft::Index first = raft::kMaxIndex;
   for (const raft::PeerStatus& peer : status.peers) {

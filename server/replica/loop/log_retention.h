@@ -19,11 +19,16 @@ struct LogRetention {
   uint64_t entries = 5000;
   size_t bytes = size_t{32} << 20;
   size_t most_bytes = size_t{256} << 20;
+  // A large store's snapshot takes long, and the log since its start must still be there then:
+  // `most_bytes` grows to an eighth of the store, up to this.
+  size_t max_large_store_bytes = 0;
   // When this much of the log waits for the store, the store is flushed.
   size_t max_unflushed_bytes = size_t{32} << 20;
   // When this much does, or the former and the store has no space, no further entries are taken.
   size_t max_backlog_bytes = size_t{192} << 20;
 };
+
+LogRetention ForStoreOf(int64_t store_bytes, LogRetention retention);
 
 // The first entry that some follower still needs from this leader's log; kMaxIndex: none.
 raft::Index FirstNeeded(const raft::Status& status);
