@@ -29,9 +29,9 @@ Result<Done> ConvertVersion(AdmissionRequest& request, const Resource& from, con
   return Done{};
 }
 
-// The managedFields of a new object are kept as text (WrittenJson).
+// managedFields may be kept as text (WrittenJson), in whole or in parts.
 Json WithParsedOwners(Json object) {
-  if (const Json& owners = At(object, {"metadata", "managedFields"}); owners.is_binary())
+  if (const Json& owners = At(object, {"metadata", "managedFields"}); !owners.is_null())
     object["metadata"]["managedFields"] = ParseBoundedJson(Dump(owners));
   return object;
 }
@@ -69,7 +69,7 @@ Result<VersionedObjects> ObjectsIn(AdmissionRequest& request, const MatchedVersi
   const RequestInfo& info = request.context.info;
   const std::string api_version = TypeIn(info, matched).group_version();
   VersionedObjects objects{WithParsedOwners(request.object),
-                           request.old == nullptr ? Json() : *request.old};
+                           request.old == nullptr ? Json() : WithParsedOwners(*request.old)};
   Result<Done> outcome = Done{};
   for (Json* each : {&objects.object, &objects.old}) {  // both, for one call of the webhook
     if (each->is_null()) continue;

@@ -82,57 +82,67 @@ class Decoder {
                         const std::string& wanted, bool with_digits = false) const;
   void Unknown(const std::string& name);
 
+  // One step of the path to the current value. It becomes text only for a message.
+  struct Step {
+    enum class Kind { kField, kKey, kIndex };
+    Step(const Step*& current, Kind step_kind, std::string_view step_name, size_t step_index = 0)
+        : last(current),
+          parent(std::exchange(current, this)),
+          kind(step_kind),
+          name(step_name),
+          index(step_index) {}
+    ~Step() { last = parent; }
+    Step(const Step&) = delete;
+    Step& operator=(const Step&) = delete;
+
+    const Step*& last;
+    const Step* const parent;
+    const Kind kind;
+    const std::string_view name;
+    const size_t index;
+  };
+  // "spec.containers[0].ports", or as Go tells it, with fields only: "spec.containers.ports".
+  static std::string PathOf(const Step* step, bool only_fields);
+
   StrictProblems* problems_;
-  std::string path_;     // with indexes: "spec.containers[0].ports"
-  std::string go_path_;  // as Go tells it, without: "spec.containers.ports"
+  const Step* step_ = nullptr;
 };
 
-// Extends the paths by one step and takes it back.
-class Step {
- public:
-  Step(std::string& path, std::string_view step) : path_(path), length_(path.size()) {
-    if (!path.empty() && step[0] != '[') path += '.';
-    path += step;
-  }
-  ~Step() { path_.resize(length_); }
-  Step(const Step&) = delete;
-  Step& operator=(const Step&) = delete;
-
- private:
-  std::string& path_;
-  size_t length_;
-};
+std::string Decoder::PathOf(const Step* step, bool only_fields) {
+  if (step == nullptr) return "";
+  std::string path = PathOf(step->parent, only_fields);
+  if (only_fields && step->kind != Step::Kind::kField) return path;
+  if (step->kind == Step::Kind::kIndex) return path + "[" + std::to_string(step->index) + "]";
+  if (!path.empty() && !step->name.starts_with('[')) path += '.';
+  return path.append(step->name);
+}
 
 void Decoder::Unknown(const std::string& name) {
   if (problems_ == nullptr || problems_->messages.size() >= kMaxStrictProblems) return;
-  const Step step(path_, name);
-  problems_->messages.push_back("unknown field \"" + path_ + "\"");
+  const Step step(step_, Step::Kind::kField, name);
+  problems_->messages.push_back("unknown field \"" + PathOf(step_, false) + "\"");
 }
 
 absl::Status Decoder::Mismatch(const Definition& owner, const Field&, const Json& value,
                                const std::string& wanted, bool with_digits) const {
   return absl::InvalidArgumentError("json: cannot unmarshal " + GoValue(value, with_digits) +
-                                    " into Go struct field " + owner.short_name + "." + go_path_ +
-                                    " of type " + wanted);
+                                    " into Go struct field " + owner.short_name + "." +
+                                    PathOf(step_, true) + " of type " + wanted);
 }
 
 absl::Status Decoder::Object(const Definition& definition, Json& object) {
-  for (auto it = object.begin(); it != object.end();) {
-    const std::string& name = it.key();
+  auto& members = object.get_ref<Json::object_t&>();
+  for (auto it = members.begin(); it != members.end();) {
+    auto& [name, value] = *it;
     const Field* field = definition.FindField(name);
-    if (field == nullptr) {
-      Unknown(name);
-      it = object.erase(it);
+    if (field == nullptr) Unknown(name);
+    if (field == nullptr || value.is_null()) {
+      it = members.erase(it);
       continue;
     }
-    if (it->is_null()) {
-      it = object.erase(it);
-      continue;
-    }
-    const Step step(path_, name);
-    const Step go_step(go_path_, name);
-    PINTLE_RETURN_IF_ERROR(Member(definition, *field, *it));
-    it = CountsAsAbsent(*field, *it) ? object.erase(it) : std::next(it);
+    const Step step(step_, Step::Kind::kField, name);
+    PINTLE_RETURN_IF_ERROR(Member(definition, *field, value));
+    it = CountsAsAbsent(*field, value) ? members.erase(it) : std::next(it);
   }
   return absl::OkStatus();
 }
@@ -144,7 +154,7 @@ absl::Status Decoder::Member(const Definition& owner, const Field& field, Json& 
     case FieldShape::kList: {
       if (!value.is_array()) return Mismatch(owner, field, value, GoType(field));
       for (size_t i = 0; i < value.size(); ++i) {
-        const Step step(path_, "[" + std::to_string(i) + "]");
+        const Step step(step_, Step::Kind::kIndex, {}, i);
         PINTLE_RETURN_IF_ERROR(Element(owner, field, value[i]));
       }
       return absl::OkStatus();
@@ -152,7 +162,7 @@ absl::Status Decoder::Member(const Definition& owner, const Field& field, Json& 
     case FieldShape::kMap: {
       if (!value.is_object()) return Mismatch(owner, field, value, GoType(field));
       for (auto it = value.begin(); it != value.end(); ++it) {
-        const Step step(path_, it.key());
+        const Step step(step_, Step::Kind::kKey, it.key());
         PINTLE_RETURN_IF_ERROR(Element(owner, field, *it));
       }
       return absl::OkStatus();

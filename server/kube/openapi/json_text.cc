@@ -110,44 +110,52 @@ class Builder : public nlohmann::json_sax<Json> {
   size_t error_position_ = 0;
 };
 
-// Tells `builder` what simdjson has read; false when it wants no more.
-bool Tell(const simdjson::dom::element& value, Builder& builder) {
+// Sets `unusual` for what Builder has to report: too much depth, or a duplicate key.
+Json DocumentOf(simdjson::dom::element value, int depth, bool& unusual) {
   using Type = simdjson::dom::element_type;
-  switch (value.type()) {
+  const Type type = value.type();
+  if ((type == Type::OBJECT || type == Type::ARRAY) && depth >= kMaxJsonDepth) {
+    unusual = true;
+    return nullptr;
+  }
+  switch (type) {
     case Type::OBJECT: {
-      if (!builder.start_object(0)) return false;
-      for (const auto& [name, member] : simdjson::dom::object(value)) {
-        std::string key(name);
-        if (!builder.key(key) || !Tell(member, builder)) return false;
+      Json object(Json::value_t::object);
+      auto& members = object.get_ref<Json::object_t&>();
+      const simdjson::dom::object parsed = value.get_object().value_unsafe();
+      for (const auto [name, member] : parsed) {
+        const size_t before = members.size();
+        // Most are written in order.
+        members.emplace_hint(members.end(), name, DocumentOf(member, depth + 1, unusual));
+        if (members.size() == before) unusual = true;
       }
-      return builder.end_object();
+      return object;
     }
     case Type::ARRAY: {
-      if (!builder.start_array(0)) return false;
-      for (const simdjson::dom::element& item : simdjson::dom::array(value)) {
-        if (!Tell(item, builder)) return false;
-      }
-      return builder.end_array();
+      Json array(Json::value_t::array);
+      auto& items = array.get_ref<Json::array_t&>();
+      const simdjson::dom::array parsed = value.get_array().value_unsafe();
+      items.reserve(parsed.size());
+      for (const simdjson::dom::element item : parsed)
+        items.push_back(DocumentOf(item, depth + 1, unusual));
+      return array;
     }
-    case Type::STRING: {
-      std::string text{std::string_view(value)};
-      return builder.string(text);
-    }
+    case Type::STRING:
+      return std::string(value.get_string().value_unsafe());
     case Type::INT64: {
-      const int64_t number = value;
-      return number < 0 ? builder.number_integer(number)
-                        : builder.number_unsigned(static_cast<uint64_t>(number));
+      const int64_t number = value.get_int64().value_unsafe();
+      return number < 0 ? Json(number) : Json(static_cast<uint64_t>(number));
     }
     case Type::UINT64:
-      return builder.number_unsigned(uint64_t(value));
+      return value.get_uint64().value_unsafe();
     case Type::DOUBLE:
-      return builder.number_float(double(value), "");
+      return value.get_double().value_unsafe();
     case Type::BOOL:
-      return builder.boolean(bool(value));
+      return value.get_bool().value_unsafe();
     case Type::NULL_VALUE:
-      return builder.null();
+      break;
   }
-  return false;
+  return nullptr;
 }
 
 }  // namespace
@@ -172,13 +180,12 @@ absl::StatusOr<Json> ParseJsonBody(std::string_view text, StrictProblems* proble
   simdjson::dom::element document;
   // An empty view may be null, which simdjson would pass to memcpy.
   if (!text.empty() && parser.parse(text.data(), text.size()).get(document) == simdjson::SUCCESS) {
-    Builder builder(problems);
-    if (Tell(document, builder)) return std::move(builder.root());
-    return absl::InvalidArgumentError("exceeded max depth");
-  }
-  if (const std::optional<std::string> repaired = ReplaceInvalidCharacters(text))
+    bool unusual = false;
+    if (Json built = DocumentOf(document, 0, unusual); !unusual) return built;
+  } else if (const std::optional<std::string> repaired = ReplaceInvalidCharacters(text)) {
     return ParseJsonBody(*repaired, problems);
-  // Who is slower says where the text goes wrong, and takes numbers of more than 64 bits.
+  }
+  // The slower parser says what is wrong and where, and takes numbers of more than 64 bits.
   Builder builder(problems);
   if (Json::sax_parse(text.begin(), text.end(), &builder)) return std::move(builder.root());
   if (builder.too_deep()) return absl::InvalidArgumentError("exceeded max depth");

@@ -1,6 +1,7 @@
 #include "server/kube/openapi/schema.h"
 
 #include <algorithm>
+#include <cstring>
 #include <string>
 
 #include "base/check.h"
@@ -16,9 +17,17 @@ namespace {
 // In the order of the names themselves.
 uint64_t NameHeadOf(std::string_view name) {
   uint64_t head = 0;
-  for (size_t i = 0; i < std::min(name.size(), sizeof head); ++i)
-    head |= uint64_t{static_cast<uint8_t>(name[i])} << (8 * (sizeof head - 1 - i));
-  return head;
+  if (name.size() >= 4) {  // two loads, which may overlap
+    const size_t second = std::min(name.size(), sizeof head) - 4;
+    uint32_t halves[2];
+    std::memcpy(&halves[0], name.data(), 4);
+    std::memcpy(&halves[1], name.data() + second, 4);
+    head = halves[0] | uint64_t{halves[1]} << (8 * second);
+  } else {
+    for (size_t i = 0; i < name.size(); ++i)
+      head |= uint64_t{static_cast<uint8_t>(name[i])} << (8 * i);
+  }
+  return __builtin_bswap64(head);
 }
 
 }  // namespace
@@ -34,7 +43,12 @@ void Definition::SortFields() {
 const Field* Definition::FindField(std::string_view field) const {
   PINTLE_CHECK(heads.size() == fields.size(), "fields that were not sorted");
   const uint64_t head = NameHeadOf(field);
-  auto at = std::lower_bound(heads.begin(), heads.end(), head);
+  // Without branches, which a binary search would mispredict half of the time.
+  auto at = heads.begin();
+  for (size_t count = heads.size(); count > 1; count -= count / 2) {
+    const auto half = static_cast<ptrdiff_t>(count / 2);
+    at += at[half - 1] < head ? half : 0;
+  }
   for (; at != heads.end() && *at == head; ++at) {
     const Field& found = fields[static_cast<size_t>(at - heads.begin())];
     if (found.name == field) return &found;

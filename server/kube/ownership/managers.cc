@@ -280,7 +280,9 @@ bool SameOwners(const Json& left, const Json& right) {
   for (size_t i = 0; i < left.size(); ++i) {
     for (const char* name :
          {"manager", "operation", "apiVersion", "subresource", "fieldsType", "fieldsV1"}) {
-      if (At(left[i], {name}) != At(right[i], {name})) return false;
+      const Json &a = At(left[i], {name}), &b = At(right[i], {name});
+      // Sets may be text in different places.
+      if (a != b && ParseBoundedJson(Dump(a)) != ParseBoundedJson(Dump(b))) return false;
     }
   }
   return true;

@@ -9,6 +9,7 @@
 #include "server/kube/allocator/service_addresses.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/openapi/protobuf_objects.h"
+#include "server/kube/registry/owners.h"
 #include "server/kube/registry/plans.h"
 #include "server/kube/resources/structural/custom_shape.h"
 #include "server/kube/storage/unknown_fields.h"
@@ -149,7 +150,7 @@ Result<Done> PlanRemoval(WriteAttempt& attempt, const kv::ReadView& newest) {
 
 }  // namespace
 
-Result<Done> ReadStored(WriteAttempt& attempt) {
+Result<Done> ReadStored(WriteAttempt& attempt, bool owners_as_text) {
   const RequestInfo& info = attempt.context.info;
   if (info.name.empty()) return Done{};
   const Resource& resource = *info.resource;
@@ -159,7 +160,7 @@ Result<Done> ReadStored(WriteAttempt& attempt) {
   kv::KeyValueView pair;
   if (!kv::ParseKeyValue(*found, pair))
     return InternalError("unreadable key-value pair in the store");
-  Result<Json> object = DecodeStored(resource, pair);
+  Result<Json> object = (owners_as_text ? DecodeWithOwnersAsText : DecodeStored)(resource, pair);
   if (!object.ok()) {
     const bool deletes = info.verb == Verb::kDelete || info.verb == Verb::kDeleteCollection;
     if (!IsAdmissionRule(resource) && (!deletes || IsSealed(pair.value)))

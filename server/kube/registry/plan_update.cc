@@ -171,7 +171,8 @@ Result<Done> PrepareUpdate(WriteAttempt& attempt, Json& object, UpdateKind kind)
 
   // What changes nothing writes nothing, and no watcher hears of it: controllers come to rest. The
   // times of managers alone are nothing.
-  const bool unchanged = object == old && ownership::SameOwners(owners, old_owners);
+  const bool unchanged = At(object, {"status"}) == At(old, {"status"}) && object == old &&
+                         ownership::SameOwners(owners, old_owners);
   if (!unchanged || attempt.stored_is_outdated ||
       IsStale(attempt.view, StorageKey(resource, {info.name_space, info.name})))
     attempt.effect = finalized ? WriteAttempt::Effect::kRemove : WriteAttempt::Effect::kPut;

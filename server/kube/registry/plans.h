@@ -35,8 +35,8 @@ struct WriteAttempt : AdmissionRequest {
   bool has_addresses = false, lost_addresses = false;
 };
 
-// Fills in `stored` or `unreadable`, in the version of the request.
-Result<Done> ReadStored(WriteAttempt& attempt);
+// Fills in `stored` or `unreadable`, in the version of the request. `owners_as_text`: see owners.h.
+Result<Done> ReadStored(WriteAttempt& attempt, bool owners_as_text = false);
 // 404, or why the object is unreadable.
 Result<Done> RequireStored(const WriteAttempt& attempt);
 

@@ -127,7 +127,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   void RecheckAfterRead() { Recheck(); }
 
-  void ReadObject() { Continue(ReadStored(*attempt_)); }
+  void ReadObject() { Continue(ReadStored(*attempt_, operation_.LeavesOwnersAsText(info_))); }
 
   void BeginOperation() { Continue(operation_.Begin(*attempt_)); }
 

@@ -17,6 +17,12 @@ class UpdateOperation final : public WriteOperation {
  public:
   explicit UpdateOperation(Change change) : change_(std::move(change)) {}
 
+  bool LeavesOwnersAsText(const RequestInfo& info) const override {
+    if (change_.kind != UpdateKind::kPut) return change_.IgnoresManagedFields();
+    return info.subresource != nullptr ||
+           At(change_.document, {"metadata", "managedFields"}).is_null();
+  }
+
   Result<Done> Begin(WriteAttempt& attempt) override {
     if (!attempt.stored && MayCreate(attempt)) return BeginCreate(attempt);
     KUBE_RETURN_IF_ERROR(RequireStored(attempt));
