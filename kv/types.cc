@@ -44,16 +44,6 @@ bool TypeIsRight(const base::WireField& field) {
   return true;
 }
 
-size_t BytesFieldSize(size_t size) { return size == 0 ? 0 : 1 + base::VarintSize(size) + size; }
-size_t IntegerFieldSize(int64_t number) {
-  return number == 0 ? 0 : 1 + base::VarintSize(static_cast<uint64_t>(number));
-}
-size_t EncodedSize(const KeyValueView& pair) {
-  return BytesFieldSize(pair.key.size()) + IntegerFieldSize(pair.create_revision) +
-         IntegerFieldSize(pair.mod_revision) + IntegerFieldSize(pair.version) +
-         BytesFieldSize(pair.value.size()) + IntegerFieldSize(pair.lease.value());
-}
-
 }  // namespace
 
 std::string EncodeKeyValue(const KeyValue& pair) {
@@ -66,14 +56,20 @@ std::string EncodeKeyValue(const KeyValue& pair) {
 }
 
 std::string EncodeKeyValue(const KeyValueView& pair) {
+  base::WireFields before_key, before_value, last;
+  before_key.Length(kKey, pair.key.size());
+  before_value.Integer(kCreateRevision, static_cast<uint64_t>(pair.create_revision))
+      .Integer(kModRevision, static_cast<uint64_t>(pair.mod_revision))
+      .Integer(kVersion, static_cast<uint64_t>(pair.version))
+      .Length(kValue, pair.value.size());
+  last.Integer(kLease, static_cast<uint64_t>(pair.lease.value()));
+  const std::string_view pieces[] = {before_key.bytes(), pair.key, before_value.bytes(), pair.value,
+                                     last.bytes()};
+  size_t size = 0;
+  for (const std::string_view piece : pieces) size += piece.size();
   std::string out;
-  out.reserve(EncodedSize(pair));  // exact: millions of these are kept
-  base::AppendBytesField(out, kKey, pair.key);
-  base::AppendVarintField(out, kCreateRevision, static_cast<uint64_t>(pair.create_revision));
-  base::AppendVarintField(out, kModRevision, static_cast<uint64_t>(pair.mod_revision));
-  base::AppendVarintField(out, kVersion, static_cast<uint64_t>(pair.version));
-  base::AppendBytesField(out, kValue, pair.value);
-  base::AppendVarintField(out, kLease, static_cast<uint64_t>(pair.lease.value()));
+  out.reserve(size);  // exact: millions of these are kept
+  for (const std::string_view piece : pieces) out.append(piece);
   return out;
 }
 

@@ -179,7 +179,14 @@ class CowTree {
   static int LowerBound(const Leaf* leaf, std::string_view key) {
     int low = 0;
     int high = leaf->size;
-    while (low < high) {
+    for (int step = 0; low < high; ++step) {
+      // Each entry is a cache miss. Those that the next three steps may need are loaded together.
+      for (int eighth = 1; step % 3 == 0 && eighth < 8; ++eighth) {
+        const auto* entry =
+            reinterpret_cast<const char*>(leaf->entries[low + (high - low) * eighth / 8]);
+        __builtin_prefetch(entry);
+        __builtin_prefetch(entry + 64);
+      }
       const int middle = (low + high) / 2;
       if (leaf->entries[middle]->key() < key) {
         low = middle + 1;
@@ -416,8 +423,13 @@ class CowTree {
     const int at = ChildFor(inner, entry->key());
     Child& child = inner->children[at];
     Split below;
-    child = Describe(PutIn(child.node, entry, below), child.bound);
-    if (below.right == nullptr) return inner;
+    child.node = PutIn(child.node, entry, below);
+    if (below.right == nullptr) {
+      child.counts.live += put_change_.live;
+      child.counts.dirty += put_change_.dirty;
+      return inner;
+    }
+    child = Describe(child.node, child.bound);
     const Child added = Describe(below.right, below.bound);
     if (inner->size < kInnerSize) {
       InsertAt(inner, at + 1, added);
@@ -429,7 +441,10 @@ class CowTree {
   }
 
   Node* PutInLeaf(Leaf* leaf, Entry* entry, Split& split) {
+    put_change_ = {entry->live(), entry->dirty()};
     if (const int same = FindInLeaf(leaf, entry->key()); same >= 0) {
+      put_change_.live -= (leaf->live >> same) & 1;
+      put_change_.dirty -= (leaf->dirty >> same) & 1;
       RetireEntry(leaf->entries[same]);
       leaf->entries[same] = entry;
       SetMasks(leaf, same);
@@ -594,6 +609,7 @@ class CowTree {
 
   Reclaimer& reclaimer_;
   Node* root_;
+  Counts put_change_;  // what the Put under way adds to the counts above its leaf; may wrap around
 };
 
 }  // namespace pintle::kv

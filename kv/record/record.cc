@@ -1,5 +1,7 @@
 #include "kv/record/record.h"
 
+#include <cstring>
+
 #include "absl/strings/escaping.h"
 #include "base/byte_codec.h"
 
@@ -26,11 +28,12 @@ uint64_t OrderedId(LeaseId id) { return static_cast<uint64_t>(id.value()) ^ (uin
 }  // namespace
 
 std::string RecordKey(Revision revision, bool tombstone) {
-  std::string key(1, kRecordPrefix);
-  base::AppendBigEndian64(key, static_cast<uint64_t>(revision.main));
-  base::AppendBigEndian64(key, static_cast<uint64_t>(revision.sub));
-  if (tombstone) key.push_back(kTombstoneMark);
-  return key;
+  const uint64_t numbers[] = {__builtin_bswap64(static_cast<uint64_t>(revision.main)),
+                              __builtin_bswap64(static_cast<uint64_t>(revision.sub))};
+  char key[sizeof(numbers) + 2] = {kRecordPrefix};
+  std::memcpy(key + 1, numbers, sizeof(numbers));
+  key[sizeof(key) - 1] = kTombstoneMark;
+  return {key, sizeof(key) - (tombstone ? 0 : 1)};
 }
 
 std::string FirstRecordKey(int64_t main) { return RecordKey({main, 0}, false); }

@@ -47,6 +47,16 @@ void UseNewest(const Service& service, net::GrpcCall& call, UseView& use) {
   use(**view);
 }
 
+// On the call's thread.
+void UseOutcome(const std::shared_ptr<net::GrpcCall>& call, UseApplied& use,
+                absl::StatusOr<replica::Applied>& applied) {
+  if (!applied.ok()) return call->Finish(applied.status());
+  if (call->HasRoom(0)) return use(*std::move(applied));
+  call->OnRoom(0, [call, use = std::move(use), applied = std::move(applied)]() mutable {
+    use(*std::move(applied));
+  });
+}
+
 }  // namespace
 
 void RefuseAsLearner(net::GrpcCall& call) {
@@ -141,12 +151,10 @@ void ProposeAs(const Service& service, kv::auth::Caller caller, replica::Request
       std::move(caller), kind, std::move(body),
       [call = std::move(call),
        use = std::move(use)](absl::StatusOr<replica::Applied> applied) mutable {
-        OnCallThread(call, [call, use = std::move(use), applied = std::move(applied)]() mutable {
-          if (!applied.ok()) return call->Finish(applied.status());
-          if (call->HasRoom(0)) return use(*std::move(applied));
-          call->OnRoom(0, [call, use = std::move(use), applied = std::move(applied)]() mutable {
-            use(*std::move(applied));
-          });
+        net::Executor& executor = call->executor();
+        if (executor.OnThread()) return executor.Invoke([&] { UseOutcome(call, use, applied); });
+        executor.Post([call, use = std::move(use), applied = std::move(applied)]() mutable {
+          UseOutcome(call, use, applied);
         });
       });
 }

@@ -128,16 +128,22 @@ void Range(const ServicePtr& service, const etcdserverpb::RangeRequest& request,
             std::make_shared<const kv::RangeRequest>(std::move(range)), call);
 }
 
+// ProposeThen keeps the call alive, so the callback is two references and needs no allocation.
+template <typename Result, std::string (*kEncode)(const HeaderFacts&, const Result&)>
+void ProposeAndReply(const Service& service, RequestKind kind, std::string bytes, CallPtr call) {
+  UseApplied reply = [&member = service.member, &call = *call](const replica::Applied& applied) {
+    call.Reply(kEncode(FactsOf(member), std::get<Result>(applied.result)));
+  };
+  ProposeThen(service, kind, std::move(bytes), std::move(call), std::move(reply));
+}
+
 void Put(const ServicePtr& service, etcdserverpb::PutRequest& request, std::string bytes,
          CallPtr call) {
   absl::Status bad = service->member.CheckRoom(RequestKind::kPut, bytes);
   if (bad.ok()) bad = kv::ValidatePut(ToKv(std::move(request)));
   if (!bad.ok()) return call->Finish(bad);
-  ProposeThen(*service, RequestKind::kPut, std::move(bytes), call,
-              [service, call](const replica::Applied& applied) {
-                call->Reply(EncodePutResponse(FactsOf(service->member),
-                                              std::get<kv::PutResult>(applied.result)));
-              });
+  ProposeAndReply<kv::PutResult, EncodePutResponse>(*service, RequestKind::kPut, std::move(bytes),
+                                                    std::move(call));
 }
 
 void DeleteRange(const ServicePtr& service, const etcdserverpb::DeleteRangeRequest& request,
@@ -146,11 +152,8 @@ void DeleteRange(const ServicePtr& service, const etcdserverpb::DeleteRangeReque
     call->Finish(bad);
     return;
   }
-  ProposeThen(*service, RequestKind::kDeleteRange, std::move(bytes), call,
-              [service, call](const replica::Applied& applied) {
-                call->Reply(EncodeDeleteRangeResponse(
-                    FactsOf(service->member), std::get<kv::DeleteRangeResult>(applied.result)));
-              });
+  ProposeAndReply<kv::DeleteRangeResult, EncodeDeleteRangeResponse>(
+      *service, RequestKind::kDeleteRange, std::move(bytes), std::move(call));
 }
 
 // As in etcd, a transaction whose both branches are plain ranges does not go through the log;
@@ -207,12 +210,8 @@ void Txn(const ServicePtr& service, etcdserverpb::TxnRequest& request, std::stri
   if (bad.ok()) bad = kv::ValidateTxn(txn, service->options.max_txn_ops);
   if (!bad.ok()) return call->Finish(bad);
   if (!read_only.yes) {
-    ProposeThen(*service, RequestKind::kTxn, std::move(bytes), call,
-                [service, call](const replica::Applied& applied) {
-                  call->Reply(EncodeTxnResponse(FactsOf(service->member),
-                                                std::get<kv::TxnResult>(applied.result)));
-                });
-    return;
+    return ProposeAndReply<kv::TxnResult, EncodeTxnResponse>(*service, RequestKind::kTxn,
+                                                             std::move(bytes), std::move(call));
   }
   ReadTxn(service, read_only.serializable, std::make_shared<const kv::TxnRequest>(std::move(txn)),
           call);

@@ -46,24 +46,26 @@ size_t SizeHint(const kv::DeleteRangeResult& result) { return SizeOf(result.prev
 size_t SizeHint(const kv::TxnResult& result) { return kFixedBytes * (1 + result.responses.size()); }
 
 template <typename Result>
-std::string Encode(const std::string& header, const Result& result) {
+std::string Encode(const base::WireFields& header, const Result& result) {
   std::string out;
   out.reserve(SizeHint(result));
-  AppendMessageField(out, kHeaderField, header);
+  AppendMessageField(out, kHeaderField, header.bytes());
   AppendFields(out, result);
   return out;
 }
 
-std::string HeaderOfNested(int64_t revision) {
-  std::string header;
-  AppendVarintField(header, 3, static_cast<uint64_t>(revision));
+// That of a nested response has no facts.
+base::WireFields HeaderFields(const HeaderFacts& facts, int64_t revision) {
+  base::WireFields header;
+  header.Integer(1, facts.cluster_id).Integer(2, facts.member_id);
+  header.Integer(3, static_cast<uint64_t>(revision)).Integer(4, facts.raft_term);
   return header;
 }
 
 // The number of an answer's variant in ResponseOp is its place in TxnOpResult, from 1.
 std::string EncodeNested(const kv::TxnOpResult& response) {
   const auto one = [](const auto& result) {
-    return Encode(HeaderOfNested(result.revision), result);
+    return Encode(HeaderFields({}, result.revision), result);
   };
   std::string out;
   std::string body;
@@ -94,29 +96,24 @@ HeaderFacts FactsOf(const replica::LocalMember& member) {
 }
 
 std::string EncodeHeader(const HeaderFacts& facts, int64_t revision) {
-  std::string header;
-  AppendVarintField(header, 1, facts.cluster_id);
-  AppendVarintField(header, 2, facts.member_id);
-  AppendVarintField(header, 3, static_cast<uint64_t>(revision));
-  AppendVarintField(header, 4, facts.raft_term);
-  return header;
+  return std::string(HeaderFields(facts, revision).bytes());
 }
 
 std::string EncodeRangeResponse(const HeaderFacts& facts, const kv::RangeResult& result) {
-  return Encode(EncodeHeader(facts, result.revision), result);
+  return Encode(HeaderFields(facts, result.revision), result);
 }
 
 std::string EncodePutResponse(const HeaderFacts& facts, const kv::PutResult& result) {
-  return Encode(EncodeHeader(facts, result.revision), result);
+  return Encode(HeaderFields(facts, result.revision), result);
 }
 
 std::string EncodeDeleteRangeResponse(const HeaderFacts& facts,
                                       const kv::DeleteRangeResult& result) {
-  return Encode(EncodeHeader(facts, result.revision), result);
+  return Encode(HeaderFields(facts, result.revision), result);
 }
 
 std::string EncodeTxnResponse(const HeaderFacts& facts, const kv::TxnResult& result) {
-  return Encode(EncodeHeader(facts, result.revision), result);
+  return Encode(HeaderFields(facts, result.revision), result);
 }
 
 std::string EncodeHeaderOnly(const HeaderFacts& facts, int64_t revision) {

@@ -47,15 +47,16 @@ EventMessages::EventMessages(const HeaderFacts& facts, watch::Batch batch, size_
   constexpr size_t kMark = 2;
   if (batch_.events.empty()) return;
   AppendMessageField(header_, kHeader, EncodeHeader(facts, batch_.revision));
+  size_t total = 0;
+  for (const watch::Delivered& event : batch_.events) total += EncodedSize(event);
+  events_.reserve(total);
   Part part;
-  for (size_t i = 0; i < batch_.events.size(); ++i) {
-    const size_t size = EncodedSize(batch_.events[i]);
+  for (const watch::Delivered& event : batch_.events) {
+    const size_t size = EncodedSize(event);
     const size_t with_it = header_.size() + kLongestId + kMark + part.bytes + size;
-    if (fragment_bytes > 0 && i > part.first && with_it >= fragment_bytes) {
-      parts_.push_back(part);
-      part = {.first = i, .end = i, .bytes = 0};
-    }
-    part.end = i + 1;
+    if (fragment_bytes > 0 && part.bytes > 0 && with_it >= fragment_bytes)
+      parts_.push_back(std::exchange(part, {.offset = events_.size()}));
+    AppendMessageField(events_, kEvents, *event.encoded);
     part.bytes += size;
   }
   parts_.push_back(part);
@@ -63,15 +64,11 @@ EventMessages::EventMessages(const HeaderFacts& facts, watch::Batch batch, size_
 
 void EventMessages::AppendTo(std::string& out, int64_t watch_id) const {
   for (const Part& part : parts_) {
-    std::string own;  // between header and events
-    AppendVarintField(own, kWatchId, static_cast<uint64_t>(watch_id));
-    AppendVarintField(own, kFragment, part.end < batch_.events.size() ? 1 : 0);
-    out += net::GrpcPrefix(header_.size() + own.size() + part.bytes);
-    out += header_;
-    out += own;
-    for (size_t i = part.first; i < part.end; ++i) {
-      AppendMessageField(out, kEvents, *batch_.events[i].encoded);
-    }
+    base::WireFields own;  // between header and events
+    own.Integer(kWatchId, static_cast<uint64_t>(watch_id))
+        .Integer(kFragment, &part == &parts_.back() ? 0 : 1);
+    out += net::GrpcPrefix(header_.size() + own.bytes().size() + part.bytes);
+    out.append(header_).append(own.bytes()).append(events_, part.offset, part.bytes);
   }
 }
 

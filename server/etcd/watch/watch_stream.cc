@@ -313,11 +313,13 @@ bool WatchStream::Send(int64_t feed_id, Feed& feed) {
       return true;
     }
     std::string piece;
+    if (feed.watches.size() > 1)
+      piece.reserve(std::min(2 * kPieceBytes, feed.watches.size() * messages.bytes()));
     size_t count = 0;
     for (; next != feed.watches.end() && piece.size() < kPieceBytes; ++next) {
       messages.AppendTo(piece, *next);
       count += messages.count();
-      watches_.at(*next).quiet = false;
+      if (progress_timer_ != nullptr) watches_.at(*next).quiet = false;
     }
     if (!call_->SendFramed(std::move(piece), count)) return false;
   }

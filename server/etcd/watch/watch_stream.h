@@ -44,7 +44,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   struct Watch {
     int64_t feed = 0;
     bool progress_notify = false;
-    bool quiet = true;  // nothing sent since the last periodic notification
+    bool quiet = true;  // nothing sent since the last periodic notification, if there are any
   };
   // What the events of a watch depend on.
   struct Wanted {

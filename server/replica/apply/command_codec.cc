@@ -1,5 +1,7 @@
 #include "server/replica/apply/command_codec.h"
 
+#include <google/protobuf/arena.h>
+
 #include <memory>
 #include <utility>
 
@@ -59,7 +61,10 @@ kv::TxnOp OpToKv(etcdserverpb::RequestOp& op) {
 
 template <typename Proto>
 absl::StatusOr<kv::Command> Decode(std::string_view body) {
-  Proto message;
+  // The parts of a usual transaction fit, and cost no allocation.
+  alignas(8) char block[2048];
+  google::protobuf::Arena arena(block, sizeof(block));
+  Proto& message = *google::protobuf::Arena::CreateMessage<Proto>(&arena);
   if (!message.ParseFromArray(body.data(), static_cast<int>(body.size()))) {
     return absl::InvalidArgumentError(
         absl::StrCat("log entry is not a valid ", message.GetTypeName(), " message"));

@@ -74,7 +74,8 @@ absl::Status LogWriter::DropOld() {
 
 bool LogWriter::Step() {
   const ThreadRole::Scope role(kLogThread);
-  for (PersistJob& job : queue_.TakeAll()) {
+  queue_.TakeAll(taken_);
+  for (PersistJob& job : taken_) {
     if (job.number != raft::ReadyNumber{}) {
       jobs_.push_back(std::move(job));
     } else if (!storage::DieUnlessOk(DropOld(), "removing old WAL segments")) {

@@ -12,6 +12,7 @@
 #include <deque>
 #include <functional>
 #include <optional>
+#include <vector>
 
 #include "raft/ready.h"
 #include "server/replica/loop/batch_queue.h"
@@ -56,6 +57,7 @@ class LogWriter {
   Driver& driver_;
   BatchQueue<PersistJob> queue_;
   Observer observer_;
+  std::vector<PersistJob> taken_;    // from the queue, which gets its capacity back
   std::deque<PersistJob> jobs_;      // taken, not yet part of a write
   std::optional<PersistJob> write_;  // taken, not yet durable
   std::atomic<bool> waits_for_room_{false};
