@@ -74,8 +74,9 @@ def megabytes(pid: int, field: str = "VmRSS") -> float:
 class Store(deploy.Cluster):
     """Pintle or etcd, without the Kubernetes API and with the same flags. `tls`: mutual TLS for clients and peers."""
 
-    def __init__(self, directory: str, program: str, members: int, tls: bool) -> None:
+    def __init__(self, directory: str, program: str, members: int, tls: bool, flags: Sequence[str] = ()) -> None:
         self.program = program
+        self.flags = flags
         self.stem = f"{os.path.abspath(directory)}/certs/{deploy.ETCD_CLIENT}"
         super().__init__(directory, members, secure=tls)
 
@@ -94,7 +95,7 @@ class Store(deploy.Cluster):
 
     def member_arguments(self, i: int) -> list[str]:
         common = [flag for flag in super().member_arguments(i)[1:] if not flag.startswith(("--api-", "--keyring"))]
-        return [self.program, *common, "--log-level=error", QUOTA,
+        return [self.program, *common, "--log-level=error", QUOTA, *self.flags,
                 *self.tls_flags("--trusted-ca-file", "--cert-file", "--key-file"),
                 *self.tls_flags("--peer-trusted-ca-file", "--peer-cert-file", "--peer-key-file"),
                 *(["--client-cert-auth", "--peer-client-cert-auth"] if self.secure else [])]

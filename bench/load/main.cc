@@ -47,12 +47,12 @@ void Print(const Options& options, const std::string& trouble, const Result& res
         "\"per_second\":%.1f,"
         "\"p50_us\":%.0f,\"p99_us\":%.0f,\"max_us\":%.0f,\"server_cpu_us_per_op\":%.3f,"
         "\"server_switches_per_op\":%.2f,\"own_cpu_us_per_op\":%.3f,\"server_rss_bytes\":%ld,"
-        "\"while\":\"%s\",\"rounds\":%.2f,\"watched_events\":%ld}\n",
+        "\"while\":\"%s\",\"rounds\":%.2f,\"watched_events\":%ld,\"loop_cpu_us_per_op\":%.3f}\n",
         options.workload.c_str(), options.clients, static_cast<long>(result.operations),
         static_cast<long>(result.errors), result.seconds, rate, result.latency.Percentile(0.5),
         result.latency.Percentile(0.99), result.latency.max(), cpu, switches, own_cpu,
         static_cast<long>(result.server_rss_bytes), trouble.c_str(), result.trouble_rounds,
-        static_cast<long>(result.watched_events));
+        static_cast<long>(result.watched_events), result.loop_cpu_seconds * 1e6 / operations);
     return;
   }
   if (!trouble.empty())
@@ -121,6 +121,7 @@ int Main(int argc, char** argv) {
   net::ClientTlsFlags tls;
   double seconds = 10;
   double warmup = 1;
+  double trouble_seconds = 0;
   CLI::App app(kDescription, "pintle-bench");
   app.add_option("workload", options.workload, "Workload: put, range, txn, watch or keepalive")
       ->required()
@@ -153,6 +154,8 @@ int Main(int argc, char** argv) {
   app.add_flag("--lease-keys", options.lease_keys, "Attach one key to each lease");
   app.add_option("--while", options.trouble, "Measure again under this background load")
       ->check(CLI::IsMember(Trouble::Kinds()));
+  app.add_option("--while-seconds", trouble_seconds,
+                 "Longest second measurement (default: --seconds)");
   app.add_option("--seed", options.seed, "Random seed")->capture_default_str();
   app.add_option("--server-pids", options.server_pids, "Server PIDs, for CPU and RSS figures")
       ->delimiter(',');
@@ -173,6 +176,7 @@ int Main(int argc, char** argv) {
   options.endpoints = *std::move(parsed);
   options.connections = std::min(options.connections, options.clients);
   options.duration = absl::Seconds(seconds);
+  options.trouble_duration = absl::Seconds(trouble_seconds > 0 ? trouble_seconds : seconds);
   options.warmup = absl::Seconds(warmup);
   if (options.workload == "range") options.fill = std::max(options.fill, options.keys);
 

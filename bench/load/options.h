@@ -34,6 +34,7 @@ struct Options {
   int64_t lease_ttl_seconds = 3600;
   bool lease_keys = false;
   std::string trouble;  // what the puts are measured beside, once they were alone (trouble.h)
+  absl::Duration trouble_duration;  // at most
   uint64_t seed = 1;
   std::vector<pid_t> server_pids;
   bool json = false;

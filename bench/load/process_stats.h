@@ -5,14 +5,16 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
 namespace pintle::bench {
 
 struct ProcessStats {
-  double cpu_seconds = 0;  // user and system, all threads, all pids together
-  int64_t switches = 0;    // voluntary, of the threads that are there, all pids together
-  int64_t rss_bytes = 0;   // the largest of them
+  double cpu_seconds = 0;                // user and system, all threads, all pids together
+  std::map<pid_t, double> loop_seconds;  // CPU time of the thread named "loop"
+  int64_t switches = 0;   // voluntary, of the threads that are there, all pids together
+  int64_t rss_bytes = 0;  // the largest of them
 };
 
 // Pids that are gone count as zero.

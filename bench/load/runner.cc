@@ -104,7 +104,8 @@ absl::StatusOr<Result> Runner::Measure() {
   const absl::Time start = absl::Now();
   BlockOnThread([this] { measuring_ = true; });
   if (trouble_ == nullptr) absl::SleepFor(options_.duration);
-  while (trouble_ != nullptr && !trouble_->over() && absl::Now() < start + options_.duration) {
+  while (trouble_ != nullptr && !trouble_->over() &&
+         absl::Now() < start + options_.trouble_duration) {
     absl::SleepFor(kTroubleLook);
   }
   Result result;
@@ -117,6 +118,11 @@ absl::StatusOr<Result> Runner::Measure() {
   const double own_cpu = OwnCpuSeconds() - own_before;
   const ProcessStats after = ReadProcessStats(options_.server_pids);
   result.server_cpu_seconds = after.cpu_seconds - before.cpu_seconds;
+  for (const auto& [pid, seconds] : after.loop_seconds) {
+    if (before.loop_seconds.contains(pid))
+      result.loop_cpu_seconds =
+          std::max(result.loop_cpu_seconds, seconds - before.loop_seconds.at(pid));
+  }
   result.server_switches = after.switches - before.switches;
   result.own_cpu_seconds = own_cpu;
   result.server_rss_bytes = after.rss_bytes;
@@ -171,16 +177,13 @@ absl::Status Runner::CallAll(const char* what, int64_t count, const std::string&
   BlockOnThread([&] {
     for (size_t i = 0; i < kSetUpInFlight; ++i) call(i % channels_.size());
   });
-  const absl::Time deadline = absl::Now() + kSetUpTimeout;
-  for (bool finished = false; !finished;) {
+  for (bool finished = false; !finished;) {  // each call has a deadline
     absl::SleepFor(absl::Milliseconds(200));
     BlockOnThread([&] { finished = done >= next && (next >= count || !failure.ok()); });
     if (show_progress) {
       std::fprintf(stderr, "\r%s: %ld of %ld", what, static_cast<long>(done),
                    static_cast<long>(count));
     }
-    if (absl::Now() > deadline)
-      failure = absl::DeadlineExceededError("timed out creating the initial data");
   }
   if (show_progress) std::fprintf(stderr, "\n");
   return failure;

@@ -29,6 +29,7 @@ struct Result {
   double seconds = 0;
   Histogram latency;              // µs
   double server_cpu_seconds = 0;  // while measuring, like the next two
+  double loop_cpu_seconds = 0;    // of the busiest main loop, the leader's; 0 for etcd
   int64_t server_switches = 0;
   double own_cpu_seconds = 0;
   int64_t server_rss_bytes = 0;
