@@ -114,6 +114,18 @@ void AddTlsFlags(CLI::App& app, net::ClientTlsFlags& tls) {
       ->envname("ETCDCTL_INSECURE_SKIP_TLS_VERIFY");
 }
 
+void AddWatchAndLeaseFlags(CLI::App& app, Options& options) {
+  app.add_option("--watchers", options.watchers, "watch: watcher count")->capture_default_str();
+  app.add_option("--watch-connections", options.watch_connections, "watch: number of streams")
+      ->capture_default_str();
+  app.add_flag("--prev-kv-watch", options.prev_kv_watch, "Keep a prev_kv watch open on all keys");
+  app.add_option("--leases", options.leases, "Leases to grant first (keepalive renews them)")
+      ->capture_default_str();
+  app.add_option("--lease-ttl", options.lease_ttl_seconds, "Lease TTL in seconds")
+      ->capture_default_str();
+  app.add_flag("--lease-keys", options.lease_keys, "Attach one key to each lease");
+}
+
 int Main(int argc, char** argv) {
   LetServersGoFirst();
   Options options;
@@ -143,15 +155,7 @@ int Main(int argc, char** argv) {
       ->capture_default_str();
   app.add_flag("--serializable", options.serializable, "range: use serializable (local) reads");
   app.add_option("--limit", options.range_limit, "range: keys per page")->capture_default_str();
-  app.add_option("--watchers", options.watchers, "watch: watcher count")->capture_default_str();
-  app.add_option("--watch-connections", options.watch_connections, "watch: number of streams")
-      ->capture_default_str();
-  app.add_flag("--prev-kv-watch", options.prev_kv_watch, "Keep a prev_kv watch open on all keys");
-  app.add_option("--leases", options.leases, "Leases to grant first (keepalive renews them)")
-      ->capture_default_str();
-  app.add_option("--lease-ttl", options.lease_ttl_seconds, "Lease TTL in seconds")
-      ->capture_default_str();
-  app.add_flag("--lease-keys", options.lease_keys, "Attach one key to each lease");
+  AddWatchAndLeaseFlags(app, options);
   app.add_option("--while", options.trouble, "Measure again under this background load")
       ->check(CLI::IsMember(Trouble::Kinds()));
   app.add_option("--while-seconds", trouble_seconds,

@@ -173,7 +173,8 @@ class MigrateCommand {
       if (finding.level == Finding::Level::kWarning) Say("warning: " + finding.text);
       if (finding.level != Finding::Level::kObstacle) continue;
       if (resumed && (finding.topic == "disk" || finding.topic == "health")) continue;
-      return absl::FailedPreconditionError(absl::StrCat(finding.text, ". ", state, "; see pintle migrate check"));
+      return absl::FailedPreconditionError(
+          absl::StrCat(finding.text, ". ", state, "; see pintle migrate check"));
     }
     return absl::OkStatus();
   }

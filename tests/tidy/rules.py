@@ -66,7 +66,7 @@ MAY_INCLUDE = [
 # Inside these directories a layer includes only itself and the layers before it. "." is the directory's own files.
 # Every layer is one directory, so no two directories include each other.
 LAYERS = {
-    "kv/": [".", "auth", "record", "hash", "index", "mvcc"],
+    "kv/": [".", "auth", "record", "index", "hash", "mvcc"],
     "net/": ["io", "tls", "http", "http2", "grpc", ".", "client"],
     "client/controllers/": ["framework", "deployment", "replicaset", "disruption", "endpoints", "garbagecollector",
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],

@@ -1,7 +1,6 @@
 #include "server/replica/integrity/kv_hashes.h"
 
 #include <algorithm>
-#include <ranges>
 #include <utility>
 
 #include "base/status_macros.h"
@@ -156,8 +155,11 @@ void KvHashes::KeepDigests(const std::shared_ptr<Job>& job) {
 
 void KvHashes::DropOldDigests() {
   size_t count = 0;
-  for (Compaction& each : std::views::reverse(compactions_)) {
-    if (each.digests && (count += each.digests->size()) > max_digests_) each.digests.reset();
+  for (const Compaction& each : compactions_) count += each.digests ? each.digests->size() : 0;
+  for (Compaction& each : compactions_) {
+    if (count <= max_digests_) return;
+    if (each.digests) count -= each.digests->size();
+    each.digests.reset();
   }
 }
 
