@@ -295,6 +295,15 @@ TEST_F(RetentionTest, AFollowersNeedCountsWithinAllBytes) {
   EXPECT_LT(first, 60u);
 }
 
+TEST(LogRetentionTest, GrowsWithTheStoreWithinTheMemoryLimit) {
+  constexpr int64_t kGibibyte = int64_t{1} << 30;
+  const LogRetention usual, large{.max_large_store_bytes = 2 * kGibibyte};
+  EXPECT_EQ(ForStoreOf(kGibibyte, large).most_bytes, usual.most_bytes);
+  EXPECT_EQ(ForStoreOf(8 * kGibibyte, large).most_bytes, kGibibyte);
+  EXPECT_EQ(ForStoreOf(64 * kGibibyte, large).most_bytes, 2 * kGibibyte);
+  EXPECT_EQ(ForStoreOf(64 * kGibibyte, usual).most_bytes, usual.most_bytes);
+}
+
 TEST(FirstNeededTest, WhoIsThereOrGetsASnapshotCounts) {
   raft::Status status;
   EXPECT_EQ(FirstNeeded(status), raft::kMaxIndex);
