@@ -137,7 +137,8 @@ std::vector<Flag> MemberFlags() {
        Number(&Config::max_txn_ops, 0, 100000)},
       {"snapshot-catchup-entries",
        "5000",
-       "Number of log entries kept for lagging followers; more are kept, up to 256 MiB, while a "
+       "Number of log entries kept for lagging followers; more are kept, within a size limit, "
+       "while a "
        "connected follower needs them. A follower that needs older entries receives a snapshot.",
        false,
        Number(&Config::snapshot_catchup_entries, 0, kAny),
