@@ -19,6 +19,8 @@ namespace pintle::server::backup {
 namespace {
 
 constexpr char kAuthNotEnabled[] = "etcdserver: authentication is not enabled";
+// The disk is often a member's, whose log would wait while the kernel writes gigabytes at once.
+constexpr uint64_t kMaxDirtyBytes = uint64_t{256} << 10;
 
 // Writes what comes, all but the hash at its end.
 class SnapshotWriter {
@@ -40,7 +42,9 @@ class SnapshotWriter {
     PINTLE_RETURN_IF_ERROR(file_.WriteAt(written_, std::span(&piece, 1)));
     written_ += piece.size();
     progress_("saving", written_, written_ + response.remaining_bytes());
-    return absl::OkStatus();
+    if (written_ - written_out_ < kMaxDirtyBytes) return absl::OkStatus();
+    const uint64_t from = std::exchange(written_out_, written_);
+    return file_.WriteOut(from, written_ - from);
   }
 
   absl::Status Finish() {
@@ -58,6 +62,7 @@ class SnapshotWriter {
   Sha256 hash_;
   std::string stored_hash_;
   uint64_t written_ = 0;
+  uint64_t written_out_ = 0;
 };
 
 // One call, on an I/O thread that also writes: what does not fit on the disk yet stays with the
