@@ -189,6 +189,18 @@ TEST_F(TransferTest, NoneBeginsWhileOneIsInstalled) {
   ExpectInstalled();
 }
 
+TEST_F(TransferTest, TheSenderWaitsForASlowInstallation) {
+  sender_.Begin(kFollower, frozen_, 1);
+  DeliverAll();
+  for (uint32_t tick = 0; tick < 3 * SnapshotSender::kGiveUpTicks; ++tick) {
+    Tick(1);
+    DeliverAll();
+  }
+  ExpectInstalled();
+  EXPECT_EQ(stores_, 1);
+  ExpectCounts(1, 0, 1, 0);
+}
+
 TEST_F(TransferTest, ADamagedStreamInstallsNothingAndIsToldToRaftAfterAPause) {
   sender_.Begin(kFollower, frozen_, 1);
   std::string bytes = *pieces_.front().data;

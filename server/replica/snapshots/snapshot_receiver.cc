@@ -9,15 +9,16 @@
 namespace pintle::server::replica {
 
 void SnapshotReceiver::Take(raft::MemberId from, const raft::InstallSnapshot& piece) {
-  // Asked again when that is over; whoever is still needed then gets an answer.
-  if (transfer_ && transfer_->installing) return;
   const bool known = transfer_ && transfer_->id == piece.transfer_id && transfer_->from == from;
   if (!known) {
+    // Asked again when that is over; whoever is still needed then gets an answer.
+    if (transfer_ && transfer_->installing) return;
     if (piece.offset != 0) return output_.Respond(from, {.transfer_id = piece.transfer_id});
     if (const absl::Status begun = Begin(from, piece.transfer_id); !begun.ok()) return Fail(begun);
   }
   transfer_->silent_ticks = 0;
-  if (piece.offset == transfer_->next_offset) {
+  // Loading a large store takes longer than the sender waits, so its repetitions are answered.
+  if (!transfer_->installing && piece.offset == transfer_->next_offset) {
     if (const absl::Status fed = Feed(piece); !fed.ok()) return Fail(fed);
     if (transfer_->installing) return;
   }
