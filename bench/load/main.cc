@@ -47,12 +47,14 @@ void Print(const Options& options, const std::string& trouble, const Result& res
         "\"per_second\":%.1f,"
         "\"p50_us\":%.0f,\"p99_us\":%.0f,\"max_us\":%.0f,\"server_cpu_us_per_op\":%.3f,"
         "\"server_switches_per_op\":%.2f,\"own_cpu_us_per_op\":%.3f,\"server_rss_bytes\":%ld,"
-        "\"while\":\"%s\",\"rounds\":%.2f,\"watched_events\":%ld,\"loop_cpu_us_per_op\":%.3f}\n",
+        "\"while\":\"%s\",\"rounds\":%.2f,\"watched_events\":%ld,\"loop_cpu_us_per_op\":%.3f,"
+        "\"apply_cpu_us_per_op\":%.3f}\n",
         options.workload.c_str(), options.clients, static_cast<long>(result.operations),
         static_cast<long>(result.errors), result.seconds, rate, result.latency.Percentile(0.5),
         result.latency.Percentile(0.99), result.latency.max(), cpu, switches, own_cpu,
         static_cast<long>(result.server_rss_bytes), trouble.c_str(), result.trouble_rounds,
-        static_cast<long>(result.watched_events), result.loop_cpu_seconds * 1e6 / operations);
+        static_cast<long>(result.watched_events), result.leader.loop * 1e6 / operations,
+        result.leader.apply * 1e6 / operations);
     return;
   }
   if (!trouble.empty())

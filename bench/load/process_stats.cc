@@ -28,14 +28,14 @@ int64_t SwitchesOf(pid_t pid) {
   return switches;
 }
 
-double LoopSecondsOf(pid_t pid) {
+double ThreadSecondsOf(pid_t pid, std::string_view thread) {
   std::error_code gone;
   const std::filesystem::path tasks("/proc/" + std::to_string(pid) + "/task");
   for (const auto& task : std::filesystem::directory_iterator(tasks, gone)) {
     std::string name;
     double nanoseconds = 0;
     std::ifstream(task.path() / "comm") >> name;
-    if (name == "loop" && std::ifstream(task.path() / "schedstat") >> nanoseconds)
+    if (name == thread && std::ifstream(task.path() / "schedstat") >> nanoseconds)
       return nanoseconds / 1e9;
   }
   return 0;
@@ -59,7 +59,7 @@ ProcessStats ReadProcessStats(const std::vector<pid_t>& pids) {
     int64_t system = 0;
     rest >> user >> system;
     stats.cpu_seconds += static_cast<double>(user + system) / tick;
-    stats.loop_seconds[pid] = LoopSecondsOf(pid);
+    stats.threads[pid] = {ThreadSecondsOf(pid, "loop"), ThreadSecondsOf(pid, "apply")};
     stats.switches += SwitchesOf(pid);
     std::ifstream statm("/proc/" + std::to_string(pid) + "/statm");
     int64_t total = 0;

@@ -10,9 +10,15 @@
 
 namespace pintle::bench {
 
+// The CPU time of the two threads through which every write passes.
+struct ThreadSeconds {
+  double loop = 0;
+  double apply = 0;
+};
+
 struct ProcessStats {
-  double cpu_seconds = 0;                // user and system, all threads, all pids together
-  std::map<pid_t, double> loop_seconds;  // CPU time of the thread named "loop"
+  double cpu_seconds = 0;  // user and system, all threads, all pids together
+  std::map<pid_t, ThreadSeconds> threads;
   int64_t switches = 0;   // voluntary, of the threads that are there, all pids together
   int64_t rss_bytes = 0;  // the largest of them
 };

@@ -118,10 +118,11 @@ absl::StatusOr<Result> Runner::Measure() {
   const double own_cpu = OwnCpuSeconds() - own_before;
   const ProcessStats after = ReadProcessStats(options_.server_pids);
   result.server_cpu_seconds = after.cpu_seconds - before.cpu_seconds;
-  for (const auto& [pid, seconds] : after.loop_seconds) {
-    if (before.loop_seconds.contains(pid))
-      result.loop_cpu_seconds =
-          std::max(result.loop_cpu_seconds, seconds - before.loop_seconds.at(pid));
+  for (const auto& [pid, now] : after.threads) {
+    if (!before.threads.contains(pid)) continue;
+    const ThreadSeconds& then = before.threads.at(pid);
+    if (now.loop - then.loop > result.leader.loop)
+      result.leader = {now.loop - then.loop, now.apply - then.apply};
   }
   result.server_switches = after.switches - before.switches;
   result.own_cpu_seconds = own_cpu;

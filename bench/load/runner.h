@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "bench/load/histogram.h"
 #include "bench/load/options.h"
+#include "bench/load/process_stats.h"
 #include "bench/load/trouble.h"
 #include "net/client/grpc_client.h"
 #include "net/server.h"
@@ -29,7 +30,7 @@ struct Result {
   double seconds = 0;
   Histogram latency;              // µs
   double server_cpu_seconds = 0;  // while measuring, like the next two
-  double loop_cpu_seconds = 0;    // of the busiest main loop, the leader's; 0 for etcd
+  ThreadSeconds leader;           // of the member with the busiest main loop; 0 for etcd
   int64_t server_switches = 0;
   double own_cpu_seconds = 0;
   int64_t server_rss_bytes = 0;
