@@ -23,8 +23,9 @@ bool IsHashCheck(const raft::Entry& entry) {
          proposal.kind == RequestKind::kHashCheck;
 }
 
-// Entries that the replica thread applies in one go: some milliseconds' worth.
-constexpr size_t kMostHere = 2000;
+// A larger batch is worth the hand-over: applying is half of the loop's work for a put, and the
+// loop can replicate the next batch meanwhile.
+constexpr size_t kMostHere = 32;
 
 // While this much waits for the store thread, no entry is applied, or nothing is compacted.
 constexpr size_t kEntriesWaitAtBytes = storage::WriteBehind::kMostWaitingBytes;

@@ -1,10 +1,10 @@
 // ApplyWorker: committed entries on their way into the store, in order.
 //
-// Two threads do it, never at once. What is quick, and needs nothing from the disk, the replica
+// Two threads do it, never at once. A few quick entries that need nothing from the disk the replica
 // thread applies itself, as a hand-over costs more than the work. Everything else waits for the
-// apply thread, and whatever comes behind it too: entries that take long, tasks that need the store
-// to stand still, slices of compaction. So raft and its heartbeats wait for none of them. While the
-// store's queue is full, entries wait here.
+// apply thread, and whatever comes behind it too: large batches, entries that take long, tasks that
+// need the store to stand still, slices of compaction. So raft and its heartbeats wait for none of
+// them. While the store's queue is full, entries wait here.
 //
 // Threads: Take from the replica thread; Step from the apply thread (the simulator's only one);
 // queue(), GoOn and applied_index() from any.
