@@ -41,7 +41,7 @@ Transition Leader::CheckQuorum(Core& core) {
     if (member == core.id()) return true;
     return peers_.at(member).progress.recently_active();
   });
-  for (auto& [id, peer] : peers_) peer.progress.set_recently_active(false);
+  for (auto& [id, peer] : peers_) peer.progress.QuorumChecked();
   return heard == VoteResult::kWon ? Transition::kStay : Transition::kStepDown;
 }
 

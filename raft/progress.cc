@@ -111,6 +111,7 @@ PeerStatus Progress::GetStatus(MemberId id) const {
   status.match_index = match_index_;
   status.next_index = next_index_;
   status.recently_active = recently_active_;
+  status.responsive = recently_active_ || active_before_check_;
   status.inflight_messages = inflights_.messages();
   status.inflight_bytes = inflights_.bytes();
   status.snapshot_index = snapshot_index_;

@@ -63,6 +63,10 @@ class Progress {
   // Heard from since the last check of the quorum.
   bool recently_active() const { return recently_active_; }
   void set_recently_active(bool active) { recently_active_ = active; }
+  void QuorumChecked() {
+    active_before_check_ = recently_active_;
+    recently_active_ = false;
+  }
 
   // A message (perhaps without entries) is due: because there are entries and room, because the
   // commit index moved, or because a probe is wanted.
@@ -113,6 +117,7 @@ class Progress {
   Index next_index_;
   Index sent_commit_index_;
   bool recently_active_ = false;
+  bool active_before_check_ = false;
   // Probe: the question is asked, wait for an answer or a heartbeat.
   bool probe_sent_ = false;
   // Replicate: send a message even if nothing is new or the window is full; a refusal reveals what

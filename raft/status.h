@@ -80,6 +80,8 @@ struct PeerStatus {
   bool learner = false;
   // No member any more: it is only told so.
   bool departing = false;
+  // Heard within one to two election timeouts. Unlike recently_active, it survives a quorum check.
+  bool responsive = false;
 };
 
 struct Status {

@@ -63,6 +63,27 @@ TEST_F(RawNodeTest, NothingToDoAtTheStart) {
   EXPECT_FALSE(node_->HasReady());
 }
 
+TEST_F(RawNodeTest, AFollowerStaysResponsiveAcrossQuorumChecks) {
+  constexpr MemberId kSilent{3};
+  Start(3);
+  node_->Campaign();
+  node_->Step({kPeer, kSelf, Term{1}, RequestVoteResponse{.pre_vote = true, .granted = true}});
+  Drain();
+  node_->Step({kPeer, kSelf, Term{1}, RequestVoteResponse{.granted = true}});
+  Drain();
+  node_->Step({kSilent, kSelf, Term{1}, HeartbeatResponse{}});
+  const uint32_t timeout = Config().election_ticks;
+  for (uint32_t tick = 1; tick <= 3 * timeout; ++tick) {
+    node_->Step({kPeer, kSelf, Term{1}, HeartbeatResponse{}});
+    node_->Tick();
+    Drain();
+    const Status status = node_->GetStatus();
+    ASSERT_EQ(status.peers.size(), 2U);
+    for (const PeerStatus& peer : status.peers)
+      EXPECT_EQ(peer.responsive, peer.id == kPeer || tick < 2 * timeout) << "tick " << tick;
+  }
+}
+
 TEST_F(RawNodeTest, PromisesWaitForTheDisk) {
   Start(3);
   node_->Step({kPeer, kSelf, Term{3}, RequestVote{.last_entry = {}}});

@@ -319,11 +319,10 @@ TEST(LogRetentionTest, GrowsWithTheStoreWithinTheMemoryLimit) {
 TEST(FirstNeededTest, WhoIsThereOrGetsASnapshotCounts) {
   raft::Status status;
   EXPECT_EQ(FirstNeeded(status), raft::kMaxIndex);
-  status.peers = {
-      {.id = raft::MemberId(2), .match_index = raft::Index(50), .recently_active = true},
-      {.id = raft::MemberId(3), .match_index = raft::Index(9)}};
+  status.peers = {{.id = raft::MemberId(2), .match_index = raft::Index(50), .responsive = true},
+                  {.id = raft::MemberId(3), .match_index = raft::Index(9)}};
   EXPECT_EQ(FirstNeeded(status), raft::Index(51));
-  status.peers[1].recently_active = true;
+  status.peers[1].responsive = true;
   EXPECT_EQ(FirstNeeded(status), raft::Index(10));
   status.peers[1].behind_log = true;
   EXPECT_EQ(FirstNeeded(status), raft::Index(51));

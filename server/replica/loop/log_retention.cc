@@ -16,7 +16,7 @@ raft::Index FirstNeeded(const raft::Status& status) {
   for (const raft::PeerStatus& peer : status.peers) {
     if (peer.snapshot_index != raft::Index{0}) {
       first = std::min(first, peer.snapshot_index + 1);
-    } else if (peer.recently_active && !peer.behind_log && !peer.departing) {
+    } else if (peer.responsive && !peer.behind_log && !peer.departing) {
       first = std::min(first, peer.match_index + 1);
     }
   }
