@@ -40,6 +40,13 @@ class RawNodeTest : public testing::Test {
       }
     }
   }
+  void BecomeLeader() {
+    node_->Campaign();
+    node_->Step({kPeer, kSelf, Term{1}, RequestVoteResponse{.pre_vote = true, .granted = true}});
+    Drain();
+    node_->Step({kPeer, kSelf, Term{1}, RequestVoteResponse{.granted = true}});
+    Drain();
+  }
   void FollowInTerm(uint64_t term) {
     node_->Step({kPeer, kSelf, Term{term}, Heartbeat{}});
     Drain();
@@ -66,11 +73,7 @@ TEST_F(RawNodeTest, NothingToDoAtTheStart) {
 TEST_F(RawNodeTest, AFollowerStaysResponsiveAcrossQuorumChecks) {
   constexpr MemberId kSilent{3};
   Start(3);
-  node_->Campaign();
-  node_->Step({kPeer, kSelf, Term{1}, RequestVoteResponse{.pre_vote = true, .granted = true}});
-  Drain();
-  node_->Step({kPeer, kSelf, Term{1}, RequestVoteResponse{.granted = true}});
-  Drain();
+  BecomeLeader();
   node_->Step({kSilent, kSelf, Term{1}, HeartbeatResponse{}});
   const uint32_t timeout = Config().election_ticks;
   for (uint32_t tick = 1; tick <= 3 * timeout; ++tick) {
@@ -342,11 +345,7 @@ TEST_F(RawNodeTest, WhoIsConnectedAgainHearsOfItsLeaderAtOnce) {
   Start(3);
   node_->ReportReachable(kPeer);
   EXPECT_FALSE(node_->HasReady());
-  node_->Campaign();
-  node_->Step({kPeer, kSelf, Term{1}, RequestVoteResponse{.pre_vote = true, .granted = true}});
-  Drain();
-  node_->Step({kPeer, kSelf, Term{1}, RequestVoteResponse{.granted = true}});
-  Drain();
+  BecomeLeader();
   node_->ReportReachable(kPeer);
   node_->ReportReachable(MemberId{9});  // no member
   const Ready ready = node_->TakeReady();
@@ -357,11 +356,7 @@ TEST_F(RawNodeTest, WhoIsConnectedAgainHearsOfItsLeaderAtOnce) {
 
 TEST_F(RawNodeTest, LeaderIgnoresAnAcknowledgementOfWhatItDoesNotHave) {
   Start(3);
-  node_->Campaign();
-  node_->Step({kPeer, kSelf, Term{1}, RequestVoteResponse{.pre_vote = true, .granted = true}});
-  Drain();
-  node_->Step({kPeer, kSelf, Term{1}, RequestVoteResponse{.granted = true}});
-  Drain();
+  BecomeLeader();
   ASSERT_EQ(node_->soft_state().role, Role::kLeader);
   node_->Step({kPeer, kSelf, Term{1}, AppendEntriesResponse{.match_index = Index{7}}});
   EXPECT_EQ(node_->commit_index(), Index{0});
