@@ -1,4 +1,4 @@
-// The release and commit that this binary was built from, as "pintle-0.1.0+<40 hex digits>".
+// The release and commit that this binary was built from, as "pintle-1.0.0+<40 hex digits>".
 // server/kube/CMakeLists.txt generates the definition.
 #pragma once
 
