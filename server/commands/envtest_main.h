@@ -1,5 +1,5 @@
 // The command `pintle envtest`, and the two programs behind the directory that it prints:
-// `pintle envtest etcd` and `pintle envtest kube-apiserver` (docs/envtest.md).
+// `pintle envtest etcd` and `pintle envtest kube-apiserver` (docs/controllers.md).
 //
 // Main thread, before any other exists. Exit status: 0 done, 1 failed, 2 usage.
 #pragma once

@@ -6,7 +6,7 @@
 //
 // Compaction affects all keys. A store on which the API was never used is left alone. Without an
 // explicit interval, so is a store that may predate this default and holds other clients' keys
-// (docs/upgrades.md); a marker key records that a store is not of that kind.
+// (docs/kubernetes-api.md); a marker key records that a store is not of that kind.
 //
 // Threads: NoteApiUse and PlanMarker on any; the rest runs on Start's executor, which stops before
 // this is destroyed.

@@ -32,8 +32,7 @@ std::string UnreconciledWarning(const Resource& resource, const UpstreamControll
     return resource.unobeyed;
   if (upstream.AreRunning(view, now)) return {};
   if (resource.reconciler == Reconciler::kAddOn) return resource.unobeyed;
-  return StrCat(resource.unobeyed,
-                "; run upstream's controllers instead (docs/upstream-controllers.md)");
+  return StrCat(resource.unobeyed, "; run upstream's controllers instead (docs/workloads.md)");
 }
 
 }  // namespace pintle::server::kube

@@ -482,7 +482,7 @@ TEST_F(FaceTest, WarnsOfWhatIsOnlyStored) {
   ASSERT_EQ(created->status(), 201) << created->body();
   EXPECT_EQ(created->headers().Get("warning"),
             "299 - \"Pintle stores Jobs, but its controllers do not run them; run upstream's "
-            "controllers instead (docs/upstream-controllers.md)\"");
+            "controllers instead (docs/workloads.md)\"");
   // The labels of its pods have the name and uid that it was given.
   const Json object = created->json();
   const Json& labels = object["spec"]["template"]["metadata"]["labels"];
