@@ -1,5 +1,5 @@
 """Upstream's kube-controller-manager and kube-scheduler on a local cluster, with two simulated nodes: the processes behind
-deploy/up --controllers upstream (docs/upstream-controllers.md)."""
+deploy/up --controllers upstream (docs/workloads.md)."""
 
 import os
 import shutil

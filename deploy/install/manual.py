@@ -121,7 +121,7 @@ both a flag and its variable is an error. With a configuration file, all other f
 
 This page is generated from `pintle --help` by `deploy/install/manual.py build/release/pintle docs/configuration.md`.
 
-For flags that behave differently from etcd's, or are ignored or not supported, see [flags compared with etcd](flags.md).
+For flags that behave differently from etcd's, or are ignored or not supported, see [flags compared with etcd](etcd-compatibility.md#flags-that-differ).
 """
 
 

@@ -181,13 +181,11 @@ class CommandLine(unittest.TestCase):
             self.assertIn("--listen-client-urls 'http://localhost:2379'", done.stdout)
 
     def test_the_page_about_flags_says_what_help_says(self):
-        with open(os.path.join(ROOT, "docs", "flags.md"), encoding="utf-8") as f:
+        with open(os.path.join(ROOT, "docs", "etcd-compatibility.md"), encoding="utf-8") as f:
             page = f.read()
         done = subprocess.run([deploy.BINARY, "--help"], capture_output=True, text=True, timeout=30, check=True)
-        for heading, section in (("## Accepted but ignored", "Accepted but ignored:"),
-                                 ("## Not supported", "Not supported (only the default value is accepted):"),
-                                 ("## Kubernetes API", "Kubernetes API:"),
-                                 ("## Pintle-specific", "Pintle-specific:")):
+        for heading, section in (("## Ignored flags", "Accepted but ignored:"),
+                                 ("## Unsupported flags", "Not supported (only the default value is accepted):")):
             rows = re.findall(r"^\| (`.*?) \|", page[page.index(heading):].split("\n## ")[0], re.M)
             written = {name for row in rows for name in re.findall(r"`([a-z0-9-]+)`", row)}
             text = done.stdout[done.stdout.index("\n" + section) + 1:].split("\n\n")[0]

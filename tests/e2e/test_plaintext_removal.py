@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The procedure of docs/encryption.md: a secret stored before encryption leaves history, the store, the WAL and new backups."""
+"""The procedure of docs/keys.md: a secret stored before encryption leaves history, the store, the WAL and new backups."""
 
 import base64
 import json

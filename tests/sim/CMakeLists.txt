@@ -23,7 +23,7 @@ set_tests_properties(sim_same_seed_same_hash PROPERTIES TIMEOUT 300 LABELS "sim;
 # The command that runs fresh ones, on a program that breaks in every way.
 add_test(NAME sim_soak_command COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/soak_test.py)
 set_tests_properties(sim_soak_command PROPERTIES TIMEOUT 120 LABELS sim)
-# The bugs that show that all this can fail still fit into the sources (docs/canaries.md).
+# The bugs that show that all this can fail still fit into the sources (tests/canaries.md).
 add_test(NAME sim_canary_patches COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/canary_patches.py)
 add_test(NAME sim_canary_patches_can_fail COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/canary_patches_test.py)
 set_tests_properties(sim_canary_patches sim_canary_patches_can_fail PROPERTIES TIMEOUT 60 LABELS sim)
