@@ -37,6 +37,8 @@ class InstalledClient(ClusterTest):
         run("cmake", "--install", BUILD, "--component", "client", "--prefix", cls.prefix + "-before-a-move")
         os.rename(cls.prefix + "-before-a-move", cls.prefix)
         shutil.copytree(EXAMPLE, source)
+        with open(f"{source}/CMakeLists.txt", "a") as file:
+            file.write("find_package(Pintle 0.1 REQUIRED)\n")  # what projects from before 1.0 ask for
         run("cmake", "-S", source, "-B", build, "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={cls.prefix}",
             "-DCMAKE_CXX_FLAGS=-Wall -Werror")
         run("cmake", "--build", build)
