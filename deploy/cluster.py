@@ -146,10 +146,12 @@ def http_get(url, timeout=3.0, tls=None):
 class Process:
     """One child that may outlive us: found again by its pid file."""
 
-    def __init__(self, name, folder, arguments):
+    def __init__(self, name, folder, arguments, identifying=None):
+        """`identifying`: how many arguments after the program's name tell it from other processes; None for all."""
         self.name = name
         self.folder = folder
         self.arguments = arguments
+        self.identifying = identifying
         self.pid_file = os.path.join(folder, f"{name}.pid")
         self.log_file = os.path.join(folder, f"{name}.log")
         self.child = None
@@ -165,7 +167,7 @@ class Process:
                 command = f.read().decode(errors="replace").split("\0")
         except (OSError, ValueError):
             return None
-        return pid if command[1:-1] == self.arguments[1:] else None
+        return pid if command[1:-1][:self.identifying] == self.arguments[1:][:self.identifying] else None
 
     def start(self, environment=None):
         os.makedirs(self.folder, exist_ok=True)

@@ -34,8 +34,9 @@ class UpstreamControllers:
         self.cluster = cluster
         self.server = server or cluster.api_url(0)
         self.credentials = os.path.join(cluster.folder, credentials)
-        # A process is recognized by its arguments, so stop() needs no directory of programs.
-        self.programs = [Process(name, cluster.folder, [name, *self.flags(name)]) for name in PROGRAMS]
+        # A process is recognized by its kubeconfig, so stop() needs no directory of programs, and also finds one that an
+        # earlier release started with other flags.
+        self.programs = [Process(name, cluster.folder, [name, *self.flags(name)], identifying=1) for name in PROGRAMS]
         self.nodes = Process("nodes", cluster.folder, [*cluster.controllers_arguments(), "--controllers="])
         self.processes = [self.nodes, *self.programs]
 

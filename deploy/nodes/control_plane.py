@@ -75,6 +75,6 @@ class Controllers(UpstreamControllers):
     def flags(self, program: str) -> list[str]:
         flags = super().flags(program)
         if program == MANAGER:
-            flags += ["--allocate-node-cidrs", f"--cluster-cidr={PODS}", "--controllers=*,tokencleaner",
+            flags += ["--allocate-node-cidrs", f"--cluster-cidr={PODS}", "--controllers=*,bootstrapsigner,tokencleaner",
                       "--node-monitor-grace-period=20s", "--node-monitor-period=2s"]
         return flags
