@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 """Makes a container image from the Debian package: the package's files under /usr, this machine's copies of the libraries
-that they need, and nothing else. The program is also installed as etcd.
+that they need, and the public CAs. As in etcd's image, /usr/local/bin has etcd, which is Pintle, and etcd's own tools.
 
-  deploy/install/image.py PACKAGE.deb IMAGE.tar    writes an OCI archive (`ctr image import`) and prints its name
+  deploy/install/image.py PACKAGE.deb IMAGE.tar [TOOLS]    writes the archive and prints its name
+
+The archive is for `ctr image import` and `docker load`. TOOLS is the directory that deploy/fetch-etcd prints (default: 3.5's).
 
 The same package on the same machine gives the same bytes.
 """
@@ -13,18 +15,25 @@ import hashlib
 import io
 import json
 import os
+import re
 import sys
 import tarfile
 import tempfile
+from pathlib import Path
 
 sys.dont_write_bytecode = True
 from libraries import copyright_file, libraries, owner, run  # noqa: E402
 
 NAME = "localhost/pintle/etcd"  # kubeadm wants the last part to be "etcd"
 GO_ARCHITECTURES = {"ppc64el": "ppc64le"}  # where Debian's name differs
-ACCOUNTS = {"etc/passwd": "root:x:0:0:root:/root:/sbin/nologin\n", "etc/group": "root:x:0:\n"}
-FOLDERS = {"tmp": 0o1777, "var/lib/etcd": 0o700}
-LINKS = {"bin": "usr/bin", "lib": "usr/lib", "lib64": "usr/lib64", "usr/bin/etcd": "pintle"}
+TEXTS = {"etc/passwd": "root:x:0:0:root:/root:/sbin/nologin\n", "etc/group": "root:x:0:\n",
+         "etc/nsswitch.conf": "hosts: files dns\n"}
+FOLDERS = {"tmp": 0o1777, "var/lib/etcd": 0o755}  # any user may start in the working directory
+LINKS = {"bin": "usr/bin", "lib": "usr/lib", "lib64": "usr/lib64", "usr/bin/etcd": "pintle",
+         "usr/local/bin/etcd": "../../bin/pintle"}
+CA_BUNDLE = "etc/ssl/certs/ca-certificates.crt"
+PUBLIC_CAS = "/usr/share/ca-certificates/mozilla"  # not this machine's bundle, which may include private CAs
+FETCH_ETCD = Path(__file__).resolve().parents[1] / "fetch-etcd"
 
 
 def library_files(programs: list[str]) -> dict[str, str]:
@@ -35,6 +44,28 @@ def library_files(programs: list[str]) -> dict[str, str]:
         if package := owner(library):
             files[f"usr/share/doc/{package}/copyright"] = copyright_file(package)
     return files
+
+
+def tool_files(tools: str) -> dict[str, str]:
+    """Path in the image → file on this machine. etcd 3.4 has no etcdutl."""
+    files = {"usr/local/bin/etcdctl": f"{tools}/etcdctl",
+             "usr/share/doc/etcd-client/copyright": f"{tools}/../share/doc/etcd-client/copyright"}
+    if os.path.exists(f"{tools}/etcdutl"):
+        files["usr/local/bin/etcdutl"] = f"{tools}/etcdutl"
+    return files
+
+
+def public_cas() -> bytes:
+    if not (files := sorted(Path(PUBLIC_CAS).glob("*.crt"))):
+        raise SystemExit("the package ca-certificates is not installed")
+    return b"".join(file.read_bytes() for file in files)
+
+
+def image_tag(root: str, package: str) -> str:
+    """etcd's version, by which kubeadm chooses flags, and then the release: 3.7.1-pintle.1.0.0."""
+    etcd = run(f"{root}/usr/bin/pintle", "--version").splitlines()[0].split()[-1]
+    release = run("dpkg-deb", "-f", package, "Version").strip().split(":")[-1]
+    return re.sub(r"[^\w.-]", "-", f"{etcd}-pintle.{release}")  # no "+" or "~" in tags
 
 
 class Layer:
@@ -60,15 +91,17 @@ class Layer:
             self.add(name, 0o755 if os.access(path, os.X_OK) else 0o644, tarfile.REGTYPE, file.read())
 
 
-def make_layer(root: str) -> bytes:
+def make_layer(root: str, tools: str) -> bytes:
     layer = Layer()
     for name, mode in FOLDERS.items():
         layer.add(name, mode, tarfile.DIRTYPE)
     for name, target in LINKS.items():
         layer.add(name, 0o777, tarfile.SYMTYPE, link=target)
-    for name, text in ACCOUNTS.items():
+    for name, text in TEXTS.items():
         layer.add(name, 0o644, tarfile.REGTYPE, text.encode())
-    files = library_files(glob.glob(f"{root}/usr/bin/*"))
+    layer.add(CA_BUNDLE, 0o644, tarfile.REGTYPE, public_cas())
+    files = library_files(glob.glob(f"{root}/usr/bin/*")) | tool_files(tools)
+    files["usr/share/doc/ca-certificates/copyright"] = copyright_file("ca-certificates")
     for folder, _, names in os.walk(os.path.join(root, "usr")):
         files |= {os.path.relpath(os.path.join(folder, name), root): os.path.join(folder, name) for name in names}
     for name in sorted(files):
@@ -84,38 +117,45 @@ def digest(data: bytes) -> str:
 def write_image(archive: str, layer: bytes, name: str, architecture: str) -> None:
     """https://github.com/opencontainers/image-spec: layout, index, manifest, configuration, layer."""
     out = Layer()
+    paths = {}
 
     def blob(kind: str, data: bytes) -> dict[str, object]:
-        out.add("blobs/" + digest(data).replace(":", "/"), 0o644, tarfile.REGTYPE, data)
+        paths[kind] = "blobs/" + digest(data).replace(":", "/")
+        out.add(paths[kind], 0o644, tarfile.REGTYPE, data)
         return {"mediaType": f"application/vnd.oci.image.{kind}", "digest": digest(data), "size": len(data)}
 
     platform: dict[str, object] = {"architecture": architecture, "os": "linux"}
     config = {**platform, "rootfs": {"type": "layers", "diff_ids": [digest(layer)]},
-              "config": {"Env": ["PATH=/usr/local/bin:/usr/bin:/bin"], "Cmd": ["etcd"], "WorkingDir": "/var/lib/etcd",
+              "config": {"Env": ["PATH=/usr/local/bin:/usr/bin:/bin", f"SSL_CERT_FILE=/{CA_BUNDLE}"],
+                         "Cmd": ["/usr/local/bin/etcd"], "WorkingDir": "/var/lib/etcd",
                          "ExposedPorts": {"2379/tcp": {}, "2380/tcp": {}}}}
     manifest = {"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json",
                 "config": blob("config.v1+json", json.dumps(config).encode()),
-                "layers": [blob("layer.v1.tar+gzip", gzip.compress(layer, 6, mtime=0))]}
+                "layers": [blob("layer.v1.tar+gzip", gzip.compress(layer, 1, mtime=0))]}
     named = {**blob("manifest.v1+json", json.dumps(manifest).encode()), "platform": platform,
              "annotations": {"io.containerd.image.name": name, "org.opencontainers.image.ref.name": name.split(":")[1]}}
     index = {"schemaVersion": 2, "manifests": [named]}
     out.add("index.json", 0o644, tarfile.REGTYPE, json.dumps(index).encode())
     out.add("oci-layout", 0o644, tarfile.REGTYPE, b'{"imageLayoutVersion": "1.0.0"}')
+    # Docker's classic image store reads this file instead of the index.
+    docker = [{"Config": paths["config.v1+json"], "RepoTags": [name], "Layers": [paths["layer.v1.tar+gzip"]]}]
+    out.add("manifest.json", 0o644, tarfile.REGTYPE, json.dumps(docker).encode())
     out.tar.close()
     with open(archive, "wb") as file:
         file.write(out.bytes.getvalue())
 
 
 def main() -> int:
-    if len(sys.argv) != 3:
+    if len(sys.argv) not in (3, 4):
         print(__doc__, file=sys.stderr)
         return 2
-    package, archive = sys.argv[1:]
-    version = run("dpkg-deb", "-f", package, "Version").strip().replace("+", "-")  # no "+" in tags
+    package, archive = sys.argv[1:3]
+    tools = sys.argv[3] if sys.argv[3:] else run(str(FETCH_ETCD), "3.5").strip()
     architecture = run("dpkg-deb", "-f", package, "Architecture").strip()
     with tempfile.TemporaryDirectory() as root:
         run("dpkg-deb", "-x", package, root)
-        write_image(archive, make_layer(root), f"{NAME}:{version}", GO_ARCHITECTURES.get(architecture, architecture))
+        write_image(archive, make_layer(root, tools), f"{NAME}:{image_tag(root, package)}",
+                    GO_ARCHITECTURES.get(architecture, architecture))
     print(archive)
     return 0
 

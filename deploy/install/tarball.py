@@ -39,7 +39,7 @@ def relocate(root: Path) -> Path:
     for unit in (prefix / "lib/systemd/system").iterdir():
         unit.write_text(unit.read_text().replace("/usr/", "/usr/local/"))
     # Only a template, so that unpacking an upgrade cannot overwrite the configuration.
-    (root / "etc/pintle").rename(prefix / "share/pintle")
+    (root / "etc/pintle/pintle.yaml").rename(prefix / "share/pintle/pintle.yaml")
     (prefix / "share/zsh/vendor-completions").rename(prefix / "share/zsh/site-functions")
     return prefix
 

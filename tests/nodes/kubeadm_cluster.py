@@ -87,7 +87,7 @@ class KubeadmTest(unittest.TestCase):
 
     def pintle(self, machine, *arguments):
         if not machine.path("/root/pintle").exists():
-            with tarfile.open(max(pintle_image().parent.glob("pintle_*.tar.gz"))) as archive:
+            with tarfile.open(str(pintle_image()).replace("pintle-image_", "pintle_") + ".gz") as archive:
                 archive.extractall(machine.path("/root"))
                 machine.path("/root/" + archive.getnames()[0]).rename(machine.path("/root/pintle"))
         return machine.run("/root/pintle/bin/pintle", *arguments, timeout=900)

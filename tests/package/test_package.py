@@ -37,6 +37,7 @@ zpty -r z out '*status*' && print $out
 class PackageTest(unittest.TestCase):
     machine: Machine
     package: str
+    release: str
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -44,9 +45,11 @@ class PackageTest(unittest.TestCase):
         cls.addClassCleanup(cls.machine.stop)
         folder = tempfile.mkdtemp(prefix="pintle-package-")
         cls.addClassCleanup(shutil.rmtree, folder)
+        os.environ["DPKG_DEB_COMPRESSOR_LEVEL"] = "0"  # xz's default level takes longer than the rest of the packaging
         for file in guide.build_package(BUILD, folder, "--image"):
             shutil.copy(file, cls.machine.root + "/root")
         cls.package, = glob.glob(cls.machine.root + "/root/pintle_*.deb")
+        cls.release = os.path.basename(cls.package).split("_")[1]
         cls.machine.run("apt-get update", network=True)
 
     def follow(self, heading: str) -> str:
@@ -74,6 +77,26 @@ class PackageTest(unittest.TestCase):
         self.assertIn("\nauto-compaction-retention: 1h\n", self.machine.run("cat /etc/pintle/pintle.yaml"))
         self.machine.run("pintle-bench --help")
         self.assertNotIn("enabled ", self.machine.run("systemctl list-unit-files 'pintle-*'"))
+
+    def test_01_version_is_the_release_and_later_than_etcds_numbers(self) -> None:
+        self.assertIn(f"Pintle Version: pintle-{self.release}+", self.machine.run("pintle --version"))
+        self.assertEqual(self.version(), "1:" + self.release)
+        self.machine.run(f"dpkg --compare-versions {self.version()} gt 3.7.1+git20991231000000.fffffff")
+
+    def test_01_what_the_documentation_names_is_installed(self) -> None:
+        pages = [page for directory in ("doc/pintle", "pintle")
+                 for page in glob.glob(f"{self.machine.root}/usr/share/{directory}/**/*.md", recursive=True)]
+        self.assertLessEqual({*os.listdir(ROOT + "/docs"), "SECURITY.md"},
+                             set(os.listdir(self.machine.root + "/usr/share/doc/pintle")))
+        named = []
+        for page in pages:
+            with open(page, encoding="utf-8") as file:
+                text = file.read()
+            links = re.findall(r'(?:\]\(|src="|href=")([^)"#:\s]+)[)"#]', text)
+            named += [os.path.join(os.path.dirname(page), link) for link in links]
+            named += [self.machine.root + path for path in re.findall(r"/usr/share/(?:doc/)?pintle[\w/.*-]*\w", text)]
+        self.assertGreater(len(named), 100)
+        self.assertEqual([path for path in named if not glob.glob(path)], [])
 
     def test_02_backups_are_rotated_only_after_a_success(self) -> None:
         def files() -> list[str]:
@@ -153,7 +176,7 @@ class PackageTest(unittest.TestCase):
     def test_08_takes_over_etcds_data(self) -> None:
         self.machine.run("apt install ./pintle_*.deb etcd-server", network=True)
         self.machine.run("etcdctl put greeting 'from etcd'")
-        self.follow("Migrate from etcd")
+        self.machine.shell(guide.blocks("from-etcd.md", "Migrate to the package's unit")[0])
         self.assertEqual(self.get("greeting"), "from etcd")
         self.machine.run("apt purge pintle etcd-server; rm -rf /var/lib/etcd")
 
@@ -174,7 +197,11 @@ class PackageTest(unittest.TestCase):
 
     def test_09_image_runs_kubeadms_manifest(self) -> None:
         """What kubelet would do of it: command, folders of the host, the host's network, and then the probes."""
-        image = self.follow("Run it in place of kubeadm's etcd").splitlines()[-1]
+        image, = re.findall(r"(?m)^localhost/\S+$", self.follow("Run it in place of kubeadm's etcd"))
+        self.assertRegex(image, rf"^localhost/pintle/etcd:3\.\d+\.\d+-pintle\.{re.escape(self.release)}$")
+        with open(os.path.join(ROOT, "deploy", "chart", "Chart.yaml"), encoding="utf-8") as file:
+            self.assertIn(f"\nversion: {self.release}\nappVersion: {image.split(':')[1]} ", file.read())
+        self.assertIn(image, guide.read("install.md"))
         with open(os.path.join(HERE, "etcd.yaml"), encoding="utf-8") as file:
             manifest = file.read()
         command = re.findall(r"^    - (etcd|--\S+)$", manifest, re.M)
@@ -188,7 +215,9 @@ class PackageTest(unittest.TestCase):
                 f"exec 3<>/dev/tcp/127.0.0.1/2381; printf 'GET {path} HTTP/1.0\\r\\n\\r\\n' >&3; head -1 <&3", check=False))
         pki = "/etc/kubernetes/pki/etcd"
         flags = f"--endpoints https://127.0.0.1:2379 --cacert {pki}/ca.crt --cert {pki}/server.crt --key {pki}/server.key"
-        self.machine.run(f"etcdctl {flags} put from client")
+        inside = "ctr --namespace k8s.io tasks exec --exec-id {0} etcd /usr/local/bin/{0}"
+        self.assertIn("Pintle Version: ", self.machine.run(inside.format("etcd") + " --version"))
+        self.machine.run(f"{inside.format('etcdctl')} {flags} put from client")
         self.assertEqual(self.get("from", flags), "client")
         self.machine.run("test -d /var/lib/etcd/member; ctr --namespace k8s.io tasks kill --signal SIGTERM etcd")
         wait_for("the container's end", lambda: self.machine.run("systemctl is-active kubelet", check=False).strip() != "active")

@@ -1,0 +1,88 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{- include "pintle.labels" . | nindent 4 }}
+spec:
+  replicas: 3
+  serviceName: {{ .Release.Name }}-members
+  podManagementPolicy: Parallel  # no member is ready before a second one runs
+  selector:
+    matchLabels: {{- include "pintle.labels" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "pintle.labels" . | nindent 8 }}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false  # a Service named etcd would add ETCD_* variables
+      imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
+      nodeSelector: {{ toJson .Values.nodeSelector }}
+      tolerations: {{ toJson .Values.tolerations }}
+      {{- if .Values.affinity }}
+      affinity: {{ toJson .Values.affinity }}
+      {{- else }}
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - weight: 100
+            podAffinityTerm:
+              topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {{- include "pintle.labels" . | nindent 18 }}
+      {{- end }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+      - name: pintle
+        image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+        imagePullPolicy: {{ .Values.image.pullPolicy }}
+        command: [pintle, member, run]  # a member that has lost its volume replaces itself
+        env:
+        - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+        {{- range $flag, $value := mergeOverwrite (include "pintle.settings" . | fromYaml) .Values.settings }}
+        - name: ETCD_{{ $flag | upper | replace "-" "_" }}
+          {{- /* toJson, as Helm would print a large number with an exponent. */}}
+          value: {{ ternary $value (toJson $value) (kindIs "string" $value) | quote }}
+        {{- end }}
+        {{- if not .Values.insecure }}
+        - {name: ETCDCTL_CACERT, value: /var/lib/etcd/data/fixtures/keyring/etcd-ca.crt}
+        - {name: ETCDCTL_CERT, value: /var/lib/etcd/data/fixtures/keyring/etcd.crt}
+        - {name: ETCDCTL_KEY, value: /var/lib/etcd/data/fixtures/keyring/etcd.key}
+        {{- end }}
+        ports:
+        - {name: client, containerPort: 2379}
+        - {name: peer, containerPort: 2380}
+        - {name: metrics, containerPort: 2381}
+        # Ready means caught up and voting, so a rolling update never takes a second member away.
+        readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 2, timeoutSeconds: 5}
+        startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 900}
+        livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 8}
+        resources: {{ toJson .Values.resources }}
+        securityContext:
+          allowPrivilegeEscalation: false
+          readOnlyRootFilesystem: true
+          capabilities: {drop: [ALL]}
+        volumeMounts:
+        - {name: data, mountPath: /var/lib/etcd}
+        - {name: tmp, mountPath: /tmp}
+        {{- if not .Values.insecure }}
+        - {name: keyrings, mountPath: /etc/pintle, readOnly: true}
+        {{- end }}
+      volumes:
+      - {name: tmp, emptyDir: {}}
+      {{- if not .Values.insecure }}
+      - {name: keyrings, secret: {secretName: {{ include "pintle.keyringSecret" . | quote }}, defaultMode: 0440}}
+      {{- end }}
+  volumeClaimTemplates:
+  - metadata: {name: data}
+    spec:
+      accessModes: [ReadWriteOnce]
+      resources: {requests: {storage: {{ .Values.storage.size | quote }}}}
+      {{- with .Values.storage.className }}
+      storageClassName: {{ quote . }}
+      {{- end }}

@@ -1,0 +1,26 @@
+image:
+  repository: localhost/pintle/etcd
+  tag: ""                # default: the chart's appVersion
+  pullPolicy: IfNotPresent
+  pullSecrets: []        # example: [{name: my-registry}]
+
+# Mutual TLS needs a Secret with the keys RELEASE-0.keyring to RELEASE-2.keyring, from `pintle certs`.
+keyringSecret: ""        # default: RELEASE-keyrings
+# Plain HTTP without keyrings: every pod that reaches the members can read and change all data.
+insecure: false
+# Also serve the Kubernetes API on the Service's port 6443. Needs keyrings.
+kubernetesApi: false
+
+storage:                 # of each member; Kubernetes does not let an upgrade change these
+  size: 8Gi
+  className: ""          # default: the cluster's
+
+# More flags, without the dashes. Example: {auto-compaction-retention: 1h, quota-backend-bytes: 4294967296}
+settings: {}
+
+resources:               # a member sizes its caches by the memory limit
+  requests: {cpu: 100m, memory: 256Mi}
+  limits: {memory: 2Gi}
+nodeSelector: {}
+tolerations: []
+affinity: {}             # default: different nodes, if possible
