@@ -21,4 +21,5 @@ pintle_sources(pintle_member
     store/leveldb_manifest.cc
     store/leveldb_overrides.cc
     store/leveldb_state.cc
+    store/leveldb_tables.cc
     store/write_behind.cc)

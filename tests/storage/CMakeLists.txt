@@ -5,7 +5,7 @@ pintle_test(storage_test
   THREADED)
 
 pintle_test(leveldb_backend_test
-  SOURCES leveldb_backend_test.cc store_reopen_test.cc
+  SOURCES leveldb_backend_test.cc disk_writes_test.cc store_reopen_test.cc
   DEPS pintle_member
   THREADED)
 # ThreadSanitizer sees the key comparisons in Debian's LevelDB, but not the atomics of its lock-free memtable.

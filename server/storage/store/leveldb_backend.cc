@@ -7,6 +7,8 @@
 #include <leveldb/options.h>
 #include <leveldb/write_batch.h>
 
+#include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -36,6 +38,24 @@ std::string KeyAt(absl::uint128 position) {
   std::string key;
   for (int shift = 120; shift >= 0; shift -= 8) key.push_back(static_cast<char>(position >> shift));
   return key;
+}
+
+// The lowest position whose KeyAt is greater than `key` and all keys that share its position.
+absl::uint128 PositionAbove(std::string key) {
+  key.resize(sizeof(absl::uint128));
+  absl::uint128 position = 0;
+  for (const char byte : key) position = position << 8 | static_cast<uint8_t>(byte);
+  return position + 1;
+}
+
+RecordChanges RecordChangesOf(const kv::BackendBatch& batch) {
+  RecordChanges changes = RecordChanges::kNone;
+  for (const kv::BackendBatch::Op& op : batch.ops) {
+    if (LeveldbState::Holds(op.key)) continue;
+    if (op.value == nullptr) return RecordChanges::kDeletions;
+    changes = RecordChanges::kPuts;
+  }
+  return changes;
 }
 
 leveldb::Slice ToSlice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
@@ -304,6 +324,13 @@ void LeveldbBackend::RemoveUnfinishedTables() {
 
 absl::Status LeveldbBackend::Apply(const kv::BackendBatch& batch) {
   PINTLE_RETURN_IF_ERROR(failure_);
+  // A compaction's deletions span all revisions. New records that shared their tables would push
+  // them down the levels, and every table below would be rewritten (docs/decisions/0025).
+  const RecordChanges changes = RecordChangesOf(batch);
+  const RecordChanges held = env_->memtable_changes();
+  if (changes != RecordChanges::kNone && held != RecordChanges::kNone && changes != held) {
+    PINTLE_RETURN_IF_ERROR(Write(nullptr));
+  }
   leveldb::WriteBatch writes;
   for (const kv::BackendBatch::Op& op : batch.ops) {
     if (LeveldbState::Holds(op.key)) continue;
@@ -321,6 +348,7 @@ absl::Status LeveldbBackend::Apply(const kv::BackendBatch& batch) {
     state_.Set(op.key, op.value);
     state_bytes_written_ += op.key.size() + (op.value == nullptr ? 0 : op.value->size());
   }
+  if (changes != RecordChanges::kNone) env_->set_memtable_changes(changes);
   if (batch.sequence) env_->SetApplied(batch.sequence);
   base::FaultPoint("store.after_apply");
   if (state_.bytes() > kMostStateBytes) return GiveStateATable();
@@ -394,25 +422,32 @@ absl::Status LeveldbBackend::RewriteNext(RewriteCursor& cursor) {
   const absl::uint128 last = cursor.next;
   cursor.done = last == 0;
   if (cursor.done) return absl::OkStatus();
+  // After the flush, which waits for a merge that may have begun under an older snapshot. A pass
+  // that continues on a reopened backend takes all tables for old again.
+  LeveldbTables& tables = env_->tables();
+  if (last == RewriteCursor().next || !tables.marked()) tables.MarkAllOld();
   // Records and state never share a table (leveldb_state.h).
-  absl::uint128 first = last >= kFirstStatePosition ? kFirstStatePosition : absl::uint128(0);
+  absl::uint128 first = last > kFirstStatePosition ? kFirstStatePosition : absl::uint128(0);
   const uint64_t step_bytes = kMemtablesPerRewrite * options_.write_buffer_bytes;
   const uint64_t remaining = BytesBetween(first, last);
   for (absl::uint128 above = last; remaining > step_bytes && above - first > 1;) {
     const absl::uint128 middle = first + ((above - first) >> 1);
     (BytesBetween(middle, last) > step_bytes ? first : above) = middle;
   }
-  cursor.next = first == 0 ? first : first - 1;
-  return remaining == 0 ? absl::OkStatus() : RewriteRange(KeyAt(first), KeyAt(last));
+  cursor.next = first;
+  if (remaining != 0) PINTLE_RETURN_IF_ERROR(RewriteRange(KeyAt(first), KeyAt(last)));
+  // A table of deletions is merged whole, so the step may have rewritten far more than its range.
+  const std::optional<std::string> next = tables.NextToRewrite(KeyAt(first));
+  cursor.next = next ? std::min(first, PositionAbove(*next)) : 0;
+  return absl::OkStatus();
 }
 
 // CompactRange rewrites a table of the deepest level only if one above overlaps it, but a value and
-// its deletion may share that table. Writing both ends of the range as they are makes the overlap.
+// its deletion may share that table. Writing one key of each table as it is makes the overlap.
 absl::Status LeveldbBackend::RewriteRange(const std::string& first, const std::string& last) {
-  const leveldb::Slice ends[] = {first, last};
   leveldb::WriteBatch unchanged;
-  for (const leveldb::Slice& key : ends) {
-    const auto value = TableReader(*env_, *db_, CheckedReads()).Get(ToView(key));
+  for (const std::string& key : env_->tables().KeysInOldTables(first, last)) {
+    const auto value = TableReader(*env_, *db_, CheckedReads()).Get(key);
     if (value.ok()) {
       unchanged.Put(key, *value);
     } else if (absl::IsNotFound(value.status())) {

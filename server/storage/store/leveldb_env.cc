@@ -136,6 +136,7 @@ leveldb::Status LeveldbEnv::NewWritableFile(const std::string& name, leveldb::Wr
     return leveldb::Status::OK();
   }
   *file = MakeSinkFile(*this).release();
+  memtable_changes_ = RecordChanges::kNone;
   // While LevelDB is being opened the state is on its way into a table.
   std::string front = LeveldbLog(first_batch_ ? first_batch_(next_sequence_) : LeveldbBatch(1, {}));
   const std::lock_guard lock(mutex_);
@@ -147,6 +148,9 @@ leveldb::Status LeveldbEnv::NewWritableFile(const std::string& name, leveldb::Wr
 // is needed, and not earlier, as versions before it would read two of them.
 absl::Status LeveldbEnv::BeforeEdit(std::string_view edit) {
   manifest_bytes_ += edit.size();
+  std::optional<TableChanges> changes = TablesOfEdit(edit);
+  if (!changes) return absl::InternalError("LevelDB wrote a MANIFEST edit in an unknown format");
+  tables_.Apply(*std::move(changes));
   const uint64_t named = LogOfEdit(edit);
   std::string name;
   std::string front;

@@ -38,8 +38,12 @@
 #include "kv/types.h"
 #include "server/storage/file_system.h"
 #include "server/storage/store/leveldb_files.h"
+#include "server/storage/store/leveldb_tables.h"
 
 namespace pintle::server::storage {
+
+// What a batch or a memtable does to records.
+enum class RecordChanges { kNone, kPuts, kDeletions };
 
 class LeveldbEnv final : public leveldb::Env, private FileWatch {
  public:
@@ -54,6 +58,11 @@ class LeveldbEnv final : public leveldb::Env, private FileWatch {
   void SetFirstBatch(FirstBatch first_batch) { first_batch_ = std::move(first_batch); }
   // Whether what was opened had such a batch. (Versions before them had the state in tables.)
   bool found_first_batch() const { return found_first_batch_; }
+
+  // The writing thread: what the current memtable holds. Each new one starts with kNone.
+  RecordChanges memtable_changes() const { return memtable_changes_; }
+  void set_memtable_changes(RecordChanges changes) { memtable_changes_ = changes; }
+  LeveldbTables& tables() { return tables_; }
 
   // The writing thread: everything up to here is in LevelDB now.
   void SetApplied(kv::Sequence sequence);
@@ -122,10 +131,12 @@ class LeveldbEnv final : public leveldb::Env, private FileWatch {
   std::atomic<bool> locked_by_another_{false};
   std::atomic<bool> frozen_{false};
   std::atomic<uint64_t> manifest_bytes_{0};
+  LeveldbTables tables_;
 
   FirstBatch first_batch_;
   // The writing thread, and who opens.
   uint64_t next_sequence_ = 1;
+  RecordChanges memtable_changes_ = RecordChanges::kNone;
   uint64_t manifest_log_ = 0;  // as of the opening
   bool misses_log_ = false;    // LevelDB has not looked for it yet
   bool found_first_batch_ = false;

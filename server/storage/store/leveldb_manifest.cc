@@ -70,8 +70,17 @@ Edit ParseEdit(std::string_view bytes) {
   return edit;
 }
 
+// An internal key is the user key, followed by a sequence number and a type.
+bool TakeUserKey(base::ByteReader& reader, std::string& key) {
+  constexpr size_t kSuffixBytes = 8;
+  std::string_view internal;
+  if (!reader.TakeDelimited(internal) || internal.size() < kSuffixBytes) return false;
+  key = internal.substr(0, internal.size() - kSuffixBytes);
+  return true;
+}
+
 // Consumes one field of an edit. False: it is malformed.
-bool TakeEditField(uint64_t tag, base::ByteReader& reader, std::set<uint64_t>& added_tables) {
+bool TakeEditField(uint64_t tag, base::ByteReader& reader, TableChanges& changes) {
   uint64_t number = 0;
   std::string_view text;
   switch (tag) {
@@ -85,11 +94,15 @@ bool TakeEditField(uint64_t tag, base::ByteReader& reader, std::set<uint64_t>& a
     case kCompactPointer:  // level, key
       return reader.TakeVarint(number) && reader.TakeDelimited(text);
     case kDeletedFile:  // level, table
-      return reader.TakeVarint(number) && reader.TakeVarint(number);
-    case kNewFile:  // level, table, size, smallest key, largest key
-      if (!reader.TakeVarint(number) || !reader.TakeVarint(number)) return false;
-      added_tables.insert(number);
-      return reader.TakeVarint(number) && reader.TakeDelimited(text) && reader.TakeDelimited(text);
+      return reader.TakeVarint(number) && reader.TakeVarint(changes.removed.emplace_back());
+    case kNewFile: {  // level, table, size, smallest key, largest key
+      uint64_t level = 0;
+      if (!reader.TakeVarint(level) || !reader.TakeVarint(number)) return false;
+      LeveldbTable& table = changes.added[number];
+      table.level = level;
+      return reader.TakeVarint(number) && TakeUserKey(reader, table.smallest) &&
+             TakeUserKey(reader, table.largest);
+    }
     default:
       return false;
   }
@@ -174,14 +187,22 @@ uint64_t LogOfManifest(std::string_view intact_bytes) {
   return log;
 }
 
+std::optional<TableChanges> TablesOfEdit(std::string_view edit) {
+  TableChanges changes;
+  base::ByteReader reader(edit);
+  for (uint64_t tag = 0; reader.TakeVarint(tag);) {
+    if (!TakeEditField(tag, reader, changes)) return std::nullopt;
+  }
+  return changes;
+}
+
 std::optional<std::set<uint64_t>> TablesOfManifest(std::string_view intact_bytes) {
   std::set<uint64_t> tables;
   size_t at = 0;
   while (const std::optional<std::string> edit = TakeRecord(intact_bytes, at)) {
-    base::ByteReader reader(*edit);
-    for (uint64_t tag = 0; reader.TakeVarint(tag);) {
-      if (!TakeEditField(tag, reader, tables)) return std::nullopt;
-    }
+    const std::optional<TableChanges> changes = TablesOfEdit(*edit);
+    if (!changes) return std::nullopt;
+    for (const auto& [number, table] : changes->added) tables.insert(number);
   }
   return tables;
 }

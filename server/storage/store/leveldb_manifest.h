@@ -5,10 +5,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace pintle::server::storage {
 
@@ -37,6 +39,19 @@ std::optional<size_t> IntactManifestBytes(std::string_view bytes);
 uint64_t LogOfManifest(std::string_view intact_bytes);
 // The same of one edit.
 uint64_t LogOfEdit(std::string_view edit);
+
+struct LeveldbTable {
+  uint64_t level = 0;
+  std::string smallest;  // user keys
+  std::string largest;
+};
+// By table number. A table that moves to another level is both removed and added.
+struct TableChanges {
+  std::vector<uint64_t> removed;
+  std::map<uint64_t, LeveldbTable> added;
+};
+// nullopt: the edit cannot be parsed.
+std::optional<TableChanges> TablesOfEdit(std::string_view edit);
 
 // The numbers of all tables that an edit has added; nullopt: an edit cannot be parsed.
 std::optional<std::set<uint64_t>> TablesOfManifest(std::string_view intact_bytes);
