@@ -291,8 +291,12 @@ void Runner::StartClients() {
     clients_.push_back(std::make_unique<Client>());
     clients_.back()->channel = channels_[static_cast<size_t>(i) % channels_.size()].get();
     clients_.back()->script = MakeScript(i);
-    if (options_.rate > 0) clients_.back()->due = absl::Now() + absl::Seconds(i / options_.rate);
-    IssueWhenDue(*clients_.back());
+  }
+  // Only now: making the scripts can block this thread for longer than a dial's timeout.
+  for (int i = 0; i < options_.clients; ++i) {
+    Client& client = *clients_[static_cast<size_t>(i)];
+    if (options_.rate > 0) client.due = absl::Now() + absl::Seconds(i / options_.rate);
+    IssueWhenDue(client);
   }
 }
 
