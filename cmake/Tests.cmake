@@ -23,17 +23,21 @@ if(TARGET test_headers)
   target_link_libraries(test_headers PRIVATE GTest::gmock)  # for its definitions
 endif()
 
-# pintle_test(<name> SOURCES … DEPS … [ARGS …] [TIMEOUT <seconds>] [THREADED]): one GoogleTest program and its ctest
-# entry, labelled unit and short. THREADED adds it to the ThreadSanitizer round.
+# pintle_test(<name> SOURCES … DEPS … [ARGS …] [TIMEOUT <seconds>] [THREADED …]): one GoogleTest program and its ctest
+# entry, labelled unit and short. THREADED lists further sources, whose tests run several threads. Only those are
+# built for the ThreadSanitizer round, since it can find nothing in the others; SUPPORT sources are always built.
 function(pintle_test name)
-  cmake_parse_arguments(ARG "THREADED" "TIMEOUT" "SOURCES;DEPS;ARGS" ${ARGN})
+  cmake_parse_arguments(ARG "" "TIMEOUT" "SOURCES;THREADED;SUPPORT;DEPS;ARGS" ${ARGN})
+  if(ARG_THREADED AND PINTLE_SANITIZER STREQUAL "thread")
+    set(ARG_SOURCES "")
+  endif()
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 300)
   endif()
   if(NOT PINTLE_SANITIZER STREQUAL "")
     math(EXPR ARG_TIMEOUT "${ARG_TIMEOUT} * 3")
   endif()
-  pintle_join(files ${name} ${ARG_SOURCES})
+  pintle_join(files ${name} ${ARG_SOURCES} ${ARG_THREADED} ${ARG_SUPPORT})
   add_executable(${name} ${files})
   pintle_compile_as_test(${name})
   target_link_libraries(${name} PRIVATE ${ARG_DEPS} GTest::gtest_main)

@@ -50,11 +50,11 @@ pintle_test(kube_test
     subresources/proxy_test.cc
   DEPS pintle_kube)
 
-pintle_test(kube_selection_test THREADED
+pintle_test(kube_selection_test
   SOURCES
     metrics/face_metrics_test.cc
     selection/change_feed_test.cc
     selection/face_selection_test.cc
-    selection/index_model_test.cc
     selection/projection_test.cc
+  THREADED selection/index_model_test.cc
   DEPS pintle_kube)

@@ -1,14 +1,12 @@
 find_package(Threads REQUIRED)
-pintle_test(kv_test THREADED
+pintle_test(kv_test
   SOURCES
     auth/auth_test.cc
-    concurrency_test.cc
     hash/content_hash_test.cc
     hash/kv_hash_test.cc
     index/cow_tree_test.cc
     index/index_file_test.cc
     index/key_loader_test.cc
-    leveldb_test.cc
     mvcc/alarm_test.cc
     mvcc/compaction_test.cc
     mvcc/lease_test.cc
@@ -17,7 +15,7 @@ pintle_test(kv_test THREADED
     mvcc/txn_test.cc
     record/record_test.cc
     record/snapshot_test.cc
-    record/value_cache_test.cc
     store_model_test.cc
     validate_test.cc
+  THREADED concurrency_test.cc leveldb_test.cc record/value_cache_test.cc
   DEPS pintle_member pintle_leveldb Threads::Threads)

@@ -1,5 +1,5 @@
-pintle_test(net_tests THREADED
-  SOURCES
+pintle_test(net_tests
+  THREADED
     client/endpoint_test.cc
     client/grpc_client_test.cc
     client/http_client_test.cc
