@@ -33,6 +33,7 @@ add_subdirectory(logging)
 add_subdirectory(migration)
 add_subdirectory(startup)
 add_subdirectory(api_migration)
+add_subdirectory(operations)
 add_subdirectory(envtest)
 add_subdirectory(commands)
 pintle_library(pintle_server

@@ -23,18 +23,20 @@
 #include "server/commands/envtest_main.h"
 #include "server/commands/inspect_main.h"
 #include "server/commands/join_main.h"
+#include "server/commands/member_main.h"
 #include "server/commands/migrate_main.h"
 #include "server/commands/rollback_main.h"
 #include "server/commands/snapshot_main.h"
+#include "server/commands/status_main.h"
 #include "server/config/config.h"
+#include "server/config/flags.h"
 #include "server/etcd/version.h"
 #include "server/kube/kube_face.h"
 #include "server/kube/request/build_commit.h"
 #include "server/logging/logging.h"
+#include "server/operations/settings.h"
 #include "server/server.h"
 #include "server/startup/notify.h"
-
-extern char** environ;
 
 namespace pintle::server {
 namespace {
@@ -194,32 +196,72 @@ int Envtest(int argc, char** argv) {
   return commands::EnvtestMain(argc, argv, Serve);
 }
 
+int MemberCommand(int argc, char** argv) {
+  return commands::MemberMain(argc, argv, [](const Config& config) { return Serve(config, {}); });
+}
+
+int Version(int /*argc*/, char** /*argv*/) {
+  PrintVersion();
+  return 0;
+}
+
+int Help(int argc, char** argv);
+
+struct Command {
+  std::string_view name;
+  int (*run)(int argc, char** argv);
+  LogReader reader = LogReader::kPerson;
+};
+constexpr Command kCommands[] = {
+    {"certs", commands::CertsMain},
+    {"controllers", commands::ControllersMain},
+    {"envtest", Envtest, LogReader::kMachine},
+    {"help", Help},
+    {"inspect", commands::InspectMain},
+    {"join-command", commands::JoinCommandMain},
+    {"kubeconfig", commands::KubeconfigMain},
+    {"member", MemberCommand},
+    {"migrate", commands::MigrateMain},
+    {"page", commands::PageMain},
+    {"rollback", commands::RollbackMain},
+    {"snapshot", commands::SnapshotMain},
+    {"status", commands::StatusMain},
+    {"version", Version},
+};
+
+// argv[0] is the command's name.
+int RunCommand(int argc, char** argv) {
+  const std::string_view name = argv[0];
+  std::vector<std::string_view> names;
+  for (const Command& command : kCommands) {
+    names.push_back(command.name);
+    if (command.name != name) continue;
+    OpenEarlyLog(command.reader);
+    return command.run(argc, argv);
+  }
+  std::cerr << "pintle: '" << name << "' is not a valid flag or command";
+  if (const std::string_view meant = NearestName(name, names); !meant.empty())
+    std::cerr << "; did you mean '" << meant << "'?";
+  std::cerr << "\n`pintle help` lists the commands.\n";
+  return kExitFailure;  // as etcd does
+}
+
+int Help(int argc, char** argv) {
+  if (argc < 2 || argv[1][0] == '-') {
+    PrintUsage(std::cout);
+    return 0;
+  }
+  std::string flag = "--help";
+  std::vector<char*> arguments(argv + 1, argv + argc);
+  arguments.push_back(flag.data());
+  return RunCommand(static_cast<int>(arguments.size()), arguments.data());
+}
+
 int Main(int argc, char** argv) {
-  const std::string_view verb = argc > 1 ? argv[1] : "";
-  const bool tool = verb == "controllers" || verb == "inspect" || verb == "snapshot" ||
-                    verb == "certs" || verb == "kubeconfig" || verb == "page" ||
-                    verb == "rollback" || verb == "join-command" || verb == "migrate";
-  OpenEarlyLog(tool ? LogReader::kPerson : LogReader::kMachine);
-  if (verb == "controllers") {
-    return commands::ControllersMain(argc - 1, argv + 1);
-  }
-  if (verb == "certs") return commands::CertsMain(argc - 1, argv + 1);
-  if (verb == "kubeconfig") return commands::KubeconfigMain(argc - 1, argv + 1);
-  if (verb == "page") return commands::PageMain(argc - 1, argv + 1);
-  if (verb == "join-command") return commands::JoinCommandMain(argc - 1, argv + 1);
-  if (verb == "migrate") return commands::MigrateMain(argc - 1, argv + 1);
-  if (verb == "rollback") return commands::RollbackMain(argc - 1, argv + 1);
-  if (verb == "inspect") {
-    return commands::InspectMain(argc - 1, argv + 1);
-  }
-  if (verb == "snapshot") {
-    return commands::SnapshotMain(argc - 1, argv + 1);
-  }
-  if (verb == "envtest") return Envtest(argc - 1, argv + 1);
-  std::vector<std::string> environment;
-  for (char** entry = environ; *entry != nullptr; ++entry) environment.emplace_back(*entry);
-  const absl::StatusOr<Invocation> invocation =
-      ParseCommandLine(std::vector<std::string>(argv + 1, argv + argc), environment);
+  if (argc > 1 && argv[1][0] != '-' && argv[1][0] != '\0') return RunCommand(argc - 1, argv + 1);
+  OpenEarlyLog();
+  const absl::StatusOr<Invocation> invocation = ParseCommandLine(
+      std::vector<std::string>(argv + 1, argv + argc), operations::ProcessEnvironment());
   if (!invocation.ok()) return FailBeforeStart(invocation.status());
   switch (invocation->kind) {
     case Invocation::Kind::kHelp:

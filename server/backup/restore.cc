@@ -10,12 +10,12 @@
 #include "server/backup/guard_file.h"
 #include "server/backup/store_filler.h"
 #include "server/storage/log/wal.h"
+#include "server/storage/set_aside.h"
 #include "server/storage/store/leveldb_backend.h"
 
 namespace pintle::server::backup {
 namespace {
 
-constexpr char kDiskOwn[] = "lost+found";  // in the root of a fresh file system
 // Where the new cluster's log begins, the same for all its members.
 constexpr raft::EntryId kFirst{raft::Term(1), raft::Index(1)};
 
@@ -67,12 +67,12 @@ absl::StatusOr<Restored> MakeDataDir(storage::FileSystem& files, const std::stri
   return restored;
 }
 
-// Or empty, but for `beside`.
+// Or without entries other than the `ignored`.
 absl::Status CheckAbsent(storage::FileSystem& files, const char* what, const std::string& path,
-                         std::string_view beside = "") {
+                         bool (*ignored)(std::string_view) = nullptr) {
   if (!files.Exists(path)) return absl::OkStatus();
   const absl::StatusOr<std::vector<std::string>> names = files.List(path);
-  if (names.ok() && std::ranges::count(*names, beside) == std::ssize(*names))
+  if (names.ok() && (ignored == nullptr ? names->empty() : std::ranges::all_of(*names, ignored)))
     return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
       what, " \"", path,
@@ -84,7 +84,8 @@ absl::Status RemoveLog(storage::FileSystem& files, const std::string& wal_dir) {
   if (wal_dir.empty() || !files.Exists(wal_dir)) return absl::OkStatus();
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files.List(wal_dir));
   for (const std::string& name : names) {
-    if (name != kDiskOwn) PINTLE_RETURN_IF_ERROR(files.Remove(absl::StrCat(wal_dir, "/", name)));
+    if (!storage::IsIgnoredEntry(name))
+      PINTLE_RETURN_IF_ERROR(files.Remove(absl::StrCat(wal_dir, "/", name)));
   }
   return absl::OkStatus();
 }
@@ -105,24 +106,29 @@ absl::StatusOr<Restored> Restore(storage::FileSystem& files, const EtcdSnapshot&
                                  const RestoreOptions& options, const Progress& progress) {
   std::string path = options.data_dir;
   while (path.size() > 1 && path.ends_with('/')) path.pop_back();
-  PINTLE_RETURN_IF_ERROR(CheckAbsent(files, "data-dir", path));
-  const std::string unfinished = path + ".restoring";
-  const std::string wal_dir = WalDirBefore(options.wal_dir, path, unfinished);
-  if (!wal_dir.empty()) PINTLE_RETURN_IF_ERROR(CheckAbsent(files, "wal-dir", wal_dir, kDiskOwn));
+  const std::string unfinished =
+      options.in_place ? absl::StrCat(path, "/", kInPlaceStaging) : path + ".restoring";
+  const std::string renamed_part = options.in_place ? "/member" : "";
+  const std::string from = unfinished + renamed_part;
+  const std::string to = path + renamed_part;
+  PINTLE_RETURN_IF_ERROR(CheckAbsent(files, "data-dir", to));
+  const std::string wal_dir = WalDirBefore(options.wal_dir, to, from);
+  if (!wal_dir.empty())
+    PINTLE_RETURN_IF_ERROR(CheckAbsent(files, "wal-dir", wal_dir, storage::IsIgnoredEntry));
   // Of an attempt that was cut short.
   PINTLE_RETURN_IF_ERROR(files.RemoveFolder(unfinished));
   absl::StatusOr<Restored> restored =
       MakeDataDir(files, unfinished, wal_dir, snapshot, options, progress);
   if (restored.ok()) {
-    if (const absl::Status renamed = files.Rename(unfinished, path); !renamed.ok())
-      restored = renamed;
+    if (const absl::Status renamed = files.Rename(from, to); !renamed.ok()) restored = renamed;
   }
   if (!restored.ok()) {
     RemoveLog(files, wal_dir).IgnoreError();
     files.RemoveFolder(unfinished).IgnoreError();
     return restored;
   }
-  PINTLE_RETURN_IF_ERROR(files.SyncFolder(storage::ParentOf(path)));
+  PINTLE_RETURN_IF_ERROR(files.SyncFolder(storage::ParentOf(to)));
+  if (options.in_place) PINTLE_RETURN_IF_ERROR(files.RemoveFolder(unfinished));
   // Notes where the log lies now, if it has moved along.
   PINTLE_RETURN_IF_ERROR(ClaimFor(files, path, options.wal_dir, options).status());
   return restored;

@@ -35,7 +35,12 @@ struct RestoreOptions {
   int64_t bump_revision = 0;
   // Nothing before the new revision can be read or watched: who knows older ones begins anew.
   bool mark_compacted = false;
+  // `data_dir` exists without a member/ and stays, as a mount point must. The work is done in
+  // kInPlaceStaging inside it, and only member/ is renamed.
+  bool in_place = false;
 };
+
+inline constexpr char kInPlaceStaging[] = "restoring";
 
 struct Restored {
   int64_t revision = 1;

@@ -5,8 +5,11 @@ pintle_sources(pintle_server
     envtest_main.cc
     inspect_main.cc
     join_main.cc
+    member_main.cc
     migrate_main.cc
+    operator_options.cc
     rollback_main.cc
     running_member.cc
     snapshot_main.cc
+    status_main.cc
     terminal_progress.cc)

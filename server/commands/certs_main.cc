@@ -11,7 +11,6 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "net/tls/private_file.h"
@@ -19,6 +18,7 @@
 #include "server/commands/parse_tool.h"
 #include "server/keyring/api_session.h"
 #include "server/keyring/keyring.h"
+#include "server/keyring/member_addresses.h"
 #include "server/keyring/rotation.h"
 
 namespace pintle::server::commands {
@@ -91,22 +91,6 @@ struct Arguments {
   std::vector<std::string> servers;
 };
 
-absl::StatusOr<std::map<std::string, std::vector<std::string>>> MembersOf(
-    const std::vector<std::string>& texts) {
-  std::map<std::string, std::vector<std::string>> members;
-  for (const std::string& text : texts) {
-    const std::pair<std::string, std::string> parts = absl::StrSplit(text, absl::MaxSplits('=', 1));
-    if (parts.second.empty()) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("'", text, "' is not of the form member=host"));
-    }
-    if (!members.emplace(parts.first, absl::StrSplit(parts.second, ',')).second) {
-      return absl::InvalidArgumentError(absl::StrCat("member ", parts.first, " is listed twice"));
-    }
-  }
-  return members;
-}
-
 absl::Status CheckAbsent(const std::string& path) {
   std::error_code ignored;
   if (!std::filesystem::exists(path, ignored)) return absl::OkStatus();
@@ -128,6 +112,18 @@ absl::Status MakeFolder(const std::string& folder) {
   return absl::FailedPreconditionError(absl::StrCat(folder, ": ", error.message()));
 }
 
+void InheritSharedHosts(const keyring::Members& before, keyring::Members& after) {
+  for (auto& [name, hosts] : after) {
+    if (before.contains(name)) continue;
+    const size_t given = hosts.size();
+    hosts = keyring::WithSharedHosts(hosts, before);
+    for (size_t i = given; i < hosts.size(); ++i) {
+      std::fprintf(stderr, "pintle: the certificates of %s also include %s, as all others do\n",
+                   name.c_str(), hosts[i].c_str());
+    }
+  }
+}
+
 void WarnOfDroppedHosts(const keyring::Members& before, const keyring::Members& after) {
   for (const auto& [name, hosts] : after) {
     const auto known = before.find(name);
@@ -140,10 +136,11 @@ void WarnOfDroppedHosts(const keyring::Members& before, const keyring::Members& 
   }
 }
 
-absl::StatusOr<std::vector<keyring::Keyring>> KeyringsFor(
-    const Arguments& arguments, const std::map<std::string, std::vector<std::string>>& members) {
+absl::StatusOr<std::vector<keyring::Keyring>> KeyringsFor(const Arguments& arguments,
+                                                          keyring::Members members) {
   if (arguments.keyring.empty()) return keyring::MakeKeyrings(members, absl::Now());
   PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring there, keyring::ReadKeyring(arguments.keyring));
+  InheritSharedHosts(there.members, members);
   WarnOfDroppedHosts(there.members, members);
   if (!arguments.removed.empty())
     return keyring::KeyringsAfterRemoval(there, arguments.removed, members);
@@ -152,7 +149,7 @@ absl::StatusOr<std::vector<keyring::Keyring>> KeyringsFor(
 }
 
 absl::Status MakeKeyringFiles(const Arguments& arguments) {
-  PINTLE_ASSIGN_OR_RETURN(const auto members, MembersOf(arguments.members));
+  PINTLE_ASSIGN_OR_RETURN(const auto members, keyring::ParseMembers(arguments.members));
   PINTLE_ASSIGN_OR_RETURN(const std::vector<keyring::Keyring> keyrings,
                           KeyringsFor(arguments, members));
   PINTLE_RETURN_IF_ERROR(MakeFolder(arguments.folder));

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "base/advice.h"
 #include "server/commands/parse_tool.h"
 
 namespace pintle::server::commands {
@@ -13,6 +14,8 @@ namespace pintle::server::commands {
 inline int Finish(const absl::Status& done) {
   if (done.ok()) return 0;
   std::fprintf(stderr, "pintle: %s\n", std::string(done.message()).c_str());
+  if (const std::string advice = base::AdviceOf(done); !advice.empty())
+    std::fprintf(stderr, "%s\n", advice.c_str());
   return absl::IsInvalidArgument(done) ? kExitUsage : 1;
 }
 

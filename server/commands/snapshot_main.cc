@@ -3,7 +3,8 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
-#include <random>
+#include <cstdlib>
+#include <optional>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -12,11 +13,11 @@
 #include "server/backup/restore.h"
 #include "server/backup/save.h"
 #include "server/backup/status_text.h"
-#include "server/commands/parse_tool.h"
+#include "server/commands/exit_status.h"
+#include "server/commands/operator_options.h"
 #include "server/commands/terminal_progress.h"
 #include "server/config/config.h"
-#include "server/startup/membership.h"
-#include "server/takeover/origin.h"
+#include "server/operations/procedures.h"
 
 namespace pintle::server::commands {
 namespace {
@@ -25,13 +26,15 @@ constexpr char kAboutSnapshot[] =
     "Saves, inspects and restores backups, in a format that etcdctl and etcdutl also read.\nExit "
     "status: 0 success, 1 failure, 2 usage error.";
 
+// Above any revision that clients saw after the backup: over a week at 1,000 writes a second.
+constexpr int64_t kDefaultBump = 1'000'000'000;
+
 struct SnapshotArguments {
   std::string file;
+  OperatorOptions options;
   // save
   std::vector<std::string> endpoints{"127.0.0.1:2379"};
-  net::ClientTlsFlags tls;
-  std::string user;
-  std::string password;
+  bool names_endpoint = false;
   // status
   std::string write_out = "simple";
   // restore
@@ -44,24 +47,69 @@ struct SnapshotArguments {
   bool skip_hash_check = false;
   int64_t bump_revision = 0;
   bool mark_compacted = false;
+  bool keep_revisions = false;
   uint64_t memory_map_size = 0;
 };
 
+bool NamesSettings(const operations::SettingsSource& source) {
+  return !source.config_file.empty() || !source.keyring.empty() || !source.member_flags.empty();
+}
+
+// nullopt: the endpoint is etcdctl's. The settings on this machine count by default only if they
+// are those of the member at the default endpoint.
+absl::StatusOr<std::optional<operations::Settings>> SettingsForSave(
+    const SnapshotArguments& arguments) {
+  operations::SettingsSource source = arguments.options.source;
+  if (NamesSettings(source)) return operations::LoadSettings(source);
+  const bool has_tls_flags = arguments.options.client.tls.any();
+  if (arguments.names_endpoint || (has_tls_flags && arguments.endpoints.size() == 1))
+    return std::nullopt;
+  source.from_running_member = true;
+  absl::StatusOr<operations::Settings> settings = operations::LoadSettings(source);
+  if (!settings.ok() ||
+      std::ranges::count(settings->config.listen_client_urls, 2379, &Url::port) == 0)
+    return std::nullopt;
+  return *std::move(settings);
+}
+
+absl::Status SaveFrom(const backup::SaveOptions& options, bool dry_run) {
+  if (dry_run) {
+    PINTLE_ASSIGN_OR_RETURN(const std::string description, operations::CheckSave(options));
+    std::printf("Dry run: would save %s\n", description.c_str());
+    return absl::OkStatus();
+  }
+  PINTLE_RETURN_IF_ERROR(
+      backup::Save(*storage::MakePosixFileSystem(), options, TerminalProgress()));
+  std::printf("Snapshot saved at %s\n", options.path.c_str());
+  return absl::OkStatus();
+}
+
 absl::Status RunSave(const SnapshotArguments& arguments) {
+  const operations::ClientFlags& flags = arguments.options.client;
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<operations::Settings> settings,
+                          SettingsForSave(arguments));
+  if (settings) {
+    PINTLE_ASSIGN_OR_RETURN(const operations::Connector connector,
+                            operations::Connector::Create(*settings, flags));
+    PINTLE_ASSIGN_OR_RETURN(
+        const net::Endpoint member,
+        connector.ClientEndpoint(arguments.names_endpoint && arguments.endpoints.size() == 1
+                                     ? arguments.endpoints.front()
+                                     : operations::LocalClientUrl(settings->config)));
+    return SaveFrom(
+        {.member = member, .path = arguments.file, .credentials = connector.credentials()},
+        arguments.options.dry_run);
+  }
   if (arguments.endpoints.size() != 1) {
     return absl::InvalidArgumentError(
         absl::StrCat("snapshot must be requested to one selected node, not multiple [",
                      absl::StrJoin(arguments.endpoints, " "), "]"));
   }
   PINTLE_ASSIGN_OR_RETURN(const std::vector<net::Endpoint> endpoints,
-                          net::ParseEndpoints(arguments.endpoints.front(), arguments.tls));
+                          net::ParseEndpoints(arguments.endpoints.front(), flags.tls));
   backup::SaveOptions options{.member = endpoints.front(), .path = arguments.file};
-  PINTLE_ASSIGN_OR_RETURN(options.credentials,
-                          backup::CredentialsOf(arguments.user, arguments.password));
-  const auto files = storage::MakePosixFileSystem();
-  PINTLE_RETURN_IF_ERROR(backup::Save(*files, options, TerminalProgress()));
-  std::printf("Snapshot saved at %s\n", arguments.file.c_str());
-  return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(options.credentials, backup::CredentialsOf(flags.user, flags.password));
+  return SaveFrom(options, arguments.options.dry_run);
 }
 
 absl::Status RunStatus(const SnapshotArguments& arguments) {
@@ -93,34 +141,17 @@ absl::StatusOr<Config> ConfigOf(const SnapshotArguments& arguments) {
   return std::move(invocation.config);
 }
 
-absl::Status RunRestore(const SnapshotArguments& arguments) {
-  if ((arguments.bump_revision > 0) != arguments.mark_compacted) {
-    return absl::InvalidArgumentError("--mark-compacted required if --bump-revision > 0");
-  }
-  PINTLE_ASSIGN_OR_RETURN(const Config config, ConfigOf(arguments));
-  Membership membership = InitialMembership(config);
-  std::ranges::sort(membership.members, {}, &replica::ClusterMember::id);
-  backup::RestoreOptions options{.data_dir = arguments.data_dir,
-                                 .wal_dir = arguments.wal_dir,
-                                 .cluster_id = membership.cluster_id,
-                                 .member_id = membership.self,
-                                 .members = std::move(membership.members),
-                                 .bump_revision = arguments.bump_revision,
-                                 .mark_compacted = arguments.mark_compacted};
-  std::random_device random;
-  options.data_dir_id = {.high = uint64_t{random()} << 32 | random(),
-                         .low = uint64_t{random()} << 32 | random()};
+absl::Status RestoreIntoDirectory(const SnapshotArguments& arguments,
+                                  const operations::RestoreRequest& request) {
+  PINTLE_ASSIGN_OR_RETURN(Config config, ConfigOf(arguments));
+  config.wal_dir = arguments.wal_dir;
   const auto files = storage::MakePosixFileSystem();
-  PINTLE_RETURN_IF_ERROR(takeover::CheckNotOutdated(*files, arguments.file));
-  const backup::Progress progress = TerminalProgress();
+  PINTLE_ASSIGN_OR_RETURN(const auto snapshot, operations::OpenBackup(*files, request));
   PINTLE_ASSIGN_OR_RETURN(
-      const std::unique_ptr<backup::EtcdSnapshot> snapshot,
-      backup::EtcdSnapshot::Open(
-          *files, arguments.file,
-          arguments.skip_hash_check ? backup::HashCheck::kSkipped : backup::HashCheck::kRequired,
-          progress));
-  PINTLE_ASSIGN_OR_RETURN(const backup::Restored restored,
-                          backup::Restore(*files, *snapshot, options, progress));
+      const backup::Restored restored,
+      backup::Restore(*files, *snapshot,
+                      operations::RestoreOptionsFor(config, request.bump_revision),
+                      request.progress));
   std::printf(
       "restored %s into %s: revision %ld, %ld records, %ld leases, %ld users, %ld roles\n"
       "Restore every member from the same file, then start this one with --name=%s --data-dir=%s%s "
@@ -133,38 +164,51 @@ absl::Status RunRestore(const SnapshotArguments& arguments) {
   return absl::OkStatus();
 }
 
+absl::Status RunRestore(const SnapshotArguments& arguments) {
+  if ((arguments.bump_revision > 0) != arguments.mark_compacted) {
+    return absl::InvalidArgumentError("--mark-compacted required if --bump-revision > 0");
+  }
+  operations::RestoreRequest request{.file = arguments.file,
+                                     .skip_hash_check = arguments.skip_hash_check,
+                                     .bump_revision = arguments.bump_revision,
+                                     .progress = TerminalProgress()};
+  if (!arguments.data_dir.empty()) return RestoreIntoDirectory(arguments, request);
+  if (request.bump_revision == 0 && !arguments.keep_revisions) request.bump_revision = kDefaultBump;
+  return RunProcedure(arguments.options, [&request](const auto& settings, const auto& connector) {
+    return operations::PlanRestore(settings, connector, request);
+  });
+}
+
 void AddFile(CLI::App& verb, SnapshotArguments& arguments) {
   verb.add_option("filename", arguments.file, "Snapshot file")->required();
 }
 
 // etcdctl's, with its variables.
 void AddSaveOptions(CLI::App& verb, SnapshotArguments& arguments) {
-  net::ClientTlsFlags& tls = arguments.tls;
   verb.add_option("--endpoints", arguments.endpoints,
-                  "Endpoint of the member, as host:port or a URL")
+                  "Endpoint of the member, as host:port or a URL (default: this machine's member)")
       ->delimiter(',')
-      ->envname("ETCDCTL_ENDPOINTS")
-      ->capture_default_str();
-  verb.add_option("--cacert", tls.ca_file, "CA bundle for verifying the member's certificate (PEM)")
-      ->envname("ETCDCTL_CACERT");
-  verb.add_option("--cert", tls.cert_file, "Client certificate file (PEM)")
-      ->envname("ETCDCTL_CERT");
-  verb.add_option("--key", tls.key_file, "Client private key file (PEM)")->envname("ETCDCTL_KEY");
-  verb.add_flag("--insecure-skip-tls-verify", tls.skip_verify,
-                "Do not verify the member's certificate")
-      ->envname("ETCDCTL_INSECURE_SKIP_TLS_VERIFY");
-  verb.add_option("--user", arguments.user,
-                  "username[:password] for authentication (prompt if password is not supplied)")
-      ->envname("ETCDCTL_USER");
-  verb.add_option("--password", arguments.password,
-                  "password for authentication (if this option is used, --user option shouldn't "
-                  "include password)")
-      ->envname("ETCDCTL_PASSWORD");
+      ->envname("ETCDCTL_ENDPOINTS");
+  AddDryRunOption(verb, arguments.options);
+  AddConfigOption(verb, arguments.options);
+  AddKeyringOption(verb, arguments.options);
+  AddTlsOptions(verb, arguments.options);
+  AddLoginOptions(verb, arguments.options);
+  // A list in the variable is meant for etcdctl's other commands.
+  verb.callback([&verb, &arguments] {
+    arguments.names_endpoint =
+        verb.count("--endpoints") > 0 &&
+        (arguments.endpoints.size() == 1 || std::getenv("ETCDCTL_ENDPOINTS") == nullptr);
+  });
 }
 
 void AddRestoreOptions(CLI::App& verb, SnapshotArguments& arguments) {
-  verb.add_option("--data-dir", arguments.data_dir, "Path to the output data directory")
-      ->required();
+  AddDryRunOption(verb, arguments.options);
+  AddConfigOption(verb, arguments.options);
+  verb.add_option(
+          "--data-dir", arguments.data_dir,
+          "Restore into this new directory, as etcdutl does, and ignore the member's configuration")
+      ->excludes("--dry-run", "--config-file");
   verb.add_option("--name", arguments.name, "Human-readable name for this member")
       ->capture_default_str();
   verb.add_option("--initial-cluster", arguments.initial_cluster,
@@ -188,6 +232,12 @@ void AddRestoreOptions(CLI::App& verb, SnapshotArguments& arguments) {
                   "Path to the WAL directory (use --data-dir if none given)");
   verb.add_option("--initial-memory-map-size", arguments.memory_map_size,
                   "Ignored; accepted for compatibility with etcd");
+  verb.add_flag("--keep-revisions", arguments.keep_revisions,
+                "Keep the backup's revisions and history, as is the default with --data-dir")
+      ->excludes("--bump-revision");
+  for (const char* flag : {"--name", "--initial-cluster", "--initial-cluster-token",
+                           "--initial-advertise-peer-urls", "--wal-dir"})
+    verb.get_option(flag)->needs("--data-dir");
 }
 
 }  // namespace
@@ -206,17 +256,16 @@ int SnapshotMain(int argc, char** argv) {
       ->check(CLI::IsMember({"simple", "json", "table", "fields"}))
       ->capture_default_str();
   CLI::App* restore = app.add_subcommand(
-      "restore",
-      "Restore a Pintle or etcd snapshot into the data directory of a new cluster's member");
+      "restore", "Replace the data of this machine's member with a Pintle or etcd snapshot");
   AddFile(*restore, arguments);
   AddRestoreOptions(*restore, arguments);
-  if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
+  if (const std::optional<int> ended =
+          ParseTool(app, TakeMemberFlags(argc, argv, arguments.options), argv))
+    return *ended;
   const absl::Status done = save->parsed()     ? RunSave(arguments)
                             : status->parsed() ? RunStatus(arguments)
                                                : RunRestore(arguments);
-  if (done.ok()) return 0;
-  std::fprintf(stderr, "pintle: %s\n", std::string(done.message()).c_str());
-  return 1;
+  return Finish(done) == 0 ? 0 : 1;
 }
 
 }  // namespace pintle::server::commands

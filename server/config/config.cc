@@ -259,7 +259,6 @@ std::vector<std::string> AdvertisedFor(const Url& listen, const char* otherwise)
 
 // `from_file`: then the default is advertised when nothing else is, as with etcd.
 absl::Status FillInAndCheck(Config& config, bool from_file) {
-  PINTLE_RETURN_IF_ERROR(ApplyKeyring(config));
   PINTLE_RETURN_IF_ERROR(CheckLog(config));
   ExpandShortPeerAddresses(config);
   PINTLE_RETURN_IF_ERROR(CheckUrls(config));
@@ -374,7 +373,8 @@ absl::Status CheckInitialCluster(const Config& config) {
 
 absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& arguments,
                                             const std::vector<std::string>& environment,
-                                            const ApiServerFlags* api_server) {
+                                            const ApiServerFlags* api_server,
+                                            const keyring::Keyring* keyring) {
   PINTLE_ASSIGN_OR_RETURN(CommandLine line, Split(arguments));
   if (line.help) return Invocation{.kind = Invocation::Kind::kHelp};
   if (line.version) return Invocation{.kind = Invocation::Kind::kVersion};
@@ -386,7 +386,7 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
   }
   if (line.config_file.empty()) line.config_file = variables["ETCD_CONFIG_FILE"];
 
-  Invocation invocation;
+  Invocation invocation{.config_file = line.config_file};
   Config& config = invocation.config;
   PINTLE_RETURN_IF_ERROR(ApplyOwnSettings(config, line, variables));
   std::optional<ApiServerFlags> base;
@@ -401,6 +401,7 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
     PINTLE_RETURN_IF_ERROR(InApiServerFile(path, base->ApplyTo(config)));
     PINTLE_RETURN_IF_ERROR(ApplyOwnSettings(config, line, variables));
   }
+  PINTLE_RETURN_IF_ERROR(ApplyKeyring(config, keyring));
   PINTLE_RETURN_IF_ERROR(FillInAndCheck(config, !line.config_file.empty()));
   if (base) PINTLE_RETURN_IF_ERROR(CheckSameStore(*base, config));
   if (config.unsafe_no_fsync) {
@@ -413,6 +414,8 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
 void PrintUsage(std::ostream& out) {
   out << "Usage:\n"
          "  pintle [flags]         run a cluster member (accepts etcd's flags; see --help)\n"
+         "  pintle status          show the cluster's health, and what to do about problems\n"
+         "  pintle member          add, replace or remove a member; recover from quorum loss\n"
          "  pintle certs           create keyrings and certificates for members and users\n"
          "  pintle kubeconfig      print a kubeconfig for kubectl\n"
          "  pintle join-command    print the kubeadm command that joins a node\n"
@@ -424,6 +427,7 @@ void PrintUsage(std::ostream& out) {
          "  pintle migrate         move a running etcd member to Pintle\n"
          "  pintle rollback        convert a stopped member's data directory to etcd's format\n"
          "  pintle envtest         print a KUBEBUILDER_ASSETS directory for controller tests\n"
+         "  pintle help [command]  print this text, or a command's\n"
          "  pintle --version       print the version, in etcd's format\n"
          "\n"
          "Single member:       pintle --data-dir /var/lib/pintle\n"

@@ -124,21 +124,26 @@ struct Config {
 };
 
 struct ApiServerFlags;
+namespace keyring {
+struct Keyring;
+}
 
 // What the command line asks for.
 struct Invocation {
   enum class Kind { kServe, kHelp, kVersion };
   Kind kind = Kind::kServe;
   Config config;
+  std::string config_file;  // empty: none
 };
 
 // `environment`: "NAME=value" strings. Errors: INVALID_ARGUMENT for a flag that is unknown or
 // malformed (exit 2); FAILED_PRECONDITION for a variable or a config file that is, and for settings
 // that contradict each other, UNIMPLEMENTED for etcd's flags that are not built yet (exit 1).
-// `api_server` takes the place of --api-flags-from.
+// `api_server` takes the place of --api-flags-from, and `keyring` that of the --keyring file.
 absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& arguments,
                                             const std::vector<std::string>& environment,
-                                            const ApiServerFlags* api_server = nullptr);
+                                            const ApiServerFlags* api_server = nullptr,
+                                            const keyring::Keyring* keyring = nullptr);
 
 // What --initial-cluster has to be for a member that begins, or joins; nobody asks it of one that
 // has data already. FAILED_PRECONDITION: a contradiction, in etcd's words.

@@ -37,9 +37,10 @@ void UsePair(net::TlsOptions& tls, const std::string& stem) {
 
 std::string PeerUrlOf(const std::string& host) { return UrlOf(host, kPeerPort); }
 
-absl::Status ApplyKeyring(Config& config) {
+absl::Status ApplyKeyring(Config& config, const keyring::Keyring* contents) {
   if (config.keyring.empty()) return absl::OkStatus();
-  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring, keyring::ReadKeyring(config.keyring));
+  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring,
+                          contents != nullptr ? *contents : keyring::ReadKeyring(config.keyring));
   const Config defaults;
   if (config.name == defaults.name) config.name = keyring.member;
   const std::string& host = keyring.hosts().front();

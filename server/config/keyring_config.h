@@ -7,8 +7,8 @@
 
 namespace pintle::server {
 
-// Reads --keyring. Before defaults are filled in.
-absl::Status ApplyKeyring(Config& config);
+// Reads --keyring, unless `contents` is given. Before defaults are filled in.
+absl::Status ApplyKeyring(Config& config, const keyring::Keyring* contents);
 // The peer URL that a keyring implies for a member's host.
 std::string PeerUrlOf(const std::string& host);
 // Names the files that the member will make of it. Once the data-dir is known.

@@ -63,6 +63,10 @@ std::string CertificateFolder(const std::string& data_dir) {
   return data_dir + "/fixtures/keyring";
 }
 
+bool IsMemberCertificate(const std::string& path) {
+  return path.substr(0, path.rfind('/')).ends_with(CertificateFolder(""));
+}
+
 absl::Status KeepMemberCertificates(const Keyring& keyring, const std::string& folder,
                                     const std::string& service_address, absl::Time now) {
   std::error_code error;

@@ -17,6 +17,8 @@
 namespace pintle::server::keyring {
 
 std::string CertificateFolder(const std::string& data_dir);
+// Whether `path` is in such a directory, rather than one of the operator's own files.
+bool IsMemberCertificate(const std::string& path);
 
 // Writes what is missing, belongs to another keyring, or has less than a third of its time left.
 // `service_address`: under which pods reach the API. Errors: one line for the operator.

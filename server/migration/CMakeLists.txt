@@ -11,5 +11,6 @@ pintle_sources(pintle_server
     proc.cc
     standby.cc
     static_pod.cc
+    systemctl.cc
     systemd_service.cc
     token_copier.cc)

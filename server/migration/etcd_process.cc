@@ -87,7 +87,8 @@ absl::StatusOr<Config> MemberProcess::ReadConfig(const ApiServerFlags* api_serve
   std::vector<std::string> arguments = ProcList(pid, "cmdline");
   std::vector<std::string> environment = ProcList(pid, "environ");
   if (arguments.empty()) return absl::NotFoundError("etcd has exited");
-  arguments.erase(arguments.begin());
+  const bool wrapped = arguments.size() >= 3 && arguments[1] == "member" && arguments[2] == "run";
+  arguments.erase(arguments.begin(), arguments.begin() + (wrapped ? 3 : 1));
   for (size_t i = 0; i + 1 < arguments.size(); ++i) {
     if (arguments[i] == "--config-file" || arguments[i] == "-config-file")
       arguments[i + 1] = Resolve(arguments[i + 1]);

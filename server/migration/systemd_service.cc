@@ -1,10 +1,5 @@
 // Pintle gets a copy of etcd's unit. Conditions on the data directory decide which of the two may
 // start, so both stay enabled, and a reboot at any moment starts the right one.
-#include <fcntl.h>
-#include <spawn.h>
-#include <sys/wait.h>
-
-#include <array>
 #include <filesystem>
 #include <fstream>
 #include <utility>
@@ -20,6 +15,7 @@
 #include "server/backup/guard_file.h"
 #include "server/migration/directory.h"
 #include "server/migration/service.h"
+#include "server/migration/systemctl.h"
 #include "server/storage/log/checked_text.h"
 
 namespace pintle::server::migration {
@@ -28,31 +24,6 @@ namespace {
 constexpr char kUnits[] = "/etc/systemd/system/";
 constexpr char kUnitsUntilReboot[] = "/run/systemd/system/";
 constexpr char kDropIn[] = ".d/pintle.conf";
-
-// Returns its standard output.
-absl::StatusOr<std::string> Systemctl(std::vector<std::string> arguments) {
-  arguments.insert(arguments.begin(), "systemctl");
-  std::vector<char*> pointers(arguments.size() + 1);
-  for (size_t i = 0; i < arguments.size(); ++i) pointers[i] = arguments[i].data();
-  std::array<int, 2> ends{};
-  if (pipe2(ends.data(), O_CLOEXEC) != 0) return absl::ErrnoToStatus(errno, "pipe");
-  const Descriptor output(ends[0]);
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
-  pid_t child = 0;
-  const int error = posix_spawnp(&child, "systemctl", &actions, nullptr, pointers.data(), environ);
-  posix_spawn_file_actions_destroy(&actions);
-  close(ends[1]);
-  if (error != 0) return absl::ErrnoToStatus(error, "systemctl");
-  std::string text;
-  std::array<char, 4096> buffer{};
-  for (ssize_t size = 0; (size = read(output.get(), buffer.data(), buffer.size())) > 0;)
-    text.append(buffer.data(), static_cast<size_t>(size));
-  int status = 0;
-  if (waitpid(child, &status, 0) == child && status == 0) return text;
-  return absl::FailedPreconditionError(absl::StrJoin(arguments, " ") + " failed");
-}
 
 // Only root may read the copy, as it may hold secrets of a protected drop-in.
 absl::Status WriteUnitFile(const std::string& path, const std::string& text) {

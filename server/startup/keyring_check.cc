@@ -135,7 +135,7 @@ absl::Status CheckKeyringFitsData(const Config& config) {
                        (same_urls && (same_ca || found != Found::kNothingOfEtcd));
   if (!related) return UnrelatedData(config, keys.members.size(), *lone);
   Log(spdlog::level::warn, "the keyring names several members, but this cluster has one",
-      {{"advice", "add the others with `etcdctl member add`"}});
+      {{"advice", "add the others with `pintle member add`"}});
   return absl::OkStatus();
 }
 

@@ -12,6 +12,7 @@
 #include "base/status_macros.h"
 #include "server/storage/log/checked_text.h"
 #include "server/storage/log/wal_witness.h"
+#include "server/storage/set_aside.h"
 
 namespace pintle::server::storage {
 namespace {
@@ -60,7 +61,7 @@ absl::Status RefuseForeign(FileSystem& files, const std::string& path, const Log
   const std::string member = path + "/member";
   if (files.Exists(member + "/identity") || files.Exists(member + "/lock")) return absl::OkStatus();
   for (const auto& name : names) {
-    if (name == "lost+found" || name == "fixtures") continue;  // the latter: --auto-tls
+    if (IsIgnoredEntry(name) || name == "fixtures") continue;  // the latter: --auto-tls
     if (name == "member" && IsNewMember(files, member)) continue;
     if (log.IsWithin(absl::StrCat(path, "/", name))) continue;
     return absl::FailedPreconditionError(

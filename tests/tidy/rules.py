@@ -71,7 +71,7 @@ LAYERS = {
     "client/controllers/": ["framework", "deployment", "replicaset", "disruption", "endpoints", "garbagecollector",
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],
     "server/": ["storage", "replica", "crypto", "backup", "inspect", "takeover", "etcd", "admin", "kube", "page", "keyring",
-                "config", "logging", "migration", "startup", "api_migration", "envtest", "commands", "."],
+                "config", "logging", "migration", "startup", "api_migration", "operations", "envtest", "commands", "."],
     # After k8s.io/apiserver.
     "server/kube/": ["formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership", "meta",
                      "request", "storage", "selection", "response", "metrics", "allocator", "apiextensions", "webhook",

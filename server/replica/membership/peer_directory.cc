@@ -40,7 +40,7 @@ absl::Status PeerDirectory::Start(bool knows_voters) {
   if (list->WasRemoved(options.member_id)) {
     return absl::FailedPreconditionError(
         absl::StrCat(kRemovedMessage, ": the data directory ", options.data_dir,
-                     " can no longer be used. To rejoin, delete it and add the member again"));
+                     " can no longer be used. To rejoin, run `pintle member add`"));
   }
   if (list->feature_level > options.feature_level)
     return absl::FailedPreconditionError(TooOldMessage(list->feature_level, options.feature_level));

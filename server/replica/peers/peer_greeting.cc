@@ -20,7 +20,7 @@ bool IsOtherDataDir(raft::MemberId member, storage::DataDirId data_dir, const Pe
 std::string OtherDataDirText(raft::MemberId member) {
   return absl::StrFormat(
       "member %x rejoined with a different data directory and has lost its data; remove it and add "
-      "it again, or replace it",
+      "it again, or replace it (pintle member replace)",
       member.value());
 }
 
@@ -49,10 +49,12 @@ bool BeganOtherwise(const RestoreOrigin& theirs, const RestoreOrigin& ours) {
 
 std::optional<HelloRefused> ObjectionTo(const Hello& hello, const PeerSet& known) {
   if (std::ranges::count(known.removed, hello.from) > 0) {
-    return HelloRefused{Refusal::kRemoved,
-                        absl::StrFormat("member %x has been permanently removed from the cluster: "
-                                        "its data directory can no longer be used",
-                                        hello.from.value())};
+    return HelloRefused{
+        Refusal::kRemoved,
+        absl::StrFormat(
+            "member %x has been permanently removed from the cluster: "
+            "its data directory can no longer be used. To rejoin, run `pintle member add`",
+            hello.from.value())};
   }
   if (hello.self.feature_level < known.feature_level) {
     return HelloRefused{
@@ -83,10 +85,10 @@ absl::StatusOr<uint64_t> JoinAs(const JoinFacts& facts,
                                             ": add it first (etcdctl member add)"));
   }
   if (self->data_dir != storage::DataDirId{}) {
-    return absl::FailedPreconditionError(
-        absl::StrFormat("member %x has already been started, but its data directory is missing: if "
-                        "it lost its data, remove it and add it again, or replace it",
-                        self->id));
+    return absl::FailedPreconditionError(absl::StrFormat(
+        "member %x has already been started, but its data directory is missing: if "
+        "it lost its data, remove it and add it again, or replace it (pintle member replace)",
+        self->id));
   }
   return self->id;
 }

@@ -106,8 +106,10 @@ bool SpeaksHttp(const PeerAddress& address, net::TlsPolicy* tls, const Join::Wai
   return probe.answer.starts_with("HTTP/");
 }
 
-absl::StatusOr<JoinFacts> AskOne(const PeerAddress& address, net::TlsPolicy* tls,
-                                 const Join::Wait& wait) {
+}  // namespace
+
+absl::StatusOr<JoinFacts> AskMember(const PeerAddress& address, net::TlsPolicy* tls,
+                                    const Join::Wait& wait) {
   Conversation conversation(address, tls, MakeFrame(FrameKind::kMembersQuestion, ""));
   conversation.Run(wait);
   const bool http = conversation.answer.starts_with("HTTP/");
@@ -126,12 +128,10 @@ absl::StatusOr<JoinFacts> AskOne(const PeerAddress& address, net::TlsPolicy* tls
   return facts;
 }
 
-}  // namespace
-
 absl::Status Join::AskAll(JoinAnswers& answers) {
   for (const std::vector<PeerAddress>& member : members_) {
     for (const PeerAddress& address : member) {
-      absl::StatusOr<JoinFacts> facts = AskOne(address, tls_.get(), wait_);
+      absl::StatusOr<JoinFacts> facts = AskMember(address, tls_.get(), wait_);
       if (absl::IsFailedPrecondition(facts.status())) return facts.status();
       if (facts.ok()) {
         answers.Add(*std::move(facts));

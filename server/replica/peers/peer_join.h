@@ -49,4 +49,8 @@ class Join {
   std::string problem_ = "--initial-cluster lists no other members";
 };
 
+// Asks one member once, for about a second. Any thread.
+absl::StatusOr<JoinFacts> AskMember(const PeerAddress& address, net::TlsPolicy* tls,
+                                    const Join::Wait& wait);
+
 }  // namespace pintle::server::replica

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "server/storage/log/checked_text.h"
+#include "server/storage/set_aside.h"
 
 namespace pintle::server::storage {
 namespace {
@@ -104,7 +105,7 @@ absl::Status LogPlace::Begin() {
   const absl::StatusOr<std::vector<std::string>> names = files_.List(folder_);
   if (!names.ok() && !absl::IsNotFound(names.status())) return names.status();
   for (const std::string& name : names.value_or(std::vector<std::string>())) {
-    if (name == "lost+found" || name == kLock) continue;
+    if (IsIgnoredEntry(name) || name == kLock) continue;
     return absl::FailedPreconditionError(
         absl::StrCat("--wal-dir=", folder_, " is not empty (", name, "): use an empty directory"));
   }

@@ -1,0 +1,129 @@
+#include "server/commands/member_main.h"
+
+#include <csignal>
+#include <cstdlib>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/status_macros.h"
+#include "server/commands/exit_status.h"
+#include "server/commands/operator_options.h"
+#include "server/keyring/member_addresses.h"
+#include "server/operations/procedures.h"
+
+namespace pintle::server::commands {
+namespace {
+
+constexpr char kAboutMember[] =
+    "Changes the members of a cluster. Each command reads this machine's configuration and "
+    "keyring,\n"
+    "checks before it acts, and can be repeated after an interruption. To add a machine, copy\n"
+    "/etc/pintle from any member to it, and run there:\n"
+    "\n"
+    "  pintle member add m4=10.0.0.4\n"
+    "  pintle member replace m3 m4=10.0.0.4    if m3's machine is lost\n"
+    "\n"
+    "Exit status: 0 success, 1 failure, 2 usage error.";
+
+struct MemberCommand {
+  OperatorOptions options;
+  std::string old_member;
+  std::string new_member;
+  bool skip_address_check = false;
+};
+
+CLI::App* AddProcedure(CLI::App& app, MemberCommand& command, const std::string& name,
+                       const std::string& about) {
+  CLI::App* verb = app.add_subcommand(name, about);
+  AddDryRunOption(*verb, command.options);
+  AddConfigOption(*verb, command.options);
+  AddTlsOptions(*verb, command.options);
+  return verb;
+}
+
+void AddJoinOptions(CLI::App& verb, MemberCommand& command) {
+  verb.add_option("new", command.new_member,
+                  "This machine's name and addresses (default: those in its configuration)")
+      ->type_name("NAME=HOST[,HOST]");
+  verb.add_flag("--skip-address-check", command.skip_address_check,
+                "Accept an address that no interface of this machine has");
+  AddLoginOptions(verb, command.options);
+}
+
+absl::Status RunJoin(const MemberCommand& command) {
+  operations::JoinRequest request{.replaced = command.old_member,
+                                  .check_address = !command.skip_address_check};
+  if (!command.new_member.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(const keyring::Members members,
+                            keyring::ParseMembers({command.new_member}));
+    request.name = members.begin()->first;
+    request.hosts = members.begin()->second;
+  }
+  return RunProcedure(command.options, [&request](const auto& settings, const auto& connector) {
+    return operations::PlanJoin(settings, connector, request);
+  });
+}
+
+std::string VariableOrEmpty(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+absl::StatusOr<Config> PrepareUnattendedStart(std::vector<std::string> flags) {
+  std::signal(SIGPIPE, SIG_IGN);
+  PINTLE_ASSIGN_OR_RETURN(operations::Settings settings,
+                          operations::LoadSettings({.member_flags = std::move(flags)}));
+  const operations::ClientFlags client{.tls = {.ca_file = VariableOrEmpty("ETCDCTL_CACERT"),
+                                               .cert_file = VariableOrEmpty("ETCDCTL_CERT"),
+                                               .key_file = VariableOrEmpty("ETCDCTL_KEY")},
+                                       .user = VariableOrEmpty("ETCDCTL_USER"),
+                                       .password = VariableOrEmpty("ETCDCTL_PASSWORD")};
+  PINTLE_ASSIGN_OR_RETURN(const operations::Connector connector,
+                          operations::Connector::Create(settings, client));
+  return operations::RejoinIfLost(std::move(settings), connector);
+}
+
+}  // namespace
+
+int MemberMain(int argc, char** argv, const std::function<int(const Config&)>& serve) {
+  const auto is = [&](int index, std::string_view word) {
+    return index < argc && argv[index] == word;
+  };
+  if (is(1, "run") && !is(2, "--help") && !is(2, "-h")) {
+    const absl::StatusOr<Config> config = PrepareUnattendedStart({argv + 2, argv + argc});
+    return config.ok() ? serve(*config) : Finish(config.status());
+  }
+  CLI::App app(kAboutMember, "pintle member");
+  app.require_subcommand(1);
+  MemberCommand command;
+  OperatorOptions& options = command.options;
+  AddJoinOptions(*AddProcedure(app, command, "add", "Make this machine a member"), command);
+  CLI::App* replace =
+      AddProcedure(app, command, "replace", "Make this machine a member in place of a lost one");
+  replace->add_option("old", command.old_member, "Name or ID of the lost member")->required();
+  AddJoinOptions(*replace, command);
+  CLI::App* remove = AddProcedure(app, command, "remove", "Remove a member from the cluster");
+  remove->add_option("member", command.old_member, "Its name or ID")->required();
+  AddKeyringOption(*remove, options);
+  AddLoginOptions(*remove, options);
+  CLI::App* sync = AddProcedure(app, command, "sync",
+                                "Write the cluster's member list into this machine's keyring");
+  AddKeyringOption(*sync, options);
+  CLI::App* recover = AddProcedure(app, command, "recover",
+                                   "After quorum loss, continue with this machine's member alone");
+  app.add_subcommand("run",
+                     "Run a member with etcd's flags, and replace it first if its data is lost");
+  if (const std::optional<int> ended = ParseTool(app, TakeMemberFlags(argc, argv, options), argv))
+    return *ended;
+
+  if (sync->parsed()) return Finish(RunProcedure(options, operations::PlanSync));
+  if (recover->parsed()) return Finish(RunProcedure(options, operations::PlanRecover));
+  if (!remove->parsed()) return Finish(RunJoin(command));
+  return Finish(RunProcedure(options, [&command](const auto& settings, const auto& connector) {
+    return operations::PlanRemove(settings, connector, command.old_member);
+  }));
+}
+
+}  // namespace pintle::server::commands

@@ -1,0 +1,19 @@
+// Members and their addresses, as operators type them. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "server/keyring/keyring.h"
+
+namespace pintle::server::keyring {
+
+// Each text is "NAME=HOST[,HOST]". INVALID_ARGUMENT also for a host with a port.
+absl::StatusOr<Members> ParseMembers(const std::vector<std::string>& texts);
+
+// `hosts`, followed by the further addresses that all of at least two `members` have, such as a
+// load balancer's.
+std::vector<std::string> WithSharedHosts(std::vector<std::string> hosts, const Members& members);
+
+}  // namespace pintle::server::keyring

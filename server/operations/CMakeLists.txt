@@ -1,0 +1,19 @@
+pintle_sources(pintle_server
+  COLD
+    cluster_changes.cc
+    connector.cc
+    data_files.cc
+    findings.cc
+    join.cc
+    keyring_update.cc
+    machine_report.cc
+    plan.cc
+    recover.cc
+    remove.cc
+    restore.cc
+    save.cc
+    settings.cc
+    settings_files.cc
+    status_output.cc
+    survey.cc
+    unit.cc)

@@ -1,0 +1,33 @@
+// Membership changes through etcd's API, and waiting for their effect. Blocks.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "server/migration/etcd_client.h"
+#include "server/operations/plan.h"
+#include "server/operations/survey.h"
+
+namespace pintle::server::operations {
+
+using AdminClient = std::shared_ptr<migration::EtcdClient>;
+
+// A client of a member other than `avoided`, which has checked that it acts as root.
+absl::StatusOr<AdminClient> ConnectAsRoot(const Connector& connector, const Survey& survey,
+                                          uint64_t avoided);
+
+Step RemoveMemberStep(const AdminClient& client, const MemberReport& report);
+Step AddMemberStep(const AdminClient& client, const std::string& name,
+                   const std::vector<std::string>& peer_urls);
+
+// Surveys the cluster until `pending`, which describes what is still missing, returns nullopt. It
+// fails if the unit exits, and after an hour.
+Step WaitStep(const std::string& description, const Connector& connector,
+              const std::vector<std::string>& peer_urls, uint64_t cluster_id,
+              std::function<std::optional<std::string>(const Survey&)> pending);
+
+}  // namespace pintle::server::operations

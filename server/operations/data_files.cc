@@ -1,0 +1,187 @@
+#include "server/operations/data_files.h"
+
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "base/status_macros.h"
+#include "server/backup/restore.h"
+#include "server/operations/unit.h"
+#include "server/storage/peer_notes.h"
+#include "server/storage/set_aside.h"
+#include "server/takeover/layout.h"
+
+namespace pintle::server::operations {
+namespace {
+
+struct FileOwner {
+  uid_t user = geteuid();
+  gid_t group = getegid();
+};
+
+FileOwner OwnerOfMember(const Settings& settings) {
+  if (const passwd* user = settings.has_unit ? getpwnam(kUnitUser) : nullptr)
+    return {user->pw_uid, user->pw_gid};
+  for (const std::string& path : {settings.config.data_dir, settings.config.keyring}) {
+    struct stat info {};
+    if (geteuid() == 0 && stat(path.c_str(), &info) == 0) return {info.st_uid, info.st_gid};
+  }
+  return {};
+}
+
+absl::Status SetOwner(const std::string& path, FileOwner owner) {
+  if (geteuid() != 0 || lchown(path.c_str(), owner.user, owner.group) == 0) return absl::OkStatus();
+  return absl::ErrnoToStatus(errno, "chown " + path);
+}
+
+std::vector<std::string> DirectoriesOf(const Config& config) {
+  std::vector<std::string> directories = {storage::AbsolutePath(config.data_dir)};
+  // A WAL inside member/ is created and moved with it.
+  if (!config.wal_dir.empty() &&
+      !storage::AbsolutePath(config.wal_dir).starts_with(directories.front() + "/member/"))
+    directories.push_back(storage::AbsolutePath(config.wal_dir));
+  return directories;
+}
+
+// The entries of `directory` that keep a new member from starting.
+absl::StatusOr<std::vector<std::string>> OldEntries(const Config& config,
+                                                    const std::string& directory) {
+  absl::StatusOr<std::vector<std::string>> names = storage::MakePosixFileSystem()->List(directory);
+  if (absl::IsNotFound(names.status())) return std::vector<std::string>();
+  if (!names.ok()) return names;
+  const std::string wal = config.wal_dir.empty() ? "" : storage::AbsolutePath(config.wal_dir) + "/";
+  std::erase_if(*names, [&](const std::string& name) {
+    const bool leads_to_wal = wal.starts_with(absl::StrCat(directory, "/", name, "/"));
+    return storage::IsIgnoredEntry(name) || name == "fixtures" || name == backup::kInPlaceStaging ||
+           (leads_to_wal && name != "member");
+  });
+  return names;
+}
+
+absl::Status SetAsideEntries(const Config& config, const std::string& directory,
+                             const std::string& name) {
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> entries, OldEntries(config, directory));
+  if (entries.empty()) return absl::OkStatus();
+  const auto files = storage::MakePosixFileSystem();
+  const std::string target = takeover::UnusedPath(*files, absl::StrCat(directory, "/", name));
+  PINTLE_RETURN_IF_ERROR(files->MakeFolder(target));
+  for (const std::string& entry : entries) {
+    PINTLE_RETURN_IF_ERROR(takeover::MoveIfPresent(*files, absl::StrCat(directory, "/", entry),
+                                                   absl::StrCat(target, "/", entry)));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckStopped(const Config& config) {
+  const auto files = storage::MakePosixFileSystem();
+  const std::string lock = OwnDataDir(config) + "/member/lock";
+  if (!files->Exists(lock)) return absl::OkStatus();
+  const absl::Status locked = files->LockUnchanged(lock).status();
+  if (!absl::IsFailedPrecondition(locked)) return locked;
+  return Obstacle("a member is running in " + config.data_dir, "Stop it first.");
+}
+
+absl::Status CheckWritable(std::string path) {
+  while (access(path.c_str(), F_OK) != 0 && errno == ENOENT) path = storage::ParentOf(path);
+  if (access(path.c_str(), R_OK | W_OK) == 0) return absl::OkStatus();
+  return Obstacle("cannot write to " + path, "Run this command as root, or as the member's user.");
+}
+
+absl::Status CheckNotEtcd(const Config& config) {
+  if (takeover::Look(*storage::MakePosixFileSystem(), {config.data_dir, config.wal_dir}) ==
+      takeover::Found::kEtcd) {
+    return Obstacle(config.data_dir + " holds etcd's data",
+                    "Stop etcd and move its data away, or choose another data-dir.");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CreateDirectories(const Settings& settings) {
+  const FileOwner owner = OwnerOfMember(settings);
+  for (const std::string& directory : DirectoriesOf(settings.config)) {
+    std::error_code error;
+    std::filesystem::create_directories(storage::ParentOf(directory), error);
+    PINTLE_RETURN_IF_ERROR(storage::MakeFolders(*storage::MakePosixFileSystem(), directory));
+    PINTLE_RETURN_IF_ERROR(SetOwner(std::filesystem::canonical(directory, error), owner));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::string OwnDataDir(const Config& config) {
+  const takeover::Place place{config.data_dir, config.wal_dir};
+  const bool migrated =
+      takeover::Look(*storage::MakePosixFileSystem(), place) == takeover::Found::kTakenOver;
+  return migrated ? takeover::Beside(place).data_dir : config.data_dir;
+}
+
+std::optional<storage::DataDirIdentity> IdentityOf(const Config& config) {
+  return takeover::IdentityIn(*storage::MakePosixFileSystem(), OwnDataDir(config));
+}
+
+std::vector<std::string> NotedPeerUrls(const Config& config) {
+  const auto files = storage::MakePosixFileSystem();
+  const storage::PeerNotes peers(*files, OwnDataDir(config) + "/member/peers");
+  std::vector<std::string> urls;
+  for (const auto& [id, note] : peers.notes())
+    urls.insert(urls.end(), note.urls.begin(), note.urls.end());
+  return urls;
+}
+
+absl::Status PlanEmptyDirectories(const Settings& settings, Plan& plan) {
+  const Config& config = settings.config;
+  const std::vector<std::string> directories = DirectoriesOf(config);
+  for (const std::string& directory : directories) PINTLE_RETURN_IF_ERROR(CheckWritable(directory));
+  PINTLE_RETURN_IF_ERROR(CheckNotEtcd(config));
+  if (settings.has_unit) {
+    plan.steps.push_back(StopUnit());
+  } else {
+    PINTLE_RETURN_IF_ERROR(CheckStopped(config));
+  }
+  const std::string name = storage::kSetAsidePrefix +
+                           absl::FormatTime("%Y%m%dT%H%M%SZ", absl::Now(), absl::UTCTimeZone());
+  for (const std::string& directory : directories) {
+    PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> entries, OldEntries(config, directory));
+    // A member that systemd keeps restarting can create files until it is stopped.
+    if (entries.empty() && !settings.has_unit) continue;
+    const std::string target = absl::StrCat(directory, "/", name);
+    plan.steps.push_back(
+        {absl::StrCat("move any files in ", directory, " to ", target), [&config, directory, name] {
+           PINTLE_RETURN_IF_ERROR(CheckStopped(config));
+           return SetAsideEntries(config, directory, name);
+         }});
+    if (!entries.empty())
+      plan.notes.push_back(absl::StrCat("The previous files are in ", target,
+                                        "; delete them when you no longer need them."));
+  }
+  plan.steps.push_back({"prepare the member's empty directories",
+                        [&settings] { return CreateDirectories(settings); }});
+  return absl::OkStatus();
+}
+
+absl::Status GiveToMember(const Settings& settings) {
+  PINTLE_RETURN_IF_ERROR(CreateDirectories(settings));
+  const FileOwner owner = OwnerOfMember(settings);
+  for (const std::string& directory : DirectoriesOf(settings.config)) {
+    std::error_code error;
+    for (std::filesystem::recursive_directory_iterator entry(directory, error), end;
+         !error && entry != end; entry.increment(error)) {
+      if (storage::IsIgnoredEntry(entry->path().filename().string())) {
+        entry.disable_recursion_pending();
+      } else {
+        PINTLE_RETURN_IF_ERROR(SetOwner(entry->path(), owner));
+      }
+    }
+    if (error) return absl::ErrnoToStatus(error.value(), directory);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace pintle::server::operations

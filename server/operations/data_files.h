@@ -1,0 +1,29 @@
+// The data and WAL directories of this machine's member, seen from outside the member. Blocks.
+// Data is never deleted: it is moved into a subdirectory, which also works on a mount point.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "server/operations/plan.h"
+#include "server/operations/settings.h"
+#include "server/storage/data_dir.h"
+
+namespace pintle::server::operations {
+
+// Pintle's own directory, which after a migration from etcd is inside --data-dir.
+std::string OwnDataDir(const Config& config);
+// nullopt: the member has no data.
+std::optional<storage::DataDirIdentity> IdentityOf(const Config& config);
+// Where the other members were when this one last ran.
+std::vector<std::string> NotedPeerUrls(const Config& config);
+
+// Checks that the directories can be replaced, and adds the steps that stop the member and leave
+// them empty and writable by it.
+absl::Status PlanEmptyDirectories(const Settings& settings, Plan& plan);
+// Gives what this process has created in the directories to the member's user.
+absl::Status GiveToMember(const Settings& settings);
+
+}  // namespace pintle::server::operations

@@ -1,0 +1,284 @@
+// Adding and replacing a member. The lost member is removed first: it did not count toward any
+// quorum, and the new one gets its vote only once it has caught up, so no step lowers availability.
+#include <netdb.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/status_macros.h"
+#include "server/keyring/member_addresses.h"
+#include "server/migration/descriptor.h"
+#include "server/operations/cluster_changes.h"
+#include "server/operations/data_files.h"
+#include "server/operations/keyring_update.h"
+#include "server/operations/procedures.h"
+#include "server/operations/settings_files.h"
+#include "server/operations/unit.h"
+#include "server/replica/peers/peer_address.h"
+
+namespace pintle::server::operations {
+namespace {
+
+using Identity = std::optional<storage::DataDirIdentity>;
+
+// The member that this machine is to become.
+struct NewMember {
+  Config config;
+  std::optional<keyring::Keyring> keyring;
+
+  const std::vector<std::string>& urls() const { return config.initial_advertise_peer_urls; }
+};
+
+bool IsLocalAddress(const std::string& host) {
+  const addrinfo hints{.ai_socktype = SOCK_STREAM};
+  addrinfo* found = nullptr;
+  if (getaddrinfo(host.c_str(), "0", &hints, &found) != 0) return false;
+  bool local = false;
+  for (const addrinfo* each = found; each != nullptr && !local; each = each->ai_next) {
+    const migration::Descriptor probe(socket(each->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    local = bind(probe.get(), each->ai_addr, each->ai_addrlen) == 0;
+  }
+  freeaddrinfo(found);
+  return local;
+}
+
+absl::Status CheckAddressIsLocal(const NewMember& self) {
+  const auto addresses = replica::PeerAddressesOf(self.urls());
+  if (std::ranges::any_of(addresses, [](const replica::PeerAddress& each) {
+        return each.local || IsLocalAddress(each.host);
+      }))
+    return absl::OkStatus();
+  return Obstacle(absl::StrCat(self.urls().front(), " is not an address of this machine"),
+                  "Run this command on the new member's machine, with its NAME=ADDRESS. Behind "
+                  "NAT, add --skip-address-check.");
+}
+
+absl::StatusOr<NewMember> DescribeNewMember(const Settings& settings, const JoinRequest& request) {
+  if (request.name.empty()) {
+    PINTLE_RETURN_IF_ERROR(CheckInitialCluster(settings.config));
+    return NewMember{settings.config, settings.keyring};
+  }
+  if (!settings.keyring) {
+    return Obstacle("NAME=ADDRESS needs a keyring, and the configuration names none",
+                    "Copy /etc/pintle from a member. In a cluster without keyrings, configure the "
+                    "new member's name, URLs and initial-cluster, and omit NAME=ADDRESS.");
+  }
+  PINTLE_ASSIGN_OR_RETURN(
+      std::vector<keyring::Keyring> made,
+      keyring::MoreKeyrings(
+          *settings.keyring,
+          {{request.name, keyring::WithSharedHosts(request.hosts, settings.keyring->members)}}));
+  PINTLE_ASSIGN_OR_RETURN(Config config, settings.With(made.front()));
+  std::vector<std::string> urls = config.initial_advertise_peer_urls;
+  urls.insert(urls.end(), config.advertise_client_urls.begin(), config.advertise_client_urls.end());
+  const auto addresses = replica::PeerAddressesOf(urls);
+  const bool fits = std::ranges::all_of(addresses, [&](const replica::PeerAddress& each) {
+    return std::ranges::count(made.front().hosts(), each.host) > 0;
+  });
+  if (config.name != request.name || !fits) {
+    return Obstacle(
+        absl::StrCat("the configuration overrides the keyring with the name ", config.name,
+                     " and the URLs ", absl::StrJoin(urls, ",")),
+        "Remove the name and the advertised URLs from it, or change them to this machine's.");
+  }
+  return NewMember{std::move(config), std::move(made.front())};
+}
+
+// This machine may run an unrelated member, so its own URLs are not asked first.
+std::vector<std::string> OtherPeerUrls(const Config& config, const std::vector<std::string>& own) {
+  std::vector<std::string> urls;
+  for (const InitialMember& member : config.initial_cluster) {
+    if (!std::ranges::is_permutation(member.peer_urls, own))
+      urls.insert(urls.end(), member.peer_urls.begin(), member.peer_urls.end());
+  }
+  return urls;
+}
+
+bool HasStarted(const MemberReport& report) {
+  return report.member.data_dir != storage::DataDirId{};
+}
+
+bool HoldsDataOf(const Identity& identity, const Survey& survey, const MemberReport* report) {
+  return identity && report != nullptr && identity->cluster_id == survey.cluster_id &&
+         identity->member_id == report->member.id &&
+         (!HasStarted(*report) || report->member.data_dir == identity->id);
+}
+
+// The member to remove; null: none.
+absl::StatusOr<const MemberReport*> FindReplaced(const Settings& settings, const Survey& survey,
+                                                 const NewMember& self, const std::string& name) {
+  if (name.empty()) return nullptr;
+  const MemberReport* own = survey.FindByUrls(self.urls());
+  const MemberReport* old = survey.FindByName(name, settings.config);
+  if (old == nullptr) {
+    // An earlier run or a recovery may have removed it.
+    const auto& listed = settings.config.initial_cluster;
+    if (own != nullptr || std::ranges::count(listed, name, &InitialMember::name) > 0)
+      return nullptr;
+    return Obstacle(
+        absl::StrCat("the cluster has no member named ", name),
+        "`pintle status` lists the members. If it was removed already, use `pintle member add`.");
+  }
+  const bool holds_data = HoldsDataOf(IdentityOf(settings.config), survey, old);
+  if (old == own &&
+      (!HasStarted(*old) || (holds_data && (old->responds || old->member.promotes_itself))))
+    return nullptr;  // the replacement itself
+  if (old != own && old->responds) {
+    return Obstacle(
+        absl::StrCat(old->label(), " is still running"),
+        "To retire a healthy member, use `pintle member add` and then `pintle member remove`.");
+  }
+  return old;
+}
+
+absl::Status CheckNoConflict(const Settings& settings, const Survey& survey, const NewMember& self,
+                             const MemberReport* old) {
+  const Identity identity = IdentityOf(settings.config);
+  const MemberReport* own = survey.FindByUrls(self.urls());
+  for (const MemberReport& report : survey.members) {
+    if (&report == old) continue;
+    const bool holds_data = HoldsDataOf(identity, survey, &report);
+    if (&report != own && holds_data) {
+      return Obstacle(absl::StrCat("this machine holds the data of member ", report.label()),
+                      "Run this command on the new member's machine.");
+    }
+    const bool same_name = report.member.name == self.config.name;
+    if (&report == own ? HasStarted(report) && !(holds_data && same_name) : same_name) {
+      return Obstacle(absl::StrCat("the cluster already has the member ", report.label(), " at ",
+                                   absl::StrJoin(report.member.peer_urls, ",")),
+                      absl::StrCat("Choose another name and address or, if that member is lost, "
+                                   "use `pintle member replace ",
+                                   report.label(), "`."));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckCanGrow(const Survey& survey, const MemberReport* old) {
+  size_t voters = 0;
+  size_t responding = 0;
+  for (const MemberReport& report : survey.members) {
+    if (&report == old || report.member.is_learner) continue;
+    ++voters;
+    responding += report.responds ? 1 : 0;
+  }
+  if (voters == 1 || 2 * responding > voters + 1) return absl::OkStatus();
+  return Obstacle(
+      absl::StrCat("only ", responding, " of ", voters, " members respond, too few to add another"),
+      "Start the others first, or drop lost ones with `pintle member remove`.");
+}
+
+std::optional<std::string> JoinProgress(const Survey& survey,
+                                        const std::vector<std::string>& urls) {
+  const MemberReport* own = survey.FindByUrls(urls);
+  if (own == nullptr) return "the member is not in the cluster's list";
+  if (!own->responds) return "the member is starting, or receiving a snapshot";
+  if (!HasStarted(*own) || own->member.promotes_itself)
+    return absl::StrCat("applied ", own->applied, " of ", survey.Newest()->applied, " log entries");
+  return std::nullopt;
+}
+
+absl::Status PlanMembership(const Connector& connector, const Survey& survey, const NewMember& self,
+                            const MemberReport* old, Plan& plan) {
+  const MemberReport* own = survey.FindByUrls(self.urls());
+  const bool add = own == nullptr || own == old;
+  if (!add && old == nullptr) return absl::OkStatus();
+  if (add) PINTLE_RETURN_IF_ERROR(CheckCanGrow(survey, old));
+  PINTLE_ASSIGN_OR_RETURN(const AdminClient client,
+                          ConnectAsRoot(connector, survey, old == nullptr ? 0 : old->member.id));
+  if (old != nullptr) plan.steps.push_back(RemoveMemberStep(client, *old));
+  if (add) plan.steps.push_back(AddMemberStep(client, self.config.name, self.urls()));
+  return absl::OkStatus();
+}
+
+absl::Status PlanNewKeyring(const Settings& settings, const Survey& survey, const NewMember& self,
+                            const MemberReport* old, Plan& plan) {
+  if (!self.keyring || !settings.keyring) return absl::OkStatus();
+  keyring::Keyring next = *self.keyring;
+  const bool renamed = old != nullptr && old->member.name != next.member;
+  next.members = MembersFor(*settings.keyring, survey.list, renamed ? old->member.id : 0);
+  next.members[next.member] = self.keyring->hosts();
+  const size_t steps = plan.steps.size();
+  PINTLE_RETURN_IF_ERROR(PlanKeyringFile(settings, next, plan));
+  if (plan.steps.size() == steps) return absl::OkStatus();
+  plan.notes.push_back(absl::StrCat(next.member, "'s certificates are valid for ",
+                                    absl::StrJoin(next.hosts(), ", "), "."));
+  plan.notes.emplace_back(
+      "Run `pintle member sync` on the other members, to update their keyrings.");
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<Plan> PlanJoin(const Settings& settings, const Connector& connector,
+                              const JoinRequest& request) {
+  PINTLE_ASSIGN_OR_RETURN(const NewMember self, DescribeNewMember(settings, request));
+  if (request.check_address) PINTLE_RETURN_IF_ERROR(CheckAddressIsLocal(self));
+  const std::vector<std::string> others = OtherPeerUrls(settings.config, self.urls());
+  if (others.empty())
+    return Obstacle("the configuration lists no other member",
+                    "Copy /etc/pintle from a member, or list the members in initial-cluster.");
+  PINTLE_ASSIGN_OR_RETURN(const Survey survey, TakeSurvey(connector, others, 0));
+  PINTLE_RETURN_IF_ERROR(CheckQuorum(survey));
+  PINTLE_ASSIGN_OR_RETURN(const MemberReport* old,
+                          FindReplaced(settings, survey, self, request.replaced));
+  PINTLE_RETURN_IF_ERROR(CheckNoConflict(settings, survey, self, old));
+
+  Plan plan;
+  const std::string& name = self.config.name;
+  const MemberReport* own = survey.FindByUrls(self.urls());
+  const bool has_data = own != old && HoldsDataOf(IdentityOf(settings.config), survey, own);
+  if (has_data && old == nullptr && !JoinProgress(survey, self.urls())) {
+    plan.notes.push_back(name + " is a running member; nothing to do.");
+    if (request.replaced == name)
+      plan.notes.emplace_back("To rebuild its data from the others, stop it first.");
+    return plan;
+  }
+  if (!has_data) PINTLE_RETURN_IF_ERROR(PlanEmptyDirectories(settings, plan));
+  // Before the keyring: with an empty data directory and "new", a start would found a cluster.
+  PINTLE_RETURN_IF_ERROR(PlanStartMode(settings, "existing", false, plan));
+  PINTLE_RETURN_IF_ERROR(PlanMembership(connector, survey, self, old, plan));
+  PINTLE_RETURN_IF_ERROR(PlanNewKeyring(settings, survey, self, old, plan));
+  if (!settings.has_unit || settings.config_file.empty()) {
+    plan.notes.push_back(
+        absl::StrCat("Start ", name,
+                     " now. It gets its vote once it has caught up, which `pintle status` shows."));
+    return plan;
+  }
+  plan.steps.push_back(StartUnit());
+  plan.steps.push_back(WaitStep(
+      absl::StrCat("wait until ", name, " has caught up"), connector, others, survey.cluster_id,
+      [urls = self.urls()](const Survey& now) { return JoinProgress(now, urls); }));
+  plan.notes.push_back(name + " is a member of the cluster.");
+  return plan;
+}
+
+absl::StatusOr<Config> RejoinIfLost(Settings settings, const Connector& connector) {
+  Config& config = settings.config;
+  const std::vector<std::string>& urls = config.initial_advertise_peer_urls;
+  const Identity identity = IdentityOf(config);
+  const absl::StatusOr<Survey> survey =
+      TakeSurvey(connector, OtherPeerUrls(config, urls), identity ? identity->cluster_id : 0);
+  if (!survey.ok() || config.force_new_cluster) return config;
+  const MemberReport* own = survey->FindByUrls(urls);
+  const bool same_id = own != nullptr && (!identity || identity->member_id == own->member.id);
+  const bool lost = same_id && HasStarted(*own) && !HoldsDataOf(identity, *survey, own);
+  const bool removed = identity ? survey->list.WasRemoved(identity->member_id) : own == nullptr;
+  if (lost || removed || (!identity && own->member.promotes_itself))
+    config.initial_cluster_state = "existing";
+  if (!lost && !removed) return config;
+  // Whatever starts the member also provides its files, which may be read-only.
+  settings.has_unit = false;
+  settings.keyring.reset();
+  PINTLE_ASSIGN_OR_RETURN(
+      Plan plan, PlanJoin(settings, connector, {.replaced = config.name, .check_address = false}));
+  plan.notes.clear();
+  PINTLE_RETURN_IF_ERROR(Execute(plan, /*dry_run=*/false));
+  return config;
+}
+
+}  // namespace pintle::server::operations

@@ -1,0 +1,37 @@
+// MachineReport: the disks, certificates and settings of this machine's member. Blocks.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "server/operations/settings.h"
+
+namespace pintle::server::operations {
+
+struct DiskReport {
+  std::string name;
+  uint64_t free_bytes = 0;
+};
+
+struct CertificateReport {
+  enum class Renewal : uint8_t { kByOperator, kByMember, kByRotation };
+  std::string name;
+  absl::Time expires;
+  Renewal renewal = Renewal::kByOperator;
+};
+
+struct MachineReport {
+  std::string name;
+  std::optional<keyring::Keyring> keyring;
+  bool forces_new_cluster = false;
+  // What cannot be read is left out.
+  std::vector<DiskReport> disks;
+  std::vector<CertificateReport> certificates;
+};
+
+MachineReport ExamineMachine(const Settings& settings);
+
+}  // namespace pintle::server::operations

@@ -1,0 +1,39 @@
+// Finding this machine's member for a backup, and the checks of a dry run.
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "proto/etcd/rpc.pb.h"
+#include "server/backup/status_text.h"
+#include "server/migration/etcd_client.h"
+#include "server/operations/procedures.h"
+
+namespace pintle::server::operations {
+
+std::string LocalClientUrl(const Config& config) {
+  for (const Url& url : config.listen_client_urls) {
+    const bool loopback =
+        url.host == "0.0.0.0" || url.host == "127.0.0.1" || url.host == "localhost";
+    if (loopback && !url.tls()) return absl::StrCat("http://127.0.0.1:", url.port);
+  }
+  return config.advertise_client_urls.front();
+}
+
+absl::StatusOr<std::string> CheckSave(const backup::SaveOptions& options) {
+  const std::string directory = storage::ParentOf(options.path);
+  if (access(directory.c_str(), W_OK) != 0) return absl::ErrnoToStatus(errno, directory);
+  PINTLE_ASSIGN_OR_RETURN(const uint64_t free,
+                          storage::MakePosixFileSystem()->FreeBytes(directory));
+  migration::EtcdClient client({options.member, options.credentials});
+  PINTLE_ASSIGN_OR_RETURN(const auto status,
+                          client.Call<etcdserverpb::StatusResponse>("Maintenance/Status",
+                                                                    etcdserverpb::StatusRequest()));
+  return absl::StrCat("revision ", status.header().revision(), " of ", options.member.host, ":",
+                      options.member.port, ", about ",
+                      backup::HumanBytes(static_cast<uint64_t>(status.dbsizeinuse())), ", at ",
+                      options.path, " (", backup::HumanBytes(free), " free)");
+}
+
+}  // namespace pintle::server::operations

@@ -1,0 +1,96 @@
+#include "server/operations/settings_files.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "base/status_macros.h"
+#include "net/tls/private_file.h"
+#include "server/config/config_file.h"
+#include "server/kube/request/config_object.h"
+#include "server/takeover/layout.h"
+
+namespace pintle::server::operations {
+namespace {
+
+absl::Status ReplaceContents(const std::string& path, const std::string& text) {
+  struct stat info {};
+  if (stat(path.c_str(), &info) != 0) return absl::ErrnoToStatus(errno, path);
+  const std::string next = path + ".next";
+  PINTLE_RETURN_IF_ERROR(net::WritePrivately(next, text));
+  if (chown(next.c_str(), info.st_uid, info.st_gid) != 0 ||
+      chmod(next.c_str(), info.st_mode & ALLPERMS) != 0)
+    return absl::ErrnoToStatus(errno, next);
+  return takeover::MoveIfPresent(*storage::MakePosixFileSystem(), next, path);
+}
+
+absl::Status PlanReplacement(const std::string& description, const std::string& name,
+                             const std::string& text, Plan& plan) {
+  std::error_code error;
+  const std::filesystem::path path = std::filesystem::canonical(name, error);
+  if (error || access(path.parent_path().c_str(), W_OK) != 0)
+    return Obstacle("cannot write " + name, "Run this command as root, or as the file's owner.");
+  plan.steps.push_back({description, [path, text] { return ReplaceContents(path, text); }});
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::string WithConfigKey(const std::string& text, const std::string& key,
+                          const std::string& value) {
+  std::vector<std::string> lines = absl::StrSplit(text, '\n');
+  if (lines.back().empty()) lines.pop_back();
+  std::erase_if(
+      lines, [&](const std::string& line) { return absl::StartsWithIgnoreCase(line, key + ":"); });
+  if (!value.empty())
+    lines.push_back(absl::StrCat(key, ": ", value, absl::StrContains(text, "\r\n") ? "\r" : ""));
+  return absl::StrJoin(lines, "\n") + "\n";
+}
+
+absl::Status PlanStartMode(const Settings& settings, const std::string& initial_cluster_state,
+                           bool force_new_cluster, Plan& plan) {
+  std::vector<std::pair<std::string, std::string>> changes;
+  if (settings.config.initial_cluster_state != initial_cluster_state)
+    changes.emplace_back("initial-cluster-state", initial_cluster_state);
+  if (settings.config.force_new_cluster != force_new_cluster)
+    changes.emplace_back("force-new-cluster", force_new_cluster ? "true" : "");
+  if (changes.empty()) return absl::OkStatus();
+  const std::string& path = settings.config_file;
+  const std::string wanted =
+      absl::StrJoin(changes, " and ", [](std::string* out, const auto& change) {
+        absl::StrAppend(out, change.first, "=", change.second.empty() ? "false" : change.second);
+      });
+  if (path.empty()) {
+    plan.notes.push_back(absl::StrCat("Set ", wanted, " in the member's flags or variables."));
+    return absl::OkStatus();
+  }
+  PINTLE_ASSIGN_OR_RETURN(std::string text, kube::ReadConfigText(path));
+  for (const auto& [key, value] : changes) text = WithConfigKey(text, key, value);
+  Config result;
+  if (!ApplyConfigText(result, text, path).ok() ||
+      result.initial_cluster_state != initial_cluster_state ||
+      result.force_new_cluster != force_new_cluster) {
+    return Obstacle(path + " does not have one top-level key per line, so it cannot be edited",
+                    absl::StrCat("Set ", wanted, " in it, and run this command again."));
+  }
+  return PlanReplacement(absl::StrCat("set ", wanted, " in ", path), path, text, plan);
+}
+
+absl::Status PlanKeyringFile(const Settings& settings, const keyring::Keyring& next, Plan& plan) {
+  if (!settings.keyring || keyring::ToText(*settings.keyring) == keyring::ToText(next))
+    return absl::OkStatus();
+  const std::string names = absl::StrJoin(
+      next.members, ", ", [](std::string* out, const auto& member) { *out += member.first; });
+  return PlanReplacement(absl::StrCat("write ", next.member, "'s keyring ", settings.config.keyring,
+                                      " with the members ", names),
+                         settings.config.keyring, keyring::ToText(next), plan);
+}
+
+}  // namespace pintle::server::operations

@@ -1,0 +1,25 @@
+// Changes to the configuration file and the keyring. A file is replaced atomically, and keeps its
+// owner, its mode and its comments.
+#pragma once
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "server/operations/plan.h"
+#include "server/operations/settings.h"
+
+namespace pintle::server::operations {
+
+// `text` with the top-level `key` set to `value`, or removed if `value` is empty.
+std::string WithConfigKey(const std::string& text, const std::string& key,
+                          const std::string& value);
+
+// Adds the step that sets both keys, unless they have these values. Without a configuration file,
+// it adds a note. An error if the file cannot be changed line by line.
+absl::Status PlanStartMode(const Settings& settings, const std::string& initial_cluster_state,
+                           bool force_new_cluster, Plan& plan);
+
+// Adds the step that writes `next`, if it differs.
+absl::Status PlanKeyringFile(const Settings& settings, const keyring::Keyring& next, Plan& plan);
+
+}  // namespace pintle::server::operations

@@ -1,0 +1,207 @@
+"""`pintle status`, `member` and `snapshot` on members with keyrings, a wal-dir and etcd authentication, started by hand.
+tests/package/guides runs the same commands under systemd."""
+
+import json
+import os
+import shutil
+import signal
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+import machines
+from harness import deploy, main, wait_for
+
+ROOT_USER = "--user=root:secret"
+
+
+class Host:
+    """A machine with a configuration directory, which is the same path on every host but for its name."""
+
+    def __init__(self, test, number):
+        self.test, self.name = test, f"m{number}"
+        self.machine = machines.Machine(number)
+        test.addCleanup(self.machine.end)
+        self.directory = test.directory / self.name
+        self.directory.mkdir()
+        self.config, self.keyring = self.directory / "pintle.yaml", self.directory / "keyring"
+        self.config.write_text(f"# kept\nkeyring: {self.keyring}\ndata-dir: {self.directory}/data\nwal-dir: {self.directory}/wal\n"
+                               "bcrypt-cost: 4\n")
+        self.process = deploy.Process(self.name, str(test.directory), self.machine.inside(deploy.BINARY, f"--config-file={self.config}"))
+        test.addCleanup(self.process.stop)
+
+    def pintle(self, *arguments, status=0):
+        done = subprocess.run(self.machine.inside(deploy.BINARY, *arguments, f"--config-file={self.config}"), text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=120, check=False)
+        if status is not None:
+            self.test.assertEqual(done.returncode, status, done.stdout)
+        return done.stdout
+
+    def status(self):
+        return json.loads(self.pintle("status", "--json", status=None))
+
+    def wait_for_members(self, *names):
+        def settled():
+            members = self.status()["members"]
+            return tuple(each["name"] for each in members if each["state"] in ("leader", "follower")) == names and len(members) == len(names)
+        wait_for(f"the members {names}", settled, 90)
+
+    def etcdctl(self, *arguments):
+        stem = self.test.directory / "client"
+        return subprocess.run(["etcdctl", f"--cacert={stem}-ca.crt", f"--cert={stem}.crt", f"--key={stem}.key", "--command-timeout=30s",
+                               f"--endpoints=https://{self.machine.address}:2379", *arguments],
+                              env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True, check=True).stdout
+
+    def value(self):
+        return self.etcdctl(ROOT_USER, "get", "key", "--print-value-only").strip()
+
+    def files(self):
+        return {path: path.stat().st_mtime_ns for path in self.directory.rglob("*")}
+
+    def listed(self):
+        return json.loads(self.keyring.read_text())["members"]
+
+
+@unittest.skipUnless(machines.can_make_them(), "needs root and network namespaces")
+class Operations(unittest.TestCase):
+    def setUp(self):
+        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="pintle-e2e-")))
+
+    def start_cluster(self):
+        hosts = [Host(self, number) for number in (1, 2, 3)]
+        for arguments in ([f"{host.name}={host.machine.address},api.example.com" for host in hosts],
+                          ["--keyring=m1.keyring", "--etcd-client=client"]):
+            subprocess.run([deploy.BINARY, "certs", *arguments], cwd=self.directory, check=True, capture_output=True)
+        for host in hosts:
+            shutil.move(self.directory / f"{host.name}.keyring", host.keyring)
+            host.process.start()
+        hosts[0].wait_for_members("m1", "m2", "m3")
+        for command in ("put key first", "user add root:secret", "user grant-role root root", "auth enable"):
+            hosts[0].etcdctl(*command.split())
+        return hosts
+
+    def test_replace_and_remove(self):
+        m1, m2, m3 = self.start_cluster()
+        self.assertIn("The cluster is healthy.", m1.pintle("status"))
+        release = subprocess.check_output([deploy.BINARY, "version"], text=True).split("pintle-")[-1].split("+")[0]
+        self.assertEqual([each["release"] for each in m1.status()["members"]], [release] * 3)
+        self.assertIn("etcd CA", [each["name"] for each in m1.status()["certificates"]])
+
+        m4 = Host(self, 4)
+        shutil.copy(m1.keyring, m4.keyring)
+        new = f"m4={m4.machine.address}"
+        untouched = m4.files()
+        self.assertIn("m3 is still running", m4.pintle("member", "replace", "m3", new, ROOT_USER, status=1))
+        self.assertIn("holds the data of member m1", m1.pintle("member", "add", new, "--skip-address-check", status=1))
+        m3.process.stop(signal.SIGKILL)
+        wait_for("a leader", lambda: any(each["state"] == "leader" for each in m1.status()["members"]))
+        self.assertIn("pintle member replace m3", m1.pintle("status", status=1))
+        for arguments, error in ((["m3", new], "--user root"), (["m7", new, ROOT_USER], "no member named m7"),
+                                 (["m3", "m4=10.77.0.40", ROOT_USER], "not an address of this machine"),
+                                 (["m3", f"m2={m4.machine.address}", ROOT_USER], "already has the member m2")):
+            self.assertIn(error, m4.pintle("member", "replace", *arguments, status=1))
+        self.assertIn("remove m3", m4.pintle("member", "replace", "m3", new, ROOT_USER, "--dry-run"))
+        self.assertEqual(m4.files(), untouched)
+        self.assertEqual([each["name"] for each in m1.status()["members"]], ["m1", "m2", "m3"])
+
+        # As after an interruption that came after the first change, and after the last.
+        m2.pintle("member", "remove", "m3", ROOT_USER)
+        m4.pintle("member", "replace", "m3", new, ROOT_USER)
+        self.assertNotIn("add m4", m4.pintle("member", "replace", "m3", new, ROOT_USER))
+        m4.process.start()
+        m1.wait_for_members("m1", "m2", "m4")
+        self.assertIn("nothing to do", m4.pintle("member", "replace", "m3", new))
+        self.assertEqual(m4.value(), "first")
+        self.assertEqual(m4.listed()["m4"], [m4.machine.address, "api.example.com"])
+        self.assertIn("# kept\n", m4.config.read_text())
+        self.assertIn("pintle member sync", m1.pintle("status"))
+        m1.pintle("member", "sync")
+        self.assertEqual(m1.listed(), m4.listed())
+
+        m2.process.stop()
+        wait_for("a leader", lambda: any(each["state"] == "leader" for each in m1.status()["members"]))
+        self.assertIn("would have no quorum", m1.pintle("member", "remove", "m4", ROOT_USER, status=1))
+        shutil.rmtree(m2.directory / "data")
+        m2.pintle("member", "replace", "m2", ROOT_USER)
+        self.assertTrue(list(m2.directory.glob("wal/set-aside-*/*.wal")))
+        m2.process.start()
+        m2.wait_for_members("m1", "m2", "m4")
+        self.assertEqual(m2.value(), "first")
+
+    def test_restore_and_recover(self):
+        m1, m2, m3 = hosts = self.start_cluster()
+        backup = str(self.directory / "backup.db")
+        self.assertIn("would save", m1.pintle("snapshot", "save", backup, ROOT_USER, "--dry-run"))
+        self.assertFalse(os.path.exists(backup))
+        m1.pintle("snapshot", "save", backup, ROOT_USER)
+        m1.etcdctl(ROOT_USER, "put", "key", "second")
+        self.assertIn("a member is running", m1.pintle("snapshot", "restore", backup, status=1))
+        for host in hosts:
+            host.process.stop()
+        before = m1.files()
+        Path(backup + ".cut").write_bytes(Path(backup).read_bytes()[:-4096])
+        m1.pintle("snapshot", "restore", backup + ".cut", status=1)
+        m1.pintle("snapshot", "restore", backup, "--dry-run")
+        self.assertEqual(m1.files(), before)
+        for host in (m1, *hosts):
+            host.pintle("snapshot", "restore", backup)
+        for host in hosts:
+            host.process.start()
+        m1.wait_for_members("m1", "m2", "m3")
+        self.assertEqual(m3.value(), "first")
+        self.assertGreater(json.loads(m2.etcdctl(ROOT_USER, "put", "key", "third", "-w", "json"))["header"]["revision"], 10**9)
+        self.assertEqual(m1.value(), "third")
+
+        self.assertIn("needs no recovery", m1.pintle("member", "recover", status=1))
+        for lost in ((m2, m3), (m2,)):  # the second time, the member has not restarted since its recovery
+            for host in lost:
+                host.process.stop(signal.SIGKILL)
+            wait_for("the loss of quorum", lambda: not m1.status()["quorum"])
+            self.assertIn("`pintle member recover` on m1", m1.pintle("status", status=1))
+            self.assertIn("no quorum", m2.pintle("member", "replace", "m2", ROOT_USER, status=1))
+            self.assertIn("not running", m2.pintle("member", "recover", status=1))
+            m1.pintle("member", "recover")
+            m1.process.stop()
+            m1.process.start()
+            m1.wait_for_members("m1")
+            m1.pintle("member", "recover")
+            self.assertNotIn("force-new-cluster", m1.config.read_text())
+            m2.pintle("member", "replace", "m2", ROOT_USER)
+            m2.process.start()
+            m1.wait_for_members("m1", "m2")
+            self.assertEqual(m2.value(), "third")
+
+    def test_member_run_replaces_lost_data(self):
+        cluster = deploy.Cluster(str(self.directory), 3)
+        self.addCleanup(cluster.stop)
+        for member in cluster.members:
+            member.arguments[1:1] = ["member", "run"]
+        cluster.start()
+        cluster.etcdctl("put", "key", "kept")
+
+        def ids():
+            return {line.split(",")[0] for line in cluster.etcdctl("member", "list").stdout.splitlines()}
+        for lose_data in (False, True, True):
+            before = ids()
+            cluster.members[1].stop()
+            if lose_data:
+                shutil.rmtree(cluster.data_dir(1))
+            cluster.start_member(1)
+            cluster.wait_healthy(1, 60)
+            self.assertIn("kept", cluster.etcdctl("get", "key", endpoints=cluster.client_url(1)).stdout)
+            self.assertEqual((len(ids()), len(ids() - before)), (3, lose_data))
+
+    def test_help_and_mistyped_commands(self):
+        for arguments, status, text in (("help", 0, "pintle member"), ("help member replace", 0, "--dry-run"),
+                                        ("version", 0, "Pintle Version"), ("statsu2", 1, "`pintle help`"),
+                                        ("help cert", 1, "did you mean 'certs'"), ("certs m1=10.0.0.1:2380", 2, "without a scheme or port")):
+            done = subprocess.run([deploy.BINARY, *arguments.split()], cwd=self.directory, capture_output=True, text=True, check=False)
+            self.assertEqual(done.returncode, status, arguments)
+            self.assertIn(text, done.stdout + done.stderr)
+
+
+if __name__ == "__main__":
+    if machines.can_make_them():
+        machines.enter()
+    main()

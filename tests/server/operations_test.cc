@@ -1,0 +1,147 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
+
+#include "server/keyring/member_addresses.h"
+#include "server/operations/findings.h"
+#include "server/operations/keyring_update.h"
+#include "server/operations/settings_files.h"
+#include "server/operations/status_output.h"
+
+namespace pintle::server::operations {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::Not;
+
+Survey HealthyCluster(uint64_t size) {
+  Survey survey{.cluster_id = 1};
+  for (uint64_t id = 1; id <= size; ++id) {
+    const std::string number = std::to_string(id);
+    survey.list.members.push_back(
+        {.id = id, .name = "m" + number, .peer_urls = {"https://10.0.0." + number + ":2380"}});
+    survey.members.push_back({.member = survey.list.members.back(),
+                              .responds = true,
+                              .applied = 100,
+                              .metrics = MemberMetrics{.release = "1.0.0",
+                                                       .has_leader = true,
+                                                       .is_leader = id == 1,
+                                                       .used_bytes = 10,
+                                                       .quota_bytes = 100}});
+  }
+  return survey;
+}
+
+void Lose(MemberReport& report) {
+  report.responds = false;
+  report.metrics.reset();
+}
+
+MemberMetrics& MetricsOf(Survey& survey, size_t index) {
+  std::optional<MemberMetrics>& metrics = survey.members[index].metrics;
+  return metrics ? *metrics : metrics.emplace();
+}
+
+std::string FindingsText(const Survey& survey, const MachineReport& machine = {}) {
+  std::string text;
+  for (const Finding& each : Diagnose(survey, machine, absl::UnixEpoch()))
+    text += (each.is_problem ? "problem: " : "warning: ") + each.what + " " + each.advice + "\n";
+  return text;
+}
+
+TEST(Findings, AreEmptyForAHealthyCluster) { EXPECT_EQ(FindingsText(HealthyCluster(3)), ""); }
+
+TEST(Findings, AdviseAReplacementOnlyWithAQuorum) {
+  Survey survey = HealthyCluster(5);
+  Lose(survey.members[0]);
+  EXPECT_THAT(FindingsText(survey), HasSubstr("pintle member replace m1"));
+  Lose(survey.members[1]);
+  Lose(survey.members[2]);
+  MetricsOf(survey, 3).has_leader = MetricsOf(survey, 4).has_leader = false;
+  survey.members[4].applied = 101;
+  EXPECT_THAT(FindingsText(survey), HasSubstr("`pintle member recover` on m5"));
+  EXPECT_THAT(FindingsText(survey), Not(HasSubstr("replace")));
+}
+
+TEST(Findings, AdviseNoRecoveryWhileAMajorityRuns) {
+  Survey survey = HealthyCluster(3);
+  for (size_t i = 0; i < 3; ++i) MetricsOf(survey, i).has_leader = false;
+  EXPECT_THAT(FindingsText(survey), HasSubstr("problem: the cluster has no quorum"));
+  EXPECT_THAT(FindingsText(survey), Not(HasSubstr("recover")));
+}
+
+TEST(Findings, ShowAHalfFinishedUpgradeLagAndSpace) {
+  Survey survey = HealthyCluster(3);
+  MetricsOf(survey, 2).release = "";
+  MetricsOf(survey, 0).used_bytes = 90;
+  survey.members[0].applied = survey.members[2].applied = 10100;
+  const std::string text = FindingsText(survey);
+  EXPECT_THAT(text, HasSubstr("m1, m2: 1.0.0; m3: before 1.0.0"));
+  EXPECT_THAT(text, HasSubstr("m2 is 10000 log entries behind"));
+  EXPECT_THAT(text, HasSubstr("80% of its quota"));
+  EXPECT_THAT(text, Not(HasSubstr("problem")));
+  MetricsOf(survey, 1).alarms = {"NOSPACE"};
+  EXPECT_THAT(FindingsText(survey), testing::StartsWith("problem: alarm NOSPACE"));
+}
+
+TEST(Findings, WarnOfCertificatesBeforeTheyExpire) {
+  const auto expiring_in = [](int days) {
+    return FindingsText(HealthyCluster(1),
+                        {.certificates = {{"CA", absl::UnixEpoch() + absl::Hours(24 * days)}}});
+  };
+  EXPECT_EQ(expiring_in(31), "");
+  EXPECT_THAT(expiring_in(29), HasSubstr("warning: this machine's CA expires in 29 days"));
+  EXPECT_THAT(expiring_in(-1), HasSubstr("problem: this machine's CA has expired"));
+}
+
+TEST(StatusJson, HasNullForWhatIsUnknown) {
+  Survey survey = HealthyCluster(3);
+  Lose(survey.members[1]);
+  const nlohmann::json members = nlohmann::json::parse(StatusJson({.survey = survey}))["members"];
+  EXPECT_EQ(members[0]["release"], "1.0.0");
+  EXPECT_EQ(members[1]["state"], "unreachable");
+  EXPECT_TRUE(members[1]["release"].is_null() && members[1]["lag"].is_null());
+}
+
+TEST(ParseMetrics, ReadsExponentsAndLabels) {
+  const MemberMetrics metrics = ParseMetrics(
+      "# HELP etcd_server_is_leader 1\netcd_server_is_leader 0\netcd_server_has_leader 1\n"
+      "etcd_server_quota_backend_bytes 2.147483648e+09\n"
+      "etcd_debugging_server_alarms{alarm_type=\"CORRUPT\",server_id=\"a\"} 1\n"
+      "pintle_build_info{commit=\"abc\",release=\"1.2.3\"} 1\n");
+  EXPECT_TRUE(metrics.has_leader && !metrics.is_leader);
+  EXPECT_EQ(metrics.quota_bytes, uint64_t{2} << 30);
+  EXPECT_THAT(metrics.alarms, ElementsAre("CORRUPT"));
+  EXPECT_EQ(metrics.release, "1.2.3");
+}
+
+TEST(WithConfigKey, KeepsEverythingElse) {
+  EXPECT_EQ(WithConfigKey("#key: a\nKey: b\nmap:\n  key: c", "key", "d"),
+            "#key: a\nmap:\n  key: c\nkey: d\n");
+  EXPECT_EQ(WithConfigKey("a: 1\r\nkey: b\r\n", "key", "d"), "a: 1\r\nkey: d\r\n");
+  EXPECT_EQ(WithConfigKey("key: b\nkey-2: c\n", "key", ""), "key-2: c\n");
+}
+
+TEST(MembersFor, KeepsKnownAddressesAndSharesTheBalancers) {
+  const keyring::Keyring known{.member = "m1",
+                               .members = {{"m1", {"10.0.0.1", "own", "lb"}},
+                                           {"m2", {"10.0.9.9", "lb"}},
+                                           {"gone", {"10.0.0.8", "lb"}}}};
+  const keyring::Members expected = {
+      {"m1", {"10.0.0.1", "own", "lb"}}, {"m2", {"10.0.0.2", "lb"}}, {"m3", {"10.0.0.3", "lb"}}};
+  EXPECT_EQ(MembersFor(known, HealthyCluster(4).list, 4), expected);
+}
+
+TEST(ParseMembers, RejectsWhatOnlyLooksLikeAnAddress) {
+  for (const char* text : {"m=10.0.0.1:2380", "m=a:6443", "m=10.0.0.256", "m=10.0.1", "m=a,",
+                           "m=https://a", "=a", "m"})
+    EXPECT_FALSE(keyring::ParseMembers({text}).ok()) << text;
+  EXPECT_TRUE(keyring::ParseMembers({"m=10.0.0.1,fd00::1,fe80::1%eth0,1.example.com"}).ok());
+}
+
+}  // namespace
+}  // namespace pintle::server::operations
