@@ -17,7 +17,7 @@ def blocks(page: str, heading: str | None = None, language: str = "sh") -> list[
     """Those of one section, or of the whole page."""
     text = read(page)
     if heading:
-        text = text.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+        text = re.split(r"\n##+ ", re.split(rf"\n##+ {re.escape(heading)}\n", text)[1])[0]
     found = re.findall(rf"^```{language}\n(.*?)^```", text, re.M | re.S)
     assert found, f"no {language} block in {page}, section {heading}"
     return found
