@@ -17,7 +17,7 @@ add_subdirectory(etcd)
 add_subdirectory(admin)
 pintle_library(pintle_etcd
   DEPS pintle_member nlohmann_json::nlohmann_json prometheus-cpp::core
-  PRIVATE_DEPS OpenSSL::Crypto PkgConfig::SODIUM ${CRYPT_LIBRARY} absl::symbolize PkgConfig::PROFILER)
+  PRIVATE_DEPS pintle_commit OpenSSL::Crypto PkgConfig::SODIUM ${CRYPT_LIBRARY} absl::symbolize PkgConfig::PROFILER)
 
 # The Kubernetes API.
 add_subdirectory(kube)

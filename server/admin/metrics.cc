@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "kv/mvcc/alarm_set.h"
+#include "server/admin/build_info.h"
 #include "server/admin/process.h"
 #include "server/etcd/version.h"
 
@@ -132,6 +133,8 @@ void AddFeatures(Page& page) {
 }
 
 void AddProcess(Page& page) {
+  page.Gauge("pintle_build_info", "Pintle release and commit of this member, as labels.", 1,
+             {{"release", Release()}, {"commit", Commit()}});
   const ProcessFacts facts = ReadProcessFacts();
   page.Counter("process_cpu_seconds_total", "User and system CPU time in seconds.",
                facts.cpu_seconds);

@@ -120,6 +120,7 @@ etcd_snap_db_fsync_duration_seconds histogram
 etcd_snap_db_save_total_duration_seconds histogram
 os_fd_limit gauge
 os_fd_used gauge
+pintle_build_info gauge
 pintle_store_disk_bytes gauge
 pintle_disk_full gauge
 """
