@@ -64,4 +64,6 @@ pintle_library(pintle_controllers
     controllers/simulated/pod_completion.cc
     controllers/simulated/simulated_nodes.cc
     controllers/simulated/simulated_objects.cc
+    controllers/simulated/simulated_volumes.cc
+    controllers/simulated/volume_binding.cc
   DEPS pintle_client absl::int128)

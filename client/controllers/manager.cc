@@ -27,6 +27,9 @@ Manager::Manager(Loop& loop, Transport& transport, EndpointSet& endpoints, Manag
     node_events_ = std::make_unique<EventRecorder>(loop, *node_client_, "kubelet");
     nodes_ = std::make_unique<SimulatedNodes>(
         Context{loop, *node_client_, *node_events_, informers_}, options_.simulated_nodes);
+    volume_events_ = std::make_unique<EventRecorder>(loop, *node_client_, "simulated-volumes");
+    volumes_ = std::make_unique<SimulatedVolumes>(
+        Context{loop, *node_client_, *volume_events_, informers_});
   }
 }
 
@@ -34,6 +37,7 @@ Manager::~Manager() = default;
 
 void Manager::Start() {
   if (nodes_ != nullptr) nodes_->Start();
+  if (volumes_ != nullptr) volumes_->Start();
   if (!AnyChosen(options_.controllers)) return informers_.Start();
   // A standby keeps the caches of what the controllers will need warm.
   for (const ResourceType* type :

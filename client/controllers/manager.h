@@ -9,6 +9,7 @@
 
 #include "client/controllers/controller_set.h"
 #include "client/controllers/simulated/simulated_nodes.h"
+#include "client/controllers/simulated/simulated_volumes.h"
 #include "client/leader_election.h"
 #include "client/process.h"
 
@@ -46,7 +47,9 @@ class Manager final : public Runnable {
   std::unique_ptr<LeaderElection> election_;
   std::unique_ptr<ControllerSet> controllers_;
   std::unique_ptr<SimulatedNodes> nodes_;
+  std::unique_ptr<SimulatedVolumes> volumes_;
   std::unique_ptr<EventRecorder> node_events_;
+  std::unique_ptr<EventRecorder> volume_events_;
   std::unique_ptr<KubeClient> node_client_;
 };
 

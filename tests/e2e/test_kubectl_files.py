@@ -209,6 +209,8 @@ class KubectlFilesTest(ClusterTest):
         # kubectl says the same only once: four kinds of roles have one sentence, two of ingresses another.
         # Disruption budgets, priority classes, limit ranges and quotas are acted on.
         self.assertEqual(made.stderr.count("Warning: Pintle stores "), kinds - 8, made.stderr)
+        self.eventually("the simulated nodes to bind the claim", lambda: self.kubectl(
+            "get", "pvc/kept", "pv/kept", "-o", "jsonpath={.items[*].status.phase}").stdout == "Bound Bound")
         back = json.loads(self.kubectl("get", "-f", "-", "-o", "json", stdin=KEPT).stdout)["items"]
         self.assertEqual([item["kind"] for item in back],
                          [line[6:] for line in KEPT.splitlines() if line.startswith("kind: ")])
@@ -216,7 +218,7 @@ class KubectlFilesTest(ClusterTest):
         self.assertEqual(self.kubectl("apply", "-f", "-", stdin=KEPT).stderr, "")
         self.assertEqual(json.loads(self.kubectl("get", "-f", "-", "-o", "json", stdin=KEPT).stdout)["items"], back)
         # By the short names, in the columns that people know.
-        for names, words in (("netpol", "POD-SELECTOR app=db"), ("pvc", "STATUS Pending"), ("pv", "RWO Retain"),
+        for names, words in (("netpol", "POD-SELECTOR app=db"), ("pvc", "STATUS Bound kept"), ("pv", "RWO Retain"),
                              ("ing", "<none> example.com 80"), ("cj", "*/5 * * * *"), ("hpa", "<unknown>/80%"),
                              ("pdb", "ALLOWED DISRUPTIONS N/A"), ("sc", "Delete Immediate false"), ("quota", "REQUEST"),
                              ("rc", "DESIRED 2"), ("limits", "CREATED AT"), ("rolebindings", "Role/kept")):

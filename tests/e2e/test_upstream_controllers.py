@@ -93,6 +93,25 @@ class Upstream(ClusterTest):
         self.eventually("the release's objects to be collected", lambda: not self.get(kinds)["items"], 120)
         self.eventually("the permission to be revoked", lambda: not self.may_list_services())
 
+    def test_simulated_nodes_provide_a_stateful_sets_volumes(self):
+        def claim(name, **spec):
+            return {"metadata": {"name": name},
+                    "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}, **spec}}
+        labels = {"app": "db"}
+        for each in ({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "late"},
+                      "provisioner": "disks.example.com", "volumeBindingMode": "WaitForFirstConsumer"},
+                     {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"}, "spec": {
+                         "replicas": 2, "podManagementPolicy": "Parallel", "selector": {"matchLabels": labels},
+                         "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "db", "image": "db:1"}]}},
+                         "persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Delete"},
+                         "volumeClaimTemplates": [claim("data"), claim("log", storageClassName="late")]}}):
+            self.cluster.kubectl("create", "-f", "-", stdin=json.dumps(each))
+        self.cluster.kubectl("rollout", "status", "statefulset/db", "--timeout=120s")
+        self.eventually("four bound volumes",
+                        lambda: [each["status"]["phase"] for each in self.get("pv")["items"]] == ["Bound"] * 4)
+        self.cluster.kubectl("delete", "statefulset", "db")
+        self.eventually("the volumes to be deleted", lambda: not self.get("pv")["items"], 120)
+
     def test_an_approved_request_gets_a_certificate_that_the_api_accepts(self):
         key, certificate = f"{self.folder}/jane.key", f"{self.folder}/jane.crt"
         request = subprocess.run(["openssl", "req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",

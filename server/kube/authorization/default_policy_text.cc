@@ -202,6 +202,9 @@ pintle:controllers
   create apps replicasets
   create discovery.k8s.io endpointslices
   to user:system:kube-controller-manager
+pintle:simulated-volumes
+  create core persistentvolumes
+  to user:system:kube-controller-manager
 
 controller attachdetach-controller
   list,watch core persistentvolumes,persistentvolumeclaims

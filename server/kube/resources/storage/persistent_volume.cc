@@ -136,7 +136,8 @@ Resource PersistentVolumeRow() {
   Resource row = PlainRow("", "io.k8s.api.core.v1", "PersistentVolume", "persistentvolumes");
   row.short_names = {"pv"};
   row.namespaced = false;
-  row.unobeyed = "Pintle stores PersistentVolumes, but its controllers do not bind claims to them";
+  row.unobeyed =
+      "Pintle stores PersistentVolumes, but with real nodes its controllers do not bind them";
   row.reconciler = Reconciler::kControllerManager;
   row.answers_deleted = true;
   GiveStatus(row);

@@ -151,7 +151,7 @@ Resource PersistentVolumeClaimRow() {
       PlainRow("", "io.k8s.api.core.v1", "PersistentVolumeClaim", "persistentvolumeclaims");
   row.short_names = {"pvc"};
   row.unobeyed =
-      "Pintle stores PersistentVolumeClaims, but its controllers do not bind them to volumes";
+      "Pintle stores PersistentVolumeClaims, but with real nodes its controllers do not bind them";
   row.reconciler = Reconciler::kControllerManager;
   row.answers_deleted = true;
   GiveStatus(row);
