@@ -37,6 +37,7 @@ pintle_library(pintle_net
     tls/client_chain.cc
     tls/memory_file.cc
     tls/private_file.cc
+    tls/saved_certificate.cc
     tls/tls_checks.cc
     tls/tls_material.cc
     tls/tls_policy.cc

@@ -71,6 +71,14 @@ ClientChain::ClientChain(std::shared_ptr<TlsPolicy> policy,
       judged_by_(std::move(material)),
       verdict_(std::move(verdict)) {}
 
+ClientChain::ClientChain(std::shared_ptr<TlsPolicy> policy, X509* leaf, STACK_OF(X509) * sent,
+                         std::string address)
+    : policy_(std::move(policy)),
+      leaf_(leaf),
+      sent_(sent),
+      address_(std::move(address)),
+      verdict_{.refusal = "not verified"} {}
+
 ClientChain::~ClientChain() {
   X509_free(leaf_);
   sk_X509_pop_free(sent_, X509_free);

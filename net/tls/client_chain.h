@@ -24,11 +24,18 @@ class ClientChain final : public ClientTrust {
   // `verdict`: that of the handshake, by `material`.
   ClientChain(std::shared_ptr<TlsPolicy> policy, std::shared_ptr<const TlsMaterial> material,
               const SSL* ssl, std::string address, ClientVerdict verdict);
+  // Of an earlier handshake, not verified yet. Takes ownership of `leaf` and `sent`.
+  ClientChain(std::shared_ptr<TlsPolicy> policy, X509* leaf, STACK_OF(X509) * sent,
+              std::string address);
   ~ClientChain() override;
   ClientChain(const ClientChain&) = delete;
   ClientChain& operator=(const ClientChain&) = delete;
 
   ClientVerdict Current() override;
+
+  const X509* leaf() const { return leaf_; }
+  const STACK_OF(X509) * sent() const { return sent_; }
+  const std::string& address() const { return address_; }
 
  private:
   const std::shared_ptr<TlsPolicy> policy_;
