@@ -319,7 +319,8 @@ void Server::Impl::MakePage(const Config& config) {
   client_pages = std::make_unique<page::ClientPages>(*overview, names, *client_access);
   if (kube_face == nullptr) return;
   api_pages = std::make_unique<page::ApiPages>(
-      *overview, page::ApiPages::Options{.knows_users = KnowsUsers(config), .names = names},
+      *overview,
+      page::ApiPages::Options{.knows_users = KnowsUsers(config), .names = names, .tls = tls.api},
       *kube_face, kube_face->local_copy());
 }
 

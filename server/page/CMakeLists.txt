@@ -28,6 +28,7 @@ pintle_sources(pintle_server
     api_pages.cc
     api_paths.cc
     client_pages.cc
+    cluster_sign_ins.cc
     disk_usage.cc
     history.cc
     key_sizes.cc
@@ -36,4 +37,5 @@ pintle_sources(pintle_server
     overview.cc
     page_answers.cc
     request_totals.cc
+    sign_in_record.cc
     sign_ins.cc)

@@ -79,6 +79,18 @@ net::Headers Redirect(std::string_view place) {
 
 void ApiPages::Handle(net::HttpRequest request, ExchangePtr exchange) {
   if (AnswerFile(request, *exchange)) return;
+  const bool uses_session =
+      options_.knows_users && request.body.empty() && request.headers.Has("cookie");
+  if (!uses_session || !sign_ins_.MayBeTooNew(CookieOf(request)))
+    return Route(std::move(request), std::move(exchange));
+  net::Executor& executor = exchange->executor();
+  sign_ins_.CatchUp(executor,
+                    [this, request = std::move(request), exchange = std::move(exchange)]() mutable {
+                      Route(std::move(request), std::move(exchange));
+                    });
+}
+
+void ApiPages::Route(net::HttpRequest request, ExchangePtr exchange) {
   const std::string_view path = request.path;
   if (path == kOverviewPath && request.method == "GET") {
     AnswerOverview(std::move(request), exchange);
@@ -87,9 +99,9 @@ void ApiPages::Handle(net::HttpRequest request, ExchangePtr exchange) {
   } else if (path == kLinksPath && request.method == "POST") {
     MakeLink(request, exchange);
   } else if (path == kSignInPath && request.method == "GET") {
-    SignIn(request, *exchange);
+    SignIn(request, exchange);
   } else if (path == kSignOutPath && request.method == "POST") {
-    SignOut(request, *exchange);
+    SignOut(request, exchange);
   } else {
     Pass(std::move(request), std::move(exchange));
   }
@@ -154,22 +166,27 @@ void ApiPages::Search(net::HttpRequest request, const ExchangePtr& exchange) {
 void ApiPages::AnswerOverview(net::HttpRequest request, const ExchangePtr& exchange) {
   if (RefuseForeign(request, options_.names, *exchange)) return;
   const std::string user = LendCredentials(request);
-  local_api_.Handle(std::move(request),
-                    std::make_shared<Answer>(
-                        exchange->executor(),
-                        [this, user, exchange](int status, net::Headers headers, std::string body) {
-                          if (status != 404) {
-                            return exchange->Respond(status, std::move(headers), std::move(body));
-                          }
-                          if (!options_.knows_users && overview_.member().auth_enabled()) {
-                            return AnswerText(*exchange, 403,
-                                              "etcd authentication is enabled, but Kubernetes API "
-                                              "authentication is not.\n");
-                          }
-                          if (RejectWithoutCopy(overview_.member(), *exchange)) return;
-                          exchange->Respond(200, PageHeaders("json"),
-                                            overview_.Json(Overview::Port::kApi, user));
-                        }));
+  const bool anonymous = options_.knows_users && request.certificate == nullptr &&
+                         !request.headers.Has("authorization");
+  local_api_.Handle(
+      std::move(request),
+      std::make_shared<Answer>(
+          exchange->executor(),
+          [this, user, anonymous, exchange](int status, net::Headers headers, std::string body) {
+            // Without a quorum a denial cannot be confirmed and times out, but signing in still
+            // works.
+            if (anonymous && status == 504) return AnswerText(*exchange, 401, "Sign in first.\n");
+            if (status != 404) {
+              return exchange->Respond(status, std::move(headers), std::move(body));
+            }
+            if (!options_.knows_users && overview_.member().auth_enabled()) {
+              return AnswerText(*exchange, 403,
+                                "etcd authentication is enabled, but Kubernetes API "
+                                "authentication is not.\n");
+            }
+            if (RejectWithoutCopy(overview_.member(), *exchange)) return;
+            exchange->Respond(200, PageHeaders("json"), overview_.Json(Overview::Port::kApi, user));
+          }));
 }
 
 void ApiPages::MakeLink(const net::HttpRequest& request, const ExchangePtr& exchange) {
@@ -198,40 +215,53 @@ void ApiPages::MakeLink(const net::HttpRequest& request, const ExchangePtr& exch
               return exchange->Respond(status, std::move(headers), std::move(body));
             }
             credentials.user = UserIn(body);
-            const std::string link = sign_ins_.MakeLink(std::move(credentials));
-            AnswerText(*exchange, 200, absl::StrCat(page, "page/sign-in?link=", link, "\n"));
+            sign_ins_.MakeLink(std::move(credentials), exchange->executor(),
+                               [page, exchange](const std::string& link) {
+                                 AnswerText(*exchange, 200,
+                                            absl::StrCat(page, "page/sign-in?link=", link, "\n"));
+                               });
           }));
 }
 
-void ApiPages::SignIn(const net::HttpRequest& request, net::HttpExchange& exchange) {
+void ApiPages::SignIn(const net::HttpRequest& request, const ExchangePtr& exchange) {
   // A browser that looks ahead does not use the link up.
   if (request.headers.Has("sec-purpose"))
-    return AnswerText(exchange, 503, "Sign-in links cannot be prefetched.\n");
+    return AnswerText(*exchange, 503, "Sign-in links cannot be prefetched.\n");
   constexpr std::string_view kLink = "link=";
-  std::optional<std::string> cookie;
-  if (request.query.starts_with(kLink)) cookie = sign_ins_.Open(request.query.substr(kLink.size()));
-  if (!cookie) return exchange.Respond(303, Redirect("/#used"), "");
-  net::Headers headers = Redirect("/");
-  headers.Add("set-cookie", absl::StrCat(CookieName(request), "=", *cookie,
-                                         "; Path=/; HttpOnly; SameSite=Strict; Max-Age=",
-                                         absl::ToInt64Seconds(SignIns::kLifetime),
-                                         request.secure ? "; Secure" : ""));
-  exchange.Respond(303, std::move(headers), "");
+  if (!options_.knows_users || !request.query.starts_with(kLink))
+    return exchange->Respond(303, Redirect("/#used"), "");
+  auto respond = [exchange, name = CookieName(request),
+                  secure = request.secure](const absl::StatusOr<std::string>& cookie) {
+    if (absl::IsNotFound(cookie.status())) return exchange->Respond(303, Redirect("/#used"), "");
+    if (!cookie.ok()) {
+      return AnswerText(*exchange, 503,
+                        absl::StrCat("The session could not be stored (", cookie.status().message(),
+                                     "). Request a new link with one member's own address.\n"));
+    }
+    net::Headers headers = Redirect("/");
+    headers.Add("set-cookie",
+                absl::StrCat(name, "=", *cookie, "; Path=/; HttpOnly; SameSite=Strict; Max-Age=",
+                             absl::ToInt64Seconds(SignIns::kLifetime), secure ? "; Secure" : ""));
+    exchange->Respond(303, std::move(headers), "");
+  };
+  sign_ins_.Open(request.query.substr(kLink.size()), exchange->executor(), std::move(respond));
 }
 
-void ApiPages::SignOut(const net::HttpRequest& request, net::HttpExchange& exchange) {
-  if (RefuseForeign(request, options_.names, exchange)) return;
-  sign_ins_.SignOut(CookieOf(request));
+void ApiPages::SignOut(const net::HttpRequest& request, const ExchangePtr& exchange) {
+  if (RefuseForeign(request, options_.names, *exchange)) return;
   net::Headers headers = PageHeaders("txt");
   headers.Add("set-cookie", absl::StrCat(CookieName(request), "=; Path=/; Max-Age=0",
                                          request.secure ? "; Secure" : ""));
-  exchange.Respond(200, std::move(headers), "");
+  sign_ins_.SignOut(CookieOf(request), exchange->executor(),
+                    [exchange, headers = std::move(headers)]() mutable {
+                      exchange->Respond(200, std::move(headers), "");
+                    });
 }
 
-// Members on one machine share a browser's cookies: ports make no difference to it.
+// Clusters on one machine share a browser's cookies: ports make no difference to it.
 std::string ApiPages::CookieName(const net::HttpRequest& request) const {
   return absl::StrCat(request.secure ? "__Host-" : "", "pintle-",
-                      absl::Hex(overview_.member().identity().member_id));
+                      absl::Hex(overview_.member().identity().cluster_id));
 }
 
 std::string ApiPages::CookieOf(const net::HttpRequest& request) const {

@@ -2,7 +2,7 @@
 // itself for what it shows of the cluster's objects, as any client does; what it shows of the
 // members is for who may "get" the path /page/overview.
 //
-// Where the API knows users, a browser signs in with a link (sign_ins.h). From then on it
+// Where the API knows users, a browser signs in with a link (cluster_sign_ins.h). From then on it
 // puts the credentials behind the cookie into the browser's requests: into those that read what the
 // page shows, and no others. So nobody writes with a cookie, and nobody reads a secret with one.
 //
@@ -19,16 +19,17 @@
 #include <vector>
 
 #include "net/http/http.h"
+#include "server/page/cluster_sign_ins.h"
 #include "server/page/overview.h"
-#include "server/page/sign_ins.h"
 
 namespace pintle::server::page {
 
 class ApiPages final : public net::HttpHandler {
  public:
   struct Options {
-    bool knows_users = false;        // else everybody may do everything
-    std::vector<std::string> names;  // page_answers.h
+    bool knows_users = false;             // else everybody may do everything
+    std::vector<std::string> names;       // page_answers.h
+    std::shared_ptr<net::TlsPolicy> tls;  // the API port's; null: it has none
     std::function<absl::Time()> now = absl::Now;
   };
   // `local_api`: the same API from the member's own copy, however far behind that is.
@@ -37,20 +38,21 @@ class ApiPages final : public net::HttpHandler {
         options_(std::move(options)),
         api_(api),
         local_api_(local_api),
-        sign_ins_(options_.now) {}
+        sign_ins_(overview.member(), options_.tls, options_.now) {}
 
   void Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange) override;
 
  private:
   using ExchangePtr = std::shared_ptr<net::HttpExchange>;
 
+  void Route(net::HttpRequest request, ExchangePtr exchange);
   void Pass(net::HttpRequest request, ExchangePtr exchange);
   void ReadForPage(net::HttpRequest request, ExchangePtr exchange);
   void AnswerOverview(net::HttpRequest request, const ExchangePtr& exchange);
   void Search(net::HttpRequest request, const ExchangePtr& exchange);
   void MakeLink(const net::HttpRequest& request, const ExchangePtr& exchange);
-  void SignIn(const net::HttpRequest& request, net::HttpExchange& exchange);
-  void SignOut(const net::HttpRequest& request, net::HttpExchange& exchange);
+  void SignIn(const net::HttpRequest& request, const ExchangePtr& exchange);
+  void SignOut(const net::HttpRequest& request, const ExchangePtr& exchange);
   // Whoever is signed in, and whose credentials the request has from now on; else empty.
   std::string LendCredentials(net::HttpRequest& request);
   std::string CookieName(const net::HttpRequest& request) const;
@@ -60,7 +62,7 @@ class ApiPages final : public net::HttpHandler {
   const Options options_;
   net::HttpHandler& api_;
   net::HttpHandler& local_api_;
-  SignIns sign_ins_;
+  ClusterSignIns sign_ins_;
 };
 
 }  // namespace pintle::server::page

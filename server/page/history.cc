@@ -18,6 +18,9 @@ History::Traffic TrafficSince(std::span<const RequestTotals> now,
 
 void History::Add(Sample sample) {
   const std::lock_guard lock(mutex_);
+  // A new term shows a re-elected leader too. The first leader seen may have been elected long ago.
+  const bool election = sample.leader_id != 0 && leader_term_ != 0 && sample.term != leader_term_;
+  if (sample.leader_id != 0) leader_term_ = sample.term;
   if (!samples_.empty()) {
     const Sample& last = samples_.back();
     const double elapsed = sample.seconds - last.seconds;
@@ -26,7 +29,8 @@ void History::Add(Sample sample) {
                        .api = TrafficSince(sample.api, last.api, elapsed),
                        .wal_syncs = TrafficSince(sample.wal_syncs, last.wal_syncs, elapsed),
                        .store_bytes = sample.store_bytes,
-                       .disk_bytes = sample.disk_bytes});
+                       .disk_bytes = sample.disk_bytes,
+                       .elected = election ? sample.leader_id : 0});
   }
   samples_.push_back(std::move(sample));
   if (points_.size() > kMaxPoints) points_.pop_front();

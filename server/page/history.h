@@ -31,6 +31,8 @@ class History {
     int64_t store_bytes = 0;
     std::optional<uint64_t> disk_bytes{};
     uint64_t lagging_watches = 0;
+    uint64_t leader_id = 0;  // 0: none known
+    uint64_t term = 0;
   };
 
   struct Traffic {
@@ -44,6 +46,7 @@ class History {
     Traffic etcd, api, wal_syncs;
     int64_t store_bytes = 0;
     std::optional<uint64_t> disk_bytes{};
+    uint64_t elected = 0;  // the member that became leader in it; 0: there was no election
   };
 
   // The last few intervals together.
@@ -63,6 +66,7 @@ class History {
   mutable std::mutex mutex_;  // guards the rest
   std::deque<Sample> samples_;
   std::deque<Point> points_;
+  uint64_t leader_term_ = 0;  // of the last sample with a leader
 };
 
 }  // namespace pintle::server::page

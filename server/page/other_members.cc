@@ -6,6 +6,7 @@
 
 #include "absl/time/clock.h"
 #include "base/bounded_json.h"
+#include "server/admin/build_info.h"
 #include "server/etcd/version.h"
 #include "server/replica/peers/peer_address.h"
 
@@ -20,6 +21,11 @@ uint64_t Number(const nlohmann::json& facts, const char* name) {
   return found != facts.end() && found->is_number_unsigned() ? found->get<uint64_t>() : 0;
 }
 
+std::string ReportedText(const nlohmann::json& facts, const char* name) {
+  const auto found = facts.find(name);
+  return found != facts.end() && found->is_string() ? found->get<std::string>() : "";
+}
+
 }  // namespace
 
 std::optional<replica::PeerPage> MemberPageAt(const replica::LocalMember& member,
@@ -29,7 +35,9 @@ std::optional<replica::PeerPage> MemberPageAt(const replica::LocalMember& member
   const nlohmann::json facts = {
       {"applied", status.applied_index},
       {"dbSize", static_cast<uint64_t>(std::max<int64_t>(status.db_size_bytes, 0))},
-      {"version", etcd::ReportedVersion()}};
+      {"version", etcd::ReportedVersion()},
+      {"release", admin::Release()},
+      {"commit", admin::Commit()}};
   return replica::PeerPage{.body = facts.dump()};
 }
 
@@ -73,11 +81,11 @@ void OtherMembers::Note(uint64_t id, const absl::StatusOr<net::HttpClientRespons
       answer.ok() && answer->status == 200 ? base::ParseJson(answer->body) : nullptr;
   if (said.is_object()) {
     const uint64_t committed = member_.status().committed_index;
-    const auto version = said.find("version");
-    const bool has_version = version != said.end() && version->is_string();
     facts.status = Status{.behind = committed - std::min(committed, Number(said, "applied")),
                           .db_size_bytes = static_cast<int64_t>(Number(said, "dbSize")),
-                          .version = has_version ? version->get<std::string>() : ""};
+                          .version = ReportedText(said, "version"),
+                          .release = ReportedText(said, "release"),
+                          .commit = ReportedText(said, "commit")};
   }
   const std::lock_guard lock(mutex_);
   known_[id] = std::move(facts);

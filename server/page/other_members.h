@@ -37,6 +37,8 @@ class OtherMembers {
     uint64_t behind = 0;  // entries that were committed here and not applied there
     int64_t db_size_bytes = 0;
     std::string version{};
+    std::string release{};  // empty: it is older than 1.0.0
+    std::string commit{};
   };
   struct Facts {
     absl::Time time;

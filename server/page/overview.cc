@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "kv/mvcc/alarm_set.h"
+#include "server/admin/build_info.h"
 #include "server/etcd/version.h"
 
 namespace pintle::server::page {
@@ -67,12 +68,18 @@ Facts MembersOf(const replica::LocalMember& member, const Members& others) {
       facts["behind"] = ahead ? own.committed_index - own.applied_index : 0;
       facts["dbSize"] = own.db_size_bytes;
       facts["version"] = etcd::ReportedVersion();
+      facts["release"] = admin::Release();
+      facts["commit"] = admin::Commit();
     } else if (const auto known = others.find(each.id); known != others.end()) {
       facts["answers"] = known->second.answers;
       if (const auto& status = known->second.status) {
         facts["behind"] = status->behind;
         facts["dbSize"] = status->db_size_bytes;
         facts["version"] = status->version;
+        if (!status->release.empty()) {
+          facts["release"] = status->release;
+          facts["commit"] = status->commit;
+        }
       }
     }
   }
@@ -114,6 +121,15 @@ Facts SeriesOf(const std::vector<History::Point>& points) {
       {"storeBytes", series([](const Point& p) { return p.store_bytes; })},
       {"diskBytes",
        series([](const Point& p) { return p.disk_bytes ? Facts(*p.disk_bytes) : Facts(); })}};
+}
+
+Facts ElectionsOf(const std::vector<History::Point>& points) {
+  Facts all = Facts::array();
+  for (const History::Point& point : points) {
+    if (point.elected == 0) continue;
+    all.push_back({{"seconds", Rounded(point.seconds)}, {"leader", admin::HexId(point.elected)}});
+  }
+  return all;
 }
 
 Facts StoreOf(const admin::MetricsSources& sources, const std::optional<DiskUsage::Space>& disk) {
@@ -195,13 +211,16 @@ void Overview::TakeSample() {
   const admin::MetricsSources& sources = options_.sources;
   const auto syncs = sources.log().syncs.counts;
   const std::optional<DiskUsage::Space> disk = disk_.Read();
+  const replica::MemberStatus status = sources.member.status();
   history_.Add({.seconds = UptimeSeconds(),
                 .etcd = EtcdTotals(sources.methods),
                 .api = ApiTotals(options_.api_responses),
                 .wal_syncs = {{.edges = kWalSyncEdges, .counts = {syncs.begin(), syncs.end()}}},
-                .store_bytes = sources.member.status().db_size_bytes,
+                .store_bytes = status.db_size_bytes,
                 .disk_bytes = disk ? std::optional(disk->used_bytes) : std::nullopt,
-                .lagging_watches = static_cast<uint64_t>(sources.member.hub().stats().behind)});
+                .lagging_watches = static_cast<uint64_t>(sources.member.hub().stats().behind),
+                .leader_id = status.leader_id,
+                .term = status.raft_term});
   next_sample_ = executor_.After(History::kInterval, [this] { TakeSample(); });
 }
 
@@ -209,6 +228,7 @@ std::string Overview::Json(Port port, const std::string& user) {
   const admin::MetricsSources& sources = options_.sources;
   const replica::MemberStatus status = sources.member.status();
   const History::Window window = history_.window();
+  const std::vector<History::Point> points = history_.points();
   Facts facts = {
       {"seconds", UptimeSeconds()},
       {"member", admin::HexId(status.member_id)},
@@ -222,7 +242,8 @@ std::string Overview::Json(Port port, const std::string& user) {
        {{"seconds", window.seconds},
         {"etcd", RequestsOf(window.etcd)},
         {"api", RequestsOf(window.api)}}},
-      {"history", SeriesOf(history_.points())},
+      {"history", SeriesOf(points)},
+      {"elections", ElectionsOf(points)},
       {"store", StoreOf(sources, disk_.Read())},
       {"alarms", AlarmsOf(*sources.member.view())},
       {"watches", {{"open", sources.member.hub().stats().watches}, {"slow", window.slow_watches}}},

@@ -38,7 +38,7 @@ class Overview {
   enum class Port { kEtcd, kApi };
   std::string Json(Port port, const std::string& user = {});
 
-  const replica::LocalMember& member() const { return options_.sources.member; }
+  replica::LocalMember& member() const { return options_.sources.member; }
 
  private:
   void TakeSample();

@@ -4,7 +4,8 @@
 // taken away counts at once.
 //
 // Links and cookies are 256 random bits, kept by their hashes only. Nothing outlives the process.
-// Owner: ApiPages. Threads: any. Limits: kMostLinks, kMostBrowsers; beyond them the oldest goes.
+// Owner: ClusterSignIns. Threads: any. Limits: kMostLinks, kMostBrowsers; beyond them the oldest
+// goes.
 #pragma once
 
 #include <cstddef>

@@ -2,6 +2,8 @@
 """The web UI in Debian's Chromium, against real members. PINTLE_PICTURES=1 renews docs/pictures."""
 
 import base64
+import concurrent.futures
+import contextlib
 import functools
 import http.client
 import http.server
@@ -90,6 +92,14 @@ class BrowserTest(ClusterTest):
     def create(self, thing):
         self.cluster.kubectl("create", "-f", "-", stdin=json.dumps(thing))
 
+    def move_leader(self):
+        """Returns the new leader's name."""
+        old = self.leader()
+        new = (old + 1) % 3
+        member = post(self.cluster.client_url(new), "/v3/maintenance/status", {})["header"]["member_id"]
+        post(self.cluster.client_url(old), "/v3/maintenance/transfer-leadership", {"targetID": member})
+        return self.cluster.members[new].name
+
     def repeat(self, work):
         """Calls `work` on a thread until the returned function is called, or the test ends."""
         done = threading.Event()
@@ -121,8 +131,13 @@ class PageTest(BrowserTest):
         page = self.open(url)
         leader = self.reads(page, "#state", f"^Leader (m.) · {IN_SYNC}$")[1]
         self.assertEqual(leader, self.cluster.members[self.leader()].name)
+        version = subprocess.run([deploy.BINARY, "--version"], capture_output=True, text=True, check=True).stdout
+        release, commit = re.search(r"pintle-(.+)\+(.+)", version).groups()
+        self.assertEqual(re.findall("(?m)^pintle_build_info.*", get(self.cluster.client_url(0) + "/metrics")[2]),
+                         [f'pintle_build_info{{commit="{commit}",release="{release}"}} 1'])
         self.reads(page, "#members", r"\s+".join(
-            rf"{name}\s+{'leader' if name == leader else 'follower'}\s+In sync\s+[\d.]+ .?B\s+[\d.]+" for name in ("m1", "m2", "m3")))
+            rf"{name}\s+{'leader' if name == leader else 'follower'}\s+In sync\s+\d+\s+[\d.]+ .?B\s+{release}"
+            for name in ("m1", "m2", "m3")))
         self.assertEqual(page.run("document.title"), "m1 – Pintle")
         self.is_clean(page, url)
 
@@ -163,8 +178,8 @@ class PageTest(BrowserTest):
         self.addCleanup(self.cluster.start)
 
         self.cluster.members[2].stop()
-        self.reads(page, "#members", r"m3\s+voter\s+Unreachable\s+–\s+–")
-        self.reads(page, "#alerts", "m3 is unreachable from m1")
+        self.reads(page, "#members", r"m3\s+voter\s+Unreachable\s+–\s+–\s+–")
+        self.reads(page, "#alerts", "m3 is unreachable from m1. .*pintle member replace m3")
         self.reads(page, "#state", "2 of 3 in sync")
 
         def write():
@@ -173,7 +188,8 @@ class PageTest(BrowserTest):
             time.sleep(0.1)
         self.cluster.members[1].stop()
         stop_writing = self.repeat(write)
-        self.reads(page, "#alerts", "No leader. Writes fail.*own copy")
+        self.reads(page, "#alerts", "No leader. Writes fail.*pintle member recover.*own copy")
+        self.assertNotIn("replace", page.text("#alerts"))
         self.assertNotIn("In sync", page.text("#members"))
         self.reads(page, "#requests", r"Kubernetes write\s.* m?s\s+[1-9]\d*\s+\d+\n")
         page.wait("errors in the chart", CHART.format("errors", "Kubernetes") + ".some((value) => value > 0)")
@@ -192,6 +208,47 @@ class PageTest(BrowserTest):
         self.reads(page, "#state", IN_SYNC)
         self.reads(nodes, "#list .age", "Updated")
         self.assertNotIn("unreachable", nodes.text("#list"))
+
+    def test_an_election_is_marked_in_the_charts(self):
+        page = self.open(self.cluster.client_url(0))
+        page.wait("a sample with the old leader", CHART.format("size", "Store") + ".length > 1")
+        elected = self.move_leader()
+        for chart in ("throughput", "latency", "errors", "size"):
+            page.wait("the mark", f"Chart.getChart(document.querySelector('#{chart} canvas')).elections.at(-1)?.leader === '{elected}'")
+        self.reads(page, "#members", "Dashed lines in the charts")
+        self.is_clean(page, self.cluster.client_url(0))
+
+    def test_advice_is_possible_in_the_state_that_is_shown(self):
+        url = self.cluster.client_url(0)
+        healthy = json.loads(get(url + "/page/overview")[2])
+        up, down, old = {"answers": True, "behind": 0, "release": "1.0.0"}, {"answers": False}, {"answers": True, "behind": 0}
+        page = self.open(url)
+
+        def shown(states, leader="1", alarm=None):
+            members = [{"id": str(i), "name": f"m{i}", "urls": [], **state} for i, state in enumerate(states, 1)]
+            overview = {**healthy, "member": "1", "leader": leader, "members": members,
+                        "alarms": [{"member": "1", "type": alarm}] if alarm else []}
+            return page.run(f"""Promise.all([import("/page/cluster_health.js"), import("/page/member_cards.js")]).then(([health, cards]) => {{
+                const overview = {json.dumps(overview)};
+                return [...health.alertsOf(overview).map((alert) => alert.text), cards.membersCard(overview).textContent].join("\\n");
+            }})""")
+        cases = [
+            (shown([up, up, down]), "pintle member replace m3", "recover"),
+            (shown([up, up, {**down, "name": ""}]), "etcdctl member remove 3", "replace"),
+            (shown([up, down, down]), "m2 is unreachable", "replace"),  # the leader has not stepped down yet
+            (shown([up, down, down], leader=""), "pintle member recover", "replace"),
+            (shown([up, down, {**up, "learner": True}], leader=""), "pintle member recover", "replace"),
+            (shown([up, up, down], leader=""), "If an election", "recover|replace"),
+            (shown([up, down, down], leader="", alarm="NOSPACE"), "once the cluster has a quorum", "disarm|compact"),
+            (shown([up, down, down], leader="", alarm="CORRUPT"), "once the cluster has a quorum", "replace"),
+            (shown([up], alarm="CORRUPT"), "pintle snapshot restore", "replace"),
+            (shown([up, old, old]), r"(?s)1\.0\.0 \(m1\) and before 1\.0\.0 \(m2, m3\)\. Finish.*No release is reported by m2, m3:", "replace"),
+            (shown([up, old, down]), "make sure that all are in sync", "Finish"),
+            (shown([up, up, {**up, "behind": 12345}]), "Lagging12,345", "different releases"),
+        ]
+        for text, wanted, unwanted in cases:
+            self.assertRegex(text, wanted)
+            self.assertNotRegex(text, unwanted)
 
     def test_an_alarm_comes_with_its_remedy(self):
         page = self.open(self.cluster.client_url(0))
@@ -529,6 +586,67 @@ class SignInTest(BrowserTest):
         self.assertEqual(refused.exception.code, 401)
 
 
+class LoadBalancerTest(ClusterTest):
+    """Each request goes to the member that the test names, as a load balancer might send it."""
+
+    cluster_type = functools.partial(deploy.Cluster, secure=True)
+
+    def send(self, member, method, target, cookie=None, **headers):
+        tls = ssl.create_default_context(cafile=f"{self.cluster.folder}/certs/{deploy.CONTROLLER_MANAGER}-ca.crt")
+        connection = http.client.HTTPSConnection(self.cluster.api_url(member).removeprefix("https://"), context=tls, timeout=60)
+        with contextlib.closing(connection):
+            connection.request(method, target, headers={**headers, **({"Cookie": cookie} if cookie else {})})
+            response = connection.getresponse()
+            return response.status, response.headers, response.read().decode()
+
+    def link(self, member):
+        done = subprocess.run([deploy.BINARY, "page", f"--keyring={self.cluster.keyring(0)}", f"--server={self.cluster.api_url(member)}"],
+                              capture_output=True, text=True, timeout=30, check=True)
+        return done.stdout
+
+    def sign_in(self, member, link):
+        """The cookie, or None."""
+        headers = self.send(member, "GET", link[link.index("/page/"):].strip())[1]
+        return headers.get("Set-Cookie", "").split(";")[0] or None
+
+    def statuses(self, cookie, members=range(3), target="/page/overview"):
+        return [self.send(member, "GET", target, cookie)[0] for member in members]
+
+    def test_a_link_signs_in_once_and_signing_out_ends_the_session_everywhere(self):
+        link = self.link(0)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            cookies = [cookie for cookie in pool.map(lambda member: self.sign_in(member, link), (1, 2, 1, 2)) if cookie]
+        self.assertEqual(len(cookies), 1)
+        self.assertIsNone(self.sign_in(0, link))
+        self.assertEqual(self.statuses(cookies[0]), [200] * 3)
+        self.assertEqual(self.statuses(cookies[0], target="/api/v1/secrets"), [403] * 3)
+        self.send(2, "POST", "/page/sign-out", cookies[0])
+        self.eventually("the session's end", lambda: self.statuses(cookies[0]) == [403] * 3)
+
+    def test_a_session_ends_with_its_token(self):
+        self.cluster.kubectl("create", "serviceaccount", "viewer")
+        self.cluster.kubectl("create", "clusterrolebinding", "viewer", "--clusterrole=cluster-admin", "--serviceaccount=default:viewer")
+        request = json.dumps({"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": {}})
+        token = json.loads(self.cluster.kubectl("create", "--raw", "/api/v1/namespaces/default/serviceaccounts/viewer/token", "-f", "-",
+                                                stdin=request).stdout)["status"]["token"]
+        cookie = self.sign_in(1, self.send(0, "POST", "/page/links", Authorization=f"Bearer {token}")[2])
+        self.assertEqual(self.statuses(cookie), [200] * 3)
+        self.cluster.kubectl("delete", "serviceaccount", "viewer")
+        self.eventually("the session's end", lambda: self.statuses(cookie) == [401] * 3)
+
+    def test_a_session_outlives_its_member_and_the_quorum(self):
+        cookie = self.sign_in(0, self.link(0))
+        self.assertEqual(self.statuses(cookie), [200] * 3)
+        self.addCleanup(self.cluster.start)
+        for member in self.cluster.members[:2]:
+            member.stop()
+        self.eventually("no leader", lambda: json.loads(self.send(2, "GET", "/page/overview", cookie)[2])["leader"] == "")
+        for session in (cookie, self.sign_in(2, self.link(2))):
+            self.assertEqual(self.statuses(session, [2], "/api/v1/services?resourceVersion=0"), [200])
+        self.send(2, "POST", "/page/sign-out", cookie)
+        self.assertEqual(self.statuses(cookie, [2]), [401])  # for which the web UI says how to sign in
+
+
 class AuthTest(BrowserTest):
     members = 1
 
@@ -576,8 +694,10 @@ class Pictures(BrowserTest):
             self.cluster.kubectl("expose", "deployment", name, "--port=80")
             self.cluster.kubectl("rollout", "status", "deployment", name)
         self.cluster.kubectl("patch", "deployment", "shop", "-p", STUCK)
-        member = (self.leader() + 1) % 3
-        self.load(member, 150)
+        member = (self.leader() + 2) % 3
+        self.load(member, 100)
+        self.move_leader()
+        time.sleep(50)
         for name, route, options in (("page", "", {"width": 1280, "height": 800}),
                                      ("page-phone", "", {"width": 375, "height": 778, "dark": True}),
                                      ("page-details", "deployments/shop?namespace=default", {"width": 1280, "height": 1120})):

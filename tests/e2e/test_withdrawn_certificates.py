@@ -48,9 +48,21 @@ class WithdrawnCertificates(unittest.TestCase):
         self.addCleanup(connection.close)
         return connection
 
-    def status(self, connection):
+    def sign_in(self, connection):
+        """Returns a function for the status of a request with the web UI's session, and without a certificate."""
+        connection.request("POST", "/page/links")
+        link = connection.getresponse().read().decode().strip()
+        context = ssl.create_default_context(cafile=self.new.ca)
+        browser = http.client.HTTPSConnection("127.0.0.1", self.port, context=context, timeout=20)
+        self.addCleanup(browser.close)
+        browser.request("GET", link[link.index("/page/"):])
+        response = browser.getresponse()
+        response.read()
+        return lambda: self.status(browser, "/api/v1/pods", Cookie=response.headers["Set-Cookie"].split(";")[0])
+
+    def status(self, connection, path="/api/v1/secrets", **headers):
         try:
-            connection.request("GET", "/api/v1/secrets")
+            connection.request("GET", path, headers=headers)
             response = connection.getresponse()
             response.read()
             return response.status
@@ -60,12 +72,15 @@ class WithdrawnCertificates(unittest.TestCase):
     def test_a_removed_ca_ends_requests_and_watches(self):
         old, new, watch = self.connect(self.old), self.connect(self.new), self.connect(self.old)
         self.assertEqual((self.status(old), self.status(new)), (200, 200))
+        old_session, new_session = self.sign_in(old), self.sign_in(new)
+        self.assertEqual((old_session(), new_session()), (200, 200))
         watch.request("GET", "/api/v1/secrets?watch=1")
         events = watch.getresponse()
         self.trust(self.new)
         wait_for("the open connection to be rejected", lambda: self.status(old) == 401)
         self.assertRaises((ConnectionError, http.client.IncompleteRead, ssl.SSLError), events.read)
         self.assertEqual(self.status(new), 200)
+        self.assertEqual((old_session(), new_session()), (401, 200))
 
     def test_an_expired_intermediate_ca_ends_requests(self):
         middle = Authority(self.directory, "middle")
@@ -77,8 +92,10 @@ class WithdrawnCertificates(unittest.TestCase):
                          middle.path("ca.csr"), "-extfile", middle.path("ca.ext"), "-enddate", end.strftime("%y%m%d%H%M%SZ"),
                          "-out", middle.ca)
         connection = self.connect(middle, Path(middle.ca).read_text())
-        self.assertEqual(self.status(connection), 200)
+        session = self.sign_in(connection)
+        self.assertEqual((self.status(connection), session()), (200, 200))
         wait_for("the open connection to be rejected", lambda: self.status(connection) == 401)
+        self.assertEqual(session(), 401)
 
 
 if __name__ == "__main__":

@@ -165,6 +165,19 @@ TEST(HistoryTest, IsBoundedAndCountsOnlyWatchesThatKeepLagging) {
   EXPECT_EQ(history.window().slow_watches, 1);
 }
 
+TEST(HistoryTest, MarksEachNewTermOfALeaderButNotTheFirst) {
+  History history;
+  double seconds = 0;
+  // Starts, finds 7, loses it, sees a failed campaign, 7 again, then 8.
+  const std::vector<std::pair<uint64_t, uint64_t>> leaders_and_terms = {
+      {0, 1}, {7, 2}, {0, 2}, {7, 2}, {0, 3}, {7, 4}, {7, 4}, {8, 5}};
+  for (const auto& [leader, term] : leaders_and_terms)
+    history.Add({.seconds = seconds += 2, .leader_id = leader, .term = term});
+  std::vector<uint64_t> elected;
+  for (const History::Point& point : history.points()) elected.push_back(point.elected);
+  EXPECT_THAT(elected, testing::ElementsAre(0, 0, 0, 0, 7, 0, 8));
+}
+
 TEST(ResponseTotalsTest, ServerErrorsAndOverloadAreFailuresAndClientErrorsAreNot) {
   using Kind = kube::ResponseTotals::Kind;
   kube::ResponseTotals responses;

@@ -40,7 +40,7 @@ MAY_INCLUDE = [
     ("server/admin/", ["base/", "kv/", "watch/", "net/", "server/replica/", "server/admin/",
                        "server/etcd/face_counters.h", "server/etcd/version.h"]),
     ("server/page/", ["base/", "kv/", "watch/", "net/", "server/admin/", "server/crypto/", "server/replica/", "server/page/",
-                      "server/etcd/version.h", "server/kube/metrics/response_totals.h"]),
+                      "server/etcd/version.h", "server/kube/metrics/response_totals.h", "server/kube/storage/store_txn.h"]),
     ("server/inspect/", ["base/", "raft/types.h", "raft/entry.h", "kv/", "server/storage/", "server/backup/",
                          "server/inspect/"]),
     ("server/envtest/", ["base/", "net/tls/certificates.h", "server/config/", "server/envtest/", "server/etcd/version.h",

@@ -1,4 +1,5 @@
 // The overview's charts of the member's history, drawn by Chart.js.
+import { memberName } from "/page/cluster_health.js";
 import { h, render } from "/page/dom.js";
 import { bytes, clock, duration, rate, UNKNOWN } from "/page/format.js";
 import { card } from "/page/widgets.js";
@@ -6,6 +7,7 @@ import { card } from "/page/widgets.js";
 const MINUTE_MS = 60000;
 const MAX_SPAN_MS = 10 * MINUTE_MS;
 const LABEL_PX = 50; // an axis label with its margin
+const ELECTION_LABEL_PX = 13; // above the plot
 
 // A series is [label, the CSS class and variable of its color, history => values].
 const byProtocol = (name) => [["etcd", "series-1", (history) => history.etcd[name]], ["Kubernetes", "series-2", (history) => history.api[name]]];
@@ -32,12 +34,37 @@ function setTimeTicks(axis) {
 // Without a neighbor a value is on no line.
 const isIsolated = ({ dataset: { data }, dataIndex: i }) => (data[i - 1]?.y ?? null) === null && (data[i + 1]?.y ?? null) === null;
 
+// A Chart.js plugin that draws a dashed line at each of `chart.elections`: [{time, leader}].
+const electionMarks = {
+  id: "electionMarks",
+  afterDatasetsDraw({ ctx, chartArea: { left, right, top, bottom }, scales, elections = [] }) {
+    ctx.save();
+    Object.assign(ctx, { strokeStyle: color("warn"), fillStyle: color("warn"), lineWidth: 1, font: "11px system-ui", textBaseline: "top" });
+    ctx.setLineDash([3, 3]);
+    let labeledFrom = right;
+    for (const { time, leader } of [...elections].reverse()) { // where labels would overlap, the newest is kept
+      const x = Math.round(scales.x.getPixelForValue(time)) + 0.5;
+      if (x < left) break;
+      ctx.beginPath();
+      ctx.moveTo(x, top - ELECTION_LABEL_PX);
+      ctx.lineTo(x, bottom);
+      ctx.stroke();
+      const label = `${leader} elected`;
+      const start = x - 3 - ctx.measureText(label).width;
+      if (x <= labeledFrom + 1 && start >= 0) ctx.fillText(label, start, top - ELECTION_LABEL_PX);
+      labeledFrom = Math.min(labeledFrom, start - 3);
+    }
+    ctx.restore();
+  },
+};
+
 function chartOptions({ format, leastTop }) {
   const ticks = { color: () => color("muted"), font: { size: 11 }, maxRotation: 0 };
   const grid = { color: () => color("line"), drawBorder: false, drawTicks: false };
   return {
     animation: false,
     maintainAspectRatio: false,
+    layout: { padding: { top: ELECTION_LABEL_PX } },
     interaction: { mode: "index", intersect: false },
     elements: { line: { borderWidth: 1.5 }, point: { radius: (point) => (point.dataset && isIsolated(point) ? 1.5 : 0) } },
     scales: {
@@ -52,6 +79,7 @@ function chartOptions({ format, leastTop }) {
         filter: ({ parsed }) => parsed.y !== null,
         callbacks: {
           title: ([item]) => (item ? clock(item.parsed.x) : ""),
+          footer: ([item]) => (item?.chart.elections ?? []).filter(({ time }) => time === item.parsed.x).map(({ leader }) => `${leader} elected`),
           label: ({ dataset, parsed }) => `${dataset.label}: ${format(parsed.y)}`,
         },
       },
@@ -65,11 +93,15 @@ function historyChart(definition, signal) {
   const canvas = h("canvas", { role: "img", "aria-label": `${title} in the last minutes` });
   const legend = h("p", { class: "legend" });
   const element = card(id, title, unit, h("div", { class: "plot" }, canvas), legend);
-  const chart = new Chart(canvas, { type: "line", options: chartOptions(definition) });
+  const chart = new Chart(canvas, { type: "line", options: chartOptions(definition), plugins: [electionMarks] });
   signal.addEventListener("abort", () => chart.destroy());
-  function update({ history, seconds, servesApi, apiPort }, time) {
+  function update(overview, time) {
+    // Behind a load balancer, the overview may come from an older member, which reports no elections.
+    const { history, elections = [], seconds, servesApi, apiPort } = overview;
+    const timeOf = (then) => time - 1000 * (seconds - then);
     const series = definition.series.filter(([label]) => label !== "Kubernetes" || servesApi || apiPort);
-    const times = history.seconds.map((then) => time - 1000 * (seconds - then));
+    const times = history.seconds.map(timeOf);
+    chart.elections = elections.map((election) => ({ time: timeOf(election.seconds), leader: memberName(overview, election.leader) }));
     series.forEach(([label, name, valuesOf], i) => Object.assign(chart.data.datasets[i] ??= {}, {
       label, borderColor: color(name), backgroundColor: color(name), data: valuesOf(history).map((y, at) => ({ x: times[at], y })),
     }));

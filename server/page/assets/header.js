@@ -19,10 +19,12 @@ function statusOf(member, { data: overview, time, error, stale }) {
   return overview ? [clusterState(overview), alertsOf(overview)] : [{ level: "neutral", text: "Connecting…" }, []];
 }
 
+const withCommands = (text) => text.split("`").map((part, i) => (i % 2 === 1 ? h("code", {}, part) : part));
+
 export function showStatus(member, state) {
   const [summary, alerts] = statusOf(member, state);
   render($("state"), summary && badge(summary));
-  render($("alerts"), alerts.map(({ level, text }) => h("li", { class: `notice ${level}` }, text)));
+  render($("alerts"), alerts.map(({ level, text }) => h("li", { class: `notice ${level}` }, withCommands(text))));
   $("sign-in").hidden = !member.signedOut;
   $("link-used").hidden = location.hash !== "#used";
   $("tabs").hidden = $("scope").hidden = member.signedOut || !member.servesApi;
