@@ -48,7 +48,7 @@ TEST(DefaultPolicy, IsSound) {
   }
   EXPECT_EQ(kinds["Role"], 7);
   EXPECT_EQ(kinds["RoleBinding"], 7);
-  EXPECT_EQ(kinds["ClusterRole"], 70);
+  EXPECT_EQ(kinds["ClusterRole"], 71);
 }
 
 TEST_F(PolicyTest, EveryClusterHasIt) {
