@@ -6,6 +6,7 @@ import json
 import os
 import re
 import subprocess
+import time
 import urllib.parse
 
 from harness import ROOT, ClusterTest, deploy, main, wait_for
@@ -180,6 +181,14 @@ class Metrics(ClusterTest):
 
     def test_numbers_mean_what_they_say(self):
         url = self.cluster.client_url(0)
+
+        def quiet():  # the Kubernetes API writes its default objects after the start
+            puts = read(self.page(0))["etcd_mvcc_put_total"]
+            time.sleep(2)
+            return read(self.page(0))["etcd_mvcc_put_total"] == puts
+        for api in self.cluster.api_urls():
+            wait_for("the API", lambda api=api: deploy.http_get(api + "/readyz")[0] == 200)
+        wait_for("the API's first writes to end", quiet)
         before = read(self.page(0))
         for i in range(20):
             self.cluster.etcdctl("put", f"m{i}", "x" * 100, endpoints=url)
