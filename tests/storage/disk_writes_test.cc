@@ -136,7 +136,7 @@ TEST_F(DiskWritesTest, ADefragmentationSkipsNoDeletedValue) {
 }
 
 TEST_F(DiskWritesTest, ACrashLeavesAPrefixOfPutsAndDeletions) {
-  Append(20);
+  Append(200);
   ASSERT_TRUE(backend_->Flush().ok());
   for (int round = 0; round < 20; ++round) {
     std::vector<std::map<std::string, std::string>> prefixes = {live_};

@@ -29,6 +29,10 @@ constexpr size_t kMostStateBytes = size_t{1} << 20;
 
 constexpr std::string_view kBehindAllKeys = "\xff\xff\xff\xff";
 
+// LevelDB merges level 0 once it has this many tables. A store that is smaller than those costs
+// little to rewrite with them, so its deletions are not worth extra flushes.
+constexpr uint64_t kMemtablesPerMerge = 4;
+
 // One step of a rewrite covers as many bytes of tables as this many memtables hold.
 constexpr uint64_t kMemtablesPerRewrite = 2;
 constexpr absl::uint128 kFirstStatePosition =
@@ -328,7 +332,8 @@ absl::Status LeveldbBackend::Apply(const kv::BackendBatch& batch) {
   // them down the levels, and every table below would be rewritten (docs/decisions/0025).
   const RecordChanges changes = RecordChangesOf(batch);
   const RecordChanges held = env_->memtable_changes();
-  if (changes != RecordChanges::kNone && held != RecordChanges::kNone && changes != held) {
+  if (changes != RecordChanges::kNone && held != RecordChanges::kNone && changes != held &&
+      table_bytes() >= kMemtablesPerMerge * options_.write_buffer_bytes) {
     PINTLE_RETURN_IF_ERROR(Write(nullptr));
   }
   leveldb::WriteBatch writes;
