@@ -10,6 +10,11 @@ keyringSecret: ""        # default: RELEASE-keyrings
 insecure: false
 # Also serve the Kubernetes API on the Service's port 6443. Needs keyrings.
 kubernetesApi: false
+# Members with empty volumes that reach no running cluster found one. Set it to false after the first start: two members
+# that lose their volumes while the third is down could otherwise start an empty cluster.
+bootstrap: true
+# After the loss of two volumes: the surviving pod's name. It then runs alone, as the only member, until this is empty again.
+recoverFrom: ""
 
 storage:                 # of each member; Kubernetes does not let an upgrade change these
   size: 8Gi

@@ -28,6 +28,11 @@ listen-metrics-urls: http://0.0.0.0:2381
 advertise-client-urls: {{ $scheme }}://$(POD_NAME).{{ $domain }}:2379
 initial-advertise-peer-urls: {{ $scheme }}://$(POD_NAME).{{ $domain }}:2380
 initial-cluster: {{ join "," $members }}
+initial-cluster-state: {{ ternary "new" "existing" .Values.bootstrap }}
+{{- if .Values.recoverFrom }}
+{{- if .Values.bootstrap }}{{ fail "recoverFrom needs bootstrap=false" }}{{ end }}
+force-new-cluster: true
+{{- end }}
 {{- if not .Values.insecure }}
 keyring: /etc/pintle/$(POD_NAME).keyring
 client-cert-auth: true

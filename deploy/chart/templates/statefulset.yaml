@@ -4,7 +4,14 @@ metadata:
   name: {{ .Release.Name }}
   labels: {{- include "pintle.labels" . | nindent 4 }}
 spec:
+  {{- if .Values.recoverFrom }}
+  {{- $ordinal := trimPrefix (printf "%s-" .Release.Name) (toString .Values.recoverFrom) }}
+  {{- if not (has $ordinal (list "0" "1" "2")) }}{{ fail "recoverFrom must be the name of one of the three pods" }}{{ end }}
+  replicas: 1
+  ordinals: {start: {{ $ordinal }}}
+  {{- else }}
   replicas: 3
+  {{- end }}
   serviceName: {{ .Release.Name }}-members
   podManagementPolicy: Parallel  # no member is ready before a second one runs
   selector:
@@ -48,11 +55,6 @@ spec:
         - name: ETCD_{{ $flag | upper | replace "-" "_" }}
           {{- /* toJson, as Helm would print a large number with an exponent. */}}
           value: {{ ternary $value (toJson $value) (kindIs "string" $value) | quote }}
-        {{- end }}
-        {{- if not .Values.insecure }}
-        - {name: ETCDCTL_CACERT, value: /var/lib/etcd/data/fixtures/keyring/etcd-ca.crt}
-        - {name: ETCDCTL_CERT, value: /var/lib/etcd/data/fixtures/keyring/etcd.crt}
-        - {name: ETCDCTL_KEY, value: /var/lib/etcd/data/fixtures/keyring/etcd.key}
         {{- end }}
         ports:
         - {name: client, containerPort: 2379}
