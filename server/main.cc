@@ -34,7 +34,7 @@
 #include "server/kube/kube_face.h"
 #include "server/kube/request/build_commit.h"
 #include "server/logging/logging.h"
-#include "server/operations/settings.h"
+#include "server/operations/procedures.h"
 #include "server/server.h"
 #include "server/startup/notify.h"
 
@@ -142,13 +142,17 @@ void SayClosing(std::string_view message, const Config& config) {
        {"advertise-client-urls", absl::StrJoin(config.advertise_client_urls, ",")}});
 }
 
-int Serve(const Config& config, const envtest::ServeHooks& hooks) {
+int Serve(const Config& given, const envtest::ServeHooks& hooks) {
+  Config config = given;
   if (const absl::Status status = OpenLog(config); !status.ok()) {
     return Fail("failed to open the log", status);
   }
   if (!config.report_version.empty()) etcd::ReportedVersion() = config.report_version;
   for (const auto& warning : config.warnings) Log(spdlog::level::warn, warning);
   sigset_t signals = BlockEndSignals();
+  const absl::StatusOr<bool> recover = operations::TakeRecoveryRequest(config);
+  if (!recover.ok()) return Fail("failed to start", recover.status());
+  config.force_new_cluster = config.force_new_cluster || *recover;
   End end;
   int number = 0;
   absl::StatusOr<std::unique_ptr<Server>> server = Server::Start(

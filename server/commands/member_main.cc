@@ -46,6 +46,7 @@ CLI::App* AddProcedure(CLI::App& app, MemberCommand& command, const std::string&
 void AddJoinOptions(CLI::App& verb, MemberCommand& command) {
   verb.add_option("new", command.new_member,
                   "This machine's name and addresses (default: those in its configuration)")
+      ->check(NotEmpty())
       ->type_name("NAME=HOST[,HOST]");
   verb.add_flag("--skip-address-check", command.skip_address_check,
                 "Accept an address that no interface of this machine has");
@@ -53,6 +54,9 @@ void AddJoinOptions(CLI::App& verb, MemberCommand& command) {
 }
 
 absl::Status RunJoin(const MemberCommand& command) {
+  if (command.old_member.find('=') != std::string::npos)
+    return absl::InvalidArgumentError(
+        "name the lost member first: pintle member replace OLD NAME=ADDRESS");
   operations::JoinRequest request{.replaced = command.old_member,
                                   .check_address = !command.skip_address_check};
   if (!command.new_member.empty()) {
@@ -102,10 +106,12 @@ int MemberMain(int argc, char** argv, const std::function<int(const Config&)>& s
   AddJoinOptions(*AddProcedure(app, command, "add", "Make this machine a member"), command);
   CLI::App* replace =
       AddProcedure(app, command, "replace", "Make this machine a member in place of a lost one");
-  replace->add_option("old", command.old_member, "Name or ID of the lost member")->required();
+  replace->add_option("old", command.old_member, "Name or ID of the lost member")
+      ->check(NotEmpty())
+      ->required();
   AddJoinOptions(*replace, command);
   CLI::App* remove = AddProcedure(app, command, "remove", "Remove a member from the cluster");
-  remove->add_option("member", command.old_member, "Its name or ID")->required();
+  remove->add_option("member", command.old_member, "Its name or ID")->check(NotEmpty())->required();
   AddKeyringOption(*remove, options);
   AddLoginOptions(*remove, options);
   CLI::App* sync = AddProcedure(app, command, "sync",

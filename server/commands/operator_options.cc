@@ -18,9 +18,17 @@ int TakeMemberFlags(int argc, char** argv, OperatorOptions& options) {
   return static_cast<int>(separator - argv);
 }
 
+CLI::Validator NotEmpty() {
+  return {[](const std::string& value) {
+            return std::string(value.empty() ? "must not be empty" : "");
+          },
+          ""};
+}
+
 void AddConfigOption(CLI::App& app, OperatorOptions& options) {
   app.add_option("--config-file", options.source.config_file,
-                 "The member's configuration (default: that of pintle.service)");
+                 "The member's configuration (default: that of pintle.service)")
+      ->check(NotEmpty());
   app.footer("For a member that is configured with flags, append them after `--`.");
   app.get_formatter()->column_width(42);
 }
@@ -28,6 +36,7 @@ void AddConfigOption(CLI::App& app, OperatorOptions& options) {
 void AddKeyringOption(CLI::App& app, OperatorOptions& options) {
   app.add_option("--keyring", options.source.keyring,
                  "A member's keyring, instead of its configuration")
+      ->check(NotEmpty())
       ->excludes("--config-file");
 }
 

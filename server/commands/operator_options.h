@@ -21,6 +21,9 @@ struct OperatorOptions {
 // Takes what follows "--" as the member's flags, and returns the number of arguments before it.
 int TakeMemberFlags(int argc, char** argv, OperatorOptions& options);
 
+// Rejects an empty value: an unset shell variable must not select this machine's member.
+CLI::Validator NotEmpty();
+
 void AddConfigOption(CLI::App& app, OperatorOptions& options);
 // For commands that do not touch the data directory.
 void AddKeyringOption(CLI::App& app, OperatorOptions& options);

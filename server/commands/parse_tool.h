@@ -2,7 +2,9 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
+#include <iostream>
 #include <optional>
+#include <utility>
 
 namespace pintle::server::commands {
 
@@ -17,6 +19,12 @@ inline std::optional<int> ParseTool(CLI::App& app, int argc, char** argv) {
     return app.exit(help);
   } catch (const CLI::ParseError& error) {
     app.exit(error);
+    if (argc > 1 && app.get_require_subcommand_min() > 0 && app.get_subcommands().empty()) {
+      std::cerr << "'" << argv[1] << "' is not one of:";
+      for (const CLI::App* verb : std::as_const(app).get_subcommands({}))
+        std::cerr << ' ' << verb->get_name();
+      std::cerr << '\n';
+    }
     return kExitUsage;
   }
   return std::nullopt;

@@ -208,6 +208,7 @@ void AddRestoreOptions(CLI::App& verb, SnapshotArguments& arguments) {
   verb.add_option(
           "--data-dir", arguments.data_dir,
           "Restore into this new directory, as etcdutl does, and ignore the member's configuration")
+      ->check(NotEmpty())
       ->excludes("--dry-run", "--config-file");
   verb.add_option("--name", arguments.name, "Human-readable name for this member")
       ->capture_default_str();

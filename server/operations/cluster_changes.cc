@@ -35,6 +35,8 @@ absl::Status ChangeMembership(migration::EtcdClient& client, const std::string& 
   }
 }
 
+}  // namespace
+
 absl::Status CheckIsRoot(migration::EtcdClient& client) {
   absl::Status status =
       client
@@ -43,10 +45,8 @@ absl::Status CheckIsRoot(migration::EtcdClient& client) {
           .status();
   if (!absl::IsPermissionDenied(status) && !absl::IsInvalidArgument(status)) return status;
   return Obstacle(absl::StrCat("etcd authentication is enabled: ", status.message()),
-                  "Add --user root, or set ETCDCTL_USER=root:PASSWORD.");
+                  "Give root's password with --user root, or with ETCDCTL_USER=root:PASSWORD.");
 }
-
-}  // namespace
 
 absl::StatusOr<AdminClient> ConnectAsRoot(const Connector& connector, const Survey& survey,
                                           uint64_t avoided) {

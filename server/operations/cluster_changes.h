@@ -16,6 +16,9 @@ namespace pintle::server::operations {
 
 using AdminClient = std::shared_ptr<migration::EtcdClient>;
 
+// FAILED_PRECONDITION: authentication is enabled, and the client is not root.
+absl::Status CheckIsRoot(migration::EtcdClient& client);
+
 // A client of a member other than `avoided`, which has checked that it acts as root.
 absl::StatusOr<AdminClient> ConnectAsRoot(const Connector& connector, const Survey& survey,
                                           uint64_t avoided);

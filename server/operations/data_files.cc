@@ -28,7 +28,8 @@ struct FileOwner {
 FileOwner OwnerOfMember(const Settings& settings) {
   if (const passwd* user = settings.has_unit ? getpwnam(kUnitUser) : nullptr)
     return {user->pw_uid, user->pw_gid};
-  for (const std::string& path : {settings.config.data_dir, settings.config.keyring}) {
+  for (const std::string& path : {settings.config.data_dir, settings.config.keyring,
+                                  storage::ParentOf(settings.config.data_dir)}) {
     struct stat info {};
     if (geteuid() == 0 && stat(path.c_str(), &info) == 0) return {info.st_uid, info.st_gid};
   }
@@ -49,7 +50,22 @@ std::vector<std::string> DirectoriesOf(const Config& config) {
   return directories;
 }
 
-// The entries of `directory` that keep a new member from starting.
+bool IsMembersEntry(const Config& config, const std::string& directory, const std::string& name) {
+  const std::string path = absl::StrCat(directory, "/", name);
+  std::error_code ignored;
+  const bool is_directory = std::filesystem::is_directory(path, ignored);
+  if (is_directory &&
+      (name == "pintle" || name.starts_with("pintle.") || name.starts_with("before-rollback")))
+    return true;
+  if (directory != storage::AbsolutePath(config.data_dir))
+    return name == "lock" || name.ends_with(".wal") || name.ends_with(".tmp");
+  const std::string& audit_log = config.api.audit_log_path;
+  return name == "member" || name == "proxy" ||
+         (!audit_log.empty() && storage::ParentOf(storage::AbsolutePath(audit_log)) == path);
+}
+
+// The entries of `directory` that keep a new member from starting. An error if one is not the
+// member's: it could be a keyring, or the directory could be mistyped.
 absl::StatusOr<std::vector<std::string>> OldEntries(const Config& config,
                                                     const std::string& directory) {
   absl::StatusOr<std::vector<std::string>> names = storage::MakePosixFileSystem()->List(directory);
@@ -61,6 +77,11 @@ absl::StatusOr<std::vector<std::string>> OldEntries(const Config& config,
     return storage::IsIgnoredEntry(name) || name == "fixtures" || name == backup::kInPlaceStaging ||
            (leads_to_wal && name != "member");
   });
+  for (const std::string& name : *names) {
+    if (IsMembersEntry(config, directory, name)) continue;
+    return Obstacle(absl::StrCat(directory, " contains ", name, ", which is not the member's data"),
+                    "Move it elsewhere, or correct data-dir and wal-dir.");
+  }
   return names;
 }
 
@@ -76,21 +97,6 @@ absl::Status SetAsideEntries(const Config& config, const std::string& directory,
                                                    absl::StrCat(target, "/", entry)));
   }
   return absl::OkStatus();
-}
-
-absl::Status CheckStopped(const Config& config) {
-  const auto files = storage::MakePosixFileSystem();
-  const std::string lock = OwnDataDir(config) + "/member/lock";
-  if (!files->Exists(lock)) return absl::OkStatus();
-  const absl::Status locked = files->LockUnchanged(lock).status();
-  if (!absl::IsFailedPrecondition(locked)) return locked;
-  return Obstacle("a member is running in " + config.data_dir, "Stop it first.");
-}
-
-absl::Status CheckWritable(std::string path) {
-  while (access(path.c_str(), F_OK) != 0 && errno == ENOENT) path = storage::ParentOf(path);
-  if (access(path.c_str(), R_OK | W_OK) == 0) return absl::OkStatus();
-  return Obstacle("cannot write to " + path, "Run this command as root, or as the member's user.");
 }
 
 absl::Status CheckNotEtcd(const Config& config) {
@@ -135,10 +141,27 @@ std::vector<std::string> NotedPeerUrls(const Config& config) {
   return urls;
 }
 
+absl::Status CheckStopped(const Config& config) {
+  const auto files = storage::MakePosixFileSystem();
+  const std::string lock = OwnDataDir(config) + "/member/lock";
+  if (!files->Exists(lock)) return absl::OkStatus();
+  const absl::Status locked = files->LockUnchanged(lock).status();
+  if (!absl::IsFailedPrecondition(locked)) return locked;
+  return Obstacle("a member is running in " + config.data_dir, "Stop it first.");
+}
+
+absl::Status CheckWritable(std::string path) {
+  while (access(path.c_str(), F_OK) != 0 && errno == ENOENT) path = storage::ParentOf(path);
+  if (access(path.c_str(), R_OK | W_OK) == 0) return absl::OkStatus();
+  return Obstacle("cannot write to " + path, "Run this command as root, or as the member's user.");
+}
+
 absl::Status PlanEmptyDirectories(const Settings& settings, Plan& plan) {
   const Config& config = settings.config;
   const std::vector<std::string> directories = DirectoriesOf(config);
   for (const std::string& directory : directories) PINTLE_RETURN_IF_ERROR(CheckWritable(directory));
+  if (directories.size() > 1 && (directories[0] + "/").starts_with(directories[1] + "/"))
+    return Obstacle("wal-dir is or contains data-dir", "Give the WAL a directory of its own.");
   PINTLE_RETURN_IF_ERROR(CheckNotEtcd(config));
   if (settings.has_unit) {
     plan.steps.push_back(StopUnit());

@@ -20,6 +20,10 @@ std::optional<storage::DataDirIdentity> IdentityOf(const Config& config);
 // Where the other members were when this one last ran.
 std::vector<std::string> NotedPeerUrls(const Config& config);
 
+absl::Status CheckStopped(const Config& config);
+// Or, if it does not exist yet, the directory above it.
+absl::Status CheckWritable(std::string path);
+
 // Checks that the directories can be replaced, and adds the steps that stop the member and leave
 // them empty and writable by it.
 absl::Status PlanEmptyDirectories(const Settings& settings, Plan& plan);

@@ -143,9 +143,16 @@ void DiagnoseMachine(const Survey& survey, const MachineReport& machine, absl::T
   }
   if (machine.forces_new_cluster) {
     found.push_back({false, "this member's configuration has force-new-cluster",
-                     "Finish the recovery with `pintle member recover`, or remove the setting."});
+                     "Remove the setting: a restart could drop all other members."});
   }
-  if (!machine.keyring || !survey.HasQuorum()) return;
+  if (!survey.HasQuorum()) return;
+  if (machine.identity && survey.FindByData(*machine.identity) == nullptr) {
+    found.push_back({true, "this machine's data belongs to none of these members",
+                     "It was removed, or was started with a copy of a member's files. To join the "
+                     "cluster, run `pintle member add`."});
+    return;
+  }
+  if (!machine.keyring) return;
   const keyring::Members current = MembersFor(*machine.keyring, survey.list);
   if (!current.contains(machine.keyring->member)) {
     found.push_back({false, absl::StrCat("this machine's ", machine.name, " is not a member"),

@@ -19,6 +19,7 @@
 #include "server/operations/settings_files.h"
 #include "server/operations/unit.h"
 #include "server/replica/peers/peer_address.h"
+#include "server/startup/stored_meta.h"
 
 namespace pintle::server::operations {
 namespace {
@@ -55,6 +56,14 @@ absl::Status CheckAddressIsLocal(const NewMember& self) {
   return Obstacle(absl::StrCat(self.urls().front(), " is not an address of this machine"),
                   "Run this command on the new member's machine, with its NAME=ADDRESS. Behind "
                   "NAT, add --skip-address-check.");
+}
+
+bool IsMachineLocal(const std::string& url) {
+  replica::PeerAddress address;
+  if (!replica::ParsePeerUrl(url, address)) return false;
+  const std::string& host = address.host;
+  return address.local || host.starts_with("127.") || host == "localhost" || host == "::1" ||
+         host == "0.0.0.0" || host == "::";
 }
 
 absl::StatusOr<NewMember> DescribeNewMember(const Settings& settings, const JoinRequest& request) {
@@ -98,14 +107,8 @@ std::vector<std::string> OtherPeerUrls(const Config& config, const std::vector<s
   return urls;
 }
 
-bool HasStarted(const MemberReport& report) {
-  return report.member.data_dir != storage::DataDirId{};
-}
-
 bool HoldsDataOf(const Identity& identity, const Survey& survey, const MemberReport* report) {
-  return identity && report != nullptr && identity->cluster_id == survey.cluster_id &&
-         identity->member_id == report->member.id &&
-         (!HasStarted(*report) || report->member.data_dir == identity->id);
+  return identity && report != nullptr && survey.FindByData(*identity) == report;
 }
 
 // The member to remove; null: none.
@@ -125,8 +128,13 @@ absl::StatusOr<const MemberReport*> FindReplaced(const Settings& settings, const
   }
   const bool holds_data = HoldsDataOf(IdentityOf(settings.config), survey, old);
   if (old == own &&
-      (!HasStarted(*old) || (holds_data && (old->responds || old->member.promotes_itself))))
+      (!old->has_started() || (holds_data && (old->responds || old->member.promotes_itself))))
     return nullptr;  // the replacement itself
+  if (old != own && HoldsDataOf(IdentityOf(settings.config), survey, own)) {
+    return Obstacle(
+        absl::StrCat("this machine is already the member ", own->label()),
+        absl::StrCat("Run this command on the machine that takes the place of ", name, "."));
+  }
   if (old != own && old->responds) {
     return Obstacle(
         absl::StrCat(old->label(), " is still running"),
@@ -147,7 +155,7 @@ absl::Status CheckNoConflict(const Settings& settings, const Survey& survey, con
                       "Run this command on the new member's machine.");
     }
     const bool same_name = report.member.name == self.config.name;
-    if (&report == own ? HasStarted(report) && !(holds_data && same_name) : same_name) {
+    if (&report == own ? report.has_started() && !(holds_data && same_name) : same_name) {
       return Obstacle(absl::StrCat("the cluster already has the member ", report.label(), " at ",
                                    absl::StrJoin(report.member.peer_urls, ",")),
                       absl::StrCat("Choose another name and address or, if that member is lost, "
@@ -177,7 +185,7 @@ std::optional<std::string> JoinProgress(const Survey& survey,
   const MemberReport* own = survey.FindByUrls(urls);
   if (own == nullptr) return "the member is not in the cluster's list";
   if (!own->responds) return "the member is starting, or receiving a snapshot";
-  if (!HasStarted(*own) || own->member.promotes_itself)
+  if (!own->has_started() || own->member.promotes_itself)
     return absl::StrCat("applied ", own->applied, " of ", survey.Newest()->applied, " log entries");
   return std::nullopt;
 }
@@ -222,6 +230,10 @@ absl::StatusOr<Plan> PlanJoin(const Settings& settings, const Connector& connect
   if (others.empty())
     return Obstacle("the configuration lists no other member",
                     "Copy /etc/pintle from a member, or list the members in initial-cluster.");
+  if (std::ranges::all_of(self.urls(), IsMachineLocal) &&
+      std::ranges::none_of(others, IsMachineLocal))
+    return Obstacle("the other members cannot reach " + self.urls().front(),
+                    "Use this machine's network address.");
   PINTLE_ASSIGN_OR_RETURN(const Survey survey, TakeSurvey(connector, others, 0));
   PINTLE_RETURN_IF_ERROR(CheckQuorum(survey));
   PINTLE_ASSIGN_OR_RETURN(const MemberReport* old,
@@ -240,7 +252,7 @@ absl::StatusOr<Plan> PlanJoin(const Settings& settings, const Connector& connect
   }
   if (!has_data) PINTLE_RETURN_IF_ERROR(PlanEmptyDirectories(settings, plan));
   // Before the keyring: with an empty data directory and "new", a start would found a cluster.
-  PINTLE_RETURN_IF_ERROR(PlanStartMode(settings, "existing", false, plan));
+  PINTLE_RETURN_IF_ERROR(PlanStartMode(settings, "existing", plan));
   PINTLE_RETURN_IF_ERROR(PlanMembership(connector, survey, self, old, plan));
   PINTLE_RETURN_IF_ERROR(PlanNewKeyring(settings, survey, self, old, plan));
   if (!settings.has_unit || settings.config_file.empty()) {
@@ -266,11 +278,19 @@ absl::StatusOr<Config> RejoinIfLost(Settings settings, const Connector& connecto
   if (!survey.ok() || config.force_new_cluster) return config;
   const MemberReport* own = survey->FindByUrls(urls);
   const bool same_id = own != nullptr && (!identity || identity->member_id == own->member.id);
-  const bool lost = same_id && HasStarted(*own) && !HoldsDataOf(identity, *survey, own);
+  const bool lost = same_id && own->has_started() && !HoldsDataOf(identity, *survey, own);
   const bool removed = identity ? survey->list.WasRemoved(identity->member_id) : own == nullptr;
   if (lost || removed || (!identity && own->member.promotes_itself))
     config.initial_cluster_state = "existing";
   if (!lost && !removed) return config;
+  const auto files = storage::MakePosixFileSystem();
+  if (identity && lost &&
+      !ReadStoredMeta(*files, OwnDataDir(config), {replica::kRestoredMeta}).empty()) {
+    return Obstacle(
+        "this member's data is restored from a backup, but the other members still run the "
+        "previous cluster",
+        "Restore them from the same file, or empty this member's data directory.");
+  }
   // Whatever starts the member also provides its files, which may be read-only.
   settings.has_unit = false;
   settings.keyring.reset();

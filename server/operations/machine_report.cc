@@ -5,6 +5,7 @@
 #include "net/tls/certificates.h"
 #include "server/keyring/member_certificates.h"
 #include "server/kube/request/config_object.h"
+#include "server/operations/data_files.h"
 #include "server/storage/file_system.h"
 
 namespace pintle::server::operations {
@@ -14,6 +15,7 @@ MachineReport ExamineMachine(const Settings& settings) {
   const Config& config = settings.config;
   MachineReport report{.name = config.name,
                        .keyring = settings.keyring,
+                       .identity = IdentityOf(config),
                        .forces_new_cluster = config.force_new_cluster};
   for (const auto& [name, path] :
        {std::pair("data directory", config.data_dir), std::pair("WAL directory", config.wal_dir)}) {

@@ -8,6 +8,7 @@
 
 #include "absl/time/time.h"
 #include "server/operations/settings.h"
+#include "server/storage/data_dir.h"
 
 namespace pintle::server::operations {
 
@@ -26,6 +27,7 @@ struct CertificateReport {
 struct MachineReport {
   std::string name;
   std::optional<keyring::Keyring> keyring;
+  std::optional<storage::DataDirIdentity> identity;
   bool forces_new_cluster = false;
   // What cannot be read is left out.
   std::vector<DiskReport> disks;

@@ -38,6 +38,10 @@ absl::StatusOr<Plan> PlanSync(const Settings& settings, const Connector& connect
 // Makes this machine's member the only one, after the others are lost.
 absl::StatusOr<Plan> PlanRecover(const Settings& settings, const Connector& connector);
 
+// At a member's start: whether PlanRecover has asked for a recovery that is still needed. Removes
+// the request.
+absl::StatusOr<bool> TakeRecoveryRequest(const Config& config);
+
 // Where a client on this machine reaches the member.
 std::string LocalClientUrl(const Config& config);
 // Checks the member and the directory, and describes the backup that would be saved.

@@ -1,109 +1,148 @@
-// Recovery from quorum loss: one start with force-new-cluster, on the newest survivor.
+// Recovery from quorum loss. The command leaves a request in the data directory, and the member's
+// next start acts on it as on --force-new-cluster. That start checks again, and the request
+// expires, so an abandoned recovery cannot later evict members that have come back.
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "server/operations/cluster_changes.h"
 #include "server/operations/data_files.h"
 #include "server/operations/procedures.h"
-#include "server/operations/settings_files.h"
 #include "server/operations/unit.h"
+#include "server/storage/log/checked_text.h"
 
 namespace pintle::server::operations {
 namespace {
 
+constexpr absl::Duration kRequestLifetime = absl::Minutes(10);
 constexpr char kAfterRecovery[] =
-    "The member is the cluster's only one. On each other machine, run `pintle member replace NAME` "
-    "or `pintle member add NAME=ADDRESS`.";
+    "The cluster has a quorum again. On each machine that `pintle status` no longer lists, run "
+    "`pintle member add`.";
 
-bool IsAlone(const Survey& survey, uint64_t self) {
-  return survey.members.size() == 1 && survey.Find(self) != nullptr && survey.HasQuorum();
+std::string RequestPath(const Config& config) { return OwnDataDir(config) + "/member/recover"; }
+
+bool HasFreshRequest(const Config& config) {
+  struct stat info {};
+  return stat(RequestPath(config).c_str(), &info) == 0 &&
+         absl::AbsDuration(absl::Now() - absl::FromTimeT(info.st_mtime)) < kRequestLifetime;
 }
 
-absl::Status CheckMayRecover(const Survey& survey, uint64_t self) {
-  const auto count = [&](auto&& predicate) {
-    return std::ranges::count_if(survey.members, predicate);
-  };
-  const auto voters = count([](const MemberReport& each) { return each.votes(); });
-  const auto responding =
-      count([](const MemberReport& each) { return each.votes() && each.responds; });
-  if (survey.HasQuorum())
+// Counting `self`, whether it runs or not.
+bool MajorityRuns(const Survey& survey, uint64_t self) {
+  size_t voters = 0;
+  size_t running = 0;
+  for (const MemberReport& report : survey.members) {
+    if (!report.votes()) continue;
+    ++voters;
+    running += report.responds || report.member.id == self ? 1 : 0;
+  }
+  return 2 * running > voters;
+}
+
+absl::Status NotRunning(const Settings& settings) {
+  return Obstacle(
+      "this member is not running, so the state of the cluster is unknown",
+      absl::StrCat("Start it", settings.has_unit ? " (`systemctl start --no-block pintle`)" : "",
+                   ", and run this command again."));
+}
+
+absl::Status CheckMayRecover(const Settings& settings, const absl::StatusOr<Survey>& survey,
+                             uint64_t self) {
+  // An interrupted run has stopped the member after these checks.
+  const absl::Status if_stopped =
+      HasFreshRequest(settings.config) ? absl::OkStatus() : NotRunning(settings);
+  if (!survey.ok()) return if_stopped;
+  if (survey->HasQuorum())
     return Obstacle("the cluster has a quorum, so it needs no recovery",
                     "To replace a lost member, use `pintle member replace`.");
-  if (2 * responding > voters) {
+  const MemberReport* own = survey->Find(self);
+  if (own == nullptr)
+    return Obstacle("this member was removed from the cluster",
+                    "Run this command on a current member.");
+  if (!own->responds) return if_stopped;
+  if (MajorityRuns(*survey, self)) {
     return Obstacle(
         "a majority of the members is running, but has no leader",
         "Wait for the election, and check the network between the members and their logs.");
   }
-  const MemberReport* own = survey.Find(self);
-  if (own == nullptr)
-    return Obstacle("this member was removed from the cluster",
-                    "Run this command on a current member.");
-  if (!own->responds) {
-    return Obstacle(
-        "this member is not running, so its log cannot be compared with the other survivors'",
-        "Start it (`systemctl start --no-block pintle`), and run this command again.");
-  }
-  if (survey.LagOf(*own) == 0) return absl::OkStatus();
-  const std::string newest = survey.Newest()->label();
+  if (survey->LagOf(*own) == 0) return absl::OkStatus();
+  const std::string newest = survey->Newest()->label();
   return Obstacle(
-      absl::StrCat(newest, " is ", survey.LagOf(*own), " log entries ahead of this member"),
+      absl::StrCat(newest, " is ", survey->LagOf(*own), " log entries ahead of this member"),
       absl::StrCat("Run this command on ", newest, "."));
-}
-
-// The flag applies once, and this file records that an earlier recovery has used it.
-Step ForgetEarlierRecovery(const std::string& marker) {
-  return {"forget the earlier recovery",
-          [marker] { return storage::MakePosixFileSystem()->Remove(marker); }};
 }
 
 }  // namespace
 
 absl::StatusOr<Plan> PlanRecover(const Settings& settings, const Connector& connector) {
   const Config& config = settings.config;
+  PINTLE_RETURN_IF_ERROR(CheckWritable(OwnDataDir(config) + "/member"));
   const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
   if (!identity) {
-    return Obstacle("found no member's data in " + config.data_dir,
-                    "Run this command as root on a surviving member. If none survives, use `pintle "
-                    "snapshot restore`.");
+    return Obstacle(
+        "found no member's data in " + config.data_dir,
+        "Run this command on a surviving member. If none survives, use `pintle snapshot restore`.");
   }
   const uint64_t self = identity->member_id;
   const absl::StatusOr<Survey> survey = SurveyOwnCluster(settings, connector);
-  Plan plan;
-  if (survey.ok() && IsAlone(*survey, self)) {
-    PINTLE_RETURN_IF_ERROR(PlanStartMode(settings, config.initial_cluster_state, false, plan));
-    plan.notes.emplace_back(kAfterRecovery);
-    return plan;
-  }
-  if (survey.ok()) {
-    PINTLE_RETURN_IF_ERROR(CheckMayRecover(*survey, self));
-  } else if (!config.force_new_cluster) {  // else an earlier run has done the checks
-    return Obstacle("this member is not running, so the state of the cluster is unknown",
-                    "Start it (`systemctl start --no-block pintle`), and run this command again.");
-  }
+  if (survey.ok() && survey->members.size() == 1 && survey->Find(self) != nullptr &&
+      survey->HasQuorum())
+    return Plan{.notes = {"This member is the cluster's only one; nothing to do."}};
+  PINTLE_RETURN_IF_ERROR(CheckMayRecover(settings, survey, self));
 
-  PINTLE_RETURN_IF_ERROR(PlanStartMode(settings, config.initial_cluster_state, true, plan));
-  const std::string marker = OwnDataDir(config) + "/member/forced";
-  if (storage::MakePosixFileSystem()->Exists(marker))
-    plan.steps.push_back(ForgetEarlierRecovery(marker));
-  if (!settings.has_unit || settings.config_file.empty()) {
-    plan.notes.emplace_back("Restart the member now. Then run this command again, to finish.");
+  Plan plan;
+  plan.steps.push_back(
+      {"ask the member to drop all others at its next start", [path = RequestPath(config)] {
+         return storage::WriteDurably(*storage::MakePosixFileSystem(), path, "");
+       }});
+  if (!settings.has_unit) {
+    plan.notes.emplace_back(
+        "Restart the member within ten minutes. Then run `pintle member add` on each other "
+        "machine.");
     return plan;
   }
   plan.steps.push_back(StopUnit());
   plan.steps.push_back(StartUnit());
-  plan.steps.push_back(WaitStep("wait until the member leads alone", connector,
-                                config.initial_advertise_peer_urls, identity->cluster_id,
-                                [self](const Survey& now) -> std::optional<std::string> {
-                                  if (IsAlone(now, self)) return std::nullopt;
+  plan.steps.push_back(WaitStep("wait for a leader", connector, config.initial_advertise_peer_urls,
+                                identity->cluster_id,
+                                [](const Survey& now) -> std::optional<std::string> {
+                                  if (now.HasQuorum()) return std::nullopt;
                                   return "the member is replaying its log";
                                 }));
-  Settings forced = settings;
-  forced.config.force_new_cluster = true;
-  PINTLE_RETURN_IF_ERROR(PlanStartMode(forced, config.initial_cluster_state, false, plan));
   plan.notes.emplace_back(kAfterRecovery);
   return plan;
+}
+
+absl::StatusOr<bool> TakeRecoveryRequest(const Config& config) {
+  const auto files = storage::MakePosixFileSystem();
+  const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
+  if (!identity || !files->Exists(RequestPath(config))) return false;
+  PINTLE_RETURN_IF_ERROR(CheckStopped(config));
+  const bool fresh = HasFreshRequest(config);
+  PINTLE_RETURN_IF_ERROR(files->Remove(RequestPath(config)));
+  PINTLE_RETURN_IF_ERROR(files->SyncFolder(storage::ParentOf(RequestPath(config))));
+
+  Settings settings{.config = config};
+  if (!config.keyring.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(settings.keyring, keyring::ReadKeyring(config.keyring));
+  }
+  PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::Create(settings, {}));
+  const absl::StatusOr<Survey> survey = SurveyOwnCluster(settings, connector);
+  if (!fresh ||
+      (survey.ok() && (survey->HasQuorum() || MajorityRuns(*survey, identity->member_id)))) {
+    base::LogWarning("ignoring the request of `pintle member recover`: {}",
+                     fresh ? "a majority of the members is running" : "it has expired");
+    return false;
+  }
+  // --force-new-cluster applies once, and this file records an earlier recovery.
+  const std::string applied = OwnDataDir(config) + "/member/forced";
+  if (files->Exists(applied)) PINTLE_RETURN_IF_ERROR(files->Remove(applied));
+  return true;
 }
 
 }  // namespace pintle::server::operations

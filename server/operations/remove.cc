@@ -43,8 +43,9 @@ absl::StatusOr<Plan> PlanRemove(const Settings& settings, const Connector& conne
   const MemberReport* removed = survey.FindByName(name, settings.config);
   if (removed == nullptr) {
     if (!settings.keyring || !settings.keyring->members.contains(name))
-      return Obstacle("the cluster has no member named " + name,
-                      "`pintle status` lists the members.");
+      return Obstacle(
+          "the cluster has no member named " + name,
+          "`pintle status` lists the members. One that has never started has only an ID.");
   } else {
     PINTLE_RETURN_IF_ERROR(CheckQuorumRemains(survey, *removed));
     PINTLE_ASSIGN_OR_RETURN(const AdminClient client,

@@ -1,6 +1,9 @@
 // Restoring a backup into this machine's member. The member stays stopped: members of the old
 // cluster that still run would reject it.
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <memory>
 #include <random>
 #include <utility>
@@ -80,9 +83,7 @@ absl::StatusOr<Plan> PlanRestore(const Settings& settings, const Connector& conn
   const Config& config = settings.config;
   PINTLE_RETURN_IF_ERROR(CheckInitialCluster(config));
   const std::shared_ptr<storage::FileSystem> files = storage::MakePosixFileSystem();
-  if (storage::AbsolutePath(request.file).starts_with(storage::AbsolutePath(config.data_dir) + "/"))
-    return Obstacle("the backup is inside the data directory, whose files are about to be moved",
-                    "Copy it elsewhere first.");
+  if (access(request.file.c_str(), R_OK) != 0) return absl::ErrnoToStatus(errno, request.file);
   PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<backup::EtcdSnapshot> snapshot,
                           OpenBackup(*files, request));
   PINTLE_RETURN_IF_ERROR(
@@ -91,7 +92,7 @@ absl::StatusOr<Plan> PlanRestore(const Settings& settings, const Connector& conn
 
   Plan plan;
   PINTLE_RETURN_IF_ERROR(PlanEmptyDirectories(settings, plan));
-  PINTLE_RETURN_IF_ERROR(PlanStartMode(settings, config.initial_cluster_state, false, plan));
+  PINTLE_RETURN_IF_ERROR(PlanStartMode(settings, config.initial_cluster_state, plan));
   const std::string names =
       absl::StrJoin(config.initial_cluster, ", ",
                     [](std::string* out, const InitialMember& each) { *out += each.name; });

@@ -7,7 +7,7 @@
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/backup/status_text.h"
-#include "server/migration/etcd_client.h"
+#include "server/operations/cluster_changes.h"
 #include "server/operations/procedures.h"
 
 namespace pintle::server::operations {
@@ -27,6 +27,8 @@ absl::StatusOr<std::string> CheckSave(const backup::SaveOptions& options) {
   PINTLE_ASSIGN_OR_RETURN(const uint64_t free,
                           storage::MakePosixFileSystem()->FreeBytes(directory));
   migration::EtcdClient client({options.member, options.credentials});
+  // A backup needs no quorum, but this check does.
+  if (absl::Status root = CheckIsRoot(client); absl::IsFailedPrecondition(root)) return root;
   PINTLE_ASSIGN_OR_RETURN(const auto status,
                           client.Call<etcdserverpb::StatusResponse>("Maintenance/Status",
                                                                     etcdserverpb::StatusRequest()));

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -47,20 +48,22 @@ std::string WithConfigKey(const std::string& text, const std::string& key,
                           const std::string& value) {
   std::vector<std::string> lines = absl::StrSplit(text, '\n');
   if (lines.back().empty()) lines.pop_back();
-  std::erase_if(
-      lines, [&](const std::string& line) { return absl::StartsWithIgnoreCase(line, key + ":"); });
+  std::erase_if(lines, [&](const std::string& line) {
+    std::string written = line.substr(0, line.find(':'));
+    std::erase_if(written, [](char c) { return c == '"' || c == '\''; });
+    return absl::EqualsIgnoreCase(absl::StripTrailingAsciiWhitespace(written), key);
+  });
   if (!value.empty())
     lines.push_back(absl::StrCat(key, ": ", value, absl::StrContains(text, "\r\n") ? "\r" : ""));
   return absl::StrJoin(lines, "\n") + "\n";
 }
 
 absl::Status PlanStartMode(const Settings& settings, const std::string& initial_cluster_state,
-                           bool force_new_cluster, Plan& plan) {
+                           Plan& plan) {
   std::vector<std::pair<std::string, std::string>> changes;
   if (settings.config.initial_cluster_state != initial_cluster_state)
     changes.emplace_back("initial-cluster-state", initial_cluster_state);
-  if (settings.config.force_new_cluster != force_new_cluster)
-    changes.emplace_back("force-new-cluster", force_new_cluster ? "true" : "");
+  if (settings.config.force_new_cluster) changes.emplace_back("force-new-cluster", "");
   if (changes.empty()) return absl::OkStatus();
   const std::string& path = settings.config_file;
   const std::string wanted =
@@ -75,8 +78,7 @@ absl::Status PlanStartMode(const Settings& settings, const std::string& initial_
   for (const auto& [key, value] : changes) text = WithConfigKey(text, key, value);
   Config result;
   if (!ApplyConfigText(result, text, path).ok() ||
-      result.initial_cluster_state != initial_cluster_state ||
-      result.force_new_cluster != force_new_cluster) {
+      result.initial_cluster_state != initial_cluster_state || result.force_new_cluster) {
     return Obstacle(path + " does not have one top-level key per line, so it cannot be edited",
                     absl::StrCat("Set ", wanted, " in it, and run this command again."));
   }

@@ -14,10 +14,10 @@ namespace pintle::server::operations {
 std::string WithConfigKey(const std::string& text, const std::string& key,
                           const std::string& value);
 
-// Adds the step that sets both keys, unless they have these values. Without a configuration file,
-// it adds a note. An error if the file cannot be changed line by line.
+// Adds the step that sets initial-cluster-state and drops force-new-cluster, if needed. Without a
+// configuration file, it adds a note. An error if the file cannot be changed line by line.
 absl::Status PlanStartMode(const Settings& settings, const std::string& initial_cluster_state,
-                           bool force_new_cluster, Plan& plan);
+                           Plan& plan);
 
 // Adds the step that writes `next`, if it differs.
 absl::Status PlanKeyringFile(const Settings& settings, const keyring::Keyring& next, Plan& plan);

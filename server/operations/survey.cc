@@ -61,8 +61,8 @@ absl::Status NoResponse(const PeerResponses& responses) {
   for (const auto& [url, facts] : responses)
     absl::StrAppend(&text, "\n  ", url, ": ", facts.status().message());
   return base::WithAdvice(absl::UnavailableError(text),
-                          "Start the members, and check that this machine has their keyring or "
-                          "certificates. If all are lost, use `pintle snapshot restore`.");
+                          "Start the members. If they run, check the addresses, and that this "
+                          "machine has their keyring or certificates.");
 }
 
 absl::StatusOr<MemberMetrics> FetchMetrics(const Connector& connector, const std::string& url) {
@@ -172,6 +172,13 @@ const MemberReport* Survey::Find(uint64_t id) const {
 const MemberReport* Survey::FindByUrls(const std::vector<std::string>& peer_urls) const {
   const replica::ClusterMember* found = replica::FindByPeerUrls(list, peer_urls);
   return found == nullptr ? nullptr : Find(found->id);
+}
+
+const MemberReport* Survey::FindByData(const storage::DataDirIdentity& identity) const {
+  const MemberReport* found =
+      identity.cluster_id == cluster_id ? Find(identity.member_id) : nullptr;
+  if (found == nullptr || !found->has_started()) return found;
+  return found->member.data_dir == identity.id ? found : nullptr;
 }
 
 const MemberReport* Survey::FindByName(const std::string& name, const Config& config) const {

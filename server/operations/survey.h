@@ -35,6 +35,7 @@ struct MemberReport {
   std::string error;  // why it does not respond, or why its metrics are missing
 
   bool votes() const { return !member.is_learner && !member.promotes_itself; }
+  bool has_started() const { return member.data_dir != storage::DataDirId{}; }
   // Its name or, until it has started, its ID.
   std::string label() const;
 };
@@ -51,6 +52,7 @@ struct Survey {
   // These return null if there is no such member.
   const MemberReport* Find(uint64_t id) const;
   const MemberReport* FindByUrls(const std::vector<std::string>& peer_urls) const;
+  const MemberReport* FindByData(const storage::DataDirIdentity& identity) const;
   // By name, ID, or the address that `config` has for the name.
   const MemberReport* FindByName(const std::string& name, const Config& config) const;
 };

@@ -11,4 +11,5 @@ pintle_sources(pintle_server
     membership.cc
     notify.cc
     restart_files.cc
+    stored_meta.cc
     tls_policies.cc)

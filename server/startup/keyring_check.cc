@@ -9,16 +9,14 @@
 #include "absl/strings/str_join.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
-#include "kv/record/record.h"
 #include "server/config/keyring_config.h"
-#include "server/inspect/overlay_file_system.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/member_certificates.h"
 #include "server/logging/logging.h"
 #include "server/replica/membership/member_ids.h"
 #include "server/replica/membership/member_list.h"
+#include "server/startup/stored_meta.h"
 #include "server/storage/peer_notes.h"
-#include "server/storage/store/leveldb_backend.h"
 #include "server/takeover/etcd_member.h"
 #include "server/takeover/layout.h"
 
@@ -54,19 +52,10 @@ std::optional<LoneMember> LonePintleMember(storage::FileSystem& files,
 
   LoneMember member{.id = identity->member_id};
   replica::MemberList list;
-  inspect::OverlayFileSystem read_only(files);
-  const std::string store = data_dir + "/member/store";
-  const uint64_t number = storage::ParsePointer(files.ReadWhole(store).value_or("")).value_or(1);
-  const auto backend =
-      storage::LeveldbBackend::Open({.directory = absl::StrFormat("%s-%d", store, number),
-                                     .files = &read_only,
-                                     .flush_on_close = false});
-  if (backend.ok()) {
-    const std::string bytes = (*backend)->Get(kv::ServerKey(replica::kMembersMeta)).value_or("");
-    if (!replica::DecodeMemberList(bytes, list)) list = {};
-    member.shrunken = !list.removed.empty();
-    member.restored = (*backend)->Get(kv::ServerKey(replica::kRestoredMeta)).ok();
-  }
+  auto meta = ReadStoredMeta(files, data_dir, {replica::kMembersMeta, replica::kRestoredMeta});
+  member.restored = meta.contains(replica::kRestoredMeta);
+  if (!replica::DecodeMemberList(meta[replica::kMembersMeta], list)) list = {};
+  member.shrunken = !list.removed.empty();
   if (list.members.size() > 1) return std::nullopt;
   if (!list.members.empty()) member.peer_urls = list.members.front().peer_urls;
   if (!peers.notes().empty()) member.peer_urls = peers.notes().begin()->second.urls;

@@ -3,6 +3,7 @@ tests/package/guides runs the same commands under systemd."""
 
 import json
 import os
+import shlex
 import shutil
 import signal
 import subprocess
@@ -97,7 +98,9 @@ class Operations(unittest.TestCase):
         m3.process.stop(signal.SIGKILL)
         wait_for("a leader", lambda: any(each["state"] == "leader" for each in m1.status()["members"]))
         self.assertIn("pintle member replace m3", m1.pintle("status", status=1))
-        for arguments, error in ((["m3", new], "--user root"), (["m7", new, ROOT_USER], "no member named m7"),
+        self.assertIn("already the member m2", m2.pintle("member", "replace", "m3", ROOT_USER, status=1))
+        for arguments, error in ((["m3", "m4=127.0.0.1", ROOT_USER], "cannot reach"),
+                                 (["m3", new], "--user root"), (["m7", new, ROOT_USER], "no member named m7"),
                                  (["m3", "m4=10.77.0.40", ROOT_USER], "not an address of this machine"),
                                  (["m3", f"m2={m4.machine.address}", ROOT_USER], "already has the member m2")):
             self.assertIn(error, m4.pintle("member", "replace", *arguments, status=1))
@@ -144,6 +147,9 @@ class Operations(unittest.TestCase):
         m1.pintle("snapshot", "restore", backup + ".cut", status=1)
         m1.pintle("snapshot", "restore", backup, "--dry-run")
         self.assertEqual(m1.files(), before)
+        (m1.directory / "data/ca.key").touch()
+        self.assertIn("ca.key, which is not the member's", m1.pintle("snapshot", "restore", backup, status=1))
+        (m1.directory / "data/ca.key").unlink()
         for host in (m1, *hosts):
             host.pintle("snapshot", "restore", backup)
         for host in hosts:
@@ -165,12 +171,32 @@ class Operations(unittest.TestCase):
             m1.process.stop()
             m1.process.start()
             m1.wait_for_members("m1")
-            m1.pintle("member", "recover")
-            self.assertNotIn("force-new-cluster", m1.config.read_text())
+            self.assertIn("nothing to do", m1.pintle("member", "recover"))
             m2.pintle("member", "replace", "m2", ROOT_USER)
             m2.process.start()
             m1.wait_for_members("m1", "m2")
             self.assertEqual(m2.value(), "third")
+
+    def test_abandoned_recovery_does_not_evict_members_that_return(self):
+        m1, m2, m3 = self.start_cluster()
+        for expired in (False, True):
+            for host in (m2, m3):
+                host.process.stop(signal.SIGKILL)
+            wait_for("the loss of quorum", lambda: not m1.status()["quorum"])
+            m1.pintle("member", "recover")
+            m1.process.stop()
+            if expired:
+                os.utime(m1.directory / "data/member/recover", (0, 0))
+                m1.process.start()
+                wait_for("m1", lambda: m1.status()["members"])
+            for host in (m2, m3):
+                host.process.start()
+            wait_for("a quorum", lambda: m2.status()["quorum"])
+            m2.etcdctl(ROOT_USER, "put", "key", str(expired))
+            if not expired:
+                m1.process.start()
+            m1.wait_for_members("m1", "m2", "m3")
+            self.assertEqual(m1.value(), str(expired))
 
     def test_member_run_replaces_lost_data(self):
         cluster = deploy.Cluster(str(self.directory), 3)
@@ -192,11 +218,20 @@ class Operations(unittest.TestCase):
             self.assertIn("kept", cluster.etcdctl("get", "key", endpoints=cluster.client_url(1)).stdout)
             self.assertEqual((len(ids()), len(ids() - before)), (3, lose_data))
 
+        backup, flags = str(self.directory / "backup.db"), cluster.members[0].arguments[3:]
+        subprocess.run([deploy.BINARY, "snapshot", "save", backup, "--", *flags], check=True, capture_output=True)
+        cluster.members[0].stop()
+        subprocess.run([deploy.BINARY, "snapshot", "restore", backup, "--", *flags], check=True, capture_output=True)
+        refused = subprocess.run(cluster.members[0].arguments, capture_output=True, text=True, timeout=60, check=False)
+        self.assertIn("restored from a backup", refused.stderr)
+
     def test_help_and_mistyped_commands(self):
         for arguments, status, text in (("help", 0, "pintle member"), ("help member replace", 0, "--dry-run"),
                                         ("version", 0, "Pintle Version"), ("statsu2", 1, "`pintle help`"),
+                                        ("member ad", 2, "add replace"),
+                                        ("snapshot restore no.db --data-dir ''", 2, "must not be empty"),
                                         ("help cert", 1, "did you mean 'certs'"), ("certs m1=10.0.0.1:2380", 2, "without a scheme or port")):
-            done = subprocess.run([deploy.BINARY, *arguments.split()], cwd=self.directory, capture_output=True, text=True, check=False)
+            done = subprocess.run([deploy.BINARY, *shlex.split(arguments)], cwd=self.directory, capture_output=True, text=True, check=False)
             self.assertEqual(done.returncode, status, arguments)
             self.assertIn(text, done.stdout + done.stderr)
 

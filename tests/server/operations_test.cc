@@ -98,6 +98,15 @@ TEST(Findings, WarnOfCertificatesBeforeTheyExpire) {
   EXPECT_THAT(expiring_in(-1), HasSubstr("problem: this machine's CA has expired"));
 }
 
+TEST(Findings, ShowThatThisMachineRunsACopyOfAMember) {
+  Survey survey = HealthyCluster(1);
+  survey.members[0].member.data_dir = {.low = 7};
+  MachineReport machine{.identity = {{.cluster_id = 1, .member_id = 1, .id = {.low = 7}}}};
+  EXPECT_EQ(FindingsText(survey, machine), "");
+  survey.members[0].member.data_dir = {.low = 8};
+  EXPECT_THAT(FindingsText(survey, machine), HasSubstr("problem: this machine's data"));
+}
+
 TEST(StatusJson, HasNullForWhatIsUnknown) {
   Survey survey = HealthyCluster(3);
   Lose(survey.members[1]);
