@@ -18,7 +18,7 @@ ROOT_USER = "--user=root:secret"
 
 
 class Host:
-    """A machine with a configuration directory, which is the same path on every host but for its name."""
+    """A network namespace, and a directory for its member's configuration and data."""
 
     def __init__(self, test, number):
         self.test, self.name = test, f"m{number}"
@@ -27,9 +27,10 @@ class Host:
         self.directory = test.directory / self.name
         self.directory.mkdir()
         self.config, self.keyring = self.directory / "pintle.yaml", self.directory / "keyring"
-        self.config.write_text(f"# kept\nkeyring: {self.keyring}\ndata-dir: {self.directory}/data\nwal-dir: {self.directory}/wal\n"
-                               "bcrypt-cost: 4\n")
-        self.process = deploy.Process(self.name, str(test.directory), self.machine.inside(deploy.BINARY, f"--config-file={self.config}"))
+        self.config.write_text(f"# kept\nkeyring: {self.keyring}\ndata-dir: {self.directory}/data\n"
+                               f"wal-dir: {self.directory}/wal\nbcrypt-cost: 4\n")
+        self.process = deploy.Process(self.name, str(test.directory),
+                                      self.machine.inside(deploy.BINARY, f"--config-file={self.config}"))
         test.addCleanup(self.process.stop)
 
     def pintle(self, *arguments, status=0):
@@ -45,13 +46,13 @@ class Host:
     def wait_for_members(self, *names):
         def settled():
             members = self.status()["members"]
-            return tuple(each["name"] for each in members if each["state"] in ("leader", "follower")) == names and len(members) == len(names)
+            return tuple(each["state"] in ("leader", "follower") and each["name"] for each in members) == names
         wait_for(f"the members {names}", settled, 90)
 
     def etcdctl(self, *arguments):
         stem = self.test.directory / "client"
-        return subprocess.run(["etcdctl", f"--cacert={stem}-ca.crt", f"--cert={stem}.crt", f"--key={stem}.key", "--command-timeout=30s",
-                               f"--endpoints=https://{self.machine.address}:2379", *arguments],
+        return subprocess.run(["etcdctl", f"--cacert={stem}-ca.crt", f"--cert={stem}.crt", f"--key={stem}.key",
+                               "--command-timeout=30s", f"--endpoints=https://{self.machine.address}:2379", *arguments],
                               env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True, check=True).stdout
 
     def value(self):
@@ -209,6 +210,8 @@ class Operations(unittest.TestCase):
         def ids():
             return {line.split(",")[0] for line in cluster.etcdctl("member", "list").stdout.splitlines()}
         for lose_data in (False, True, True):
+            wait_for("all to have started", lambda: "unstarted" not in cluster.etcdctl(
+                "member", "list", endpoints=cluster.client_url(1)).stdout)
             before = ids()
             cluster.members[1].stop()
             if lose_data:
@@ -230,8 +233,10 @@ class Operations(unittest.TestCase):
                                         ("version", 0, "Pintle Version"), ("statsu2", 1, "`pintle help`"),
                                         ("member ad", 2, "add replace"),
                                         ("snapshot restore no.db --data-dir ''", 2, "must not be empty"),
-                                        ("help cert", 1, "did you mean 'certs'"), ("certs m1=10.0.0.1:2380", 2, "without a scheme or port")):
-            done = subprocess.run([deploy.BINARY, *shlex.split(arguments)], cwd=self.directory, capture_output=True, text=True, check=False)
+                                        ("help cert", 1, "did you mean 'certs'"),
+                                        ("certs m1=10.0.0.1:2380", 2, "without a scheme or port")):
+            done = subprocess.run([deploy.BINARY, *shlex.split(arguments)], cwd=self.directory, capture_output=True, text=True,
+                                  check=False)
             self.assertEqual(done.returncode, status, arguments)
             self.assertIn(text, done.stdout + done.stderr)
 
