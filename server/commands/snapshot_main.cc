@@ -55,8 +55,8 @@ bool NamesSettings(const operations::SettingsSource& source) {
   return !source.config_file.empty() || !source.keyring.empty() || !source.member_flags.empty();
 }
 
-// nullopt: the endpoint is etcdctl's. The settings on this machine count by default only if they
-// are those of the member at the default endpoint.
+// nullopt: the endpoint is etcdctl's. Settings that no flag names count only if they are those of
+// the member at the default endpoint, or if ETCDCTL_ENDPOINTS lists several members.
 absl::StatusOr<std::optional<operations::Settings>> SettingsForSave(
     const SnapshotArguments& arguments) {
   operations::SettingsSource source = arguments.options.source;
@@ -66,9 +66,10 @@ absl::StatusOr<std::optional<operations::Settings>> SettingsForSave(
     return std::nullopt;
   source.from_running_member = true;
   absl::StatusOr<operations::Settings> settings = operations::LoadSettings(source);
-  if (!settings.ok() ||
-      std::ranges::count(settings->config.listen_client_urls, 2379, &Url::port) == 0)
-    return std::nullopt;
+  if (!settings.ok()) return std::nullopt;
+  const bool on_default_port =
+      std::ranges::count(settings->config.listen_client_urls, 2379, &Url::port) > 0;
+  if (!on_default_port && arguments.endpoints.size() == 1) return std::nullopt;
   return *std::move(settings);
 }
 

@@ -145,7 +145,7 @@ absl::Status CheckStopped(const Config& config) {
   const auto files = storage::MakePosixFileSystem();
   const std::string lock = OwnDataDir(config) + "/member/lock";
   if (!files->Exists(lock)) return absl::OkStatus();
-  const absl::Status locked = files->LockUnchanged(lock).status();
+  absl::Status locked = files->LockUnchanged(lock).status();
   if (!absl::IsFailedPrecondition(locked)) return locked;
   return Obstacle("a member is running in " + config.data_dir, "Stop it first.");
 }

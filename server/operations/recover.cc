@@ -54,7 +54,7 @@ absl::Status NotRunning(const Settings& settings) {
 absl::Status CheckMayRecover(const Settings& settings, const absl::StatusOr<Survey>& survey,
                              uint64_t self) {
   // An interrupted run has stopped the member after these checks.
-  const absl::Status if_stopped =
+  absl::Status if_stopped =
       HasFreshRequest(settings.config) ? absl::OkStatus() : NotRunning(settings);
   if (!survey.ok()) return if_stopped;
   if (survey->HasQuorum())

@@ -22,6 +22,9 @@ class Manual(ClusterTest):
     def test_every_command(self) -> None:
         environment = self.cluster.environment()
         environment["PATH"] = f"{os.path.dirname(deploy.BINARY)}:{os.path.dirname(deploy.KUBECTL)}:{environment['PATH']}"
+        for flag in self.cluster.member_arguments(0)[1:]:  # three members run here; this one is "this machine's"
+            name, value = flag.removeprefix("--").split("=", 1)
+            environment["ETCD_" + name.upper().replace("-", "_")] = value
         for page, heading in SECTIONS:
             with open(os.path.join(ROOT, "docs", page + ".md"), encoding="utf-8") as file:
                 text = file.read()
