@@ -179,7 +179,7 @@ TEST_F(StoreRepairTest, ADamagedLeaderHandsOver) {
 TEST_F(StoreRepairTest, AStoreIsFilledAlsoWithoutRoom) {
   VirtualCluster cluster(39);
   const size_t leader = cluster.RunUntilLeader();
-  const size_t full = (leader + 1) % kMembers;
+  const size_t full = (leader + 1) % VirtualCluster::kMembers;
   Put(cluster, leader, 50);
   ASSERT_NO_FATAL_FAILURE(MakeAnew(cluster.member(full)));
   cluster.member(full).SetRoom(false);
@@ -198,7 +198,7 @@ TEST_F(StoreRepairTest, AStoreIsFilledAlsoWithoutRoom) {
 TEST_F(StoreRepairTest, AStoreThatIsDamagedWhileItIsFilledIsMadeAnewOnceMore) {
   VirtualCluster cluster(40);
   const size_t leader = cluster.RunUntilLeader();
-  const size_t damaged = (leader + 1) % kMembers;
+  const size_t damaged = (leader + 1) % VirtualCluster::kMembers;
   Put(cluster, leader, 50);
   ASSERT_NO_FATAL_FAILURE(MakeAnew(cluster.member(damaged)));
   cluster.member(damaged).DamageStore();
@@ -211,14 +211,14 @@ TEST_F(StoreRepairTest, AStoreThatIsDamagedWhileItIsFilledIsMadeAnewOnceMore) {
 TEST_F(StoreRepairTest, WithoutItsStoreAMemberStillKnowsWhomToGreet) {
   VirtualCluster cluster(41);
   const size_t leader = cluster.RunUntilLeader();
-  const size_t damaged = (leader + 1) % kMembers;
+  const size_t damaged = (leader + 1) % VirtualCluster::kMembers;
   cluster.Run(10);
   MemberChange add{.id = 9, .peer_urls = {"http://new:2380"}, .learner = true};
   cluster.member(leader).Change(add, [](const auto& members) { EXPECT_TRUE(members.ok()); });
   cluster.Run(20);
-  ASSERT_EQ(cluster.member(damaged).peers().peers.size(), kMembers + 1);
+  ASSERT_EQ(cluster.member(damaged).peers().peers.size(), VirtualCluster::kMembers + 1);
   ASSERT_NO_FATAL_FAILURE(MakeAnew(cluster.member(damaged)));
-  EXPECT_EQ(cluster.member(damaged).peers().peers.size(), kMembers + 1);
+  EXPECT_EQ(cluster.member(damaged).peers().peers.size(), VirtualCluster::kMembers + 1);
 }
 
 TEST_F(StoreRepairTest, WithoutItsOldLogADamagedMemberGetsASnapshot) {
