@@ -210,6 +210,8 @@ FLAGS = [
                of_results(lambda ours, theirs: ours[0] == theirs[0] and theirs[1].startswith("unexpected "))),
     Difference(r"flags file .*", "3.4 3.5", "we take numbers and switches in quotes, and lists as text",
                of_results(lambda ours, theirs: ENDED.fullmatch(ours[1]) and theirs[1].startswith("error unmarshaling"))),
+    Difference(r"flags x", "3.4 3.5", "a first argument without a dash may be a mistyped command",
+               lambda ours, theirs: ours == (theirs[0], f"pintle: {theirs[1]} or command")),
     Difference(r"flags (gateway|grpc-proxy)", "3.4 3.5", "etcd's other programs are not part of this", lambda ours, theirs: ours[0] == 1),
     Difference(r"flags .*", "3.4 3.5", "what promises something that is not there is refused, and says so", is_not_built),
     Difference(r"flags (?!file).*", "3.4 3.5", "one of the two says more of what is wrong", says_more),
