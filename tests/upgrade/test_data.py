@@ -127,7 +127,11 @@ class DataTest(unittest.TestCase):
         process.arguments = [a for a in process.arguments if not a.startswith("--api-")]
         for one in self.twice(cluster):
             self.assertTrue(os.path.isfile(folder + "/m1.etcd/proxy"), "the guard against etcd")
-            self.compare(told["content"], one.content(told["content"]["revision"], []))
+            now = one.content(told["content"]["revision"], [])
+            if "name" not in told["content"]["members"][0]:  # recorded before the member had published these two
+                for field in ("name", "clientURLs"):
+                    now["members"][0].pop(field, None)
+            self.compare(told["content"], now)
         member(cluster, 0).ask("auth/enable")
         self.check_permissions(cluster)
 
