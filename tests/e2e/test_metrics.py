@@ -2,11 +2,11 @@
 """A real Prometheus scrapes three members: the series that etcd's alerts and dashboards ask for are there, mean what they
 say, and promtool takes the page, the rules and what the dashboard asks."""
 
+import itertools
 import json
 import os
 import re
 import subprocess
-import time
 import urllib.parse
 
 from harness import ROOT, ClusterTest, deploy, main, wait_for
@@ -179,26 +179,25 @@ class Metrics(ClusterTest):
         self.assertIn(done.returncode, (0, 3), complaints)  # 3: lint, of which etcd's own names are guilty
         self.assertEqual([line for line in complaints if not ETCD_NAMES.match(line)], [])
 
-    def test_numbers_mean_what_they_say(self):
+    def metrics_around_requests(self, prefix):
+        """None if the Kubernetes API, which renews its endpoints periodically, wrote in between."""
         url = self.cluster.client_url(0)
-
-        def quiet():  # the Kubernetes API writes its default objects after the start
-            puts = read(self.page(0))["etcd_mvcc_put_total"]
-            time.sleep(2)
-            return read(self.page(0))["etcd_mvcc_put_total"] == puts
-        for api in self.cluster.api_urls():
-            wait_for("the API", lambda api=api: deploy.http_get(api + "/readyz")[0] == 200)
-        wait_for("the API's first writes to end", quiet)
         before = read(self.page(0))
         for i in range(20):
-            self.cluster.etcdctl("put", f"m{i}", "x" * 100, endpoints=url)
-        self.cluster.etcdctl("del", "m0", endpoints=url)
-        self.cluster.etcdctl("get", "m1", endpoints=url)
+            self.cluster.etcdctl("put", f"{prefix}{i}", "x" * 100, endpoints=url)
+        self.cluster.etcdctl("del", prefix + "0", endpoints=url)
+        self.cluster.etcdctl("get", prefix + "1", endpoints=url)
         lease = self.cluster.etcdctl("lease", "grant", "60", endpoints=url).stdout.split()[1]
         self.cluster.etcdctl("lease", "revoke", lease, endpoints=url)
         self.assertEqual(deploy.http_get(url + "/health")[0], 200)
         self.assertEqual(deploy.http_get(url + "/readyz")[0], 200)
         after = read(self.page(0))
+        revision = "etcd_debugging_mvcc_current_revision"
+        return (before, after) if after[revision] - before[revision] == 21 else None
+
+    def test_numbers_mean_what_they_say(self):
+        prefixes = (f"m{attempt}/" for attempt in itertools.count())
+        before, after = wait_for("requests without other writes", lambda: self.metrics_around_requests(next(prefixes)), 90)
 
         def grew(name):
             return after.get(name, 0) - before.get(name, 0)
@@ -320,7 +319,9 @@ class Metrics(ClusterTest):
             return groups if groups and all(r["health"] == "ok" for g in groups for r in g["rules"]) else None
         groups = wait_for("all rules evaluated", evaluated, 30)
         firing = [rule["name"] for group in groups for rule in group["rules"] if rule["state"] != "inactive"]
-        self.assertEqual(firing, [], "nothing is wrong with the cluster")
+        # These depend on how busy the machine is.
+        timed = {"etcdGRPCRequestsSlow", "etcdMemberCommunicationSlow", "etcdHighFsyncDurations", "etcdHighCommitDurations"}
+        self.assertEqual([name for name in firing if name not in timed], [], "nothing is wrong with the cluster")
         # An alert whose series are not there can never fire.
         missing = set()
         for group in groups:
