@@ -41,6 +41,14 @@ struct Options {
 
 bool IsObserve(const Request& request) { return absl::EndsWith(request.path, "/Observe"); }
 
+// On a busy machine, the internal watch behind etcd's Observe can stall for good, or close, which
+// ends a stream that has begun. etcd goes on serving everything else.
+bool EtcdLostObserve(const Request& request, const Answer& ours, const Answer& theirs) {
+  if (!IsObserve(request) || IsGone(ours)) return false;
+  return absl::IsDeadlineExceeded(theirs.status()) ||
+         (request.goes_on && ours.ok() && absl::IsOutOfRange(theirs.status()));
+}
+
 class Run {
  public:
   Run(const Options& options, net::IoThreads& io)
@@ -80,7 +88,7 @@ class Run {
   int64_t revision_ = 1;
   int64_t compacted_ = -1;
   int64_t rounds_ = 0;
-  int64_t stalled_observes_ = 0;
+  int64_t lost_observes_ = 0;
 };
 
 void Run::Report(const std::string& kind, const std::string& text) {
@@ -122,9 +130,8 @@ void Run::Check(const Request& request, const Answer& ours, const Answer& theirs
   const std::string a = Describe(request, ours, pintle_names_);
   const std::string b = Describe(request, theirs, etcd_names_);
   if (options_.trace) std::printf("%s\n  %s\n", DescribeRequest(request).c_str(), b.c_str());
-  // On a busy machine etcd's Observe can stall for good, while it serves everything else.
-  if (IsObserve(request) && absl::IsDeadlineExceeded(theirs.status()) && !IsGone(ours)) {
-    ++stalled_observes_;
+  if (EtcdLostObserve(request, ours, theirs)) {
+    ++lost_observes_;
     return;
   }
   for (const auto& [answer, side] : {std::pair(&ours, &pintle_), std::pair(&theirs, &etcd_)}) {
@@ -169,9 +176,9 @@ std::future<Answer> Run::Call(Side& side, const Names& names, const Request& req
     return side.Call(request.path, names.Bytes(request), names.Token(request));
   }
   std::promise<Answer> answer;
-  const bool stalled = &side == &etcd_ && IsObserve(request) && stalled_observes_ > 0;
-  answer.set_value(stalled ? absl::DeadlineExceededError("not sent")
-                           : CallStream(side, names, request));
+  const bool lost = &side == &etcd_ && IsObserve(request) && lost_observes_ > 0;
+  answer.set_value(lost ? absl::DeadlineExceededError("not sent")
+                        : CallStream(side, names, request));
   return answer.get_future();
 }
 
@@ -276,9 +283,9 @@ int Run::All() {
   for (const auto& [name, count] : known_) {
     std::printf("%8lld known difference: %s\n", static_cast<long long>(count), name.c_str());
   }
-  if (stalled_observes_ > 0) {
-    std::printf("%8lld NOT COMPARED: etcd's Observe stalled\n",
-                static_cast<long long>(stalled_observes_));
+  if (lost_observes_ > 0) {
+    std::printf("%8lld NOT COMPARED: etcd's Observe stalled or ended\n",
+                static_cast<long long>(lost_observes_));
   }
   std::printf("%lld requests (%lld refused), %lld watch events, seed %llu: %lld differences\n",
               static_cast<long long>(done_), static_cast<long long>(refused_),
