@@ -1,6 +1,5 @@
 #include "server/operations/findings.h"
 
-#include <algorithm>
 #include <map>
 #include <set>
 
@@ -21,13 +20,8 @@ constexpr absl::Duration kExpiryWarning = absl::Hours(30 * 24);
 
 void DiagnoseQuorum(const Survey& survey, Findings& found) {
   if (survey.members.empty() || survey.HasQuorum()) return;
-  const auto count = [&](bool responds) {
-    return std::ranges::count_if(survey.members, [&](const MemberReport& each) {
-      return each.votes() && each.responds == responds;
-    });
-  };
   const MemberReport* newest = survey.Newest();
-  const std::string advice = count(true) > count(false) || newest == nullptr
+  const std::string advice = survey.CountVoters().majority_responds() || newest == nullptr
                                  ? "A majority is running. If this lasts, check the network "
                                    "between the members and their logs."
                                  : absl::StrCat(

@@ -166,6 +166,7 @@ absl::Status CheckNoConflict(const Settings& settings, const Survey& survey, con
   return absl::OkStatus();
 }
 
+// Members that will promote themselves count as voters already.
 absl::Status CheckCanGrow(const Survey& survey, const MemberReport* old) {
   size_t voters = 0;
   size_t responding = 0;

@@ -34,14 +34,10 @@ bool HasFreshRequest(const Config& config) {
 
 // Counting `self`, whether it runs or not.
 bool MajorityRuns(const Survey& survey, uint64_t self) {
-  size_t voters = 0;
-  size_t running = 0;
-  for (const MemberReport& report : survey.members) {
-    if (!report.votes()) continue;
-    ++voters;
-    running += report.responds || report.member.id == self ? 1 : 0;
-  }
-  return 2 * running > voters;
+  VoterCount voters = survey.CountVoters();
+  const MemberReport* own = survey.Find(self);
+  if (own != nullptr && own->votes() && !own->responds) ++voters.responding;
+  return voters.majority_responds();
 }
 
 absl::Status NotRunning(const Settings& settings) {

@@ -20,17 +20,11 @@ absl::Status PlanMemberList(const Settings& settings, const Survey& survey, uint
 }
 
 absl::Status CheckQuorumRemains(const Survey& survey, const MemberReport& removed) {
-  size_t voters = 0;
-  size_t responding = 0;
-  for (const MemberReport& report : survey.members) {
-    if (&report == &removed || !report.votes()) continue;
-    ++voters;
-    responding += report.responds ? 1 : 0;
-  }
-  if (2 * responding > voters) return absl::OkStatus();
+  const VoterCount voters = survey.CountVoters(&removed);
+  if (voters.majority_responds()) return absl::OkStatus();
   return Obstacle(absl::StrCat("without ", removed.label(), ", the cluster would have no quorum"),
-                  voters == 0 ? "Add another member first."
-                              : "Start or remove the members that are down first.");
+                  voters.total == 0 ? "Add another member first."
+                                    : "Start or remove the members that are down first.");
 }
 
 }  // namespace

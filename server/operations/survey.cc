@@ -136,18 +136,24 @@ std::string MemberReport::label() const {
 }
 
 bool Survey::HasQuorum() const {
-  size_t voters = 0;
-  size_t responding = 0;
-  size_t leaderless = 0;
+  VoterCount voters = CountVoters();
   for (const MemberReport& report : members) {
+    if (!report.metrics) continue;
     // A leader steps down without a quorum, even if this machine cannot reach the others.
-    if (report.metrics && report.metrics->has_leader) return true;
-    if (!report.votes()) continue;
-    ++voters;
-    responding += report.responds ? 1 : 0;
-    leaderless += report.metrics ? 1 : 0;
+    if (report.metrics->has_leader) return true;
+    if (report.votes() && report.responds) --voters.responding;
   }
-  return 2 * (responding - leaderless) > voters;
+  return voters.majority_responds();
+}
+
+VoterCount Survey::CountVoters(const MemberReport* except) const {
+  VoterCount voters;
+  for (const MemberReport& report : members) {
+    if (&report == except || !report.votes()) continue;
+    ++voters.total;
+    if (report.responds) ++voters.responding;
+  }
+  return voters;
 }
 
 const MemberReport* Survey::Newest() const {

@@ -2,6 +2,7 @@
 // most. It needs neither a quorum nor an etcd user.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -40,12 +41,20 @@ struct MemberReport {
   std::string label() const;
 };
 
+struct VoterCount {
+  size_t total = 0;
+  size_t responding = 0;
+
+  bool majority_responds() const { return 2 * responding > total; }
+};
+
 struct Survey {
   uint64_t cluster_id = 0;
   replica::MemberList list;  // the newest
   std::vector<MemberReport> members;
 
   bool HasQuorum() const;
+  VoterCount CountVoters(const MemberReport* except = nullptr) const;
   // The responding member that has applied the most; null: none responds.
   const MemberReport* Newest() const;
   uint64_t LagOf(const MemberReport& report) const;
