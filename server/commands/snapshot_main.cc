@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/restore.h"
@@ -26,6 +27,8 @@ constexpr char kAboutSnapshot[] =
     "Saves, inspects and restores backups, in a format that etcdctl and etcdutl also read.\nExit "
     "status: 0 success, 1 failure, 2 usage error.";
 
+constexpr char kDefaultEndpoint[] = "127.0.0.1:2379";
+
 // Above any revision that clients saw after the backup: over a week at 1,000 writes a second.
 constexpr int64_t kDefaultBump = 1'000'000'000;
 
@@ -33,8 +36,7 @@ struct SnapshotArguments {
   std::string file;
   OperatorOptions options;
   // save
-  std::vector<std::string> endpoints{"127.0.0.1:2379"};
-  bool names_endpoint = false;
+  std::vector<std::string> endpoints;
   // status
   std::string write_out = "simple";
   // restore
@@ -55,22 +57,34 @@ bool NamesSettings(const operations::SettingsSource& source) {
   return !source.config_file.empty() || !source.keyring.empty() || !source.member_flags.empty();
 }
 
-// nullopt: the endpoint is etcdctl's. Settings that no flag names count only if they are those of
-// the member at the default endpoint, or if ETCDCTL_ENDPOINTS lists several members.
+std::vector<std::string> EndpointsOfEnvironment() {
+  const char* list = std::getenv("ETCDCTL_ENDPOINTS");
+  return absl::StrSplit(list == nullptr ? "" : list, ',', absl::SkipEmpty());
+}
+
+absl::Status NotOneEndpoint(const std::vector<std::string>& endpoints) {
+  return absl::InvalidArgumentError(
+      absl::StrCat("snapshot must be requested to one selected node, not multiple [",
+                   absl::StrJoin(endpoints, " "), "]"));
+}
+
+// nullopt: connect as etcdctl does, with the flags alone.
 absl::StatusOr<std::optional<operations::Settings>> SettingsForSave(
-    const SnapshotArguments& arguments) {
-  operations::SettingsSource source = arguments.options.source;
+    const OperatorOptions& options, const std::vector<std::string>& endpoints) {
+  operations::SettingsSource source = options.source;
   if (NamesSettings(source)) return operations::LoadSettings(source);
-  const bool has_tls_flags = arguments.options.client.tls.any();
-  if (arguments.names_endpoint || (has_tls_flags && arguments.endpoints.size() == 1))
-    return std::nullopt;
+  if (endpoints.size() == 1 || (endpoints.empty() && options.client.tls.any())) return std::nullopt;
   source.from_running_member = true;
-  absl::StatusOr<operations::Settings> settings = operations::LoadSettings(source);
-  if (!settings.ok()) return std::nullopt;
-  const bool on_default_port =
-      std::ranges::count(settings->config.listen_client_urls, 2379, &Url::port) > 0;
-  if (!on_default_port && arguments.endpoints.size() == 1) return std::nullopt;
-  return *std::move(settings);
+  absl::StatusOr<operations::Settings> local = operations::LoadSettings(source);
+  if (endpoints.size() > 1) {
+    // A list in the environment is meant for etcdctl's other commands.
+    if (!local.ok()) return NotOneEndpoint(endpoints);
+    return *std::move(local);
+  }
+  const bool at_default_endpoint =
+      local.ok() && std::ranges::count(local->config.listen_client_urls, 2379, &Url::port) > 0;
+  if (!at_default_endpoint) return std::nullopt;
+  return *std::move(local);
 }
 
 absl::Status SaveFrom(const backup::SaveOptions& options, bool dry_run) {
@@ -87,28 +101,27 @@ absl::Status SaveFrom(const backup::SaveOptions& options, bool dry_run) {
 
 absl::Status RunSave(const SnapshotArguments& arguments) {
   const operations::ClientFlags& flags = arguments.options.client;
+  if (arguments.endpoints.size() > 1) return NotOneEndpoint(arguments.endpoints);
+  const std::vector<std::string> endpoints =
+      arguments.endpoints.empty() ? EndpointsOfEnvironment() : arguments.endpoints;
   PINTLE_ASSIGN_OR_RETURN(const std::optional<operations::Settings> settings,
-                          SettingsForSave(arguments));
+                          SettingsForSave(arguments.options, endpoints));
   if (settings) {
     PINTLE_ASSIGN_OR_RETURN(const operations::Connector connector,
                             operations::Connector::Create(*settings, flags));
     PINTLE_ASSIGN_OR_RETURN(
         const net::Endpoint member,
-        connector.ClientEndpoint(arguments.names_endpoint && arguments.endpoints.size() == 1
-                                     ? arguments.endpoints.front()
+        connector.ClientEndpoint(endpoints.size() == 1
+                                     ? endpoints.front()
                                      : operations::LocalClientUrl(settings->config)));
     return SaveFrom(
         {.member = member, .path = arguments.file, .credentials = connector.credentials()},
         arguments.options.dry_run);
   }
-  if (arguments.endpoints.size() != 1) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("snapshot must be requested to one selected node, not multiple [",
-                     absl::StrJoin(arguments.endpoints, " "), "]"));
-  }
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<net::Endpoint> endpoints,
-                          net::ParseEndpoints(arguments.endpoints.front(), flags.tls));
-  backup::SaveOptions options{.member = endpoints.front(), .path = arguments.file};
+  PINTLE_ASSIGN_OR_RETURN(
+      const std::vector<net::Endpoint> parsed,
+      net::ParseEndpoints(endpoints.empty() ? kDefaultEndpoint : endpoints.front(), flags.tls));
+  backup::SaveOptions options{.member = parsed.front(), .path = arguments.file};
   PINTLE_ASSIGN_OR_RETURN(options.credentials, backup::CredentialsOf(flags.user, flags.password));
   return SaveFrom(options, arguments.options.dry_run);
 }
@@ -187,20 +200,14 @@ void AddFile(CLI::App& verb, SnapshotArguments& arguments) {
 // etcdctl's, with its variables.
 void AddSaveOptions(CLI::App& verb, SnapshotArguments& arguments) {
   verb.add_option("--endpoints", arguments.endpoints,
-                  "Endpoint of the member, as host:port or a URL (default: this machine's member)")
-      ->delimiter(',')
-      ->envname("ETCDCTL_ENDPOINTS");
+                  "Endpoint of the member, as host:port or a URL (default: ETCDCTL_ENDPOINTS if it "
+                  "names one, or this machine's member)")
+      ->delimiter(',');
   AddDryRunOption(verb, arguments.options);
   AddConfigOption(verb, arguments.options);
   AddKeyringOption(verb, arguments.options);
   AddTlsOptions(verb, arguments.options);
   AddLoginOptions(verb, arguments.options);
-  // A list in the variable is meant for etcdctl's other commands.
-  verb.callback([&verb, &arguments] {
-    arguments.names_endpoint =
-        verb.count("--endpoints") > 0 &&
-        (arguments.endpoints.size() == 1 || std::getenv("ETCDCTL_ENDPOINTS") == nullptr);
-  });
 }
 
 void AddRestoreOptions(CLI::App& verb, SnapshotArguments& arguments) {

@@ -10,6 +10,7 @@ import subprocess
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 import machines
 from harness import deploy, main, wait_for
@@ -137,8 +138,11 @@ class Operations(unittest.TestCase):
         m1, m2, m3 = hosts = self.start_cluster()
         backup = str(self.directory / "backup.db")
         self.assertIn("would save", m1.pintle("snapshot", "save", backup, ROOT_USER, "--dry-run"))
-        self.assertFalse(os.path.exists(backup))
-        m1.pintle("snapshot", "save", backup, ROOT_USER)
+        with mock.patch.dict(os.environ, ETCDCTL_ENDPOINTS="127.0.0.1:1,127.0.0.1:2"):
+            self.assertIn("not multiple [127.0.0.1:3 127.0.0.1:4]",
+                          m1.pintle("snapshot", "save", backup, "--endpoints=127.0.0.1:3,127.0.0.1:4", status=1))
+            self.assertFalse(os.path.exists(backup))
+            m1.pintle("snapshot", "save", backup, ROOT_USER)
         m1.etcdctl(ROOT_USER, "put", "key", "second")
         self.assertIn("a member is running", m1.pintle("snapshot", "restore", backup, status=1))
         for host in hosts:
