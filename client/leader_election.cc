@@ -1,10 +1,26 @@
 #include "client/leader_election.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/log.h"
 
 namespace pintle::client {
+namespace {
+
+constexpr absl::Duration kReleaseTimeout = absl::Seconds(3);
+
+Json Released(Json lease, absl::Time at) {
+  const std::string now = Rfc3339Micro(at);
+  lease["spec"] = {{"holderIdentity", ""},
+                   {"leaseDurationSeconds", 1},
+                   {"renewTime", now},
+                   {"acquireTime", now},
+                   {"leaseTransitions", Int(lease, "spec.leaseTransitions")}};
+  return lease;
+}
+
+}  // namespace
 
 LeaderElection::LeaderElection(Loop& loop, KubeClient& client, LeaderElectionOptions options,
                                Callbacks callbacks)
@@ -96,7 +112,6 @@ void LeaderElection::OnWritten(ApiReply reply) {
 
 void LeaderElection::Observe(const Json& lease) {
   const Json& spec = At(lease, "spec");
-  observed_ = lease;
   if (spec != observed_spec_) {
     observed_spec_ = spec;
     observed_at_ = loop_.now();
@@ -131,19 +146,30 @@ void LeaderElection::Release(std::function<void()> done) {
   deadline_timer_.reset();
   if (!leading_) return done();
   leading_ = false;
-  Json lease = observed_;
-  const std::string now = Rfc3339Micro(loop_.now());
-  Json spec{{"holderIdentity", ""},
-            {"leaseDurationSeconds", 1},
-            {"renewTime", now},
-            {"acquireTime", now},
-            {"leaseTransitions", Int(observed_spec_, "leaseTransitions")}};
-  lease["spec"] = std::move(spec);
-  ApiRequest request = UpdateObject(Leases(), std::move(lease));
-  request.timeout = absl::Seconds(3);
-  client_.Send(std::move(request), [done](ApiReply reply) {
+  GiveUp(loop_.now() + kReleaseTimeout, std::move(done));
+}
+
+// A renewal that was in flight may change the lease before the read or after it, so a conflict
+// starts over.
+void LeaderElection::GiveUp(absl::Time deadline, std::function<void()> done) {
+  const auto finish = [done](const ApiReply& reply) {
     if (!reply.ok()) base::LogWarning("releasing the leader lease failed: {}", reply.message);
     done();
+  };
+  ApiRequest read = GetObject(Leases(), options_.name_space, options_.name);
+  read.timeout = deadline - loop_.now();
+  std::weak_ptr<bool> alive = alive_;
+  client_.Send(std::move(read), [this, alive, deadline, done, finish](ApiReply current) {
+    if (alive.expired() || !current.ok() ||
+        Str(current.body, "spec.holderIdentity") != options_.identity) {
+      return finish(current);
+    }
+    ApiRequest write = UpdateObject(Leases(), Released(std::move(current.body), loop_.now()));
+    write.timeout = std::max(deadline - loop_.now(), absl::Milliseconds(1));
+    client_.Send(std::move(write), [this, alive, deadline, done, finish](const ApiReply& reply) {
+      if (reply.code != 409 || alive.expired() || loop_.now() >= deadline) return finish(reply);
+      GiveUp(deadline, done);
+    });
   });
 }
 

@@ -52,6 +52,7 @@ class LeaderElection {
   void Observe(const Json& lease);
   void Again();
   void CheckDeadline();
+  void GiveUp(absl::Time deadline, std::function<void()> done);
   Json Record(const Json& previous) const;
 
   Loop& loop_;
@@ -62,7 +63,6 @@ class LeaderElection {
   bool leading_ = false;
   bool stopped_ = false;
   Json observed_spec_;
-  Json observed_;  // the whole lease
   absl::Time observed_at_ = absl::InfinitePast();
   absl::Time renewed_at_ = absl::InfinitePast();
   absl::Time attempt_at_ = absl::InfinitePast();

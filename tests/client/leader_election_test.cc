@@ -137,6 +137,42 @@ TEST(LeaderElection, ReleaseLetsTheOtherInAtOnce) {
   EXPECT_TRUE(done);
 }
 
+TEST(LeaderElection, ReleaseSucceedsAtEveryPointOfARenewal) {
+  for (int step = 0; step < 40; ++step) {
+    LeaderElectionFixture f;
+    Candidate a(f.executor, f.cable_a, "a");
+    f.executor.Advance(absl::Seconds(2) + step * absl::Microseconds(500));
+    bool done = false;
+    a.election->Release([&] { done = true; });
+    f.executor.Advance(absl::Seconds(1));
+    EXPECT_TRUE(done) << step;
+    EXPECT_EQ(f.Holder(), "") << step;
+  }
+}
+
+TEST(LeaderElection, ReleaseRetriesAConflictAndSparesAnotherHolder) {
+  for (const std::string holder : {"a", "b"}) {
+    LeaderElectionFixture f;
+    Candidate a(f.executor, f.cable_a, "a");
+    f.executor.Advance(absl::Seconds(1));
+    bool changed = false;
+    f.server.intercept = [&](size_t, const net::HttpClientRequest& request) {
+      if (request.method == "PUT" && !std::exchange(changed, true)) {
+        Json lease = f.server.Find(Leases(), "kube-system/pintle-controllers");
+        lease["spec"]["holderIdentity"] = holder;
+        lease["spec"]["leaseDurationSeconds"] = 16;
+        f.server.Do(UpdateObject(Leases(), std::move(lease)));
+      }
+      return std::optional<net::HttpClientResponse>();
+    };
+    bool done = false;
+    a.election->Release([&] { done = true; });
+    f.executor.Advance(absl::Seconds(1));
+    EXPECT_TRUE(done && changed);
+    EXPECT_EQ(f.Holder(), holder == "a" ? "" : "b");
+  }
+}
+
 TEST(LeaderElection, RestartedHolderOfTheSameNameGoesOn) {
   LeaderElectionFixture f;
   {
