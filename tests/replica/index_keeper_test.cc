@@ -42,13 +42,21 @@ class IndexKeeperTest : public testing::Test {
   void Look(int times = 1) {
     for (int i = 0; i < times; ++i) {
       now_ += absl::Seconds(5);
-      while (keeper_->Due(now_)) {
-        keeper_->Step({.now = now_,
-                       .view = store_->view(),
-                       .index = store_->IndexFile(),
-                       .folder = kFolder,
-                       .flush = [this] { return flushed_; }});
-      }
+      while (keeper_->Due(now_)) keeper_->Step(Now());
+    }
+  }
+  IndexKeeper::Moment Now() {
+    return {.now = now_,
+            .view = store_->view(),
+            .index = store_->IndexFile(),
+            .folder = kFolder,
+            .flush = [this] { return flushed_; }};
+  }
+  // As a member does it.
+  void CompactWithUpdate(int64_t revision) {
+    Apply(kv::CompactRequest{revision});
+    keeper_->BeforeCompaction(Now());
+    while (*store_->CompactSlice()) {
     }
   }
   // Of the file; 0: there is none.
@@ -135,6 +143,38 @@ TEST_F(IndexKeeperTest, ACompactionCostsAnUpdateUntilThoseAreAsLargeAsTheFile) {
     most_files = std::max(most_files, files_.List(kFolder)->size());
   }
   EXPECT_LT(files_.List(kFolder)->size(), most_files);
+}
+
+TEST_F(IndexKeeperTest, CompactionsThatLagByOneNeverPassTheFile) {
+  Put(kKeys);
+  Look(2);
+  for (int i = 0; i < 10; ++i) {
+    const int64_t previous = store_->view()->revision();
+    Put(10);
+    ASSERT_GE(Revision(), previous);
+    CompactWithUpdate(previous);
+  }
+}
+
+TEST_F(IndexKeeperTest, ACompactionDuringAWriteStillGetsItsUpdate) {
+  // Keys with nothing in common, so that the file takes several steps.
+  const auto long_key = [](int i) { return std::to_string(i) + std::string(10'000, 'k'); };
+  for (int i = 0; i < 1500; ++i) Apply(kv::PutRequest{.key = long_key(i)});
+  keeper_->Step(Now());
+  keeper_->Step(Now());
+  ASSERT_TRUE(files_.FileSize("/store/index.tmp").ok());
+  Apply(kv::DeleteRangeRequest{.range = {long_key(7), ""}});
+  Put(1);
+  CompactWithUpdate(store_->view()->revision());
+  ASSERT_EQ(Revision(), 0);
+  Look();
+  EXPECT_EQ(Revision(), store_->view()->revision());
+  EXPECT_TRUE(files_.FileSize("/store/index.1").ok()) << "not a second whole file";
+
+  const auto reopened = *kv::Store::Open({std::shared_ptr<kv::Backend>(), &backend_}, {},
+                                         IndexKeeper::FileIn(files_, kFolder));
+  EXPECT_EQ(reopened->view()->Range({.range = {long_key(7), ""}})->count, 0);
+  EXPECT_EQ(reopened->size_bytes(), store_->size_bytes());
 }
 
 TEST_F(IndexKeeperTest, GivesUpWhatFailsAndLeavesNothing) {

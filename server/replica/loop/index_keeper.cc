@@ -19,6 +19,8 @@ constexpr int64_t kWorthIt = 10;      // one in so many records is not in the fi
 constexpr int64_t kHardly = 100;      // one in so many is written between two looks
 constexpr int64_t kRoomOfKey = 1024;  // that has to be free: ten times what is taken
 constexpr size_t kReadBytes = size_t{1} << 20;
+constexpr uint64_t kStepBytes = uint64_t{1} << 20;
+constexpr uint64_t kUrgentStepBytes = 8 * kStepBytes;
 constexpr int kMaxUpdates = 300;  // a day's compactions
 
 std::string PathIn(const std::string& folder, int number = 0) {
@@ -70,19 +72,40 @@ bool IndexKeeper::Due(absl::Time now) {
 
 void IndexKeeper::Step(const Moment& moment) {
   if (writing_ != nullptr && writing_->folder != moment.folder) writing_.reset();
-  absl::Status status;
-  if (writing_ != nullptr) {
-    status = WritePiece(moment);
-  } else if (Wants(moment)) {
-    status = Begin(moment);
-  }
+  if (waiting_update_ && waiting_update_->folder != moment.folder) waiting_update_.reset();
+  absl::Status status = BeginWaitingUpdate();
+  if (status.ok() && writing_ == nullptr && Wants(moment)) status = Begin(moment);
+  if (status.ok()) status = WriteSome(moment);
   if (!status.ok()) GiveUp(status);
-  busy_ = writing_ != nullptr;
+  busy_ = writing_ != nullptr || waiting_update_.has_value();
+}
+
+void IndexKeeper::BeforeCompaction(const Moment& moment) {
+  if (!waiting_update_) waiting_update_ = moment;
+  Step(moment);
+}
+
+absl::Status IndexKeeper::BeginWaitingUpdate() {
+  if (writing_ != nullptr || !waiting_update_) return absl::OkStatus();
+  const Moment moment = *std::exchange(waiting_update_, std::nullopt);
+  FindFiles(moment.folder);
+  const bool useful = moment.view->revision() > kept_revision_ && MayUpdate(moment) &&
+                      HasRoom(moment.folder, KeysOf(*moment.view));
+  return useful ? Begin(moment) : absl::OkStatus();
+}
+
+// Faster while a compaction has passed the file: until it is current, a start reads every record.
+absl::Status IndexKeeper::WriteSome(const Moment& moment) {
+  if (writing_ == nullptr) return absl::OkStatus();
+  const bool passed = kept_revision_ > 0 && kept_revision_ < moment.view->compact_revision();
+  const uint64_t end = writing_->size + (passed ? kUrgentStepBytes : kStepBytes);
+  while (writing_ != nullptr && writing_->size < end) PINTLE_RETURN_IF_ERROR(WritePiece(moment));
+  return absl::OkStatus();
 }
 
 void IndexKeeper::RemoveIfStale(const std::string& folder, int64_t compact_revision) {
   FindFiles(folder);
-  if (kept_revision_ >= compact_revision || writing_ != nullptr) return;
+  if (kept_revision_ >= compact_revision || busy_) return;
   RemoveUpdates(folder);
   files_.Remove(PathIn(folder)).IgnoreError();
   kept_revision_ = 0;

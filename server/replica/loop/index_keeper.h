@@ -6,9 +6,10 @@
 // about a hundred bytes a key, as many a second as a content check reads (content_check.h), and
 // never the last room on the disk. What fails is given up, and tried again later.
 //
-// A compaction that passes the file would make it useless, so an update with the keys that have
-// changed is taken before its first slice. The whole file is written again once after a start, and
-// when the updates are many or as large as itself.
+// A compaction that passes the file makes it useless, so an update with the keys that have changed
+// is taken before the first slice of each, also while another file is being written. A compaction
+// that keeps the history since the previous one thus never passes the file. The whole file is
+// written again once after a start, and when the updates are many or as large as itself.
 //
 // Threads: Due from the driver's, everything else from the snapshot thread. Owner: Member.
 #pragma once
@@ -17,6 +18,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -54,6 +56,8 @@ class IndexKeeper {
   bool Due(absl::Time now);
   // Looks, or writes the next piece.
   void Step(const Moment& moment);
+  // Like Step, at the moment before a compaction deletes anything.
+  void BeforeCompaction(const Moment& moment);
   // Removes a file that a compaction has made useless.
   void RemoveIfStale(const std::string& folder, int64_t compact_revision);
 
@@ -73,6 +77,8 @@ class IndexKeeper {
   bool MayUpdate(const Moment& moment) const;
   bool HasRoom(const std::string& folder, int64_t keys) const;
   absl::Status Begin(const Moment& moment);
+  absl::Status BeginWaitingUpdate();
+  absl::Status WriteSome(const Moment& moment);
   absl::Status WritePiece(const Moment& moment);
   absl::Status Finish(const Moment& moment);
   void GiveUp(const absl::Status& why);
@@ -82,8 +88,9 @@ class IndexKeeper {
   absl::Time next_look_ = absl::InfinitePast();  // the driver's
   std::atomic<bool> busy_{false};
   std::unique_ptr<Writing> writing_;
-  std::string known_folder_;   // of the store that the next is said of
-  int64_t kept_revision_ = 0;  // of the file that lies there, with its updates; 0: none
+  std::optional<Moment> waiting_update_;  // until `writing_` is finished
+  std::string known_folder_;              // of the store that the next is said of
+  int64_t kept_revision_ = 0;             // of the file that lies there, with its updates; 0: none
   int updates_ = 0;
   int64_t update_room_ = 0;    // bytes of updates until the whole is written again
   int64_t seen_revision_ = 0;  // at the last look

@@ -87,6 +87,7 @@ void StoreFreezer::FreezeForIndex(TaskSlot& claimed) {
                              }};
   deps_.snapshot_worker.Post([this, &claimed, moment = std::move(moment)] {
     claimed.Release();
+    if (&claimed == &index_update_) return deps_.index_keeper.BeforeCompaction(moment);
     deps_.index_keeper.Step(moment);
   });
 }
