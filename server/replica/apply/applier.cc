@@ -150,7 +150,7 @@ bool Applier::ApplyProposal(std::string_view payload, bool joint, raft::EntryId 
   if (of_cluster) {
     ApplyToCluster(proposal.kind, proposal.body);
   } else {
-    const absl::StatusOr<kv::Command> command = DecodeCommand(proposal.kind, proposal.body);
+    const absl::StatusOr<kv::Command>& command = decoder_.Decode(proposal.kind, proposal.body);
     if (pace == Pace::kQuick && command.ok() && !deps_.store.IsQuick(*command)) return false;
     result = ApplyTimed(proposal, command, id.index);
   }

@@ -22,6 +22,7 @@
 
 #include "kv/store.h"
 #include "raft/entry.h"
+#include "server/replica/apply/command_codec.h"
 #include "server/replica/apply/proposal_codec.h"
 #include "server/replica/apply/simple_tokens.h"
 #include "server/replica/clock.h"
@@ -109,6 +110,7 @@ class Applier {
   const uint32_t feature_level_;
   raft::Index tokens_after_;
   Observer observer_;
+  CommandDecoder decoder_;
   // Of the batch under way.
   std::vector<kv::Event> events_;
   std::vector<Answer> answers_;

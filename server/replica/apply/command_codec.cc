@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <utility>
+#include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "server/replica/apply/auth_codec.h"
@@ -168,6 +169,20 @@ absl::StatusOr<kv::Command> DecodeCommand(RequestKind kind, std::string_view bod
   }
   return absl::InvalidArgumentError(
       absl::StrCat("request kind ", static_cast<int>(kind), " is not a store command"));
+}
+
+const absl::StatusOr<kv::Command>& CommandDecoder::Decode(RequestKind kind, std::string_view body) {
+  if (auto* last = command_.ok() ? std::get_if<kv::PutRequest>(&*command_) : nullptr) {
+    put_.mutable_key()->swap(last->key);
+    put_.mutable_value()->swap(last->value);
+  }
+  if (kind == RequestKind::kPut &&
+      put_.ParseFromArray(body.data(), static_cast<int>(body.size()))) {
+    command_.emplace(ToKv(std::move(put_)));
+  } else {
+    command_ = DecodeCommand(kind, body);
+  }
+  return command_;
 }
 
 bool IsPhysicalCompaction(std::string_view body) {

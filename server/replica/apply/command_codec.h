@@ -29,6 +29,17 @@ kv::AlarmRequest ToKv(const etcdserverpb::AlarmRequest& request);
 // INVALID_ARGUMENT, not that message, or a kind that is no command.
 absl::StatusOr<kv::Command> DecodeCommand(RequestKind kind, std::string_view body);
 
+// DecodeCommand for one entry after another: a put reuses the buffers of the one before it.
+class CommandDecoder {
+ public:
+  // Valid until the next call.
+  const absl::StatusOr<kv::Command>& Decode(RequestKind kind, std::string_view body);
+
+ private:
+  etcdserverpb::PutRequest put_;
+  absl::StatusOr<kv::Command> command_;
+};
+
 // Whether the body of a kCompaction entry asks to be answered only when the records are deleted.
 bool IsPhysicalCompaction(std::string_view body);
 
