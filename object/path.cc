@@ -32,6 +32,15 @@ const Json& Member(const Json& object, std::string_view key) {
   return found == members->end() ? Null() : found->second;
 }
 
+// As object[name], which would first copy the name to a string.
+Json& Slot(Json& object, std::string_view name) {
+  if (auto* members = object.get_ptr<Json::object_t*>()) {
+    const auto found = members->find(MemberName{name});
+    if (found != members->end()) return found->second;
+  }
+  return object[std::string(name)];
+}
+
 std::string_view View(const Json& value) {
   const auto* text = value.get_ptr<const std::string*>();
   return text == nullptr ? std::string_view() : std::string_view(*text);
@@ -57,14 +66,14 @@ int64_t IntAt(const Json& object, std::initializer_list<std::string_view> path, 
 
 bool SetDefault(Json& object, const char* name, Json value) {
   if (!object.is_object()) return false;
-  Json& slot = object[name];
+  Json& slot = Slot(object, name);
   if (!slot.is_null()) return false;
   slot = std::move(value);
   return true;
 }
 
 Json& MakeObject(Json& object, const char* name) {
-  Json& slot = object[name];
+  Json& slot = Slot(object, name);
   if (!slot.is_object()) slot = Json::object();
   return slot;
 }

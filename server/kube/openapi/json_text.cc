@@ -141,7 +141,7 @@ Json DocumentOf(simdjson::dom::element value, int depth, bool& unusual) {
       return array;
     }
     case Type::STRING:
-      return std::string(value.get_string().value_unsafe());
+      return value.get_string().value_unsafe();
     case Type::INT64: {
       const int64_t number = value.get_int64().value_unsafe();
       return number < 0 ? Json(number) : Json(static_cast<uint64_t>(number));

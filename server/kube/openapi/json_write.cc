@@ -27,7 +27,9 @@ bool IsPlain(char c) {
 
 // From `at` to the first byte that cannot be copied as it is.
 const char* FindOdd(const char* at, const char* end) {
+  const bool is_long = end - at >= 8;
   while (end - at >= 8 && IsPlainWord(at)) at += 8;
+  if (is_long && end - at < 8 && IsPlainWord(end - 8)) return end;
   while (at != end && IsPlain(*at)) ++at;
   return at;
 }

@@ -51,7 +51,8 @@ const Field* Definition::FindField(std::string_view field) const {
   }
   for (; at != heads.end() && *at == head; ++at) {
     const Field& found = fields[static_cast<size_t>(at - heads.begin())];
-    if (found.name == field) return &found;
+    if (found.name.size() != field.size()) continue;
+    if (field.size() <= sizeof head || found.name == field) return &found;
   }
   return nullptr;
 }

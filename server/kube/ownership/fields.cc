@@ -128,8 +128,9 @@ class Comparison {
 
   static const Json* FindMember(const Json* object, const std::string& name) {
     if (object == nullptr || !object->is_object()) return nullptr;
-    const auto found = object->find(name);
-    return found == object->end() ? nullptr : &*found;
+    const auto& members = object->get_ref<const Json::object_t&>();
+    const auto found = members.find(name);
+    return found == members.end() ? nullptr : &found->second;
   }
 
   static const Json* Present(const Json* value, const Field* field) {
@@ -144,9 +145,9 @@ class Comparison {
 
   void Members(const Versions& value, const ValueType& type, Nodes& nodes) {
     const auto visit = [&](const std::string& name, const Json* before, const Json* after) {
+      if (before != nullptr && after != nullptr && *before == *after) return;
       const ValueType member = type.Member(name);
       const Field* field = member.element ? nullptr : member.field;
-      if (before != nullptr && after != nullptr && *before == *after) return;
       if (before == nullptr && value.before != nullptr && after != nullptr &&
           IsImpliedZero(*after, field))
         return;
@@ -157,7 +158,7 @@ class Comparison {
       if (before != nullptr || after != nullptr) Child({before, after}, member, "f:" + name, nodes);
     };
     if (value.after != nullptr && value.after->is_object()) {
-      for (const auto& [name, after] : value.after->items())
+      for (const auto& [name, after] : value.after->get_ref<const Json::object_t&>())
         visit(name, FindMember(value.before, name), &after);
     }
     // With an object, the members that are always there come or go too.
@@ -166,7 +167,7 @@ class Comparison {
         visit(field->name, nullptr, nullptr);
     }
     if (value.before == nullptr || !value.before->is_object()) return;
-    for (const auto& [name, before] : value.before->items()) {
+    for (const auto& [name, before] : value.before->get_ref<const Json::object_t&>()) {
       if (FindMember(value.after, name) == nullptr) visit(name, &before, nullptr);
     }
   }

@@ -1,6 +1,7 @@
 #include "server/kube/ownership/value_type.h"
 
 #include <algorithm>
+#include <string_view>
 
 #include "server/kube/openapi/json_write.h"
 
@@ -35,12 +36,10 @@ std::optional<std::string> KeyedElement(const ValueType& list, const Json& item,
     const Json absent = found == item.end() ? DefaultKey(field) : Json();
     const Json& value = found == item.end() ? absent : *found;
     if (value.is_null() && found == item.end()) continue;
-    element.append(element.size() > 3 ? ",\"" : "\"")
-        .append(*key)
-        .append("\":")
-        .append(Dump(value));
+    element.append(element.size() > 3 ? ",\"" : "\"").append(*key).append("\":");
+    AppendJson(value, element);
   }
-  if (element.size() > 3) return element + "}";
+  if (element.size() > 3) return std::move(element += '}');
   return Refuse(problem, "associative list with keys has an element that omits all key fields " +
                              Dump(list.field->list_map_keys) +
                              " (and doesn't have default values for any key fields)");
@@ -57,16 +56,18 @@ Structure ValueType::StructureOf(const Json& value) const {
 }
 
 Structure ValueType::DeclaredStructure() const {
+  // Views, whose comparison starts with the lengths.
+  constexpr std::string_view kMap = "map", kSet = "set", kAtomic = "atomic", kGranular = "granular";
   if (field != nullptr && !element) {
     if (field->shape == FieldShape::kList) {
-      const bool keyed = field->list_type == "map" && !field->list_map_keys.empty();
-      return keyed || field->list_type == "set" ? Structure::kItems : Structure::kLeaf;
+      const bool keyed = field->list_type == kMap && !field->list_map_keys.empty();
+      return keyed || field->list_type == kSet ? Structure::kItems : Structure::kLeaf;
     }
-    if (field->map_type == "atomic") return Structure::kLeaf;
+    if (field->map_type == kAtomic) return Structure::kLeaf;
     if (field->shape == FieldShape::kMap) return Structure::kMembers;
-    if (field->map_type == "granular") return Structure::kMembers;
+    if (field->map_type == kGranular) return Structure::kMembers;
   }
-  if (definition == nullptr || definition->either || definition->map_type == "atomic")
+  if (definition == nullptr || definition->either || definition->map_type == kAtomic)
     return Structure::kLeaf;
   return Structure::kMembers;
 }

@@ -76,8 +76,14 @@ Result<Done> DecodeCustom(const ExpectedType& type, Json& body, StrictProblems& 
 
 size_t CountListedObjects(const Json& value) {
   size_t count = 0;
-  for (const Json& each : value) {
-    if (each.is_structured()) count += CountListedObjects(each) + (value.is_array() ? 1 : 0);
+  if (const auto* members = value.get_ptr<const Json::object_t*>()) {
+    for (const auto& [name, each] : *members) {
+      if (each.is_structured()) count += CountListedObjects(each);
+    }
+  } else if (const auto* items = value.get_ptr<const Json::array_t*>()) {
+    for (const Json& each : *items) {
+      if (each.is_structured()) count += CountListedObjects(each) + 1;
+    }
   }
   return count;
 }

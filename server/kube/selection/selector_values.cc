@@ -81,8 +81,10 @@ ValuesReader::ValuesReader(const Resource& resource) : resource_(resource) {
   if (resource.converter != nullptr) projection_.Add("apiVersion");
   projection_.Add(kNamePath);
   projection_.Add(kNamespacePath);
-  for (const FieldLabel& field : resource.field_labels)
+  for (const FieldLabel& field : resource.field_labels) {
     ProjectField(resource, field.path, projection_);
+    field_keys_.push_back(FieldKey(resource, field.path));
+  }
 }
 
 ValuesPtr ValuesReader::Read(const kv::KeyValueView& pair) const {
@@ -98,8 +100,8 @@ ValuesPtr ValuesReader::Read(const kv::KeyValueView& pair) const {
     fits = fits && values.bytes() + key.size() + value.size() <= kMaxBytes;
     if (fits) values.Add(key, value);
   };
-  for (const FieldLabel& field : resource_.field_labels)
-    add(FieldKey(resource_, field.path), field.value(*object));
+  for (size_t i = 0; i < field_keys_.size(); ++i)
+    add(field_keys_[i], resource_.field_labels[i].value(*object));
   add(FieldKey(resource_, kNamePath), StringAt(*object, {"metadata", "name"}));
   add(FieldKey(resource_, kNamespacePath), StringAt(*object, {"metadata", "namespace"}));
   if (const Json& labels = At(*object, {"metadata", "labels"}); labels.is_object()) {

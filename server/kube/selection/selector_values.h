@@ -8,6 +8,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "kv/types.h"
@@ -55,6 +56,7 @@ class ValuesReader {
  private:
   const Resource& resource_;
   JsonProjection projection_;
+  std::vector<std::string> field_keys_;  // of resource_.field_labels
 };
 
 // Adds what a selector on that field reads from a stored object.

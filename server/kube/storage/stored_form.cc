@@ -38,7 +38,10 @@ void AppendStoredMember(std::string_view name, const Json& value, std::string& o
 }
 
 std::string EncodeAs(const Json& object, const std::string& api_version) {
-  std::string out = "{";
+  constexpr size_t kUsualBytes = 4096;
+  std::string out;
+  out.reserve(kUsualBytes);
+  out += '{';
   AppendStoredMember("kind", object.at("kind"), out);
   AppendStoredMember("apiVersion", api_version, out);
   StrAppend(&out, ",", kMetadataOpen);
@@ -51,7 +54,8 @@ std::string EncodeAs(const Json& object, const std::string& api_version) {
     if (it.key() != "kind" && it.key() != "apiVersion" && it.key() != "metadata")
       AppendStoredMember(it.key(), *it, out);
   }
-  return out + "}";
+  out += '}';
+  return out;
 }
 
 }  // namespace
