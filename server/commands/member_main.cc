@@ -1,7 +1,6 @@
 #include "server/commands/member_main.h"
 
 #include <csignal>
-#include <cstdlib>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -68,11 +67,6 @@ absl::Status RunJoin(const MemberCommand& command) {
   return RunProcedure(command.options, [&request](const auto& settings, const auto& connector) {
     return operations::PlanJoin(settings, connector, request);
   });
-}
-
-std::string VariableOrEmpty(const char* name) {
-  const char* value = std::getenv(name);
-  return value == nullptr ? "" : value;
 }
 
 absl::StatusOr<Config> PrepareUnattendedStart(std::vector<std::string> flags) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <cstdlib>
 #include <string_view>
 
 #include "base/status_macros.h"
@@ -16,6 +17,11 @@ int TakeMemberFlags(int argc, char** argv, OperatorOptions& options) {
     return argc;
   options.source.member_flags.assign(separator + 1, end);
   return static_cast<int>(separator - argv);
+}
+
+std::string VariableOrEmpty(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
 }
 
 CLI::Validator NotEmpty() {

@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 #include <functional>
+#include <string>
 
 #include "absl/status/statusor.h"
 #include "server/operations/connector.h"
@@ -20,6 +21,8 @@ struct OperatorOptions {
 
 // Takes what follows "--" as the member's flags, and returns the number of arguments before it.
 int TakeMemberFlags(int argc, char** argv, OperatorOptions& options);
+
+std::string VariableOrEmpty(const char* name);
 
 // Rejects an empty value: an unset shell variable must not select this machine's member.
 CLI::Validator NotEmpty();

@@ -3,7 +3,6 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
-#include <cstdlib>
 #include <optional>
 
 #include "absl/strings/str_cat.h"
@@ -58,8 +57,7 @@ bool NamesSettings(const operations::SettingsSource& source) {
 }
 
 std::vector<std::string> EndpointsOfEnvironment() {
-  const char* list = std::getenv("ETCDCTL_ENDPOINTS");
-  return absl::StrSplit(list == nullptr ? "" : list, ',', absl::SkipEmpty());
+  return absl::StrSplit(VariableOrEmpty("ETCDCTL_ENDPOINTS"), ',', absl::SkipEmpty());
 }
 
 absl::Status NotOneEndpoint(const std::vector<std::string>& endpoints) {
