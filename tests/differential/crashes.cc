@@ -131,7 +131,7 @@ bool Holds(const Crash& crash, Side& pintle, Side& etcd) {
   Answer theirs;
   for (const Request& request : crash.requests) {
     ours = pintle.Call(request.path, pintle_names.Bytes(request)).get();
-    theirs = etcd.Call(request.path, etcd_names.Bytes(request)).get();
+    theirs = CallEtcd(etcd, request.path, etcd_names.Bytes(request)).get();
     pintle_names.Learn(request, ours);
     etcd_names.Learn(request, theirs);
     if (&request != &crash.requests.back() && !(ours.ok() && theirs.ok())) return false;

@@ -173,6 +173,9 @@ Answer CallStream(Side& side, const Names& names, const Request& request) {
 
 std::future<Answer> Run::Call(Side& side, const Names& names, const Request& request) {
   if (!MethodOf(request.path).server_streams) {
+    if (&side == &etcd_) {
+      return CallEtcd(side, request.path, names.Bytes(request), names.Token(request));
+    }
     return side.Call(request.path, names.Bytes(request), names.Token(request));
   }
   std::promise<Answer> answer;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <condition_variable>
+#include <cstdio>
 #include <iterator>
 #include <mutex>
 #include <utility>
@@ -114,6 +115,22 @@ std::future<Answer> Side::Call(const std::string& path, std::string request, std
             [promise](Answer answer) { promise->set_value(std::move(answer)); }, std::move(token));
       });
   return future;
+}
+
+std::future<Answer> CallEtcd(Side& etcd, const std::string& path, const std::string& request,
+                             const std::string& token) {
+  std::future<Answer> first = etcd.Call(path, request, token);
+  if (!absl::StartsWith(path, "/etcdserverpb.Cluster/")) return first;
+  return std::async(std::launch::deferred, [=, &etcd, first = std::move(first)]() mutable {
+    Answer answer = first.get();
+    // The client's timer and etcd's expire at almost the same time.
+    if (!absl::IsDeadlineExceeded(answer.status()) &&
+        answer.status().message() != "etcdserver: request timed out") {
+      return answer;
+    }
+    std::printf("etcd dropped %s, which is sent again\n", path.c_str());
+    return etcd.Call(path, request, token).get();
+  });
 }
 
 std::unique_ptr<Side::Stream> Side::Open(const std::string& path, std::string token) {

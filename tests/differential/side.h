@@ -66,4 +66,10 @@ class Side {
   std::deque<std::string> arrived_;  // on it, and not answered yet
 };
 
+// Side::Call for etcd, which sends a membership change again if it times out. etcd responds to such
+// a change before its raft has marked it as applied, and drops one that arrives in between without
+// a response ("ignoring conf change" in its log).
+std::future<Answer> CallEtcd(Side& etcd, const std::string& path, const std::string& request,
+                             const std::string& token = {});
+
 }  // namespace pintle::tests
