@@ -86,7 +86,11 @@ def headers_of(headers):
 
 
 def compare_post(comparison, pair, path, body, note="", headers=lambda _: None):
-    answers = pair.of_both(lambda side: ask(side.client, "POST", "/v3/" + path, body, headers(side)))
+    def post(side):
+        return ask(side.client, "POST", "/v3/" + path, body, headers(side))
+    answers = pair.of_both(post)
+    if path.startswith("cluster/") and answers[1].body == "TimeoutError":
+        answers[1] = post(pair.sides[1])  # etcd may drop a membership change: tests/differential/README.md
     comparison.same_answers(f"gateway {path} {body!r}{note}", answers, headers_of)
 
 
