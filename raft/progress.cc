@@ -28,14 +28,14 @@ bool Progress::WantsAppend(Index last_index, Index commit_index) const {
   if (state_ == ProgressState::kSnapshot) return false;
   if (state_ == ProgressState::kProbe) return !probe_sent_;
   if (nudge_) return true;
-  if (next_index_ <= last_index && !inflights_.Full()) return true;
+  if (next_index_ <= last_index && CanSendEntries()) return true;
   // It can only commit what it was sent.
   return sent_commit_index_ < std::min(commit_index, next_index_ - 1);
 }
 
 size_t Progress::AppendBudget(const Config& config) const {
   if (state_ == ProgressState::kProbe) return config.max_append_bytes;
-  return inflights_.Full() ? 0 : std::min(config.max_append_bytes, inflights_.bytes_left());
+  return CanSendEntries() ? std::min(config.max_append_bytes, inflights_.bytes_left()) : 0;
 }
 
 void Progress::Sent(size_t count, size_t bytes, Index commit_index) {
@@ -46,12 +46,14 @@ void Progress::Sent(size_t count, size_t bytes, Index commit_index) {
     sent_commit_index_ = std::min(commit_index, next_index_ - 1 + count);
     return;
   }
+  if (next_index_ <= commit_index) catch_up_bytes_ += bytes;
   next_index_ = next_index_ + count;
   if (count > 0) inflights_.Add(next_index_ - 1, bytes);
   sent_commit_index_ = std::max(sent_commit_index_, std::min(commit_index, next_index_ - 1));
 }
 
 bool Progress::Acknowledged(Index index) {
+  catch_up_bytes_ = 0;
   const bool news = index > match_index_;
   match_index_ = std::max(match_index_, index);
   next_index_ = std::max(next_index_, index + 1);
@@ -90,6 +92,7 @@ bool Progress::Rejected(Index rejected, Index possible_match) {
 
 void Progress::HeartbeatAnswered(Index last_index, bool doubtful) {
   probe_sent_ = false;
+  catch_up_bytes_ = 0;
   doubtful_ = doubtful;
   if (snapshot_paused_) snapshot_paused_ = snapshot_asked_ = false;
   if (state_ == ProgressState::kReplicate && (doubtful || match_index_ < last_index)) nudge_ = true;

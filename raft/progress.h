@@ -53,7 +53,8 @@ class Progress {
  public:
   Progress(const Config& config, Index next_index)
       : next_index_(next_index),
-        inflights_(config.max_inflight_messages, config.max_inflight_bytes) {}
+        inflights_(config.max_inflight_messages, config.max_inflight_bytes),
+        max_catch_up_bytes_(kCatchUpAppends * config.max_append_bytes) {}
 
   ProgressState state() const { return state_; }
   Index match_index() const { return match_index_; }
@@ -112,6 +113,15 @@ class Progress {
   PeerStatus GetStatus(MemberId id) const;
 
  private:
+  // Each response lets a follower that is behind have this many messages' worth of committed
+  // entries. Encoding its whole window at once would stall the leader's other work. Two, so that
+  // the amount in flight still doubles with each round trip on a slow link.
+  static constexpr size_t kCatchUpAppends = 2;
+
+  bool CanSendEntries() const {
+    return !inflights_.Full() && catch_up_bytes_ < max_catch_up_bytes_;
+  }
+
   ProgressState state_ = ProgressState::kProbe;
   Index match_index_;
   Index next_index_;
@@ -124,6 +134,8 @@ class Progress {
   // was lost.
   bool nudge_ = false;
   Inflights inflights_;
+  size_t max_catch_up_bytes_;
+  size_t catch_up_bytes_ = 0;  // sent since its last response
   // The end of the snapshot under way; 0: none.
   Index snapshot_index_;
   // The owner knows of the need.

@@ -113,6 +113,46 @@ TEST(ProgressTest, BudgetIsWhatTheWindowHasLeft) {
   EXPECT_EQ(progress.AppendBudget(config), 30U);
 }
 
+// Sends full messages of one entry while it may, and returns how many.
+int SendAll(const Config& config, Progress& progress, Index last, Index commit) {
+  int sent = 0;
+  for (; progress.WantsAppend(last, commit) && progress.AppendBudget(config) > 0; ++sent) {
+    progress.Sent(1, config.max_append_bytes, commit);
+  }
+  return sent;
+}
+
+TEST(ProgressTest, CatchesUpByTwoMessagesPerResponse) {
+  const Config config{.id = MemberId{1}};
+  const Index last{1000};
+  Progress progress = Replicating(config, Index{1});
+  EXPECT_EQ(SendAll(config, progress, last, last), 2);
+  EXPECT_FALSE(progress.WantsAppend(last, last));
+  progress.Acknowledged(Index{2});
+  progress.Acknowledged(Index{3});
+  EXPECT_EQ(SendAll(config, progress, last, last), 2) << "responses do not add up";
+  progress.HeartbeatAnswered(last, /*doubtful=*/false);
+  EXPECT_EQ(SendAll(config, progress, last, last), 2) << "an acknowledgement may be lost";
+}
+
+TEST(ProgressTest, CatchingUpStillFillsTheWindow) {
+  const Config config{.id = MemberId{1}};
+  const Index last{1000};
+  Progress progress = Replicating(config, Index{1});
+  for (Index acknowledged{1}; acknowledged < Index{70}; acknowledged = acknowledged + 1) {
+    progress.Acknowledged(acknowledged);
+    SendAll(config, progress, last, last);
+  }
+  EXPECT_EQ(progress.inflights().bytes(), config.max_inflight_bytes);
+}
+
+TEST(ProgressTest, UncommittedEntriesFillTheWindowAtOnce) {
+  const Config config{.id = MemberId{1}};
+  Progress progress = Replicating(config, Index{1});
+  SendAll(config, progress, Index{1000}, Index{1});
+  EXPECT_EQ(progress.inflights().bytes(), config.max_inflight_bytes);
+}
+
 TEST(ProgressTest, TellsTheCommitIndexOnceAsFarAsItWasSent) {
   Progress progress = Replicating(SmallWindow(), Index{3});
   EXPECT_TRUE(progress.WantsAppend(Index{3}, Index{3}));
