@@ -24,11 +24,11 @@ class DiskWritesTest : public ::testing::Test {
 
   DiskWritesTest() { Open(); }
 
-  void Open() {
+  void Open(size_t write_buffer_bytes = size_t{64} << 10) {
     backend_.reset();
     backend_ = LeveldbBackend::Open({.directory = "/store",
                                      .files = &files_,
-                                     .write_buffer_bytes = size_t{64} << 10,
+                                     .write_buffer_bytes = write_buffer_bytes,
                                      .flush_on_close = false,
                                      .wait_for_background = true})
                    .value();
@@ -135,6 +135,42 @@ TEST_F(DiskWritesTest, ADefragmentationSkipsNoDeletedValue) {
   EXPECT_TRUE(Stored() == live_);
 }
 
+// The sizes are LevelDB's: it merges level 2 by itself once that holds 100 MiB.
+TEST_F(DiskWritesTest, ACompactionDuringADefragmentationRewritesNothingAgain) {
+  Open(size_t{4} << 20);
+  std::string mebibyte(size_t{1} << 20, '\0');
+  for (char& byte : mebibyte) byte = static_cast<char>(random_());
+  const auto append = [&](int count) {
+    for (int i = 0; i < count; ++i) {
+      kv::BackendBatch batch;
+      batch.Put(RecordAt(++revision_), mebibyte);
+      ASSERT_TRUE(backend_->Apply(batch).ok());
+    }
+  };
+  append(120);
+  RewriteCursor cursor;
+  const auto is_above = [&](uint64_t revision) {
+    absl::uint128 position = 0;
+    for (const char byte : RecordAt(revision).substr(0, 16)) position = position << 8 | byte;
+    return cursor.next > position;
+  };
+  while (is_above(40)) ASSERT_TRUE(backend_->RewriteNext(cursor).ok());
+  kv::BackendBatch deletions;
+  for (uint64_t revision = 1; revision < 120; revision += 10) deletions.Delete(RecordAt(revision));
+  ASSERT_TRUE(backend_->Apply(deletions).ok());
+  ASSERT_TRUE(backend_->RewriteNext(cursor).ok());
+
+  StartCounting();
+  append(110);
+  ASSERT_TRUE(backend_->Flush().ok());
+  EXPECT_LT(BytesWritten(), 115 * mebibyte.size());
+  for (uint64_t revision = 1; revision <= revision_; ++revision) {
+    const bool deleted = revision < 120 && revision % 10 == 1;
+    EXPECT_TRUE(backend_->Get(RecordAt(revision)).value_or("") == (deleted ? "" : mebibyte))
+        << revision;
+  }
+}
+
 TEST_F(DiskWritesTest, ACrashLeavesAPrefixOfPutsAndDeletions) {
   Append(200);
   ASSERT_TRUE(backend_->Flush().ok());
@@ -171,6 +207,19 @@ TEST(LeveldbTablesTest, PassesOnlyNewTablesOfOneLevel) {
   tables.Apply({.removed = {1, 5}, .added = {{1, {4, "a", "c"}}}});
   EXPECT_EQ(tables.NextToRewrite("d"), "c") << "a moved table stays old";
   EXPECT_EQ(tables.NextToRewrite("a"), std::nullopt);
+}
+
+TEST(LeveldbTablesTest, FindsTheKeyAboveTablesThatOverlapDeeperOnes) {
+  LeveldbTables tables;
+  tables.Apply({.added = {{1, {4, "a", "d"}}, {2, {3, "e", "g"}}, {3, {2, "h", "k"}}}});
+  tables.Apply({.added = {{4, {4, "m", "z"}}}});  // state, not records
+  EXPECT_EQ(tables.KeyAboveOverlaps(2, "a", "l"), std::nullopt);
+  EXPECT_EQ(tables.KeyAboveOverlaps(3, "a", "l"), std::nullopt);
+  tables.Apply({.added = {{5, {2, "b", "c"}}, {6, {3, "a", "b"}}}});
+  EXPECT_EQ(tables.KeyAboveOverlaps(2, "c", "l"), "g");
+  EXPECT_EQ(tables.KeyAboveOverlaps(2, "d", "l"), std::nullopt);
+  EXPECT_EQ(tables.KeyAboveOverlaps(3, "a", "l"), "d");
+  EXPECT_EQ(tables.KeyAboveOverlaps(4, "a", "l"), std::nullopt);
 }
 
 }  // namespace

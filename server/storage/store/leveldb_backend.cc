@@ -33,6 +33,10 @@ constexpr std::string_view kBehindAllKeys = "\xff\xff\xff\xff";
 // little to rewrite with them, so its deletions are not worth extra flushes.
 constexpr uint64_t kMemtablesPerMerge = 4;
 
+// New records enter LevelDB at level 2, and level 6 is its last.
+constexpr uint64_t kFlushLevel = 2;
+constexpr uint64_t kLastMergedLevel = 5;
+
 // One step of a rewrite covers as many bytes of tables as this many memtables hold.
 constexpr uint64_t kMemtablesPerRewrite = 2;
 constexpr absl::uint128 kFirstStatePosition =
@@ -440,18 +444,38 @@ absl::Status LeveldbBackend::RewriteNext(RewriteCursor& cursor) {
     (BytesBetween(middle, last) > step_bytes ? first : above) = middle;
   }
   cursor.next = first;
-  if (remaining != 0) PINTLE_RETURN_IF_ERROR(RewriteRange(KeyAt(first), KeyAt(last)));
+  const std::string first_key = KeyAt(first);
+  const std::string last_key = KeyAt(last);
+  if (remaining != 0) {
+    PINTLE_RETURN_IF_ERROR(
+        RewriteRange(first_key, last_key, tables.KeysInOldTables(first_key, last_key)));
+  }
   // A table of deletions is merged whole, so the step may have rewritten far more than its range.
-  const std::optional<std::string> next = tables.NextToRewrite(KeyAt(first));
+  const std::optional<std::string> next = tables.NextToRewrite(first_key);
   cursor.next = next ? std::min(first, PositionAbove(*next)) : 0;
+  return MoveMergesPastDeletions(first_key);
+}
+
+// LevelDB merges a full level upwards from where its last merge ended, which is now at `position`.
+// It would merge every table of deletions between there and the new records, and so rewrite what
+// the pass has finished. Merging one key above them moves that place (docs/decisions/0025).
+absl::Status LeveldbBackend::MoveMergesPastDeletions(std::string position) {
+  // Deepest first: a key passes through all levels above its own, and moves their places too.
+  for (uint64_t level = kLastMergedLevel; level >= kFlushLevel; --level) {
+    const auto key = env_->tables().KeyAboveOverlaps(level, position, LeveldbState::kFirst);
+    if (!key) continue;
+    PINTLE_RETURN_IF_ERROR(RewriteRange(*key, *key, {*key}));
+    position = *key;
+  }
   return absl::OkStatus();
 }
 
 // CompactRange rewrites a table of the deepest level only if one above overlaps it, but a value and
-// its deletion may share that table. Writing one key of each table as it is makes the overlap.
-absl::Status LeveldbBackend::RewriteRange(const std::string& first, const std::string& last) {
+// its deletion may share that table. Writing `keys` as they are makes the overlap.
+absl::Status LeveldbBackend::RewriteRange(const std::string& first, const std::string& last,
+                                          const std::vector<std::string>& keys) {
   leveldb::WriteBatch unchanged;
-  for (const std::string& key : env_->tables().KeysInOldTables(first, last)) {
+  for (const std::string& key : keys) {
     const auto value = TableReader(*env_, *db_, CheckedReads()).Get(key);
     if (value.ok()) {
       unchanged.Put(key, *value);

@@ -23,6 +23,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -91,7 +92,9 @@ class LeveldbBackend : public kv::Backend, public Rewritable {
   absl::Status TakeStateOutOfTables();
   absl::Status GiveStateATable();
   uint64_t BytesBetween(absl::uint128 first, absl::uint128 last) const;
-  absl::Status RewriteRange(const std::string& first, const std::string& last);
+  absl::Status RewriteRange(const std::string& first, const std::string& last,
+                            const std::vector<std::string>& keys);
+  absl::Status MoveMergesPastDeletions(std::string position);
   absl::Status CompactRange(std::string_view first, std::string_view last);
   void RemoveUnfinishedTables();
 

@@ -49,4 +49,17 @@ std::optional<std::string> LeveldbTables::NextToRewrite(std::string_view bound) 
   return next;
 }
 
+std::optional<std::string> LeveldbTables::KeyAboveOverlaps(uint64_t level, std::string_view first,
+                                                           std::string_view end) const {
+  const base::MutexLock lock(mutex_);
+  std::optional<std::string> key;
+  for (const auto& [number, table] : tables_) {
+    if (table.level > level && table.largest < end && table.largest > key) key = table.largest;
+  }
+  for (const auto& [number, table] : tables_) {
+    if (table.level == level && table.largest >= first && table.smallest <= key) return key;
+  }
+  return std::nullopt;
+}
+
 }  // namespace pintle::server::storage

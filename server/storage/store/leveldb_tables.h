@@ -35,6 +35,11 @@ class LeveldbTables {
   // single level are passed: in different levels, a value and its deletion have not met yet.
   std::optional<std::string> NextToRewrite(std::string_view bound) const;
 
+  // The largest key below `end` in the levels deeper than `level`, if a table of `level` lies
+  // between `first` and that key. Merging such a table rewrites the ones that it overlaps.
+  std::optional<std::string> KeyAboveOverlaps(uint64_t level, std::string_view first,
+                                              std::string_view end) const;
+
  private:
   mutable base::Mutex mutex_;
   std::map<uint64_t, LeveldbTable> tables_ ABSL_GUARDED_BY(mutex_);  // by number
