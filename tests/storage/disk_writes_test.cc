@@ -138,35 +138,33 @@ TEST_F(DiskWritesTest, ADefragmentationSkipsNoDeletedValue) {
 // The sizes are LevelDB's: it merges level 2 by itself once that holds 100 MiB.
 TEST_F(DiskWritesTest, ACompactionDuringADefragmentationRewritesNothingAgain) {
   Open(size_t{4} << 20);
-  std::string mebibyte(size_t{1} << 20, '\0');
-  for (char& byte : mebibyte) byte = static_cast<char>(random_());
-  const auto append = [&](int count) {
+  std::string value(size_t{64} << 10, '\0');
+  for (char& byte : value) byte = static_cast<char>(random_());
+  const auto append_mebibytes = [&](int count) {
     for (int i = 0; i < count; ++i) {
       kv::BackendBatch batch;
-      batch.Put(RecordAt(++revision_), mebibyte);
+      for (int j = 0; j < 16; ++j) batch.Put(RecordAt(++revision_), value);
       ASSERT_TRUE(backend_->Apply(batch).ok());
     }
   };
-  append(120);
+  append_mebibytes(200);
+  const uint64_t compacted = revision_;
   RewriteCursor cursor;
-  const auto is_above = [&](uint64_t revision) {
-    absl::uint128 position = 0;
-    for (const char byte : RecordAt(revision).substr(0, 16)) position = position << 8 | byte;
-    return cursor.next > position;
-  };
-  while (is_above(40)) ASSERT_TRUE(backend_->RewriteNext(cursor).ok());
+  for (int step = 0; step < 21; ++step) ASSERT_TRUE(backend_->RewriteNext(cursor).ok());
   kv::BackendBatch deletions;
-  for (uint64_t revision = 1; revision < 120; revision += 10) deletions.Delete(RecordAt(revision));
+  for (uint64_t revision = 100; revision <= compacted; revision += 100)
+    deletions.Delete(RecordAt(revision));
   ASSERT_TRUE(backend_->Apply(deletions).ok());
+  ASSERT_FALSE(cursor.done);
   ASSERT_TRUE(backend_->RewriteNext(cursor).ok());
 
   StartCounting();
-  append(110);
+  append_mebibytes(20);
   ASSERT_TRUE(backend_->Flush().ok());
-  EXPECT_LT(BytesWritten(), 115 * mebibyte.size());
+  EXPECT_LT(BytesWritten(), uint64_t{25} << 20);
   for (uint64_t revision = 1; revision <= revision_; ++revision) {
-    const bool deleted = revision < 120 && revision % 10 == 1;
-    EXPECT_TRUE(backend_->Get(RecordAt(revision)).value_or("") == (deleted ? "" : mebibyte))
+    const bool deleted = revision <= compacted && revision % 100 == 0;
+    EXPECT_TRUE(backend_->Get(RecordAt(revision)).value_or("") == (deleted ? "" : value))
         << revision;
   }
 }
