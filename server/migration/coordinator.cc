@@ -39,12 +39,11 @@ class Coordinator {
   // Up to the decision to switch.
   absl::Status Prepare(EtcdClient& client, Agreement& agreement) {
     PINTLE_RETURN_IF_ERROR(StartStandby());
-    PINTLE_ASSIGN_OR_RETURN(const nlohmann::json status, StandbyStatus());
-    if (status.value("stage", "") == "waiting") PINTLE_RETURN_IF_ERROR(SendSnapshot(client));
-    PINTLE_RETURN_IF_ERROR(WaitUntilFollowing().status());
-    PINTLE_RETURN_IF_ERROR(CompareHashes(client));
-    TokenCopier tokens(*files_, migration_.place, client);
-    return WaitForOthers(agreement, tokens);
+    absl::Status prepared = PrepareStandby(client, agreement);
+    if (prepared.ok()) return prepared;
+    // A standby that fails drops the request in flight, whose error would hide the cause.
+    PINTLE_RETURN_IF_ERROR(CheckStillWanted());
+    return prepared;
   }
 
   absl::Status SwitchUnprepared() {
@@ -133,6 +132,15 @@ class Coordinator {
     PINTLE_RETURN_IF_ERROR(
         storage::WriteDurably(*files_, data_dir_ + kServiceFile, migration_.service->name()));
     return migration_.service->StartPintle(migration_.member);
+  }
+
+  absl::Status PrepareStandby(EtcdClient& client, Agreement& agreement) {
+    PINTLE_ASSIGN_OR_RETURN(const nlohmann::json status, StandbyStatus());
+    if (status.value("stage", "") == "waiting") PINTLE_RETURN_IF_ERROR(SendSnapshot(client));
+    PINTLE_RETURN_IF_ERROR(WaitUntilFollowing().status());
+    PINTLE_RETURN_IF_ERROR(CompareHashes(client));
+    TokenCopier tokens(*files_, migration_.place, client);
+    return WaitForOthers(agreement, tokens);
   }
 
   absl::Status CheckStillWanted() const {

@@ -174,6 +174,16 @@ class LiveMigrationTest(ServerTest):
             self.assertEqual(os.listdir(machine.data_dir), ["member"])
             self.assertEqual(machine.etcd.json("get", "key")["header"]["revision"], revision)
 
+    def test_a_standby_that_fails_with_a_request_in_flight_has_its_cause_reported(self):
+        machine, _, _ = self.cluster()
+        machine.migrate().until("waiting for")
+        os.kill(machine.pintle.process.pid(), signal.SIGSTOP)
+        time.sleep(1)  # for the command's next request
+        with open(machine.data_dir + "/pintle.migration/error", "w") as error:
+            error.write("the cause")
+        machine.pintle.process.stop(signal.SIGKILL)
+        machine.until("the cause. etcd is unchanged")
+
     def test_a_fenced_etcd_that_defragments_is_not_taken_for_dead_and_can_switch_late(self):
         machines = self.cluster()
         late = machines[0]
