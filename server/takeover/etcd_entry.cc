@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/advice.h"
 #include "base/byte_codec.h"
 #include "kv/auth_types.h"
 #include "server/replica/apply/proposal_codec.h"
@@ -113,11 +114,13 @@ kv::auth::Caller CallerOf(const Request& request, Meaning meaning) {
   return kv::auth::Caller::User(request.user, request.auth_revision);
 }
 
+// The advice is separate because it applies to a stopped etcd only. A live migration omits it.
 absl::Status Refused(const raft::EntryId& id, std::string_view what) {
-  return absl::FailedPreconditionError(
-      absl::StrCat("etcd's WAL has ", std::string(what), " at entry ", id.index.value(),
-                   " that is not yet in its database. Start this member's etcd again, write any "
-                   "key (etcdctl put), stop it, and restart Pintle"));
+  return base::WithAdvice(
+      absl::FailedPreconditionError(absl::StrCat("etcd's WAL has ", std::string(what), " at entry ",
+                                                 id.index.value(),
+                                                 " that is not yet in its database")),
+      "start this member's etcd again, write any key (etcdctl put), stop it, and restart Pintle");
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "base/advice.h"
 #include "base/byte_codec.h"
 #include "server/replica/apply/command_codec.h"
 #include "server/replica/apply/proposal_codec.h"
@@ -43,6 +44,7 @@ std::string Field(uint32_t number, std::string_view bytes) {
 std::string RefusalOf(EtcdEntryType type, std::string_view data) {
   const auto entry = Translated(kId, type, data);
   EXPECT_TRUE(absl::IsFailedPrecondition(entry.status())) << entry.status();
+  EXPECT_THAT(base::AdviceOf(entry.status()), HasSubstr("start this member's etcd again"));
   return std::string(entry.status().message());
 }
 
@@ -97,8 +99,7 @@ TEST(EtcdEntry, WhatChangesNothingThatIsKeptDoesNothing) {
 
 TEST(EtcdEntry, SaysWhatToDoAboutTheRest) {
   EXPECT_THAT(RefusalOf(EtcdEntryType::kConfChange, "x"),
-              HasSubstr("a membership change at entry 17 that is not yet in its database. "
-                        "Start this member's etcd again"));
+              testing::EndsWith("a membership change at entry 17 that is not yet in its database"));
   EXPECT_THAT(RefusalOf(EtcdEntryType::kNormal, Request(1400, "")),
               HasSubstr("a request of unknown kind 1400 at entry 17"));
   const std::string plain = Field(1, "alice") + Field(2, "secret");
