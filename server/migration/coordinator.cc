@@ -40,7 +40,7 @@ class Coordinator {
   absl::Status Prepare(EtcdClient& client, Agreement& agreement) {
     PINTLE_RETURN_IF_ERROR(StartStandby());
     absl::Status prepared = PrepareStandby(client, agreement);
-    if (prepared.ok()) return prepared;
+    if (prepared.ok() || absl::IsDataLoss(prepared)) return prepared;
     // A standby that fails drops the request in flight, whose error would hide the cause.
     PINTLE_RETURN_IF_ERROR(CheckStillWanted());
     return prepared;
@@ -136,6 +136,7 @@ class Coordinator {
 
   absl::Status PrepareStandby(EtcdClient& client, Agreement& agreement) {
     PINTLE_ASSIGN_OR_RETURN(const nlohmann::json status, StandbyStatus());
+    standby_has_started_ = true;
     if (status.value("stage", "") == "waiting") PINTLE_RETURN_IF_ERROR(SendSnapshot(client));
     PINTLE_RETURN_IF_ERROR(WaitUntilFollowing().status());
     PINTLE_RETURN_IF_ERROR(CompareHashes(client));
@@ -149,8 +150,11 @@ class Coordinator {
       return absl::AbortedError(
           "etcd has exited: start it and run this again, or start Pintle if the other members have "
           "switched meanwhile");
+    // In this order: the standby writes its error before it releases the lock.
+    const bool exited = standby_has_started_ && files_->Lock(data_dir_ + kLockFile).ok();
     const absl::StatusOr<std::string> error = files_->ReadWhole(data_dir_ + kErrorFile);
-    return error.ok() ? absl::AbortedError(*error) : absl::OkStatus();
+    if (error.ok()) return absl::AbortedError(*error);
+    return exited ? absl::AbortedError("Pintle has exited: see its log") : absl::OkStatus();
   }
 
   // The standby does not respond while it starts, and while it opens its store.
@@ -252,6 +256,7 @@ class Coordinator {
   const Migration& migration_;
   const std::string& data_dir_;
   const std::unique_ptr<storage::FileSystem> files_ = storage::MakePosixFileSystem();
+  bool standby_has_started_ = false;
 };
 
 }  // namespace

@@ -184,6 +184,15 @@ class LiveMigrationTest(ServerTest):
         machine.pintle.process.stop(signal.SIGKILL)
         machine.until("the cause. etcd is unchanged")
 
+    def test_a_standby_that_is_killed_during_the_preparation_is_not_waited_for(self):
+        machine, _, _ = self.cluster()
+        machine.migrate().until("converting it")
+        os.kill(machine.etcd.process.pid(), signal.SIGSTOP)  # holds the command at the hashes
+        machine.until("comparing hashes")
+        machine.pintle.process.stop(signal.SIGKILL)
+        os.kill(machine.etcd.process.pid(), signal.SIGCONT)
+        machine.until("etcd is unchanged")
+
     def test_a_fenced_etcd_that_defragments_is_not_taken_for_dead_and_can_switch_late(self):
         machines = self.cluster()
         late = machines[0]
