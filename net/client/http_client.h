@@ -59,8 +59,8 @@ class HttpClient {
     virtual ~Handle() = default;
   };
 
-  using Done = absl::AnyInvocable<void(absl::StatusOr<HttpClientResponse>)>;  // error: UNAVAILABLE,
-                                                                              // DEADLINE_EXCEEDED
+  // Errors: UNAVAILABLE, DEADLINE_EXCEEDED; RESOURCE_EXHAUSTED for a limit on this side.
+  using Done = absl::AnyInvocable<void(absl::StatusOr<HttpClientResponse>)>;
   [[nodiscard]] std::unique_ptr<Handle> Send(HttpClientRequest request, Done done);
 
   // An endless answer: head first, then pieces as they come, then on_end (OK: finished by the

@@ -21,7 +21,7 @@ class HttpPool final : public LoopLocal {
             HttpClient::Done done) {
     if (active_.size() >= kMaxPooledRequests) {
       return caller->Post([done = std::move(done)]() mutable {
-        done(absl::UnavailableError("too many outgoing requests in flight"));
+        done(absl::ResourceExhaustedError("too many outgoing requests in flight"));
       });
     }
     const auto call = active_.emplace(active_.end());

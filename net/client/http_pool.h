@@ -3,6 +3,7 @@
 // The loop owns the pool and the requests in flight, so callers share nothing between threads and
 // may outlive the loop. When it stops, those requests are dropped without a callback.
 // Limits, per loop: the constants below. A request never waits for another one's connection.
+// RESOURCE_EXHAUSTED always means a limit of this process or machine, never a fault of the server.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +16,7 @@
 
 namespace pintle::net {
 
-inline constexpr size_t kMaxPooledRequests = 4096;  // in flight; more fail with UNAVAILABLE
+inline constexpr size_t kMaxPooledRequests = 4096;  // in flight
 inline constexpr size_t kMaxIdleConnections = 128;
 inline constexpr size_t kMaxIdleConnectionsPerOrigin = 32;
 inline constexpr absl::Duration kIdleConnectionTimeout = absl::Seconds(90);

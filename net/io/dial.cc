@@ -1,6 +1,6 @@
 #include "net/io/dial.h"
 
-#include <asio/connect.hpp>
+#include <cerrno>
 #include <utility>
 #include <vector>
 
@@ -21,7 +21,9 @@ struct State : std::enable_shared_from_this<State> {
     if (Dialed callback = std::exchange(done, nullptr)) callback(std::move(result));
   }
   void Fail(std::string_view call, std::string_view reason) {
-    End(absl::UnavailableError(Concat("dial tcp ", address, ": ", call, reason)));
+    End(absl::Status(
+        is_exhausted ? absl::StatusCode::kResourceExhausted : absl::StatusCode::kUnavailable,
+        Concat("dial tcp ", address, ": ", call, reason)));
   }
   void Cancel() {
     done = nullptr;
@@ -30,23 +32,36 @@ struct State : std::enable_shared_from_this<State> {
     asio::error_code ignored;
     socket.close(ignored);
   }
-  void Connect(const std::vector<asio::ip::address>& addresses, uint16_t port) {
-    if (addresses.empty()) return Fail("lookup: ", "no such host");
-    std::vector<tcp::endpoint> endpoints;
-    endpoints.reserve(addresses.size());
-    for (const asio::ip::address& each : addresses) endpoints.emplace_back(each, port);
-    asio::async_connect(
-        socket, endpoints,
-        [self = shared_from_this()](const asio::error_code& error, const tcp::endpoint&) {
-          if (!self->done) return;
-          if (!error) return self->End(std::move(self->socket));
-          const bool refused = error == asio::error::connection_refused;
-          self->Fail("connect: ", refused ? "connection refused" : error.message());
-        });
+  void OnLookedUp(const LookupResult& found, uint16_t port) {
+    is_exhausted = absl::IsResourceExhausted(found.status());
+    if (!found.ok()) return Fail("lookup: ", std::string(found.status().message()));
+    for (const asio::ip::address& each : *found) endpoints.emplace_back(each, port);
+    Connect(0);
+  }
+  // Not asio::async_connect, which reports a socket that it cannot open as a cancellation.
+  void Connect(size_t position) {
+    asio::error_code ignored;
+    socket.close(ignored);
+    socket.async_connect(endpoints[position],
+                         [self = shared_from_this(), position](const asio::error_code& error) {
+                           if (self->done) self->OnConnected(position, error);
+                         });
+  }
+  void OnConnected(size_t position, const asio::error_code& error) {
+    if (!error) return End(std::move(socket));
+    // A machine without IPv6 gives the same error for IPv6 addresses, which the lookup puts last.
+    const bool is_out_of_ports =
+        error.value() == EADDRNOTAVAIL && (position == 0 || endpoints[position].address().is_v4());
+    is_exhausted = is_exhausted || is_out_of_ports || IsOutOfResources(error.value());
+    if (position + 1 < endpoints.size()) return Connect(position + 1);
+    const bool refused = error == asio::error::connection_refused;
+    Fail("connect: ", refused ? "connection refused" : error.message());
   }
 
   const std::string address;
   std::unique_ptr<Lookup> lookup;
+  std::vector<tcp::endpoint> endpoints;
+  bool is_exhausted = false;  // an address could not be tried
   tcp::socket socket;
   Dialed done;
   std::unique_ptr<Executor::Timer> timer;
@@ -72,8 +87,8 @@ std::unique_ptr<DialAttempt> Dial(EventLoop& loop, const std::string& host, uint
     self->Cancel();
   });
   state->lookup =
-      LookUp(loop.io().get_executor(), host, [raw = state.get(), port](const auto& addresses) {
-        if (raw->done) raw->shared_from_this()->Connect(addresses, port);
+      LookUp(loop.io().get_executor(), host, [raw = state.get(), port](const auto& found) {
+        if (raw->done) raw->shared_from_this()->OnLookedUp(found, port);
       });
   return std::make_unique<Attempt>(state);
 }

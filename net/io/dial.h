@@ -14,6 +14,7 @@
 namespace pintle::net {
 
 // UNAVAILABLE "dial tcp 127.0.0.1:2379: connect: connection refused", in Go's words.
+// RESOURCE_EXHAUSTED: this machine lacks a file descriptor, a port or memory for the attempt.
 using Dialed = absl::AnyInvocable<void(absl::StatusOr<asio::ip::tcp::socket>)>;
 
 class DialAttempt {

@@ -3,6 +3,7 @@
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 #include <asio/post.hpp>
+#include <cerrno>
 #include <map>
 #include <mutex>
 #include <set>
@@ -43,7 +44,7 @@ class PendingLookup final : public Lookup {
   PendingLookup(const PendingLookup&) = delete;
   PendingLookup& operator=(const PendingLookup&) = delete;
 
-  void Deliver(const Addresses& addresses) const {
+  void Deliver(const LookupResult& addresses) const {
     asio::post(executor_, [weak = std::weak_ptr(done_), addresses] {
       if (const auto done = weak.lock()) (*done)(addresses);
     });
@@ -55,12 +56,23 @@ class PendingLookup final : public Lookup {
   const std::shared_ptr<LookedUp> done_;
 };
 
-void ResolveAndDeliver(const std::string& host) {
+LookupResult ResolveName(const std::string& host) {
   asio::io_context io;
+  asio::ip::tcp::resolver resolver(io);
   asio::error_code error;
+  errno = 0;
+  const auto entries = resolver.resolve(host, "0", error);
+  // getaddrinfo may report an unknown name when it could not open its files or sockets.
+  if (error && (IsOutOfResources(errno) || IsOutOfResources(error.value())))
+    return absl::ResourceExhaustedError("out of file descriptors or memory");
+  if (entries.empty()) return absl::UnavailableError("no such host");
   Addresses addresses;
-  for (const auto& entry : asio::ip::tcp::resolver(io).resolve(host, "0", error))
-    addresses.push_back(entry.endpoint().address());
+  for (const auto& entry : entries) addresses.push_back(entry.endpoint().address());
+  return addresses;
+}
+
+void ResolveAndDeliver(const std::string& host) {
+  const LookupResult addresses = ResolveName(host);
   LookupTable& table = LookupTable::Get();
   const std::lock_guard lock(table.mutex);
   for (const PendingLookup* lookup : table.by_name[host]) lookup->Deliver(addresses);
@@ -74,20 +86,25 @@ std::unique_ptr<Lookup> LookUp(const asio::any_io_executor& executor, const std:
   auto lookup = std::make_unique<PendingLookup>(executor, host, std::move(done));
   asio::error_code is_name;
   if (const asio::ip::address address = asio::ip::make_address(host, is_name); !is_name) {
-    lookup->Deliver({address});
+    lookup->Deliver(Addresses{address});
     return lookup;
   }
   LookupTable& table = LookupTable::Get();
   const std::lock_guard lock(table.mutex);
   if (!table.by_name.contains(host)) {
     if (table.by_name.size() == kMaxNamesAtOnce) {
-      lookup->Deliver({});
+      lookup->Deliver(absl::ResourceExhaustedError("too many names are being resolved"));
       return lookup;
     }
     std::thread(ResolveAndDeliver, host).detach();
   }
   table.by_name[host].insert(lookup.get());
   return lookup;
+}
+
+bool IsOutOfResources(int error_number) {
+  return error_number == EMFILE || error_number == ENFILE || error_number == ENOBUFS ||
+         error_number == ENOMEM;
 }
 
 }  // namespace pintle::net

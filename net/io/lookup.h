@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
 
 namespace pintle::net {
 
@@ -20,9 +21,15 @@ class Lookup {
   virtual ~Lookup() = default;
 };
 
-// Empty: there is no such host, or too many other names are being resolved. `done` runs later.
-using LookedUp = absl::AnyInvocable<void(const std::vector<asio::ip::address>&)>;
+// At least one address. UNAVAILABLE: there is no such host. RESOURCE_EXHAUSTED: too many other
+// names are being resolved, or this process is out of file descriptors or memory.
+using LookupResult = absl::StatusOr<std::vector<asio::ip::address>>;
+using LookedUp = absl::AnyInvocable<void(const LookupResult&)>;
+// `done` runs later.
 [[nodiscard]] std::unique_ptr<Lookup> LookUp(const asio::any_io_executor& executor,
                                              const std::string& host, LookedUp done);
+
+// Whether a socket call failed for lack of file descriptors or memory on this machine.
+bool IsOutOfResources(int error_number);
 
 }  // namespace pintle::net

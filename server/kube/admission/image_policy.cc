@@ -42,6 +42,7 @@ void ImagePolicy::Review(AdmissionRequest& request, net::Executor& executor,
           if (notes != nullptr)
             (*notes)[StrCat("imagepolicywebhook.image-policy.k8s.io/", key)] = std::move(value);
         };
+        if (IsOverload(status.status())) return done(Overloaded());
         if (!status.ok() && allows_on_failure_) {
           note("failed-open", "true");
           return done(Done{});

@@ -19,7 +19,8 @@ class Authenticator {
  public:
   virtual ~Authenticator() = default;
 
-  // Null: there are no credentials in it. 401: there are, and they are not good.
+  // Null: there are no credentials in it. 401: there are, and they are not good. 429:
+  // this member lacks the capacity to check them.
   using Done = absl::AnyInvocable<void(Result<UserPtr>)>;
   virtual void Authenticate(const net::HttpRequest& request, net::Executor& executor,
                             Done done) = 0;

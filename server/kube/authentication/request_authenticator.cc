@@ -122,6 +122,7 @@ void RequestAuthenticator::AskTokenWebhook(const std::string& token,
   webhook_->Ask(spec, executor,
                 [this, audiences = std::move(audiences),
                  done = std::move(done)](const absl::StatusOr<Json>& status) mutable {
+                  if (IsOverload(status.status())) return done(Overloaded());
                   if (!status.ok() || At(*status, {"authenticated"}) != true)
                     return done(Unauthorized());
                   // A webhook that names no audience vouches for this server's.

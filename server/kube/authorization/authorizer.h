@@ -18,10 +18,11 @@ namespace pintle::server::kube {
 
 struct Decision {
   bool allowed = false;
-  std::string reason{};     // for people: which binding allows it
-  bool is_open = false;     // not allowed so far: a webhook has to be asked (Authorizer::Ask)
-  bool is_denied = false;   // by a webhook, which is more than that nobody allows it
-  bool has_failed = false;  // not allowed, and a webhook did not answer
+  std::string reason{};        // for people: which binding allows it
+  bool is_open = false;        // not allowed so far: a webhook has to be asked (Authorizer::Ask)
+  bool is_denied = false;      // by a webhook, which is more than that nobody allows it
+  bool has_failed = false;     // not allowed, and a webhook did not answer
+  bool is_overloaded = false;  // no verdict: this member lacked the capacity to ask a webhook
 };
 
 // Rights as a role has them.

@@ -79,6 +79,8 @@ void AuthorizerChain::AskFrom(Attributes wanted, size_t next, Decision so_far,
   links_[next - 1].webhook->Ask(wanted, executor,
                                 [this, wanted, next, so_far, home = executor.Share(),
                                  done = std::move(done)](Decision answer) mutable {
+                                  // The webhook might have denied what a later authorizer allows.
+                                  if (answer.is_overloaded) return done(std::move(answer));
                                   AskFrom(std::move(wanted), next,
                                           Combined(so_far, std::move(answer)), *home,
                                           std::move(done));

@@ -16,12 +16,13 @@ Decision RequestAuthorizer::Authorize(const Attributes& wanted) {
   return decision;
 }
 
-void RequestAuthorizer::AskOpenQuestions(net::Executor& executor, absl::AnyInvocable<void()> done) {
-  if (open_.empty()) return done();
+void RequestAuthorizer::AskOpenQuestions(net::Executor& executor, Asked done) {
+  if (open_.empty()) return done(/*is_overloaded=*/false);
   const auto question = open_.extract(open_.begin());
   authorizer_.Ask(question.mapped(), executor,
                   [this, key = question.key(), home = executor.Share(),
                    done = std::move(done)](Decision decision) mutable {
+                    if (decision.is_overloaded) return done(/*is_overloaded=*/true);
                     answers_[key] = std::move(decision);
                     AskOpenQuestions(*home, std::move(done));
                   });

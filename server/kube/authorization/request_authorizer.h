@@ -19,8 +19,9 @@ class RequestAuthorizer final : public Authorizer {
   explicit RequestAuthorizer(Authorizer& authorizer) : authorizer_(authorizer) {}
 
   bool has_open_questions() const { return !open_.empty(); }
-  // `done` keeps this alive.
-  void AskOpenQuestions(net::Executor& executor, absl::AnyInvocable<void()> done);
+  // `done` keeps this alive. After an overload, the request must end with 429.
+  using Asked = absl::AnyInvocable<void(bool is_overloaded)>;
+  void AskOpenQuestions(net::Executor& executor, Asked done);
 
   Decision Authorize(const Attributes& wanted) override;
   PolicyRules RulesFor(const User& user, std::string_view name_space) override {

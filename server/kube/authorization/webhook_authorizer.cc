@@ -77,6 +77,7 @@ void WebhookAuthorizer::Ask(const Attributes& wanted, net::Executor& executor,
   webhook_.Ask(InWebhookVersion(AccessReviewSpecOf(wanted)), executor,
                [this, done = std::move(done)](const absl::StatusOr<Json>& status) mutable {
                  if (status.ok()) return done(DecisionOfReview(*status));
+                 if (IsOverload(status.status())) return done({.is_overloaded = true});
                  done({.reason = "the authorization webhook failed",
                        .is_denied = options_.denies_on_failure,
                        .has_failed = true});

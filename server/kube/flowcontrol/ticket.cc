@@ -12,8 +12,6 @@ constexpr size_t kSmallTextBytes = size_t{64} << 10;
 
 }  // namespace
 
-StatusError Overloaded() { return TooManyRequests("Too many requests, please try again later."); }
-
 Pause::Pause(TicketPtr ticket) : ticket_(std::move(ticket)), response_(ticket_->account()) {
   ticket_->Adjust(1, 0);
 }

@@ -103,6 +103,4 @@ class Ticket : public std::enable_shared_from_this<Ticket> {
   bool has_entered_ = false, is_executing_ = false, is_wide_ = false;
 };
 
-StatusError Overloaded();  // 429, in upstream's words
-
 }  // namespace pintle::server::kube

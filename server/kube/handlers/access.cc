@@ -53,9 +53,11 @@ void IsAllowed(FaceContext& face, Attributes attributes, net::Executor& executor
     executor.Post([&face, &executor, attributes = std::move(attributes), done = std::move(done),
                    status = view.status()]() mutable {
       if (!status.ok()) return done(FromMember(status, false));
-      face.authorizer->Ask(
-          attributes, executor,
-          [done = std::move(done)](Decision decided) mutable { done(std::move(decided)); });
+      face.authorizer->Ask(attributes, executor,
+                           [done = std::move(done)](Decision decided) mutable {
+                             if (decided.is_overloaded) return done(Overloaded());
+                             done(std::move(decided));
+                           });
     });
   });
 }

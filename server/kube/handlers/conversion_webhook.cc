@@ -162,7 +162,8 @@ void CallConversionWebhooks(const CallPtr& call, Conversions& conversions,
                                    ? conversions.AddResponse(batch, question, *response)
                                    : ConversionFailed(batch.objects.front(),
                                                       std::string(response.status().message()));
-          if (std::exchange(pause, nullptr)->ran_out_of_memory()) added = Overloaded();
+          if (std::exchange(pause, nullptr)->ran_out_of_memory() || IsOverload(response.status()))
+            added = Overloaded();
           if (!added.ok()) {
             conversions.AddFailure(batch, added.error());
             round->outcome = std::move(added);

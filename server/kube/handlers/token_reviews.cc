@@ -20,6 +20,8 @@ void AnswerTokenReview(const CallPtr& call, Json review) {
   if (token.empty())
     return call->reply.SendError(BadRequest("token is required for TokenReview in authentication"));
   auto answer = [call, review](Result<Authenticator::TokenOwner> owner) mutable {
+    // Callers cache a review's result, and an overload says nothing about the token.
+    if (!owner.ok() && owner.error().code == 429) return call->reply.SendError(owner.error());
     if (!owner.ok()) {
       review["status"] = {{"authenticated", false}};
       if (owner.error().code != 401) review["status"]["error"] = owner.error().message;

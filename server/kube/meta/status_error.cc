@@ -183,6 +183,8 @@ StatusError TooManyRequests(std::string message) {
   return error;
 }
 
+StatusError Overloaded() { return TooManyRequests("Too many requests, please try again later."); }
+
 StatusError InternalError(std::string message) {
   StatusError error = Make(500, "InternalError", StrCat("Internal error occurred: ", message));
   error.details["causes"] = Json::array({{{"message", message}}});

@@ -48,6 +48,7 @@ StatusError Invalid(const Resource& resource, std::string_view name, const Field
 StatusError InvalidKind(std::string_view group, std::string_view kind, std::string_view name,
                         const FieldErrors& errors);   // 422
 StatusError TooManyRequests(std::string message);     // 429, with Retry-After
+StatusError Overloaded();                             // the same, in upstream's words
 StatusError InternalError(std::string message);       // 500
 StatusError ServiceUnavailable(std::string message);  // 503
 // A webhook, policy, quota or limit range cannot be read, so a write that it may cover is rejected.

@@ -24,6 +24,10 @@
 
 namespace pintle::server::kube {
 
+// Whether a call failed at a limit of this member: calls in flight, sockets or memory. The request
+// then gets 429 whatever the failure policy, or a client could skip a webhook by causing load.
+inline bool IsOverload(const absl::Status& call) { return absl::IsResourceExhausted(call); }
+
 class CalleeClient {
  public:
   static constexpr size_t kMostAnswerBytes = size_t{64} << 20;

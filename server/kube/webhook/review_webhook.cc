@@ -61,8 +61,12 @@ void ReviewWebhook::Ask(const Json& spec, net::Executor& executor, CalleeClient:
   if (std::optional<Json> status = Cached(spec)) return done(*std::move(status));
   // Released with the callback, which a failed request destroys without calling it.
   std::shared_ptr<void> call(nullptr, [this](void*) { --calls_; });
-  if (++calls_ > kMaxCallsAtOnce)
-    return done(absl::ResourceExhaustedError("too many requests are waiting for the webhook"));
+  if (++calls_ > kMaxCallsAtOnce) {
+    const absl::Status overload =
+        absl::ResourceExhaustedError("too many requests are waiting for the webhook");
+    LogFailure(overload);
+    return done(overload);
+  }
   client_.Ask(options_.callee, options_.timeout,
               {{"kind", kind_}, {"apiVersion", api_version_}, {"spec", spec}}, executor,
               [this, call = std::move(call), key = Dump(spec),

@@ -32,6 +32,7 @@ class ReviewWebhook {
   const ReviewWebhookOptions& options() const { return options_; }
   std::optional<Json> Cached(const Json& spec);
   // `done` gets the status; at once if it is cached. A failure is logged, and is not cached.
+  // Calls beyond kMaxCallsAtOnce fail as an overload (IsOverload).
   void Ask(const Json& spec, net::Executor& executor, CalleeClient::Done done);
 
  private:

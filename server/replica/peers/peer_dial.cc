@@ -34,9 +34,9 @@ std::unique_ptr<net::Lookup> DialPeer(PeerStream& stream, const PeerAddress& add
                      [&stream, port = address.port, keep = std::move(keep),
                       done = std::move(done)](const auto& found) mutable {
                        const PeerDialed dialed = std::move(done);  // it may own this lookup
-                       if (found.empty()) return dialed("resolve", asio::error::host_not_found);
+                       if (!found.ok()) return dialed("resolve", asio::error::host_not_found);
                        Endpoints endpoints;
-                       for (const auto& each : found)
+                       for (const auto& each : *found)
                          endpoints.emplace_back(asio::ip::tcp::endpoint(each, port));
                        Connect(stream, endpoints, std::move(keep), dialed);
                      });

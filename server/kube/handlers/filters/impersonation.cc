@@ -58,8 +58,12 @@ struct Impersonation : std::enable_shared_from_this<Impersonation> {
     net::Executor& executor = reply.exchange->executor();
     Result<User> user = AuthorizeImpersonation(authorizer, request, wanted);
     if (user.ok()) return next(std::make_shared<const User>(*std::move(user)));
-    if (authorizer.has_open_questions())
-      return authorizer.AskOpenQuestions(executor, [self = shared_from_this()] { self->Decide(); });
+    if (authorizer.has_open_questions()) {
+      return authorizer.AskOpenQuestions(executor, [self = shared_from_this()](bool is_overloaded) {
+        if (is_overloaded) return self->reply.SendError(Overloaded());
+        self->Decide();
+      });
+    }
     if (std::exchange(is_confirmed, true)) return reply.SendError(user.error());
     face.member.LinearizableRead([&executor, self = shared_from_this()](const auto& view) mutable {
       executor.Post([self = std::move(self), read = view.status()] {

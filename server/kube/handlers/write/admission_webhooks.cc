@@ -84,7 +84,8 @@ void Invoke(const Call& call, std::string_view type, const Invocation& invocatio
       request.view, call.reply.exchange->executor(), std::move(meter),
       [pause = std::move(pause), &face = call.face, &hook, &request, type, uid, start = call.now(),
        done = std::move(done)](const absl::StatusOr<Json>& response) mutable {
-        if (std::exchange(pause, nullptr)->ran_out_of_memory()) return done(Overloaded());
+        if (std::exchange(pause, nullptr)->ran_out_of_memory() || IsOverload(response.status()))
+          return done(Overloaded());
         constexpr int kMaxCode = 600;  // a webhook chooses it, and it is a label
         bool failed = false;
         Result<Json> patch = PatchIn(hook, type == "admit", response, uid, request, failed);

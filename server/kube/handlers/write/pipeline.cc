@@ -310,7 +310,10 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
       Unlock();
       return authorizer_->AskOpenQuestions(
           executor(),
-          [self = shared_from_this(), pause = call_->ticket->BeginPause()] { self->Retry(); });
+          [self = shared_from_this(), pause = call_->ticket->BeginPause()](bool is_overloaded) {
+            if (is_overloaded) return self->Finish(Overloaded());
+            self->Retry();
+          });
     }
     if (result.ok()) return (this->**++step_)();
     if (attempt_ != nullptr && attempt_->conversions.has_pending()) return ConvertAndRepeatStep();
