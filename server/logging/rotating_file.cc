@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <optional>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -18,6 +19,32 @@ namespace pintle::server {
 namespace {
 
 constexpr char kNameTime[] = "%Y-%m-%dT%H-%M-%E3S";
+
+absl::TimeZone ZoneOf(const LogRotation& rotation) {
+  return rotation.local_time ? absl::LocalTimeZone() : absl::UTCTimeZone();
+}
+
+std::string BackupName(const std::filesystem::path& log, absl::Time time, absl::TimeZone zone) {
+  return absl::StrCat(log.stem().string(), "-", absl::FormatTime(kNameTime, time, zone),
+                      log.extension().string());
+}
+
+// The time in the name, as if it were UTC. Empty: BackupName gives no such name.
+std::optional<absl::Time> TimeInBackupName(const std::filesystem::path& log,
+                                           const std::string& name) {
+  const size_t prefix = log.stem().string().size() + 1;
+  const size_t suffix = log.extension().string().size();
+  if (name.size() < prefix + suffix) return std::nullopt;
+  absl::Time time;
+  if (!absl::ParseTime(kNameTime, name.substr(prefix, name.size() - prefix - suffix), &time,
+                       nullptr))
+    return std::nullopt;
+  // ParseTime also accepts other spellings, such as "infinite-past" or missing milliseconds.
+  if (time == absl::InfinitePast() || time == absl::InfiniteFuture() ||
+      BackupName(log, time, absl::UTCTimeZone()) != name)
+    return std::nullopt;
+  return time;
+}
 
 }  // namespace
 
@@ -55,35 +82,33 @@ bool RotatingFile::Append(std::string_view line) {
 }
 
 void RotatingFile::Rotate() {
-  const absl::TimeZone zone = rotation_.local_time ? absl::LocalTimeZone() : absl::UTCTimeZone();
-  const std::string stem = path_.stem().string();
-  const std::string name = absl::StrCat(stem, "-", absl::FormatTime(kNameTime, absl::Now(), zone),
-                                        path_.extension().string());
+  const std::string name = BackupName(path_, absl::Now(), ZoneOf(rotation_));
   std::error_code ignored;
   std::filesystem::rename(path_, path_.parent_path() / name, ignored);
-  DropOld(stem);
+  DropOld();
   Reopen();
 }
 
-void RotatingFile::DropOld(const std::string& stem) const {
+void RotatingFile::DropOld() const {
   namespace fs = std::filesystem;
   std::error_code ignored;
-  std::vector<fs::path> backups;
+  std::vector<std::pair<absl::Time, fs::path>> backups;
   const fs::path folder = path_.has_parent_path() ? path_.parent_path() : fs::path(".");
   for (const auto& entry : fs::directory_iterator(folder, ignored)) {
-    const std::string name = entry.path().filename().string();
-    if (name.starts_with(stem + "-") && entry.path().extension() == path_.extension()) {
-      backups.push_back(entry.path());
-    }
+    const std::optional<absl::Time> time =
+        TimeInBackupName(path_, entry.path().filename().string());
+    if (time && fs::is_regular_file(entry.symlink_status(ignored)))
+      backups.emplace_back(*time, entry.path());
   }
   std::ranges::sort(backups, std::greater<>());  // the newest first
-  const auto oldest =
-      fs::file_time_type::clock::now() - std::chrono::hours(24 * rotation_.max_age_days);
+  const absl::Time now =
+      absl::FromCivil(absl::ToCivilSecond(absl::Now(), ZoneOf(rotation_)), absl::UTCTimeZone());
+  const absl::Time oldest = now - absl::Hours(24) * rotation_.max_age_days;
   for (size_t i = 0; i < backups.size(); ++i) {
+    const auto& [time, path] = backups[i];
     const bool many = rotation_.max_backups > 0 && i >= static_cast<size_t>(rotation_.max_backups);
-    const bool old =
-        rotation_.max_age_days > 0 && fs::last_write_time(backups[i], ignored) < oldest;
-    if (many || old) fs::remove(backups[i], ignored);
+    const bool old = rotation_.max_age_days > 0 && time < oldest;
+    if (many || old) fs::remove(path, ignored);
   }
 }
 

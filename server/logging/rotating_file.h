@@ -1,5 +1,6 @@
 // RotatingFile: a file of lines that begins anew when it is large. The full one is renamed to
 // <name>-<time><extension> beside it; of these, as many and as old ones are kept as is asked for.
+// As in lumberjack, only files with exactly such a name count, and the name gives their age.
 //
 // One thread at a time. A file that cannot be renamed is written on. On a full disk a line is
 // either in the file as a whole, or not at all.
@@ -32,7 +33,7 @@ class RotatingFile {
 
   void Reopen();
   void Rotate();
-  void DropOld(const std::string& stem) const;
+  void DropOld() const;
 
   const std::filesystem::path path_;
   const LogRotation rotation_;

@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <fstream>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <sstream>
 
 #include "server/logging/journal_sink.h"
@@ -102,6 +103,45 @@ TEST_F(LogTest, RotatesAndKeepsSoManyFiles) {
     EXPECT_LE(entry.file_size(), size_t{1} << 20);
   }
   EXPECT_EQ(files, 3u);
+}
+
+// Rotates `log` once among `others`, and returns those that are gone.
+std::set<std::string> RemovedByRotation(const std::filesystem::path& log, LogRotation rotation,
+                                        const std::vector<std::string>& others) {
+  for (const std::string& name : others) std::ofstream(log.parent_path() / name) << "text";
+  rotation.max_megabytes = 1;
+  const auto file = RotatingFile::Open(log, rotation);
+  for (int i = 0; i < 2; ++i) EXPECT_TRUE(file->Append(std::string(600'000, 'x')));
+  std::set<std::string> removed;
+  for (const std::string& name : others) {
+    if (!std::filesystem::remove(log.parent_path() / name)) removed.insert(name);
+  }
+  std::filesystem::remove(log);
+  return removed;
+}
+
+TEST_F(LogTest, RotationRemovesOnlyItsOwnFiles) {
+  const std::string own = "audit-2001-02-03T04-05-06.007.log";
+  const std::string directory = folder_ + "/audit-2001-01-01T00-00-00.000.log";
+  std::filesystem::create_directory(directory);
+  for (const LogRotation rotation : {LogRotation{.max_backups = 1}, {.max_age_days = 1}}) {
+    EXPECT_THAT(RemovedByRotation(
+                    folder_ + "/audit.log", rotation,
+                    {own, "audit-.log", "audit-1.log", "audit-2001.log", "audit-webhook.log",
+                     "audit-infinite-past.log", "audit-2001-02-03T04-05-06.log",
+                     "audit-2001-2-3T4-5-6.007.log", "audit-2001-02-03T04-05-06.007.txt",
+                     "audit-2001-02-03T04-05-06.007-kept.log",
+                     "audit-b-2001-02-03T04-05-06.007.log", "other-2001-02-03T04-05-06.007.log"}),
+                testing::ElementsAre(own));
+    EXPECT_TRUE(std::filesystem::exists(directory));
+  }
+}
+
+TEST_F(LogTest, RotationKeepsTheNewestFilesOfALogWithoutAnExtension) {
+  EXPECT_THAT(RemovedByRotation(folder_ + "/audit", {.max_backups = 2},
+                                {"audit-2001-02-03T04-05-06.007", "audit-2001-02-03T04-05-06.008",
+                                 "audit-export"}),
+              testing::ElementsAre("audit-2001-02-03T04-05-06.007"));
 }
 
 TEST_F(LogTest, BadRotationIsRefused) {
