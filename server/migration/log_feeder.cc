@@ -87,7 +87,8 @@ absl::Status LogFeeder::FeedBatch(raft::Index last) {
     const takeover::EtcdWal::Entry& entry = wal_->At(index);
     fed_ = {raft::Term(entry.term), index};
     PINTLE_ASSIGN_OR_RETURN(const std::string data, wal_->DataOf(index));
-    absl::StatusOr<raft::Entry> translated = takeover::Translated(fed_, entry.type, data);
+    absl::StatusOr<raft::Entry> translated =
+        takeover::Translated(fed_, entry.type, data, settings_);
     if (!translated.ok()) {
       return absl::AbortedError(
           "etcd's members or, with etcd 3.4, a password changed during the migration");

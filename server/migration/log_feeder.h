@@ -18,8 +18,9 @@ namespace pintle::server::migration {
 class LogFeeder {
  public:
   // `position`: the last entry in the member's store.
-  LogFeeder(replica::Member& member, std::unique_ptr<takeover::EtcdWal> wal, raft::EntryId position)
-      : member_(member), wal_(std::move(wal)), fed_(position) {}
+  LogFeeder(replica::Member& member, std::unique_ptr<takeover::EtcdWal> wal, raft::EntryId position,
+            const takeover::EtcdSettings& settings)
+      : member_(member), wal_(std::move(wal)), settings_(settings), fed_(position) {}
 
   // Feeds one batch of committed entries. True: there are no more for now.
   absl::StatusOr<bool> Step();
@@ -35,6 +36,7 @@ class LogFeeder {
 
   replica::Member& member_;
   const std::unique_ptr<takeover::EtcdWal> wal_;
+  const takeover::EtcdSettings settings_;
   raft::EntryId fed_;
   std::vector<std::vector<takeover::Login>> logins_;  // of the entries that are being applied
 };

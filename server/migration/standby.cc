@@ -58,7 +58,7 @@ absl::StatusOr<bool> Standby::MakeCopy() {
   PINTLE_ASSIGN_OR_RETURN(
       takeover::EtcdMember member,
       takeover::OpenRunningEtcdMember(*files_, etcd.data_dir, std::move(wal_),
-                                      etcd.data_dir + kSnapshotFile, options_.max_learners));
+                                      etcd.data_dir + kSnapshotFile, options_.settings));
   const auto progress = [&](const char*, uint64_t done, uint64_t all) {
     status_ = {{"stage", "converting"}, {"done", done}, {"all", all}};
     PINTLE_RETURN_IF_ERROR(member.wal->ReadMore(Writer::kRunning));
@@ -84,7 +84,7 @@ absl::Status Standby::Follow() {
   // The member's log may already show later entries to be committed, and ignores what is older.
   const raft::Index committed(member_->status().committed_index);
   if (committed > position_.index) position_ = {raft::Term(wal_->At(committed).term), committed};
-  LogFeeder feeder(*member_, std::move(wal_), position_);
+  LogFeeder feeder(*member_, std::move(wal_), position_, options_.settings);
   base::LogInfo("following etcd's WAL from entry {}", position_.index.value());
   while (!EtcdHasEnded()) {
     PINTLE_ASSIGN_OR_RETURN(const bool caught_up, feeder.Step());

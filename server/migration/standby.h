@@ -14,6 +14,7 @@
 #include "server/migration/control_socket.h"
 #include "server/replica/member.h"
 #include "server/storage/data_dir.h"
+#include "server/takeover/etcd_entry.h"
 #include "server/takeover/etcd_wal.h"
 #include "server/takeover/layout.h"
 
@@ -24,7 +25,7 @@ class Standby {
   struct Options {
     takeover::Place etcd;
     storage::DataDirId new_id;
-    int64_t max_learners = 1;
+    takeover::EtcdSettings settings;
     std::function<bool(absl::Duration)> wait;  // false: a signal has come
   };
 

@@ -5,6 +5,7 @@
 
 #include "base/status_macros.h"
 #include "server/replica/errors.h"
+#include "server/replica/leases/min_lease_ttl.h"
 
 namespace pintle::server::replica {
 
@@ -166,8 +167,7 @@ std::vector<kv::LeaseId> Member::leases() const {
 }
 
 int64_t Member::min_lease_ttl_seconds() const {
-  const int64_t ms = options_->election_timeout_ms * 3 / 2;
-  return (ms + 999) / 1000;
+  return MinLeaseTtlSeconds(options_->election_timeout_ms, options_->heartbeat_interval_ms);
 }
 
 }  // namespace pintle::server::replica

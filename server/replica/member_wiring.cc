@@ -205,6 +205,7 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
                    .cluster = cluster_,
                    .driver = driver_,
                    .apply_worker = apply_worker_,
+                   .lease_expiry = lease_expiry_,
                    .intake = intake_}),
       lease_expiry_({.clock = environment.clock,
                      .counters = *counters_,

@@ -9,6 +9,7 @@
 #include "base/status_macros.h"
 #include "server/logging/logging.h"
 #include "server/migration/directory.h"
+#include "server/replica/leases/min_lease_ttl.h"
 #include "server/startup/notify.h"
 #include "server/storage/file_system.h"
 #include "server/takeover/origin.h"
@@ -65,7 +66,7 @@ Config BesideEtcd(Config config) {
 }
 
 absl::Status TakeOverFrom(storage::FileSystem& files, const takeover::Place& etcd,
-                          int64_t max_learners, const Wait& wait) {
+                          const takeover::EtcdSettings& settings, const Wait& wait) {
   Reporter reporter(wait);
   PINTLE_ASSIGN_OR_RETURN(const takeover::TakenOver taken,
                           takeover::TakeOver(
@@ -73,7 +74,7 @@ absl::Status TakeOverFrom(storage::FileSystem& files, const takeover::Place& etc
                               [&](const char* what, uint64_t done, uint64_t all) {
                                 return reporter.Report(what, done, all);
                               },
-                              max_learners));
+                              settings));
   if (!taken.torn.empty()) {
     Log(spdlog::level::warn, "discarding a torn write at the end of etcd's WAL, as etcd would",
         {{"where", taken.torn}});
@@ -93,12 +94,15 @@ absl::Status TakeOverFrom(storage::FileSystem& files, const takeover::Place& etc
 absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const Wait& wait) {
   const auto files = storage::MakePosixFileSystem();
   const takeover::Place etcd{config.data_dir, config.wal_dir};
+  const takeover::EtcdSettings settings{
+      .max_learners = config.max_learners,
+      .min_lease_ttl_seconds =
+          replica::MinLeaseTtlSeconds(config.election_timeout_ms, config.heartbeat_interval_ms)};
   PINTLE_RETURN_IF_ERROR(takeover::CheckNoPendingRollback(*files, etcd.data_dir));
-  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<migration::Standby> standby,
-                          migration::Standby::Prepare({.etcd = etcd,
-                                                       .new_id = NewDataDirId(),
-                                                       .max_learners = config.max_learners,
-                                                       .wait = wait}));
+  PINTLE_ASSIGN_OR_RETURN(
+      std::unique_ptr<migration::Standby> standby,
+      migration::Standby::Prepare(
+          {.etcd = etcd, .new_id = NewDataDirId(), .settings = settings, .wait = wait}));
   if (standby != nullptr)
     return OwnFiles{BesideEtcd(config), takeover::Guard(etcd, raft::Index()), std::move(standby)};
   const takeover::Found found = takeover::Look(*files, etcd);
@@ -111,7 +115,7 @@ absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const Wait& wait) {
     return OwnFiles{config, takeover::Guard(etcd, std::nullopt)};
   }
   if (found == takeover::Found::kEtcd) {
-    const absl::Status converted = TakeOverFrom(*files, etcd, config.max_learners, wait);
+    const absl::Status converted = TakeOverFrom(*files, etcd, settings, wait);
     // The remedy is to run etcd once more, which a live migration's fence would prevent.
     if (absl::IsFailedPrecondition(converted))
       PINTLE_RETURN_IF_ERROR(takeover::RemoveMigratedGuard(*files, etcd.data_dir));

@@ -108,6 +108,20 @@ bool HasPlainPassword(const Request& request) {
   return false;
 }
 
+// Of a LeaseGrantRequest. If a field is repeated, its last value counts.
+std::string WithMinTtl(std::string_view grant, int64_t min_ttl_seconds) {
+  constexpr uint32_t kTtlField = 1;
+  int64_t ttl_seconds = 0;
+  base::ByteReader reader(grant);
+  for (base::WireField field; base::NextField(reader, field);) {
+    if (field.number == kTtlField) ttl_seconds = static_cast<int64_t>(field.integer);
+  }
+  std::string raised(grant);
+  if (ttl_seconds < min_ttl_seconds)
+    base::AppendVarintField(raised, kTtlField, static_cast<uint64_t>(min_ttl_seconds));
+  return raised;
+}
+
 kv::auth::Caller CallerOf(const Request& request, Meaning meaning) {
   if (meaning == Meaning::kOfAnybody) return kv::auth::Caller::Cluster();
   if (request.user.empty()) return {};
@@ -126,7 +140,7 @@ absl::Status Refused(const raft::EntryId& id, std::string_view what) {
 }  // namespace
 
 absl::StatusOr<raft::Entry> Translated(const raft::EntryId& id, EtcdEntryType type,
-                                       std::string_view data) {
+                                       std::string_view data, const EtcdSettings& settings) {
   if (type != EtcdEntryType::kNormal) return Refused(id, "a membership change");
   if (data.empty()) return raft::Entry{.id = id, .kind = raft::EntryKind::kNoOp};
   const Request request = Parse(data);
@@ -135,9 +149,14 @@ absl::StatusOr<raft::Entry> Translated(const raft::EntryId& id, EtcdEntryType ty
   if (meaning == Meaning::kUnknown)
     return Refused(id, absl::StrCat("a request of unknown kind ", request.field));
   if (HasPlainPassword(request)) return Refused(id, "a password change");
-  return raft::Entry{.id = id,
-                     .payload = replica::EncodeProposal(0, static_cast<RequestKind>(request.field),
-                                                        request.body, CallerOf(request, meaning))};
+  const auto kind = static_cast<RequestKind>(request.field);
+  const bool is_grant = kind == RequestKind::kLeaseGrant;
+  const std::string grant =
+      is_grant ? WithMinTtl(request.body, settings.min_lease_ttl_seconds) : "";
+  return raft::Entry{
+      .id = id,
+      .payload = replica::EncodeProposal(0, kind, is_grant ? std::string_view(grant) : request.body,
+                                         CallerOf(request, meaning))};
 }
 
 bool KeepsContent(EtcdEntryType type, std::string_view data) {

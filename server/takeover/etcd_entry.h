@@ -1,10 +1,11 @@
 // What an entry of etcd's log becomes in ours: a command with the same effect at the same place.
 //
 // An entry is an etcdserverpb.InternalRaftRequest: who asked, and one request message under a field
-// number, which is our RequestKind; the message is the body of our proposal as it is. Those that
-// change nothing that is kept (reads, versions, names of members: they say these again, the v2 API)
-// become entries that do nothing. The same entry becomes the same bytes on every member, or their
-// logs would not be the same.
+// number, which is our RequestKind; the message is the body of our proposal as it is, except
+// that a lease's TTL is raised to the minimum, which etcd does at apply and we do before. Those
+// that change nothing that is kept (reads, versions, names of members: they say these again, the v2
+// API) become entries that do nothing. The same entry becomes the same bytes on every member with
+// the same flags, or their logs would not be the same.
 //
 // Pure functions, any thread.
 #pragma once
@@ -21,10 +22,16 @@ namespace pintle::server::takeover {
 
 inline constexpr uint32_t kHeaderField = 100;  // of an InternalRaftRequest
 
+// etcd's flags that decide what an entry does.
+struct EtcdSettings {
+  int64_t max_learners = 1;
+  int64_t min_lease_ttl_seconds = 0;
+};
+
 // Errors: FAILED_PRECONDITION, with the entry and what to do: a change of members, a password that
 // only etcd 3.4 would hash, a request that is not known.
 absl::StatusOr<raft::Entry> Translated(const raft::EntryId& id, EtcdEntryType type,
-                                       std::string_view data);
+                                       std::string_view data, const EtcdSettings& settings = {});
 
 // Neither keys, leases, users nor alarms are changed by it, though members may be.
 bool KeepsContent(EtcdEntryType type, std::string_view data);

@@ -55,8 +55,10 @@ bool HasRecordLock(const std::string& path) {
 
 class Opener {
  public:
-  Opener(storage::FileSystem& files, const std::string& data_dir, int64_t max_learners)
-      : files_(files), data_dir_(data_dir), max_learners_(max_learners) {}
+  Opener(storage::FileSystem& files, const std::string& data_dir, const EtcdSettings& settings)
+      : files_(files), data_dir_(data_dir) {
+    member_.settings = settings;
+  }
 
   absl::StatusOr<EtcdMember> OpenStopped(const std::string& wal_folder,
                                          const backup::StoppableProgress& progress) {
@@ -204,7 +206,7 @@ class Opener {
           ", which no etcd release does. Restore a snapshot instead: pintle snapshot restore"));
     PINTLE_ASSIGN_OR_RETURN(const std::string data, wal().DataOf(index));
     // The flag may have changed since, so it decides only entries that the database lacks.
-    return members_.Apply(data, index.value() > noted_.index ? max_learners_ : 1);
+    return members_.Apply(data, index.value() > noted_.index ? member_.settings.max_learners : 1);
   }
 
   // Back over what can be said in our log, and is applied already.
@@ -241,7 +243,6 @@ class Opener {
 
   storage::FileSystem& files_;
   const std::string& data_dir_;
-  const int64_t max_learners_;
   EtcdMember member_;
   EtcdMembers members_;
   Noted noted_;
@@ -252,8 +253,8 @@ class Opener {
 absl::StatusOr<EtcdMember> OpenEtcdMember(storage::FileSystem& files, const std::string& data_dir,
                                           const std::string& wal_dir,
                                           const backup::StoppableProgress& progress,
-                                          int64_t max_learners) {
-  return Opener(files, data_dir, max_learners)
+                                          const EtcdSettings& settings) {
+  return Opener(files, data_dir, settings)
       .OpenStopped(EtcdWalFolder({data_dir, wal_dir}), progress);
 }
 
@@ -261,8 +262,8 @@ absl::StatusOr<EtcdMember> OpenRunningEtcdMember(storage::FileSystem& files,
                                                  const std::string& data_dir,
                                                  std::unique_ptr<EtcdWal> wal,
                                                  const std::string& snapshot,
-                                                 int64_t max_learners) {
-  return Opener(files, data_dir, max_learners).OpenRunning(std::move(wal), snapshot);
+                                                 const EtcdSettings& settings) {
+  return Opener(files, data_dir, settings).OpenRunning(std::move(wal), snapshot);
 }
 
 // The WAL comes first: etcd holds a lock there as long as it lives, but lets go of its database to

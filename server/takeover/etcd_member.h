@@ -23,6 +23,7 @@
 #include "server/backup/progress.h"
 #include "server/replica/local_member.h"
 #include "server/storage/file_system.h"
+#include "server/takeover/etcd_entry.h"
 #include "server/takeover/etcd_wal.h"
 
 namespace pintle::server::takeover {
@@ -39,6 +40,7 @@ struct EtcdMember {
   raft::EntryId base;
   raft::ConfState conf_state;  // at both
   std::vector<replica::ClusterMember> members;
+  EtcdSettings settings;
 };
 
 // A progress callback that does nothing.
@@ -48,14 +50,15 @@ inline absl::Status Unreported(const char*, uint64_t, uint64_t) { return absl::O
 absl::StatusOr<EtcdMember> OpenEtcdMember(storage::FileSystem& files, const std::string& data_dir,
                                           const std::string& wal_dir,
                                           const backup::StoppableProgress& progress,
-                                          int64_t max_learners = 1);
+                                          const EtcdSettings& settings = {});
 
 // The same while etcd runs, without the lock: `snapshot` is a file from its Maintenance.Snapshot,
 // and `wal` was opened before that was taken.
 absl::StatusOr<EtcdMember> OpenRunningEtcdMember(storage::FileSystem& files,
                                                  const std::string& data_dir,
                                                  std::unique_ptr<EtcdWal> wal,
-                                                 const std::string& snapshot, int64_t max_learners);
+                                                 const std::string& snapshot,
+                                                 const EtcdSettings& settings);
 
 // Keeps etcd from opening its database. FAILED_PRECONDITION: etcd is running.
 absl::StatusOr<std::unique_ptr<storage::FileLock>> LockOutEtcd(storage::FileSystem& files,

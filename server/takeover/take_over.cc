@@ -52,8 +52,8 @@ absl::Status FillLog(storage::Wal& wal, const EtcdMember& member) {
   for (raft::Index index = member.base.index + 1; index <= last; ++index) {
     const EtcdWal::Entry& entry = member.wal->At(index);
     PINTLE_ASSIGN_OR_RETURN(const std::string data, member.wal->DataOf(index));
-    PINTLE_ASSIGN_OR_RETURN(raft::Entry translated,
-                            Translated({raft::Term(entry.term), index}, entry.type, data));
+    PINTLE_ASSIGN_OR_RETURN(raft::Entry translated, Translated({raft::Term(entry.term), index},
+                                                               entry.type, data, member.settings));
     PINTLE_RETURN_IF_ERROR(filler.Add(std::move(translated)));
   }
   return filler.Write(/*sync=*/true);
@@ -112,10 +112,9 @@ absl::Status RemoveUnfinished(storage::FileSystem& files, const Place& unfinishe
 absl::StatusOr<TakenOver> TakeOver(storage::FileSystem& files, const Place& etcd,
                                    storage::DataDirId fresh,
                                    const backup::StoppableProgress& progress,
-                                   int64_t max_learners) {
-  PINTLE_ASSIGN_OR_RETURN(
-      const EtcdMember member,
-      OpenEtcdMember(files, etcd.data_dir, etcd.wal_dir, progress, max_learners));
+                                   const EtcdSettings& settings) {
+  PINTLE_ASSIGN_OR_RETURN(const EtcdMember member,
+                          OpenEtcdMember(files, etcd.data_dir, etcd.wal_dir, progress, settings));
   return Convert(files, etcd, member, fresh, progress, [&](const std::string& own_dir) {
     return RecordOrigin(files, etcd, own_dir, member.position.index);
   });

@@ -39,7 +39,7 @@ struct TakenOver {
 absl::StatusOr<TakenOver> TakeOver(storage::FileSystem& files, const Place& etcd,
                                    storage::DataDirId fresh,
                                    const backup::StoppableProgress& progress,
-                                   int64_t max_learners = 1);
+                                   const EtcdSettings& settings = {});
 
 // The conversion itself. `complete` runs on the new directory before it gets its name.
 absl::StatusOr<TakenOver> Convert(storage::FileSystem& files, const Place& etcd,

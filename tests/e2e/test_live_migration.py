@@ -119,6 +119,22 @@ class LiveMigrationTest(ServerTest):
                 for machine in machines:
                     machine.etcd.process.stop(signal.SIGKILL)
 
+    def test_a_short_lease_has_the_same_ttl_from_the_snapshot_and_from_the_wal(self):
+        machines = first, *others = self.cluster(extra=["--election-timeout=5000", "--heartbeat-interval=250"])
+        first.migrate().until("waiting for")
+        self.assertEqual(first.post("lease/grant", {"ID": 7, "TTL": 1})["TTL"], "8")
+        renewer = subprocess.Popen([tools_of("3.5").etcdctl, "--endpoints=" + first.etcd.url, "lease", "keep-alive", "7"],
+                                   stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.addCleanup(Machine.kill_command, renewer)
+        self.migrate_all(others)
+        first.finish()
+
+        def content_hashes():
+            return {machine.post("maintenance/hash", {}).get("hash") for machine in machines}
+        wait_for("equal content", lambda: len(hashes := content_hashes()) == 1 and None not in hashes, 30)
+        self.assertEqual(first.post("lease/timetolive", {"ID": 7})["grantedTTL"], "8")
+        first.pintle.ctl("put", "key", "value")
+
     def test_the_command_is_killed_at_each_step_and_resumes(self):
         machines = *others, last = self.cluster()
         load = self.load(machines)

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 #include <malloc.h>
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -53,6 +54,17 @@ class LessorTest : public ::testing::Test {
 
   Lessor lessor_{{}, kOptions};
 };
+
+TEST_F(LessorTest, ACheckpointOfAllLeasesNeitherLosesTimeNorUndoesARenewal) {
+  for (const int64_t id : {1, 2, 3}) lessor_.Granted(Lease(id), 600, At(0));
+  for (const int64_t id : {2, 3}) lessor_.Checkpointed(Lease(id), 100, At(0));
+  lessor_.BecameLeader(At(0));
+  ASSERT_TRUE(lessor_.KeepAlive(Lease(3), At(11)).replicate);
+  std::map<int64_t, int64_t> remaining;
+  for (const auto& item : lessor_.TakeAllCheckpoints(At(11)))
+    remaining[item.id.value()] = item.remaining_ttl_seconds;
+  EXPECT_EQ(remaining, (std::map<int64_t, int64_t>{{1, 0}, {2, 90}, {3, 600}}));
+}
 
 TEST_F(LessorTest, OnlyALeaderNamesWhatHasExpired) {
   lessor_.Granted(Lease(1), 10, At(0));

@@ -8,8 +8,10 @@
 
 #include "base/advice.h"
 #include "base/byte_codec.h"
+#include "proto/etcd/rpc.pb.h"
 #include "server/replica/apply/command_codec.h"
 #include "server/replica/apply/proposal_codec.h"
+#include "server/replica/leases/min_lease_ttl.h"
 #include "tests/takeover/etcd_log.h"
 
 namespace pintle::server::takeover {
@@ -59,6 +61,26 @@ TEST(EtcdEntry, ACommandKeepsItsBytesAndWhoAsked) {
   EXPECT_EQ(proposal.kind, RequestKind::kPut);
   EXPECT_EQ(proposal.body, put);
   EXPECT_EQ(proposal.caller, kv::auth::Caller::User("alice", 9));
+}
+
+TEST(EtcdEntry, ALeaseGetsTheTtlThatEtcdGivesIt) {
+  for (const auto& [asked, granted] : {std::pair{-1, 8}, {0, 8}, {3, 8}, {8, 8}, {9, 9}}) {
+    etcdserverpb::LeaseGrantRequest request;
+    request.set_id(5);
+    request.set_ttl(asked);
+    const auto entry =
+        Translated(kId, EtcdEntryType::kNormal, Request(8, request.SerializeAsString()),
+                   {.min_lease_ttl_seconds = 8});
+    replica::DecodedProposal proposal;
+    ASSERT_TRUE(replica::DecodeProposal(entry->bytes(), proposal));
+    const auto grant =
+        std::get<kv::LeaseGrantRequest>(*replica::DecodeCommand(proposal.kind, proposal.body));
+    EXPECT_EQ(grant.id, kv::LeaseId(5));
+    EXPECT_EQ(grant.ttl_seconds, granted) << asked;
+  }
+  EXPECT_EQ(replica::MinLeaseTtlSeconds(1000, 100), 2);
+  EXPECT_EQ(replica::MinLeaseTtlSeconds(5000, 250), 8);
+  EXPECT_EQ(replica::MinLeaseTtlSeconds(1400, 200), 2) << "etcd rounds down to whole ticks";
 }
 
 TEST(EtcdEntry, EveryCommandIsKnownToTheStore) {

@@ -1,5 +1,8 @@
 #include "server/replica/leases/lease_expiry.h"
 
+#include <algorithm>
+#include <vector>
+
 #include "proto/etcd/rpc.pb.h"
 #include "server/replica/apply/applier.h"
 #include "server/replica/apply/proposal_codec.h"
@@ -47,6 +50,23 @@ void LeaseExpiry::Tick(Replica& replica) {
       RequestKind::kLeaseCheckpoint, EncodeLeaseCheckpoints(due.checkpoints)));
   if (result.outcome != raft::ProposeOutcome::kAppended)
     deps_.lessor.NotProposed(due.checkpoints, now);
+}
+
+bool LeaseExpiry::CheckpointAll(Replica& replica) {
+  kLoopThread.Check();
+  raft::RawNode& node = replica.node();
+  if (deps_.applier.no_op_term() < node.term()) return false;
+  if (all_checkpointed_in_ == node.term()) return true;
+  const auto all = deps_.lessor.TakeAllCheckpoints(deps_.clock.Now());
+  for (std::span rest(all); !rest.empty();) {
+    const auto batch = rest.first(std::min(rest.size(), kMaxCheckpointsPerTick));
+    const raft::ProposeResult result = node.Propose(
+        deps_.intake.NewPayload(RequestKind::kLeaseCheckpoint, EncodeLeaseCheckpoints(batch)));
+    if (result.outcome != raft::ProposeOutcome::kAppended) return false;
+    rest = rest.subspan(batch.size());
+  }
+  all_checkpointed_in_ = node.term();
+  return true;
 }
 
 void LeaseExpiry::Appended(std::span<const raft::Entry> entries) {

@@ -13,6 +13,7 @@
 #include "server/replica/clock.h"
 #include "server/replica/counters.h"
 #include "server/replica/loop/replica.h"
+#include "server/replica/thread_role.h"
 
 namespace pintle::server::replica {
 
@@ -35,11 +36,14 @@ class LeaseExpiry {
   explicit LeaseExpiry(const Dependencies& dependencies) : deps_(dependencies) {}
 
   void Tick(Replica& replica);
+  // Appends a checkpoint of every lease, once per term. False: to be tried again.
+  bool CheckpointAll(Replica& replica);
   // The leader has appended these. A lease that they revoke is no longer renewed.
   void Appended(std::span<const raft::Entry> entries);
 
  private:
   const Dependencies deps_;
+  raft::Term all_checkpointed_in_ ABSL_GUARDED_BY(kLoopThread);
 };
 
 }  // namespace pintle::server::replica

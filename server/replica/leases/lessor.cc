@@ -204,6 +204,24 @@ void Lessor::LookAround(kv::LeaseId id, Clock& clock, int64_t now, Due& due) {
   LookAt(id, clock, std::min(clock.expires, now + checkpoint_interval_));
 }
 
+std::vector<kv::LeaseCheckpointRequest::Item> Lessor::TakeAllCheckpoints(absl::Time now) {
+  std::vector<kv::LeaseCheckpointRequest::Item> checkpoints;
+  const std::lock_guard lock(mutex_);
+  checkpoints.reserve(clocks_.size());
+  for (auto& [id, clock] : clocks_) {
+    int64_t remaining = 0;
+    if (clock.written_down) {
+      // From the clock, not from the store: a renewal may be on its way through the log.
+      remaining =
+          std::min(clock.ttl_seconds,
+                   std::max<int64_t>(1, (clock.expires - Micros(now) + kSecond - 1) / kSecond));
+      clock.checkpoint = ++last_checkpoint_;
+    }
+    checkpoints.push_back({id, remaining});
+  }
+  return checkpoints;
+}
+
 void Lessor::NotProposed(const std::vector<kv::LeaseCheckpointRequest::Item>& checkpoints,
                          absl::Time now) {
   const std::lock_guard lock(mutex_);

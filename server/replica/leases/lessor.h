@@ -78,6 +78,8 @@ class Lessor {
     std::vector<kv::LeaseCheckpointRequest::Item> checkpoints;
   };
   Due TakeDue(absl::Time now, size_t most_expired, size_t most_checkpoints);
+  // A checkpoint of every lease, due or not; 0 for those that have none. Leader only.
+  std::vector<kv::LeaseCheckpointRequest::Item> TakeAllCheckpoints(absl::Time now);
   // These have not reached the log.
   void NotProposed(const std::vector<kv::LeaseCheckpointRequest::Item>& checkpoints,
                    absl::Time now);

@@ -7,6 +7,7 @@
 #include "base/fault_point.h"
 #include "base/status_macros.h"
 #include "server/replica/apply/apply_worker.h"
+#include "server/replica/leases/lease_expiry.h"
 #include "server/replica/lifecycle.h"
 #include "server/replica/loop/driver.h"
 #include "server/replica/membership/cluster.h"
@@ -61,6 +62,8 @@ void MembershipDuties::RaiseFeatureLevel(const MemberList& list, Replica& replic
 void MembershipDuties::FinishMigration(const MemberList& list, Replica& replica) {
   constexpr RequestKind kKind = RequestKind::kTakenOver;
   if (list.feature_level < FeatureLevelOf(kKind) || deps_.lifecycle.repairing()) return;
+  // etcd may keep checkpoints only in memory, so a member has those that came from its WAL.
+  if (!deps_.lease_expiry.CheckpointAll(replica)) return;
   (void)replica.node().Propose(deps_.intake.NewPayload(
       kKind, EncodePasswords(deps_.store.view()->auth(), list.feature_level)));
   (void)replica.node().Propose(deps_.intake.NewPayload(RequestKind::kHashCheck, ""));

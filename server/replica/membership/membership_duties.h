@@ -19,6 +19,7 @@ namespace pintle::server::replica {
 class ApplyWorker;
 class Cluster;
 class Driver;
+class LeaseExpiry;
 class Lifecycle;
 class RequestIntake;
 
@@ -33,6 +34,7 @@ class MembershipDuties {
     const Cluster& cluster;
     const Driver& driver;
     const ApplyWorker& apply_worker;
+    LeaseExpiry& lease_expiry;
     RequestIntake& intake;
   };
   explicit MembershipDuties(const Dependencies& dependencies) : deps_(dependencies) {}
