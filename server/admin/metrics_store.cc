@@ -33,18 +33,17 @@ void AddApplies(Page& page, const replica::ApplyTimes& applies) {
 }
 
 // The member's clock is the monotonic one.
-double UnixSecondsOfLastCompaction(const replica::MemberCounters& counters) {
-  const int64_t ended = counters.compaction_ended_ns;
-  if (ended == 0) return 0;
+double UnixSecondsOf(int64_t clock_ns) {
+  if (clock_ns == 0) return 0;
   const absl::Duration ago =
-      replica::SteadyClock().Now() - absl::UnixEpoch() - absl::Nanoseconds(ended);
+      replica::SteadyClock().Now() - absl::UnixEpoch() - absl::Nanoseconds(clock_ns);
   return absl::ToDoubleSeconds(absl::Now() - ago - absl::UnixEpoch());
 }
 
 void AddCompaction(Page& page, const replica::MemberCounters& counters) {
   page.Gauge("etcd_debugging_mvcc_db_compaction_last",
              "Unix time at which the last compaction finished; 0: none since startup.",
-             UnixSecondsOfLastCompaction(counters));
+             UnixSecondsOf(counters.compaction_ended_ns));
   page.Counter("etcd_debugging_mvcc_db_compaction_keys_total",
                "Number of records deleted by compaction on this member.",
                Number(counters.compacted_records));
@@ -115,6 +114,10 @@ void AddStore(Page& page, const MetricsSources& sources) {
 void AddDisk(Page& page, const MetricsSources& sources) {
   page.Gauge("pintle_store_disk_bytes", "Size of the store's files on disk in bytes.",
              static_cast<double>(sources.store_disk_bytes()));
+  page.Gauge(
+      "pintle_content_check_last_compared_timestamp_seconds",
+      "Unix time at which this member's content hash was last compared; 0: not since startup.",
+      UnixSecondsOf(sources.counters.content_compared_ns));
   page.Gauge("pintle_disk_full", "1 while this member's disk is full.",
              sources.counters.disk_full ? 1 : 0);
   page.Gauge("etcd_disk_defrag_inflight", "1 while the store is being defragmented.",

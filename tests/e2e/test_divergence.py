@@ -6,8 +6,10 @@ nobody is told to do anything."""
 import glob
 import json
 import os
+import re
 import signal
 import subprocess
+import time
 
 from harness import ClusterTest, deploy, main
 
@@ -43,6 +45,14 @@ class DivergenceTest(ClusterTest):
         self.cluster.etcdctl("put", "victim", "newer")
         for i in range(3):
             self.eventually("the new value", lambda i=i: self.value_at(i, "victim") == "newer")
+
+    def test_a_metric_has_the_time_of_the_last_comparison(self):
+        def compared_at(member):
+            page = deploy.http_get(self.cluster.client_url(member) + "/metrics")[1]
+            return float(re.search(r"^pintle_content_check_last_compared_timestamp_seconds (.*)", page, re.M)[1])
+        began = time.time()
+        for i in range(3):
+            self.eventually("a comparison", lambda i=i: began < compared_at(i) < time.time() + 1, 60)
 
     def test_a_follower(self):
         self.check((self.leader() + 1) % 3)

@@ -124,6 +124,7 @@ os_fd_used gauge
 pintle_build_info gauge
 pintle_store_disk_bytes gauge
 pintle_disk_full gauge
+pintle_content_check_last_compared_timestamp_seconds gauge
 """
 TYPES = dict(line.split() for line in SERIES.split("\n") if line)
 # What only the leader has.

@@ -4,9 +4,14 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include "kv/record/memory_backend.h"
+#include "kv/store.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -20,6 +25,10 @@ const std::vector<raft::MemberId> kVoters{kOne, kTwo, kThree};
 
 Checkpoint HashAt(uint64_t index, uint64_t hash, Checkpoint::Kind kind = Checkpoint::Kind::kChain) {
   return {kind, raft::Index(index), hash};
+}
+
+Checkpoint ContentAt(uint64_t index, uint64_t hash) {
+  return HashAt(index, hash, Checkpoint::Kind::kContent);
 }
 
 TEST(HashVotesTest, AMajorityDecides) {
@@ -83,9 +92,57 @@ TEST(HashVotesTest, ADifferenceThatStaysOpenIsASplit) {
 TEST(HashVotesTest, KeepsTheNewest) {
   HashVotes votes;
   for (uint64_t i = 1; i <= 100; ++i) votes.Note(kOne, HashAt(i, i));
-  EXPECT_EQ(votes.Newest(kOne, 1000).size(), HashVotes::kMostPerMember);
-  EXPECT_EQ(votes.Newest(kOne, 2), (std::vector<Checkpoint>{HashAt(99, 99), HashAt(100, 100)}));
-  EXPECT_TRUE(votes.Newest(kTwo, 2).empty());
+  constexpr auto kChain = Checkpoint::Kind::kChain;
+  EXPECT_EQ(votes.Newest(kOne, kChain, 1000).size(), HashVotes::kMaxPerKind);
+  EXPECT_EQ(votes.Newest(kOne, kChain, 2),
+            (std::vector<Checkpoint>{HashAt(99, 99), HashAt(100, 100)}));
+  EXPECT_TRUE(votes.Newest(kTwo, kChain, 2).empty());
+}
+
+TEST(HashVotesTest, AConfirmedHashIsNotDisputedWhenAWitnessLeaves) {
+  HashVotes votes;
+  votes.Note(kOne, ContentAt(5, 7));
+  votes.Note(kTwo, ContentAt(5, 7));
+  votes.Note(kThree, ContentAt(5, 8));
+  EXPECT_TRUE(votes.Look(kOne, kVoters).compared_content);
+  const HashVotes::Verdict later = votes.Look(kOne, {kOne, kThree});
+  EXPECT_EQ(later.kind, Kind::kNothing);
+  EXPECT_FALSE(later.compared_content);
+}
+
+TEST(HashVotesTest, AConfirmedHashSettlesOlderDifferences) {
+  HashVotes votes;
+  votes.Note(kOne, ContentAt(5, 7));
+  votes.Note(kTwo, ContentAt(5, 8));
+  votes.Note(kOne, ContentAt(6, 9));
+  votes.Note(kThree, ContentAt(6, 9));
+  for (int i = 0; i < 2 * HashVotes::kMostLooks; ++i)
+    ASSERT_EQ(votes.Look(kOne, kVoters).kind, Kind::kNothing) << i;
+}
+
+TEST(ContentCheckTest, ARunningCheckIsNotRestarted) {
+  kv::MemoryBackend backend;
+  const auto store = *kv::Store::Open(backend, {});
+  ContentCheck check;
+  std::optional<Checkpoint> result;
+  for (uint64_t index = 1; index < 10 && !result; ++index) {
+    check.Begin(store->NewSnapshot(), raft::Index(index));
+    EXPECT_EQ(check.progress(), (ContentCheck::Progress{raft::Index(1), index - 1}));
+    result = *check.Step();
+  }
+  EXPECT_EQ(result.value_or(Checkpoint()).index, raft::Index(1));
+  EXPECT_EQ(check.progress(), std::nullopt);
+}
+
+TEST(CheckNoticeTest, IsNotMistakenForAReport) {
+  const std::string bytes = EncodeCheckNotice({.from = kTwo, .index = raft::Index(5)});
+  EXPECT_EQ(bytes, std::string("c\2\0\0\0\0\0\0\0\5\0\0\0\0\0\0\0", 17));
+  MemberReport report;
+  EXPECT_FALSE(DecodeReport(bytes, report));
+  CheckNotice notice;
+  EXPECT_FALSE(DecodeCheckNotice(EncodeReport({.from = kTwo}), notice));
+  EXPECT_FALSE(DecodeCheckNotice(bytes + "x", notice));
+  EXPECT_FALSE(DecodeCheckNotice(bytes.substr(0, 16), notice));
 }
 
 TEST(MemberReportTest, ComesBackAndNothingElseDoes) {
@@ -119,12 +176,18 @@ class IntegrityTest : public ::testing::Test, public Integrity::Host {
     for (int i = 0; i < seconds * 10; ++i) {
       now_ += absl::Milliseconds(100);
       for (const MemberReport& other : others_) integrity_.Heard(EncodeReport(other));
+      for (const CheckNotice& notice : notices_) integrity_.Heard(EncodeCheckNotice(notice));
+      if (progress_ && !is_stalled_) ++progress_->steps;
       integrity_.Tick(now_, is_leader);
     }
   }
 
   absl::Time now_ = absl::UnixEpoch();
   std::vector<MemberReport> others_;
+  std::vector<CheckNotice> notices_;
+  std::optional<ContentCheck::Progress> progress_;
+  bool is_stalled_ = false;
+  int comparisons_ = 0;
   bool short_of_room_ = false;
   bool keeps_alarm_ = false;
   std::vector<std::string> sent_;
@@ -154,6 +217,8 @@ class IntegrityTest : public ::testing::Test, public Integrity::Host {
   }
   void Clear(const kv::Alarm& alarm) override { std::erase(alarms_, alarm); }
   void ProposeCheck() override { ++checks_; }
+  std::optional<ContentCheck::Progress> CheckProgress() const override { return progress_; }
+  void ContentCompared() override { ++comparisons_; }
 };
 
 TEST_F(IntegrityTest, ReportsOnceASecond) {
@@ -332,7 +397,7 @@ TEST_F(IntegrityTest, WhoGotASnapshotIsNoWitnessInTheNextCheck) {
   integrity_.Reached(HashAt(2000, 8, Checkpoint::Kind::kContent));
   Pass(2, /*is_leader=*/false);
   ASSERT_TRUE(DecodeReport(sent_.back(), report));
-  EXPECT_EQ(report.checkpoints.back(), HashAt(2000, 8, Checkpoint::Kind::kContent));
+  EXPECT_EQ(report.checkpoints.at(1), HashAt(2000, 8, Checkpoint::Kind::kContent));
 }
 
 TEST(HashVotesTest, WhoAbstainsHasSpokenAndIsNoVote) {
@@ -370,6 +435,71 @@ TEST_F(IntegrityTest, OnlyTheLeaderHasTheContentChecked) {
   EXPECT_EQ(checks_, 2) << "soon again";
   Pass(32);
   EXPECT_EQ(checks_, 3);
+}
+
+TEST_F(IntegrityTest, AContentHashIsComparedHoweverManyEntriesPass) {
+  uint64_t index = 0;
+  const auto apply_many = [&] {
+    for (size_t i = 0; i < 2 * HashVotes::kMaxPerKind; ++i) {
+      const Checkpoint chain = HashAt(index += kCheckpointEvery, 1);
+      integrity_.Reached(chain);
+      for (const raft::MemberId from : {kTwo, kThree})
+        integrity_.Heard(EncodeReport({.from = from, .checkpoints = {chain}}));
+    }
+    Pass(1);
+  };
+  integrity_.Heard(EncodeReport({.from = kTwo, .checkpoints = {ContentAt(5, 8)}}));
+  apply_many();
+  integrity_.Reached(ContentAt(5, 7));
+  apply_many();
+  MemberReport report;
+  ASSERT_TRUE(DecodeReport(sent_.back(), report));
+  EXPECT_EQ(std::ranges::count(report.checkpoints, ContentAt(5, 7)), 1);
+  EXPECT_EQ(report.checkpoints.back(), HashAt(index, 1));
+  EXPECT_EQ(comparisons_, 0);
+  integrity_.Heard(EncodeReport({.from = kThree, .checkpoints = {ContentAt(5, 8)}}));
+  apply_many();
+  EXPECT_EQ(distrusted_, "the store content at entry 5 does not match the other members");
+  EXPECT_EQ(comparisons_, 1);
+}
+
+TEST_F(IntegrityTest, NoCheckIsProposedWhileAMemberRunsOne) {
+  progress_ = ContentCheck::Progress{.index = raft::Index(5)};
+  Pass(1000);
+  EXPECT_EQ(sent_.back(), EncodeCheckNotice({.from = kOne, .index = raft::Index(5)}));
+  progress_.reset();
+  notices_ = {{.from = kTwo, .index = raft::Index(5)}};
+  Pass(1000);
+  EXPECT_EQ(checks_, 0);
+  notices_.clear();
+  others_ = {{.from = kTwo, .checkpoints = {ContentAt(5, 7)}}};
+  Pass(1);
+  EXPECT_EQ(checks_, 1);
+}
+
+TEST_F(IntegrityTest, ASilentMemberOrAStalledCheckHoldsNoCheckUp) {
+  notices_ = {{.from = kTwo, .index = raft::Index(5)}};
+  Pass(100);
+  notices_.clear();
+  Pass(7);
+  EXPECT_EQ(checks_, 1);
+  progress_ = ContentCheck::Progress{.index = raft::Index(6)};
+  is_stalled_ = true;
+  Pass(static_cast<int>(absl::ToInt64Seconds(Integrity::kStalledAfter)) + 2);
+  EXPECT_EQ(checks_, 2);
+}
+
+TEST_F(IntegrityTest, ADifferenceWaitsForTheVoteOfASlowMember) {
+  integrity_.Reached(ContentAt(5, 7));
+  others_ = {{.from = kTwo, .checkpoints = {ContentAt(5, 8)}}};
+  notices_ = {{.from = kThree, .index = raft::Index(5)}};
+  Pass(1000);
+  notices_.clear();
+  others_.push_back({.from = kThree, .checkpoints = {ContentAt(5, 7)}});
+  Pass(100);
+  EXPECT_TRUE(alarms_.empty());
+  EXPECT_EQ(distrusted_, "");
+  EXPECT_EQ(comparisons_, 1);
 }
 
 // However often the leader changes, the content is compared.

@@ -9,6 +9,7 @@ namespace {
 constexpr char kVersion = 1;
 constexpr char kShortOfRoom = 1;
 constexpr char kKeepsAlarm = 2;
+constexpr char kCheckNoticeTag = 'c';
 
 bool TakeCheckpoint(base::ByteReader& reader, Checkpoint& checkpoint) {
   std::string_view kind;
@@ -57,6 +58,26 @@ bool DecodeReport(std::string_view body, MemberReport& report) {
   for (Checkpoint& checkpoint : report.checkpoints) {
     if (!TakeCheckpoint(reader, checkpoint)) return false;
   }
+  return reader.empty();
+}
+
+std::string EncodeCheckNotice(const CheckNotice& notice) {
+  std::string out(1, kCheckNoticeTag);
+  base::AppendFixed64(out, notice.from.value());
+  base::AppendFixed64(out, notice.index.value());
+  return out;
+}
+
+bool DecodeCheckNotice(std::string_view body, CheckNotice& notice) {
+  base::ByteReader reader(body);
+  std::string_view tag;
+  uint64_t from = 0;
+  uint64_t index = 0;
+  if (!reader.TakeBytes(1, tag) || tag[0] != kCheckNoticeTag || !reader.TakeFixed64(from) ||
+      !reader.TakeFixed64(index)) {
+    return false;
+  }
+  notice = {.from = raft::MemberId(from), .index = raft::Index(index)};
   return reader.empty();
 }
 

@@ -32,6 +32,8 @@ inline constexpr uint64_t kCheckpointEvery = 1024;
 // What a member tells the others once a second (docs/formats/peers.md, "Reports").
 struct MemberReport {
   static constexpr size_t kMostCheckpoints = 16;
+  // Of those, so many are reserved for content hashes.
+  static constexpr size_t kMaxContentHashes = 2;
   raft::MemberId from;
   bool short_of_room = false;
   bool keeps_alarm = false;  // its NOSPACE alarm, if there is one, is still due (quota.h)
@@ -40,5 +42,15 @@ struct MemberReport {
 std::string EncodeReport(const MemberReport& report);
 // False: not what EncodeReport makes; also a report of another version, which says nothing to us.
 bool DecodeReport(std::string_view body, MemberReport& report);
+
+// Sent with each report while the member runs a content check: 'c' (1), member ID (8), index (8).
+// It is a message of its own because release 1.0.0 drops a report that has anything it does not
+// know. That release takes the first byte for a report's version, and ignores the message.
+struct CheckNotice {
+  raft::MemberId from;
+  raft::Index index;
+};
+std::string EncodeCheckNotice(const CheckNotice& notice);
+bool DecodeCheckNotice(std::string_view body, CheckNotice& notice);
 
 }  // namespace pintle::server::replica

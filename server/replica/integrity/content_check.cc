@@ -7,7 +7,9 @@
 namespace pintle::server::replica {
 
 void ContentCheck::Begin(std::shared_ptr<const kv::BackendReader> content, raft::Index index) {
-  auto check = std::make_shared<Check>(Check{kv::ContentHash(std::move(content)), index});
+  if (busy()) return;
+  auto check =
+      std::make_shared<Check>(Check{kv::ContentHash(std::move(content)), {.index = index}});
   base::FaultPoint("check.begun");
   const std::lock_guard lock(mutex_);
   std::swap(check_, check);
@@ -23,17 +25,20 @@ absl::StatusOr<std::optional<Checkpoint>> ContentCheck::Step() {
   if (check == nullptr) return std::nullopt;
   const absl::Status read = check->hash.Step(kBytesPerStep);
   base::FaultPoint("check.slice_read");
-  if (read.ok() && !check->hash.done()) return std::nullopt;
-  Finish(check);
-  if (!read.ok()) return read;
-  return Checkpoint{Checkpoint::Kind::kContent, check->index, check->hash.hash()};
-}
-
-void ContentCheck::Finish(const std::shared_ptr<Check>& check) {
   const std::lock_guard lock(mutex_);
-  if (check_ != check) return;
+  if (check_ != check) return std::nullopt;  // dropped: it says nothing about the new store
+  ++check->progress.steps;
+  if (read.ok() && !check->hash.done()) return std::nullopt;
   check_.reset();
   busy_ = false;
+  if (!read.ok()) return read;
+  return Checkpoint{Checkpoint::Kind::kContent, check->progress.index, check->hash.hash()};
+}
+
+std::optional<ContentCheck::Progress> ContentCheck::progress() const {
+  const std::lock_guard lock(mutex_);
+  if (check_ == nullptr) return std::nullopt;
+  return check_->progress;
 }
 
 void ContentCheck::Drop() {

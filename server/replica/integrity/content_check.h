@@ -3,10 +3,12 @@
 //
 // Begin: from the apply thread, between two batches, at the position of a kHashCheck entry. Step:
 // one slice, on the snapshot thread, at every tick: kBytesPerStep in 100 ms are at most 20 MB/s.
-// busy() from any. One check at a time: a newer one takes the place of the one under way.
+// The rest from any. One check at a time: Begin is ignored while one is running, or a store that
+// takes longer than the interval would never be read to its end.
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -30,14 +32,21 @@ class ContentCheck {
 
   bool busy() const { return busy_.load(std::memory_order_relaxed); }
 
+  struct Progress {
+    raft::Index index;
+    uint64_t steps = 0;
+    bool operator==(const Progress&) const = default;
+  };
+  // Empty: no check is running.
+  std::optional<Progress> progress() const;
+
  private:
   struct Check {
     kv::ContentHash hash;
-    raft::Index index;
+    Progress progress;  // under the mutex
   };
-  void Finish(const std::shared_ptr<Check>& check);
 
-  std::mutex mutex_;  // not held while reading
+  mutable std::mutex mutex_;  // not held while reading
   std::shared_ptr<Check> check_;
   std::atomic<bool> busy_{false};
 };

@@ -2,65 +2,80 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 namespace pintle::server::replica {
 
 void HashVotes::Note(raft::MemberId member, const Checkpoint& checkpoint) {
-  Hashes& hashes = noted_[member];
-  hashes[{checkpoint.index, checkpoint.kind}] = checkpoint.hash;
-  if (hashes.size() > kMostPerMember) hashes.erase(hashes.begin());
+  Votes& votes = noted_[{member, checkpoint.kind}];
+  Vote& vote = votes[checkpoint.index];
+  if (vote.hash != checkpoint.hash) vote = {.hash = checkpoint.hash};
+  if (votes.size() > kMaxPerKind) votes.erase(votes.begin());
 }
 
-std::vector<Checkpoint> HashVotes::Newest(raft::MemberId member, size_t most) const {
+void HashVotes::Forget(raft::MemberId member) {
+  std::erase_if(noted_, [member](const auto& each) { return each.first.first == member; });
+}
+
+std::vector<Checkpoint> HashVotes::Newest(raft::MemberId member, Checkpoint::Kind kind,
+                                          size_t max) const {
   std::vector<Checkpoint> newest;
-  const auto found = noted_.find(member);
+  const auto found = noted_.find({member, kind});
   if (found == noted_.end()) return newest;
-  const Hashes& hashes = found->second;
-  auto at = hashes.begin();
-  if (hashes.size() > most) std::advance(at, hashes.size() - most);
-  for (; at != hashes.end(); ++at)
-    newest.push_back({at->first.second, at->first.first, at->second});
+  const Votes& votes = found->second;
+  auto at = votes.begin();
+  if (votes.size() > max) std::advance(at, votes.size() - max);
+  for (; at != votes.end(); ++at) newest.push_back({kind, at->first, at->second.hash});
   return newest;
 }
 
-HashVotes::Verdict HashVotes::Look(raft::MemberId self, const std::vector<raft::MemberId>& voters) {
-  const auto own = noted_.find(self);
-  if (own == noted_.end()) return {};
-  for (const auto& [place, hash] : own->second) {
-    const Verdict::Kind kind = Judge(place, hash, voters);
-    if (kind != Verdict::Kind::kNothing) return {kind, {place.second, place.first, hash}};
+HashVotes::Verdict HashVotes::Look(raft::MemberId self, const std::vector<raft::MemberId>& voters,
+                                   const std::set<raft::Index>& awaited) {
+  Verdict verdict;
+  for (const Checkpoint::Kind kind : {Checkpoint::Kind::kChain, Checkpoint::Kind::kContent}) {
+    const bool is_content = kind == Checkpoint::Kind::kContent;
+    Votes& votes = noted_[{self, kind}];
+    // Newest first: a confirmed hash settles all older ones. Their differences may stem from a
+    // member that has been repaired, or have been decided by one that has left.
+    for (auto at = votes.rbegin(); at != votes.rend(); ++at) {
+      auto& [index, vote] = *at;
+      if (vote.outcome == Outcome::kConfirmed) break;
+      const Checkpoint own{kind, index, vote.hash};
+      const Outcome outcome = Judge(own, vote.looks, voters, is_content && awaited.contains(index));
+      if (outcome == Outcome::kOpen) continue;
+      const Outcome before = std::exchange(vote.outcome, outcome);
+      if (is_content && before == Outcome::kOpen) verdict.compared_content = true;
+      if (outcome == Outcome::kConfirmed) break;
+      if (outcome == Outcome::kSplit && before == Outcome::kSplit) continue;
+      verdict.kind = outcome == Outcome::kOdd ? Verdict::Kind::kOdd : Verdict::Kind::kSplit;
+      verdict.own = own;
+      return verdict;
+    }
   }
-  // What is too old to be known any more is not waited for.
-  while (!looks_.empty() && looks_.begin()->first < own->second.begin()->first) {
-    looks_.erase(looks_.begin());
-  }
-  return {};
+  return verdict;
 }
 
-HashVotes::Verdict::Kind HashVotes::Judge(const Place& place, uint64_t own,
-                                          const std::vector<raft::MemberId>& voters) {
-  if (own == Checkpoint::kNoWitness) return Verdict::Kind::kNothing;
-  std::map<uint64_t, size_t> votes;
-  size_t spoken = 0;
+HashVotes::Outcome HashVotes::Judge(const Checkpoint& own, int& looks,
+                                    const std::vector<raft::MemberId>& voters,
+                                    bool is_awaited) const {
+  if (own.hash == Checkpoint::kNoWitness) return Outcome::kOpen;
+  std::map<uint64_t, size_t> counts;
+  size_t reported = 0;
   for (const raft::MemberId voter : voters) {
-    const auto hashes = noted_.find(voter);
-    if (hashes == noted_.end()) continue;
-    const auto hash = hashes->second.find(place);
-    if (hash == hashes->second.end()) continue;
-    ++spoken;
-    if (hash->second != Checkpoint::kNoWitness) ++votes[hash->second];
+    const auto votes = noted_.find({voter, own.kind});
+    if (votes == noted_.end()) continue;
+    const auto vote = votes->second.find(own.index);
+    if (vote == votes->second.end()) continue;
+    ++reported;
+    if (vote->second.hash != Checkpoint::kNoWitness) ++counts[vote->second.hash];
   }
-  const bool differ = votes.size() > 1 || (votes.size() == 1 && !votes.contains(own));
-  if (!differ) return Verdict::Kind::kNothing;
-  for (const auto& [hash, count] : votes) {
-    if (count <= voters.size() / 2) continue;
-    looks_.erase(place);
-    return hash == own ? Verdict::Kind::kNothing : Verdict::Kind::kOdd;
+  for (const auto& [hash, count] : counts) {
+    if (count > voters.size() / 2) return hash == own.hash ? Outcome::kConfirmed : Outcome::kOdd;
   }
-  int& looks = looks_[place];
-  if (looks > kMostLooks) return Verdict::Kind::kNothing;  // said already
-  looks = spoken == voters.size() ? kMostLooks + 1 : looks + 1;
-  return looks > kMostLooks ? Verdict::Kind::kSplit : Verdict::Kind::kNothing;
+  const bool differ = counts.size() > 1 || (counts.size() == 1 && !counts.contains(own.hash));
+  if (!differ) return Outcome::kOpen;
+  if (!is_awaited) looks = std::min(looks + 1, kMostLooks + 1);
+  return reported == voters.size() || looks > kMostLooks ? Outcome::kSplit : Outcome::kOpen;
 }
 
 }  // namespace pintle::server::replica

@@ -1,6 +1,7 @@
 #include "server/replica/integrity/integrity.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -56,6 +57,11 @@ void Integrity::CheckSkipped() {
 }
 
 void Integrity::Heard(std::string_view body) {
+  if (CheckNotice notice; DecodeCheckNotice(body, notice)) {
+    const std::lock_guard lock(mutex_);
+    running_[notice.from] = {.index = notice.index, .heard_at = now_};
+    return;
+  }
   MemberReport report;
   if (!DecodeReport(body, report) || report.from == self_) return;
   const std::vector<raft::MemberId> voters = host_.Voters();
@@ -63,6 +69,33 @@ void Integrity::Heard(std::string_view body) {
   const std::lock_guard lock(mutex_);
   NoteRoom(report.from, report);
   for (const Checkpoint& checkpoint : report.checkpoints) votes_.Note(report.from, checkpoint);
+  const auto running = running_.find(report.from);
+  const auto is_its_result = [&](const Checkpoint& each) {
+    return each.kind == Checkpoint::Kind::kContent && each.index == running->second.index;
+  };
+  if (running != running_.end() && std::ranges::any_of(report.checkpoints, is_its_result))
+    running_.erase(running);
+}
+
+std::vector<Checkpoint> Integrity::CheckpointsToReport() const {
+  std::vector<Checkpoint> all =
+      votes_.Newest(self_, Checkpoint::Kind::kContent, MemberReport::kMaxContentHashes);
+  const std::vector<Checkpoint> chain =
+      votes_.Newest(self_, Checkpoint::Kind::kChain, MemberReport::kMostCheckpoints - all.size());
+  all.insert(all.end(), chain.begin(), chain.end());
+  return all;
+}
+
+void Integrity::AnnounceCheck(absl::Time now) {
+  const std::optional<ContentCheck::Progress> progress = host_.CheckProgress();
+  if (std::exchange(progress_, progress) != progress) progress_at_ = now;
+  const bool is_running = progress && now - progress_at_ < kStalledAfter;
+  if (is_running) host_.Broadcast(EncodeCheckNotice({.from = self_, .index = progress->index}));
+  const std::lock_guard lock(mutex_);
+  running_.erase(self_);
+  if (is_running) running_[self_] = {.index = progress->index, .heard_at = now};
+  std::erase_if(running_,
+                [now](const auto& one) { return now - one.second.heard_at > kSilentAfter; });
 }
 
 void Integrity::NoteRoom(raft::MemberId member, const MemberReport& report) {
@@ -87,9 +120,10 @@ void Integrity::Tick(absl::Time now, bool is_leader) {
     if (now < next_report_ && !room_changed_) return;
     room_changed_ = false;
     next_report_ = now + kReportEvery;
-    report.checkpoints = votes_.Newest(self_, MemberReport::kMostCheckpoints);
+    report.checkpoints = CheckpointsToReport();
   }
   host_.Broadcast(EncodeReport(report));
+  AnnounceCheck(now);
   LookAtHashes(is_leader);
   if (!is_leader) return;
   LookAtRoom(now);
@@ -102,9 +136,14 @@ void Integrity::LookAtHashes(bool is_leader) {
   bool split = false;
   {
     const std::lock_guard lock(mutex_);
-    verdict = votes_.Look(self_, voters);
+    std::set<raft::Index> awaited;
+    for (const auto& [member, check] : running_) {
+      if (std::ranges::count(voters, member) > 0) awaited.insert(check.index);
+    }
+    verdict = votes_.Look(self_, voters, awaited);
     split = split_ |= verdict.kind == HashVotes::Verdict::Kind::kSplit;
   }
+  if (verdict.compared_content) host_.ContentCompared();
   const bool odd = verdict.kind == HashVotes::Verdict::Kind::kOdd;
   if (odd && IsCorrupt()) return;  // an operator is looking at it, and may want to keep this store
   if (odd) {
@@ -193,7 +232,7 @@ void Integrity::TakeBackAlarms(absl::Time now, const std::map<raft::MemberId, Sa
 void Integrity::LookAtTime(absl::Time now) {
   {
     const std::lock_guard lock(mutex_);
-    if (now < next_check_) return;
+    if (now < next_check_ || !running_.empty()) return;
     next_check_ = now + check_interval_;
     last_check_ = now;
   }

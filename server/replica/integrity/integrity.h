@@ -9,6 +9,8 @@
 // (For its quota each member raises it itself; that, too, is taken back by the leader.)
 // Every check interval the leader proposes a check of the content (content_check.h). Each member
 // counts it from the last check that it saw, or from its start: a new leader goes on counting.
+// A member also says which check it is running. The leader proposes no other meanwhile, so that all
+// members take part in the same ones, and a difference waits for that member's vote.
 //
 // A snapshot could give what is wrong with the leader's store to others, and make it the
 // majority's: so one that is sent is followed by a check, unless there was one lately, and who has
@@ -21,6 +23,7 @@
 
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,6 +33,7 @@
 #include "kv/command.h"
 #include "raft/types.h"
 #include "server/replica/integrity/checkpoint.h"
+#include "server/replica/integrity/content_check.h"
 #include "server/replica/integrity/hash_votes.h"
 
 namespace pintle::server::replica {
@@ -39,6 +43,8 @@ class Integrity {
   static constexpr absl::Duration kReportEvery = absl::Seconds(1);
   // A member that says nothing for so long is taken for gone.
   static constexpr absl::Duration kSilentAfter = absl::Seconds(5);
+  // A check that reads nothing for so long, as on a hung disk, no longer holds up the others.
+  static constexpr absl::Duration kStalledAfter = absl::Minutes(5);
 
   // The rest of the member (integrity_host.h).
   class Host {
@@ -48,12 +54,14 @@ class Integrity {
     virtual std::vector<kv::Alarm> Alarms() const = 0;
     virtual bool DiskIsFull() const = 0;
     virtual bool QuotaKeepsAlarm() const = 0;
+    virtual std::optional<ContentCheck::Progress> CheckProgress() const = 0;
     // To every other member; it may be lost.
     virtual void Broadcast(const std::string& report) = 0;
     virtual void ReportCorruption(const absl::Status& why) = 0;
     virtual void Raise(const kv::Alarm& alarm) = 0;
     virtual void Clear(const kv::Alarm& alarm) = 0;
     virtual void ProposeCheck() = 0;
+    virtual void ContentCompared() = 0;
   };
   // `check_interval`: infinite: never.
   Integrity(raft::MemberId self, absl::Duration check_interval, Host& host)
@@ -88,6 +96,13 @@ class Integrity {
     bool keeps_alarm = false;
   };
 
+  struct RunningCheck {
+    raft::Index index;
+    absl::Time heard_at;
+  };
+
+  std::vector<Checkpoint> CheckpointsToReport() const;
+  void AnnounceCheck(absl::Time now);
   void NoteRoom(raft::MemberId member, const MemberReport& report);
   void LookAtHashes(bool is_leader);
   bool IsCorrupt() const;
@@ -102,12 +117,16 @@ class Integrity {
 
   // Alarms that the leader may take back, and since when it knows them (Tick's).
   std::map<kv::Alarm, absl::Time> alarms_since_;
+  // Our own check, and when it last advanced (Tick's).
+  std::optional<ContentCheck::Progress> progress_;
+  absl::Time progress_at_;
 
   std::mutex mutex_;
   HashVotes votes_;
-  std::map<raft::MemberId, Said> said_;  // with our own
-  bool room_changed_ = false;            // somebody has said something else than before
-  bool split_ = false;                   // seen, and there was no CORRUPT since
+  std::map<raft::MemberId, RunningCheck> running_;  // with our own, and those of learners
+  std::map<raft::MemberId, Said> said_;             // with our own
+  bool room_changed_ = false;                       // somebody has said something else than before
+  bool split_ = false;                              // seen, and there was no CORRUPT since
   absl::Time now_ = absl::InfinitePast();
   absl::Time first_tick_ = absl::InfiniteFuture();
   absl::Time next_report_ = absl::InfinitePast();

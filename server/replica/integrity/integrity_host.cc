@@ -22,6 +22,10 @@ std::vector<kv::Alarm> IntegrityHost::Alarms() const { return deps_.store.view()
 bool IntegrityHost::DiskIsFull() const { return deps_.disk_space.full(); }
 bool IntegrityHost::QuotaKeepsAlarm() const { return deps_.quota.KeepsAlarm(); }
 
+std::optional<ContentCheck::Progress> IntegrityHost::CheckProgress() const {
+  return deps_.content_check.progress();
+}
+
 void IntegrityHost::Broadcast(const std::string& report) {
   const std::shared_ptr<const MemberList> list = deps_.cluster.list();
   for (const ClusterMember& member : list->members) {
@@ -39,6 +43,10 @@ void IntegrityHost::Clear(const kv::Alarm& alarm) { deps_.alarms.Clear(alarm); }
 
 void IntegrityHost::ProposeCheck() {
   deps_.intake.ProposeInternal(RequestKind::kHashCheck, "", [](const absl::StatusOr<Applied>&) {});
+}
+
+void IntegrityHost::ContentCompared() {
+  deps_.counters.content_compared_ns = absl::ToUnixNanos(deps_.clock.Now());
 }
 
 }  // namespace pintle::server::replica

@@ -3,9 +3,12 @@
 // Threads: any. It has no state.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "server/replica/clock.h"
+#include "server/replica/counters.h"
 #include "server/replica/integrity/integrity.h"
 #include "server/replica/member_options.h"
 
@@ -22,11 +25,14 @@ class IntegrityHost final : public Integrity::Host {
  public:
   struct Dependencies {
     const MemberOptions& options;
+    const Clock& clock;
+    MemberCounters& counters;
     PeerTransport& transport;
     const kv::Store& store;
     const Cluster& cluster;
     const DiskSpace& disk_space;
     const Quota& quota;
+    const ContentCheck& content_check;
     StoreRepair& repair;
     AlarmProposer& alarms;
     RequestIntake& intake;
@@ -37,11 +43,13 @@ class IntegrityHost final : public Integrity::Host {
   std::vector<kv::Alarm> Alarms() const override;
   bool DiskIsFull() const override;
   bool QuotaKeepsAlarm() const override;
+  std::optional<ContentCheck::Progress> CheckProgress() const override;
   void Broadcast(const std::string& report) override;
   void ReportCorruption(const absl::Status& why) override;
   void Raise(const kv::Alarm& alarm) override;
   void Clear(const kv::Alarm& alarm) override;
   void ProposeCheck() override;
+  void ContentCompared() override;
 
  private:
   const Dependencies deps_;
