@@ -3,9 +3,12 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <memory>
+#include <random>
 #include <string>
 #include <vector>
 
+#include "server/etcd/http/local_call.h"
 #include "tests/etcd/harness.h"
 
 namespace pintle::server::etcd::testing {
@@ -371,6 +374,95 @@ TEST(WatchServiceTest, AChangeForManyWatchesWaitsForTheClient) {
     sent += stream.call().TakeSent().size();
   }
   EXPECT_EQ(sent, 50u);
+}
+
+using RevisionsById = std::map<int64_t, std::vector<int64_t>>;
+
+// Reads until the stream sends nothing more.
+void ReadEvents(Harness& harness, StreamClient& stream, RevisionsById& received) {
+  for (bool more = true; more;) {
+    stream.call().Drain();
+    harness.executor.Run();
+    const std::vector<std::string> sent = stream.call().TakeSent();
+    more = !sent.empty();
+    for (const std::string& bytes : sent) {
+      etcdserverpb::WatchResponse response;
+      ASSERT_TRUE(response.ParseFromString(bytes));
+      for (const auto& event : response.events())
+        received[response.watch_id()].push_back(event.kv().mod_revision());
+    }
+  }
+}
+
+TEST(WatchServiceTest, EqualWatchesGetAChangeThatCameWhileTheLastWasHalfSent) {
+  Harness harness({.watch_stream_bytes = 100'000});
+  StreamClient stream(harness, kWatch);
+  for (int i = 0; i < 3; ++i) stream.Send(R"(create_request { key: "a" })");
+  harness.member.loop.Put("a", std::string(60'000, 'x'));
+  harness.executor.Run();
+  harness.member.loop.Put("a", "during");
+  harness.executor.Run();
+  RevisionsById received;
+  ReadEvents(harness, stream, received);
+  harness.member.loop.Put("a", "after");
+  ReadEvents(harness, stream, received);
+  EXPECT_EQ(received, (RevisionsById{{0, {2, 3, 4}}, {1, {2, 3, 4}}, {2, {2, 3, 4}}}));
+}
+
+TEST(WatchServiceTest, NoOrderOfWritesWakeUpsAndReadsStopsAWatch) {
+  for (uint32_t seed = 0; seed < 50; ++seed) {
+    std::mt19937 random(seed);
+    Harness harness({.watch_stream_bytes = 70'000});
+    StreamClient stream(harness, kWatch);
+    std::vector<int64_t> starts;
+    for (int step = 0; step < 60; ++step) {
+      const uint32_t action = random() % 8;
+      if (action < 3) harness.member.loop.Put("a", std::string(action == 0 ? 40'000 : 1, 'x'));
+      if (action == 3) stream.call().Drain();
+      if (action == 4 || action == 5) harness.executor.Run();
+      if (action < 6) continue;
+      const int64_t back = static_cast<int64_t>(random() % 3);
+      starts.push_back(std::max<int64_t>(2, harness.member.loop.revision() + 1 - back));
+      stream.SendBytes(Encode(
+          FindMethod(kWatch)->input_type(),
+          absl::StrCat(R"(create_request { key: "a" start_revision: )", starts.back(), " }")));
+    }
+    harness.member.loop.Put("a", "last");
+    RevisionsById received, expected;
+    ReadEvents(harness, stream, received);
+    for (size_t id = 0; id < starts.size(); ++id) {
+      for (int64_t revision = starts[id]; revision <= harness.member.loop.revision(); ++revision)
+        expected[static_cast<int64_t>(id)].push_back(revision);
+    }
+    ASSERT_EQ(received, expected) << "seed " << seed;
+  }
+}
+
+TEST(WatchServiceTest, ProgressFollowsTheCancellationOfTheWatchThatHeldItBack) {
+  Harness harness;
+  StreamClient stream(harness, kWatch);
+  stream.Send(R"(create_request { key: "a" })");
+  stream.Send(R"(create_request { key: "b" start_revision: 9 })");
+  stream.Send("progress_request { }");
+  EXPECT_THAT(stream.Take(), SizeIs(2));
+  stream.Send("cancel_request { watch_id: 1 }");
+  EXPECT_THAT(stream.Take(), ElementsAre("header { revision: 1 } watch_id: 1 canceled: true",
+                                         "header { revision: 1 } watch_id: -1"));
+}
+
+// The progress timer of a watch on the JSON gateway asks in between, and sends no events.
+TEST(WatchServiceTest, LocalCallReportsItsDrainWhoeverAskedMeanwhile) {
+  constexpr size_t kLimit = 2 * net::Room::kDrainBytes;
+  FakeExecutor executor;
+  std::shared_ptr<LocalCall> call;
+  LocalCallOptions options;
+  options.on_message = [&call](const std::string&) { call->WantsMore(kLimit); };
+  call = std::make_shared<LocalCall>(executor, std::move(options));
+  int drains = 0;
+  call->OnDrain([&drains] { ++drains; });
+  while (call->WantsMore(kLimit)) call->Send(std::string(10'000, 'x'));
+  executor.Run();
+  EXPECT_EQ(drains, 1);
 }
 
 TEST(WatchServiceTest, CloseEndsTheSubscriptions) {

@@ -117,8 +117,11 @@ void LocalCall::OnRoom(size_t answer_bytes, absl::AnyInvocable<void()> work) {
 }
 
 bool LocalCall::WantsMore(size_t most_unsent_bytes) {
-  stopped_ = undelivered_bytes_ >= most_unsent_bytes;
-  return !stopped_ && (options_.outer == nullptr || options_.outer->WantsMore(most_unsent_bytes));
+  if (undelivered_bytes_ >= most_unsent_bytes) {
+    stopped_ = true;  // until OnDrain has run, whatever a later call returns
+    return false;
+  }
+  return options_.outer == nullptr || options_.outer->WantsMore(most_unsent_bytes);
 }
 
 // Lets go of the service's side: callbacks and handler hold this call, and would keep it for ever.

@@ -112,6 +112,7 @@ void WatchStream::Take(const etcdserverpb::WatchRequest& request) {
       break;
     case etcdserverpb::WatchRequest::kCancelRequest:
       Cancel(request.cancel_request().watch_id());
+      if (progress_asked_) Pump();  // that watch may have held it back
       break;
     case etcdserverpb::WatchRequest::kProgressRequest:
       // A stream without watches gets no answer, as in etcd.
@@ -236,7 +237,10 @@ void WatchStream::MarkReady(int64_t feed_id, Feed& feed) {
 
 void WatchStream::Woken(const std::vector<int64_t>& feeds) {
   for (const int64_t id : feeds) {
-    if (auto it = feeds_.find(id); it != feeds_.end()) MarkReady(id, it->second);
+    const auto it = feeds_.find(id);
+    if (it == feeds_.end()) continue;
+    it->second.woken = true;
+    MarkReady(id, it->second);
   }
   Pump();
 }
@@ -247,6 +251,7 @@ bool WatchStream::MaySend() {
 }
 
 void WatchStream::Pump() {
+  ReadForNext();  // first as well, or live feeds that fill the stream would starve the others
   for (int turn = 0; !ready_.empty() && MaySend(); ++turn) {
     if (turn == kBatchesPerTurn) {
       if (std::exchange(pump_posted_, true)) return;
@@ -273,6 +278,7 @@ void WatchStream::Pump() {
 bool WatchStream::PumpOne(int64_t feed_id, Feed& feed) {
   if (feed.behind) return false;  // HasRead brings it back here
   if (!feed.sending) {
+    feed.woken = false;
     if (feed.subscription->behind()) {
       feed.behind = true;
       behind_.push_back(feed_id);
@@ -323,7 +329,7 @@ bool WatchStream::Send(int64_t feed_id, Feed& feed) {
     }
     if (!call_->SendFramed(std::move(piece), count)) return false;
   }
-  const bool more = std::exchange(feed.pull_again, false) || batch.more;
+  const bool more = feed.woken || batch.more;
   feed.sending.reset();
   if (!more) ShareIfSynced(feed_id);
   return more;
@@ -354,7 +360,6 @@ void WatchStream::HasRead(int64_t feed_id, EventMessages pulled) {
   if (const auto it = feeds_.find(feed_id); it != feeds_.end()) {  // else it was cancelled
     Feed& feed = it->second;
     feed.behind = false;
-    feed.pull_again = true;
     feed.subscription->StandFor(static_cast<int64_t>(feed.watches.size()));
     feed.sending = {std::move(pulled)};
     MarkReady(feed_id, feed);

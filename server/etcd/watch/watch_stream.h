@@ -69,7 +69,9 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
     std::optional<Sending> sending;  // has not been sent to all of them
     bool ready = false;              // in ready_
     bool behind = false;  // in behind_, or being read for: its subscription is not ours to touch
-    bool pull_again = false;  // it may have been woken while it was read for
+    // Woken since the last pull began. A subscription wakes only once until it is pulled from, so
+    // this has to outlast whatever the feed is busy with.
+    bool woken = false;
   };
 
   void Close();
