@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Every watch of both APIs gets every event once and in order, and progress never goes back: on real threads, while members
-are killed and paused. PINTLE_ROUNDS repeats the faults; PINTLE_WATCH_LOAD names the load when PINTLE_BINARY is an old release."""
+are killed and paused and readers pause. PINTLE_ROUNDS repeats the faults; PINTLE_WATCH_LOAD names the load when PINTLE_BINARY
+is an old release."""
 
 import json
 import os
@@ -8,8 +9,10 @@ import random
 import signal
 import subprocess
 import tempfile
+import threading
 
 from fault_cluster import BUILD, FaultTest
+from fault_proxy import FaultProxy
 from harness import main
 from kube_watch_load import KubeWatchLoad
 
@@ -27,6 +30,24 @@ class OneIoThread(FaultTest):
         goal = revision() + count
         self.eventually(f"revision {goal}", lambda: self.settle(0.3) or revision() >= goal, 120)
 
+    def start_pausing_proxies(self):
+        """The ports of a proxy for each member. They read nothing for half of the time."""
+        proxies = [FaultProxy(port, dict) for port in self.cluster.layout["client"]]
+        done = threading.Event()
+
+        def pause_repeatedly():
+            while not done.is_set():
+                for mode in ("stall", "pass"):
+                    for proxy in proxies:
+                        proxy.set(None, mode)
+                    done.wait(random.random())
+
+        thread = threading.Thread(target=pause_repeatedly)
+        thread.start()
+        for cleanup in (*(proxy.stop for proxy in proxies), thread.join, done.set):
+            self.addCleanup(cleanup)
+        return [proxy.port for proxy in proxies]
+
     def inject_faults(self):
         self.wait_for_writes(0, 3000)
         for offset in (0, 1):  # the leader, then a follower
@@ -43,7 +64,8 @@ class OneIoThread(FaultTest):
 
     def test_watches_are_exact(self):
         output = self.enterContext(tempfile.TemporaryFile())
-        arguments = [LOAD, str(random.getrandbits(32)), *map(str, self.cluster.layout["client"])]
+        arguments = [LOAD, str(random.getrandbits(32)), *map(str, self.cluster.layout["client"]),
+                     "--", *map(str, self.start_pausing_proxies())]
         load = self.enterContext(subprocess.Popen(arguments, stdin=subprocess.PIPE, stdout=output))
         self.addCleanup(load.kill)
         kube = KubeWatchLoad(self.cluster.api_urls())
@@ -58,7 +80,7 @@ class OneIoThread(FaultTest):
         counts |= kube.check(self, changes)
         print(counts)
         for exercised in ("events", "progress", "resumed watches", "compacted watches", "KV/Txn", "Lease/LeaseRevoke",
-                          "ADDED", "MODIFIED", "DELETED", "BOOKMARK"):
+                          "events of paused readers", "ADDED", "MODIFIED", "DELETED", "BOOKMARK"):
             self.assertIn(exercised, counts)
 
 

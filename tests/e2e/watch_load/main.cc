@@ -1,11 +1,12 @@
-// e2e_watch_load SEED PORT…: writes to a new cluster on loopback and checks what its watches
-// deliver, until standard input ends. Then every watch must catch up. Violations go to standard
-// error; the last line of standard output is a JSON object of counts.
+// e2e_watch_load SEED PORT… -- PAUSING_PORT…: writes to a new cluster on loopback and checks what
+// its watches deliver, until standard input ends. Then every watch must catch up. Violations go to
+// standard error; the last line of standard output is a JSON object of counts.
 #include <unistd.h>
 
 #include <cstdlib>
 #include <deque>
 #include <iostream>
+#include <string_view>
 
 #include "net/server.h"
 #include "tests/e2e/watch_load/watchers.h"
@@ -16,9 +17,11 @@ namespace {
 
 class WatchLoad {
  public:
-  WatchLoad(net::Executor& executor, std::vector<uint16_t> ports, uint64_t seed)
-      : run_{executor, std::move(ports), std::mt19937_64(seed)} {
+  WatchLoad(net::Executor& executor, std::vector<uint16_t> ports,
+            std::vector<uint16_t> pausing_ports, uint64_t seed)
+      : run_{executor, std::move(ports), std::move(pausing_ports), std::mt19937_64(seed)} {
     streams_.push_back(ReferenceWatcher(run_));
+    for (int i = 0; i < 2; ++i) streams_.push_back(PausingWatcher(run_));
     for (int i = 0; i < 8; ++i) {
       streams_.push_back(ChurningWatcher(run_));
       streams_.push_back(BallastWatcher(run_));
@@ -67,14 +70,21 @@ class WatchLoad {
 }  // namespace pintle::tests
 
 int main(int argc, char** argv) {
-  if (argc < 3) {
-    std::cerr << "usage: e2e_watch_load SEED PORT...\n";
+  std::vector<uint16_t> ports, pausing_ports;
+  std::vector<uint16_t>* list = &ports;
+  for (int i = 2; i < argc; ++i) {
+    if (std::string_view(argv[i]) == "--") {
+      list = &pausing_ports;
+    } else {
+      list->push_back(static_cast<uint16_t>(std::stoi(argv[i])));
+    }
+  }
+  if (ports.empty() || pausing_ports.empty()) {
+    std::cerr << "usage: e2e_watch_load SEED PORT... -- PAUSING_PORT...\n";
     return 2;
   }
-  std::vector<uint16_t> ports;
-  for (int i = 2; i < argc; ++i) ports.push_back(static_cast<uint16_t>(std::stoi(argv[i])));
   pintle::net::IoThreads threads(1);
-  pintle::tests::WatchLoad load(threads.executor(0), ports, std::stoull(argv[1]));
+  pintle::tests::WatchLoad load(threads.executor(0), ports, pausing_ports, std::stoull(argv[1]));
   threads.executor(0).Post([&load] { load.Tick(); });
   while (std::getchar() != EOF) {
   }

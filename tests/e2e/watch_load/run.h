@@ -16,12 +16,16 @@
 
 namespace pintle::tests {
 
+// Some of its values are so large that a dozen copies exceed what a watch stream keeps unsent.
+inline constexpr char kLargeKey[] = "large";
+inline constexpr size_t kLargeValueBytes = 150'000;
+
 struct Run {
   int64_t Below(uint64_t bound) { return static_cast<int64_t>(random() % bound); }
   bool OneIn(uint64_t count) { return Below(count) == 0; }
 
-  std::unique_ptr<net::GrpcChannel> ConnectToAnyMember() {
-    return std::make_unique<net::GrpcChannel>(executor, "127.0.0.1", ports[Below(ports.size())]);
+  std::unique_ptr<net::GrpcChannel> ConnectToAnyOf(const std::vector<uint16_t>& among) {
+    return std::make_unique<net::GrpcChannel>(executor, "127.0.0.1", among[Below(among.size())]);
   }
 
   void Violation(const std::string& text) {
@@ -36,6 +40,7 @@ struct Run {
 
   net::Executor& executor;
   const std::vector<uint16_t> ports;
+  const std::vector<uint16_t> pausing_ports;  // proxies that stop reading now and then
   std::mt19937_64 random;
   history::WatchHistory history;
   std::map<std::string, int64_t> counts;
@@ -47,14 +52,15 @@ struct Run {
 // A bidirectional stream that moves to a random member when it breaks.
 class StreamClient {
  public:
-  StreamClient(Run& run, std::string path) : run_(run), path_(std::move(path)) {}
+  StreamClient(Run& run, std::string path, bool pauses = false)
+      : run_(run), path_(std::move(path)), ports_(pauses ? run.pausing_ports : run.ports) {}
   virtual ~StreamClient() = default;
 
   // Every few milliseconds.
   void Tick() {
     if (std::exchange(connected_, true)) return Act();
     stream_.reset();
-    channel_ = run_.ConnectToAnyMember();
+    channel_ = run_.ConnectToAnyOf(ports_);
     stream_ =
         channel_->Open(path_, {.on_message = [this](const std::string& bytes) { Receive(bytes); },
                                .on_end = [this](const absl::Status&) { Reconnect(); }});
@@ -77,6 +83,7 @@ class StreamClient {
 
  private:
   const std::string path_;
+  const std::vector<uint16_t>& ports_;
   bool connected_ = false;
   std::unique_ptr<net::GrpcChannel> channel_;
   std::unique_ptr<net::GrpcChannel::Stream> stream_;

@@ -86,7 +86,7 @@ class Ballast final : public StreamClient {
 
 class Churn final : public StreamClient {
  public:
-  explicit Churn(Run& run) : StreamClient(run, kWatchPath) {}
+  Churn(Run& run, bool pauses) : StreamClient(run, kWatchPath, pauses), pauses_(pauses) {}
 
   bool caught_up() const override {
     return std::ranges::all_of(
@@ -113,7 +113,9 @@ class Churn final : public StreamClient {
   }
 
   void Act() override {
-    if (run_.OneIn(500)) return Reconnect();
+    // Reconnecting or cancelling would hide a watch that has stopped.
+    if (pauses_ && !run_.OneIn(20)) return;
+    if (!pauses_ && run_.OneIn(500)) return Reconnect();
     if (unanswered_ >= kMaxUnanswered) return;
     if (run_.OneIn(2)) {
       WatchRequest request;
@@ -125,8 +127,8 @@ class Churn final : public StreamClient {
         if (watch.cursor > run_.acknowledged) Cancel(id, watch);
       }
     } else if (watches_.size() < kWatches) {
-      Create(RandomWatch());
-    } else {
+      Create(pauses_ ? Watch{.filter = {kLargeKey, ""}} : RandomWatch());
+    } else if (!pauses_) {
       auto& [id, watch] = *std::next(watches_.begin(), run_.Below(watches_.size()));
       Cancel(id, watch);
     }
@@ -179,7 +181,7 @@ class Churn final : public StreamClient {
       if (watch.cursor == kFromNow) watch.cursor = revision;
       return;
     }
-    run_.counts["events"] += response.events_size();
+    run_.counts[pauses_ ? "events of paused readers" : "events"] += response.events_size();
     Advance(watch, response.events().rbegin()->kv().mod_revision(),
             EventsOf(response, watch.prev_kv ? run_.compacted : INT64_MAX));
   }
@@ -212,6 +214,7 @@ class Churn final : public StreamClient {
     }
   }
 
+  const bool pauses_;
   std::map<int64_t, Watch> watches_;
   int64_t last_id_ = 0;
   int64_t newest_ = 0;  // event or progress on this stream
@@ -223,7 +226,12 @@ class Churn final : public StreamClient {
 std::unique_ptr<StreamClient> ReferenceWatcher(Run& run) {
   return std::make_unique<Reference>(run);
 }
-std::unique_ptr<StreamClient> ChurningWatcher(Run& run) { return std::make_unique<Churn>(run); }
+std::unique_ptr<StreamClient> ChurningWatcher(Run& run) {
+  return std::make_unique<Churn>(run, /*pauses=*/false);
+}
+std::unique_ptr<StreamClient> PausingWatcher(Run& run) {
+  return std::make_unique<Churn>(run, /*pauses=*/true);
+}
 std::unique_ptr<StreamClient> BallastWatcher(Run& run) { return std::make_unique<Ballast>(run); }
 
 }  // namespace pintle::tests

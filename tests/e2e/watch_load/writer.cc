@@ -25,10 +25,11 @@ void Writer::Call(const std::string& method, const google::protobuf::MessageLite
 
 void Writer::Tick() {
   if (busy_ || finished_) return;
-  if (reconnect_ || run_.OneIn(200)) channel_ = run_.ConnectToAnyMember();
+  if (reconnect_ || run_.OneIn(200)) channel_ = run_.ConnectToAnyOf(run_.ports);
   if (run_.stopping) return Put(HotKey(), 0, [this] { finished_ = true; });
   if (run_.history.revision() > run_.compacted + 600) return Compact();
   if (run_.OneIn(40)) return LargeTxn();
+  if (run_.OneIn(30)) return Put(kLargeKey, 0);
   if (run_.OneIn(2000)) return Delete("k/bulk/", "k/bulk0");  // thousands of events in a revision
   if (run_.OneIn(20)) return LeasedPut();
   if (run_.OneIn(10)) return Delete(HotKey(), "");
@@ -40,6 +41,7 @@ void Writer::Put(const std::string& key, int64_t lease, const std::function<void
   etcdserverpb::PutRequest request;
   request.set_key(key);
   request.set_value(std::to_string(run_.random()));
+  if (key == kLargeKey && run_.OneIn(4)) request.mutable_value()->resize(kLargeValueBytes, 'x');
   request.set_lease(lease);
   request.set_prev_kv(true);
   const uint64_t hash = std::hash<std::string>()(request.value());
