@@ -38,6 +38,16 @@ struct LeaseInfo {
       0;  // last checkpoint; equal to the granted one when there was none
 };
 
+// The changes that a watch wants.
+struct ChangeFilter {
+  KeyRange range;
+  bool puts = true;
+  bool deletes = true;
+
+  bool Wants(EventType type) const { return type == EventType::kPut ? puts : deletes; }
+  bool Matches(const Event& event) const { return Wants(event.type) && range.Contains(event.key); }
+};
+
 class ReadView {
  public:
   virtual ~ReadView() = default;
@@ -53,15 +63,27 @@ class ReadView {
   virtual absl::StatusOr<TxnResult> ReadOnlyTxn(const TxnRequest& request) const = 0;
 
   // Changes of keys in `range` with from <= revision.main <= revision(), in order, whole revisions
-  // only: stops after the first revision that takes the total past `max_bytes`. `next` is the first
-  // revision not looked at. Errors: ErrCompacted. Used by watchers that are behind the event
-  // window.
+  // only. It scans the records of all keys, and stops after the first revision that takes their
+  // total past `max_bytes`. `next` is the first revision not looked at. Errors: ErrCompacted.
   struct History {
     std::vector<Event> events;
     int64_t next = 0;
+    size_t skipped_bytes = 0;  // of the records of other keys
   };
   virtual absl::StatusOr<History> Events(const KeyRange& range, int64_t from,
                                          size_t max_bytes) const = 0;
+
+  // The revisions of all matching changes in [from, next), in order, from the key index. `next` is
+  // revision() + 1, or the first revision that would take their number past `limit`, which may be
+  // `from`. Reads no disk; the time grows with the keys of the range that changed since `from`.
+  // Requires from > compact_revision().
+  struct ChangeList {
+    std::vector<Revision> revisions;
+    int64_t next = 0;
+  };
+  virtual ChangeList Changes(const ChangeFilter& filter, int64_t from, size_t limit) const = 0;
+  // A change that Changes has listed. Errors: ErrCompacted, also at the compact revision itself.
+  virtual absl::StatusOr<Event> EventAt(Revision revision) const = 0;
 
   // The pair written at exactly this revision; null when compacted away. For prev_kv:
   // Event::previous.

@@ -7,10 +7,10 @@
 //
 // Every subtree knows how many of its entries are live (readable now) and how many are dirty (carry
 // something that a compaction could remove), so that counting an interval is O(log n) and walks
-// skip what they need not see.
+// skip what they need not see. For the same reason it has an upper bound of its entries' revisions.
 //
 // Entry: `std::string_view key() const`, `bool live() const`, `bool dirty() const`, `size_t bytes()
-// const`, `static void Free(void*)`.
+// const`, `static void Free(void*)`, and optionally `int64_t mod_revision() const`.
 #pragma once
 
 #include <algorithm>
@@ -34,11 +34,13 @@ struct KeyBounds {
   std::string_view first;
   std::string_view last;
   bool unbounded = true;
+  int64_t changed_since = 0;  // for Visiting::kChanged
 
   bool empty() const { return !unbounded && last <= first; }
 };
 
-enum class Visiting { kAll, kLive, kDirty };
+// kChanged: the entries with a mod_revision() >= changed_since, and others of the same leaves.
+enum class Visiting { kAll, kLive, kDirty, kChanged };
 
 template <typename Entry>
 class CowTree {
@@ -48,6 +50,7 @@ class CowTree {
 
   struct Node {
     uint64_t epoch = 0;
+    int64_t newest = 0;  // no entry below has a higher mod_revision()
     int32_t size = 0;
     bool leaf = false;
   };
@@ -68,6 +71,7 @@ class CowTree {
     if (split.right == nullptr) return;
     Inner* top = NewInner();
     top->size = 2;
+    top->newest = root_->newest;
     top->children[0] = Describe(root_, nullptr);
     top->children[1] = Describe(split.right, split.bound);
     NoteBounds(top);
@@ -85,6 +89,7 @@ class CowTree {
       Leaf* leaf = NewLeaf();
       for (Entry* entry : entries.subspan(first, std::min(kLeafFill, entries.size() - first))) {
         leaf->entries[leaf->size] = entry;
+        RaiseNewest(leaf, RevisionOf(*entry));
         leaf->prints[leaf->size] = PrintOf(entry->key());
         SetMasks(leaf, leaf->size++);
       }
@@ -173,6 +178,14 @@ class CowTree {
   static Leaf* AsLeaf(Node* node) { return static_cast<Leaf*>(node); }
   static const Inner* AsInner(const Node* node) { return static_cast<const Inner*>(node); }
   static Inner* AsInner(Node* node) { return static_cast<Inner*>(node); }
+
+  static int64_t RevisionOf([[maybe_unused]] const Entry& entry) {
+    if constexpr (requires { entry.mod_revision(); }) return entry.mod_revision();
+    return 0;
+  }
+  static void RaiseNewest(Node* node, int64_t revision) {
+    node->newest = std::max(node->newest, revision);
+  }
 
   // ---- reading
 
@@ -268,6 +281,7 @@ class CowTree {
       Inner* inner = NewInner();
       for (const Child& child : below.subspan(first, std::min(kInnerFill, below.size() - first))) {
         inner->children[inner->size++] = child;
+        RaiseNewest(inner, child.node->newest);
       }
       Separator* bound = std::exchange(inner->children[0].bound, nullptr);
       NoteBounds(inner);
@@ -307,6 +321,7 @@ class CowTree {
 
   template <Visiting kWhich, typename Visit>
   static bool WalkIn(const Node* node, const KeyBounds& bounds, bool check_first, Visit&& visit) {
+    if (kWhich == Visiting::kChanged && node->newest < bounds.changed_since) return true;
     if (node->leaf) return WalkLeaf<kWhich>(AsLeaf(node), bounds, check_first, visit);
     const Inner* inner = AsInner(node);
     const int start = check_first ? ChildFor(inner, bounds.first) : 0;
@@ -420,6 +435,7 @@ class CowTree {
   Node* PutIn(Node* node, Entry* entry, Split& split) {
     if (node->leaf) return PutInLeaf(Own(AsLeaf(node)), entry, split);
     Inner* inner = Own(AsInner(node));
+    RaiseNewest(inner, RevisionOf(*entry));
     const int at = ChildFor(inner, entry->key());
     Child& child = inner->children[at];
     Split below;
@@ -442,6 +458,7 @@ class CowTree {
 
   Node* PutInLeaf(Leaf* leaf, Entry* entry, Split& split) {
     put_change_ = {entry->live(), entry->dirty()};
+    RaiseNewest(leaf, RevisionOf(*entry));
     if (const int same = FindInLeaf(leaf, entry->key()); same >= 0) {
       put_change_.live -= (leaf->live >> same) & 1;
       put_change_.dirty -= (leaf->dirty >> same) & 1;
@@ -458,6 +475,7 @@ class CowTree {
     // Keys that arrive in order leave full leaves behind.
     const int keep = at == kLeafSize ? kLeafSize : kLeafSize / 2;
     Leaf* right = NewLeaf();
+    right->newest = leaf->newest;
     right->size = kLeafSize - keep;
     std::memcpy(right->entries, leaf->entries + keep,
                 sizeof(Entry*) * static_cast<size_t>(right->size));
@@ -480,6 +498,7 @@ class CowTree {
   void SplitInner(Inner* inner, int at, const Child& added, Split& split) {
     const int keep = at == kInnerSize ? kInnerSize - 1 : kInnerSize / 2;
     Inner* right = NewInner();
+    right->newest = inner->newest;
     for (int i = keep; i < kInnerSize; ++i) right->children[right->size++] = inner->children[i];
     inner->size = keep;
     if (at > keep) {
@@ -559,6 +578,7 @@ class CowTree {
       NoteBounds(into);
       left.node = into;
     }
+    RaiseNewest(left.node, right.node->newest);
     RetireNode(right.node);
     left = Describe(left.node, left.bound);
     RemoveChild(inner, left_at + 1);
@@ -586,6 +606,7 @@ class CowTree {
         PINTLE_CHECK(entry.key() >= first && (!bounded || entry.key() < last), "key out of bounds");
         PINTLE_CHECK(i == 0 || leaf->entries[i - 1]->key() < entry.key(), "keys out of order");
         PINTLE_CHECK(leaf->prints[i] == PrintOf(entry.key()), "hash byte");
+        PINTLE_CHECK(RevisionOf(entry) <= leaf->newest, "newest revision of a leaf");
         PINTLE_CHECK(((leaf->live >> i) & 1) == (entry.live() ? 1u : 0u), "live bit");
         PINTLE_CHECK(((leaf->dirty >> i) & 1) == (entry.dirty() ? 1u : 0u), "dirty bit");
       }
@@ -598,6 +619,7 @@ class CowTree {
       const Counts sum = Sum(child.node);
       PINTLE_CHECK(sum.live == child.counts.live && sum.dirty == child.counts.dirty, "counts");
       PINTLE_CHECK(child.node->size > 0, "empty child");
+      PINTLE_CHECK(child.node->newest <= inner->newest, "newest revision of a subtree");
       PINTLE_CHECK(i == 0 || (child.bound->key().size() >= inner->shared &&
                               inner->heads[i] == KeyHead(child.bound->key(), inner->shared)),
                    "head of a bound");

@@ -20,6 +20,7 @@
 #include "kv/mvcc/lease_table.h"
 #include "kv/mvcc/range.h"
 #include "kv/read_view.h"
+#include "kv/record/record.h"
 #include "kv/record/record_reader.h"
 #include "kv/record/value_cache.h"
 
@@ -88,6 +89,8 @@ class StoreView : public ReadView, public std::enable_shared_from_this<StoreView
   absl::StatusOr<TxnResult> ReadOnlyTxn(const TxnRequest& request) const override;
   absl::StatusOr<History> Events(const KeyRange& range, int64_t from,
                                  size_t max_bytes) const override;
+  ChangeList Changes(const ChangeFilter& filter, int64_t from, size_t limit) const override;
+  absl::StatusOr<Event> EventAt(Revision revision) const override;
   EncodedKeyValue Record(Revision revision) const override;
   absl::StatusOr<std::unique_ptr<KvHash>> StartKvHash(KvHash::Span span) const override;
   std::unique_ptr<ContentHash> StartContentHash() const override;
@@ -113,9 +116,8 @@ class StoreView : public ReadView, public std::enable_shared_from_this<StoreView
   // is damage.
   absl::Status Explain(const absl::Status& status, int64_t at) const;
   std::shared_ptr<const StoreView> PagedView(int64_t revision) const;
-  absl::StatusOr<History> EventsOfKey(const std::string& key, int64_t from, size_t max_bytes) const;
-  absl::StatusOr<History> EventsOfRange(const KeyRange& range, int64_t from,
-                                        size_t max_bytes) const;
+  absl::StatusOr<History> ScanEvents(const KeyRange& range, int64_t from, size_t max_bytes) const;
+  Event EventOf(const RecordId& id, const KeyValueView& pair, EncodedKeyValue encoded) const;
 
   const std::shared_ptr<SharedState> shared_;
   const Content content_;

@@ -1,8 +1,11 @@
-// History for watchers that are behind the event window: StoreView::Events.
+// History for watches that are behind: StoreView's Events, Changes and EventAt.
+#include <algorithm>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "kv/errors.h"
 #include "kv/mvcc/store_view.h"
@@ -11,60 +14,55 @@
 namespace pintle::kv {
 namespace {
 
-// One call looks at no more records than this, whatever they are: who asks for a rare key in a long
-// history gets control back in between (`next` says how far it came).
-constexpr int kMaxRecordsPerCall = 20'000;
-
-// Gathers whole revisions until there is enough.
-class Gatherer {
+// Of changes that come in any order, keeps the oldest whole revisions, up to `limit` changes.
+class OldestChanges {
  public:
-  Gatherer(const KeyTree::Node* root, int64_t compact_revision, int64_t last, size_t max_bytes)
-      : root_(root), compact_revision_(compact_revision), max_bytes_(max_bytes) {
-    history_.next = last + 1;
+  OldestChanges(int64_t end, size_t limit) : limit_(limit) { list_.next = end; }
+
+  // Changes from this revision on are not kept.
+  int64_t end() const { return list_.next; }
+
+  void Add(Revision revision) {
+    list_.revisions.push_back(revision);
+    if (list_.revisions.size() > 2 * limit_) Trim();
   }
 
-  // False: enough, and this record is not part of it. Called for every record, in order.
-  bool Admit(int64_t main) {
-    if (main != current_ && (bytes_ > max_bytes_ || records_ >= kMaxRecordsPerCall)) {
-      history_.next = main;
-      return false;
-    }
-    current_ = main;
-    ++records_;
-    return true;
+  ReadView::ChangeList Take() {
+    if (list_.revisions.size() > limit_) Trim();
+    std::ranges::sort(list_.revisions);
+    list_.revisions.shrink_to_fit();
+    return std::move(list_);
   }
-
-  void Add(const RecordId& id, const KeyValueView& pair, EncodedKeyValue encoded) {
-    const KeyEntry* entry = KeyTree::Find(root_, pair.key);
-    Event event{.type = id.tombstone ? EventType::kDelete : EventType::kPut,
-                .revision = id.revision,
-                .key = std::string(pair.key),
-                .kv = std::move(encoded),
-                .create_revision = pair.create_revision,
-                .previous = PreviousOf(entry, id.revision.main, compact_revision_)};
-    bytes_ += event.kv->size() + event.key.size();
-    history_.events.push_back(std::move(event));
-  }
-
-  ReadView::History Take() { return std::move(history_); }
 
  private:
-  const KeyTree::Node* root_;
-  const int64_t compact_revision_;
-  const size_t max_bytes_;
-  ReadView::History history_;
-  int64_t current_ = -1;
-  size_t bytes_ = 0;
-  int records_ = 0;
+  void Trim() {
+    const auto first_excess = list_.revisions.begin() + static_cast<ptrdiff_t>(limit_);
+    std::ranges::nth_element(list_.revisions, first_excess);
+    list_.next = first_excess->main;
+    std::erase_if(list_.revisions, [this](Revision each) { return each.main >= list_.next; });
+  }
+
+  const size_t limit_;
+  ReadView::ChangeList list_;
 };
 
 }  // namespace
 
+Event StoreView::EventOf(const RecordId& id, const KeyValueView& pair,
+                         EncodedKeyValue encoded) const {
+  const KeyEntry* entry = KeyTree::Find(content_.keys, pair.key);
+  return {.type = id.tombstone ? EventType::kDelete : EventType::kPut,
+          .revision = id.revision,
+          .key = std::string(pair.key),
+          .kv = std::move(encoded),
+          .create_revision = pair.create_revision,
+          .previous = PreviousOf(entry, id.revision.main, ReadableFrom())};
+}
+
 absl::StatusOr<ReadView::History> StoreView::Events(const KeyRange& range, int64_t from,
                                                     size_t max_bytes) const {
   if (from < ReadableFrom()) return ErrCompacted();
-  auto history = range.single() ? EventsOfKey(range.key, from, max_bytes)
-                                : EventsOfRange(range, from, max_bytes);
+  auto history = ScanEvents(range, from, max_bytes);
   // Deletion of records begins only after the new compact revision is known: unchanged now means
   // nothing is missing.
   if (from < ReadableFrom()) return ErrCompacted();
@@ -72,50 +70,80 @@ absl::StatusOr<ReadView::History> StoreView::Events(const KeyRange& range, int64
   return history;
 }
 
-absl::StatusOr<ReadView::History> StoreView::EventsOfKey(const std::string& key, int64_t from,
-                                                         size_t max_bytes) const {
-  Gatherer gatherer(content_.keys, ReadableFrom(), content_.revision, max_bytes);
-  const KeyEntry* entry = KeyTree::Find(content_.keys, key);
-  if (entry == nullptr) return gatherer.Take();
-  const std::span<const OldVersion> old = entry->past().items();
-  for (size_t i = entry->OldUpTo(from - 1); i <= old.size(); ++i) {
-    const OldVersion version = i < old.size() ? old[i] : entry->AsOld();
-    if (version.main < from) continue;
-    if (!gatherer.Admit(version.main)) break;
-    const RecordId id{{version.main, version.sub}, version.tombstone != 0};
-    auto pair = shared_->records.Get(id.revision);
-    if (!pair.ok()) return Explain(pair.status(), version.main);
-    KeyValueView view;
-    if (!ParseKeyValue(**pair, view))
-      return absl::DataLossError("stored record is not a valid key-value pair");
-    gatherer.Add(id, view, *std::move(pair));
-  }
-  return gatherer.Take();
+absl::StatusOr<ReadView::History> StoreView::ScanEvents(const KeyRange& range, int64_t from,
+                                                        size_t max_bytes) const {
+  History history{.events = {}, .next = content_.revision + 1};
+  size_t bytes = 0;
+  int64_t current = -1;
+  absl::Status damage;
+  const auto visit = [&](std::string_view key, std::string_view value) {
+    const auto id = ParseRecordKey(key);
+    KeyValueView pair;
+    if (!id.has_value() || !ParseKeyValue(value, pair)) {
+      damage = absl::DataLossError(
+          absl::StrCat("stored record ", Printable(key), " does not match its revision"));
+      return false;
+    }
+    if (std::exchange(current, id->revision.main) != id->revision.main && bytes > max_bytes) {
+      history.next = current;
+      return false;
+    }
+    bytes += key.size() + value.size();
+    if (!range.Contains(pair.key)) {
+      history.skipped_bytes += key.size() + value.size();
+      return true;
+    }
+    auto encoded = shared_->cache.Get(id->revision);
+    if (encoded == nullptr) encoded = std::make_shared<const std::string>(value);
+    history.events.push_back(EventOf(*id, pair, std::move(encoded)));
+    return true;
+  };
+  PINTLE_RETURN_IF_ERROR(
+      shared_->backend->Scan(FirstRecordKey(from), FirstRecordKey(content_.revision + 1), visit));
+  PINTLE_RETURN_IF_ERROR(damage);
+  return history;
 }
 
-absl::StatusOr<ReadView::History> StoreView::EventsOfRange(const KeyRange& range, int64_t from,
-                                                           size_t max_bytes) const {
-  Gatherer gatherer(content_.keys, ReadableFrom(), content_.revision, max_bytes);
-  absl::Status damage;
-  PINTLE_RETURN_IF_ERROR(shared_->backend->Scan(
-      FirstRecordKey(from), FirstRecordKey(content_.revision + 1),
-      [&](std::string_view key, std::string_view value) {
-        const auto id = ParseRecordKey(key);
-        KeyValueView pair;
-        if (!id.has_value() || !ParseKeyValue(value, pair)) {
-          damage = absl::DataLossError(
-              absl::StrCat("stored record ", Printable(key), " does not match its revision"));
-          return false;
-        }
-        if (!gatherer.Admit(id->revision.main)) return false;
-        if (!range.Contains(pair.key)) return true;
-        auto encoded = shared_->cache.Get(id->revision);
-        if (encoded == nullptr) encoded = std::make_shared<const std::string>(value);
-        gatherer.Add(*id, pair, std::move(encoded));
-        return true;
-      }));
-  PINTLE_RETURN_IF_ERROR(damage);
-  return gatherer.Take();
+ReadView::ChangeList StoreView::Changes(const ChangeFilter& filter, int64_t from,
+                                        size_t limit) const {
+  PINTLE_CHECK(from > content_.compact_revision, "the index is complete only above a compaction");
+  OldestChanges oldest(content_.revision + 1, limit);
+  const auto visit = [&](const KeyEntry& entry) {
+    if (entry.mod_revision() < from) return true;
+    const std::span<const OldVersion> old = entry.past().items();
+    for (size_t i = entry.OldUpTo(from - 1); i <= old.size(); ++i) {
+      const OldVersion version = i < old.size() ? old[i] : entry.AsOld();
+      if (version.main >= oldest.end()) break;
+      if (filter.Wants(version.tombstone != 0 ? EventType::kDelete : EventType::kPut))
+        oldest.Add({version.main, version.sub});
+    }
+    return oldest.end() > from;
+  };
+  if (filter.range.single()) {
+    WalkRange<Visiting::kAll>(content_.keys, filter.range, visit);
+  } else {
+    KeyBounds bounds = BoundsOf(filter.range);
+    bounds.changed_since = from;
+    KeyTree::Walk<Visiting::kChanged>(content_.keys, bounds, visit);
+  }
+  return oldest.Take();
+}
+
+absl::StatusOr<Event> StoreView::EventAt(Revision revision) const {
+  const auto read = [&]() -> absl::StatusOr<Event> {
+    PINTLE_ASSIGN_OR_RETURN(const EncodedKeyValue encoded, shared_->records.Get(revision));
+    KeyValueView pair;
+    if (!ParseKeyValue(*encoded, pair))
+      return absl::DataLossError("stored record is not a valid key-value pair");
+    return EventOf({revision, /*tombstone=*/pair.version == 0}, pair, encoded);
+  };
+  auto event = read();
+  // After the read, as in Events.
+  if (revision.main <= ReadableFrom()) return ErrCompacted();
+  if (event.ok()) return event;
+  const absl::Status status = Explain(event.status(), revision.main - 1);
+  shared_->Note(status);
+  return status;
 }
 
 }  // namespace pintle::kv

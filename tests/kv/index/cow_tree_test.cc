@@ -23,6 +23,7 @@ struct Item {
   std::string_view key() const { return name; }
   bool live() const { return number % 3 != 0; }
   bool dirty() const { return number % 5 == 0; }
+  int64_t mod_revision() const { return number; }
   size_t bytes() const { return sizeof(Item); }
   static Item* New(std::string name, int number) {
     ++entries_alive;
@@ -88,6 +89,22 @@ struct OldRoot {
   Model model;
   Pin pin;
 };
+
+TEST(CowTree, WalkOfChangesSkipsUnchangedLeaves) {
+  Reclaimer reclaimer;
+  Tree tree(reclaimer);
+  for (uint32_t i = 0; i < 20'000; ++i) tree.Put(Item::New(KeyOf(i, false), 1));
+  for (const uint32_t i : {5u, 12'345u}) tree.Put(Item::New(KeyOf(i, false), 2));
+  int visited = 0;
+  int changed = 0;
+  Tree::Walk<Visiting::kChanged>(tree.root(), {.changed_since = 2}, [&](const Item& item) {
+    ++visited;
+    changed += item.number == 2 ? 1 : 0;
+    return true;
+  });
+  EXPECT_EQ(changed, 2);
+  EXPECT_LE(visited, 2 * Tree::kLeafSize);
+}
 
 class CowTreeModel : public ::testing::TestWithParam<int> {};
 

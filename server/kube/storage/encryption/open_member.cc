@@ -61,13 +61,19 @@ class OpenView final : public kv::ReadView {
   int64_t revision() const override { return view_->revision(); }
   int64_t compact_revision() const override { return view_->compact_revision(); }
   kv::Sequence sequence() const override { return view_->sequence(); }
-  // The façade asks for none of the next three: they have the values as they are stored.
+  // The façade asks for none of the next five: they have the values as they are stored.
   absl::StatusOr<kv::TxnResult> ReadOnlyTxn(const kv::TxnRequest& request) const override {
     return view_->ReadOnlyTxn(request);
   }
   absl::StatusOr<History> Events(const kv::KeyRange& range, int64_t from,
                                  size_t max_bytes) const override {
     return view_->Events(range, from, max_bytes);
+  }
+  ChangeList Changes(const kv::ChangeFilter& filter, int64_t from, size_t limit) const override {
+    return view_->Changes(filter, from, limit);
+  }
+  absl::StatusOr<kv::Event> EventAt(kv::Revision revision) const override {
+    return view_->EventAt(revision);
   }
   absl::StatusOr<std::unique_ptr<kv::KvHash>> StartKvHash(kv::KvHash::Span span) const override {
     return view_->StartKvHash(span);
