@@ -2,19 +2,38 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <utility>
+
+#include "base/status_macros.h"
+#include "kv/errors.h"
 
 namespace pintle::watch {
 namespace {
 
 // Events of the window looked at in one piece: bounds how long the window is held.
 constexpr size_t kWindowPiece = 1024;
+// Events read one by one in a piece: each may wait for the disk.
+constexpr size_t kListedPiece = 256;
+// Reading one event by its revision costs about as much as scanning a block.
+constexpr size_t kBlockBytes = 4096;
+// For fewer changes a scan is not worth starting.
+constexpr size_t kMinScanned = 32;
+// Changes in one list, at 16 bytes each. Lists get shorter when many subscriptions are behind.
+constexpr int64_t kMinListed = 128;
+constexpr int64_t kMaxListed = 4096;
+constexpr int64_t kListedByAll = int64_t{2} << 20;
 
-}  // namespace
-
-absl::StatusOr<Missed> CatchUp(HubCore& core, const kv::KeyRange& range, int64_t from,
-                               size_t max_bytes) {
+struct Scanned {
   Missed missed;
+  size_t skipped_bytes = 0;
+};
+
+// Nothing if the window does not reach back to `from`.
+std::optional<Scanned> ScanWindow(HubCore& core, const kv::ChangeFilter& filter, int64_t from,
+                                  size_t max_bytes) {
+  Scanned scanned;
+  Missed& missed = scanned.missed;
   EventWindow::Slice slice;
   const bool in_window = core.window.With([&](const EventWindow& window) {
     if (from < window.first_revision()) return false;
@@ -22,32 +41,99 @@ absl::StatusOr<Missed> CatchUp(HubCore& core, const kv::KeyRange& range, int64_t
     missed.revision = window.revision();
     return true;
   });
-  if (in_window) {
-    missed.next = slice.next;
-    size_t bytes = 0;
-    for (size_t i = 0; i < slice.events.size(); ++i) {
-      EventRef& event = slice.events[i];
-      const int64_t revision = event->revision();
-      if (bytes > max_bytes && revision != missed.events.back()->revision()) {
-        missed.next = revision;
-        break;
-      }
-      if (!range.Contains(event->event().key)) continue;
-      bytes += event->size();
-      missed.events.push_back(std::move(event));
+  if (!in_window) return std::nullopt;
+  missed.next = slice.next;
+  size_t bytes = 0;
+  for (EventRef& event : slice.events) {
+    if (bytes > max_bytes && event->revision() != missed.events.back()->revision()) {
+      missed.next = event->revision();
+      break;
     }
-    return missed;
+    const bool wanted = filter.Matches(event->event());
+    (wanted ? bytes : scanned.skipped_bytes) += event->size();
+    if (wanted) missed.events.push_back(std::move(event));
   }
-  // Taken after the look at the window: what has left the window is readable in this view.
-  const auto view = core.views();
-  auto history = view->Events(range, from, max_bytes);
-  if (!history.ok()) return std::move(history).status();
-  for (kv::Event& event : history->events) {
-    missed.events.push_back(std::make_shared<const LoggedEvent>(std::move(event)));
+  return scanned;
+}
+
+absl::StatusOr<Scanned> ScanStore(const kv::ReadView& view, const kv::ChangeFilter& filter,
+                                  int64_t from, size_t max_bytes) {
+  PINTLE_ASSIGN_OR_RETURN(auto history, view.Events(filter.range, from, max_bytes));
+  Scanned scanned{.missed = {.events = {}, .next = history.next, .revision = view.revision()},
+                  .skipped_bytes = history.skipped_bytes};
+  for (kv::Event& event : history.events) {
+    if (filter.Wants(event.type)) {
+      scanned.missed.events.push_back(std::make_shared<const LoggedEvent>(std::move(event)));
+    } else {
+      scanned.skipped_bytes += event.kv->size();
+    }
   }
-  missed.next = history->next;
-  missed.revision = view->revision();
+  return scanned;
+}
+
+}  // namespace
+
+absl::StatusOr<Missed> CatchUp::Read(int64_t from, size_t max_bytes) {
+  const auto view = core_.views();
+  if (listed_.next > view->revision() + 1) listed_ = {};  // the store has been set back
+  if (dense_ || !CanUseIndex(*view, from)) return Scan(from, max_bytes);
+  if (from >= listed_.next) List(*view, from);
+  if (dense_) return Scan(from, max_bytes);
+  auto missed = ReadListed(*view, from, max_bytes);
+  // A compaction has overtaken the view. The window may still have the events.
+  return kv::IsCompacted(missed.status()) ? Scan(from, max_bytes) : std::move(missed);
+}
+
+// The window is ahead of the view, so only a scan of its end lets a subscription go live while
+// writes continue.
+bool CatchUp::CanUseIndex(const kv::ReadView& view, int64_t from) const {
+  if (from <= view.compact_revision() || from > view.revision()) return false;
+  return core_.window.With([from](const EventWindow& window) {
+    return from < window.first_revision() || window.CountFrom(from) > kWindowPiece;
+  });
+}
+
+void CatchUp::List(const kv::ReadView& view, int64_t from) {
+  const int64_t behind = std::max<int64_t>(1, core_.behind.load(std::memory_order_relaxed));
+  const int64_t limit = std::clamp(kListedByAll / behind, kMinListed, kMaxListed);
+  listed_ = view.Changes(filter_, from, static_cast<size_t>(limit));
+  // Revisions do not tell how far apart records are: one piece of a scan finds that out.
+  dense_ = listed_.revisions.size() >= kMinScanned || listed_.next == from;
+}
+
+absl::StatusOr<Missed> CatchUp::ReadListed(const kv::ReadView& view, int64_t from,
+                                           size_t max_bytes) const {
+  Missed missed{.events = {}, .next = listed_.next, .revision = view.revision()};
+  size_t bytes = 0;
+  auto each = std::ranges::lower_bound(listed_.revisions, from, {}, &kv::Revision::main);
+  for (; each != listed_.revisions.end(); ++each) {
+    const bool full = bytes > max_bytes || missed.events.size() >= kListedPiece;
+    if (full && each->main != missed.events.back()->revision()) {
+      missed.next = each->main;
+      break;
+    }
+    EventRef event =
+        core_.window.With([&](const EventWindow& window) { return window.Find(*each); });
+    if (event == nullptr) {
+      PINTLE_ASSIGN_OR_RETURN(kv::Event stored, view.EventAt(*each));
+      event = std::make_shared<const LoggedEvent>(std::move(stored));
+    }
+    // The store may have been replaced since the list was made: never return a foreign key.
+    if (!filter_.Matches(event->event())) return absl::DataLossError("the history has changed");
+    bytes += event->size();
+    missed.events.push_back(std::move(event));
+  }
   return missed;
+}
+
+absl::StatusOr<Missed> CatchUp::Scan(int64_t from, size_t max_bytes) {
+  std::optional<Scanned> scanned = ScanWindow(core_, filter_, from, max_bytes);
+  if (!scanned.has_value()) {
+    // The view is taken after the look at the window: what has left that is readable in it.
+    PINTLE_ASSIGN_OR_RETURN(scanned, ScanStore(*core_.views(), filter_, from, max_bytes));
+  }
+  dense_ = scanned->skipped_bytes < scanned->missed.events.size() * kBlockBytes;
+  return std::move(scanned->missed);
 }
 
 }  // namespace pintle::watch

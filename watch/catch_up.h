@@ -1,24 +1,48 @@
-// Catching up: the events that a subscription missed, from the window as far as it reaches back,
-// else from the store's history, one bounded piece per call.
+// CatchUp: reads the events that one subscription missed, a bounded piece per call.
+//
+// Its cost follows the events that it returns, not the length of the history: it asks the key index
+// which revisions changed its keys, and reads those alone. It scans only where that is cheaper, so
+// where much of the history is wanted, and where the index does not reach. Either way an event
+// comes from the window if it is there, and else from the store.
+// Owner: the subscription, while it is behind. One thread at a time.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "kv/read_view.h"
 #include "watch/hub_core.h"
 
 namespace pintle::watch {
 
 struct Missed {
-  std::vector<EventRef> events;  // in range; filters are not applied
+  std::vector<EventRef> events;  // whole revisions
   int64_t next = 0;      // first revision not looked at; the store may not have come to `from` yet
   int64_t revision = 0;  // the store's, at that moment
 };
 
-// `from`: first revision missed. Error: kv::ErrCompacted, or what reading the disk said.
-absl::StatusOr<Missed> CatchUp(HubCore& core, const kv::KeyRange& range, int64_t from,
-                               size_t max_bytes);
+class CatchUp {
+ public:
+  CatchUp(HubCore& core, kv::ChangeFilter filter) : core_(core), filter_(std::move(filter)) {}
+
+  // `from`: the first revision missed; never lower than in the call before.
+  // Errors: kv::ErrCompacted, or what reading the disk returned.
+  absl::StatusOr<Missed> Read(int64_t from, size_t max_bytes);
+
+ private:
+  bool CanUseIndex(const kv::ReadView& view, int64_t from) const;
+  void List(const kv::ReadView& view, int64_t from);
+  absl::StatusOr<Missed> ReadListed(const kv::ReadView& view, int64_t from, size_t max_bytes) const;
+  absl::StatusOr<Missed> Scan(int64_t from, size_t max_bytes);
+
+  HubCore& core_;
+  const kv::ChangeFilter filter_;
+  // Kept between calls, because making it visits every changed key of the range.
+  kv::ReadView::ChangeList listed_;
+  bool dense_ = false;  // a scan is expected to be cheaper than a read per event
+};
 
 }  // namespace pintle::watch

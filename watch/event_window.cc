@@ -55,10 +55,7 @@ EventRef EventWindow::At(Position position) const {
 
 EventWindow::Slice EventWindow::From(int64_t from, size_t max_events) const {
   Slice slice{.events = {}, .next = revision_ + 1};
-  auto it = std::lower_bound(
-      events_.begin(), events_.end(), from,
-      [](const EventRef& event, int64_t revision) { return event->revision() < revision; });
-  for (; it != events_.end(); ++it) {
+  for (auto it = LowerBound({from, 0}); it != events_.end(); ++it) {
     const int64_t revision = (*it)->revision();
     if (slice.events.size() >= max_events && revision != slice.events.back()->revision()) {
       slice.next = revision;
@@ -69,12 +66,18 @@ EventWindow::Slice EventWindow::From(int64_t from, size_t max_events) const {
   return slice;
 }
 
-kv::EncodedKeyValue EventWindow::Record(kv::Revision revision) const {
-  auto it = std::lower_bound(
-      events_.begin(), events_.end(), revision,
-      [](const EventRef& event, kv::Revision r) { return event->event().revision < r; });
-  if (it == events_.end() || (*it)->event().revision != revision) return nullptr;
-  return (*it)->event().kv;
+size_t EventWindow::CountFrom(int64_t from) const {
+  return static_cast<size_t>(events_.end() - LowerBound({from, 0}));
+}
+
+EventRef EventWindow::Find(kv::Revision revision) const {
+  const auto it = LowerBound(revision);
+  return it != events_.end() && (*it)->event().revision == revision ? *it : nullptr;
+}
+
+std::deque<EventRef>::const_iterator EventWindow::LowerBound(kv::Revision revision) const {
+  return std::ranges::lower_bound(events_, revision, {},
+                                  [](const EventRef& event) { return event->event().revision; });
 }
 
 }  // namespace pintle::watch

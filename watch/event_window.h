@@ -48,10 +48,12 @@ class EventWindow {
   };
   Slice From(int64_t from, size_t max_events) const;
 
-  // The pair written at exactly that revision, when that change is here; else null.
-  kv::EncodedKeyValue Record(kv::Revision revision) const;
+  size_t CountFrom(int64_t from) const;  // the events of revisions >= `from`
+
+  EventRef Find(kv::Revision revision) const;  // null when that change is not here
 
  private:
+  std::deque<EventRef>::const_iterator LowerBound(kv::Revision revision) const;
   void Evict(size_t max_bytes);
 
   std::deque<EventRef> events_;

@@ -72,7 +72,8 @@ class Subscription {
   virtual Batch Next(size_t max_bytes) = 0;
 
   // Next() has to fetch what was missed, and may read the disk for it: a thread that others wait
-  // for leaves that to another one.
+  // for leaves that to another one. Only Next() changes this, and the call that finds the
+  // subscription behind returns without reading.
   virtual bool behind() const = 0;
 
   // The revision R for which every matching event <= R has been returned by Next(); -1 while behind

@@ -94,10 +94,6 @@ bool Inbox::LiveAndEmpty() const {
   return state_.With([](const State& state) { return state.live && state.queue.empty(); });
 }
 
-bool Inbox::behind() const {
-  return state_.With([](const State& state) { return !state.live; });
-}
-
 void Inbox::Close() {
   state_.With([&](State& state) {
     if (std::exchange(state.closed, true)) return;

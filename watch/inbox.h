@@ -65,7 +65,6 @@ class Inbox {
   // Subscriber: true when nothing is queued (then the next Offer wakes).
   bool Settle();
   bool LiveAndEmpty() const;
-  bool behind() const;
 
   // Subscriber: wants nothing any more.
   void Close();

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "kv/errors.h"
-#include "watch/catch_up.h"
 
 namespace pintle::watch {
 namespace {
@@ -51,6 +50,7 @@ int64_t HubSubscription::Begin(Audience& audience) {
     inbox_.Close();
     return revision;
   }
+  if (start_ > 0 && start_ <= revision) BeginCatchUp();
   if (start_ == 0) start_ = revision + 1;
   through_ = std::min(revision, start_ - 1);
   if (start_ > revision) {
@@ -123,14 +123,22 @@ Batch HubSubscription::NextLive(size_t max_bytes) {
   return batch;
 }
 
+void HubSubscription::BeginCatchUp() {
+  catch_up_ = std::make_unique<CatchUp>(
+      *core_, kv::ChangeFilter{options_.range, options_.want_puts, options_.want_deletes});
+}
+
 Batch HubSubscription::NextMissed(size_t max_bytes) {
-  auto missed = CatchUp(*core_, options_.range, next_, max_bytes);
+  if (!behind()) {  // the caller may be on a thread that must not read history
+    BeginCatchUp();
+    return {.events = {}, .more = true, .error = {}};
+  }
+  auto missed = catch_up_->Read(next_, max_bytes);
   if (!missed.ok()) return End(missed.status());
   Batch batch;
   batch.revision = missed->revision;
   const int64_t compacted = core_->views()->compact_revision();
   for (const EventRef& event : missed->events) {
-    if (!Wants(event->event())) continue;
     if (absl::Status given = Deliver(event, compacted, batch); !given.ok())
       return End(std::move(given));
   }
@@ -138,6 +146,7 @@ Batch HubSubscription::NextMissed(size_t max_bytes) {
   next_ = std::max(next_, missed->next);
   through_ = std::max(through_, missed->next - 1);
   batch.more = !TryGoLive();
+  if (!batch.more) catch_up_.reset();
   return batch;
 }
 
@@ -152,6 +161,7 @@ bool HubSubscription::TryGoLive() {
 
 Batch HubSubscription::End(absl::Status status) {
   ended_ = true;
+  catch_up_.reset();
   end_status_ = std::move(status);
   compacted_ = core_->views()->compact_revision();
   inbox_.Close();
@@ -199,9 +209,9 @@ absl::Status HubSubscription::Deliver(const EventRef& event, int64_t compacted, 
   const kv::Revision previous = event->event().previous;
   if (wants_previous && !created && previous.main != 0 && event->revision() > compacted) {
     const auto record = [&](kv::Revision revision) {
-      auto recent =
-          core_->window.With([&](const EventWindow& window) { return window.Record(revision); });
-      return recent != nullptr ? recent : core_->views()->Record(revision);
+      const EventRef recent =
+          core_->window.With([&](const EventWindow& window) { return window.Find(revision); });
+      return recent != nullptr ? recent->event().kv : core_->views()->Record(revision);
     };
     auto with_prev = options_.encoded ? event->WithPrev(record)
                                       : LoggedEvent::WithPrevious{record(previous), nullptr};

@@ -7,6 +7,7 @@
 #include <memory>
 #include <vector>
 
+#include "watch/catch_up.h"
 #include "watch/hub.h"
 #include "watch/hub_core.h"
 #include "watch/inbox.h"
@@ -23,7 +24,7 @@ class HubSubscription final : public Subscription {
   int64_t Begin(Audience& audience);
 
   Batch Next(size_t max_bytes) override;
-  bool behind() const override { return !ended_ && taken_.empty() && inbox_.behind(); }
+  bool behind() const override { return catch_up_ != nullptr; }
   int64_t synced_revision() const override;
   void StandFor(int64_t watches) override;
 
@@ -40,6 +41,7 @@ class HubSubscription final : public Subscription {
   Batch EndBatch() const;
   Batch NextLive(size_t max_bytes);
   Batch NextMissed(size_t max_bytes);
+  void BeginCatchUp();
   // The events of the first items of taken_ that are still in the window.
   std::vector<EventRef> Fetch() const;
   // Goes live when nothing was missed up to now.
@@ -55,10 +57,11 @@ class HubSubscription final : public Subscription {
 
   // Subscriber's thread only.
   int64_t watches_ = 0;
-  Inbox::Queue taken_;   // out of the inbox, not yet delivered
-  int64_t next_ = 0;     // while behind: first revision to look at
-  int64_t through_ = 0;  // everything up to here has been delivered or is not wanted
-  int64_t start_ = 0;    // first revision wanted
+  std::unique_ptr<CatchUp> catch_up_;  // from noticing that it is behind until it is live
+  Inbox::Queue taken_;                 // out of the inbox, not yet delivered
+  int64_t next_ = 0;                   // while behind: first revision to look at
+  int64_t through_ = 0;                // everything up to here has been delivered or is not wanted
+  int64_t start_ = 0;                  // first revision wanted
   bool ended_ = false;
   int64_t compacted_ = 0;  // when it ended: the store may be another one when that is read
   absl::Status end_status_;
