@@ -71,6 +71,11 @@ absl::Status ErrDowngradeInProcess() {
 
 absl::Status ErrUnknownMethod() { return absl::UnknownError("etcdserver: unknown method"); }
 
+absl::Status ErrCannotCatchUp() {
+  return absl::UnavailableError(
+      "pintle: too many watches are catching up, or the member is stopping");
+}
+
 absl::Status ErrNotBuilt(std::string_view method) {
   return absl::UnimplementedError("pintle: " + std::string(method) +
                                   " is not supported by this version");

@@ -27,6 +27,7 @@ absl::Status ErrWrongDowngradeFormat();  // INVALID_ARGUMENT  …: wrong downgra
 absl::Status ErrInvalidDowngradeTarget();  // INVALID_ARGUMENT  …: invalid downgrade target version
 absl::Status ErrDowngradeInProcess();  // FAILED_PRECONDITION  …: cluster has a downgrade job …
 absl::Status ErrUnknownMethod();       // UNKNOWN  etcdserver: unknown method
+absl::Status ErrCannotCatchUp();       // UNAVAILABLE  pintle: too many watches are catching up …
 // UNIMPLEMENTED; names the method.
 absl::Status ErrNotBuilt(std::string_view method);
 

@@ -22,17 +22,22 @@
 namespace pintle::server::etcd {
 
 struct Service {
+  // A watch stream has one read waiting at most, and all streams may resume at once.
+  static constexpr size_t kMaxWaitingCatchUps = 100'000;
+
   Service(replica::LocalMember& own_member, EtcdFaceOptions face_options)
       : member(own_member),
         options(std::move(face_options)),
         passwords(std::make_unique<WorkerThreads>(options.auth.password_threads)),
-        long_reads(std::make_unique<WorkerThreads>(options.read_threads)) {}
+        long_reads(std::make_unique<WorkerThreads>(options.read_threads)),
+        catch_ups(std::make_unique<WorkerThreads>(options.read_threads, kMaxWaitingCatchUps)) {}
 
   replica::LocalMember& member;
   const EtcdFaceOptions options;
   const std::shared_ptr<FaceCounters> counters = std::make_shared<FaceCounters>();
   const std::unique_ptr<WorkerThreads> passwords;
   const std::unique_ptr<WorkerThreads> long_reads;
+  const std::unique_ptr<WorkerThreads> catch_ups;
 };
 using ServicePtr = std::shared_ptr<const Service>;
 

@@ -10,7 +10,7 @@ bool WorkerThreads::Do(net::Executor& request, absl::AnyInvocable<void()> work) 
     return true;
   }
   const std::lock_guard lock(mutex_);
-  if (stopped_ || waiting_.size() >= kMostWaiting) return false;
+  if (stopped_ || waiting_.size() >= max_waiting_) return false;
   while (static_cast<int>(threads_.size()) < threads_wanted_)
     threads_.emplace_back([this] { Run(); });
   waiting_.emplace_back([request = request.Share(), work = std::move(work)]() mutable {

@@ -1,8 +1,8 @@
-// WorkerThreads: for what takes longer than those may wait who share an I/O thread: passwords, and
-// reads of many keys.
+// WorkerThreads: for what takes longer than those may wait who share an I/O thread: passwords,
+// reads of many keys, and the history of watches.
 //
 // Owner: Service, one for each kind of work, so that none waits for the other. Threads begin with
-// the first work. Limit: kMostWaiting.
+// the first work. Limit: `max_waiting`.
 #pragma once
 
 #include <condition_variable>
@@ -22,7 +22,8 @@ class WorkerThreads {
   static constexpr size_t kMostWaiting = 1000;
 
   // 0 threads: work is done where it is given.
-  explicit WorkerThreads(int threads) : threads_wanted_(threads) {}
+  explicit WorkerThreads(int threads, size_t max_waiting = kMostWaiting)
+      : threads_wanted_(threads), max_waiting_(max_waiting) {}
   ~WorkerThreads() { Stop(); }
 
   // False: too many wait, or it has stopped; `work` is dropped.
@@ -35,6 +36,7 @@ class WorkerThreads {
   void Run();
 
   const int threads_wanted_;
+  const size_t max_waiting_;
   std::mutex mutex_;
   std::condition_variable wake_;
   std::deque<absl::AnyInvocable<void()>> waiting_;

@@ -465,6 +465,16 @@ TEST(WatchServiceTest, LocalCallReportsItsDrainWhoeverAskedMeanwhile) {
   EXPECT_EQ(drains, 1);
 }
 
+TEST(WatchServiceTest, HistoryIsNotReadOnTheStreamsThreadWhenNoWorkerTakesIt) {
+  Harness harness({.read_threads = 1});
+  harness.face.Stop();
+  harness.member.loop.Put("a", "0");
+  StreamClient stream(harness, kWatch);
+  stream.Send(R"(create_request { key: "a" start_revision: 2 })");
+  EXPECT_THAT(stream.Take(), ElementsAre(Created(0, 2)));
+  EXPECT_EQ(stream.call().status().code(), absl::StatusCode::kUnavailable);
+}
+
 TEST(WatchServiceTest, CloseEndsTheSubscriptions) {
   Harness harness;
   {

@@ -351,7 +351,8 @@ void WatchStream::ReadForNext() {
         if (const auto self = weak.lock()) self->HasRead(id, std::move(pulled));
       });
     };
-    if (!service_->long_reads->Do(call_->executor(), read)) read();  // too many wait there
+    // Never read here instead: this thread may be Raft's. The client resumes its watches.
+    if (!service_->catch_ups->Do(call_->executor(), read)) call_->Finish(ErrCannotCatchUp());
   }
 }
 

@@ -4,7 +4,7 @@
 // Watches that want the same share a subscription (a feed) once both have caught up: what a change
 // costs is then spent once, and each watch more costs little but its copy.
 //
-// Thread: the call's; what a watch has missed is read by one of Service::long_reads, so that nobody
+// Thread: the call's; what a watch has missed is read by one of Service::catch_ups, so that nobody
 // else waits for it. Lives as long as its call; ends its subscriptions when that closes.
 // Limits: kMaxWatches per stream; nothing is pulled while unsent bytes are above
 // EtcdFaceOptions::watch_stream_bytes, or the connection's part is full (net/io/room.h): a stream
