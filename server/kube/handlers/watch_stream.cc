@@ -351,7 +351,7 @@ void WatchStream::SendEvent(const watch::Delivered& delivered) {
     return SendObject(event.revision, "DELETED", pair);
   }
   // The last state is compacted away, so the client has to list again.
-  if (event.previous.main != 0) SendExpired(revision);
+  SendExpired(revision);
 }
 
 void WatchStream::SendProgress() {

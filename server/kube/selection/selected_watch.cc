@@ -31,7 +31,7 @@ bool AddNarrowed(const Matcher& matcher, const watch::Delivered& delivered, watc
   const bool existed = delivered.prev_kv != nullptr &&
                        kv::ParseKeyValue(*delivered.prev_kv, before) && !IsSealed(before.value);
   const bool created = is_put && event.create_revision == event.revision.main;
-  if (!existed && !created && event.previous.main != 0) return false;
+  if (!existed && !created) return false;
   const bool exists = is_put && kv::ParseKeyValue(*event.kv, after);
   // An undecodable value ends the watch with an error. It must not look like a deletion.
   AddTransition(event, delivered.prev_kv,

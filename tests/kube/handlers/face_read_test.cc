@@ -367,6 +367,18 @@ TEST_F(FaceTest, WatchOfCompactedHistoryExpires) {
   EXPECT_TRUE(watch->finished());
 }
 
+// The change at the compact revision can be read, but not the state before it.
+TEST_F(FaceTest, WatchExpiresWhenItNeedsTheStateBeforeTheCompactRevision) {
+  const std::string version = Version(Must(201, "POST", kMaps, ConfigMap("a")));
+  Must(200, "DELETE", std::string(kMaps) + "/a");
+  member_.loop.Compact(member_.loop.revision());
+  member_.loop.Install(member_.loop.Save());  // empties the event window
+  for (const char* selector : {"", "&labelSelector=!app"}) {
+    auto watch = Watch(std::string(kMaps) + "?watch=1&resourceVersion=" + version + selector);
+    EXPECT_THAT(Texts(watch->TakeFrames()), ElementsAre("ERROR 410")) << selector;
+  }
+}
+
 TEST_F(FaceTest, WatchSendsBookmarksAndEnds) {
   Must(201, "POST", kMaps, ConfigMap("a"));
   auto watch = Watch(std::string(kMaps) + "?watch=1&allowWatchBookmarks=true&timeoutSeconds=90");
