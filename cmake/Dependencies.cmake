@@ -32,16 +32,13 @@ pkg_check_modules(PROFILER REQUIRED IMPORTED_TARGET libprofiler)
 pkg_check_modules(TCMALLOC REQUIRED IMPORTED_TARGET libtcmalloc_minimal)
 
 # Debian's leveldb target names -lsnappy without depending on its -dev package: link the library itself.
-# It is linked statically, so that server/storage/store/leveldb_overrides.cc can replace three of its functions.
+# It is linked statically, so that server/storage/store/leveldb_overrides.cc can replace its CRC-32C.
 find_library(LEVELDB_ARCHIVE libleveldb.a REQUIRED)
 find_path(LEVELDB_INCLUDE leveldb/db.h REQUIRED)
 find_library(SNAPPY_LIBRARY snappy REQUIRED)
 add_library(pintle_leveldb INTERFACE)
 target_link_libraries(pintle_leveldb INTERFACE ${LEVELDB_ARCHIVE} ${SNAPPY_LIBRARY})
-target_link_options(pintle_leveldb INTERFACE
-  LINKER:--wrap=_ZN7leveldb7Version11UpdateStatsERKNS0_8GetStatsE
-  LINKER:--wrap=_ZN7leveldb7Version16RecordReadSampleENS_5SliceE
-  LINKER:--wrap=_ZN7leveldb6crc32c6ExtendEjPKcm)
+target_link_options(pintle_leveldb INTERFACE LINKER:--wrap=_ZN7leveldb6crc32c6ExtendEjPKcm)
 
 find_library(XXHASH_LIBRARY xxhash REQUIRED)
 find_path(XXHASH_INCLUDE xxhash.h REQUIRED)

@@ -31,6 +31,7 @@ pintle_library(pintle_kv
     record/record.cc
     record/record_reader.cc
     record/snapshot.cc
+    record/spliced_reader.cc
     record/value_cache.cc
     store.cc
     types.cc

@@ -1,12 +1,17 @@
 // Backend: ordered bytes on a disk, the only thing the store asks of storage.
 //
-// server/storage/store/leveldb_backend implements it for production, kv/memory_backend for tests
-// and the simulator. Threads: Apply() from the apply thread only; Get, Scan, NewSnapshot from any
-// thread. Durability: none is promised by Apply. After a crash the backend holds the effect of a
-// prefix of the applied batches, each whole or not at all (docs/decisions/0004); the write-ahead
-// log has the rest.
+// Records (record/record.h) are added in the order of their keys, never changed, and removed only
+// by a compaction's list of dead records. All other keys are the state, which is small and may be
+// overwritten and deleted.
+//
+// server/storage/store/segment_store.h implements it, and record/memory_backend.h for tests.
+// Threads: Apply() from one thread at a time; Get, Scan, NewSnapshot from any thread. Durability:
+// none is promised by Apply. After a crash the backend holds the effect of a prefix of the applied
+// batches, each whole or not at all; the write-ahead log has the rest.
 #pragma once
 
+#include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -19,12 +24,23 @@
 
 namespace pintle::kv {
 
+// A record that a compaction has removed from the key index.
+struct DeadRecord {
+  int64_t main = 0;
+  uint32_t sub = 0;
+  uint32_t tombstone : 1 = 0;
+  uint32_t bytes : 31 = 0;  // of its key and value
+
+  Revision revision() const { return {main, sub}; }
+};
+
 struct BackendBatch {
   struct Op {
     std::string key;
-    std::shared_ptr<const std::string> value;  // null: delete
+    std::shared_ptr<const std::string> value;  // null: delete; never of a record
   };
   std::vector<Op> ops;
+  std::shared_ptr<const std::deque<DeadRecord>> dead;  // of earlier batches, in any order; or null
   Sequence sequence;  // the newest applied position that this batch leads to; 0: it does not move
 
   void Put(std::string key, std::string value) {
@@ -49,11 +65,17 @@ class BackendReader {
   virtual absl::Status Scan(
       std::string_view first, std::string_view last,
       const std::function<bool(std::string_view key, std::string_view value)>& visit) const = 0;
+
+  // Of a frozen reader: the bytes on disk that the backend no longer needs, and that stay because
+  // of this reader. Any thread.
+  virtual uint64_t pinned_bytes() const { return 0; }
 };
 
 class Backend : public BackendReader {
  public:
-  // All of the batch or, on an error, an unknown part of it: the caller must stop the process.
+  // RESOURCE_EXHAUSTED: the batch is applied, but only in memory until a Flush finds space. After
+  // any other error an unknown part is applied, and the caller must stop the process.
+  // Get and Scan may still find the batch's dead records for a while; a later snapshot does not.
   [[nodiscard]] virtual absl::Status Apply(const BackendBatch& batch) = 0;
   // The same, of a batch that the caller needs no more.
   [[nodiscard]] virtual absl::Status TakeBatch(BackendBatch&& batch) { return Apply(batch); }

@@ -73,8 +73,14 @@ class ReloadableStore final : public Store {
 
   bool compacted() const override { return content_->compacted(); }
 
+  int64_t finished_compaction() const override { return content_->finished_compaction(); }
+  bool compaction_is_behind() const override { return content_->compaction_is_behind(); }
+
   std::shared_ptr<const BackendReader> NewSnapshot() const override {
     return content_->NewSnapshot();
+  }
+  void NewCompactedSnapshot(SnapshotDone done) override {
+    content_->NewCompactedSnapshot(std::move(done));
   }
 
   IndexSource IndexFile() const override { return content_->IndexFile(); }

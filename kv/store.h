@@ -12,7 +12,7 @@
 //     hub.Publish(events);       // watchers have them first,
 //     store.Publish();           // and only then is the revision readable.
 //
-// What survives a crash is a true prefix (docs/decisions/0004): sequence() after Open says up to
+// What survives a crash is a true prefix (kv/backend.h): sequence() after Open says up to
 // where; the log replays the rest. Limits: StoreOptions, kMaxMetaBytes. Errors: a failed backend
 // write is final; the process must stop, or the store must get another content (Reload).
 #pragma once
@@ -38,7 +38,7 @@ namespace pintle::kv {
 
 struct StoreOptions {
   size_t value_cache_bytes = size_t{88} << 20;
-  int compaction_slice = 1000;  // records deleted per CompactSlice()
+  int compaction_slice = 1000;  // versions visited per CompactSlice()
   // A reader came upon bytes that are not what the store wrote (it gets DATA_LOSS). Any thread; not
   // called for a content that has been replaced.
   std::function<void(const absl::Status&)> on_damage = [](const absl::Status&) {};
@@ -99,15 +99,25 @@ class Store {
   [[nodiscard]] virtual absl::Status Write(Sequence sequence, uint64_t term) = 0;
   virtual void Publish() = 0;
 
-  // Physical side of compaction: deletes one slice of dead records; true while there is more to do.
+  // Physical side of compaction: visits one slice of the index; true while there is more to do.
   // Called between batches. Readers are refused from the moment Compact was applied.
   virtual absl::StatusOr<bool> CompactSlice() = 0;
   // No slice is left: what is stored follows from what was applied alone, on every member alike.
   virtual bool compacted() const = 0;
+  // The revision of the last compaction that has no slice left; -1: none.
+  virtual int64_t finished_compaction() const = 0;
+  // Writes have outrun the compaction: it needs a slice before further entries are applied.
+  virtual bool compaction_is_behind() const = 0;
 
   // What is written now, frozen: for a snapshot or a content hash. Between batches. Valid as long
   // as it is held, whatever becomes of the store.
   virtual std::shared_ptr<const BackendReader> NewSnapshot() const = 0;
+  // The same without the records that the compactions applied so far remove, and so equal on every
+  // member. `done` is called at once, or by the CompactSlice that finishes those compactions. It is
+  // dropped by Reload, and if kMaxWaitingSnapshots are waiting.
+  using SnapshotDone = std::function<void(std::shared_ptr<const BackendReader>)>;
+  static constexpr size_t kMaxWaitingSnapshots = 4;
+  virtual void NewCompactedSnapshot(SnapshotDone done) = 0;
 
   // The keys of the newest view as the bytes of a file, with which the store is opened faster the
   // next time (kv/index/index_file.h). Null from a compaction's first slice to its last: the index

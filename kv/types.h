@@ -54,7 +54,7 @@ struct KeyValue {
 };
 
 // The same, as the bytes of an mvccpb.KeyValue message: encoded once, at apply, and from then on
-// the LevelDB value, the Range reply, the watch event and prev_kv are these very bytes. Immutable,
+// the stored record, the Range reply, the watch event and prev_kv are these very bytes. Immutable,
 // shared between threads.
 using EncodedKeyValue = std::shared_ptr<const std::string>;
 

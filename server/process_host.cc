@@ -7,16 +7,16 @@
 #include "server/etcd/cluster/peer_pages.h"
 #include "server/logging/logging.h"
 #include "server/page/overview.h"
-#include "server/storage/store/leveldb_backend.h"
+#include "server/storage/store/segment_store.h"
 
 namespace pintle::server {
 
 absl::StatusOr<std::unique_ptr<kv::Backend>> ProcessHost::OpenBackend(const std::string& folder) {
   PINTLE_ASSIGN_OR_RETURN(
-      std::unique_ptr<storage::LeveldbBackend> backend,
-      storage::LeveldbBackend::Open({.directory = folder,
-                                     .files = &deps_.reserve->files(),
-                                     .max_open_files = deps_.max_open_store_files}));
+      std::unique_ptr<storage::SegmentStore> backend,
+      storage::SegmentStore::Open({.directory = folder,
+                                   .files = &deps_.reserve->files(),
+                                   .max_open_files = deps_.max_open_store_files}));
   return std::unique_ptr<kv::Backend>(std::move(backend));
 }
 

@@ -1,4 +1,4 @@
-// ProcessHost: what the process provides to its member: LevelDB, the log, the peer port's pages,
+// ProcessHost: what the process provides to its member: the store, the log, the peer port's pages,
 // and the way to stop. Any thread.
 #pragma once
 

@@ -52,7 +52,7 @@ constexpr absl::Duration kAnsweredBy = absl::Milliseconds(800);
 constexpr absl::Duration kClosedBy = absl::Milliseconds(1100);
 constexpr absl::Duration kStopGrace = absl::Milliseconds(400);  // for streams that do not end
 
-// With less than that free, the disk is full: what is under way, the tables that LevelDB has yet
+// With less than that free, the disk is full: what is under way, the segment that the store has yet
 // to write and the last of the log have to find room.
 constexpr uint64_t kLeastRoomBytes = uint64_t{16} << 20;
 

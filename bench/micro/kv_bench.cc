@@ -1,6 +1,6 @@
 // The store alone: no log, no network. Keys of 64 bytes, values of 256 incompressible ones.
 //
-//   kv_bench --benchmark_filter=…      KV_BENCH_LEVELDB=<directory> puts the records on LevelDB
+//   kv_bench --benchmark_filter=…      KV_BENCH_STORE=<directory> puts the records on disk
 //   instead of into a map
 //
 // The time columns are per batch where the name says so; cpu_per_request is what it says.
@@ -19,7 +19,7 @@
 #include "kv/record/memory_backend.h"
 #include "kv/record/record.h"
 #include "kv/store.h"
-#include "server/storage/store/leveldb_backend.h"
+#include "server/storage/store/segment_store.h"
 
 namespace pintle::kv {
 namespace {
@@ -72,11 +72,11 @@ class Filled {
   }
 
   explicit Filled(int64_t size) : size_(size) {
-    if (const char* directory = std::getenv("KV_BENCH_LEVELDB")) {
+    if (const char* directory = std::getenv("KV_BENCH_STORE")) {
       std::filesystem::remove_all(directory);
-      auto leveldb = server::storage::LeveldbBackend::Open({.directory = directory});
-      PINTLE_CHECK(leveldb.ok(), leveldb.status().ToString());
-      backend_ = *std::move(leveldb);
+      auto opened = server::storage::SegmentStore::Open({.directory = directory});
+      PINTLE_CHECK(opened.ok(), opened.status().ToString());
+      backend_ = *std::move(opened);
     } else {
       backend_ = std::make_unique<MemoryBackend>();
     }
@@ -115,7 +115,7 @@ void PerRequest(benchmark::State& state, int64_t requests) {
 }
 
 // What the process holds once the store is filled: memory of a MemoryBackend included, so ask on
-// LevelDB.
+// the disk.
 void MemoryWhenFilled(benchmark::State& state) {
   Filled::Get(state.range(0));
   for (auto _ : state) benchmark::DoNotOptimize(state.range(0));

@@ -20,7 +20,7 @@
 #include "kv/store.h"
 #include "server/storage/file_system.h"
 #include "server/storage/log/wal.h"
-#include "server/storage/store/leveldb_backend.h"
+#include "server/storage/store/segment_store.h"
 
 namespace pintle::server::storage {
 namespace {
@@ -104,14 +104,14 @@ class FilledLog {
   Folder folder_;
 };
 
-std::shared_ptr<LeveldbBackend> OpenLeveldb(const Folder& folder) {
-  auto backend = LeveldbBackend::Open({.directory = folder.path()});
+std::shared_ptr<SegmentStore> OpenSegments(const Folder& folder) {
+  auto backend = SegmentStore::Open({.directory = folder.path()});
   PINTLE_CHECK(backend.ok(), backend.status().ToString());
   return *std::move(backend);
 }
 
 std::unique_ptr<kv::Store> OpenStoreIn(const Folder& folder) {
-  auto store = kv::Store::Open(OpenLeveldb(folder), {});
+  auto store = kv::Store::Open(OpenSegments(folder), {});
   PINTLE_CHECK(store.ok(), store.status().ToString());
   return *std::move(store);
 }

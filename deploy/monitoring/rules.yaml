@@ -126,7 +126,7 @@ groups:
         annotations:
           summary: The store will reach its quota within four hours.
           description: '{{ $labels.instance }}: at the growth rate of the last four hours, it will reach {{ $value }} bytes.'
-      # Pintle defragments automatically, unless a stalled backup still reads the old data.
+      # Pintle defragments automatically, unless a slow backup still reads the old data.
       - alert: etcdDatabaseHighFragmentationRatio
         expr: |
           last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*(etcd|pintle).*"}[5m])

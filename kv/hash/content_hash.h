@@ -2,8 +2,8 @@
 // checked. It finds what the hash chain cannot: bytes that changed after they were written.
 //
 // Members that applied the same entries have the same one, provided that their compactions have
-// come to an end there (Store::compacted): records, leases, the server's state and the compact
-// revision are part of it, what a member notes for itself is not.
+// come to an end there (Store::NewCompactedSnapshot): records, leases, the server's state and the
+// compact revision are part of it, what a member notes for itself is not.
 //
 //     H = h over the compact revision, and every key and value in order
 //

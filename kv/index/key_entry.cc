@@ -12,9 +12,7 @@
 namespace pintle::kv {
 
 int64_t OldVersion::bytes_with_key() const {
-  static const size_t kPut = RecordKey({}, /*tombstone=*/false).size();
-  static const size_t kTombstone = RecordKey({}, /*tombstone=*/true).size();
-  return static_cast<int64_t>((tombstone != 0 ? kTombstone : kPut) + record_bytes);
+  return static_cast<int64_t>(RecordKeyBytes(tombstone != 0) + record_bytes);
 }
 
 OldVersions* OldVersions::New(uint32_t capacity) {

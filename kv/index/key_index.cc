@@ -78,6 +78,8 @@ bool KeyIndex::Trim(const KeyEntry& entry, int64_t compact_revision, uint32_t li
       (old[gone - 1].tombstone == 0 || old[gone - 1].main >= compact_revision)) {
     --gone;
   }
+  // What stays is copied, so a long history goes in a few large steps.
+  limit = std::max(limit, entry.past().count / 8);
   const bool all = gone <= limit;
   gone = std::min(gone, limit);
   for (const OldVersion& version : old.first(gone)) drop(version);

@@ -71,7 +71,7 @@ class KeyIndex {
                    const std::function<void(const Removed&)>& removed);
 
  private:
-  // At most `limit` versions of one key; false when that was not all.
+  // At most `limit` versions of one key, or an eighth of them; false when that was not all.
   bool Trim(const KeyEntry& entry, int64_t compact_revision, uint32_t limit,
             const std::function<void(const Removed&)>& removed);
   void Retire(OldVersions* versions);

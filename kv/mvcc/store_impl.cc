@@ -13,6 +13,7 @@
 #include "kv/hash/hash_chain.h"
 #include "kv/mvcc/txn.h"
 #include "kv/record/record.h"
+#include "kv/record/spliced_reader.h"
 
 namespace pintle::kv {
 namespace {
@@ -176,6 +177,7 @@ absl::Status StoreImpl::Write(Sequence sequence, uint64_t term) {
   base::FaultPoint("kv.after_write");
   state_.batch.ops.reserve(std::min(ops, kMostOpsExpected));
   hashed_ops_ = 0;
+  if (!compacted()) compaction_.AddDebt(state_.records.size());
   state_.records.Clear();
   written_ = ended_;
   return absl::OkStatus();
@@ -212,13 +214,33 @@ absl::StatusOr<bool> StoreImpl::CompactSlice() {
   PINTLE_RETURN_IF_ERROR(state_.failure);
   PINTLE_CHECK(state_.batch.ops.empty(), "a compaction runs between batches");
   if (compacted()) return false;
-  auto more = compaction_.Run(state_, shared_->compact_revision.load());
-  if (!more.ok()) {
-    state_.Fail(more.status());
-    return more;
+  // A waiting snapshot needs what its own compaction leaves, so no walk may pass that one.
+  const int64_t target = waiting_snapshots_.empty() ? shared_->compact_revision.load()
+                                                    : waiting_snapshots_.front().compact_revision;
+  if (absl::Status status = compaction_.Run(state_, target); !status.ok()) {
+    state_.Fail(status);
+    return status;
   }
   Publish();  // readers let go of what the index has forgotten
-  return more;
+  FinishWaitingSnapshots();
+  return !compacted();
+}
+
+void StoreImpl::NewCompactedSnapshot(Store::SnapshotDone done) {
+  if (compacted()) return done(NewSnapshot());
+  if (waiting_snapshots_.size() == Store::kMaxWaitingSnapshots) return;
+  waiting_snapshots_.push_back(
+      {NewSnapshot(), state_.revision, state_.compact_revision, std::move(done)});
+}
+
+void StoreImpl::FinishWaitingSnapshots() {
+  while (!waiting_snapshots_.empty() &&
+         compaction_.FinishedUpTo(waiting_snapshots_.front().compact_revision)) {
+    WaitingSnapshot waiting = std::move(waiting_snapshots_.front());
+    waiting_snapshots_.pop_front();
+    waiting.done(std::make_shared<SplicedReader>(NewSnapshot(), waiting.revision,
+                                                 std::move(waiting.content)));
+  }
 }
 
 IndexSource StoreImpl::IndexFile() const {

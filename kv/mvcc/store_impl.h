@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -45,10 +46,21 @@ class StoreImpl {
   absl::StatusOr<bool> CompactSlice();
   uint64_t compacted_records() const { return compaction_.deleted_records(); }
   bool compacted() const { return compaction_.FinishedUpTo(state_.compact_revision); }
+  int64_t finished_compaction() const { return compaction_.finished(); }
+  bool compaction_is_behind() const { return compaction_.behind(); }
   std::shared_ptr<const BackendReader> NewSnapshot() const;
+  void NewCompactedSnapshot(Store::SnapshotDone done);
   IndexSource IndexFile() const;
 
  private:
+  struct WaitingSnapshot {
+    std::shared_ptr<const BackendReader> content;
+    int64_t revision = 0;
+    int64_t compact_revision = 0;
+    Store::SnapshotDone done;
+  };
+
+  void FinishWaitingSnapshots();
   absl::Status LoadMeta(BackendBatch& first);
   absl::Status Check(const auth::Caller& caller, const Command& command) const;
   absl::StatusOr<CommandResult> Execute(const PutRequest& request, WriteTxn& txn);
@@ -69,6 +81,7 @@ class StoreImpl {
   StoredState ended_;      // as of the last EndEntry
   size_t hashed_ops_ = 0;  // of the batch: part of ended_.hash
   Compaction compaction_;
+  std::deque<WaitingSnapshot> waiting_snapshots_;  // the oldest first
 };
 
 }  // namespace pintle::kv

@@ -178,7 +178,7 @@ absl::Status StoreImpl::LoadMeta(BackendBatch& first) {
   shared_->opened_sequence = written_.sequence;
   state_.revision = written_.revision;
   state_.compact_revision = scheduled.value_or(-1);
-  compaction_.Resume(finished.value_or(-1), state_.compact_revision);
+  compaction_.Resume(finished.value_or(-1));
   PINTLE_RETURN_IF_ERROR(backend_->Scan(ServerKey(""), EndOfServerKeys(),
                                         [&](std::string_view key, std::string_view value) {
                                           state_.server.emplace(key.substr(1), value);

@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "kv/record/record.h"
 
 namespace pintle::kv {
@@ -19,6 +18,9 @@ absl::Status MemoryBackend::Apply(const BackendBatch& batch) {
         (*map)[op.key] = op.value;
       }
     }
+    if (batch.dead == nullptr) return;
+    for (const DeadRecord& dead : *batch.dead)
+      map->erase(RecordKey(dead.revision(), dead.tombstone != 0));
   });
   if (batch.sequence) sequence_.With([&](Sequence& sequence) { sequence = batch.sequence; });
   return absl::OkStatus();
@@ -33,7 +35,7 @@ absl::StatusOr<std::string> MemoryBackend::Get(std::string_view key) const {
     auto it = map->find(key);
     return it == map->end() ? nullptr : it->second;
   });
-  if (value == nullptr) return absl::NotFoundError(absl::StrCat("key not found: ", Printable(key)));
+  if (value == nullptr) return KeyNotFound(key);
   return *value;
 }
 

@@ -1,4 +1,4 @@
-// MemoryBackend: a Backend that keeps everything in a sorted map. For tests and the simulator; safe
+// MemoryBackend: a Backend that keeps everything in a sorted map. For tests; safe
 // from any thread. The map is copied when something changes while a snapshot or a clone shares it.
 #pragma once
 

@@ -1,5 +1,6 @@
 #include "kv/record/record.h"
 
+#include <algorithm>
 #include <cstring>
 
 #include "absl/strings/escaping.h"
@@ -8,9 +9,6 @@
 namespace pintle::kv {
 namespace {
 
-// Records come first: everything else is rewritten now and then, and a table file that holds both
-// then spans from its newest record to the end, and not from the beginning over every record there
-// is.
 constexpr char kRecordPrefix = 'k';
 constexpr char kLeasePrefix = 'l';
 constexpr char kMetaPrefix = 'm';
@@ -47,6 +45,12 @@ std::optional<RecordId> ParseRecordKey(std::string_view key) {
   reader.TakeBigEndian64(main);
   reader.TakeBigEndian64(sub);
   return RecordId{{static_cast<int64_t>(main), static_cast<int64_t>(sub)}, key.size() == 18};
+}
+
+std::vector<DeadRecord> SortedDeadRecords(const std::deque<DeadRecord>& dead) {
+  std::vector<DeadRecord> sorted(dead.begin(), dead.end());
+  std::ranges::sort(sorted, {}, [](const DeadRecord& record) { return record.revision(); });
+  return sorted;
 }
 
 std::string LeaseKey(LeaseId id) {
@@ -137,6 +141,10 @@ std::optional<int64_t> ParseNumber(std::string_view value) {
   uint64_t number = 0;
   if (!reader.TakeFixed64(number) || !reader.empty()) return std::nullopt;
   return static_cast<int64_t>(number);
+}
+
+absl::Status KeyNotFound(std::string_view key) {
+  return absl::NotFoundError("key not found: " + Printable(key));
 }
 
 std::string Printable(std::string_view key) { return absl::CHexEscape({key.data(), key.size()}); }

@@ -2,11 +2,16 @@
 // specification; a golden test holds both to it.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "absl/status/status.h"
+#include "kv/backend.h"
 #include "kv/types.h"
 
 namespace pintle::kv {
@@ -17,6 +22,7 @@ inline constexpr uint64_t kRecordFormatVersion1 = 1;
 
 // Records: 'k' + big-endian main + big-endian sub, and 't' behind it for a tombstone.
 std::string RecordKey(Revision revision, bool tombstone);
+constexpr size_t RecordKeyBytes(bool tombstone) { return tombstone ? 18 : 17; }
 // The first key that a record of `main` or a later one can have.
 std::string FirstRecordKey(int64_t main);
 struct RecordId {
@@ -24,6 +30,10 @@ struct RecordId {
   bool tombstone = false;
 };
 std::optional<RecordId> ParseRecordKey(std::string_view key);
+// By revision.
+std::vector<DeadRecord> SortedDeadRecords(const std::deque<DeadRecord>& dead);
+// Every key from here on belongs to the state, and every key before it to a record.
+inline constexpr std::string_view kFirstStateKey = "l";
 
 // Leases: 'l' + big-endian id; ttl and remaining ttl as leasepb.Lease writes them.
 struct StoredLease {
@@ -60,6 +70,9 @@ std::string EncodeState(const StoredState& state);
 std::optional<StoredState> ParseState(std::string_view value);
 std::string EncodeNumber(int64_t number);
 std::optional<int64_t> ParseNumber(std::string_view value);
+
+// What a backend returns for a key that it does not have.
+absl::Status KeyNotFound(std::string_view key);
 
 // For messages about damage: the key in printable form.
 std::string Printable(std::string_view key);

@@ -56,6 +56,7 @@ class PendingRecords : public RecordReader {
   void Outdate(Revision revision, size_t bytes) { cache_.Outdate(revision, bytes); }
   // The batch is in the backend.
   void Clear() { pending_.clear(); }
+  size_t size() const { return pending_.size(); }
 
   // Reading it needs no disk.
   bool Holds(Revision revision) const { return InMemory(revision) != nullptr; }

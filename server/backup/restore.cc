@@ -11,7 +11,7 @@
 #include "server/backup/store_filler.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/set_aside.h"
-#include "server/storage/store/leveldb_backend.h"
+#include "server/storage/store/segment_store.h"
 
 namespace pintle::server::backup {
 namespace {
@@ -50,8 +50,8 @@ absl::StatusOr<Restored> MakeDataDir(storage::FileSystem& files, const std::stri
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<storage::DataDir> dir,
                           ClaimFor(files, path, wal_dir, options));
   PINTLE_ASSIGN_OR_RETURN(
-      const std::unique_ptr<storage::LeveldbBackend> backend,
-      storage::LeveldbBackend::Open({.directory = dir->store_folder(), .files = &files}));
+      const std::unique_ptr<storage::SegmentStore> backend,
+      storage::SegmentStore::Open({.directory = dir->store_folder(), .files = &files}));
   const StoreBeginning beginning{.position = kFirst,
                                  .conf_state = ConfStateOf(options),
                                  .members = options.members,

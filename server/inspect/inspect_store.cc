@@ -14,7 +14,7 @@
 #include "server/inspect/overlay_file_system.h"
 #include "server/inspect/printable.h"
 #include "server/storage/data_dir.h"
-#include "server/storage/store/leveldb_backend.h"
+#include "server/storage/store/segment_store.h"
 
 namespace pintle::server::inspect {
 namespace {
@@ -104,12 +104,12 @@ absl::StatusOr<bool> InspectStore(storage::FileSystem& files, const std::string&
   bool intact = true;
   PINTLE_ASSIGN_OR_RETURN(const std::string folder, FindStore(files, path, out, intact));
   PINTLE_RETURN_IF_ERROR(files.List(folder).status());
-  if (!files.Exists(folder + "/CURRENT")) {
-    out << "store " << folder << ": not a store, or CORRUPT: no CURRENT file\n";
+  if (!files.Exists(folder + "/" + storage::Manifest::kFileName)) {
+    out << "store " << folder << ": not a store, or CORRUPT: no manifest\n";
     return false;
   }
   OverlayFileSystem overlay(files);
-  auto backend = storage::LeveldbBackend::Open(
+  auto backend = storage::SegmentStore::Open(
       {.directory = folder, .files = &overlay, .flush_on_close = false});
   if (!backend.ok()) {
     out << "store " << folder << ": CORRUPT: " << backend.status().ToString() << "\n";

@@ -72,6 +72,7 @@ pintle_sources(pintle_member
     space/defragmenter.cc
     space/deletion_size.cc
     space/disk_space.cc
+    space/frozen_readers.cc
     space/quota.cc
     space/room_watch.cc
     space/space_control.cc

@@ -101,7 +101,6 @@ struct MemberCounters {
   base::Histogram<14> compactions_ms{100, 2};
   std::atomic<int64_t> compaction_ended_ns{0};  // by the member's clock; 0: none has
   base::Counter compacted_records;
-  base::Counter compacted_bytes;
   std::atomic<bool> installing{false};  // a snapshot that has come
   // The replica thread.
   base::Counter leases_expired;

@@ -27,7 +27,6 @@ absl::Status Member::Start(const Recovered& recovered) {
   const ThreadRole::Scope role(kApplyThread);
   const raft::RestoredState& state = recovered.raft_state;
   files_.store->Attach(store_writer_, repair_);
-  defragmenter_.EstimateGarbage(files_.store->write_queue()->table_bytes(), store_.size_bytes());
   reads_.Applied(state.applied_index);
   PINTLE_RETURN_IF_ERROR(peers_.Start(!driver_.replica().node().conf_state().voters.empty()));
   // The commit index on disk lags. This member may have enforced a later change of permissions.

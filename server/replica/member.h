@@ -54,6 +54,7 @@
 #include "server/replica/space/defragment_scheduler.h"
 #include "server/replica/space/defragmenter.h"
 #include "server/replica/space/disk_space.h"
+#include "server/replica/space/frozen_readers.h"
 #include "server/replica/space/quota.h"
 #include "server/replica/space/space_control.h"
 #include "server/replica/store/store_freezer.h"
@@ -171,6 +172,7 @@ class Member final : public LocalMember {
   AutoCompactor auto_compactor_;
   Defragmenter defragmenter_;
   DefragmentScheduler defragment_;
+  FrozenReaders frozen_readers_;
   Integrity integrity_;
   ContentCheck content_check_;
   KvHashes kv_hashes_;

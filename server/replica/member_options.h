@@ -62,8 +62,6 @@ struct MemberOptions {
   AutoCompactor::Options auto_compaction;
   // How often the leader has everybody's content checked (content_check.h).
   absl::Duration content_check_interval = absl::InfiniteDuration();
-  // A store that found no room is opened again when there is this much.
-  uint64_t room_to_go_on_bytes = uint64_t{8} << 20;
   // With less free the disk counts as full, before anything fails (room_watch.h). 0: free space is
   // not watched, and the log is not trimmed to gain any.
   uint64_t least_room_bytes = 0;

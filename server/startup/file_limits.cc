@@ -10,7 +10,7 @@ namespace {
 constexpr uint64_t kForPeers = 128;   // as many as they may open to us, and we to them
 constexpr uint64_t kForTheRest = 64;  // log, locks, listeners, threads' own
 constexpr uint64_t kStores = 2;       // a new one is made beside the old one
-constexpr uint64_t kFewestTables = 74, kMostTables = 1000;  // LevelDB's own bounds
+constexpr uint64_t kFewestTables = 74, kMostTables = 1000;  // open segments of a store
 constexpr uint64_t kFewestConnections = 16, kMostConnections = INT32_MAX;
 
 }  // namespace

@@ -6,7 +6,7 @@
 #include "kv/record/record.h"
 #include "server/inspect/overlay_file_system.h"
 #include "server/storage/data_dir.h"
-#include "server/storage/store/leveldb_backend.h"
+#include "server/storage/store/segment_store.h"
 
 namespace pintle::server {
 
@@ -17,9 +17,9 @@ std::map<std::string_view, std::string> ReadStoredMeta(storage::FileSystem& file
   const std::string store = data_dir + "/member/store";
   const uint64_t number = storage::ParsePointer(files.ReadWhole(store).value_or("")).value_or(1);
   const auto backend =
-      storage::LeveldbBackend::Open({.directory = absl::StrFormat("%s-%d", store, number),
-                                     .files = &read_only,
-                                     .flush_on_close = false});
+      storage::SegmentStore::Open({.directory = absl::StrFormat("%s-%d", store, number),
+                                   .files = &read_only,
+                                   .flush_on_close = false});
   std::map<std::string_view, std::string> found;
   if (!backend.ok()) return found;
   for (const std::string_view name : names) {

@@ -15,11 +15,16 @@ pintle_sources(pintle_member
     log/wal_witness.cc
     peer_notes.cc
     posix_file_system.cc
-    store/leveldb_backend.cc
-    store/leveldb_env.cc
-    store/leveldb_files.cc
-    store/leveldb_manifest.cc
+    store/dead_set.cc
     store/leveldb_overrides.cc
-    store/leveldb_state.cc
-    store/leveldb_tables.cc
+    store/manifest.cc
+    store/manifest_format.cc
+    store/record_buffer.cc
+    store/rewrite_plan.cc
+    store/segment_files.cc
+    store/segment_store.cc
+    store/segment_store_disk.cc
+    store/segment_writer.cc
+    store/state_table.cc
+    store/store_contents.cc
     store/write_behind.cc)

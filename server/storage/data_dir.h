@@ -8,7 +8,7 @@
 //   <data-dir>/member/peers           who the others are, and where (peer_notes.h)
 //   <data-dir>/member/forced          there after --force-new-cluster
 //   (server/replica/recovery) <data-dir>/member/store           names the store that counts
-//   <data-dir>/member/store-<n>/      LevelDB (leveldb_backend.h)
+//   <data-dir>/member/store-<n>/      the store (store/segment_store.h)
 //
 // Layout in bytes: docs/formats/data-dir.md. A new store is built beside the old one in a folder of
 // its own; one rename makes it count (UseStore), so that a crash leaves the old one or the new one.

@@ -28,4 +28,9 @@ bool DieUnlessOk(const absl::Status& status, std::string_view action) {
   return false;
 }
 
+absl::Status DieUnlessOkOrFull(absl::Status status, std::string_view action) {
+  if (!absl::IsResourceExhausted(status)) DieUnlessOk(status, action);
+  return status;
+}
+
 }  // namespace pintle::server::storage

@@ -24,5 +24,7 @@ void Fatal(std::string_view text);
 
 // Whether it was OK; else Fatal("<action> failed, stopping: <message>").
 bool DieUnlessOk(const absl::Status& status, std::string_view action);
+// The same, but a full disk is not fatal either. Returns `status`.
+absl::Status DieUnlessOkOrFull(absl::Status status, std::string_view action);
 
 }  // namespace pintle::server::storage

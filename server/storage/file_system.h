@@ -1,9 +1,9 @@
-// FileSystem: the only door to a disk, for the log, the data-dir, snapshots and LevelDB alike.
+// FileSystem: the only door to a disk, for the log, the data-dir, snapshots and the store alike.
 // Production has one implementation (MakePosixFileSystem); tests and the simulator replace it with
 // disks that forget, tear, lie and fill up.
 //
 // Threads: FileSystem and FileLock from any. A File belongs to one thread at a time, except that
-// ReadAt may be called from several at once while nobody writes (LevelDB's tables).
+// ReadAt may be called from several at once while nobody writes (the store's segments).
 // Limits: paths are made of '/' and names; relative ones are relative to the process's folder.
 //
 // Errors, the same for every call (the text has the path and the system's words):

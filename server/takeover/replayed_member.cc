@@ -8,7 +8,7 @@
 #include "base/status_macros.h"
 #include "server/inspect/overlay_file_system.h"
 #include "server/replica/replica_node.h"
-#include "server/storage/store/leveldb_backend.h"
+#include "server/storage/store/segment_store.h"
 
 namespace pintle::server::takeover {
 
@@ -22,8 +22,8 @@ class ReplayedMember::Isolation final : public replica::MemberHost, public repli
   }
 
   absl::StatusOr<std::unique_ptr<kv::Backend>> OpenBackend(const std::string& folder) override {
-    PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<storage::LeveldbBackend> backend,
-                            storage::LeveldbBackend::Open(
+    PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<storage::SegmentStore> backend,
+                            storage::SegmentStore::Open(
                                 {.directory = folder, .files = &files_, .flush_on_close = false}));
     return std::unique_ptr<kv::Backend>(std::move(backend));
   }

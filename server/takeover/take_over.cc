@@ -11,7 +11,7 @@
 #include "raft/membership.h"
 #include "server/backup/store_filler.h"
 #include "server/storage/log/wal.h"
-#include "server/storage/store/leveldb_backend.h"
+#include "server/storage/store/segment_store.h"
 #include "server/takeover/etcd_entry.h"
 #include "server/takeover/origin.h"
 
@@ -85,8 +85,8 @@ absl::StatusOr<backup::Restored> MakeDataDir(storage::FileSystem& files, const P
   PINTLE_RETURN_IF_ERROR(FillLog(*wal, member));
   base::FaultPoint("takeover.log_made");
   PINTLE_ASSIGN_OR_RETURN(
-      const std::unique_ptr<storage::LeveldbBackend> backend,
-      storage::LeveldbBackend::Open({.directory = dir->store_folder(), .files = &files}));
+      const std::unique_ptr<storage::SegmentStore> backend,
+      storage::SegmentStore::Open({.directory = dir->store_folder(), .files = &files}));
   return backup::FillStore(*backend, *member.database,
                            {.position = member.position,
                             .conf_state = member.conf_state,

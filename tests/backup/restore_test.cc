@@ -24,7 +24,7 @@
 #include "server/backup/status_text.h"
 #include "server/replica/membership/member_list.h"
 #include "server/storage/log/wal.h"
-#include "server/storage/store/leveldb_backend.h"
+#include "server/storage/store/segment_store.h"
 #include "tests/storage/memory_file_system.h"
 
 namespace pintle::server::backup {
@@ -155,7 +155,7 @@ class RestoreTest : public testing::Test {
     return Restore(*files_, **snapshot, options, kSilent);
   }
   std::shared_ptr<kv::Backend> OpenStore(const RestoreOptions& options) {
-    return *storage::LeveldbBackend::Open({.directory = options.data_dir + "/member/store-1"});
+    return *storage::SegmentStore::Open({.directory = options.data_dir + "/member/store-1"});
   }
 
   const std::unique_ptr<storage::FileSystem> files_ = storage::MakePosixFileSystem();

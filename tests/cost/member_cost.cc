@@ -19,7 +19,7 @@
 #include "base/check.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/replica/member.h"
-#include "server/storage/store/leveldb_backend.h"
+#include "server/storage/store/segment_store.h"
 #include "tests/replica/virtual_member.h"
 
 namespace {
@@ -61,10 +61,8 @@ class Bench {
     options.wal.prepare_inline = true;
     host_.open_backend =
         [this](const std::string& folder) -> absl::StatusOr<std::unique_ptr<kv::Backend>> {
-      auto opened = storage::LeveldbBackend::Open({.directory = folder,
-                                                   .files = disk_.get(),
-                                                   .flush_on_close = false,
-                                                   .wait_for_background = true});
+      auto opened = storage::SegmentStore::Open(
+          {.directory = folder, .files = disk_.get(), .flush_on_close = false});
       if (!opened.ok()) return opened.status();
       return *std::move(opened);
     };

@@ -1,39 +1,43 @@
 // e2e_rewrite_value STORE KEY VALUE: changes the newest stored value of a key in the files of a
 // stopped member, as a disk that lies would, but with checksums that are right: nothing but a
 // comparison with the other members can find it. STORE: <data-dir>/member/store-<n>.
+#include <filesystem>
 #include <iostream>
 #include <string>
 #include <string_view>
 
+#include "base/status_macros.h"
 #include "kv/record/record.h"
 #include "kv/types.h"
-#include "server/storage/store/leveldb_backend.h"
+#include "server/storage/store/segment_store.h"
 
 namespace {
 
 using pintle::kv::KeyValueView;
+using pintle::server::storage::SegmentStore;
 
-absl::Status Rewrite(pintle::kv::Backend& store, std::string_view key, std::string_view value) {
-  std::string record;
-  std::string pair_bytes;
-  absl::Status scanned = store.Scan(pintle::kv::FirstRecordKey(0), pintle::kv::FirstLeaseKey(),
-                                    [&](std::string_view at, std::string_view bytes) {
-                                      KeyValueView pair;
-                                      if (!pintle::kv::ParseKeyValue(bytes, pair)) return true;
-                                      if (pair.key != key) return true;
-                                      record = at;
-                                      pair_bytes = bytes;
-                                      return true;
-                                    });
-  if (!scanned.ok()) return scanned;
-  if (record.empty()) return absl::NotFoundError("no such key");
+// Segments are immutable, so the whole store is written again.
+absl::Status Rewrite(const std::string& directory, std::string_view key, std::string_view value) {
+  PINTLE_ASSIGN_OR_RETURN(auto store, SegmentStore::Open({.directory = directory}));
+  pintle::kv::BackendBatch all{.sequence = store->durable_sequence()};
+  size_t newest = SIZE_MAX;
+  PINTLE_RETURN_IF_ERROR(store->Scan("", "~", [&](std::string_view at, std::string_view bytes) {
+    KeyValueView pair;
+    if (pintle::kv::ParseRecordKey(at) && pintle::kv::ParseKeyValue(bytes, pair) && pair.key == key)
+      newest = all.ops.size();
+    all.Put(std::string(at), std::string(bytes));
+    return true;
+  }));
+  if (newest == SIZE_MAX) return absl::NotFoundError("no such key");
   KeyValueView pair;
-  if (!pintle::kv::ParseKeyValue(pair_bytes, pair)) return absl::DataLossError("not a pair");
+  pintle::kv::ParseKeyValue(*all.ops[newest].value, pair);
   pair.value = value;
-  pintle::kv::BackendBatch batch;
-  batch.Put(record, pintle::kv::EncodeKeyValue(pair));
-  if (absl::Status applied = store.Apply(batch); !applied.ok()) return applied;
-  return store.Flush();
+  all.ops[newest].value = std::make_shared<const std::string>(pintle::kv::EncodeKeyValue(pair));
+  store.reset();
+  std::filesystem::remove_all(directory);
+  PINTLE_ASSIGN_OR_RETURN(store, SegmentStore::Open({.directory = directory}));
+  PINTLE_RETURN_IF_ERROR(store->Apply(all));
+  return store->Flush();
 }
 
 }  // namespace
@@ -43,9 +47,7 @@ int main(int argc, char** argv) {
     std::cerr << "usage: e2e_rewrite_value STORE KEY VALUE\n";
     return 2;
   }
-  auto store = pintle::server::storage::LeveldbBackend::Open({.directory = argv[1]});
-  const absl::Status status =
-      store.ok() ? Rewrite(**store, argv[2], argv[3]) : absl::Status(store.status());
+  const absl::Status status = Rewrite(argv[1], argv[2], argv[3]);
   if (status.ok()) return 0;
   std::cerr << status << "\n";
   return 1;

@@ -81,7 +81,7 @@ class SnapshotFaultTest(FaultTest):
         self.write_much()
         victim = (self.leader() + 1) % 3
         self.cluster.members[victim].stop(15)
-        for path in self.member_files(victim, "store-*/CURRENT"):
+        for path in self.member_files(victim, "store-*/manifest"):
             os.remove(path)
         self.restart(victim)
         self.expect_snapshot(victim)

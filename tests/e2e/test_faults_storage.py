@@ -86,11 +86,11 @@ class StorageFaultTest(FaultTest):
                     flip_bit(table, int(os.path.getsize(table) * part))
         self.damaged(damage, stop=15)
 
-    def test_a_store_without_current(self):
-        self.damaged(lambda i: [os.remove(p) for p in self.files(i, "store-*/CURRENT")], stop=15)
+    def test_a_damaged_manifest(self):
+        self.damaged(lambda i: [flip_bit(p, os.path.getsize(p) - 20) for p in self.files(i, "store-*/manifest")], stop=15)
 
     def test_a_store_without_manifest(self):
-        self.damaged(lambda i: [os.remove(p) for p in self.files(i, "store-*/MANIFEST*")], stop=15)
+        self.damaged(lambda i: [os.remove(p) for p in self.files(i, "store-*/manifest")], stop=15)
 
     def test_a_store_without_tables(self):
         self.damaged(lambda i: [os.remove(p) for p in self.files(i, "store-*/*.ldb")], stop=15)

@@ -269,7 +269,7 @@ class Metrics(ClusterTest):
         def on_disk():
             return sum(os.path.getsize(os.path.join(member, store, name)) for store in os.listdir(member)
                        if store.startswith("store-") for name in os.listdir(os.path.join(member, store)))
-        # LevelDB may write a table between the two looks.
+        # The store may write a segment between the two looks.
         self.eventually("the same size", lambda: read(self.page(1))["pintle_store_disk_bytes"] == on_disk() > 0)
 
     def test_a_failed_call_is_counted_by_its_code(self):

@@ -55,6 +55,8 @@ class History {
   absl::Status Learn(const std::string& source, int64_t revision,
                      const std::vector<Change>& changes);
   int64_t last_revision() const { return static_cast<int64_t>(truth_.size()) + 1; }
+  // Of a revision from 2 to last_revision().
+  const std::vector<Change>& ChangesAt(int64_t revision) const { return truth_[revision - 2]; }
   // The pair at that revision, which must have been learned.
   std::optional<Pair> At(const std::string& key, int64_t revision) const;
 

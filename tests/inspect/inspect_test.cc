@@ -17,7 +17,7 @@
 #include "server/backup/sha256.h"
 #include "server/storage/data_dir.h"
 #include "server/storage/log/wal.h"
-#include "server/storage/store/leveldb_backend.h"
+#include "server/storage/store/segment_store.h"
 #include "tests/storage/memory_file_system.h"
 
 namespace pintle::server::inspect {
@@ -61,8 +61,7 @@ class InspectTest : public ::testing::Test {
   }
 
   void WriteStore(const storage::DataDir& dir) {
-    auto backend =
-        storage::LeveldbBackend::Open({.directory = dir.store_folder(), .files = &files_});
+    auto backend = storage::SegmentStore::Open({.directory = dir.store_folder(), .files = &files_});
     ASSERT_TRUE(backend.ok()) << backend.status();
     auto store = kv::Store::Open(**backend, {});
     ASSERT_TRUE(store.ok()) << store.status();
@@ -174,8 +173,8 @@ TEST_F(InspectTest, SaysThatTheStoreIsDamaged) {
     files_.Plant(path, bytes);
   }
   EXPECT_THAT(Store(false), HasSubstr("CORRUPT"));
-  ASSERT_TRUE(files_.Remove("/data/member/store-1/CURRENT").ok());
-  EXPECT_THAT(Store(false), HasSubstr("no CURRENT"));
+  ASSERT_TRUE(files_.Remove("/data/member/store-1/manifest").ok());
+  EXPECT_THAT(Store(false), HasSubstr("no manifest"));
 }
 
 TEST_F(InspectTest, ChangesNothing) {

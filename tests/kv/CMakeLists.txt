@@ -13,9 +13,10 @@ pintle_test(kv_test
     mvcc/quick_test.cc
     mvcc/range_test.cc
     mvcc/txn_test.cc
+    on_disk_test.cc
     record/record_test.cc
     record/snapshot_test.cc
     store_model_test.cc
     validate_test.cc
-  THREADED concurrency_test.cc leveldb_test.cc record/value_cache_test.cc
-  DEPS pintle_member pintle_leveldb Threads::Threads)
+  THREADED concurrency_test.cc record/value_cache_test.cc
+  DEPS pintle_member Threads::Threads)

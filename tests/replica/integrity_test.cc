@@ -430,11 +430,10 @@ TEST_F(IntegrityTest, OnlyTheLeaderHasTheContentChecked) {
   EXPECT_EQ(checks_, 0);
   Pass(2);
   EXPECT_EQ(checks_, 1) << "it was time long ago";
-  integrity_.CheckSkipped();
   Pass(12);
-  EXPECT_EQ(checks_, 2) << "soon again";
-  Pass(32);
-  EXPECT_EQ(checks_, 3);
+  EXPECT_EQ(checks_, 1);
+  Pass(20);
+  EXPECT_EQ(checks_, 2);
 }
 
 TEST_F(IntegrityTest, AContentHashIsComparedHoweverManyEntriesPass) {

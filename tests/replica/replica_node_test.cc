@@ -20,7 +20,7 @@
 #include "server/replica/errors.h"
 #include "server/replica/membership/member_ids.h"
 #include "server/replica/peers/asio_peer_transport.h"
-#include "server/storage/store/leveldb_backend.h"
+#include "server/storage/store/segment_store.h"
 #include "tests/replica/reserved_port.h"
 #include "tests/replica/test_host.h"
 
@@ -128,7 +128,7 @@ class ReplicaNodeTest : public ::testing::Test {
   void KeepStoresOnDisk() {
     host_->open_backend =
         [](const std::string& folder) -> absl::StatusOr<std::unique_ptr<kv::Backend>> {
-      auto opened = storage::LeveldbBackend::Open({.directory = folder});
+      auto opened = storage::SegmentStore::Open({.directory = folder});
       if (!opened.ok()) return opened.status();
       return *std::move(opened);
     };

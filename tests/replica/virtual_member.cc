@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/status_macros.h"
 
 namespace pintle::server::replica {
 
@@ -33,14 +34,13 @@ FlushedBackend::FlushedBackend(storage::FileSystem& disk, std::string folder,
 }
 
 absl::Status FlushedBackend::Apply(const kv::BackendBatch& batch) {
-  failed_ = failed_ || !room_;
-  if (failed_) return absl::ResourceExhaustedError("no space left");
   if (damaged_) return absl::DataLossError("a bad block");
-  return now_->Apply(batch);
+  PINTLE_RETURN_IF_ERROR(now_->Apply(batch));
+  return room_ ? absl::OkStatus() : absl::ResourceExhaustedError("no space left");
 }
 
 absl::Status FlushedBackend::Flush() {
-  if (!room_ || failed_) return absl::OkStatus();  // like LevelDB's own, in the background
+  if (!room_) return absl::ResourceExhaustedError("no space left");
   SyncMark(disk_, folder_);
   flushed_ = now_->Clone();
   durable_ = now_->durable_sequence();
@@ -192,7 +192,7 @@ void VirtualMember::DamageStore() {
 
 void VirtualMember::FlushStore() {
   for (FlushedBackend* const backend : open_)
-    PINTLE_CHECK(backend->Flush().ok(), "a store in memory fails");
+    PINTLE_CHECK(backend->Flush().ok() || !room_, "a store in memory fails");
 }
 
 void VirtualMember::RewriteStore(const std::function<void(kv::MemoryBackend&)>& rewrite) {

@@ -109,7 +109,6 @@ class FlushedBackend final : public kv::Backend {
   std::set<FlushedBackend*>& open_;
   const bool& room_;
   bool damaged_ = false;
-  bool failed_ = false;  // for want of room: takes nothing more
   std::unique_ptr<kv::MemoryBackend> now_;
   kv::Sequence durable_;
 };

@@ -12,9 +12,9 @@
 
 namespace pintle::sim {
 
-class ChangedValues::Door final : public kv::Backend {
+class ChangedValues::Door final : public kv::Backend, public server::storage::Rewritable {
  public:
-  Door(ChangedValues& changes, std::unique_ptr<kv::Backend> backend)
+  Door(ChangedValues& changes, std::unique_ptr<server::storage::SegmentStore> backend)
       : changes_(changes), backend_(std::move(backend)) {}
 
   absl::Status Apply(const kv::BackendBatch& batch) override {
@@ -36,10 +36,15 @@ class ChangedValues::Door final : public kv::Backend {
   std::unique_ptr<const kv::BackendReader> NewSnapshot() const override {
     return backend_->NewSnapshot();
   }
+  server::storage::SpaceUsage usage() const override { return backend_->usage(); }
+  absl::StatusOr<bool> RewriteNext(server::storage::RewritePass& pass) override {
+    return backend_->RewriteNext(pass);
+  }
+  void RemoveRetired() override { backend_->RemoveRetired(); }
 
  private:
   ChangedValues& changes_;
-  const std::unique_ptr<kv::Backend> backend_;
+  const std::unique_ptr<server::storage::SegmentStore> backend_;
 };
 
 // No value that a client writes begins so.
@@ -47,7 +52,8 @@ ChangedValues::ChangedValues(size_t place) : mark_(static_cast<char>(0x80 | plac
   PINTLE_CHECK(place < kMostMembers, "a mark for every member");
 }
 
-std::unique_ptr<kv::Backend> ChangedValues::Wrap(std::unique_ptr<kv::Backend> backend) {
+std::unique_ptr<kv::Backend> ChangedValues::Wrap(
+    std::unique_ptr<server::storage::SegmentStore> backend) {
   return std::make_unique<Door>(*this, std::move(backend));
 }
 

@@ -15,6 +15,7 @@
 #include <string>
 
 #include "kv/backend.h"
+#include "server/storage/store/segment_store.h"
 
 namespace pintle::sim {
 
@@ -25,7 +26,7 @@ class ChangedValues {
   explicit ChangedValues(size_t place);
 
   // Whatever is written to it may be changed on the way.
-  std::unique_ptr<kv::Backend> Wrap(std::unique_ptr<kv::Backend> backend);
+  std::unique_ptr<kv::Backend> Wrap(std::unique_ptr<server::storage::SegmentStore> backend);
   // One of the values that are written next is changed, or none any more.
   void ChangeNext(bool change = true) { armed_ = change; }
   // Somebody has to find something, or soon will have to.

@@ -22,7 +22,7 @@
 // The newest write that counts is never lost without a trace, nor misdirected: there would be
 // nothing on the disk that could tell. Every write and sync is counted and may be made the last.
 //
-// Threads: any (LevelDB has one of its own). Everything is decided by the calls and the seed.
+// Threads: any. Everything is decided by the calls and the seed.
 #pragma once
 
 #include <cstdint>

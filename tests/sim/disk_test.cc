@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <string>
 
-#include "server/storage/store/leveldb_backend.h"
+#include "server/storage/store/segment_store.h"
 
 namespace pintle::sim {
 namespace {
@@ -221,22 +221,23 @@ TEST(VirtualDisk, ALostFileIsMissedUntilItIsMadeAnew) {
 TEST(VirtualDisk, AnUnreadableTableIsDamage) {
   VirtualDisk disk(1);
   ASSERT_TRUE(disk.MakeFolder("/store").ok());
-  const server::storage::LeveldbOptions options{
-      .directory = "/store", .files = &disk, .flush_on_close = false, .wait_for_background = true};
-  auto store = server::storage::LeveldbBackend::Open(options);
+  const server::storage::SegmentStoreOptions options{
+      .directory = "/store", .files = &disk, .flush_on_close = false};
+  auto store = server::storage::SegmentStore::Open(options);
   ASSERT_TRUE(store.ok());
   kv::BackendBatch batch;
-  batch.Put("key", std::string(100, 'x'));
+  const std::string key = kv::RecordKey({2, 0}, /*tombstone=*/false);
+  batch.Put(key, std::string(100, 'x'));
   ASSERT_TRUE((*store)->Apply(batch).ok());
   ASSERT_TRUE((*store)->Flush().ok());
   store->reset();
   ASSERT_TRUE(disk.Damage(DiskDamage::kUnreadableSector, ".ldb"));
-  auto again = server::storage::LeveldbBackend::Open(options);
-  EXPECT_TRUE(absl::IsDataLoss(again.ok() ? (*again)->Get("key").status() : again.status()));
+  auto again = server::storage::SegmentStore::Open(options);
+  EXPECT_TRUE(absl::IsDataLoss(again.ok() ? (*again)->Get(key).status() : again.status()));
   again->reset();
   disk.UndoDamage();
-  ASSERT_TRUE(disk.Damage(DiskDamage::kUnreadableSector, "/MANIFEST"));
-  EXPECT_TRUE(absl::IsDataLoss(server::storage::LeveldbBackend::Open(options).status()));
+  ASSERT_TRUE(disk.Damage(DiskDamage::kUnreadableSector, "/manifest"));
+  EXPECT_TRUE(absl::IsDataLoss(server::storage::SegmentStore::Open(options).status()));
 }
 
 }  // namespace

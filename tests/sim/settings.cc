@@ -91,6 +91,7 @@ Settings Draw(uint64_t seed, size_t members) {
   }
   settings.manages_space = settings.full_disk_every != absl::InfiniteDuration() &&
                            !settings.keeps_whole_log && random.Below(2) == 0;
+  settings.store_segment_bytes = OneOf(random, std::array<size_t, 3>{4096, 16384, 65536});
   return settings;
 }
 

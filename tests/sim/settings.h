@@ -57,7 +57,7 @@ struct Settings {
 
   size_t first_segment_bytes = 16384;
   size_t largest_segment_bytes = 65536;
-  size_t write_buffer_bytes = 65536;
+  size_t store_segment_bytes = 65536;
   size_t value_cache_bytes = 65536;
   size_t watch_window_bytes = 65536;
   size_t value_bytes = 40;
@@ -65,7 +65,7 @@ struct Settings {
   server::replica::LogRetention retention;
   // Nothing of it is ever dropped: an empty store can be filled by the log alone.
   bool keeps_whole_log = false;
-  // Members watch free space, trim and bound their logs and defragment, all at tiny thresholds.
+  // Members watch free space, and trim and bound their logs, at tiny thresholds.
   bool manages_space = false;
 
   static std::map<DiskDamage, double> NoDamage();

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "server/replica/membership/member_list.h"
-#include "server/storage/store/leveldb_backend.h"
+#include "server/storage/store/segment_store.h"
 
 namespace pintle::sim {
 namespace {
@@ -28,12 +28,12 @@ double RateOf(SimRandom& random, double drift) {
 }
 
 void SetSpaceOptions(const Settings& settings, MemberOptions& options) {
-  options.min_garbage_bytes = settings.manages_space ? 4096 : UINT64_MAX;
+  options.min_garbage_bytes = settings.store_segment_bytes / 4;
   if (!settings.manages_space) return;
   options.least_room_bytes = 50000;
   options.wal.segment_slack_bytes = 2 * options.wal.sector_bytes;
-  options.retention.max_unflushed_bytes = 2 * settings.write_buffer_bytes;
-  options.retention.max_backlog_bytes = 4 * settings.write_buffer_bytes;
+  options.retention.max_unflushed_bytes = 131072;
+  options.retention.max_backlog_bytes = 262144;
 }
 
 }  // namespace
@@ -132,14 +132,14 @@ absl::StatusOr<std::optional<server::replica::MemberList>> SimMember::AskMembers
 }
 
 absl::StatusOr<std::unique_ptr<kv::Backend>> SimMember::OpenBackend(const std::string& folder) {
-  auto backend = server::storage::LeveldbBackend::Open(
-      {.directory = folder,
-       .files = &disk_,
-       .write_buffer_bytes = settings_.write_buffer_bytes,
-       .block_cache_bytes = 65536,
-       .max_manifest_growth_bytes = settings_.manages_space ? 2048 : UINT64_MAX,
-       .flush_on_close = false,
-       .wait_for_background = true});
+  auto backend =
+      server::storage::SegmentStore::Open({.directory = folder,
+                                           .files = &disk_,
+                                           .segment_bytes = settings_.store_segment_bytes,
+                                           .block_cache_bytes = 65536,
+                                           .max_open_files = 16,
+                                           .min_manifest_growth_bytes = 16384,
+                                           .flush_on_close = false});
   // What a crash alone leaves behind can be opened.
   if (!frozen_ && absl::IsDataLoss(backend.status()) && !Excuses(backend.status())) {
     hooks_.broken(absl::StrCat("member ", place_, " finds damage that nobody has done: ",
@@ -209,6 +209,19 @@ void SimMember::DropStore() {
   }
 }
 
+void SimMember::DropIndexFiles() {
+  const std::string member = absl::StrCat(kDataDir, "/member");
+  const auto names_in = [this](const std::string& folder) {
+    return disk_.List(folder).value_or(std::vector<std::string>());
+  };
+  for (const std::string& store : names_in(member)) {
+    const std::string folder = absl::StrCat(member, "/", store);
+    for (const std::string& name : names_in(folder)) {
+      if (name.starts_with("index")) disk_.Remove(absl::StrCat(folder, "/", name)).IgnoreError();
+    }
+  }
+}
+
 void SimMember::LookForChangedValues() {
   if (changed_values_.any()) changed_values_.LookAt(*member_->store().NewSnapshot());
 }
@@ -216,6 +229,7 @@ void SimMember::LookForChangedValues() {
 void SimMember::Boot() {
   if (member_ != nullptr) Kill(/*power=*/true);  // it froze outside of a step
   if (!KnowsWhoItIs()) return;
+  if (random_.Below(3) == 0) DropIndexFiles();
   ++incarnation_;
   frozen_ = false;
   applied_.clear();
@@ -318,6 +332,7 @@ void SimMember::Kill(bool power) {
   frozen_ = true;
   network_.Freeze(place_);
   if (power) disk_.Freeze();
+  hooks_.stopping(*this);
   truth_.reset();
   member_.reset();
   transport_.reset();

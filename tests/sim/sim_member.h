@@ -53,6 +53,8 @@ class SimMember final : private server::replica::MemberHost {
         learned;
     // The process has started, and done nothing yet.
     std::function<void(SimMember&)> booted;
+    // The process is about to end.
+    std::function<void(SimMember&)> stopping;
     // This is durable; this has been applied.
     std::function<void(SimMember&, const server::replica::PersistJob&)> written;
     std::function<void(SimMember&, std::span<const raft::Entry>)> applied;
@@ -161,6 +163,7 @@ class SimMember final : private server::replica::MemberHost {
   void DoStore();
   void TellApplied();
   void NoteState();
+  void DropIndexFiles();
   void LookForChangedValues();
   void SubscribeToTruth();
   void PullTruth();

@@ -28,7 +28,9 @@ Simulation::Simulation(const Settings& settings, Plan plan)
       atlas_(settings_, members_, AtlasDoors()),
       auditor_(
           settings_, events_, members_,
-          [this](const SimMember& member, const std::string& kind) { NoteFault(member, kind); }) {
+          [this](const SimMember& member, const std::string& kind) { NoteFault(member, kind); }),
+      store_checks_(settings_, events_, members_, history_,
+                    [this](const absl::Status& status) { Check(status); }) {
   current_ = this;
   base::SetFaultListener([](const char* name) { current_->OnFaultPoint(name); });
   server::storage::SetFatalListener([](std::string_view text) {
@@ -161,7 +163,9 @@ SimMember::Hooks Simulation::MemberHooks() {
             if (!member.wiped()) Check(raft_checks_.Booted(member));
             watchers_->Booted(member);
             freshness_->Booted(member);
+            store_checks_.CheckStore(member, "after its start");
           },
+      .stopping = [this](SimMember& member) { store_checks_.Stopping(member); },
       .written =
           [this](SimMember& member, const server::replica::PersistJob& write) {
             if (!member.wiped()) Check(raft_checks_.Written(member, write));
@@ -175,6 +179,7 @@ SimMember::Hooks Simulation::MemberHooks() {
             ++outcome_.faults["snapshot-installed"];
             Check(raft_checks_.Restored(member, meta));
             EndIfSnapshotCarriedChangedValue(member);
+            store_checks_.CheckStore(member, "after a snapshot");
           },
       .rewound =
           [this](SimMember& member, raft::Index index) {
@@ -393,6 +398,7 @@ Outcome Simulation::Run() {
   lease_users_->Start();
   operator_->Turn();
   auditor_.Turn();
+  store_checks_.Start();
   PlanFaults();
   RunUntil(settings_.duration);
   if (goes_on()) {

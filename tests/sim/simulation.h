@@ -34,6 +34,7 @@
 #include "tests/sim/raft_checks.h"
 #include "tests/sim/settings.h"
 #include "tests/sim/sim_member.h"
+#include "tests/sim/store_checks.h"
 #include "tests/sim/watchers.h"
 
 namespace pintle::sim {
@@ -126,6 +127,7 @@ class Simulation {
   std::unique_ptr<LeaseUsers> lease_users_;
   std::unique_ptr<Operator> operator_;
   Auditor auditor_;
+  StoreChecks store_checks_;
   std::map<kv::Sequence, uint64_t> hashes_;  // of the chain, as the first member has it
   std::map<SimMember::Place, std::shared_ptr<bool>> probes_;
   bool faults_on_ = true;

@@ -130,6 +130,7 @@ void Simulation::CheckAgreement() {
     if (member->Excuses(all.status())) continue;  // found only now
     if (!all.ok()) return Check(all.status());
     CheckStore(*member, all->kvs, all->revision);
+    store_checks_.CheckStore(*member, "at the end");
     if (count && all->kvs.size() != *count) {
       Check(absl::InternalError(absl::StrCat("member ", member->place(), " holds ", all->kvs.size(),
                                              " keys, others ", *count)));

@@ -1,6 +1,6 @@
 // MemoryFileSystem: a disk in memory that loses on command what was not synced.
 //
-// Any thread (the log's preparer and LevelDB have their own). Crash() puts every file back to its
+// Any thread (the log's preparer has its own). Crash() puts every file back to its
 // last synced bytes and every folder back to its last synced names; whoever held a File must be
 // gone, and locks are free. Faults: SetRoom (bytes that may still be written), FailWrites and
 // FailSyncs (INTERNAL, from the n-th call on), and counts of calls.

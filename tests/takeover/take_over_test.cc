@@ -21,7 +21,7 @@
 #include "server/replica/apply/proposal_codec.h"
 #include "server/replica/membership/member_list.h"
 #include "server/storage/log/wal.h"
-#include "server/storage/store/leveldb_backend.h"
+#include "server/storage/store/segment_store.h"
 #include "server/takeover/etcd_member.h"
 #include "server/takeover/guard.h"
 #include "server/takeover/origin.h"
@@ -151,7 +151,7 @@ TEST_F(TakeOverTest, TheMemberIsWhoItWasAndHasWhatItHad) {
   ASSERT_TRUE(replica::DecodeProposal(contents.entries.back().bytes(), last));
   EXPECT_EQ(last.kind, replica::RequestKind::kPut);
 
-  const auto backend = storage::LeveldbBackend::Open({.directory = (*dir)->store_folder()});
+  const auto backend = storage::SegmentStore::Open({.directory = (*dir)->store_folder()});
   const auto store = *kv::Store::Open(**backend, {});
   EXPECT_EQ(store->sequence(), kv::Sequence(kApplied));
   EXPECT_EQ(store->view()->revision(), 3);

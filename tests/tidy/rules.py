@@ -23,7 +23,7 @@ MAY_INCLUDE = [
     ("server/takeover/", ["base/", "raft/", "kv/", "server/storage/", "server/replica/", "server/backup/",
                           "server/takeover/", "server/inspect/overlay_file_system.h"]),
     ("server/storage/", ["base/", "proto/", "raft/types.h", "raft/entry.h", "raft/log_storage.h", "raft/memory_log.h",
-                         "kv/backend.h", "kv/types.h", "server/storage/"]),
+                         "kv/backend.h", "kv/record/record.h", "kv/types.h", "server/storage/"]),
     ("server/replica/", ["base/", "raft/", "kv/", "watch/", "proto/", "net/io/event_loop.h", "net/io/executor.h", "net/io/listen.h",
                          "net/io/lookup.h",
                          "net/tls/tls_policy.h",

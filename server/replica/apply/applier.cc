@@ -1,7 +1,9 @@
 #include "server/replica/apply/applier.h"
 
+#include <algorithm>
 #include <iterator>
 #include <optional>
+#include <ranges>
 #include <utility>
 #include <variant>
 
@@ -264,9 +266,7 @@ void Applier::ProposeLostAgain(raft::Term no_op_term) {
 absl::StatusOr<bool> Applier::CompactSlice() {
   const absl::Time start = compacting_since_ ? deps_.clock.Now() : absl::Time();
   const uint64_t before = deps_.store.compacted_records();
-  const int64_t size_before = deps_.store.size_bytes();
   PINTLE_ASSIGN_OR_RETURN(const bool more, deps_.store.CompactSlice());
-  deps_.counters.compacted_bytes.Add(static_cast<uint64_t>(size_before - deps_.store.size_bytes()));
   deps_.counters.compacted_records.Add(deps_.store.compacted_records() - before);
   if (compacting_since_) {
     const absl::Time now = deps_.clock.Now();
@@ -279,12 +279,17 @@ absl::StatusOr<bool> Applier::CompactSlice() {
       compacting_since_.reset();
     }
   }
-  if (more) return true;
-  for (Answer& answer : std::exchange(compactions_, {})) {
+  // Each when its own compaction is over: further ones may follow without a pause.
+  const auto unfinished = std::ranges::find_if(compactions_, [&](const Answer& answer) {
+    return more && std::get<kv::CompactResult>(answer.result->result).compacted >
+                       deps_.store.finished_compaction();
+  });
+  for (Answer& answer : std::ranges::subrange(compactions_.begin(), unfinished)) {
     std::optional<Proposals::Done> waiter = deps_.proposals.Take(answer.request_id);
     if (waiter) (*waiter)(std::move(answer.result));
   }
-  return false;
+  compactions_.erase(compactions_.begin(), unfinished);
+  return more;
 }
 
 }  // namespace pintle::server::replica

@@ -27,10 +27,6 @@ bool IsHashCheck(const raft::Entry& entry) {
 // loop can replicate the next batch meanwhile.
 constexpr size_t kMostHere = 32;
 
-// While this much waits for the store thread, no entry is applied, or nothing is compacted.
-constexpr size_t kEntriesWaitAtBytes = storage::WriteBehind::kMostWaitingBytes;
-constexpr size_t kCompactionWaitsAtBytes = storage::WriteBehind::kManyWaitingBytes;
-
 }  // namespace
 
 void ApplyWorker::Take(ApplyJob job) {
@@ -43,7 +39,7 @@ bool ApplyWorker::ApplyHere(ApplyJob& job) {
   const std::unique_lock turn(turn_, std::try_to_lock);
   if (!turn) return false;
   const ThreadRole::Scope role(kApplyThread);
-  if (!queue_.empty() || !waiting_.empty() || MustWait(kEntriesWaitAtBytes)) return false;
+  if (!queue_.empty() || !waiting_.empty() || MustWait()) return false;
   if (IsDropped(job)) return true;
   const size_t applied = ApplyBatch(job.entries, Applier::Pace::kQuick);
   job.entries.erase(job.entries.begin(),
@@ -52,11 +48,12 @@ bool ApplyWorker::ApplyHere(ApplyJob& job) {
 }
 
 // Asked twice: the writer may be done between the question and the note that somebody waits.
-bool ApplyWorker::MustWait(size_t max_queued_bytes) {
+bool ApplyWorker::MustWait() {
+  constexpr size_t kLimit = storage::WriteBehind::kMostWaitingBytes;
   const storage::WriteBehind& queue = *deps_.store.write_queue();
-  if (queue.waiting_bytes() < max_queued_bytes) return false;
+  if (queue.waiting_bytes() < kLimit) return false;
   braked_ = true;
-  return queue.waiting_bytes() >= max_queued_bytes;
+  return queue.waiting_bytes() >= kLimit;
 }
 
 void ApplyWorker::GoOn() {
@@ -79,14 +76,16 @@ bool ApplyWorker::Step(bool compact) {
     } else {
       waiting_.push_back(std::get<ApplyJob>(std::move(work)));
     }
-    for (; !waiting_.empty() && !MustWait(kEntriesWaitAtBytes); waiting_.pop_front())
-      ApplyJobOf(waiting_.front());
+    for (; !waiting_.empty() && !MustWait(); waiting_.pop_front()) ApplyJobOf(waiting_.front());
   }
-  if (stopped_ || MustWait(kCompactionWaitsAtBytes)) return false;
-  if (!compact) return true;
-  const absl::StatusOr<bool> more = deps_.applier.CompactSlice();
-  if (!more.ok()) deps_.repair.WriteFailed(more.status());
-  return more.ok() && *more;
+  if (stopped_) return false;
+  const kv::Store& store = deps_.store.store();
+  for (bool due = compact; due || store.compaction_is_behind(); due = false) {
+    const absl::StatusOr<bool> more = deps_.applier.CompactSlice();
+    if (!more.ok()) deps_.repair.WriteFailed(more.status());
+    if (!more.ok() || !*more) return false;
+  }
+  return true;
 }
 
 void ApplyWorker::ApplyJobOf(const ApplyJob& job) {

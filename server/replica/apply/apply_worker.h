@@ -72,8 +72,8 @@ class ApplyWorker {
   // Committed entries. What is quick is applied when this returns, the rest is queued.
   void Take(ApplyJob job);
 
-  // Applies everything that is queued, then does one slice of compaction, if it may. True while
-  // there is more to compact: come back for it.
+  // Applies everything that is queued, then does one slice of compaction if `compact` is set, and
+  // as many as it takes to keep up with the writes. True while there may be more to compact.
   bool Step(bool compact = true);
 
   // From the store thread: its queue has shrunk; a write from `queue` has failed.
@@ -96,7 +96,7 @@ class ApplyWorker {
   bool IsDropped(const ApplyJob& job) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(kApplyThread) {
     return job.epoch != epoch_ || stopped_;
   }
-  bool MustWait(size_t max_queued_bytes);
+  bool MustWait();
   bool ApplyHere(ApplyJob& job);
   void ApplyJobOf(const ApplyJob& job) ABSL_EXCLUSIVE_LOCKS_REQUIRED(kApplyThread);
   size_t ApplyBatch(std::span<const raft::Entry> entries, Applier::Pace pace)

@@ -11,7 +11,6 @@
 namespace pintle::server::replica {
 namespace {
 
-constexpr absl::Duration kCheckAgainAfter = absl::Seconds(10);
 constexpr absl::Duration kCheckedLately = absl::Minutes(10);
 constexpr absl::Duration kTakeBackAfter = absl::Seconds(3);
 
@@ -48,12 +47,6 @@ void Integrity::SnapshotSent() {
   const std::lock_guard lock(mutex_);
   if (check_interval_ == absl::InfiniteDuration() || now_ < last_check_ + kCheckedLately) return;
   next_check_ = std::min(next_check_, now_);
-}
-
-void Integrity::CheckSkipped() {
-  const std::lock_guard lock(mutex_);
-  if (check_interval_ == absl::InfiniteDuration()) return;
-  next_check_ = std::min(next_check_, now_ + kCheckAgainAfter);
 }
 
 void Integrity::Heard(std::string_view body) {

@@ -75,8 +75,6 @@ class Integrity {
   void Installed();
   // Ours goes to another member; the leader's.
   void SnapshotSent();
-  // No content hash could be made this time: the leader asks again soon.
-  void CheckSkipped();
   // By whomever. Whoever disarms it, however soon, knows of what was seen before.
   void Raised(const kv::Alarm& alarm);
 

@@ -16,7 +16,7 @@ namespace {
 // A full disk is looked at again this often.
 constexpr auto kRoomWait = std::chrono::milliseconds(500);
 constexpr auto kShortSlice = std::chrono::microseconds(100);
-// A compaction takes so much of a core at most, 1 in 20, but for pauses no longer than this.
+// A compaction takes 1 in 20 of a core, with pauses no longer than this, unless writes outrun it.
 constexpr int kCompactionShare = 20;
 constexpr auto kLongestPause = std::chrono::milliseconds(100);
 constexpr int kMostTicksAtOnce = 3;  // after a stall: catching up on all of them would only elect

@@ -4,7 +4,7 @@
 //              lives on that loop: peers' connections, clients'. It takes all that is ready, does
 //              what follows from it, and only then waits: one wake-up does a whole burst
 //   log        log writer: one write and one sync for what has queued up
-//   store      store writer: what is applied already, to LevelDB
+//   store      store writer: what is applied already, to segments
 //   apply      apply worker: entries that take long, tasks between two batches, compaction
 //   snapshot   snapshot worker: pieces that are sent and received
 //

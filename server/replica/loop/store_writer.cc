@@ -21,6 +21,7 @@ void StoreWriter::Use(std::shared_ptr<storage::WriteBehind> store) {
   const std::lock_guard lock(mutex_);
   std::swap(store_, store);
   waits_for_room_ = false;
+  something_waits_ = true;  // batches, or garbage from an earlier run
 }
 
 void StoreWriter::Waits(size_t bytes) {
@@ -36,16 +37,18 @@ void StoreWriter::RequestFlush() {
   if (!flush_requested_.exchange(true)) queue_.Push({});
 }
 
-absl::StatusOr<bool> StoreWriter::WorkWhenIdle() {
-  if (flush_requested_) {
-    const absl::Status flushed = store_->Flush();
-    flush_requested_ = false;
-    PINTLE_RETURN_IF_ERROR(flushed);
-  }
-  PINTLE_ASSIGN_OR_RETURN(const bool more, deps_.defragment.Step(*store_));
-  PINTLE_RETURN_IF_ERROR(store_->ReopenIfNeeded());
-  if (more) queue_.Push({});
-  return false;
+// Maintenance gets a turn after every batch, or a steady load would starve it.
+absl::StatusOr<bool> StoreWriter::WriteAndMaintain() {
+  const absl::Time begun = deps_.clock.Now();
+  const absl::StatusOr<bool> written = store_->WriteNext();
+  if (!written.ok() && !absl::IsResourceExhausted(written.status())) return written;
+  const bool busy = written.value_or(false);
+  if (busy) deps_.counters.store_writes.Observe(deps_.clock.Now() - begun);
+  if (!busy && flush_requested_.exchange(false) && written.ok())
+    PINTLE_RETURN_IF_ERROR(store_->Flush());
+  PINTLE_ASSIGN_OR_RETURN(const bool more, deps_.defragment.Step(*store_, /*idle=*/!busy));
+  if (more && !busy) queue_.Push({});
+  return busy;
 }
 
 void StoreWriter::NoteRoom(bool room) {
@@ -67,11 +70,8 @@ bool StoreWriter::WriteNext() {
     const std::lock_guard lock(mutex_);
     if (store_ == nullptr) return false;
     of = store_;
-    const absl::Time begun = deps_.clock.Now();
-    written = store_->WriteNext();
-    if (written.ok() && *written) deps_.counters.store_writes.Observe(deps_.clock.Now() - begun);
-    if (written.ok() && !*written) written = WorkWhenIdle();
-    if (written.ok() || absl::IsResourceExhausted(written.status())) NoteRoom(written.ok());
+    written = WriteAndMaintain();
+    NoteRoom(!store_->out_of_space());
   }
   if (!written.ok() && !absl::IsResourceExhausted(written.status()))
     deps_.apply_worker.WriteFailed(std::move(of), written.status());

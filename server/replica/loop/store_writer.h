@@ -1,8 +1,8 @@
 // StoreWriter: the store thread's work, one turn at a time: what apply has left in the store's
-// queue (storage/write_behind.h) goes to the disk.
+// queue (storage/store/write_behind.h) goes to the disk, and garbage is rewritten in between.
 //
 // There is no hurry: the log has it all. What waits is written when it is much, or at the next
-// tick, so that a lone put wakes nobody for it. A full disk is waited for: the same write is tried
+// tick, so that a lone put wakes nobody for it. A full disk is waited for: the flush is tried
 // again at every Step, and apply goes on until the queue is full. Any other failure is told once;
 // nothing more is written until there is another store.
 //
@@ -54,7 +54,7 @@ class StoreWriter {
 
  private:
   bool WriteNext();
-  absl::StatusOr<bool> WorkWhenIdle();
+  absl::StatusOr<bool> WriteAndMaintain();
   void NoteRoom(bool room);
 
   const Dependencies deps_;

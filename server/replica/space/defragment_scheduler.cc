@@ -19,34 +19,38 @@ constexpr int kTrimTicks = 2;
 }  // namespace
 
 void DefragmentScheduler::Request(Defragmenter::Done done) {
-  deps_.defragmenter.Request(std::move(done));
-  ScheduleBeginIfDue();
+  deps_.defragmenter.Request(deps_.store.view()->compact_revision(), std::move(done));
+  ScheduleAdmission();
 }
 
 void DefragmentScheduler::Tick() {
   kLoopThread.Check();
   if (finish_in_ticks_ > 0 && --finish_in_ticks_ == 0) ScheduleFinish();
-  if (deps_.defragmenter.running()) deps_.store_writer.queue().Push({});
-  ScheduleBeginIfDue();
+  if (deps_.defragmenter.wants_step()) deps_.store_writer.queue().Push({});
+  ScheduleAdmission();
 }
 
-void DefragmentScheduler::ScheduleBeginIfDue() {
-  if (!deps_.defragmenter.Due(deps_.store.size_bytes()) || !begin_.Claim()) return;
+void DefragmentScheduler::ScheduleAdmission() {
+  if (!deps_.defragmenter.waits_for_compaction() || !admission_.Claim()) return;
   deps_.apply_worker.Post([this] {
-    if (deps_.repair.usable() && deps_.store.compacted()) {
-      deps_.defragmenter.Begin();
-      deps_.store_writer.queue().Push({});
-    }
-    begin_.Release();
+    admission_.Release();
+    if (!deps_.repair.usable()) return;
+    const kv::Store& store = deps_.store;
+    deps_.defragmenter.Admit(store.compacted() ? INT64_MAX : store.finished_compaction());
+    deps_.store_writer.queue().Push({});
   });
 }
 
-absl::StatusOr<bool> DefragmentScheduler::Step(storage::WriteBehind& store) {
+absl::StatusOr<bool> DefragmentScheduler::Step(storage::WriteBehind& store, bool idle) {
   kStoreThread.Check();
-  PINTLE_ASSIGN_OR_RETURN(const Defragmenter::Progress progress, deps_.defragmenter.Step(store));
+  PINTLE_ASSIGN_OR_RETURN(const Defragmenter::Progress progress,
+                          deps_.defragmenter.Step(store, idle));
   if (progress != Defragmenter::Progress::kDone) return progress == Defragmenter::Progress::kMore;
+  if (absl::IsDataLoss(deps_.defragmenter.result()))
+    deps_.repair.ReportCorruption(deps_.defragmenter.result());
   if (deps_.defragmenter.urgent()) {
-    finish_in_ticks_ = kTrimTicks;
+    int none = 0;  // a series of passes must not put the response off
+    finish_in_ticks_.compare_exchange_strong(none, kTrimTicks);
   } else {
     ScheduleFinish();
   }
@@ -55,7 +59,9 @@ absl::StatusOr<bool> DefragmentScheduler::Step(storage::WriteBehind& store) {
 
 // Measures before the response, so that the client's next request sees the new sizes.
 void DefragmentScheduler::ScheduleFinish() {
+  if (!finish_.Claim()) return;
   deps_.snapshot_worker.Post([this] {
+    finish_.Release();
     deps_.index_keeper.RemoveIfStale(deps_.data_dir.store_folder(),
                                      deps_.store.view()->compact_revision());
     deps_.disk_space.Measure(/*with_store_files=*/true);

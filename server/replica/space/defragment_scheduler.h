@@ -1,8 +1,8 @@
 // DefragmentScheduler: takes a pass of the Defragmenter from thread to thread.
 //
-//   main loop   finds it due, and keeps the store thread going
-//   apply       begins it, between two batches
-//   store       rewrites the tables
+//   main loop   keeps the store thread going
+//   apply       admits a request, once the compactions before it have finished
+//   store       begins the pass, and rewrites the segments
 //   snapshot    measures the result and responds
 #pragma once
 
@@ -28,7 +28,7 @@ class DefragmentScheduler {
   struct Dependencies {
     const storage::DataDir& data_dir;
     const kv::Store& store;
-    const StoreRepair& repair;
+    StoreRepair& repair;
     Defragmenter& defragmenter;
     DiskSpace& disk_space;
     IndexKeeper& index_keeper;
@@ -43,14 +43,14 @@ class DefragmentScheduler {
   // Main loop.
   void Tick();
   // Store thread. True: there is more to do at once.
-  absl::StatusOr<bool> Step(storage::WriteBehind& store);
+  absl::StatusOr<bool> Step(storage::WriteBehind& store, bool idle);
 
  private:
-  void ScheduleBeginIfDue();
+  void ScheduleAdmission();
   void ScheduleFinish();
 
   const Dependencies deps_;
-  TaskSlot begin_;
+  TaskSlot admission_, finish_;
   std::atomic<int> finish_in_ticks_ = 0;
 };
 

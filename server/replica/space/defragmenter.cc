@@ -1,107 +1,182 @@
 #include "server/replica/space/defragmenter.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "base/log.h"
+#include "base/status_macros.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::replica {
 namespace {
 
-constexpr uint64_t kLiveBytesPerGarbageByte = 4;
 constexpr int kPausePerStepTime = 4;
+constexpr uint64_t kFreedPerFlushedByte = 2;
+// Writers pay for garbage beyond three quarters of the live data and this many minimums.
+constexpr uint64_t kToleratedMinimums = 16;
 
 }  // namespace
 
-void Defragmenter::Request(Done done) {
-  std::unique_lock lock(mutex_);
-  if (!closed_ && requests_.size() < kMaxRequests) return requests_.push_back(std::move(done));
-  const absl::Status rejected = closed_ ? ErrStopped() : ErrTooManyRequests();
-  lock.unlock();
+void Defragmenter::Request(int64_t compact_revision, Done done) {
+  absl::Status rejected;
+  {
+    const base::MutexLock lock(mutex_);
+    if (!closed_ && waiters_.size() < kMaxRequests)
+      return waiters_.push_back({compact_revision, std::move(done)});
+    rejected = closed_ ? ErrStopped() : ErrTooManyRequests();
+  }
   done(rejected);
 }
 
+bool Defragmenter::Has(Stage stage) const {
+  return std::ranges::find(waiters_, stage, &Waiter::stage) != waiters_.end();
+}
+
+bool Defragmenter::waits_for_compaction() const {
+  const base::MutexLock lock(mutex_);
+  return Has(Stage::kCompacting);
+}
+
+void Defragmenter::Admit(int64_t finished_compaction) {
+  const base::MutexLock lock(mutex_);
+  for (Waiter& waiter : waiters_) {
+    if (waiter.stage == Stage::kCompacting && waiter.compact_revision <= finished_compaction)
+      waiter.stage = Stage::kAdmitted;
+  }
+}
+
 void Defragmenter::Close() {
-  std::vector<Done> requests;
+  std::vector<Waiter> waiters;
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     closed_ = true;
-    if (pass_) requests.swap(pass_->requests);
-    std::move(requests_.begin(), requests_.end(), std::back_inserter(requests));
-    requests_.clear();
+    waiters.swap(waiters_);
   }
-  for (Done& done : requests) done(ErrStopped());
+  for (Waiter& waiter : waiters) waiter.done(ErrStopped());
 }
 
-bool Defragmenter::Due(uint64_t live_bytes) const {
-  const std::lock_guard lock(mutex_);
-  if (pass_) return false;
-  if (!requests_.empty()) return true;
-  const uint64_t tolerated = counters_.disk_full ? 0 : live_bytes / kLiveBytesPerGarbageByte;
-  return TotalGarbage() - reclaimed_bytes_ >= std::max(min_garbage_bytes_, tolerated) &&
-         clock_.Now() >= retry_at_;
+bool Defragmenter::IsDue() const {
+  const storage::SegmentUsage& segments = usage_.segments;
+  const uint64_t tolerated = counters_.disk_full ? 0 : segments.live_bytes / 2;
+  if (segments.garbage_bytes < std::max(min_garbage_bytes_, tolerated) && !segments.too_many_files)
+    return false;
+  return segments.garbage_bytes > garbage_at_failure_ || clock_.Now() >= retry_at_;
 }
 
-void Defragmenter::Begin() {
-  const std::lock_guard lock(mutex_);
-  if (pass_) return;
-  pass_ = Pass{.begun = clock_.Now(),
-               .garbage_bytes = TotalGarbage(),
-               .requests = std::exchange(requests_, {})};
-  counters_.defragmenting = true;
-}
-
-absl::StatusOr<Defragmenter::Progress> Defragmenter::Step(storage::WriteBehind& store) {
-  {
-    const std::lock_guard lock(mutex_);
-    if (closed_ || !pass_ || pass_->rewritten) return Progress::kWait;
-  }
-  if (!rewrite_) {
-    // The deletions first: a snapshot taken before they are written would pin their values.
-    if (absl::Status flushed = store.Flush(); !flushed.ok()) return flushed;
-    rewrite_ = Rewrite{.older_snapshots = store.TrackOpenSnapshots()};
-  }
-  const absl::Time begun = clock_.Now();
-  if (!rewrite_->older_snapshots.expired()) return Progress::kWait;
-  if (begun < rewrite_->next_step && !urgent()) return Progress::kWait;
-  const absl::Status status = store.RewriteNext(rewrite_->cursor);
-  const absl::Time now = clock_.Now();
-  rewrite_->next_step = now + (now - begun) * kPausePerStepTime;
-  const std::lock_guard lock(mutex_);
-  pass_->result.Update(status);
-  if (!status.ok()) return status;
-  if (!rewrite_->cursor.done) return Progress::kMore;
-  rewrite_.reset();
-  pass_->rewritten = true;
-  return Progress::kDone;
-}
-
-void Defragmenter::Finish() {
-  std::unique_lock lock(mutex_);
-  Pass pass = *std::exchange(pass_, std::nullopt);
-  if (pass.result.ok()) {
-    reclaimed_bytes_ = pass.garbage_bytes;
-    counters_.defragmentations.Observe(clock_.Now() - pass.begun);
-  } else {
-    retry_at_ = clock_.Now() + kRetryAfter;
-  }
-  counters_.defragmenting = false;
-  lock.unlock();
-  if (!pass.result.ok())
-    base::LogWarning("defragmentation is incomplete: {}", pass.result.ToString());
-  for (Done& done : pass.requests) done(pass.result);
-}
-
-bool Defragmenter::running() const {
-  const std::lock_guard lock(mutex_);
-  return pass_.has_value();
+bool Defragmenter::wants_step() const {
+  const base::MutexLock lock(mutex_);
+  return running_ || Has(Stage::kAdmitted) || usage_.retired_bytes > 0 || IsDue();
 }
 
 bool Defragmenter::urgent() const {
-  const std::lock_guard lock(mutex_);
-  return pass_ && (counters_.disk_full || !pass_->requests.empty() || !requests_.empty());
+  const base::MutexLock lock(mutex_);
+  return (running_ || finishing_) && (counters_.disk_full || !waiters_.empty());
+}
+
+bool Defragmenter::Observe(const storage::WriteBehind& store) {
+  const storage::SpaceUsage usage = store.usage();
+  const base::MutexLock lock(mutex_);
+  const uint64_t flushed =
+      usage.flushed_bytes - std::min(usage.flushed_bytes, usage_.flushed_bytes);
+  const uint64_t limit =
+      usage.segments.live_bytes / 4 * 3 + kToleratedMinimums * min_garbage_bytes_;
+  debt_bytes_ += static_cast<int64_t>(kFreedPerFlushedByte * flushed);
+  if (usage.segments.garbage_bytes <= limit) debt_bytes_ = 0;
+  usage_ = usage;
+  if (closed_) return false;
+  // A request, a full disk or another store needs a new, thorough pass.
+  const bool admits = Has(Stage::kAdmitted) && !(pass_ && pass_->requested);
+  const bool outdated =
+      pass_ && (pass_->store != &store || (counters_.disk_full && !pass_->rewrite.thorough));
+  if (!admits && !outdated && (pass_ || !IsDue())) return pass_.has_value();
+  for (Waiter& waiter : waiters_) {
+    if (waiter.stage == Stage::kAdmitted) waiter.stage = Stage::kRewriting;
+  }
+  const bool requested = Has(Stage::kRewriting);
+  pass_ = Pass{.store = &store,
+               .begun = pass_ ? pass_->begun : clock_.Now(),
+               .requested = requested,
+               .rewrite = {.thorough = requested || counters_.disk_full}};
+  running_ = counters_.defragmenting = true;
+  return true;
+}
+
+absl::StatusOr<Defragmenter::Progress> Defragmenter::Step(storage::WriteBehind& store, bool idle) {
+  if (idle) store.RemoveRetired();
+  if (!Observe(store)) return Progress::kWait;
+  if (!pass_->rewritten) {
+    if (debt_bytes_ <= 0 && clock_.Now() < next_step_ && !(idle && urgent()))
+      return Progress::kWait;
+    if (absl::Status status = Rewrite(store); !status.ok()) {
+      End(status);
+      if (absl::IsResourceExhausted(status)) return Progress::kDone;
+      Finish();
+      return status;
+    }
+    if (!pass_->rewritten) return Progress::kMore;
+  }
+  const storage::SpaceUsage usage = store.usage();
+  if (pass_->requested && usage.retired_bytes > 0) {
+    if (clock_.Now() < *pass_->rewritten + kWaitForReaders) return Progress::kWait;
+    base::LogInfo("{} bytes stay in use until a backup, snapshot or hash has read them",
+                  usage.retired_bytes);
+  }
+  {
+    const base::MutexLock lock(mutex_);
+    usage_.segments = usage.segments;
+    usage_.retired_bytes = usage.retired_bytes;
+  }
+  End(pass_->rewrite.result);
+  return Progress::kDone;
+}
+
+absl::Status Defragmenter::Rewrite(storage::WriteBehind& store) {
+  const absl::Time begun = clock_.Now();
+  // The dead records of a requested pass may still be in the queue.
+  if (pass_->requested && !pass_->rewrite.first_new_segment) PINTLE_RETURN_IF_ERROR(store.Flush());
+  bool more = false;
+  do {
+    const uint64_t before = store.usage().segments.garbage_bytes;
+    PINTLE_ASSIGN_OR_RETURN(more, store.RewriteNext(pass_->rewrite));
+    debt_bytes_ -= static_cast<int64_t>(before - store.usage().segments.garbage_bytes);
+  } while (more && debt_bytes_ > 0);
+  debt_bytes_ = std::min<int64_t>(debt_bytes_, 0);
+  const absl::Time now = clock_.Now();
+  next_step_ = now + (now - begun) * kPausePerStepTime;
+  if (!more) pass_->rewritten = now;
+  return absl::OkStatus();
+}
+
+void Defragmenter::End(const absl::Status& result) {
+  result_ = result;
+  const absl::Time now = clock_.Now();
+  if (result.ok()) {
+    counters_.defragmentations.Observe(now - pass_->begun);
+  } else {
+    base::LogWarning("defragmentation is incomplete: {}", result.ToString());
+  }
+  const base::MutexLock lock(mutex_);
+  retry_at_ = result.ok() ? absl::InfinitePast() : now + kRetryAfter;
+  garbage_at_failure_ = usage_.segments.garbage_bytes;
+  for (Waiter& waiter : waiters_) {
+    if (waiter.stage != Stage::kRewriting) continue;
+    waiter.stage = Stage::kEnded;
+    waiter.result = result;
+  }
+  running_ = counters_.defragmenting = false;
+  finishing_ = true;
+  pass_.reset();  // last: `result` may be its own
+}
+
+void Defragmenter::Finish() {
+  std::vector<Waiter> ended;
+  {
+    const base::MutexLock lock(mutex_);
+    finishing_ = false;
+    for (Waiter& waiter : std::exchange(waiters_, {}))
+      (waiter.stage == Stage::kEnded ? ended : waiters_).push_back(std::move(waiter));
+  }
+  for (Waiter& waiter : ended) waiter.done(waiter.result);
 }
 
 }  // namespace pintle::server::replica

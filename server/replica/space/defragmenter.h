@@ -1,20 +1,18 @@
-// Defragmenter: returns the space of compacted records to the file system by rewriting the store's
-// tables (storage/store/rewritable.h).
+// Defragmenter: returns the space of dead records to the file system by rewriting the store's
+// segments (storage/store/rewritable.h, docs/decisions/0025-disk-writes.md).
 //
-// A pass is due when compactions have freed a quarter of the live size, which bounds both the waste
-// and the bytes rewritten per byte freed; sooner when the disk is full; and on request. It takes at
-// most a fifth of the store thread's time unless the disk is full or a request waits.
+// A pass begins when the garbage reaches half of the live data, or small files pile up; sooner when
+// the disk is full; and on request. It takes a fifth of the store thread's time, and all of its
+// idle time if the disk is full or a request waits. Once garbage outgrows that pace, each byte that
+// is flushed must be paid for with two that are freed, which slows the writers down.
 //
-//   Due ─▶ Begin, once compaction has queued all deletions ─▶ Step … ─▶ Finish
+//   Request ─▶ Admit, once its compaction has finished ─▶ Step … ─▶ Finish
 //
 // Threads: Step from the store thread, the rest from any. Owner: Member.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
-#include <mutex>
 #include <optional>
 #include <vector>
 
@@ -22,6 +20,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "base/mutex.h"
 #include "server/replica/clock.h"
 #include "server/replica/counters.h"
 #include "server/storage/store/write_behind.h"
@@ -32,62 +31,77 @@ class Defragmenter {
  public:
   static constexpr size_t kMaxRequests = 1000;
   static constexpr absl::Duration kRetryAfter = absl::Seconds(15);
+  // A request waits this long for readers to release old segments. Hashes do; a backup may not.
+  static constexpr absl::Duration kWaitForReaders = absl::Seconds(2);
 
   // Less garbage than `min_garbage_bytes` starts no pass.
   Defragmenter(const Clock& clock, MemberCounters& counters, uint64_t min_garbage_bytes)
       : clock_(clock), counters_(counters), min_garbage_bytes_(min_garbage_bytes) {}
 
-  // What earlier runs have left: tables without garbage are no larger than the live data. Before
-  // any thread starts.
-  void EstimateGarbage(uint64_t table_bytes, uint64_t live_bytes) {
-    initial_garbage_bytes_ = table_bytes - std::min(table_bytes, live_bytes);
-  }
-
-  // `done` gets the result of the next pass that begins.
+  // `done` gets the result of a pass that begins after the compaction at `compact_revision`.
   using Done = absl::AnyInvocable<void(absl::Status)>;
-  void Request(Done done);
+  void Request(int64_t compact_revision, Done done);
+  bool waits_for_compaction() const;
+  void Admit(int64_t finished_compaction);
   // Fails all requests, future ones too.
   void Close();
 
-  bool Due(uint64_t live_bytes) const;
-  void Begin();
-  // kWait: nothing to do before the next tick. kDone is returned once a pass; Finish follows.
+  // Step has something to do, also if nothing is written.
+  bool wants_step() const;
+  // `idle`: no batch waits. kWait: nothing to do before the next tick. kDone: a pass has ended, and
+  // Finish must follow. Errors: the store's, except for a full disk.
   enum class Progress { kWait, kMore, kDone };
-  absl::StatusOr<Progress> Step(storage::WriteBehind& store);
-  // Responds to the pass's requests.
+  absl::StatusOr<Progress> Step(storage::WriteBehind& store, bool idle);
+  // Of the pass that has ended last. Store thread.
+  const absl::Status& result() const { return result_; }
+  // Responds to the requests of the passes that have ended.
   void Finish();
 
-  bool running() const;  // from Begin to Finish
-  bool urgent() const;   // running, and the disk is full or a request waits
+  // From the start of a pass to Finish, if the disk is full or a request waits.
+  bool urgent() const;
 
  private:
-  struct Pass {
-    absl::Time begun;
-    uint64_t garbage_bytes = 0;  // TotalGarbage() when it began
-    std::vector<Done> requests;
+  enum class Stage { kCompacting, kAdmitted, kRewriting, kEnded };
+  struct Waiter {
+    int64_t compact_revision = 0;
+    Done done;
+    Stage stage = Stage::kCompacting;
     absl::Status result;
-    bool rewritten = false;
   };
-  struct Rewrite {
-    std::weak_ptr<const void> older_snapshots;
-    storage::RewriteCursor cursor;
-    absl::Time next_step = absl::InfinitePast();
+  struct Pass {
+    const storage::WriteBehind* store = nullptr;  // only compared
+    absl::Time begun;
+    bool requested = false;
+    storage::RewritePass rewrite;
+    std::optional<absl::Time> rewritten;
   };
 
-  uint64_t TotalGarbage() const { return initial_garbage_bytes_ + counters_.compacted_bytes.Get(); }
+  bool Has(Stage stage) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool IsDue() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // False: no pass is under way, and none is due.
+  bool Observe(const storage::WriteBehind& store);
+  absl::Status Rewrite(storage::WriteBehind& store);
+  void End(const absl::Status& result);
 
   const Clock& clock_;
   MemberCounters& counters_;
   const uint64_t min_garbage_bytes_;
-  uint64_t initial_garbage_bytes_ = 0;
-  std::optional<Rewrite> rewrite_;  // the store thread's
 
-  mutable std::mutex mutex_;  // never held across I/O or a callback
+  // The store thread's.
   std::optional<Pass> pass_;
-  std::vector<Done> requests_;  // for the next pass
-  uint64_t reclaimed_bytes_ = 0;
-  absl::Time retry_at_ = absl::InfinitePast();
-  bool closed_ = false;
+  absl::Time next_step_ = absl::InfinitePast();
+  int64_t debt_bytes_ = 0;
+  absl::Status result_;
+
+  mutable base::Mutex mutex_;  // never held across I/O or a callback
+  std::vector<Waiter> waiters_ ABSL_GUARDED_BY(mutex_);
+  storage::SpaceUsage usage_ ABSL_GUARDED_BY(mutex_);
+  bool running_ ABSL_GUARDED_BY(mutex_) = false;
+  bool finishing_ ABSL_GUARDED_BY(mutex_) = false;
+  // After a failed pass: the next waits for this time, or for more garbage than this.
+  absl::Time retry_at_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
+  uint64_t garbage_at_failure_ ABSL_GUARDED_BY(mutex_) = 0;
+  bool closed_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace pintle::server::replica

@@ -14,7 +14,7 @@ namespace {
 constexpr int64_t kSampledKeys = 200;
 constexpr uint64_t kTombstoneOverheadBytes = 8;  // in a table, compressed
 
-// LevelDB compresses with Snappy, too.
+// Segments are compressed with Snappy, too.
 uint64_t TombstoneBytes(const kv::RangeResult& sample) {
   std::string keys;
   for (const kv::EncodedKeyValue& encoded : sample.kvs) {
@@ -37,7 +37,7 @@ absl::Status CheckDeletionFits(const kv::ReadView& view, std::string_view reques
   read.keys_only = true;
   const absl::StatusOr<kv::RangeResult> sample = view.Range(read);
   if (!sample.ok() || !sample->more) return sample.status();
-  // A quarter is left for the compaction and the table merges that follow.
+  // A quarter is left for the compaction and the rewrites that follow.
   const uint64_t fitting = available_bytes / 4 * 3 / TombstoneBytes(*sample);
   if (static_cast<uint64_t>(sample->count) <= fitting) return absl::OkStatus();
   return absl::ResourceExhaustedError(

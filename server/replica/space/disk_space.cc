@@ -8,6 +8,7 @@
 #include "server/replica/loop/store_writer.h"
 #include "server/replica/space/alarm_proposer.h"
 #include "server/replica/space/deletion_size.h"
+#include "server/replica/space/frozen_readers.h"
 #include "server/replica/space/quota.h"
 #include "server/replica/thread_role.h"
 
@@ -17,13 +18,16 @@ namespace {
 // The reserve is the minimum plus half of the store.
 constexpr uint64_t kMinReserveBytes = uint64_t{4} << 20;
 constexpr uint64_t kMaxReserveBytes = uint64_t{64} << 20;
+// With this many times the least free space, readers still end before writes have to.
+constexpr uint64_t kNearlyFullFactor = 4;
 
 }  // namespace
 
-bool DiskSpace::full() const {
-  return free_space_.low() || deps_.store_writer.waits_for_room() ||
-         deps_.log_writer.waits_for_room();
+bool DiskSpace::write_failed() const {
+  return deps_.store_writer.waits_for_room() || deps_.log_writer.waits_for_room();
 }
+
+bool DiskSpace::full() const { return free_space_.low() || write_failed(); }
 
 absl::Status DiskSpace::Check(RequestKind kind, std::string_view body) {
   const MemberOptions& options = deps_.options;
@@ -50,7 +54,11 @@ void DiskSpace::Measure(bool with_store_files) {
     options.reserve->Resize(std::min(kMinReserveBytes + store / 2, kMaxReserveBytes),
                             /*keep_free_bytes=*/2 * options.least_room_bytes);
   }
-  free_space_.Look({deps_.data_dir.log_folder(), deps_.data_dir.store_folder()});
+  const std::string store_folder = deps_.data_dir.store_folder();
+  free_space_.Look({deps_.data_dir.log_folder(), store_folder}, write_failed());
+  const uint64_t free = deps_.files.FreeBytes(store_folder).value_or(UINT64_MAX);
+  deps_.frozen_readers.EndHoarders(deps_.clock.Now(), deps_.store.size_bytes(),
+                                   free < kNearlyFullFactor * options.least_room_bytes);
 }
 
 }  // namespace pintle::server::replica

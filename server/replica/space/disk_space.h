@@ -15,6 +15,7 @@
 namespace pintle::server::replica {
 
 class AlarmProposer;
+class FrozenReaders;
 class Integrity;
 class LogWriter;
 class Quota;
@@ -24,6 +25,7 @@ class DiskSpace {
  public:
   struct Dependencies {
     const MemberOptions& options;
+    const Clock& clock;
     storage::FileSystem& files;
     const storage::DataDir& data_dir;
     const kv::Store& store;
@@ -32,6 +34,7 @@ class DiskSpace {
     Quota& quota;
     AlarmProposer& alarms;
     Integrity& integrity;
+    FrozenReaders& frozen_readers;
   };
   explicit DiskSpace(const Dependencies& dependencies)
       : deps_(dependencies), free_space_(deps_.files, deps_.options.least_room_bytes) {}
@@ -44,10 +47,12 @@ class DiskSpace {
   // As of the last measurement.
   uint64_t store_file_bytes() const { return store_file_bytes_; }
 
-  // Snapshot thread. Reads the free space and resizes the reserve.
+  // Snapshot thread. Reads the free space, resizes the reserve and ends readers that pin too much.
   void Measure(bool with_store_files);
 
  private:
+  bool write_failed() const;
+
   const Dependencies deps_;
   RoomWatch free_space_;
   std::atomic<uint64_t> store_file_bytes_ = 0;

@@ -5,9 +5,9 @@
 
 namespace pintle::server::replica {
 
-void RoomWatch::Look(const std::vector<std::string>& folders) {
+void RoomWatch::Look(const std::vector<std::string>& folders, bool write_failed) {
   if (least_bytes_ == 0) return;
-  const uint64_t enough = low() ? least_bytes_ + least_bytes_ / 2 : least_bytes_;
+  const uint64_t enough = low() || write_failed ? least_bytes_ + least_bytes_ / 2 : least_bytes_;
   for (const std::string& folder : folders) {
     const absl::StatusOr<uint64_t> free = files_.FreeBytes(folder);
     if (!free.ok() || *free >= enough) continue;

@@ -23,8 +23,8 @@ class RoomWatch {
   RoomWatch(storage::FileSystem& files, uint64_t least_bytes)
       : files_(files), least_bytes_(least_bytes) {}
 
-  // `folders`: where things are written now.
-  void Look(const std::vector<std::string>& folders);
+  // `folders`: where things are written now. After a failed write, the higher threshold applies.
+  void Look(const std::vector<std::string>& folders, bool write_failed = false);
   bool low() const { return low_.load(std::memory_order_relaxed); }
 
  private:

@@ -53,8 +53,6 @@ class ActiveStore {
  private:
   using ClosedFlag = std::shared_ptr<std::atomic<bool>>;
 
-  absl::StatusOr<storage::WriteBehind::Opened> Reopen(const std::string& folder);
-
   const MemberOptions& options_;
   storage::FileSystem& files_;
   MemberHost& host_;

@@ -16,21 +16,27 @@
 #include "server/replica/loop/index_keeper.h"
 #include "server/replica/membership/cluster.h"
 #include "server/replica/snapshots/snapshot_worker.h"
+#include "server/replica/space/frozen_readers.h"
 #include "server/replica/store/active_store.h"
 
 namespace pintle::server::replica {
 
-std::shared_ptr<const kv::BackendReader> StoreFreezer::Freeze() {
-  kApplyThread.Check();
-  std::shared_ptr<const kv::BackendReader> content = deps_.store.store().NewSnapshot();
+std::shared_ptr<const kv::BackendReader> StoreFreezer::Track(
+    std::shared_ptr<const kv::BackendReader> content) {
   const kv::BackendReader* const reader = content.get();
   ++deps_.counters->frozen_stores;
-  return {reader, [content = std::move(content), counters = deps_.counters, &clock = deps_.clock,
-                   begun = deps_.clock.Now()](const kv::BackendReader*) mutable {
-            content.reset();
-            --counters->frozen_stores;
-            counters->frozen_for.Observe(clock.Now() - begun);
-          }};
+  return deps_.frozen_readers.Track(
+      {reader, [content = std::move(content), counters = deps_.counters, &clock = deps_.clock,
+                begun = deps_.clock.Now()](const kv::BackendReader*) mutable {
+         content.reset();
+         --counters->frozen_stores;
+         counters->frozen_for.Observe(clock.Now() - begun);
+       }});
+}
+
+std::shared_ptr<const kv::BackendReader> StoreFreezer::Freeze() {
+  kApplyThread.Check();
+  return Track(deps_.store.store().NewSnapshot());
 }
 
 void StoreFreezer::ScheduleSnapshot(raft::MemberId follower) {
@@ -59,10 +65,10 @@ void StoreFreezer::ScheduleBackup(LocalMember::FreezeDone done) {
 }
 
 void StoreFreezer::BeginContentCheck(raft::Index index) {
-  // During a migration or a compaction, members differ in what they have deleted.
+  // During a migration, members differ in what they have deleted.
   if (deps_.cluster.taking_over()) return;
-  if (!deps_.store.store().compacted()) return deps_.integrity.CheckSkipped();
-  deps_.content_check.Begin(Freeze(), index);
+  deps_.store.store().NewCompactedSnapshot(
+      [this, index](auto content) { deps_.content_check.Begin(Track(std::move(content)), index); });
 }
 
 void StoreFreezer::ScheduleIndexStep() {

@@ -20,6 +20,7 @@ class ApplyWorker;
 class Cluster;
 class ContentCheck;
 class Driver;
+class FrozenReaders;
 class IndexKeeper;
 class Integrity;
 class SnapshotWorker;
@@ -33,6 +34,7 @@ class StoreFreezer {
     const storage::DataDir& data_dir;
     const ActiveStore& store;
     const Cluster& cluster;
+    FrozenReaders& frozen_readers;
     StoreRepair& repair;
     Integrity& integrity;
     ContentCheck& content_check;
@@ -53,6 +55,7 @@ class StoreFreezer {
   void BeforeCompaction();
 
  private:
+  std::shared_ptr<const kv::BackendReader> Track(std::shared_ptr<const kv::BackendReader> content);
   std::shared_ptr<const kv::BackendReader> Freeze();
   void FreezeForSnapshot(raft::MemberId follower);
   void FreezeForIndex(TaskSlot& claimed);

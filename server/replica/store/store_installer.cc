@@ -15,6 +15,7 @@
 #include "server/replica/integrity/store_repair.h"
 #include "server/replica/loop/driver.h"
 #include "server/replica/membership/peer_directory.h"
+#include "server/replica/space/frozen_readers.h"
 #include "server/replica/store/active_store.h"
 #include "server/storage/fatal.h"
 
@@ -74,10 +75,7 @@ absl::Status StoreInstaller::Discard(std::unique_ptr<kv::Backend> backend) {
 // After any error but a full disk, it is unknown which store a restart would open, so neither may
 // be removed.
 absl::Status StoreInstaller::SwitchDirectory() {
-  absl::Status switched = deps_.data_dir.UseNewStore();
-  if (!absl::IsResourceExhausted(switched))
-    storage::DieUnlessOk(switched, "switching to the new store");
-  return switched;
+  return storage::DieUnlessOkOrFull(deps_.data_dir.UseNewStore(), "switching to the new store");
 }
 
 void StoreInstaller::ResetDerivedState() {
@@ -88,6 +86,7 @@ void StoreInstaller::ResetDerivedState() {
   deps_.cluster.Reload();
   deps_.content_check.Drop();
   deps_.kv_hashes.DropAll(ErrStoreUnderRepair());
+  deps_.frozen_readers.StoreReplaced();
   deps_.integrity.ContentReplaced();
 }
 

@@ -21,6 +21,7 @@ class ApplyWorker;
 class Cluster;
 class ContentCheck;
 class Driver;
+class FrozenReaders;
 class Integrity;
 class KvHashes;
 class Lessor;
@@ -48,6 +49,7 @@ class StoreInstaller {
     Integrity& integrity;
     ContentCheck& content_check;
     KvHashes& kv_hashes;
+    FrozenReaders& frozen_readers;
     Driver& driver;
     ApplyWorker& apply_worker;
   };

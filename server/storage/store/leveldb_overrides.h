@@ -1,11 +1,10 @@
-// Three functions of LevelDB that it has no option for, replaced at link time
-// (cmake/Dependencies.cmake, docs/decisions/0004-leveldb-without-its-log.md). If a later LevelDB
-// renames one, it keeps its own, and LeveldbBackendTest.ReadsRewriteNoTables fails.
+// LevelDB's CRC-32C, replaced at link time (cmake/Dependencies.cmake): Debian builds it without the
+// processor's instruction. If a later LevelDB renames the function, it keeps its own.
 #pragma once
 
 namespace pintle::server::storage {
 
-// Does nothing. Calling it makes the linker take the replacements from their library.
+// Does nothing. Calling it makes the linker take the replacement from its library.
 void LinkLeveldbOverrides();
 
 }  // namespace pintle::server::storage

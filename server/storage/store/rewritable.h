@@ -1,38 +1,55 @@
-// Rewritable: a backend in whose files deleted values remain until the files are rewritten.
+// Rewritable: a backend in whose files dead records remain until the files are rewritten.
 //
-// A pass works from the highest key down, so that it ends however fast records are appended. Each
-// step rewrites a few megabytes, and so needs little time and little free space.
-//
-// Threads: as kv::Backend::Apply, and never concurrently with it. Errors: those of Apply.
+// Threads: usage() from any; the rest as kv::Backend::Apply, and never concurrently with it.
+// Errors: those of kv::Backend::Flush.
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include <set>
 
-#include "absl/numeric/int128.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 
 namespace pintle::server::storage {
 
-// The position of a pass. It remains valid when the backend is reopened.
-struct RewriteCursor {
-  // The first 16 bytes of a key, big-endian. No key begins with 0xff.
-  absl::uint128 next = absl::MakeUint128(uint64_t{0xff} << 56, 0);
-  bool done = false;
+struct SegmentUsage {
+  // Of records, uncompressed.
+  uint64_t live_bytes = 0;
+  uint64_t garbage_bytes = 0;
+  bool too_many_files = false;
+};
+
+struct SpaceUsage {
+  SegmentUsage segments;
+  // Of the records that were flushed since the backend was opened.
+  uint64_t flushed_bytes = 0;
+  // Of files that are no longer part of the store, but that readers pin.
+  uint64_t retired_bytes = 0;
+};
+
+// A sequence of rewrites, the most rewarding first. Each takes a few megabytes.
+struct RewritePass {
+  // Rewrites every segment that has garbage. Otherwise the pass ends once the garbage is a quarter
+  // of the live data, and no segment is mostly garbage.
+  bool thorough = false;
+
+  // The rest belongs to the backend.
+  std::optional<uint64_t> first_new_segment;  // a thorough pass must end under load too
+  bool merges = true;                         // until a rewrite has failed
+  std::set<uint64_t> skipped;                 // segments that did not fit, or are corrupt
+  absl::Status result;                        // why one is left at the end
 };
 
 class Rewritable {
  public:
   virtual ~Rewritable() = default;
 
-  // Rewrites the next range of keys; values that an open snapshot can read are kept. The cursor
-  // also moves past a range whose rewrite fails: the following ones may free the space it needs.
-  virtual absl::Status RewriteNext(RewriteCursor& cursor) = 0;
-  virtual uint64_t table_bytes() const = 0;
-
-  // LevelDB appends to its MANIFEST for as long as it is open, and only an opening rewrites it.
-  virtual bool needs_reopening() const = 0;
-  // Stops writing and unlocks the directory, as a failure does. Reads continue.
-  virtual void Retire() = 0;
+  virtual SpaceUsage usage() const = 0;
+  // False: the pass is over.
+  virtual absl::StatusOr<bool> RewriteNext(RewritePass& pass) = 0;
+  // Removes the retired files that no reader pins any more.
+  virtual void RemoveRetired() = 0;
 };
 
 }  // namespace pintle::server::storage

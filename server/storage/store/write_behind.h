@@ -2,26 +2,23 @@
 //
 // Apply only takes the batch; WriteNext gives one after the other, in order, to the backend inside.
 // Readers look in the queue before the backend, so that every batch is seen from the moment it was
-// applied, and what is frozen is exactly what was applied. A batch stays in memory until a crash
-// cannot take it from the backend any more: one that has found no room is opened again, at its last
-// flush, and is given what it lacks. So nothing that was seen ever goes back.
+// applied, and what is frozen is exactly what was applied.
 //
 // Destroying it drops what waits: the write-ahead log has it.
 //
-// Threads: Apply from the apply thread; WriteNext and Flush from any, one at a time; the rest from
-// any. Bounds: the owner applies no more while waiting_bytes() are kMostWaitingBytes, and adds
-// nothing that can wait, like deletions, while they are kManyWaitingBytes; of what is
-// written and not durable yet at most kMostKeptBytes are kept, then a flush is asked for.
+// Threads: Apply from the apply thread; WriteNext, Flush and rewrites from any, one at a time; the
+// rest from any. Bound: the owner applies no more while waiting_bytes() are kMostWaitingBytes.
 //
-// Errors, of WriteNext and Flush: the backend's own. After RESOURCE_EXHAUSTED the next call opens
-// it again; after any other nothing more is written, and Apply says the same.
+// Errors, of WriteNext, Flush and RewriteNext: the backend's own. On a full disk the backend goes
+// on taking batches into memory, so that a compaction can still shrink what has to be flushed.
+// After any other error nothing more is written, and Apply says the same.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <deque>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,34 +26,26 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "base/mutex.h"
 #include "kv/backend.h"
 #include "kv/types.h"
 #include "server/storage/store/rewritable.h"
 
 namespace pintle::server::storage {
 
-class WriteBehind final : public kv::Backend {
+class WriteBehind final : public kv::Backend, public Rewritable {
  public:
   static constexpr size_t kMostWaitingBytes = size_t{64} << 20;
-  static constexpr size_t kManyWaitingBytes = size_t{4} << 20;
-  static constexpr size_t kMostKeptBytes = size_t{16} << 20;
 
-  // A backend as it was opened, and the position that its content leads to.
-  struct Opened {
-    std::unique_ptr<kv::Backend> backend;
-    kv::Sequence sequence;
-  };
-  struct Doors {
-    // The same files again. RESOURCE_EXHAUSTED: there is still no room.
-    std::function<absl::StatusOr<Opened>()> reopen;
-    // So much waits now. Apply thread.
-    std::function<void(size_t bytes)> waits = [](size_t) {};
-  };
-  WriteBehind(Opened opened, Doors doors);
+  // `on_queued` is told on the apply thread how many bytes wait now.
+  WriteBehind(std::unique_ptr<kv::Backend> backend, std::function<void(size_t bytes)> on_queued);
 
-  // Writes what has waited longest. False: nothing waits.
+  // Writes what has waited longest, or else repeats a flush that found no space. False: there is
+  // nothing to do.
   absl::StatusOr<bool> WriteNext();
+  // In the queue, and in the backend's memory for lack of space.
   size_t waiting_bytes() const;
+  bool out_of_space() const { return out_of_space_; }
 
   absl::Status Apply(const kv::BackendBatch& batch) override {
     return TakeBatch(kv::BackendBatch(batch));
@@ -66,17 +55,14 @@ class WriteBehind final : public kv::Backend {
   absl::Status Scan(
       std::string_view first, std::string_view last,
       const std::function<bool(std::string_view, std::string_view)>& visit) const override;
-  kv::Sequence durable_sequence() const override;
+  kv::Sequence durable_sequence() const override { return backend_->durable_sequence(); }
   absl::Status Flush() override;
   std::unique_ptr<const kv::BackendReader> NewSnapshot() const override;
 
-  // Those of the backend inside, if it is Rewritable. Threads and errors: as WriteNext.
-  absl::Status RewriteNext(RewriteCursor& cursor);
-  uint64_t table_bytes() const;
-  // Reopens a backend that asks for it, unless a snapshot or a reader is using its files.
-  absl::Status ReopenIfNeeded();
-  // Expires when all snapshots taken since the previous call are closed.
-  std::weak_ptr<const void> TrackOpenSnapshots();
+  // Those of the backend inside, if it is Rewritable.
+  SpaceUsage usage() const override;
+  absl::StatusOr<bool> RewriteNext(RewritePass& pass) override;
+  void RemoveRetired() override;
 
  private:
   using BatchPtr = std::shared_ptr<const kv::BackendBatch>;
@@ -84,46 +70,29 @@ class WriteBehind final : public kv::Backend {
     BatchPtr batch;
     size_t bytes = 0;
   };
-  // The backend and, oldest first, what it may not have yet: together, all that was applied.
-  struct Moment {
-    std::shared_ptr<kv::Backend> backend;
-    std::vector<BatchPtr> waiting;
-    std::shared_ptr<const void> snapshot_token;
-  };
-  class Frozen;
 
-  Moment Now() const;
-  Moment NowLocked() const;
-  void IndexWaiting() const;
-  bool IsCurrent(const kv::Backend& backend) const;
-  absl::Status WriteOne(const kv::BackendBatch& batch);
-  absl::Status Reopen();  // under reopening_
-  absl::Status AfterFlush(const absl::Status& status);
-  void MarkWritten();
-  void DropDurable(kv::Sequence durable);
-  absl::Status KeepFew();
-  std::vector<Item> TakeFront(size_t count);
+  std::vector<BatchPtr> Waiting() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void IndexWaiting() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void PopFront() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::StatusOr<bool> WriteFront() ABSL_EXCLUSIVE_LOCKS_REQUIRED(writing_);
+  absl::Status NoteResult(absl::Status status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(writing_);
 
-  const Doors doors_;
-  std::mutex writing_;        // held by WriteNext and Flush; before the next two
-  bool out_of_room_ = false;  // the backend has failed for want of it
-  // While the backend is opened again: the files of the one before may be gone already, which
-  // whoever reads there must not take for damage. Before the next.
-  mutable std::mutex reopening_;
+  const std::unique_ptr<kv::Backend> backend_;
+  Rewritable* const rewritable_;  // the backend, or null
+  const std::function<void(size_t bytes)> on_queued_;
+  base::Mutex writing_;  // held while the backend is written; before mutex_
+  std::atomic<bool> out_of_space_ = false;
 
-  mutable std::mutex mutex_;  // guards what follows; held for a few words
-  std::shared_ptr<kv::Backend> backend_;
-  std::deque<Item> items_;  // oldest first: those that are written, then those that wait
-  size_t written_ = 0;      // so many of them are
-  // The newest of each key in the items from written_ to indexed_. Get brings it up to date, since
-  // most batches are written before anybody misses the value cache.
-  mutable absl::flat_hash_map<std::string_view, const kv::BackendBatch::Op*> newest_;
-  mutable size_t indexed_ = 0;
-  size_t waiting_bytes_ = 0;
-  size_t kept_bytes_ = 0;
-  kv::Sequence durable_;
-  absl::Status failure_;
-  std::shared_ptr<const void> snapshot_token_ = std::make_shared<char>();
+  mutable base::Mutex mutex_;                       // held for a few words
+  std::deque<Item> items_ ABSL_GUARDED_BY(mutex_);  // oldest first
+  // The newest of each key in the first indexed_ items. Get brings it up to date, since most
+  // batches are written before anybody misses the value cache.
+  mutable absl::flat_hash_map<std::string_view, const kv::BackendBatch::Op*> newest_
+      ABSL_GUARDED_BY(mutex_);
+  mutable size_t indexed_ ABSL_GUARDED_BY(mutex_) = 0;
+  size_t queued_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  size_t stuck_bytes_ ABSL_GUARDED_BY(mutex_) = 0;  // taken by the backend since space ran out
+  absl::Status failure_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace pintle::server::storage

@@ -82,6 +82,29 @@ TEST_F(ContentHashTest, KnowsNothingOfBatchesSlicesAndRestarts) {
   EXPECT_EQ(HashOf(*other), hash);
 }
 
+TEST_F(ContentHashTest, IsTheSameHoweverFarTheCompactionsHaveCome) {
+  Fill();
+  Compact(8);
+  ASSERT_TRUE(*store_->CompactSlice());
+  Compact(15);
+  const std::unique_ptr<MemoryBackend> other_backend = backend_->Clone();
+  const auto other = *Store::Open(*other_backend, {});
+  while (*other->CompactSlice()) {
+  }
+
+  std::shared_ptr<const BackendReader> content;
+  store_->NewCompactedSnapshot([&](auto frozen) { content = std::move(frozen); });
+  EXPECT_EQ(content, nullptr);
+  Put("key0", "later");
+  Ask(LeaseRevokeRequest{LeaseId(5)});
+  Compact(store_->view()->revision());
+  CompactAll();
+  ASSERT_NE(content, nullptr);
+  ContentHash hash(content);
+  while (!hash.done()) ASSERT_TRUE(hash.Step(100).ok());
+  EXPECT_EQ(hash.hash(), HashOf(*other));
+}
+
 TEST_F(ContentHashTest, SeesEveryKindOfChange) {
   Fill();
   uint64_t last = HashOf(*store_);

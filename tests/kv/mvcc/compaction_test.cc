@@ -110,39 +110,29 @@ TEST_F(CompactionTest, RunsInSlices) {
   for (int i = 0; i < 10; ++i) Put("l" + std::to_string(i), "");
   Delete({"l", "m"});
   Compact(store_->view()->revision());
-  size_t before = StoredRecords();
-  EXPECT_EQ(before, 30u);
-  int slices = 0;
-  for (bool more = true; more; ++slices) {
-    more = *store_->CompactSlice();
-    const size_t now = StoredRecords();
-    EXPECT_LE(before - now, static_cast<size_t>(options_.compaction_slice) + 3);
-    before = now;
+  int slices = 1;
+  for (uint64_t before = 0; *store_->CompactSlice(); ++slices) {
+    EXPECT_LE(store_->compacted_records() - before, options_.compaction_slice + 3u);
+    before = store_->compacted_records();
+    EXPECT_EQ(StoredRecords(), 30u) << "the backend loses all dead records at once";
   }
   EXPECT_GT(slices, 3);
-  EXPECT_EQ(before, 11u);  // k and ten tombstones at the revision itself
+  EXPECT_EQ(StoredRecords(), 11u);  // k and ten tombstones at the revision itself
   EXPECT_FALSE(*store_->CompactSlice());
   EXPECT_EQ(Range({"k"}), "range@22[k=9 c2 m11 v10] of 1");
 }
 
-// By revision, not by key: the other order makes LevelDB rewrite everything, many times.
-TEST_F(CompactionTest, DeletesTheOldestFirst) {
-  constexpr int64_t kLast = 21;
-  for (int64_t i = 2; i <= kLast; ++i) Put("k" + std::to_string(i % 5), "");
-  Compact(kLast);
-  for (bool more = true; more;) {
-    more = *store_->CompactSlice();
-    int64_t first = 0;
-    ASSERT_TRUE(backend_
-                    ->Scan("k", "l",
-                           [&](std::string_view key, std::string_view) {
-                             first = ParseRecordKey(key)->revision.main;
-                             return false;
-                           })
-                    .ok());
-    EXPECT_EQ(static_cast<int64_t>(StoredRecords()), kLast - first + 1);
+// Slices run only when the store asks for them, as on a member whose apply thread is never idle.
+TEST_F(CompactionTest, KeepsUpWithWrites) {
+  for (int round = 0; round < 10; ++round) {
+    for (int i = 0; i < 200; ++i) {
+      Put("k" + std::to_string(i % 50), "");
+      while (store_->compaction_is_behind()) ASSERT_TRUE(store_->CompactSlice().ok());
+    }
+    EXPECT_TRUE(store_->compacted()) << round;
+    Compact(store_->view()->revision());
+    EXPECT_FALSE(store_->compaction_is_behind());
   }
-  EXPECT_EQ(StoredRecords(), 5u);
 }
 
 TEST_F(CompactionTest, GoesOnAfterARestart) {

@@ -1,6 +1,5 @@
-// The store on LevelDB: what a crash leaves is a true prefix, and the rest can be replayed.
+// The store on disk: what a crash leaves is a true prefix, and the rest can be replayed.
 #include <gmock/gmock.h>
-#include <leveldb/env.h>
 
 #include <filesystem>
 #include <memory>
@@ -8,31 +7,28 @@
 #include <string>
 #include <vector>
 
-#include "server/storage/store/leveldb_backend.h"
-#include "server/storage/store/leveldb_env.h"
+#include "server/storage/store/segment_store.h"
 #include "tests/kv/store_fixture.h"
 
 namespace pintle::kv::testing {
 namespace {
 
-using server::storage::LeveldbBackend;
-using server::storage::LeveldbEnv;
-using server::storage::LeveldbOptions;
+using server::storage::SegmentStore;
 
-class LeveldbTest : public ::testing::Test {
+class OnDiskTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    std::string name = ::testing::TempDir() + "pintle_leveldb_XXXXXX";
+    std::string name = ::testing::TempDir() + "pintle_on_disk_XXXXXX";
     ASSERT_NE(::mkdtemp(name.data()), nullptr);
     directory_ = name;
   }
   void TearDown() override { std::filesystem::remove_all(directory_); }
 
-  std::unique_ptr<LeveldbBackend> OpenBackend(const std::string& name, bool flush_on_close,
-                                              size_t write_buffer = size_t{64} << 10) {
-    auto backend = LeveldbBackend::Open({.directory = directory_ + "/" + name,
-                                         .write_buffer_bytes = write_buffer,
-                                         .flush_on_close = flush_on_close});
+  std::unique_ptr<SegmentStore> OpenBackend(const std::string& name, bool flush_on_close,
+                                            size_t segment_bytes = size_t{64} << 10) {
+    auto backend = SegmentStore::Open({.directory = directory_ + "/" + name,
+                                       .segment_bytes = segment_bytes,
+                                       .flush_on_close = flush_on_close});
     EXPECT_TRUE(backend.ok()) << backend.status();
     return backend.ok() ? *std::move(backend) : nullptr;
   }
@@ -96,7 +92,7 @@ std::string Everything(const Store& store) {
   return text + "\ncompacted " + std::to_string(view->compact_revision());
 }
 
-TEST_F(LeveldbTest, ACrashLeavesAPrefixAndReplayRestoresTheRest) {
+TEST_F(OnDiskTest, ACrashLeavesAPrefixAndReplayRestoresTheRest) {
   std::mt19937 random(7);
   std::vector<Command> commands;
   for (int i = 0; i < 3000; ++i) commands.push_back(RandomCommand(random));
@@ -115,7 +111,7 @@ TEST_F(LeveldbTest, ACrashLeavesAPrefixAndReplayRestoresTheRest) {
       ApplyUpTo(*store, commands, stop);
       durable = store->durable_sequence();
       EXPECT_LE(durable, Sequence(stop));
-    }  // dropped without a flush: the memtable is lost
+    }  // dropped without a flush: the buffer is lost
     last_durable = durable;
     auto backend = OpenBackend("db", /*flush_on_close=*/false);
     auto store = OpenStore(*backend);
@@ -133,7 +129,7 @@ TEST_F(LeveldbTest, ACrashLeavesAPrefixAndReplayRestoresTheRest) {
   EXPECT_GT(last_durable, Sequence(0));
 }
 
-TEST_F(LeveldbTest, ACopyOfTheRunningDirectoryIsAPrefix) {
+TEST_F(OnDiskTest, ACopyOfTheRunningDirectoryIsAPrefix) {
   std::mt19937 random(8);
   std::vector<Command> commands;
   for (int i = 0; i < 1500; ++i) commands.push_back(RandomCommand(random));
@@ -150,7 +146,7 @@ TEST_F(LeveldbTest, ACopyOfTheRunningDirectoryIsAPrefix) {
   EXPECT_EQ(Everything(*reopened), Everything(*store));
 }
 
-TEST_F(LeveldbTest, ACleanCloseKeepsEverything) {
+TEST_F(OnDiskTest, ACleanCloseKeepsEverything) {
   {
     auto backend = OpenBackend("db", true);
     auto store = OpenStore(*backend);
@@ -165,27 +161,7 @@ TEST_F(LeveldbTest, ACleanCloseKeepsEverything) {
   EXPECT_EQ(Text(store->view()->Range(RangeOf({"k"}))), "range@2[k=v c2 m2 v1] of 1");
 }
 
-TEST_F(LeveldbTest, LogsKeepNoRecords) {
-  auto backend = OpenBackend("db", false);
-  auto store = OpenStore(*backend);
-  store->Apply(PutOf("k", std::string(1000, 'v')));
-  ASSERT_TRUE(store->Write(Sequence(1), 1).ok());
-  size_t logs = 0;
-  for (const auto& file : std::filesystem::directory_iterator(directory_ + "/db")) {
-    if (file.path().extension() != ".log") continue;
-    ++logs;
-    EXPECT_LT(file.file_size(), 1000u);
-  }
-  EXPECT_EQ(logs, 1u);
-}
-
-TEST_F(LeveldbTest, ASecondOpenOfTheDirectoryIsRefused) {
-  auto backend = OpenBackend("db", false);
-  const auto second = LeveldbBackend::Open({.directory = directory_ + "/db"});
-  EXPECT_TRUE(absl::IsUnavailable(second.status())) << second.status();
-}
-
-TEST_F(LeveldbTest, DamagedTablesAreDataLoss) {
+TEST_F(OnDiskTest, DamagedTablesAreDataLoss) {
   {
     auto backend = OpenBackend("db", true);
     auto store = OpenStore(*backend);
@@ -201,30 +177,9 @@ TEST_F(LeveldbTest, DamagedTablesAreDataLoss) {
     std::fputs("damage", table);
     std::fclose(table);
   }
-  auto backend = LeveldbBackend::Open({.directory = directory_ + "/db"});
+  auto backend = SegmentStore::Open({.directory = directory_ + "/db"});
   const absl::Status status = backend.ok() ? Store::Open(**backend, {}).status() : backend.status();
   EXPECT_TRUE(absl::IsDataLoss(status)) << status;
-}
-
-TEST_F(LeveldbTest, ALogsEndIsDurableWhenTheLogIsRemoved) {
-  const auto files = server::storage::MakePosixFileSystem();
-  LeveldbEnv env(*files, /*virtual_time=*/false);
-  const auto start_log = [&](const char* name) {
-    leveldb::WritableFile* file = nullptr;
-    ASSERT_TRUE(env.NewWritableFile(directory_ + "/" + name, &file).ok());
-    delete file;
-  };
-  start_log("000003.log");
-  env.SetApplied(Sequence(10));
-  start_log("000005.log");
-  env.SetApplied(Sequence(20));
-  EXPECT_EQ(env.durable_sequence(), Sequence(0));
-  ASSERT_TRUE(env.RemoveFile(directory_ + "/000003.log").ok());
-  EXPECT_EQ(env.durable_sequence(), Sequence(10));
-  start_log("000009.log");
-  env.SetApplied(Sequence(30));
-  ASSERT_TRUE(env.RemoveFile(directory_ + "/000005.log").ok());
-  EXPECT_EQ(env.durable_sequence(), Sequence(20));
 }
 
 }  // namespace

@@ -1,0 +1,42 @@
+#include "server/storage/store/record_buffer.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace pintle::server::storage {
+
+void RecordBuffer::Append(Record record) {
+  bytes_ += kv::RecordKeyBytes(record.id.tombstone) + record.value->size();
+  tail_.reserve(kChunkRecords);
+  tail_.push_back(std::move(record));
+  if (tail_.size() == kChunkRecords)
+    full_.push_back(std::make_shared<const Chunk>(std::exchange(tail_, {})));
+}
+
+kv::EncodedKeyValue RecordBuffer::Find(const kv::RecordId& id) const {
+  const auto is_before = [&](const Record& record) { return record.id.revision < id.revision; };
+  const auto full = std::ranges::partition_point(
+      full_, [&](const auto& chunk) { return is_before(chunk->back()); });
+  const Chunk& chunk = full == full_.end() ? tail_ : **full;
+  const auto at = std::ranges::partition_point(chunk, is_before);
+  const bool found =
+      at != chunk.end() && at->id.revision == id.revision && at->id.tombstone == id.tombstone;
+  return found ? at->value : nullptr;
+}
+
+void RecordBuffer::ForEach(std::string_view first,
+                           const std::function<bool(const Record&)>& visit) const {
+  const auto is_before = [&](const Record& record) { return record.key() < first; };
+  const auto visit_chunk = [&](const Chunk& chunk) {
+    return std::all_of(std::ranges::partition_point(chunk, is_before), chunk.end(),
+                       std::cref(visit));
+  };
+  auto full = std::ranges::partition_point(
+      full_, [&](const auto& chunk) { return is_before(chunk->back()); });
+  for (; full != full_.end(); ++full) {
+    if (!visit_chunk(**full)) return;
+  }
+  visit_chunk(tail_);
+}
+
+}  // namespace pintle::server::storage

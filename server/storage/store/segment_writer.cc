@@ -1,0 +1,107 @@
+#include "server/storage/store/segment_writer.h"
+
+#include <leveldb/env.h>
+#include <leveldb/options.h>
+#include <leveldb/table_builder.h>
+
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "base/check.h"
+#include "base/fault_point.h"
+#include "base/hash64.h"
+#include "base/status_macros.h"
+#include "kv/record/record.h"
+#include "server/storage/fatal.h"
+
+namespace pintle::server::storage {
+namespace {
+
+// A table goes to the disk in pieces of this size, one at a time: the WAL's syncs wait for no more.
+constexpr size_t kTablePieceBytes = size_t{64} << 10;
+// Reading one record verifies and decompresses its whole block.
+constexpr size_t kTableBlockBytes = size_t{4} << 10;
+
+}  // namespace
+
+// Keeps the first error, since LevelDB's statuses cannot express a full disk.
+class SegmentWriter::Output final : public leveldb::WritableFile {
+ public:
+  explicit Output(std::unique_ptr<File> file) : file_(std::move(file)) {}
+
+  // Writes before it appends, so that the footer is still in the buffer at the end.
+  leveldb::Status Append(const leveldb::Slice& data) override {
+    if (buffer_.size() >= kTablePieceBytes && status_.ok()) status_ = Write(/*last=*/false);
+    buffer_.append(data.data(), data.size());
+    return status_.ok() ? leveldb::Status::OK() : leveldb::Status::IOError("");
+  }
+  leveldb::Status Flush() override { return leveldb::Status::OK(); }
+  leveldb::Status Sync() override { return leveldb::Status::OK(); }
+  leveldb::Status Close() override { return leveldb::Status::OK(); }
+
+  const absl::Status& status() const { return status_; }
+
+  absl::Status Finish(SegmentInfo& info) {
+    PINTLE_RETURN_IF_ERROR(status_);
+    info.footer_hash = base::Hash64(
+        std::string_view(buffer_).substr(buffer_.size() - SegmentFiles::kFooterBytes), 0);
+    info.file_bytes = offset_ + buffer_.size();
+    return Write(/*last=*/true);
+  }
+
+ private:
+  absl::Status Write(bool last) {
+    const std::string_view piece = buffer_;
+    PINTLE_RETURN_IF_ERROR(file_->WriteAt(offset_, std::span(&piece, 1)));
+    base::FaultPoint("store.segment_written");
+    PINTLE_RETURN_IF_ERROR(DieUnlessOkOrFull(
+        last ? file_->Sync() : file_->WriteOut(offset_, piece.size()), "writing the store"));
+    offset_ += piece.size();
+    buffer_.clear();
+    return absl::OkStatus();
+  }
+
+  const std::unique_ptr<File> file_;
+  std::string buffer_;
+  uint64_t offset_ = 0;
+  absl::Status status_;
+};
+
+absl::StatusOr<std::unique_ptr<SegmentWriter>> SegmentWriter::Create(const SegmentFiles& files,
+                                                                     uint64_t number) {
+  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<File> file,
+                          files.file_system().OpenForWrite(files.PathOf(number)));
+  return std::unique_ptr<SegmentWriter>(new SegmentWriter(std::move(file), number));
+}
+
+SegmentWriter::SegmentWriter(std::unique_ptr<File> file, uint64_t number)
+    : output_(std::make_unique<Output>(std::move(file))), info_{.number = number} {
+  leveldb::Options options;
+  options.block_size = kTableBlockBytes;
+  builder_ = std::make_unique<leveldb::TableBuilder>(options, output_.get());
+}
+
+SegmentWriter::~SegmentWriter() {
+  if (builder_ != nullptr) builder_->Abandon();
+}
+
+bool SegmentWriter::Add(std::string_view key, std::string_view value) {
+  const std::optional<kv::RecordId> id = kv::ParseRecordKey(key);
+  PINTLE_CHECK(id.has_value() && id->revision > info_.last, "a segment's records ascend");
+  if (info_.records++ == 0) info_.first = id->revision;
+  info_.last = id->revision;
+  info_.record_bytes += key.size() + value.size();
+  builder_->Add({key.data(), key.size()}, {value.data(), value.size()});
+  return output_->status().ok();
+}
+
+absl::StatusOr<SegmentInfo> SegmentWriter::Finish() {
+  static_cast<void>(std::exchange(builder_, nullptr)->Finish());  // the output has the error
+  PINTLE_RETURN_IF_ERROR(output_->Finish(info_));
+  base::FaultPoint("store.segment_synced");
+  return info_;
+}
+
+}  // namespace pintle::server::storage

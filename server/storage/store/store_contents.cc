@@ -1,0 +1,58 @@
+#include "server/storage/store/store_contents.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "base/status_macros.h"
+#include "kv/record/record.h"
+#include "server/storage/store/overlay.h"
+
+namespace pintle::server::storage {
+
+absl::StatusOr<std::string> StoreContents::Get(std::string_view key) const {
+  const std::optional<kv::RecordId> id = kv::ParseRecordKey(key);
+  if (!id) {
+    const auto changed = state_changes.find(key);
+    if (changed == state_changes.end()) return state->Get(key);
+    if (changed->second == nullptr) return kv::KeyNotFound(key);
+    return *changed->second;
+  }
+  if (const kv::EncodedKeyValue value = buffer.Find(*id)) return *value;
+  const auto segment = std::ranges::partition_point(
+      *segments, [&](const Segment& each) { return each.file->last < id->revision; });
+  if (segment == segments->end() || id->revision < segment->file->first)
+    return kv::KeyNotFound(key);
+  return files->Get(*segment, key, id->revision);
+}
+
+absl::Status StoreContents::Scan(
+    std::string_view first, std::string_view last,
+    const std::function<bool(std::string_view, std::string_view)>& visit) const {
+  if (first >= last) return absl::OkStatus();
+  bool more = true;
+  const SegmentFiles::Visit visit_record = [&](std::string_view key, std::string_view value) {
+    return more = key < last && visit(key, value);
+  };
+  auto segment = std::ranges::partition_point(*segments, [&](const Segment& each) {
+    return kv::RecordKey(each.file->last, /*tombstone=*/true) < first;
+  });
+  for (; more && segment != segments->end(); ++segment) {
+    if (!segment->all_dead()) PINTLE_RETURN_IF_ERROR(files->Scan(*segment, first, visit_record));
+  }
+  if (more) {
+    buffer.ForEach(first, [&](const RecordBuffer::Record& record) {
+      return visit_record(record.key(), *record.value);
+    });
+  }
+  return more ? ScanOver(state_changes, *state, first, last, visit) : absl::OkStatus();
+}
+
+uint64_t StoreContents::pinned_bytes() const {
+  uint64_t bytes = 0;
+  for (const Segment& segment : *segments) {
+    if (segment.file->retired) bytes += segment.file->file_bytes;
+  }
+  return bytes;
+}
+
+}  // namespace pintle::server::storage

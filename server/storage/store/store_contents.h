@@ -1,0 +1,37 @@
+// StoreContents: everything that a SegmentStore holds at one moment. A copy is a frozen reader,
+// which pins the segments of that moment.
+//
+// Threads: const methods from any. Errors: those of SegmentFiles.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "kv/backend.h"
+#include "server/storage/store/record_buffer.h"
+#include "server/storage/store/segment.h"
+#include "server/storage/store/segment_files.h"
+#include "server/storage/store/state_table.h"
+
+namespace pintle::server::storage {
+
+struct StoreContents final : kv::BackendReader {
+  explicit StoreContents(const SegmentFiles& segment_files) : files(&segment_files) {}
+
+  absl::StatusOr<std::string> Get(std::string_view key) const override;
+  absl::Status Scan(
+      std::string_view first, std::string_view last,
+      const std::function<bool(std::string_view, std::string_view)>& visit) const override;
+  uint64_t pinned_bytes() const override;
+
+  const SegmentFiles* files;
+  std::shared_ptr<const Segments> segments;
+  RecordBuffer buffer;  // newer than all segments
+  std::shared_ptr<const StateTable> state;
+  StateChanges state_changes;  // since `state` was committed
+};
+
+}  // namespace pintle::server::storage
