@@ -61,7 +61,9 @@ uint64_t AvailableMemory(const std::string& root) {
     if (path == std::string::npos) continue;
     const std::string controller = line.substr(0, path), cgroup = line.substr(path + 1);
     if (controller == "0:") {
-      bytes = std::min(bytes, LowestCgroupLimit(root + "/sys/fs/cgroup", cgroup, "memory.max"));
+      for (const char* file : {"memory.max", "memory.high"}) {
+        bytes = std::min(bytes, LowestCgroupLimit(root + "/sys/fs/cgroup", cgroup, file));
+      }
     } else if (controller.ends_with(":memory")) {
       bytes = std::min(bytes, LowestCgroupLimit(root + "/sys/fs/cgroup/memory", cgroup,
                                                 "memory.limit_in_bytes"));

@@ -22,7 +22,8 @@ struct MemoryLimits {
 // `max_connections`: by the file descriptors. `max_request_bytes`: etcd's flag.
 MemoryLimits DivideMemory(uint64_t total, int max_connections, uint64_t max_request_bytes);
 
-// The lowest limit of this process's cgroup and its ancestors, or the machine's memory.
+// The lowest limit of this process's cgroup and its ancestors, or the machine's memory. With cgroup
+// v2, memory.high is a limit too: the kernel throttles a process above it.
 uint64_t AvailableMemory(const std::string& root = "");
 
 }  // namespace pintle::server

@@ -39,6 +39,13 @@ TEST(AvailableMemory, IsTheLowestLimitAboveTheProcess) {
   EXPECT_GT(AvailableMemory(root), 1u << 20);
   write("sys/fs/cgroup/a/memory.max", "5000\n");
   EXPECT_EQ(AvailableMemory(root), 5000u);
+  write("sys/fs/cgroup/a/b/memory.high", "6000\n");
+  write("sys/fs/cgroup/a/memory.high", "max\n");
+  EXPECT_EQ(AvailableMemory(root), 5000u);
+  write("sys/fs/cgroup/a/b/memory.high", "4000\n");
+  EXPECT_EQ(AvailableMemory(root), 4000u);
+  write("sys/fs/cgroup/a/memory.high", "3000\n");
+  EXPECT_EQ(AvailableMemory(root), 3000u);
   write("proc/self/cgroup", "4:memory:/docker/x\n0::/\n");
   write("sys/fs/cgroup/memory/memory.limit_in_bytes", "7000\n");
   EXPECT_EQ(AvailableMemory(root), 7000u);
