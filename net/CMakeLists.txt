@@ -30,6 +30,8 @@ pintle_library(pintle_net
     io/guarded_executor.cc
     io/listen.cc
     io/lookup.cc
+    io/upload_queue.cc
+    io/uploads.cc
     io_threads.cc
     server.cc
     server_session.cc

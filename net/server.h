@@ -28,6 +28,7 @@
 namespace pintle::net {
 
 class EventLoop;
+class UploadQueue;
 
 class IoThreads {
  public:
@@ -62,6 +63,9 @@ struct ServerOptions {
   // What connections are charged to until a handler assigns them to their client's account.
   std::shared_ptr<Account> account = std::make_shared<Account>();
   FindAccount find_account;  // on any I/O thread; may be empty
+  // Large requests wait here for memory. Null: they are read at once, and rejected when the
+  // account's budget for requests is full. That budget must be well above the queue's limit.
+  std::shared_ptr<UploadQueue> upload_queue;
   Keepalive keepalive;
   bool reuse_port = false;  // SO_REUSEPORT on listeners
   // A request was refused before anybody saw it, for its head; a few per second at most. Any I/O

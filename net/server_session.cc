@@ -48,6 +48,7 @@ std::unique_ptr<Session> ServerSession::MakeSession(bool http2) {
         Http2Session::Options{.max_header_bytes = options.max_header_bytes,
                               .max_concurrent_streams = options.max_concurrent_streams,
                               .keepalive = options.keepalive,
+                              .upload_queue = options.upload_queue,
                               .on_refused = on_refused});
   }
   return std::make_unique<Http1Session>(
@@ -55,6 +56,7 @@ std::unique_ptr<Session> ServerSession::MakeSession(bool http2) {
       Http1Session::Options{.max_header_bytes = options.max_header_bytes,
                             .max_body_bytes = options.max_http_body_bytes,
                             .answer_large_body = options.answer_large_body,
+                            .upload_queue = options.upload_queue,
                             .on_refused = on_refused});
 }
 

@@ -12,6 +12,7 @@
 #include "base/status_macros.h"
 #include "net/io/guarded_executor.h"
 #include "net/io/listen.h"
+#include "net/io/upload_queue.h"
 #include "net/server.h"
 #include "server/admin/metrics.h"
 #include "server/config/api_urls.h"
@@ -364,6 +365,7 @@ absl::Status Server::Impl::StartListeners(const Config& config) {
   net::ServerOptions options;
   options.connections = connections;
   options.account = std::make_shared<net::Account>(memory.etcd_clients);
+  options.upload_queue = std::make_shared<net::UploadQueue>(memory.etcd_uploads);
   options.max_grpc_message_bytes =
       static_cast<size_t>(config.max_request_bytes) + etcd::kMessageAllowance;
   options.max_concurrent_streams = config.max_concurrent_streams == 0

@@ -38,6 +38,10 @@ class GrpcDeframer {
   const absl::Status& error() const { return error_; }
   bool mid_message() const { return prefix_bytes_ > 0; }
   size_t buffered_bytes() const { return message_.size(); }
+  // Of the current message; 0 until its prefix is complete.
+  size_t missing_bytes() const {
+    return prefix_bytes_ < kGrpcPrefixBytes ? 0 : message_bytes_ - message_.size();
+  }
 
  private:
   bool TakePrefix(std::string_view& bytes);

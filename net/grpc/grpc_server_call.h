@@ -49,6 +49,7 @@ class GrpcServerCall final : public Http2Answer<GrpcCall> {
   size_t held_bytes() const override {
     return ended_ ? 0 : deframer_.buffered_bytes() + unary_request_.size() + undelivered_.size();
   }
+  size_t missing_bytes() const override { return ended_ ? 0 : deframer_.missing_bytes(); }
   bool WantsData() const override { return ended_ || (!paused_ && undelivered_.empty()); }
 
  private:

@@ -18,6 +18,7 @@ constexpr size_t kMaxStashBytes = size_t{64} << 10;
 constexpr size_t kMaxUnsentToParse =
     size_t{256} << 10;  // a client that pipelines but does not read is not served on
 constexpr size_t kHeaderOverheadBytes = 32;
+constexpr uint32_t kOnlyUpload = 0;
 // Less is joined and leaves as one piece, with what a client that pipelines gets next.
 constexpr size_t kWorthShowing = size_t{16} << 10;
 
@@ -62,7 +63,11 @@ struct Http1Callbacks : ParserCalls<Http1Session> {
 
 Http1Session::Http1Session(SessionHost& host, HttpHandler& handler, Backlog& backlog,
                            Options options)
-    : host_(host), handler_(handler), options_(std::move(options)), backlog_(backlog) {
+    : host_(host),
+      handler_(handler),
+      options_(std::move(options)),
+      backlog_(backlog),
+      uploads_(*this, host.executor(), options_.upload_queue.get(), SIZE_MAX) {
   llhttp_init(&parser_, HTTP_REQUEST, Http1Callbacks::Settings());
   parser_.data = this;
 }
@@ -133,6 +138,7 @@ int Http1Session::OnValueComplete() {
 int Http1Session::OnHeadersComplete() {
   if (const int refused = CheckHead(); refused != 0) return refused;
   phase_ = Phase::kBody;
+  content_length_ = parser_.content_length;
   request_.peer = host_.peer()->address;
   request_.secure = host_.peer()->secure;
   request_.certificate = host_.peer()->certificate;
@@ -187,13 +193,25 @@ int Http1Session::OnBody(std::string_view piece) {
   if (request_.body.size() + piece.size() > options_.max_body_bytes) return RefuseWith(413);
   request_.body.append(piece);
   backlog_.requests.ReportGrowth(request_.body.size());
-  return backlog_.requests.MayGrow(request_.body.size(), 0)
-             ? 0
-             : RefuseWith(backlog_.requests.http_status());
+  if (options_.upload_queue != nullptr) CountUpload(piece.size());
+  const bool fits =
+      backlog_.requests.MayGrow(request_.body.size(), 0) || uploads_.admitted_bytes() > 0;
+  return fits ? 0 : RefuseWith(backlog_.requests.http_status());
+}
+
+void Http1Session::CountUpload(size_t piece_bytes) {
+  if (uploads_.state(kOnlyUpload) != Uploads::State::kUnknown) {
+    return uploads_.Received(kOnlyUpload, piece_bytes);
+  }
+  const size_t received = request_.body.size();
+  if (std::max<uint64_t>(content_length_, received) <= BacklogPart::kShareBytes) return;
+  const size_t expected = content_length_ > 0 ? content_length_ : options_.max_body_bytes;
+  if (expected > received) uploads_.Add(kOnlyUpload, received, expected - received);
 }
 
 int Http1Session::OnMessageComplete() {
   phase_ = Phase::kIdle;
+  uploads_.Complete(kOnlyUpload);
   received_bytes_ += request_.body.size();
   // What follows a rejected upgrade may be in the other protocol. A client that offers h2c expects
   // to be ignored.
@@ -273,6 +291,7 @@ void Http1Session::Refuse(int status) {
   Queue(std::move(answer.text));
   closing_ = true;
   timer_.reset();
+  uploads_.Clear();
   TakeRequest();
   phase_ = Phase::kIdle;
   Report();
@@ -338,7 +357,7 @@ void Http1Session::AfterSending() {
 }
 
 bool Http1Session::WantsRead() const {
-  if (reading_paused_) return false;
+  if (reading_paused_ || uploads_.has_waiting()) return false;
   if (websocket_ != nullptr) return !closing_ && unsent_.size() < kMaxUnsentToParse;
   return !closing_ && stash_.size() < kMaxStashBytes && (exchange_ != nullptr || CanParse());
 }
@@ -354,6 +373,7 @@ void Http1Session::Shutdown() {
 void Http1Session::Closed() {
   timer_.reset();
   look_again_.reset();
+  uploads_.Clear();
   DropExchange();
   backlog_.End();
 }
@@ -470,6 +490,7 @@ void Http1Session::ReadWebSocket(std::string_view bytes) {
 void Http1Session::ExchangeDone() {
   if (!keep_alive_) closing_ = true;
   reading_paused_ = false;
+  uploads_.Remove(kOnlyUpload);
   const std::shared_ptr<Http1Exchange> exchange = std::move(exchange_);
   exchange_ = nullptr;
   exchange->Detach();

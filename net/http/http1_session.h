@@ -3,7 +3,8 @@
 //
 // Requests are answered one by one in order; what a client pipelines meanwhile waits, up to a
 // bound, then in the kernel. While all connections together keep too much (net/io/backlog.h), large
-// answers wait and large headers and bodies are refused (503). Once the handler accepts a
+// answers wait and large headers and bodies are refused (503). With an UploadQueue, a large body
+// stays in the kernel until its size is reserved (net/io/uploads.h). Once the handler accepts a
 // WebSocket, its frames (websocket.h) take the connection. Refused by itself: 400 malformed
 // (Content-Length together with Transfer-Encoding, missing Host, …), 405 CONNECT, 408 too slow,
 // 413, 417, 431, 505. Reading goes on while an answer is under way, so that a client that leaves an
@@ -27,17 +28,19 @@
 #include "net/io/backlog.h"
 #include "net/io/byte_queue.h"
 #include "net/io/session.h"
+#include "net/io/uploads.h"
 
 namespace pintle::net {
 
 class Http1Exchange;
 
-class Http1Session final : public Session {
+class Http1Session final : public Session, private Uploads::Owner {
  public:
   struct Options {
     size_t max_header_bytes = kMostHeadBytes;
     size_t max_body_bytes = kMostHttpBodyBytes;
     AnswerLargeBody answer_large_body;
+    std::shared_ptr<UploadQueue> upload_queue;  // may be null
     absl::Duration head_timeout =
         absl::Seconds(10);  // from a request's first byte to its blank line
     absl::Duration body_timeout = absl::Seconds(60);  // from there to its end
@@ -76,6 +79,12 @@ class Http1Session final : public Session {
   int OnBody(std::string_view piece);
   int OnMessageComplete();
   void OnMessageBegin();
+
+  void OnUploadAdmitted(uint32_t /*id*/, size_t /*missing_bytes*/) override {
+    host_.RequestFlush();
+  }
+  void OnUploadStalled(uint32_t /*id*/) override { Refuse(408); }
+  void CountUpload(size_t piece_bytes);
 
   int CountHeader(size_t bytes);
   HttpRequest TakeRequest();
@@ -136,6 +145,8 @@ class Http1Session final : public Session {
   size_t sent_bytes_ = 0;      // since the last Report
   size_t received_bytes_ = 0;  // of whole bodies, likewise
   Backlog& backlog_;
+  uint64_t content_length_ = 0;  // of the request being read; 0 if it is chunked
+  Uploads uploads_;              // at most one
   std::unique_ptr<Executor::Timer> look_again_;
   bool above_drain_mark_ = false;
   bool closing_ = false;  // what is in unsent_ is the last

@@ -151,21 +151,27 @@ void Http2Connection::OnData(const Http2FrameHead& head, std::string_view payloa
   if (IsIdle(head.stream) || !TakePadding(head, payload)) return Fail(Http2Error::kProtocolError);
   receive_window_ -= static_cast<int64_t>(counted);
   if (receive_window_ < 0) return Fail(Http2Error::kFlowControlError);
-  // Given back at once, so that streams do not stop each other.
-  given_back_ += static_cast<int64_t>(counted);
-  if (given_back_ >= connection_window_bytes_ / 2) {
-    receive_window_ += given_back_;
-    QueueNumber(Http2FrameType::kWindowUpdate, 0,
-                static_cast<uint32_t>(std::exchange(given_back_, 0)));
-  }
   Stream* stream = Find(head.stream);
+  // Given back at once, so that streams do not stop each other; by Grant, in advance.
+  const int64_t granted =
+      stream == nullptr ? 0 : std::min(stream->granted_, static_cast<int64_t>(counted));
+  GiveBack(static_cast<int64_t>(counted) - granted);
   if (stream == nullptr) return;  // over: the other end may not know it yet
+  stream->granted_ -= granted;
   if (stream->peer_done_) return Reset(*stream, Http2Error::kStreamClosed);
   stream->receive_window_ -= static_cast<int64_t>(counted);
   if (stream->receive_window_ < 0) return Reset(*stream, Http2Error::kFlowControlError);
-  Consume(*stream, counted - payload.size());
+  if (counted > payload.size()) Consume(*stream, counted - payload.size());
   if (!payload.empty()) user_.OnData(*stream, payload);
   if (head.Has(Head::kEndStream) && !stream->closed_) PeerEnd(*stream);
+}
+
+void Http2Connection::GiveBack(int64_t bytes) {
+  given_back_ += bytes;
+  if (given_back_ < connection_window_bytes_ / 2) return;
+  receive_window_ += given_back_;
+  QueueNumber(Http2FrameType::kWindowUpdate, 0,
+              static_cast<uint32_t>(std::exchange(given_back_, 0)));
 }
 
 void Http2Connection::OnHeaders(const Http2FrameHead& head, std::string_view payload) {
@@ -440,9 +446,9 @@ void Http2Connection::Reset(Stream& stream, Http2Error error) {
 }
 
 void Http2Connection::Consume(Stream& stream, size_t bytes) {
-  if (bytes == 0) return;
   stream.given_back_ += static_cast<int64_t>(bytes);
-  if (stream.given_back_ < stream_window_bytes_ / 2 || stream.peer_done_ || stream.closed_) return;
+  if (stream.given_back_ < (stream_window_bytes_ - stream_window_cut_) / 2) return;
+  if (stream.peer_done_ || stream.closed_ || over_) return;
   stream.receive_window_ += stream.given_back_;
   QueueNumber(Http2FrameType::kWindowUpdate, stream.id_,
               static_cast<uint32_t>(std::exchange(stream.given_back_, 0)));
@@ -456,9 +462,12 @@ void Http2Connection::SetStreamWindow(int32_t bytes) {
   QueueFrame(Http2FrameType::kSettings, 0, 0, settings);
 }
 
-void Http2Connection::TopUpWindow(Stream& stream, int32_t bytes) {
-  const int64_t more = bytes - (stream.receive_window_ - stream_window_cut_);
-  if (more < bytes / 2 || stream.peer_done_ || stream.closed_ || over_) return;
+void Http2Connection::Grant(Stream& stream, size_t bytes) {
+  if (stream.peer_done_ || stream.closed_ || over_) return;
+  const auto granted = static_cast<int64_t>(bytes);
+  GiveBack(granted - std::exchange(stream.granted_, granted));
+  const int64_t more = stream.given_back_ + granted;
+  if (more <= 0) return;
   stream.receive_window_ += more;
   stream.given_back_ -= more;
   QueueNumber(Http2FrameType::kWindowUpdate, stream.id_, static_cast<uint32_t>(more));
@@ -578,6 +587,7 @@ void Http2Connection::PeerEnd(Stream& stream) {
 void Http2Connection::Close(Stream& stream, Http2Error error) {
   const auto found = streams_.find(stream.id_);
   stream.closed_ = true;
+  given_back_ -= stream.granted_;  // or cancelled uploads would enlarge the window for good
   ended_.push_back({std::move(found->second), error});
   streams_.erase(found);
 }

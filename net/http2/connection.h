@@ -82,7 +82,8 @@ class Http2Connection {
     bool listed_ = false;  // in ready_ or stalled_
     int64_t send_window_ = 0;
     int64_t receive_window_ = 0;
-    int64_t given_back_ = 0;  // of received bytes, not yet told; negative after TopUpWindow
+    int64_t given_back_ = 0;  // of received bytes, not yet told; negative after Grant
+    int64_t granted_ = 0;     // by Grant, and not yet received
     ByteQueue unsent_;
     Http2Trailers trailers_;
   };
@@ -128,14 +129,15 @@ class Http2Connection {
   void Write(Stream& stream, ByteQueue& bytes);           // all of them
   void End(Stream& stream, Http2Trailers trailers = {});  // after what was written
   void Reset(Stream& stream, Http2Error error);
-  // Opens the stream's window again by what was received.
+  // Opens the stream's window again by what was received, once that is half of the window.
   void Consume(Stream& stream, size_t bytes);
   // Changes the window of all streams, to at most Options::stream_window_bytes. Data within the
-  // original window stays acceptable, since it may be in flight. While the window is reduced,
-  // Consume is not enough to keep a stream going: call TopUpWindow.
+  // original window stays acceptable, since it may be in flight. After a reduction call Consume for
+  // every stream that is to go on, if only with 0 bytes.
   void SetStreamWindow(int32_t bytes);
-  // Lets the other end send `bytes` on the stream, unless it still may send half as many.
-  void TopUpWindow(Stream& stream, int32_t bytes);
+  // Lets the other end send `bytes` beyond the windows of the stream and the connection, once. Both
+  // return to their size as that data arrives.
+  void Grant(Stream& stream, size_t bytes);
   void Ping();
   // Starts a graceful shutdown (RFC 9113 §6.8): a GOAWAY that rejects no stream, and a PING. Its
   // acknowledgement shows that no request is in flight any more, and triggers Goaway.
@@ -180,6 +182,7 @@ class Http2Connection {
   void QueueNumber(Http2FrameType type, uint32_t stream, uint32_t number);
   void QueueSettings(const Options& options);
   void NoteAck();
+  void GiveBack(int64_t bytes);
   void AppendBlock(std::string& out, uint32_t id, std::string_view block, bool last);
   void TakeQueued(std::string& out);
   void Schedule(Stream& stream);

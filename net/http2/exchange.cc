@@ -1,5 +1,6 @@
 #include "net/http2/exchange.h"
 
+#include <algorithm>
 #include <cassert>
 #include <utility>
 #include <vector>
@@ -138,6 +139,15 @@ void Http2Exchange::OnStreamData(std::string_view bytes) {
   } else {
     request_.body.append(bytes);
   }
+}
+
+size_t Http2Exchange::missing_bytes() const {
+  if (ended_ || body_bytes_ > max_body_bytes_) return 0;
+  // A body of unknown length counts as small until it is not.
+  const uint64_t guess =
+      body_bytes_ < BacklogPart::kShareBytes ? BacklogPart::kShareBytes : UINT64_MAX;
+  return std::min<uint64_t>(head_->content_length.value_or(guess), max_body_bytes_ + 1) -
+         body_bytes_;
 }
 
 void Http2Exchange::OnStreamEnd() {

@@ -31,6 +31,7 @@ class Http2Exchange final : public Http2Answer<HttpExchange> {
   void OnStreamDeadline() override { Refuse(408); }
   void OnOverShare() override { Refuse(429); }
   size_t held_bytes() const override { return ended_ ? 0 : request_.body.size(); }
+  size_t missing_bytes() const override;
 
   // Bodies that are too large are read on, and forgotten, up to so many times their limit: clients
   // that are still sending when the answer comes, with the reset behind it, may miss it (curl).

@@ -14,23 +14,33 @@
 namespace pintle::net {
 namespace {
 
-constexpr int32_t kStreamWindowBytes = 1 << 20;
-constexpr int32_t kConnectionWindowBytes = 4 << 20;
+struct ReceiveWindows {
+  int32_t stream_bytes;
+  int32_t connection_bytes;
+};
+
+// A window cannot be taken back, so with a queue it is what a client may send without a
+// reservation.
+ReceiveWindows WindowsFor(const Http2Session::Options& options) {
+  if (options.upload_queue == nullptr) return {1 << 20, 4 << 20};
+  return {BacklogPart::kShareBytes, 256 << 10};
+}
+
 // A client that lets this much of its answers wait gets no more window for its requests on that
 // stream.
 constexpr size_t kHoldReceivedAboveUnsentBytes = size_t{256} << 10;
 // Frames other than data (heads, resets, acknowledgements) that wait to leave before we stop
 // reading.
 constexpr size_t kMaxUnsentFrameBytes = size_t{256} << 10;
-// Requests of one connection that are unfinished or wait for room, together. The stream whose own
-// goes over it is reset.
+// Requests of one connection that are unfinished or wait for room, together, beyond the admitted
+// uploads. The stream whose own goes over it is reset.
 constexpr size_t kMaxHeldBytes = 64 << 20;
 // Throttling starts early enough to keep a client that obeys flow control below that.
 constexpr size_t kThrottleAboveHeldBytes = 16 << 20;
 constexpr size_t kUnthrottleBelowHeldBytes = 1 << 20;
 constexpr int32_t kThrottledWindowBytes = 4096;
-constexpr int32_t kThrottledMessageWindowBytes = 64 << 10;
-constexpr int kMaxThrottledUploads = 4;
+constexpr size_t kMaxArrivingLargeBytes = 4 << 20;
+constexpr size_t kMaxArrivingSmallBytes = 128 << 10;
 constexpr size_t kLargeAnswerBytes = Room::kSmallAnswerBytes + 1;  // or more
 // A stream that is rejected with a status keeps its head until the client reads that status.
 constexpr size_t kMaxRejectedHeadBytes = size_t{1} << 20;
@@ -217,12 +227,14 @@ Http2Session::Http2Session(SessionHost& host, Http2Application& application, Bac
       application_(application),
       options_(std::move(options)),
       connection_(*this, {.is_server = true,
-                          .stream_window_bytes = kStreamWindowBytes,
-                          .connection_window_bytes = kConnectionWindowBytes,
+                          .stream_window_bytes = WindowsFor(options_).stream_bytes,
+                          .connection_window_bytes = WindowsFor(options_).connection_bytes,
                           .max_header_bytes = static_cast<uint32_t>(options_.max_header_bytes),
                           .max_concurrent_streams = options_.max_concurrent_streams,
                           .overlook_idle_resets = options_.overlook_idle_resets}),
-      backlog_(backlog) {
+      backlog_(backlog),
+      large_uploads_(*this, host.executor(), options_.upload_queue.get(), kMaxArrivingLargeBytes),
+      small_uploads_(*this, host.executor(), nullptr, kMaxArrivingSmallBytes) {
   if (options_.keepalive.silence > absl::ZeroDuration()) WatchSilence();
 }
 
@@ -269,6 +281,8 @@ void Http2Session::Closed() {
   deadline_timer_.reset();
   final_goaway_.reset();
   partial_head_timeout_.reset();
+  large_uploads_.Clear();
+  small_uploads_.Clear();
   connection_.CloseAll();
   TellUsers();
   backlog_.End();
@@ -331,7 +345,7 @@ void Http2Session::OnPeerEnd(Http2Connection::Stream& of) {
     return stream.Reset(Http2Error::kProtocolError);  // RFC 9113 §8.1.1
   }
   stream.user_->OnStreamEnd();
-  uploads_.erase(stream.id());
+  if (stream.uploads_ != nullptr) stream.uploads_->Complete(stream.id());
   CountHeld(stream, stream.user_->held_bytes());
 }
 
@@ -343,15 +357,25 @@ void Http2Session::OnData(Http2Connection::Stream& of, std::string_view bytes) {
     return stream.Reset(Http2Error::kProtocolError);  // RFC 9113 §8.1.1
   }
   stream.unconsumed_bytes_ += bytes.size();
+  if (stream.uploads_ != nullptr) stream.uploads_->Received(stream.id(), bytes.size());
   stream.user_->OnStreamData(bytes);
   CountHeld(stream, stream.user_->held_bytes());
-  if (backlog_.requests.is_over_share() && held_bytes_ > BacklogPart::kShareBytes) {
+  if (held_bytes_ > BacklogPart::kShareBytes) LimitHeld(stream);
+  ConsumeReceived(stream);
+}
+
+void Http2Session::LimitHeld(Http2Stream& stream) {
+  if (backlog_.requests.is_over_share()) {
     stream.user_->OnOverShare();
     CountHeld(stream, stream.user_->held_bytes());
   }
-  const bool too_much = held_bytes_ > kMaxHeldBytes || !backlog_.requests.MayGrow(held_bytes_, 0);
-  if (too_much && stream.held_bytes_ > 0) stream.Reset(Http2Error::kEnhanceYourCalm);
-  ConsumeReceived(stream);
+  if (held_bytes_ <= kMaxHeldBytes + large_uploads_.admitted_bytes() &&
+      backlog_.requests.MayGrow(held_bytes_, 0)) {
+    return;
+  }
+  const bool is_reserved = options_.upload_queue != nullptr &&
+                           large_uploads_.state(stream.id()) == Uploads::State::kArriving;
+  if (stream.held_bytes_ > 0 && !is_reserved) stream.Reset(Http2Error::kEnhanceYourCalm);
 }
 
 void Http2Session::OnDataSent(Http2Connection::Stream& of, size_t bytes) {
@@ -444,40 +468,67 @@ void Http2Session::CountGone(Http2Stream& stream, size_t bytes) {
 }
 
 void Http2Session::ConsumeReceived(Http2Stream& stream) {
-  if (throttled_) Throttle(stream);
   if (!stream.AcceptsData()) return;
+  if (stream.held_bytes_ > 0) {
+    AddUpload(stream);
+    if (UploadState(stream) == Uploads::State::kWaiting) return;
+  }
   connection_.Consume(stream, std::exchange(stream.unconsumed_bytes_, 0));
   host_.RequestFlush();
 }
 
-// Clients interleave their uploads, so none completes until nearly all have arrived. Withholding
-// the connection's window would deadlock them; the streams' windows put them in order.
-void Http2Session::ThrottleUploads() {
-  const bool wanted =
-      held_bytes_ > (throttled_ ? kUnthrottleBelowHeldBytes : kThrottleAboveHeldBytes);
-  const size_t queued = connection_.unsent_frame_bytes();
-  if (wanted != std::exchange(throttled_, wanted)) {
-    connection_.SetStreamWindow(wanted ? kThrottledWindowBytes : kStreamWindowBytes);
-    uploads_.clear();
-    if (wanted)
-      connection_.ForEach([this](auto& each) { Throttle(static_cast<Http2Stream&>(each)); });
-  }
-  auto id = uploads_.begin();
-  for (int i = 0; i < kMaxThrottledUploads && id != uploads_.end(); ++i, ++id) {
-    if (Http2Stream* stream = Find(*id)) connection_.TopUpWindow(*stream, kStreamWindowBytes);
-  }
-  if (connection_.unsent_frame_bytes() > queued) host_.RequestFlush();
+Uploads::State Http2Session::UploadState(const Http2Stream& stream) {
+  return stream.uploads_ == nullptr ? Uploads::State::kUnknown
+                                    : stream.uploads_->state(stream.id());
 }
 
-// Streams of small messages, such as keep-alives, do not wait behind the uploads.
-void Http2Session::Throttle(Http2Stream& stream) {
-  uploads_.erase(stream.id());
-  if (stream.closed() || stream.peer_done() || !stream.AcceptsData()) return;
-  if (stream.held_bytes_ > kThrottledWindowBytes / 4) {
-    uploads_.insert(stream.id());
-  } else if (stream.received_bytes_ > kThrottledWindowBytes / 2) {  // else it has window left
-    connection_.TopUpWindow(stream, kThrottledMessageWindowBytes);
-  }
+// If the stream's unfinished request needs permission for its rest, and has not asked yet.
+void Http2Session::AddUpload(Http2Stream& stream) {
+  const size_t missing_bytes = stream.user_->missing_bytes();
+  if (missing_bytes == 0 || stream.closed() || stream.peer_done()) return;
+  const bool is_large = stream.held_bytes_ + missing_bytes > BacklogPart::kShareBytes;
+  // Streams of tiny messages, such as keep-alives, never wait.
+  const bool is_throttled = throttled_ && stream.held_bytes_ > kThrottledWindowBytes / 2;
+  if (!is_throttled && !(is_large && options_.upload_queue != nullptr)) return;
+  const Uploads::State state = UploadState(stream);
+  if (state == Uploads::State::kWaiting || state == Uploads::State::kArriving) return;
+  if (state == Uploads::State::kComplete) stream.uploads_->Remove(stream.id());
+  stream.uploads_ = is_large ? &large_uploads_ : &small_uploads_;
+  stream.uploads_->Add(stream.id(), stream.held_bytes_, missing_bytes);
+}
+
+void Http2Session::OnUploadAdmitted(uint32_t id, size_t missing_bytes) {
+  Http2Stream* stream = Find(id);
+  if (stream == nullptr) return;  // reset, and not yet forgotten
+  connection_.Consume(*stream, std::exchange(stream->unconsumed_bytes_, 0));
+  connection_.Grant(*stream, missing_bytes);
+  host_.RequestFlush();
+}
+
+void Http2Session::OnUploadStalled(uint32_t id) {
+  Http2Stream* stream = Find(id);
+  if (stream == nullptr) return;
+  stream->Reset(Http2Error::kEnhanceYourCalm);
+  TellEnded();  // now: a client that does not read may never let us produce again
+}
+
+bool Http2Session::ShouldThrottle() const {
+  if (!throttled_ && held_bytes_ <= BacklogPart::kShareBytes) return false;
+  if (held_bytes_ > (throttled_ ? kUnthrottleBelowHeldBytes : kThrottleAboveHeldBytes)) return true;
+  if (options_.upload_queue == nullptr) return false;
+  const auto limit = static_cast<int64_t>(options_.upload_queue->limit_bytes());
+  return backlog_.account()->requests.used() > (throttled_ ? limit / 2 : limit);
+}
+
+// Clients interleave their uploads, so none completes until nearly all have arrived. Withholding
+// the connection's window would deadlock them; the streams' windows put them in order.
+void Http2Session::UpdateThrottle() {
+  const bool wanted = ShouldThrottle();
+  if (wanted == std::exchange(throttled_, wanted)) return;
+  connection_.SetStreamWindow(wanted ? kThrottledWindowBytes : WindowsFor(options_).stream_bytes);
+  host_.RequestFlush();
+  if (!wanted) return;
+  connection_.ForEach([this](auto& each) { ConsumeReceived(static_cast<Http2Stream&>(each)); });
 }
 
 void Http2Session::OnResetReceived(bool answered) {
@@ -524,7 +575,8 @@ void Http2Session::Forget(Http2Stream& stream) {
   CountHead(stream, 0);
   CountGone(stream, stream.unsent_bytes());
   if (largest_answer_ == &stream) largest_answer_ = nullptr;
-  for (std::set<uint32_t>* ids : {&waiting_, &waiting_large_, &stopped_, &uploads_}) {
+  if (stream.uploads_ != nullptr) stream.uploads_->Remove(stream.id());
+  for (std::set<uint32_t>* ids : {&waiting_, &waiting_large_, &stopped_}) {
     if (!ids->empty()) ids->erase(stream.id());
   }
 }
@@ -536,7 +588,9 @@ void Http2Session::TellUsers() {
   AdmitWaiting(waiting_, 0);
   AdmitWaiting(waiting_large_, kLargeAnswerBytes);
   GoOnWithStopped();
-  ThrottleUploads();
+  UpdateThrottle();
+  large_uploads_.Admit();
+  small_uploads_.Admit();
   LookAgain();
 }
 

@@ -20,8 +20,10 @@
 // While all connections together keep too much (net/io/backlog.h), this one keeps no more than a
 // share: answers and streams wait, requests that would need more are reset.
 //
-// When unfinished requests pile up, the windows of all streams shrink and only the oldest uploads
-// get large ones, so that a client with many large requests is slowed down instead of reset.
+// Flow control keeps a client away from that limit (net/io/uploads.h). With an UploadQueue the
+// windows are small, and a large request gets the window for its rest once its size is reserved.
+// When unfinished requests pile up, the connection is throttled: the windows of all streams shrink,
+// and whatever needs more is admitted in order, small requests apart from large ones.
 //
 // A client may cancel answered streams at any rate, and all its open streams at once. More than
 // 10 000 further resets at once or 1000 per second get a GOAWAY: open streams continue, new ones
@@ -55,6 +57,7 @@
 #include "net/io/byte_queue.h"
 #include "net/io/keepalive.h"
 #include "net/io/session.h"
+#include "net/io/uploads.h"
 
 namespace pintle::net {
 
@@ -75,6 +78,8 @@ class Http2StreamUser {
   // Received bytes that wait for the rest of their request, or for room; the session bounds their
   // sum.
   virtual size_t held_bytes() const = 0;
+  // What the request or message that is arriving still lacks, as far as that is known.
+  virtual size_t missing_bytes() const = 0;
   // False: the stream's window is not replenished until Http2Stream::DataConsumed.
   virtual bool WantsData() const { return true; }
 };
@@ -144,6 +149,7 @@ class Http2Stream final : public Http2Connection::Stream {
   Http2Session& session_;
   std::shared_ptr<const Http2Request> request_;
   std::shared_ptr<Http2StreamUser> user_;
+  Uploads* uploads_ = nullptr;  // where its last upload was added
   uint64_t received_bytes_ = 0;
   size_t unconsumed_bytes_ = 0;  // received, its window not yet given back
   size_t held_bytes_ = 0;        // its part of the session's
@@ -161,7 +167,7 @@ class Http2Application {
                                                      bool over_limit) = 0;
 };
 
-class Http2Session final : public Session, private Http2Connection::User {
+class Http2Session final : public Session, private Http2Connection::User, private Uploads::Owner {
  public:
   // Whole answers that may be unsent before another one is made; a small one: beside the largest.
   static constexpr size_t kMaxUnsentAnswerBytes = 1 << 20;
@@ -177,6 +183,7 @@ class Http2Session final : public Session, private Http2Connection::User {
     uint32_t max_concurrent_streams = 10000;  // UINT32_MAX: any number
     bool overlook_idle_resets = true;         // Http2Connection::Options
     Keepalive keepalive;
+    std::shared_ptr<UploadQueue> upload_queue;               // may be null
     std::function<void(const std::string& why)> on_refused;  // a head, for its size
   };
 
@@ -207,10 +214,18 @@ class Http2Session final : public Session, private Http2Connection::User {
   void OnResetSent(Http2Error error) override;
   void OnFailure(Http2Error error) override;
 
+  // Requests that wait for room must not pile up behind a client that does not read.
+  bool WantsUploads() const override { return waiting_.empty(); }
+  void OnUploadAdmitted(uint32_t id, size_t missing_bytes) override;
+  void OnUploadStalled(uint32_t id) override;
+
   Http2Stream* Find(uint32_t id) { return static_cast<Http2Stream*>(connection_.Find(id)); }
   void ConsumeReceived(Http2Stream& stream);
-  void ThrottleUploads();
-  void Throttle(Http2Stream& stream);
+  void LimitHeld(Http2Stream& stream);
+  static Uploads::State UploadState(const Http2Stream& stream);
+  void AddUpload(Http2Stream& stream);
+  bool ShouldThrottle() const;
+  void UpdateThrottle();
   void CountHeld(Http2Stream& stream, size_t held_bytes);
   void CountHead(Http2Stream& stream, size_t head_bytes);
   void LimitPartialHead();
@@ -254,7 +269,8 @@ class Http2Session final : public Session, private Http2Connection::User {
   std::set<uint32_t> waiting_large_;       // likewise, with an answer that is not small
   std::set<uint32_t> stopped_;  // told that they want no more, and not by their own bytes
   bool throttled_ = false;
-  std::set<uint32_t> uploads_;  // while throttled: streams in the middle of a large request
+  Uploads large_uploads_;
+  Uploads small_uploads_;  // begun while throttled
   std::unique_ptr<Executor::Timer> look_again_;
   std::unique_ptr<Executor::Timer> deadline_timer_;  // no later than any stream's deadline
   Clock::time_point next_deadline_ = Clock::time_point::max();

@@ -16,7 +16,7 @@ int64_t Budget::Left(int64_t after) const {
 
 // Once a flood is over, its memory goes back to the system: malloc would keep it.
 void Budget::Add(int64_t amount) {
-  constexpr int64_t kSmallestFlood = int64_t{16} << 20, kCertainFlood = int64_t{192} << 20;
+  constexpr int64_t kSmallestFlood = int64_t{16} << 20, kCertainFlood = int64_t{128} << 20;
   const int64_t sum = used_.fetch_add(amount, std::memory_order_relaxed) + amount;
   if (parent_ != nullptr) return parent_->Add(amount);
   const int64_t peak = peak_.load(std::memory_order_relaxed);

@@ -18,6 +18,7 @@ pintle_test(net_tests
     io/keepalive_test.cc
     io/listen_test.cc
     io/room_test.cc
+    io/uploads_test.cc
     server_test.cc
     test_support.cc
     tls/tls_test.cc
