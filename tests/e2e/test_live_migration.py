@@ -134,6 +134,8 @@ class LiveMigrationTest(ServerTest):
         wait_for("equal content", lambda: len(hashes := content_hashes()) == 1 and None not in hashes, 30)
         self.assertEqual(first.post("lease/timetolive", {"ID": 7})["grantedTTL"], "8")
         first.pintle.ctl("put", "key", "value")
+        for machine in machines:
+            self.assertNotIn("rebuilding the store", machine.pintle.process.log_tail(100000))
 
     def test_the_command_is_killed_at_each_step_and_resumes(self):
         machines = *others, last = self.cluster()

@@ -5,7 +5,6 @@ configured to fail open, so a request that succeeds has skipped it."""
 import contextlib
 import http.client
 import json
-import resource
 import signal
 import socket
 import ssl
@@ -20,6 +19,7 @@ from tls_cluster import Authority
 
 CORE = "/api/v1/namespaces/default"
 MAX_CALLS_AT_ONCE = 1000
+MAX_RESPONSE_BYTES = 64 << 20
 
 
 def review_access(_, review):
@@ -93,15 +93,6 @@ class WebhookOverload(unittest.TestCase):
                 "clientConfig": {"url": self.hooks.url + "/admit", "caBundle": self.hooks.bundle()}, **more,
                 "rules": [{"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": [plural]}]}]}))
 
-    @contextlib.contextmanager
-    def no_file_descriptors(self):
-        limits = resource.prlimit(self.member.pid(), resource.RLIMIT_NOFILE)
-        resource.prlimit(self.member.pid(), resource.RLIMIT_NOFILE, (0, limits[1]))
-        try:
-            yield
-        finally:
-            resource.prlimit(self.member.pid(), resource.RLIMIT_NOFILE, limits)
-
     def test_a_call_beyond_the_limit_does_not_reach_the_next_authorizer(self):
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=2 * MAX_CALLS_AT_ONCE))
         self.start(f"https://127.0.0.1:{silent.getsockname()[1]}")
@@ -113,8 +104,8 @@ class WebhookOverload(unittest.TestCase):
         first = next(payload for kind, _, _, payload in burst.frames() if kind == http2.DATA)
         self.assertEqual(json.loads(first)["code"], 429)
 
-    def test_no_webhook_is_skipped_without_file_descriptors(self):
-        self.start(f"https://localhost:{self.hooks.port}/access")
+    def test_no_webhook_is_skipped_when_its_response_does_not_fit(self):
+        self.start(self.hooks.url + "/access")
         self.add_admission_webhook("validating", "configmaps")
         self.add_admission_webhook("mutating", "secrets")
         self.add_admission_webhook("validating", "endpoints", matchConditions=[{
@@ -138,9 +129,8 @@ class WebhookOverload(unittest.TestCase):
             return {name: self.status(*request[1:]) for name, request in requests.items()}
         verdicts = {name: request[0] for name, request in requests.items()}
         self.assertEqual(statuses(), verdicts)
-        with self.no_file_descriptors():
-            self.assertEqual(statuses(), dict.fromkeys(requests, 429))
-        self.assertEqual(statuses(), verdicts)
+        self.hooks.pages.update(dict.fromkeys(self.hooks.pages, lambda *_: "x" * MAX_RESPONSE_BYTES))
+        self.assertEqual(statuses(), dict.fromkeys(requests, 429))
 
     def test_an_unreachable_webhook_has_no_opinion(self):
         self.start(f"https://127.0.0.1:{deploy.free_ports(1)[0]}")

@@ -2,6 +2,7 @@
 #include "net/client/http_pool.h"
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include <atomic>
 #include <future>
@@ -89,6 +90,21 @@ TEST_F(HttpPoolTest, FailsWhenTheResponseIsCutOff) {
   const std::string first = ClientAddress();
   EXPECT_TRUE(absl::IsUnavailable(Post("/cut").get().status()));
   EXPECT_NE(ClientAddress(), first);
+}
+
+TEST_F(HttpPoolTest, TellsALackOfFileDescriptorsFromAFaultOfTheServer) {
+  ClientAddress();  // the loop has opened its own descriptors
+  origin_.keep_alive = false;
+  rlimit limit{};
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &limit), 0);
+  const rlimit none{.rlim_cur = 0, .rlim_max = limit.rlim_max};
+  for (const char* host : {"127.0.0.1", "localhost"}) {
+    origin_.host = host;
+    ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &none), 0);
+    const absl::Status status = Post("/cut").get().status();
+    ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &limit), 0);
+    EXPECT_TRUE(absl::IsResourceExhausted(status)) << status;
+  }
 }
 
 TEST_F(HttpPoolTest, DropsRequestsInFlightWhenTheLoopStops) {
