@@ -110,6 +110,34 @@ class OneMemberTest(SpaceTest):
         self.restart(0)
         self.eventually("small files", lambda: 6 <= self.mib_of(0, "store-*/*") < 7)
 
+    def stalled_backup(self):
+        backup = urllib.request.urlopen(self.cluster.client_url(0) + "/v3/maintenance/snapshot", b"{}", 60)
+        self.addCleanup(backup.close)
+        self.assertIn(b'"blob"', backup.readline())
+        return backup
+
+    def test_deleted_keys_stay_deleted_beside_an_open_backup(self):
+        self.write(0, 24)
+        backup = self.stalled_backup()
+        self.delete_and_compact()
+        self.assertEqual(self.call(0, "maintenance/defragment"), {})
+        self.assertGreater(self.mib_of(0, "store-*/*"), 24)
+        self.assertNotIn(b'"error"', backup.read())
+        self.eventually("small files", lambda: 6 <= self.mib_of(0, "store-*/*") < 7)
+        self.kill9(0)
+        self.restart(0)
+        self.assertEqual(self.call(0, "kv/range", key=encoded(b"\0"), range_end=encoded(b"\0"), count_only=True)["count"], "24")
+
+    def test_stalled_backups_are_ended_before_they_fill_the_disk(self):
+        self.on_small_disk(0, 256)
+        backups = []
+        for _ in range(8):
+            self.write(0, 32)
+            backups.append(self.stalled_backup())
+            self.delete_and_compact()
+        self.assertIn(b"kept too much disk space in use", backups[0].read())
+        self.assertNotIn("alarm raised", self.log(0))
+
     def test_failed_transactions_do_not_pin_the_wal(self):
         first = min(glob.glob(os.path.join(self.cluster.data_dir(0), "member", "log", "*.wal")))
         request = {"compare": [{"key": encoded(b"absent"), "target": "VERSION", "version": 1}],

@@ -70,6 +70,7 @@ TEST_F(DefragmenterTest, IsDueAtHalfOfTheLiveDataOrOnAFullDisk) {
 }
 
 TEST_F(DefragmenterTest, KeepsUpWithWritersThatLeaveItNoIdleTime) {
+  ASSERT_EQ(Step(), Progress::kWait);
   clock_.step = absl::Seconds(1);
   Compact(60);
   ASSERT_EQ(Step(), Progress::kMore);

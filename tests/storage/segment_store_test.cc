@@ -7,6 +7,8 @@
 #include <thread>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_format.h"
+#include "base/hash64.h"
 #include "server/storage/fatal.h"
 #include "server/storage/store/write_behind.h"
 #include "tests/storage/segment_fixture.h"
@@ -81,7 +83,7 @@ TEST_F(SegmentStoreTest, AFrozenReaderPinsItsSegmentsAndNoOthers) {
   EXPECT_EQ(SegmentFileBytes(), pinned);
   EXPECT_EQ(frozen->pinned_bytes(), pinned);
   EXPECT_EQ(store_->usage().retired_bytes, pinned);
-  EXPECT_TRUE(PairsOf(*frozen) == then);
+  EXPECT_TRUE(PairsOf(*frozen).value() == then);
   frozen.reset();
   store_->RemoveRetired();
   EXPECT_EQ(SegmentFileBytes(), 0U);
@@ -158,7 +160,7 @@ TEST_F(SegmentStoreTest, ATornCommitIsLeftOutButALostOneIsDataLoss) {
   files_.Plant(kManifest, whole.substr(0, whole.size() - 1));
   Change(kManifest, 0, old_header);
   ASSERT_TRUE(Open().ok());
-  EXPECT_EQ(PairsOf(*store_), before);
+  EXPECT_EQ(PairsOf(*store_).value(), before);
   EXPECT_EQ(SegmentPaths().size(), 1U);
 }
 
@@ -189,10 +191,18 @@ TEST_F(SegmentStoreTest, WritesTheDocumentedManifest) {
   };
   EXPECT_EQ(hex(0, 16), "08000000000000000040000000000000");
   EXPECT_EQ(hex(kPage, 29), "150000000000000050494e544c454d4601000000000000000000000000");
-  EXPECT_EQ(hex(2 * kPage + 8, 12), "070001016d02250200030174");
+  const std::string table = files_.ReadWhole("/store/000001.ldb").value();
+  const auto fixed64 = [&](size_t at) {
+    uint64_t number = 0;
+    base::ByteReader(std::string_view(file).substr(at)).TakeFixed64(number);
+    return number;
+  };
+  EXPECT_EQ(hex(2 * kPage + 8, 11), absl::StrFormat("07000101%02x022502000301", table.size()));
+  EXPECT_EQ(fixed64(2 * kPage + 19), base::Hash64(table.substr(table.size() - 48), 0));
   EXPECT_EQ(hex(2 * kPage + 27, 7), "0000026c780179");
   EXPECT_EQ(hex(3 * kPage, 21), "0d0000000000000007000001011202020001026c78");
-  EXPECT_EQ(hex(4 * kPage - 8, 8), "");
+  EXPECT_EQ(fixed64(4 * kPage - 8),
+            base::Hash64(file.substr(3 * kPage, kPage - 8), fixed64(3 * kPage - 8)));
 }
 
 TEST_F(SegmentStoreTest, AFullDiskLosesNothingWhereverItRunsOut) {
@@ -287,7 +297,7 @@ TEST_F(SegmentStoreTest, ConcurrentReadersSeeWhatTheModelSees) {
       const auto frozen = queue.NewSnapshot();
       const Pairs expected = PairsOf(model_).value();
       lock.unlock();
-      ASSERT_TRUE(PairsOf(*frozen) == expected);
+      ASSERT_TRUE(PairsOf(*frozen).value() == expected);
       for (const auto& [key, value] : expected) {
         if (key >= kv::kFirstStateKey || queue.Get(key).value_or("?") == value) continue;
         const std::lock_guard applied(applying);
