@@ -104,6 +104,8 @@ struct LeaseCheckpointRequest {
   struct Item {
     LeaseId id;
     int64_t remaining_ttl_seconds = 0;
+    // Above 0 at the end of a migration: each etcd member raised a TTL to its own minimum.
+    int64_t ttl_seconds = 0;
   };
   std::vector<Item> items;
 };

@@ -108,6 +108,7 @@ absl::StatusOr<CommandResult> StoreImpl::Execute(const LeaseCheckpointRequest& r
     auto lease = state_.leases.Find(item.id);
     if (!lease.has_value()) continue;  // revoked meanwhile
     lease->remaining_ttl_seconds = item.remaining_ttl_seconds;
+    if (item.ttl_seconds > 0) lease->ttl_seconds = item.ttl_seconds;
     PutLease(*lease);
   }
   return LeaseResult{.revision = state_.revision};

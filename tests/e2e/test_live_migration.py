@@ -70,11 +70,11 @@ class Machine:
 
 
 class LiveMigrationTest(ServerTest):
-    def cluster(self, series="3.5", size=3, extra=()):
+    def cluster(self, series="3.5", size=3, extra=(), own=lambda member: ()):
         ports = deploy.free_ports(2 * size)
         peers = ",".join(f"m{i}=http://127.0.0.1:{ports[2 * i + 1]}" for i in range(size))
         machines = [Machine(self, tools_of(series), f"m{i}", peers=peers, ports=ports[2 * i:2 * i + 2],
-                            extra=["--snapshot-count=500", "--bcrypt-cost=4", *extra]) for i in range(size)]
+                            extra=["--snapshot-count=500", "--bcrypt-cost=4", *extra, *own(i)]) for i in range(size)]
         start_all([machine.etcd for machine in machines])
         return machines
 
@@ -119,8 +119,10 @@ class LiveMigrationTest(ServerTest):
                 for machine in machines:
                     machine.etcd.process.stop(signal.SIGKILL)
 
-    def test_a_short_lease_has_the_same_ttl_from_the_snapshot_and_from_the_wal(self):
-        machines = first, *others = self.cluster(extra=["--election-timeout=5000", "--heartbeat-interval=250"])
+    def test_a_short_lease_gets_the_same_ttl_on_every_member(self):
+        """From the snapshot or from the WAL, and although each etcd raises it to a minimum of its own."""
+        machines = first, *others = self.cluster(
+            extra=["--heartbeat-interval=250"], own=lambda i: [f"--election-timeout={(5000, 4000, 6000)[i]}"])
         first.migrate().until("waiting for")
         self.assertEqual(first.post("lease/grant", {"ID": 7, "TTL": 1})["TTL"], "8")
         renewer = subprocess.Popen([tools_of("3.5").etcdctl, "--endpoints=" + first.etcd.url, "lease", "keep-alive", "7"],
@@ -132,7 +134,7 @@ class LiveMigrationTest(ServerTest):
         def content_hashes():
             return {machine.post("maintenance/hash", {}).get("hash") for machine in machines}
         wait_for("equal content", lambda: len(hashes := content_hashes()) == 1 and None not in hashes, 30)
-        self.assertEqual(first.post("lease/timetolive", {"ID": 7})["grantedTTL"], "8")
+        self.assertIn(first.post("lease/timetolive", {"ID": 7})["grantedTTL"], ("6", "8", "9"))
         first.pintle.ctl("put", "key", "value")
         for machine in machines:
             self.assertNotIn("rebuilding the store", machine.pintle.process.log_tail(100000))

@@ -57,7 +57,7 @@ class LessorTest : public ::testing::Test {
 
 TEST_F(LessorTest, ACheckpointOfAllLeasesNeitherLosesTimeNorUndoesARenewal) {
   for (const int64_t id : {1, 2, 3}) lessor_.Granted(Lease(id), 600, At(0));
-  for (const int64_t id : {2, 3}) lessor_.Checkpointed(Lease(id), 100, At(0));
+  for (const int64_t id : {2, 3}) lessor_.Checkpointed({Lease(id), 100}, At(0));
   lessor_.BecameLeader(At(0));
   ASSERT_TRUE(lessor_.KeepAlive(Lease(3), At(11)).replicate);
   std::map<int64_t, int64_t> remaining;
@@ -183,7 +183,7 @@ TEST_F(LessorTest, WhatIsLeftOfALongLeaseIsWrittenDownInEveryInterval) {
   lessor_.Granted(Lease(1), 1000, At(0));
   lessor_.Granted(Lease(2), 60, At(0));  // not longer than the interval: none
   const int64_t first = FirstCheckpoint(1, 1000);
-  lessor_.Checkpointed(Lease(1), 1000 - first, At(0));
+  lessor_.Checkpointed({Lease(1), 1000 - first}, At(0));
   EXPECT_THAT(Checkpoints(At(static_cast<double>(first) + 59)), IsEmpty());
   EXPECT_THAT(Checkpoints(At(static_cast<double>(first) + 60)),
               ElementsAre("1:" + std::to_string(940 - first)));
@@ -220,8 +220,8 @@ TEST_F(LessorTest, WhatIsWrittenDownIsUndoneBeforeARenewalIsPromised) {
   const Lessor::Renewal renewal = lessor_.KeepAlive(Lease(1), At(61));
   EXPECT_EQ(renewal.ttl_seconds, 1000);
   EXPECT_TRUE(renewal.replicate);
-  lessor_.Checkpointed(Lease(1), 940, At(61));
-  lessor_.Checkpointed(Lease(1), 0, At(62));
+  lessor_.Checkpointed({Lease(1), 940}, At(61));
+  lessor_.Checkpointed({Lease(1), 0}, At(62));
   EXPECT_TRUE(lessor_.KeepAlive(Lease(1), At(62)).replicate);  // not said to be undone
   EXPECT_TRUE(lessor_.Undone(Lease(1), renewal.checkpoint));
   EXPECT_FALSE(lessor_.KeepAlive(Lease(1), At(62)).replicate);
@@ -239,7 +239,7 @@ TEST_F(LessorTest, ALaterCheckpointIsNotUndoneByWhatUndidTheOneBefore) {
 
 TEST_F(LessorTest, ANewLeaderCountsFromTheCheckpointAndUndoesItToo) {
   lessor_.Granted(Lease(1), 1000, At(0));
-  lessor_.Checkpointed(Lease(1), 100, At(900));
+  lessor_.Checkpointed({Lease(1), 100}, At(900));
   lessor_.BecameLeader(At(950));
   EXPECT_EQ(lessor_.TimeToLive(Lease(1), At(950)).ttl_seconds, 101);
   EXPECT_TRUE(lessor_.KeepAlive(Lease(1), At(950)).replicate);
@@ -248,10 +248,10 @@ TEST_F(LessorTest, ANewLeaderCountsFromTheCheckpointAndUndoesItToo) {
 // An earlier leader promised it; here it is applied only after we had begun to count.
 TEST_F(LessorTest, APromiseOfAnEarlierLeaderIsKept) {
   lessor_.Granted(Lease(1), 1000, At(0));
-  lessor_.Checkpointed(Lease(1), 1, At(900));
+  lessor_.Checkpointed({Lease(1), 1}, At(900));
   lessor_.BecameLeader(At(950));
   EXPECT_EQ(lessor_.TimeToLive(Lease(1), At(950)).ttl_seconds, 2);
-  lessor_.Checkpointed(Lease(1), 0, At(951));
+  lessor_.Checkpointed({Lease(1), 0}, At(951));
   EXPECT_EQ(lessor_.TimeToLive(Lease(1), At(951)).ttl_seconds, 1000);
   EXPECT_THAT(Expired(At(1900)), IsEmpty());
 }
@@ -307,7 +307,7 @@ TEST_F(LessorTest, ACheckpointInANewLeadersBacklogCounts) {
   lessor_.Granted(Lease(1), 1000, At(0));
   lessor_.BecameLeader(At(1));
   lessor_.Granted(Lease(2), 1000, At(2));
-  for (const int64_t id : {1, 2}) lessor_.Checkpointed(Lease(id), 100, At(2));
+  for (const int64_t id : {1, 2}) lessor_.Checkpointed({Lease(id), 100}, At(2));
   lessor_.TermApplied(At(3));
   for (const int64_t id : {1, 2}) EXPECT_EQ(lessor_.TimeToLive(Lease(id), At(3)).ttl_seconds, 101);
   EXPECT_TRUE(lessor_.KeepAlive(Lease(2), At(4)).replicate);

@@ -222,7 +222,7 @@ void Applier::FollowLeases(RequestKind kind, const kv::CommandResult& result,
     deps_.lessor.Revoked(std::get<kv::LeaseRevokeRequest>(command).id);
   } else if (kind == RequestKind::kLeaseCheckpoint) {
     for (const auto& item : std::get<kv::LeaseCheckpointRequest>(command).items) {
-      deps_.lessor.Checkpointed(item.id, item.remaining_ttl_seconds, deps_.clock.Now());
+      deps_.lessor.Checkpointed(item, deps_.clock.Now());
     }
   }
 }

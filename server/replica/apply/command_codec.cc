@@ -129,7 +129,7 @@ kv::LeaseRevokeRequest ToKv(const etcdserverpb::LeaseRevokeRequest& request) {
 kv::LeaseCheckpointRequest ToKv(const etcdserverpb::LeaseCheckpointRequest& request) {
   kv::LeaseCheckpointRequest checkpoint;
   for (const auto& item : request.checkpoints()) {
-    checkpoint.items.push_back({kv::LeaseId(item.id()), item.remaining_ttl()});
+    checkpoint.items.push_back({kv::LeaseId(item.id()), item.remaining_ttl(), item.ttl()});
   }
   return checkpoint;
 }

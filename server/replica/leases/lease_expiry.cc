@@ -25,6 +25,7 @@ std::string EncodeLeaseCheckpoints(std::span<const kv::LeaseCheckpointRequest::I
     etcdserverpb::LeaseCheckpoint& out = *request.add_checkpoints();
     out.set_id(item.id.value());
     out.set_remaining_ttl(item.remaining_ttl_seconds);
+    out.set_ttl(item.ttl_seconds);
   }
   return request.SerializeAsString();
 }

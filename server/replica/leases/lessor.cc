@@ -108,13 +108,14 @@ void Lessor::DropOldLooks() {
   std::make_heap(queue_.begin(), queue_.end(), std::greater<>());
 }
 
-void Lessor::Checkpointed(kv::LeaseId id, int64_t remaining_ttl_seconds, absl::Time now) {
+void Lessor::Checkpointed(const kv::LeaseCheckpointRequest::Item& item, absl::Time now) {
   const std::lock_guard lock(mutex_);
-  const auto it = clocks_.find(id);
+  const auto it = clocks_.find(item.id);
   if (it == clocks_.end()) return;
   Clock& clock = it->second;
-  const bool whole = remaining_ttl_seconds <= 0;
-  clock.remaining_ttl_seconds = whole ? clock.ttl_seconds : remaining_ttl_seconds;
+  if (item.ttl_seconds > 0) clock.ttl_seconds = item.ttl_seconds;
+  const bool whole = item.remaining_ttl_seconds <= 0;
+  clock.remaining_ttl_seconds = whole ? clock.ttl_seconds : item.remaining_ttl_seconds;
   if (!leader_) return;
   if (!whole) {
     clock.written_down = true;
@@ -199,7 +200,7 @@ void Lessor::LookAround(kv::LeaseId id, Clock& clock, int64_t now, Due& due) {
   if (remaining < clock.remaining_ttl_seconds) {
     clock.checkpoint = ++last_checkpoint_;
     clock.written_down = true;
-    due.checkpoints.push_back({id, remaining});
+    due.checkpoints.push_back({id, remaining, clock.ttl_seconds});
   }
   LookAt(id, clock, std::min(clock.expires, now + checkpoint_interval_));
 }

@@ -49,7 +49,7 @@ class Lessor {
   // Apply has granted or revoked one, or written down what was left of it (0: its whole TTL).
   void Granted(kv::LeaseId id, int64_t ttl_seconds, absl::Time now);
   void Revoked(kv::LeaseId id);
-  void Checkpointed(kv::LeaseId id, int64_t remaining_ttl_seconds, absl::Time now);
+  void Checkpointed(const kv::LeaseCheckpointRequest::Item& item, absl::Time now);
 
   void BecameLeader(absl::Time now);
   // A term's first entry is applied. Every lease is counted from here: until its own, a new leader
@@ -78,7 +78,7 @@ class Lessor {
     std::vector<kv::LeaseCheckpointRequest::Item> checkpoints;
   };
   Due TakeDue(absl::Time now, size_t most_expired, size_t most_checkpoints);
-  // A checkpoint of every lease, due or not; 0 for those that have none. Leader only.
+  // A checkpoint of every lease, due or not, with its TTL; 0 for those that have none. Leader only.
   std::vector<kv::LeaseCheckpointRequest::Item> TakeAllCheckpoints(absl::Time now);
   // These have not reached the log.
   void NotProposed(const std::vector<kv::LeaseCheckpointRequest::Item>& checkpoints,
