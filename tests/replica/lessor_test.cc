@@ -61,8 +61,10 @@ TEST_F(LessorTest, ACheckpointOfAllLeasesNeitherLosesTimeNorUndoesARenewal) {
   lessor_.BecameLeader(At(0));
   ASSERT_TRUE(lessor_.KeepAlive(Lease(3), At(11)).replicate);
   std::map<int64_t, int64_t> remaining;
-  for (const auto& item : lessor_.TakeAllCheckpoints(At(11)))
+  for (const auto& item : lessor_.TakeAllCheckpoints(At(11))) {
     remaining[item.id.value()] = item.remaining_ttl_seconds;
+    EXPECT_EQ(item.ttl_seconds, 600);
+  }
   EXPECT_EQ(remaining, (std::map<int64_t, int64_t>{{1, 0}, {2, 90}, {3, 600}}));
 }
 

@@ -200,7 +200,7 @@ void Lessor::LookAround(kv::LeaseId id, Clock& clock, int64_t now, Due& due) {
   if (remaining < clock.remaining_ttl_seconds) {
     clock.checkpoint = ++last_checkpoint_;
     clock.written_down = true;
-    due.checkpoints.push_back({id, remaining, clock.ttl_seconds});
+    due.checkpoints.push_back({id, remaining});
   }
   LookAt(id, clock, std::min(clock.expires, now + checkpoint_interval_));
 }
@@ -218,7 +218,7 @@ std::vector<kv::LeaseCheckpointRequest::Item> Lessor::TakeAllCheckpoints(absl::T
                    std::max<int64_t>(1, (clock.expires - Micros(now) + kSecond - 1) / kSecond));
       clock.checkpoint = ++last_checkpoint_;
     }
-    checkpoints.push_back({id, remaining});
+    checkpoints.push_back({id, remaining, clock.ttl_seconds});
   }
   return checkpoints;
 }
