@@ -365,7 +365,6 @@ absl::Status Server::Impl::StartListeners(const Config& config) {
   net::ServerOptions options;
   options.connections = connections;
   options.account = std::make_shared<net::Account>(memory.etcd_clients);
-  options.upload_queue = std::make_shared<net::UploadQueue>(memory.etcd_uploads);
   options.max_grpc_message_bytes =
       static_cast<size_t>(config.max_request_bytes) + etcd::kMessageAllowance;
   options.max_concurrent_streams = config.max_concurrent_streams == 0
@@ -380,6 +379,7 @@ absl::Status Server::Impl::StartListeners(const Config& config) {
     Log(spdlog::level::warn, "rejected a request", {{"remote-addr", address}, {"error", why}});
   };
   net::ServerOptions for_clients = options;
+  for_clients.upload_queue = std::make_shared<net::UploadQueue>(memory.etcd_uploads);
   for_clients.keepalive = KeepaliveOf(config);
   if (config.grpc_gateway) {
     for_clients.max_http_body_bytes = etcd::Gateway::MostBodyBytes(options.max_grpc_message_bytes);
