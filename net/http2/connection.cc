@@ -473,6 +473,12 @@ void Http2Connection::Grant(Stream& stream, size_t bytes) {
   QueueNumber(Http2FrameType::kWindowUpdate, stream.id_, static_cast<uint32_t>(more));
 }
 
+void Http2Connection::GrowWindow(int32_t bytes) {
+  const int64_t more = bytes - std::exchange(connection_window_bytes_, bytes);
+  receive_window_ += more;
+  QueueNumber(Http2FrameType::kWindowUpdate, 0, static_cast<uint32_t>(more));
+}
+
 void Http2Connection::Ping() {
   QueueFrame(Http2FrameType::kPing, 0, 0, std::string(kPingBytes, '\0'));
 }

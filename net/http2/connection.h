@@ -138,6 +138,8 @@ class Http2Connection {
   // Lets the other end send `bytes` beyond the windows of the stream and the connection, once. Both
   // return to their size as that data arrives.
   void Grant(Stream& stream, size_t bytes);
+  // The connection's receive window has this size from now on.
+  void GrowWindow(int32_t bytes);
   void Ping();
   // Starts a graceful shutdown (RFC 9113 §6.8): a GOAWAY that rejects no stream, and a PING. Its
   // acknowledgement shows that no request is in flight any more, and triggers Goaway.
@@ -195,7 +197,7 @@ class Http2Connection {
   const bool is_server_;
   const bool overlook_idle_resets_;
   const int64_t stream_window_bytes_;
-  const int64_t connection_window_bytes_;
+  int64_t connection_window_bytes_;
 
   absl::flat_hash_map<uint32_t, std::unique_ptr<Stream>> streams_;
   EndedStreams ended_;

@@ -19,11 +19,13 @@ struct ReceiveWindows {
   int32_t connection_bytes;
 };
 
+constexpr ReceiveWindows kLargeWindows{1 << 20, UploadQueue::kLargeWindowBytes};
+constexpr ReceiveWindows kSmallWindows{BacklogPart::kShareBytes, 256 << 10};
+
 // A window cannot be taken back, so with a queue it is what a client may send without a
 // reservation.
 ReceiveWindows WindowsFor(const Http2Session::Options& options) {
-  if (options.upload_queue == nullptr) return {1 << 20, 4 << 20};
-  return {BacklogPart::kShareBytes, 256 << 10};
+  return options.upload_queue == nullptr ? kLargeWindows : kSmallWindows;
 }
 
 // A client that lets this much of its answers wait gets no more window for its requests on that
@@ -241,6 +243,7 @@ Http2Session::Http2Session(SessionHost& host, Http2Application& application, Bac
 void Http2Session::Receive(std::string_view bytes) {
   if (failed_) return;
   heard_ = true;
+  suspect_ = false;
   connection_.Receive(bytes);
   LimitPartialHead();
   TellUsers();
@@ -281,6 +284,7 @@ void Http2Session::Closed() {
   deadline_timer_.reset();
   final_goaway_.reset();
   partial_head_timeout_.reset();
+  large_window_.reset();
   large_uploads_.Clear();
   small_uploads_.Clear();
   connection_.CloseAll();
@@ -357,11 +361,25 @@ void Http2Session::OnData(Http2Connection::Stream& of, std::string_view bytes) {
     return stream.Reset(Http2Error::kProtocolError);  // RFC 9113 §8.1.1
   }
   stream.unconsumed_bytes_ += bytes.size();
-  if (stream.uploads_ != nullptr) stream.uploads_->Received(stream.id(), bytes.size());
+  if (stream.uploads_ != nullptr) {
+    stream.uploads_->Received(stream.id(), bytes.size());
+  } else if ((recent_bytes_ += bytes.size()) >= kSmallWindows.connection_bytes) {
+    GrowWindowIfBusy();
+  }
   stream.user_->OnStreamData(bytes);
   CountHeld(stream, stream.user_->held_bytes());
   if (held_bytes_ > BacklogPart::kShareBytes) LimitHeld(stream);
   ConsumeReceived(stream);
+}
+
+// Over a slow link, a small window limits a connection that carries many small requests.
+void Http2Session::GrowWindowIfBusy() {
+  recent_bytes_ = 0;
+  if (options_.upload_queue == nullptr || large_window_ != nullptr || throttled_) return;
+  const Clock::time_point now = Clock::now();
+  if (now - std::exchange(recent_since_, now) > std::chrono::seconds(1)) return;
+  large_window_ = options_.upload_queue->TakeLargeWindow();
+  if (large_window_ != nullptr) connection_.GrowWindow(kLargeWindows.connection_bytes);
 }
 
 void Http2Session::LimitHeld(Http2Stream& stream) {
@@ -497,6 +515,12 @@ void Http2Session::AddUpload(Http2Stream& stream) {
   stream.uploads_->Add(stream.id(), stream.held_bytes_, missing_bytes);
 }
 
+// Requests that wait for room must not pile up behind a client that does not read. But an upload
+// that is older than all of them goes on, or a steady flow of reads would starve it.
+bool Http2Session::WantsUpload(uint32_t id) const {
+  return !suspect_ && (waiting_.empty() || id < *waiting_.begin());
+}
+
 void Http2Session::OnUploadAdmitted(uint32_t id, size_t missing_bytes) {
   Http2Stream* stream = Find(id);
   if (stream == nullptr) return;  // reset, and not yet forgotten
@@ -506,6 +530,8 @@ void Http2Session::OnUploadAdmitted(uint32_t id, size_t missing_bytes) {
 }
 
 void Http2Session::OnUploadStalled(uint32_t id) {
+  // The client may be gone: its other uploads reserve nothing until it has responded.
+  if (!std::exchange(suspect_, true)) connection_.Ping();
   Http2Stream* stream = Find(id);
   if (stream == nullptr) return;
   stream->Reset(Http2Error::kEnhanceYourCalm);

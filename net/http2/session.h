@@ -214,13 +214,13 @@ class Http2Session final : public Session, private Http2Connection::User, privat
   void OnResetSent(Http2Error error) override;
   void OnFailure(Http2Error error) override;
 
-  // Requests that wait for room must not pile up behind a client that does not read.
-  bool WantsUploads() const override { return waiting_.empty(); }
+  bool WantsUpload(uint32_t id) const override;
   void OnUploadAdmitted(uint32_t id, size_t missing_bytes) override;
   void OnUploadStalled(uint32_t id) override;
 
   Http2Stream* Find(uint32_t id) { return static_cast<Http2Stream*>(connection_.Find(id)); }
   void ConsumeReceived(Http2Stream& stream);
+  void GrowWindowIfBusy();
   void LimitHeld(Http2Stream& stream);
   static Uploads::State UploadState(const Http2Stream& stream);
   void AddUpload(Http2Stream& stream);
@@ -269,6 +269,11 @@ class Http2Session final : public Session, private Http2Connection::User, privat
   std::set<uint32_t> waiting_large_;       // likewise, with an answer that is not small
   std::set<uint32_t> stopped_;  // told that they want no more, and not by their own bytes
   bool throttled_ = false;
+  bool suspect_ = false;  // an upload has stalled, and nothing has arrived since
+  // Until it has a large window: the data outside of uploads, and when that count began.
+  size_t recent_bytes_ = 0;
+  Clock::time_point recent_since_;
+  std::shared_ptr<void> large_window_;
   Uploads large_uploads_;
   Uploads small_uploads_;  // begun while throttled
   std::unique_ptr<Executor::Timer> look_again_;

@@ -15,6 +15,16 @@ size_t UploadQueue::reserved_bytes() const {
   return reserved_bytes_;
 }
 
+std::shared_ptr<void> UploadQueue::TakeLargeWindow() {
+  const base::MutexLock lock(mutex_);
+  if ((large_windows_ + 1) * kLargeWindowBytes > limit_bytes_) return nullptr;
+  ++large_windows_;
+  return {this, [](UploadQueue* queue) {
+            const base::MutexLock returning(queue->mutex_);
+            --queue->large_windows_;
+          }};
+}
+
 bool UploadQueue::has_waiters() const {
   const base::MutexLock lock(mutex_);
   return !waiting_.empty();

@@ -9,7 +9,9 @@
 
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <list>
+#include <memory>
 
 #include "absl/base/thread_annotations.h"
 #include "base/mutex.h"
@@ -46,6 +48,11 @@ class UploadQueue {
   size_t reserved_bytes() const;
   bool has_waiters() const;
 
+  // Permission for one connection to have this window, until the result is destroyed. Together
+  // such windows are no larger than the limit. Null: none is left.
+  static constexpr int32_t kLargeWindowBytes = 4 << 20;
+  std::shared_ptr<void> TakeLargeWindow();
+
  private:
   void Enter(Ticket& ticket);
   void Leave(Ticket& ticket);
@@ -55,6 +62,7 @@ class UploadQueue {
   mutable base::Mutex mutex_;
   size_t reserved_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   std::list<Ticket*> waiting_ ABSL_GUARDED_BY(mutex_);
+  size_t large_windows_ ABSL_GUARDED_BY(mutex_) = 0;
   size_t stalls_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 

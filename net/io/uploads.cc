@@ -72,10 +72,12 @@ void Uploads::AdmitWaiting() {
 }
 
 bool Uploads::Reserve(Upload& upload) {
-  if (upload.ticket == nullptr) {
-    if (!owner_.WantsUploads()) return false;
-    upload.ticket = std::make_unique<UploadQueue::Ticket>(*queue_, upload.bytes);
+  if (!owner_.WantsUpload(upload.id)) {
+    upload.ticket.reset();
+    return false;
   }
+  if (upload.ticket == nullptr)
+    upload.ticket = std::make_unique<UploadQueue::Ticket>(*queue_, upload.bytes);
   if (upload.ticket->admitted()) return true;
   if (poll_ == nullptr) {
     poll_ = executor_.After(BacklogPart::kLookAgain, [this] {

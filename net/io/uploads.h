@@ -35,8 +35,8 @@ class Uploads {
   class Owner {
    public:
     virtual ~Owner() = default;
-    // False: nothing more enters the queue until the next Admit.
-    virtual bool WantsUploads() const { return true; }
+    // False: this upload and the later ones stay out of the queue until the next Admit.
+    virtual bool WantsUpload(uint32_t /*id*/) const { return true; }
     virtual void OnUploadAdmitted(uint32_t id, size_t missing_bytes) = 0;
     virtual void OnUploadStalled(uint32_t id) = 0;  // already removed: end the request
   };
