@@ -1,5 +1,6 @@
 #include "net/io/dial.h"
 
+#include <asio/ip/udp.hpp>
 #include <cerrno>
 #include <utility>
 #include <vector>
@@ -47,11 +48,17 @@ struct State : std::enable_shared_from_this<State> {
                            if (self->done) self->OnConnected(position, error);
                          });
   }
+  // EADDRNOTAVAIL also means that there is none, as for IPv6 on a machine without it. Connecting a
+  // UDP socket sends nothing, and takes no TCP port.
+  bool HasSourceAddress(size_t position) {
+    asio::error_code error;
+    asio::ip::udp::socket probe(socket.get_executor());
+    probe.connect({endpoints[position].address(), endpoints[position].port()}, error);
+    return error.value() != EADDRNOTAVAIL;
+  }
   void OnConnected(size_t position, const asio::error_code& error) {
     if (!error) return End(std::move(socket));
-    // A machine without IPv6 gives the same error for IPv6 addresses, which the lookup puts last.
-    const bool is_out_of_ports =
-        error.value() == EADDRNOTAVAIL && (position == 0 || endpoints[position].address().is_v4());
+    const bool is_out_of_ports = error.value() == EADDRNOTAVAIL && HasSourceAddress(position);
     is_exhausted = is_exhausted || is_out_of_ports || IsOutOfResources(error.value());
     if (position + 1 < endpoints.size()) return Connect(position + 1);
     const bool refused = error == asio::error::connection_refused;
