@@ -60,8 +60,8 @@ class BackendReader {
   // NOT_FOUND when absent; DATA_LOSS when the stored bytes do not pass their checksum.
   virtual absl::StatusOr<std::string> Get(std::string_view key) const = 0;
 
-  // Calls `visit` for keys in [first, last) in order until it returns false. DATA_LOSS when
-  // something on the way was damaged, also when it was before the place where `visit` stopped.
+  // Calls `visit` for keys in [first, last) in order until it returns false. `visit` must not
+  // change the bytes of the bounds. DATA_LOSS when something on the way was damaged.
   virtual absl::Status Scan(
       std::string_view first, std::string_view last,
       const std::function<bool(std::string_view key, std::string_view value)>& visit) const = 0;

@@ -1,7 +1,7 @@
 # Four libraries, each built on the one before. The directories are in the order of their layers, and each adds its
 # sources to one library (cmake/Targets.cmake).
 
-# A member without an API. The simulator and the ThreadSanitizer tests need no more than this.
+# A member without an API. The ThreadSanitizer tests need no more than this.
 add_subdirectory(storage)
 add_subdirectory(replica)
 pintle_library(pintle_member

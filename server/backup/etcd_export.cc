@@ -150,8 +150,9 @@ class EtcdExport::Pass {
     size_t bytes = 0;
     absl::Status status;
     at_end = true;
+    const std::string first = from_;  // the visitor moves `from_` on
     PINTLE_RETURN_IF_ERROR(
-        content_.Scan(from_, last, [&](std::string_view key, std::string_view value) {
+        content_.Scan(first, last, [&](std::string_view key, std::string_view value) {
           if (bytes >= kSliceBytes) {
             at_end = false;
             return false;

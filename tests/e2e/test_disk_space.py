@@ -6,6 +6,7 @@ import contextlib
 import glob
 import json
 import os
+import re
 import urllib.error
 import urllib.request
 
@@ -127,6 +128,18 @@ class OneMemberTest(SpaceTest):
         self.kill9(0)
         self.restart(0)
         self.assertEqual(self.call(0, "kv/range", key=encoded(b"\0"), range_end=encoded(b"\0"), count_only=True)["count"], "24")
+
+    def test_a_backup_has_all_small_keys_of_segments_and_of_memory(self):
+        for n in range(10):
+            puts = [{"request_put": {"key": encoded(b"key/%d/%d" % (n, i)), "value": "dg=="}} for i in range(100)]
+            self.assertIn("header", self.call(0, "kv/txn", success=puts))
+            if n < 4:
+                self.assertEqual(self.call(0, "maintenance/defragment"), {})  # flushes
+        path = os.path.join(self.cluster.folder, "backup.db")
+        for _ in range(5):
+            self.cluster.etcdctl("snapshot", "save", path)
+            with open(path, "rb") as file:
+                self.assertEqual(len(set(re.findall(rb"key/\d/\d+", file.read()))), 1000)
 
     def test_stalled_backups_are_ended_before_they_fill_the_disk(self):
         self.on_small_disk(0, 256)

@@ -3,13 +3,17 @@
 #include <algorithm>
 #include <optional>
 #include <set>
+#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "kv/record/memory_backend.h"
 #include "kv/record/record.h"
+#include "server/backup/etcd_export.h"
+#include "server/backup/store_filler.h"
 
 namespace pintle::sim {
 namespace {
@@ -61,6 +65,30 @@ absl::Status CompareOne(const SimMember& member, const kv::RecordId& id, std::st
   return same ? absl::OkStatus() : Differs("is not what was written", id.revision);
 }
 
+// Through a backup file, as Maintenance.Snapshot writes it and a restore reads it.
+absl::Status SaveAndRestore(std::shared_ptr<const kv::BackendReader> content,
+                            kv::Backend& restored) {
+  namespace backup = server::backup;
+  backup::EtcdExport source(std::move(content));
+  for (bool more = true; more;) {
+    PINTLE_ASSIGN_OR_RETURN(more, source.Measure());
+  }
+  VirtualDisk disk(/*seed=*/1);
+  PINTLE_ASSIGN_OR_RETURN(const auto file, disk.OpenForWrite("/backup"));
+  for (uint64_t offset = 0; offset < source.total_bytes();) {
+    PINTLE_ASSIGN_OR_RETURN(const std::string bytes, source.Next());
+    if (bytes.empty()) return absl::InternalError("the backup is shorter than announced");
+    const std::string_view piece = bytes;
+    PINTLE_RETURN_IF_ERROR(file->WriteAt(offset, std::span(&piece, 1)));
+    offset += bytes.size();
+  }
+  PINTLE_ASSIGN_OR_RETURN(const auto snapshot,
+                          backup::EtcdSnapshot::Open(disk, "/backup", backup::HashCheck::kSkipped,
+                                                     [](const char*, uint64_t, uint64_t) {}));
+  const auto go_on = [](const char*, uint64_t, uint64_t) { return absl::OkStatus(); };
+  return backup::FillStore(restored, *snapshot, {}, go_on).status();
+}
+
 }  // namespace
 
 StoreChecks::StoreChecks(const Settings& settings, EventQueue& events, const Members& members,
@@ -92,7 +120,9 @@ void StoreChecks::TakeBackup(SimMember& member) {
 void StoreChecks::ReadBackup(SimMember& member) {
   const auto backup = backups_.extract(member.place());
   if (backup.empty() || !member.up()) return;
-  const absl::Status status = CompareRecords(member, *backup.mapped());
+  kv::MemoryBackend restored;
+  absl::Status status = SaveAndRestore(backup.mapped(), restored);
+  if (status.ok()) status = CompareRecords(member, restored);
   // A member that watches its disk may end the backup.
   if (!absl::IsAborted(status)) Report(member, "in a backup", status);
 }

@@ -1,6 +1,6 @@
 // StoreChecks: compares a member's whole store with the history, record by record: after every
-// start, after a snapshot is installed, and in backups that are read only after compactions and
-// rewrites have passed them by.
+// start, after a snapshot is installed, and in backups that are saved and restored only after
+// compactions and rewrites have passed them by.
 //
 // The model: a store that has finished the compaction at C holds every change, except those that a
 // later change of the same key at or below C replaces, and deletions below C.
