@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "kv/backend.h"
 #include "kv/index/cow_tree.h"
 #include "kv/index/key_entry.h"
 #include "kv/types.h"
@@ -58,22 +59,17 @@ class KeyIndex {
   // versions but the newest one up to there, and that one as well when it is a tombstone older than
   // compact_revision itself. Walks dirty keys from `from` on, stopping once `limit` versions were
   // removed; `removed` is told of each. Returns the key to go on from, or false in `more`.
-  struct Removed {
-    Revision revision;
-    bool tombstone = false;
-    int64_t bytes = 0;  // of the record with its key
-  };
   struct Progress {
     std::string next;
     bool more = false;
   };
   Progress Compact(int64_t compact_revision, std::string_view from, int limit,
-                   const std::function<void(const Removed&)>& removed);
+                   const std::function<void(const DeadRecord&)>& removed);
 
  private:
   // At most `limit` versions of one key, or an eighth of them; false when that was not all.
   bool Trim(const KeyEntry& entry, int64_t compact_revision, uint32_t limit,
-            const std::function<void(const Removed&)>& removed);
+            const std::function<void(const DeadRecord&)>& removed);
   void Retire(OldVersions* versions);
 
   Reclaimer& reclaimer_;

@@ -13,14 +13,11 @@ absl::Status Compaction::Run(WorkingState& state, int64_t compact_revision) {
   if (compact_revision <= finished_) return absl::OkStatus();
   if (!under_way()) target_ = compact_revision;
   KeyIndex::Progress progress =
-      state.keys.Compact(target_, next_key_, slice_, [&](const KeyIndex::Removed& removed) {
+      state.keys.Compact(target_, next_key_, slice_, [&](const DeadRecord& removed) {
         state.size_bytes -= removed.bytes;
-        cache_.Erase(removed.revision);
+        cache_.Erase(removed.revision());
         ++deleted_records_;
-        dead_.push_back({.main = removed.revision.main,
-                         .sub = static_cast<uint32_t>(removed.revision.sub),
-                         .tombstone = removed.tombstone,
-                         .bytes = static_cast<uint32_t>(removed.bytes) & 0x7fffffffu});
+        dead_.push_back(removed);
       });
   debt_ -= slice_;
   next_key_ = std::move(progress.next);

@@ -1,5 +1,7 @@
 // StoreImpl::Load: from the backend's bytes to the index in memory.
+#include <deque>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -120,14 +122,17 @@ absl::Status LoadAllRecords(const Backend& backend, WorkingState& state, bool& h
   return absl::OkStatus();
 }
 
-// What the file knows, and a compaction that has finished since has deleted.
-void ForgetCompacted(int64_t compact_revision, WorkingState& state) {
+// Drops from the index what that compaction removes. `dropped` may be null.
+void ForgetCompacted(int64_t compact_revision, WorkingState& state,
+                     std::deque<DeadRecord>* dropped) {
   constexpr int kAtOnce = 10'000;
   KeyIndex::Progress progress{.more = compact_revision >= 0};
   while (progress.more) {
-    progress = state.keys.Compact(
-        compact_revision, progress.next, kAtOnce,
-        [&](const KeyIndex::Removed& removed) { state.size_bytes -= removed.bytes; });
+    progress = state.keys.Compact(compact_revision, progress.next, kAtOnce,
+                                  [&](const DeadRecord& removed) {
+                                    state.size_bytes -= removed.bytes;
+                                    if (dropped != nullptr) dropped->push_back(removed);
+                                  });
   }
 }
 
@@ -153,7 +158,7 @@ absl::StatusOr<bool> LoadWithIndexFile(const Backend& backend, const ByteSource&
         has_leases = has_leases || version.lease;
         return true;
       }));
-  ForgetCompacted(finished_compaction, state);
+  ForgetCompacted(finished_compaction, state, /*dropped=*/nullptr);  // the backend has, too
   return true;
 }
 
@@ -203,9 +208,16 @@ absl::Status StoreImpl::Load(const ByteSource& index_file) {
   PINTLE_ASSIGN_OR_RETURN(
       const bool with_file,
       LoadWithIndexFile(*backend_, index_file, compaction_.finished(), state_, has_leases));
-  if (!with_file) PINTLE_RETURN_IF_ERROR(LoadAllRecords(*backend_, state_, has_leases));
+  if (!with_file) {
+    PINTLE_RETURN_IF_ERROR(LoadAllRecords(*backend_, state_, has_leases));
+    // An imported store may hold versions that its compaction should have removed. A later start
+    // with the index file would forget them, and they would outlive their key's tombstone.
+    auto overdue = std::make_shared<std::deque<DeadRecord>>();
+    ForgetCompacted(compaction_.finished(), state_, overdue.get());
+    if (!overdue->empty()) first.dead = std::move(overdue);
+  }
   if (has_leases) AttachLeases(state_);
-  if (!first.ops.empty()) PINTLE_RETURN_IF_ERROR(backend_->Apply(first));
+  if (!first.ops.empty() || first.dead != nullptr) PINTLE_RETURN_IF_ERROR(backend_->Apply(first));
   Publish();
   return absl::OkStatus();
 }

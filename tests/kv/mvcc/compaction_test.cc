@@ -135,6 +135,18 @@ TEST_F(CompactionTest, KeepsUpWithWrites) {
   }
 }
 
+TEST_F(CompactionTest, OpeningRemovesWhatAFinishedCompactionHasLeft) {
+  Put("k", "old");  // 2
+  Put("k", "new");  // 3
+  BackendBatch imported;
+  imported.Put(ScheduledCompactionKey(), EncodeNumber(3));
+  imported.Put(FinishedCompactionKey(), EncodeNumber(3));
+  ASSERT_TRUE(backend_->Apply(imported).ok());
+  Reopen();
+  EXPECT_EQ(StoredRecords(), 1u);
+  EXPECT_EQ(Range({"k"}), "range@3[k=new c2 m3 v2] of 1");
+}
+
 TEST_F(CompactionTest, GoesOnAfterARestart) {
   for (int i = 0; i < 20; ++i) Put("k" + std::to_string(i % 7), std::to_string(i));
   Compact(21);
