@@ -46,7 +46,11 @@ DeadSet DeadSet::Union(std::span<const DeadSet* const> parts) {
     DecodeDeltas(part->deltas_, revisions);
     record_bytes += part->record_bytes_;
   }
-  std::ranges::stable_sort(revisions);  // a merge sort, which is fast on sorted runs
+  if (parts.size() == 2) {
+    std::ranges::inplace_merge(revisions, revisions.begin() + parts[0]->count_);
+  } else {
+    std::ranges::sort(revisions);
+  }
   return {revisions, record_bytes};
 }
 

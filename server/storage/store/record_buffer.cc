@@ -6,11 +6,33 @@
 namespace pintle::server::storage {
 
 void RecordBuffer::Append(Record record) {
-  bytes_ += kv::RecordKeyBytes(record.id.tombstone) + record.value->size();
+  bytes_ += record.bytes();
   tail_.reserve(kChunkRecords);
   tail_.push_back(std::move(record));
   if (tail_.size() == kChunkRecords)
     full_.push_back(std::make_shared<const Chunk>(std::exchange(tail_, {})));
+}
+
+void RecordBuffer::Remove(std::span<const kv::DeadRecord> dead) {
+  const auto first_dead = [&](const Record& from) {
+    return std::ranges::lower_bound(dead, from.id.revision, {}, &kv::DeadRecord::revision);
+  };
+  const auto remove_from = [&](Chunk chunk) {
+    std::erase_if(chunk, [&](const Record& record) {
+      const auto found = first_dead(record);
+      if (found == dead.end() || found->revision() != record.id.revision) return false;
+      bytes_ -= record.bytes();
+      return true;
+    });
+    return chunk;
+  };
+  for (std::shared_ptr<const Chunk>& chunk : full_) {
+    const auto found = first_dead(chunk->front());
+    if (found != dead.end() && found->revision() <= chunk->back().id.revision)
+      chunk = std::make_shared<const Chunk>(remove_from(*chunk));
+  }
+  std::erase_if(full_, [](const auto& chunk) { return chunk->empty(); });
+  tail_ = remove_from(std::move(tail_));
 }
 
 kv::EncodedKeyValue RecordBuffer::Find(const kv::RecordId& id) const {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,10 +24,13 @@ class RecordBuffer {
     kv::RecordId id;
     kv::EncodedKeyValue value;
 
+    size_t bytes() const { return kv::RecordKeyBytes(id.tombstone) + value->size(); }
     std::string key() const { return kv::RecordKey(id.revision, id.tombstone); }
   };
 
   void Append(Record record);
+  // `dead` is sorted.
+  void Remove(std::span<const kv::DeadRecord> dead);
   // Null: it is not here.
   kv::EncodedKeyValue Find(const kv::RecordId& id) const;
   // Calls `visit` for the records from the key `first` on, until it returns false.
@@ -39,7 +43,7 @@ class RecordBuffer {
   static constexpr size_t kChunkRecords = 128;
   using Chunk = std::vector<Record>;
 
-  std::vector<std::shared_ptr<const Chunk>> full_;
+  std::vector<std::shared_ptr<const Chunk>> full_;  // or once full; none is empty
   Chunk tail_;
   uint64_t bytes_ = 0;
 };

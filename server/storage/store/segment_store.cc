@@ -63,12 +63,7 @@ void SegmentStore::MarkDead(const std::deque<kv::DeadRecord>& list, StoreContent
     if (segment.all_dead()) unflushed_bytes_ += segment.file->record_bytes;
   }
   contents.segments = std::move(segments);
-  // A record that dies in the buffer is never written.
-  std::exchange(contents.buffer, {}).ForEach("", [&](const RecordBuffer::Record& record) {
-    if (!std::ranges::binary_search(dead, record.id.revision, {}, &kv::DeadRecord::revision))
-      contents.buffer.Append(record);
-    return true;
-  });
+  contents.buffer.Remove(dead);  // these are never written
 }
 
 absl::Status SegmentStore::Apply(const kv::BackendBatch& batch) {

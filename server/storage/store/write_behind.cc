@@ -19,9 +19,11 @@ using Visit = std::function<bool(std::string_view, std::string_view)>;
 constexpr size_t kBytesOfAnOp = 160;  // besides key and value
 constexpr std::string_view kOverlayEnd = "\xff\xff\xff\xff\xff\xff\xff\xff";
 
-// Dead records do not count: they take the memory that the key index has just released.
+// A compaction counts by its work. Its dead records take memory that the index has just released.
+constexpr size_t kBytesOfACompaction = size_t{64} << 10;
+
 size_t BytesOf(const BackendBatch& batch) {
-  size_t bytes = 0;
+  size_t bytes = batch.dead == nullptr ? 0 : kBytesOfACompaction;
   for (const BackendBatch::Op& op : batch.ops) {
     bytes += kBytesOfAnOp + op.key.size() + (op.value == nullptr ? 0 : op.value->size());
   }
