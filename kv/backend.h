@@ -66,8 +66,8 @@ class BackendReader {
       std::string_view first, std::string_view last,
       const std::function<bool(std::string_view key, std::string_view value)>& visit) const = 0;
 
-  // Of a frozen reader: the bytes on disk that the backend no longer needs, and that stay because
-  // of this reader. Any thread.
+  // Of a frozen reader: the bytes on disk that the backend would free now if it were not for
+  // this reader. Any thread.
   virtual uint64_t pinned_bytes() const { return 0; }
 };
 

@@ -108,15 +108,17 @@ TEST_F(DefragmenterTest, ARequestMakesAnAutomaticPassThorough) {
 
 TEST_F(DefragmenterTest, RespondsAlthoughABackupStaysOpen) {
   auto backup = queue_->NewSnapshot();
+  ++counters_.frozen_stores;
   Compact(50);
   Request();
   EXPECT_EQ(Run(), Progress::kWait);
   clock_.now += Defragmenter::kWaitForReaders;
   EXPECT_EQ(Run(), Progress::kDone);
   EXPECT_EQ(response_, absl::OkStatus());
-  EXPECT_TRUE(defragmenter_.wants_step()) << "files are left to remove";
+  EXPECT_TRUE(defragmenter_.wants_step()) << "the pass goes on";
   backup.reset();
-  Step();
+  clock_.now += absl::Seconds(1);
+  EXPECT_EQ(Run(), Progress::kDone);
   EXPECT_FALSE(defragmenter_.wants_step());
   EXPECT_LT(SegmentFileBytes(), batches_.live_bytes() * 11 / 10);
 }

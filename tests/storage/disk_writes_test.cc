@@ -70,6 +70,25 @@ TEST_F(DiskWritesTest, SmallSegmentsAreMergedAtALogarithmicCost) {
   EXPECT_TRUE(EqualsModel());
 }
 
+TEST_F(DiskWritesTest, CopiesLittleOfWhatAReaderHoldsAndNothingIfSpaceIsShort) {
+  Write(2000);
+  const uint64_t before = SegmentFileBytes();
+  auto reader = store_->NewSnapshot();
+  ASSERT_TRUE(Apply(batches_.Compaction(50)).ok() && store_->Flush().ok());
+  files_.SetRoom(10 * kSegmentBytes);
+  ASSERT_TRUE(RunPass(/*thorough=*/true).ok());
+  EXPECT_EQ(SegmentFileBytes(), before);
+  EXPECT_GT(reader->pinned_bytes(), before / 3);
+  files_.SetRoom(MemoryFileSystem::kNever);
+  ASSERT_TRUE(RunPass(/*thorough=*/true).ok());
+  EXPECT_LT(SegmentFileBytes(), before + batches_.live_bytes() / 4 + 4 * kSegmentBytes);
+  for (int round = 0; round < 4; ++round) {
+    reader = store_->NewSnapshot();  // there is always one
+    ASSERT_TRUE(RunPass(/*thorough=*/true).ok());
+  }
+  EXPECT_EQ(store_->usage().segments.garbage_bytes, 0U);
+}
+
 TEST_F(DiskWritesTest, AThoroughPassEndsUnderLoad) {
   Write(500);
   ASSERT_TRUE(Apply(batches_.Compaction(10)).ok());

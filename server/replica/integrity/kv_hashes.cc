@@ -12,6 +12,8 @@ namespace {
 
 constexpr size_t kSliceBytes = size_t{512} << 10;
 constexpr int kMaxOvertaken = 8;
+// The limits of what a job pins are in eighths of the live data, or of this.
+constexpr uint64_t kMinLiveBytes = uint64_t{256} << 20;
 
 KvHashes::Answer ResultOf(const kv::KvHash& hash) {
   return {.hash = hash.hash(),
@@ -30,9 +32,16 @@ void KvHashes::Compacted(const kv::ReadView& view, kv::KvHash::Span span) {
   const std::lock_guard lock(mutex_);  // no request for it may get ahead of its job
   compactions_.emplace_back().span = span;
   if (compactions_.size() > kMostRemembered) compactions_.pop_front();
+  std::erase_if(jobs_, [this](const auto& job) { return PinsMoreThan(*job, /*eighths=*/8); });
   if (!hash.ok() || jobs_.size() >= kMostJobs) return;
   jobs_.push_back(std::make_shared<Job>(
-      Job{std::make_unique<kv::DeadRecords>((*hash)->parts(), span, max_digests_)}));
+      Job{.work = std::make_unique<kv::DeadRecords>((*hash)->parts(), span, max_digests_),
+          .content = (*hash)->parts().content}));
+}
+
+bool KvHashes::PinsMoreThan(const Job& job, uint64_t eighths) const {
+  const uint64_t live = std::max<uint64_t>(store_.size_bytes(), kMinLiveBytes);
+  return job.content != nullptr && job.content->pinned_bytes() > live / 8 * eighths;
 }
 
 void KvHashes::HashKv(int64_t revision, Done done) {
@@ -170,7 +179,8 @@ bool KvHashes::busy() const {
 
 bool KvHashes::urgent() const {
   const std::lock_guard lock(mutex_);
-  return jobs_.size() > 1 || (!jobs_.empty() && jobs_.front()->done);
+  if (jobs_.size() != 1) return !jobs_.empty();
+  return jobs_.front()->done || PinsMoreThan(*jobs_.front(), /*eighths=*/2);
 }
 
 void KvHashes::Finish(const Job* job, absl::StatusOr<Answer> answer) {

@@ -9,6 +9,7 @@
 // Threads: Compacted from apply, Step from the snapshot thread, the rest from any; one mutex, held
 // neither while reading nor while answering. Owner: Member. Bound: kMostJobs; beyond, what a
 // compaction would have left is not made, and who asks is answered ErrTooManyRequests.
+// A compaction's own job is also given up if the garbage that it pins outgrows the live data.
 #pragma once
 
 #include <cstdint>
@@ -50,7 +51,7 @@ class KvHashes {
   // Reads one slice; the error is that read's.
   absl::Status Step();
   bool busy() const;
-  // Somebody waits for what is under way, or for what is behind it: else there is time.
+  // Somebody waits for what is under way or behind it, or it keeps much garbage on disk.
   bool urgent() const;
 
   // Nothing is remembered or made any more (the store has another content, or ends); who waits is
@@ -64,6 +65,7 @@ class KvHashes {
         work;
     Done done{};                // null: a compaction's own
     int64_t deleted_up_to = 0;  // it still needs the digests of the compactions up to this one
+    std::shared_ptr<const kv::BackendReader> content{};  // of a compaction's own
   };
   struct Compaction {
     kv::KvHashSpan span;
@@ -76,7 +78,8 @@ class KvHashes {
   absl::StatusOr<std::optional<Answer>> AddDeleted(Job& job);
   void KeepDigests(const std::shared_ptr<Job>& job);
   void Finish(const Job* job, absl::StatusOr<Answer> answer);
-  // These two under the mutex.
+  // These three under the mutex.
+  bool PinsMoreThan(const Job& job, uint64_t eighths) const;
   Compaction* FindCompaction(int64_t revision);
   void DropOldDigests();
 

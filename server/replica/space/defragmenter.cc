@@ -11,6 +11,7 @@ namespace pintle::server::replica {
 namespace {
 
 constexpr int kPausePerStepTime = 4;
+constexpr absl::Duration kLookAgainAfter = absl::Milliseconds(100);
 constexpr uint64_t kFreedPerFlushedByte = 2;
 // Writers pay for garbage beyond three quarters of the live data and this many minimums.
 constexpr uint64_t kToleratedMinimums = 16;
@@ -104,33 +105,43 @@ bool Defragmenter::Observe(const storage::WriteBehind& store) {
 absl::StatusOr<Defragmenter::Progress> Defragmenter::Step(storage::WriteBehind& store, bool idle) {
   if (idle) store.RemoveRetired();
   if (!Observe(store)) return Progress::kWait;
-  if (!pass_->rewritten) {
-    if (debt_bytes_ <= 0 && clock_.Now() < next_step_ && !(idle && urgent()))
-      return Progress::kWait;
-    if (absl::Status status = Rewrite(store); !status.ok()) {
-      End(status);
-      if (absl::IsResourceExhausted(status)) return Progress::kDone;
-      Finish();
-      return status;
-    }
-    if (!pass_->rewritten) return Progress::kMore;
+  const bool hurries = debt_bytes_ > 0 || (idle && urgent());
+  if (!hurries && clock_.Now() < next_step_) return Progress::kWait;
+  const absl::StatusOr<bool> more = Rewrite(store);
+  if (!more.ok()) {
+    End(more.status());
+    if (absl::IsResourceExhausted(more.status())) return Progress::kDone;
+    Finish();
+    return more.status();
   }
+  if (*more) return Progress::kMore;
   const storage::SpaceUsage usage = store.usage();
-  if (pass_->requested && usage.retired_bytes > 0) {
-    if (clock_.Now() < *pass_->rewritten + kWaitForReaders) return Progress::kWait;
-    base::LogInfo("{} bytes stay in use until a backup, snapshot or hash has read them",
-                  usage.retired_bytes);
-  }
   {
     const base::MutexLock lock(mutex_);
     usage_.segments = usage.segments;
     usage_.retired_bytes = usage.retired_bytes;
   }
+  if (pass_->rewrite.waits_for_readers || (pass_->requested && usage.retired_bytes > 0))
+    return WaitForReaders();
   End(pass_->rewrite.result);
   return Progress::kDone;
 }
 
-absl::Status Defragmenter::Rewrite(storage::WriteBehind& store) {
+Defragmenter::Progress Defragmenter::WaitForReaders() {
+  const absl::Time now = clock_.Now();
+  next_step_ = now + kLookAgainAfter;
+  if (!pass_->blocked_since) pass_->blocked_since = now;
+  const absl::Duration patience = counters_.frozen_stores > 0 ? kWaitForReaders : kWaitForHashes;
+  if (!pass_->requested || now < *pass_->blocked_since + patience) return Progress::kWait;
+  base::LogInfo("the defragmentation will finish once a backup, snapshot or hash is done");
+  pass_->requested = false;
+  result_ = pass_->rewrite.result;
+  const base::MutexLock lock(mutex_);
+  Respond(result_);
+  return Progress::kDone;
+}
+
+absl::StatusOr<bool> Defragmenter::Rewrite(storage::WriteBehind& store) {
   const absl::Time begun = clock_.Now();
   // The dead records of a requested pass may still be in the queue.
   if (pass_->requested && !pass_->rewrite.first_new_segment) PINTLE_RETURN_IF_ERROR(store.Flush());
@@ -143,8 +154,7 @@ absl::Status Defragmenter::Rewrite(storage::WriteBehind& store) {
   debt_bytes_ = std::min<int64_t>(debt_bytes_, 0);
   const absl::Time now = clock_.Now();
   next_step_ = now + (now - begun) * kPausePerStepTime;
-  if (!more) pass_->rewritten = now;
-  return absl::OkStatus();
+  return more;
 }
 
 void Defragmenter::End(const absl::Status& result) {
@@ -158,14 +168,18 @@ void Defragmenter::End(const absl::Status& result) {
   const base::MutexLock lock(mutex_);
   retry_at_ = result.ok() ? absl::InfinitePast() : now + kRetryAfter;
   garbage_at_failure_ = usage_.segments.garbage_bytes;
+  Respond(result);
+  running_ = counters_.defragmenting = false;
+  pass_.reset();  // last: `result` may be its own
+}
+
+void Defragmenter::Respond(const absl::Status& result) {
   for (Waiter& waiter : waiters_) {
     if (waiter.stage != Stage::kRewriting) continue;
     waiter.stage = Stage::kEnded;
     waiter.result = result;
   }
-  running_ = counters_.defragmenting = false;
   finishing_ = true;
-  pass_.reset();  // last: `result` may be its own
 }
 
 void Defragmenter::Finish() {

@@ -31,7 +31,9 @@ class Defragmenter {
  public:
   static constexpr size_t kMaxRequests = 1000;
   static constexpr absl::Duration kRetryAfter = absl::Seconds(15);
-  // A request waits this long for readers to release old segments. Hashes do; a backup may not.
+  // A request waits this long for readers to release old segments, and its pass then goes on
+  // without it. Hashes soon do; a backup, snapshot or content check may not.
+  static constexpr absl::Duration kWaitForHashes = absl::Seconds(30);
   static constexpr absl::Duration kWaitForReaders = absl::Seconds(2);
 
   // Less garbage than `min_garbage_bytes` starts no pass.
@@ -48,8 +50,8 @@ class Defragmenter {
 
   // Step has something to do, also if nothing is written.
   bool wants_step() const;
-  // `idle`: no batch waits. kWait: nothing to do before the next tick. kDone: a pass has ended, and
-  // Finish must follow. Errors: the store's, except for a full disk.
+  // `idle`: no batch waits. kWait: nothing to do before the next tick. kDone: a pass has ended, or
+  // its requests wait no longer; Finish must follow. Errors: the store's, except for a full disk.
   enum class Progress { kWait, kMore, kDone };
   absl::StatusOr<Progress> Step(storage::WriteBehind& store, bool idle);
   // Of the pass that has ended last. Store thread.
@@ -73,14 +75,16 @@ class Defragmenter {
     absl::Time begun;
     bool requested = false;
     storage::RewritePass rewrite;
-    std::optional<absl::Time> rewritten;
+    std::optional<absl::Time> blocked_since;  // by readers
   };
 
   bool Has(Stage stage) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool IsDue() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // False: no pass is under way, and none is due.
   bool Observe(const storage::WriteBehind& store);
-  absl::Status Rewrite(storage::WriteBehind& store);
+  absl::StatusOr<bool> Rewrite(storage::WriteBehind& store);
+  Progress WaitForReaders();
+  void Respond(const absl::Status& result) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void End(const absl::Status& result);
 
   const Clock& clock_;

@@ -90,7 +90,8 @@ void StoreScanner::StepHashes() {
     if (absl::IsDataLoss(read)) deps_.repair.ReportCorruption(read);
   }
   // A hash that is under way keeps compacted values on the disk.
-  if (deps_.kv_hashes.urgent() || deps_.defragmenter.urgent()) ScheduleHashing();
+  if (deps_.kv_hashes.urgent() || deps_.defragmenter.urgent() || deps_.counters.disk_full)
+    ScheduleHashing();
 }
 
 }  // namespace pintle::server::replica

@@ -34,6 +34,9 @@ struct RewritePass {
   // of the live data, and no segment is mostly garbage.
   bool thorough = false;
 
+  // Set by a RewriteNext that returns false: segments are left until a reader has released them.
+  bool waits_for_readers = false;
+
   // The rest belongs to the backend.
   std::optional<uint64_t> first_new_segment;  // a thorough pass must end under load too
   bool merges = true;                         // until a rewrite has failed
@@ -46,7 +49,7 @@ class Rewritable {
   virtual ~Rewritable() = default;
 
   virtual SpaceUsage usage() const = 0;
-  // False: the pass is over.
+  // False: the pass is over, or waits for readers.
   virtual absl::StatusOr<bool> RewriteNext(RewritePass& pass) = 0;
   // Removes the retired files that no reader pins any more.
   virtual void RemoveRetired() = 0;

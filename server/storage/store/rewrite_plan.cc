@@ -1,6 +1,7 @@
 #include "server/storage/store/rewrite_plan.h"
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 
 namespace pintle::server::storage {
@@ -21,29 +22,28 @@ bool IsMostlyGarbage(const Segment& segment) {
   return segment.garbage_bytes() >= segment.live_bytes();
 }
 
-double GarbageShare(const Segment& segment) {
-  return static_cast<double>(segment.garbage_bytes()) /
-         static_cast<double>(segment.file->record_bytes);
-}
+using MayRewrite = std::function<bool(const Segment&)>;
 
-std::optional<size_t> MostGarbage(const Segments& segments, const RewritePass& pass) {
+std::optional<size_t> MostGarbage(const Segments& segments, const RewritePass& pass,
+                                  const MayRewrite& may_rewrite) {
   std::optional<size_t> best;
   for (size_t i = 0; i < segments.size(); ++i) {
-    const uint64_t number = segments[i].file->number;
-    if (segments[i].dead->count() == 0 || pass.skipped.contains(number)) continue;
-    if (pass.thorough && number >= pass.first_new_segment) continue;
-    if (!best || GarbageShare(segments[i]) > GarbageShare(segments[*best])) best = i;
+    if (segments[i].dead->count() == 0 || !may_rewrite(segments[i])) continue;
+    if (pass.thorough && segments[i].file->number >= pass.first_new_segment) continue;
+    if (!best || segments[i].garbage_share() > segments[*best].garbage_share()) best = i;
   }
   return best;
 }
 
-size_t SmallestPair(const Segments& segments) {
-  const auto bytes = [&](size_t i) {
-    return segments[i].live_bytes() + segments[i + 1].live_bytes();
-  };
-  size_t best = 0;
-  for (size_t i = 1; i + 1 < segments.size(); ++i) {
-    if (bytes(i) < bytes(best)) best = i;
+std::optional<size_t> SmallestPair(const Segments& segments, uint64_t segment_bytes,
+                                   const MayRewrite& may_rewrite) {
+  std::optional<size_t> best;
+  uint64_t limit = segment_bytes;
+  for (size_t i = 0; i + 1 < segments.size(); ++i) {
+    const uint64_t bytes = segments[i].live_bytes() + segments[i + 1].live_bytes();
+    if (bytes > limit || !may_rewrite(segments[i]) || !may_rewrite(segments[i + 1])) continue;
+    best = i;
+    limit = bytes;
   }
   return best;
 }
@@ -51,7 +51,7 @@ size_t SmallestPair(const Segments& segments) {
 // A neighbour joins if it is worth rewriting anyway, or at most doubles what is written. A record
 // is therefore copied by merges only a logarithmic number of times.
 std::span<const Segment> WithNeighbours(const Segments& segments, size_t begin, size_t end,
-                                        uint64_t segment_bytes) {
+                                        uint64_t segment_bytes, const MayRewrite& may_rewrite) {
   uint64_t live = 0;
   uint64_t input = 0;
   const auto add = [&](const Segment& segment) {
@@ -59,7 +59,7 @@ std::span<const Segment> WithNeighbours(const Segments& segments, size_t begin, 
     input += segment.file->record_bytes;
   };
   const auto joins = [&](const Segment& segment) {
-    return live + segment.live_bytes() <= segment_bytes &&
+    return may_rewrite(segment) && live + segment.live_bytes() <= segment_bytes &&
            input + segment.file->record_bytes <= kMaxInputSegments * segment_bytes &&
            (IsMostlyGarbage(segment) || segment.live_bytes() <= live);
   };
@@ -88,17 +88,26 @@ SegmentUsage UsageOf(const Segments& segments, uint64_t segment_bytes) {
 }
 
 std::span<const Segment> PlanRewrite(const Segments& segments, uint64_t segment_bytes,
-                                     const RewritePass& pass) {
+                                     const RewritePass& pass, bool spare_frozen) {
+  const MayRewrite may_rewrite = [&](const Segment& segment) {
+    return !pass.skipped.contains(segment.file->number) &&
+           !(spare_frozen && segment.file->frozen_readers > 0);
+  };
   const SegmentUsage usage = UsageOf(segments, segment_bytes);
-  const std::optional<size_t> best = MostGarbage(segments, pass);
-  if (best && (pass.thorough || IsMostlyGarbage(segments[*best]) ||
-               usage.garbage_bytes > usage.live_bytes / 4)) {
-    return pass.merges ? WithNeighbours(segments, *best, *best + 1, segment_bytes)
+  uint64_t garbage_bytes = 0;  // that this pass can free
+  for (const Segment& segment : segments) {
+    if (may_rewrite(segment)) garbage_bytes += segment.garbage_bytes();
+  }
+  const std::optional<size_t> best = MostGarbage(segments, pass, may_rewrite);
+  if (best &&
+      (pass.thorough || IsMostlyGarbage(segments[*best]) || garbage_bytes > usage.live_bytes / 4)) {
+    return pass.merges ? WithNeighbours(segments, *best, *best + 1, segment_bytes, may_rewrite)
                        : std::span(segments).subspan(*best, 1);
   }
   if (!pass.merges || !HasTooMany(segments, usage, segment_bytes, kSpareSegments / 2)) return {};
-  const size_t pair = SmallestPair(segments);
-  return WithNeighbours(segments, pair, pair + 2, segment_bytes);
+  const std::optional<size_t> pair = SmallestPair(segments, segment_bytes, may_rewrite);
+  if (!pair) return {};
+  return WithNeighbours(segments, *pair, *pair + 2, segment_bytes, may_rewrite);
 }
 
 }  // namespace pintle::server::storage

@@ -12,8 +12,9 @@ namespace pintle::server::storage {
 // `segment_bytes`: the size of a full segment.
 SegmentUsage UsageOf(const Segments& segments, uint64_t segment_bytes);
 
-// Adjacent segments whose live records go into one new segment. Empty: the pass is over.
+// Adjacent segments whose live records go into one new segment. Empty: there are none.
+// `spare_frozen`: not those that a frozen reader holds.
 std::span<const Segment> PlanRewrite(const Segments& segments, uint64_t segment_bytes,
-                                     const RewritePass& pass);
+                                     const RewritePass& pass, bool spare_frozen);
 
 }  // namespace pintle::server::storage

@@ -28,8 +28,11 @@ struct SegmentInfo {
 struct SegmentFile : SegmentInfo {
   explicit SegmentFile(const SegmentInfo& info) : SegmentInfo(info) {}
 
-  // No longer part of the store.
-  mutable std::atomic<bool> retired = false;
+  // Frozen readers that hold it.
+  mutable std::atomic<uint32_t> frozen_readers = 0;
+  // What the store would free now if nobody held it: all of it once it has left the store, or its
+  // garbage while its rewrite is put off.
+  mutable std::atomic<uint64_t> unneeded_bytes = 0;
 };
 
 struct Segment {
@@ -37,6 +40,9 @@ struct Segment {
 
   uint64_t garbage_bytes() const { return dead->record_bytes(); }
   uint64_t live_bytes() const { return file->record_bytes - garbage_bytes(); }
+  double garbage_share() const {
+    return static_cast<double>(garbage_bytes()) / static_cast<double>(file->record_bytes);
+  }
   // Both numbers must agree, so that one miscount cannot remove a live record.
   bool all_dead() const { return dead->count() == file->records && live_bytes() == 0; }
 

@@ -122,7 +122,7 @@ absl::Status SegmentStore::Scan(
 
 std::unique_ptr<const kv::BackendReader> SegmentStore::NewSnapshot() const {
   const base::MutexLock lock(mutex_);
-  return std::make_unique<StoreContents>(contents_);
+  return std::make_unique<FrozenContents>(contents_);
 }
 
 kv::Sequence SegmentStore::durable_sequence() const {

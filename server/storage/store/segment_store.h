@@ -75,10 +75,13 @@ class SegmentStore final : public kv::Backend, public Rewritable {
  private:
   // Those with the most garbage come first, so further ones would not fit either.
   static constexpr size_t kMaxFailedRewrites = 8;
+  // With less free space, in full segments, nothing is rewritten that a frozen reader holds.
+  static constexpr uint64_t kAmpleFreeSegments = 32;
 
   struct Retired {
     uint64_t number = 0;
     uint64_t file_bytes = 0;
+    uint64_t copied_bytes = 0;  // of records that a rewrite has put into another segment
     std::weak_ptr<const SegmentFile> pin;
   };
 
@@ -95,6 +98,8 @@ class SegmentStore final : public kv::Backend, public Rewritable {
   absl::Status FlushNow();
   bool MayHaveSpace() const;
   absl::StatusOr<std::vector<SegmentInfo>> WriteBuffer(const RecordBuffer& buffer);
+  std::span<const Segment> Plan(const Segments& segments, RewritePass& pass) const;
+  bool MayCopyFrozenSegments() const;
   absl::Status Rewrite(const StoreContents& contents, std::span<const Segment> inputs);
   absl::StatusOr<std::unique_ptr<SegmentWriter>> NewSegment();
   absl::Status Commit(const ManifestEdit& edit, const Committed& next, const Segments& previous);

@@ -165,9 +165,10 @@ absl::StatusOr<bool> SegmentStore::RewriteNext(RewritePass& pass) {
   // A record may go only once its death is durable: replaying the WAL from an older commit could
   // read it.
   if (!unflushed_dead_.empty() || !no_space_.ok()) PINTLE_RETURN_IF_ERROR(Flush());
+  RemoveRetired();
   if (!pass.first_new_segment) pass.first_new_segment = next_number_;
   std::optional<StoreContents> now = Contents(kv::kFirstStateKey);
-  const std::span<const Segment> inputs = PlanRewrite(*now->segments, options_.segment_bytes, pass);
+  const std::span<const Segment> inputs = Plan(*now->segments, pass);
   if (inputs.empty()) return false;
   const uint64_t first_input = inputs.front().file->number;
   const absl::Status status = Rewrite(*now, inputs);
@@ -182,6 +183,29 @@ absl::StatusOr<bool> SegmentStore::RewriteNext(RewritePass& pass) {
     pass.skipped.insert(first_input);
   }
   return pass.skipped.size() < kMaxFailedRewrites;
+}
+
+std::span<const Segment> SegmentStore::Plan(const Segments& segments, RewritePass& pass) const {
+  const uint64_t full = options_.segment_bytes;
+  const std::span<const Segment> best = PlanRewrite(segments, full, pass, /*spare_frozen=*/false);
+  const auto is_frozen = [](const Segment& segment) { return segment.file->frozen_readers > 0; };
+  const bool spares = std::ranges::any_of(best, is_frozen) && !MayCopyFrozenSegments();
+  for (const Segment& segment : segments) {
+    const double garbage_share = spares && is_frozen(segment) ? segment.garbage_share() : 0;
+    segment.file->unneeded_bytes = static_cast<uint64_t>(garbage_share * segment.file->file_bytes);
+  }
+  pass.waits_for_readers = spares;
+  return spares ? PlanRewrite(segments, full, pass, /*spare_frozen=*/true) : best;
+}
+
+// That takes space until the reader is done. Never doing it would let overlapping readers stop all
+// maintenance.
+bool SegmentStore::MayCopyFrozenSegments() const {
+  uint64_t copied = 0;
+  for (const Retired& file : retired_) copied += file.copied_bytes;
+  const uint64_t full = options_.segment_bytes;
+  return copied < usage().segments.live_bytes / 4 + 2 * full &&
+         files_.FreeBytes(options_.directory).value_or(UINT64_MAX) >= kAmpleFreeSegments * full;
 }
 
 // Leaves the buffer and the state as the last flush committed them.
@@ -219,8 +243,9 @@ absl::Status SegmentStore::Commit(const ManifestEdit& edit, const Committed& nex
   const std::set<uint64_t> removed(edit.removed.begin(), edit.removed.end());
   for (const Segment& segment : previous) {
     if (!removed.contains(segment.file->number)) continue;
-    segment.file->retired = true;
-    retired_.push_back({segment.file->number, segment.file->file_bytes, segment.file});
+    const SegmentFile& file = *segment.file;
+    file.unneeded_bytes = file.file_bytes;
+    retired_.push_back({file.number, file.file_bytes, segment.live_bytes(), segment.file});
   }
   const SegmentUsage usage = UsageOf(*next.segments, options_.segment_bytes);
   const base::MutexLock lock(mutex_);

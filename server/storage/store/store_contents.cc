@@ -49,10 +49,16 @@ absl::Status StoreContents::Scan(
 
 uint64_t StoreContents::pinned_bytes() const {
   uint64_t bytes = 0;
-  for (const Segment& segment : *segments) {
-    if (segment.file->retired) bytes += segment.file->file_bytes;
-  }
+  for (const Segment& segment : *segments) bytes += segment.file->unneeded_bytes;
   return bytes;
+}
+
+FrozenContents::FrozenContents(const StoreContents& contents) : StoreContents(contents) {
+  for (const Segment& segment : *segments) ++segment.file->frozen_readers;
+}
+
+FrozenContents::~FrozenContents() {
+  for (const Segment& segment : *segments) --segment.file->frozen_readers;
 }
 
 }  // namespace pintle::server::storage

@@ -1,5 +1,5 @@
-// StoreContents: everything that a SegmentStore holds at one moment. A copy is a frozen reader,
-// which pins the segments of that moment.
+// StoreContents: everything that a SegmentStore holds at one moment. A copy
+// pins the segments of that moment.
 //
 // Threads: const methods from any. Errors: those of SegmentFiles.
 #pragma once
@@ -18,7 +18,7 @@
 
 namespace pintle::server::storage {
 
-struct StoreContents final : kv::BackendReader {
+struct StoreContents : kv::BackendReader {
   explicit StoreContents(const SegmentFiles& segment_files) : files(&segment_files) {}
 
   absl::StatusOr<std::string> Get(std::string_view key) const override;
@@ -32,6 +32,14 @@ struct StoreContents final : kv::BackendReader {
   RecordBuffer buffer;  // newer than all segments
   std::shared_ptr<const StateTable> state;
   StateChanges state_changes;  // since `state` was committed
+};
+
+// A copy that is read for long, so that rewriting its segments frees nothing for now.
+struct FrozenContents final : StoreContents {
+  explicit FrozenContents(const StoreContents& contents);
+  FrozenContents(const FrozenContents&) = delete;
+  FrozenContents& operator=(const FrozenContents&) = delete;
+  ~FrozenContents() override;
 };
 
 }  // namespace pintle::server::storage
