@@ -11,13 +11,14 @@ pintle_library(pintle_member
 # etcd's API, files and metrics.
 add_subdirectory(crypto)
 add_subdirectory(backup)
+add_subdirectory(conversion)
 add_subdirectory(inspect)
 add_subdirectory(takeover)
 add_subdirectory(etcd)
 add_subdirectory(admin)
 pintle_library(pintle_etcd
   DEPS pintle_member nlohmann_json::nlohmann_json prometheus-cpp::core
-  PRIVATE_DEPS pintle_commit OpenSSL::Crypto PkgConfig::SODIUM ${CRYPT_LIBRARY} absl::symbolize PkgConfig::PROFILER)
+  PRIVATE_DEPS pintle_commit pintle_leveldb OpenSSL::Crypto PkgConfig::SODIUM ${CRYPT_LIBRARY} absl::symbolize PkgConfig::PROFILER)
 
 # The Kubernetes API.
 add_subdirectory(kube)

@@ -20,6 +20,7 @@
 #include "base/architecture.h"
 #include "server/commands/certs_main.h"
 #include "server/commands/controllers_main.h"
+#include "server/commands/downgrade_main.h"
 #include "server/commands/envtest_main.h"
 #include "server/commands/inspect_main.h"
 #include "server/commands/join_main.h"
@@ -219,6 +220,7 @@ struct Command {
 constexpr Command kCommands[] = {
     {"certs", commands::CertsMain},
     {"controllers", commands::ControllersMain},
+    {"downgrade", commands::DowngradeMain},
     {"envtest", Envtest, LogReader::kMachine},
     {"help", Help},
     {"inspect", commands::InspectMain},

@@ -4,9 +4,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "server/conversion/conversion.h"
 #include "server/etcd/cluster/peer_pages.h"
 #include "server/logging/logging.h"
 #include "server/page/overview.h"
+#include "server/startup/start_progress.h"
 #include "server/storage/store/segment_store.h"
 
 namespace pintle::server {
@@ -18,6 +20,11 @@ absl::StatusOr<std::unique_ptr<kv::Backend>> ProcessHost::OpenBackend(const std:
                                    .files = &deps_.reserve->files(),
                                    .max_open_files = deps_.max_open_store_files}));
   return std::unique_ptr<kv::Backend>(std::move(backend));
+}
+
+absl::Status ProcessHost::UpgradeStore(storage::DataDir& dir) {
+  return conversion::Upgrade(deps_.reserve->files(), dir,
+                             StartProgress("upgrading the data directory", deps_.wait));
 }
 
 absl::StatusOr<std::optional<replica::MemberList>> ProcessHost::AskMembers() {

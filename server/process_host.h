@@ -25,6 +25,7 @@ class ProcessHost final : public replica::MemberHost {
   };
   explicit ProcessHost(Dependencies dependencies) : deps_(std::move(dependencies)) {}
 
+  absl::Status UpgradeStore(storage::DataDir& dir) override;
   absl::StatusOr<std::unique_ptr<kv::Backend>> OpenBackend(const std::string& folder) override;
   absl::StatusOr<std::optional<replica::MemberList>> AskMembers() override;
   std::optional<replica::PeerPage> PeerPageAt(const replica::LocalMember& member,

@@ -2,6 +2,7 @@ pintle_sources(pintle_server
   COLD
     certs_main.cc
     controllers_main.cc
+    downgrade_main.cc
     envtest_main.cc
     inspect_main.cc
     join_main.cc

@@ -426,6 +426,7 @@ void PrintUsage(std::ostream& out) {
          "  pintle snapshot        save, inspect and restore backups\n"
          "  pintle migrate         move a running etcd member to Pintle\n"
          "  pintle rollback        convert a stopped member's data directory to etcd's format\n"
+         "  pintle downgrade       convert a stopped member's store for release 1.0.0\n"
          "  pintle envtest         print a KUBEBUILDER_ASSETS directory for controller tests\n"
          "  pintle help [command]  print this text, or a command's\n"
          "  pintle --version       print the version, in etcd's format\n"

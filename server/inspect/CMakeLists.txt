@@ -2,5 +2,4 @@ pintle_sources(pintle_etcd
   COLD
     inspect_snapshot.cc
     inspect_store.cc
-    inspect_wal.cc
-    overlay_file_system.cc)
+    inspect_wal.cc)

@@ -25,7 +25,7 @@ struct InspectOptions {
 // A data-dir, a folder of segments, or one segment.
 absl::StatusOr<bool> InspectWal(storage::FileSystem& files, const std::string& path,
                                 const InspectOptions& options, std::ostream& out);
-// A data-dir, or a folder of LevelDB's.
+// A data-dir, or the directory of a store.
 absl::StatusOr<bool> InspectStore(storage::FileSystem& files, const std::string& path,
                                   const InspectOptions& options, std::ostream& out);
 

@@ -10,11 +10,12 @@
 #include "absl/strings/str_format.h"
 #include "base/status_macros.h"
 #include "kv/store.h"
+#include "server/conversion/leveldb_store.h"
 #include "server/inspect/inspect.h"
-#include "server/inspect/overlay_file_system.h"
 #include "server/inspect/printable.h"
 #include "server/storage/data_dir.h"
-#include "server/storage/store/segment_store.h"
+#include "server/storage/overlay_file_system.h"
+#include "server/storage/store/manifest.h"
 
 namespace pintle::server::inspect {
 namespace {
@@ -104,13 +105,13 @@ absl::StatusOr<bool> InspectStore(storage::FileSystem& files, const std::string&
   bool intact = true;
   PINTLE_ASSIGN_OR_RETURN(const std::string folder, FindStore(files, path, out, intact));
   PINTLE_RETURN_IF_ERROR(files.List(folder).status());
-  if (!files.Exists(folder + "/" + storage::Manifest::kFileName)) {
+  if (!files.Exists(folder + "/" + storage::Manifest::kFileName) &&
+      !conversion::LeveldbStore::IsIn(files, folder)) {
     out << "store " << folder << ": not a store, or CORRUPT: no manifest\n";
     return false;
   }
-  OverlayFileSystem overlay(files);
-  auto backend = storage::SegmentStore::Open(
-      {.directory = folder, .files = &overlay, .flush_on_close = false});
+  storage::OverlayFileSystem overlay(files);
+  auto backend = conversion::OpenAnyStore(overlay, folder);
   if (!backend.ok()) {
     out << "store " << folder << ": CORRUPT: " << backend.status().ToString() << "\n";
     return false;

@@ -23,6 +23,7 @@
 #include "server/replica/membership/member_list.h"
 #include "server/replica/peers/peer_transport.h"
 #include "server/replica/space/auto_compactor.h"
+#include "server/storage/data_dir.h"
 #include "server/storage/disk_reserve.h"
 #include "server/storage/log/wal.h"
 
@@ -89,6 +90,9 @@ class MemberHost {
  public:
   virtual ~MemberHost() = default;
 
+  // Before the store is first opened: converts one that an earlier release wrote. DATA_LOSS: that
+  // store is corrupt.
+  virtual absl::Status UpgradeStore(storage::DataDir& dir) = 0;
   // Opens the store's backend in that directory.
   virtual absl::StatusOr<std::unique_ptr<kv::Backend>> OpenBackend(const std::string& folder) = 0;
   // Asks the other members for the member list, if neither the log nor the options have one. An

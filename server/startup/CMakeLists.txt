@@ -11,5 +11,6 @@ pintle_sources(pintle_server
     membership.cc
     notify.cc
     restart_files.cc
+    start_progress.cc
     stored_meta.cc
     tls_policies.cc)

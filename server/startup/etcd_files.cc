@@ -1,16 +1,14 @@
 #include "server/startup/etcd_files.h"
 
-#include <chrono>
 #include <random>
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "base/status_macros.h"
 #include "server/logging/logging.h"
 #include "server/migration/directory.h"
 #include "server/replica/leases/min_lease_ttl.h"
-#include "server/startup/notify.h"
+#include "server/startup/start_progress.h"
 #include "server/storage/file_system.h"
 #include "server/takeover/origin.h"
 #include "server/takeover/rollback.h"
@@ -18,39 +16,6 @@
 
 namespace pintle::server {
 namespace {
-
-using Clock = std::chrono::steady_clock;
-
-constexpr std::chrono::seconds kSayEvery{5};
-constexpr std::chrono::seconds kNotifyEvery{1};
-// From the last word on; the store is yet to be opened then.
-constexpr char kMoreTime[] = "EXTEND_TIMEOUT_USEC=300000000\n";
-
-// What operators and the service manager hear meanwhile; a signal ends it.
-class Reporter {
- public:
-  explicit Reporter(const Wait& wait) : wait_(wait) {}
-
-  absl::Status Report(const char* what, uint64_t done, uint64_t all) {
-    const Clock::time_point now = Clock::now();
-    if (now < notify_at_) return absl::OkStatus();
-    notify_at_ = now + kNotifyEvery;
-    if (!wait_(absl::ZeroDuration()))
-      return absl::CancelledError(
-          "interrupted while migrating etcd's data; the next start will restart the migration");
-    const std::string progress = absl::StrFormat("%s, %d of %d MB", what, done >> 20, all >> 20);
-    NotifyServiceManager(absl::StrCat(kMoreTime, "STATUS=Migrating etcd's data: ", progress));
-    if (now < say_at_) return absl::OkStatus();
-    say_at_ = now + kSayEvery;
-    Log(spdlog::level::info, "migrating etcd's data", {{"progress", progress}});
-    return absl::OkStatus();
-  }
-
- private:
-  const Wait& wait_;
-  Clock::time_point notify_at_;
-  Clock::time_point say_at_;
-};
 
 storage::DataDirId NewDataDirId() {
   std::random_device random;
@@ -67,14 +32,10 @@ Config BesideEtcd(Config config) {
 
 absl::Status TakeOverFrom(storage::FileSystem& files, const takeover::Place& etcd,
                           const takeover::EtcdSettings& settings, const Wait& wait) {
-  Reporter reporter(wait);
-  PINTLE_ASSIGN_OR_RETURN(const takeover::TakenOver taken,
-                          takeover::TakeOver(
-                              files, etcd, NewDataDirId(),
-                              [&](const char* what, uint64_t done, uint64_t all) {
-                                return reporter.Report(what, done, all);
-                              },
-                              settings));
+  PINTLE_ASSIGN_OR_RETURN(
+      const takeover::TakenOver taken,
+      takeover::TakeOver(files, etcd, NewDataDirId(), StartProgress("migrating etcd's data", wait),
+                         settings));
   if (!taken.torn.empty()) {
     Log(spdlog::level::warn, "discarding a torn write at the end of etcd's WAL, as etcd would",
         {{"where", taken.torn}});

@@ -27,4 +27,6 @@ pintle_sources(pintle_member
     store/segment_writer.cc
     store/state_table.cc
     store/store_contents.cc
-    store/write_behind.cc)
+    store/write_behind.cc
+  COLD
+    overlay_file_system.cc)

@@ -17,11 +17,16 @@
 namespace pintle::server::storage {
 namespace {
 
-constexpr char kFirstLines[] = "pintle data-dir\nformat 2\n";
+constexpr const char* kIdentityCopies[] = {"/identity", "/identity.copy"};
 
-std::string IdentityText(const WalIdentity& identity, DataDirId id) {
-  return WithChecksum(absl::StrFormat("%scluster %x\nmember %x\nid %016x%016x\n", kFirstLines,
-                                      identity.cluster_id, identity.member_id, id.high, id.low));
+std::string FirstLinesOf(DataDirFormat format) {
+  return absl::StrCat("pintle data-dir\nformat ", static_cast<int>(format), "\n");
+}
+
+std::string IdentityText(DataDirFormat format, const WalIdentity& identity, DataDirId id) {
+  return WithChecksum(absl::StrFormat("%scluster %x\nmember %x\nid %016x%016x\n",
+                                      FirstLinesOf(format), identity.cluster_id, identity.member_id,
+                                      id.high, id.low));
 }
 
 std::string PointerText(uint64_t store) {
@@ -87,12 +92,15 @@ absl::StatusOr<DataDirIdentity> ParseIdentity(const std::string& text) {
   if (!IsIntact(text)) return absl::DataLossError("the identity file is corrupt");
   const std::vector<std::string> lines = absl::StrSplit(text, '\n');
   DataDirIdentity found;
-  if (!text.starts_with(kFirstLines) || lines.size() < 6 || lines[4].size() != 35 ||
+  if (text.starts_with(FirstLinesOf(DataDirFormat::kLeveldb)))
+    found.format = DataDirFormat::kLeveldb;
+  if (!text.starts_with(FirstLinesOf(found.format)) || lines.size() < 6 || lines[4].size() != 35 ||
       !TakeHex(lines[2], "cluster", found.cluster_id) ||
       !TakeHex(lines[3], "member", found.member_id) ||
       !ParseHex(std::string_view(lines[4]).substr(3, 16), found.id.high) ||
       !ParseHex(std::string_view(lines[4]).substr(19), found.id.low)) {
-    return absl::FailedPreconditionError("unsupported data directory format (expected format 2)");
+    return absl::FailedPreconditionError(
+        "unsupported data directory format (expected format 2 or 3)");
   }
   return found;
 }
@@ -112,18 +120,10 @@ absl::StatusOr<std::unique_ptr<DataDir>> DataDir::Claim(FileSystem& files, const
                                                         const WalIdentity& identity,
                                                         DataDirId fresh,
                                                         const std::string& wal_dir) {
-  const std::string member = path + "/member";
-  std::unique_ptr<DataDir> dir(new DataDir(files, member, wal_dir));
+  std::unique_ptr<DataDir> dir(new DataDir(files, path, wal_dir));
   PINTLE_RETURN_IF_ERROR(RefuseForeign(files, path, dir->log_));
-  PINTLE_RETURN_IF_ERROR(MakeFolders(files, member));
-  absl::StatusOr<std::unique_ptr<FileLock>> lock = files.Lock(member + "/lock");
-  if (absl::IsFailedPrecondition(lock.status())) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(path, " is in use by another process (", std::string(lock.status().message()),
-                     "): stop that process, or use another --data-dir"));
-  }
-  PINTLE_RETURN_IF_ERROR(lock.status());
-  dir->lock_ = *std::move(lock);
+  PINTLE_RETURN_IF_ERROR(MakeFolders(files, dir->member_));
+  PINTLE_RETURN_IF_ERROR(dir->Lock());
   PINTLE_RETURN_IF_ERROR(dir->LoadIdentity(identity, fresh));
   PINTLE_RETURN_IF_ERROR(dir->LoadPointer());
   PINTLE_RETURN_IF_ERROR(dir->RemoveStores(/*newer=*/true));
@@ -132,11 +132,34 @@ absl::StatusOr<std::unique_ptr<DataDir>> DataDir::Claim(FileSystem& files, const
   return dir;
 }
 
-absl::Status DataDir::LoadIdentity(const WalIdentity& wanted, DataDirId fresh) {
-  const std::string paths[] = {member_ + "/identity", member_ + "/identity.copy"};
-  absl::StatusOr<DataDirIdentity> found = absl::NotFoundError("");
-  for (const std::string& path : paths) {
-    const absl::StatusOr<std::string> text = files_.ReadWhole(path);
+absl::StatusOr<std::unique_ptr<DataDir>> DataDir::ClaimStores(FileSystem& files,
+                                                              const std::string& path) {
+  std::unique_ptr<DataDir> dir(new DataDir(files, path, ""));
+  PINTLE_RETURN_IF_ERROR(dir->Lock());
+  PINTLE_RETURN_IF_ERROR(dir->ReadIdentity());
+  PINTLE_RETURN_IF_ERROR(dir->WriteIdentity(dir->format_));
+  PINTLE_RETURN_IF_ERROR(dir->LoadPointer());
+  PINTLE_RETURN_IF_ERROR(dir->RemoveStores(/*newer=*/true));
+  return dir;
+}
+
+absl::Status DataDir::Lock() {
+  absl::StatusOr<std::unique_ptr<FileLock>> lock = files_.Lock(member_ + "/lock");
+  if (absl::IsFailedPrecondition(lock.status())) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(path_, " is in use by another process (", std::string(lock.status().message()),
+                     "): stop that process, or use another --data-dir"));
+  }
+  PINTLE_ASSIGN_OR_RETURN(lock_, std::move(lock));
+  // A process that was killed may have left a rename that is visible and not yet durable.
+  return files_.SyncFolder(member_);
+}
+
+// NOT_FOUND: neither copy exists.
+absl::Status DataDir::ReadIdentity() {
+  absl::StatusOr<DataDirIdentity> found = absl::NotFoundError("the identity file is missing");
+  for (const char* name : kIdentityCopies) {
+    const absl::StatusOr<std::string> text = files_.ReadWhole(member_ + name);
     if (absl::IsNotFound(text.status()) || found.ok()) continue;
     if (text.ok()) {
       found = ParseIdentity(*text);
@@ -144,29 +167,49 @@ absl::Status DataDir::LoadIdentity(const WalIdentity& wanted, DataDirId fresh) {
       found = text.status();
     }
   }
-  created_ = absl::IsNotFound(found.status());
-  if (created_) found = DataDirIdentity{wanted.cluster_id, wanted.member_id, fresh};
   if (!found.ok()) {
     return absl::Status(
         found.status().code(),
         absl::StrCat(std::string(found.status().message()), ": ", member_,
                      ". Restore it, or remove this member and add it again as a new one"));
   }
-  if (found->cluster_id != wanted.cluster_id || found->member_id != wanted.member_id) {
+  id_ = found->id;
+  identity_ = {found->cluster_id, found->member_id, id_.high};
+  format_ = found->format;
+  return absl::OkStatus();
+}
+
+absl::Status DataDir::WriteIdentity(DataDirFormat format) {
+  const std::string text = IdentityText(format, identity_, id_);
+  for (const char* name : kIdentityCopies) {
+    if (files_.ReadWhole(member_ + name).value_or("") != text)
+      PINTLE_RETURN_IF_ERROR(WriteDurably(files_, member_ + name, text));
+  }
+  format_ = format;
+  return absl::OkStatus();
+}
+
+absl::Status DataDir::SetFormat(DataDirFormat format) {
+  return format == format_ ? absl::OkStatus() : WriteIdentity(format);
+}
+
+absl::Status DataDir::LoadIdentity(const WalIdentity& wanted, DataDirId fresh) {
+  const absl::Status read = ReadIdentity();
+  created_ = absl::IsNotFound(read);
+  if (created_) {
+    id_ = fresh;
+    identity_ = {wanted.cluster_id, wanted.member_id, id_.high};
+  } else {
+    PINTLE_RETURN_IF_ERROR(read);
+  }
+  if (identity_.cluster_id != wanted.cluster_id || identity_.member_id != wanted.member_id) {
     return absl::FailedPreconditionError(absl::StrCat(
         "the data directory of ", member_,
         " belongs to another member or cluster: check --data-dir, --name, --initial-cluster and "
         "--initial-cluster-token, or use an empty data directory"));
   }
-  id_ = found->id;
-  identity_ = {wanted.cluster_id, wanted.member_id, id_.high};
   PINTLE_RETURN_IF_ERROR(CheckLog());
-  const std::string text = IdentityText(wanted, id_);
-  for (const std::string& path : paths) {
-    const absl::StatusOr<std::string> there = files_.ReadWhole(path);
-    if (!there.ok() || *there != text) PINTLE_RETURN_IF_ERROR(WriteDurably(files_, path, text));
-  }
-  return absl::OkStatus();
+  return WriteIdentity(format_);
 }
 
 // Where there is an identity there is a witness, from before it, or at least a log. A member that

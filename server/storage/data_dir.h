@@ -42,6 +42,9 @@ struct DataDirId {
   friend bool operator==(const DataDirId&, const DataDirId&) = default;
 };
 
+// How the store is kept. Only a conversion changes it (server/conversion/conversion.h).
+enum class DataDirFormat : uint8_t { kLeveldb = 2, kSegments = 3 };
+
 class DataDir {
  public:
   // `identity` without its data_dir. `fresh` becomes the id if the data-dir is new. `wal_dir`:
@@ -50,6 +53,9 @@ class DataDir {
                                                         const WalIdentity& identity,
                                                         DataDirId fresh,
                                                         const std::string& wal_dir = "");
+  // For work on the stores of whichever member has used the directory. The log is not examined.
+  static absl::StatusOr<std::unique_ptr<DataDir>> ClaimStores(FileSystem& files,
+                                                              const std::string& path);
   DataDir(const DataDir&) = delete;
   DataDir& operator=(const DataDir&) = delete;
 
@@ -58,6 +64,12 @@ class DataDir {
   WalIdentity identity() const { return identity_; }
   bool created() const { return created_; }
 
+  DataDirFormat format() const { return format_; }
+  // Durably, in both copies of the identity. Before other threads use this.
+  absl::Status SetFormat(DataDirFormat format);
+
+  const std::string& path() const { return path_; }
+  std::string reserve_path() const { return member_ + "/reserve"; }
   const std::string& log_folder() const { return log_.folder(); }
   std::string witness_path() const { return log_.witness(); }
   std::string peers_path() const { return member_ + "/peers"; }
@@ -79,21 +91,26 @@ class DataDir {
   absl::Status RemoveOldStores();
 
  private:
-  DataDir(FileSystem& files, std::string member, const std::string& wal_dir)
-      : files_(files), member_(std::move(member)), log_(files, member_, wal_dir) {}
+  DataDir(FileSystem& files, const std::string& path, const std::string& wal_dir)
+      : files_(files), path_(path), member_(path + "/member"), log_(files, member_, wal_dir) {}
 
   std::string StoreFolder(uint64_t number) const;
+  absl::Status Lock();
+  absl::Status ReadIdentity();
+  absl::Status WriteIdentity(DataDirFormat format);
   absl::Status LoadIdentity(const WalIdentity& wanted, DataDirId fresh);
   absl::Status CheckLog();
   absl::Status LoadPointer();
   absl::Status RemoveStores(bool newer);
 
   FileSystem& files_;
+  const std::string path_;
   const std::string member_;
   LogPlace log_;
   std::unique_ptr<FileLock> lock_;
   WalIdentity identity_;
   DataDirId id_;
+  DataDirFormat format_ = DataDirFormat::kSegments;
   bool created_ = false;
   mutable std::mutex mutex_;
   uint64_t store_ = 1;
@@ -104,6 +121,7 @@ struct DataDirIdentity {
   uint64_t cluster_id = 0;
   uint64_t member_id = 0;
   DataDirId id;
+  DataDirFormat format = DataDirFormat::kSegments;
 };
 absl::StatusOr<DataDirIdentity> ParseIdentity(const std::string& text);
 // The number in the pointer file; DATA_LOSS when it is not what was written.

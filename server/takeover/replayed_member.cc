@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "base/status_macros.h"
-#include "server/inspect/overlay_file_system.h"
+#include "server/conversion/leveldb_store.h"
 #include "server/replica/replica_node.h"
-#include "server/storage/store/segment_store.h"
+#include "server/storage/overlay_file_system.h"
 
 namespace pintle::server::takeover {
 
@@ -21,11 +21,10 @@ class ReplayedMember::Isolation final : public replica::MemberHost, public repli
     return {.files = files_, .clock = clock_, .random = random_, .transport = *this, .host = *this};
   }
 
+  // A converted store would have to fit in memory.
+  absl::Status UpgradeStore(storage::DataDir&) override { return absl::OkStatus(); }
   absl::StatusOr<std::unique_ptr<kv::Backend>> OpenBackend(const std::string& folder) override {
-    PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<storage::SegmentStore> backend,
-                            storage::SegmentStore::Open(
-                                {.directory = folder, .files = &files_, .flush_on_close = false}));
-    return std::unique_ptr<kv::Backend>(std::move(backend));
+    return conversion::OpenAnyStore(files_, folder);
   }
   absl::StatusOr<std::optional<replica::MemberList>> AskMembers() override { return std::nullopt; }
   std::optional<replica::PeerPage> PeerPageAt(const replica::LocalMember&,
@@ -46,7 +45,7 @@ class ReplayedMember::Isolation final : public replica::MemberHost, public repli
   Stats stats() const override { return {}; }
 
  private:
-  inspect::OverlayFileSystem files_;
+  storage::OverlayFileSystem files_;
   replica::SteadyClock clock_;
   replica::SystemRandom random_;
 };

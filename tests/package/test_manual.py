@@ -42,7 +42,7 @@ class ManualTest(unittest.TestCase):
         pages: dict[str, list[list[str]]] = {
             "pintle": [[]], "pintle-certs": [["certs"]], "pintle-kubeconfig": [["kubeconfig"]],
             "pintle-join-command": [["join-command"]], "pintle-page": [["page"]], "pintle-rollback": [["rollback"]],
-            "pintle-migrate": [["migrate"]], "pintle-status": [["status"]],
+            "pintle-migrate": [["migrate"]], "pintle-status": [["status"]], "pintle-downgrade": [["downgrade"]],
             "pintle-member": [["member", verb] for verb in ("add", "replace", "remove", "sync", "recover")],
             "pintle-controllers": [["controllers"]], "pintle-envtest": [["envtest"]],
             "pintle-inspect": [["inspect", verb] for verb in ("wal", "store", "snapshot")],
@@ -72,7 +72,7 @@ class ManualTest(unittest.TestCase):
 
     def test_bash_completes(self) -> None:
         self.assertEqual(self.complete(""), ["status", "member", "certs", "kubeconfig", "join-command", "page", "controllers",
-                                             "inspect", "snapshot", "migrate", "rollback", "envtest"])
+                                             "inspect", "snapshot", "migrate", "rollback", "downgrade", "envtest"])
         self.assertEqual(self.complete("member", "re"), ["replace", "remove", "recover"])
         self.assertEqual(self.complete("snapshot", ""), ["save", "status", "restore"])
         self.assertEqual(self.complete("snapshot", "restore", "--data"), ["--data-dir"])

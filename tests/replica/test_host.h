@@ -15,6 +15,7 @@ class TestHost final : public MemberHost {
  public:
   using Backend = absl::StatusOr<std::unique_ptr<kv::Backend>>;
 
+  absl::Status UpgradeStore(storage::DataDir&) override { return absl::OkStatus(); }
   Backend OpenBackend(const std::string& folder) override { return open_backend(folder); }
   absl::StatusOr<std::optional<MemberList>> AskMembers() override { return members; }
   std::optional<PeerPage> PeerPageAt(const LocalMember&, std::string_view) override {

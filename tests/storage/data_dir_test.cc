@@ -8,6 +8,7 @@
 #include <fstream>
 #include <string>
 
+#include "server/storage/log/checked_text.h"
 #include "server/storage/log/wal.h"
 #include "tests/storage/memory_file_system.h"
 #include "tests/storage/samples.h"
@@ -133,11 +134,26 @@ TEST_F(DataDirTest, GoldenFiles) {
   const std::string path = root_ + "/data";
   ASSERT_TRUE(Claim(path).ok());
   const std::string identity =
-      "pintle data-dir\nformat 2\ncluster c1\nmember a1\n"
-      "id 11112222333344445555666677778888\ncrc32c 27b22677\n";
+      "pintle data-dir\nformat 3\ncluster c1\nmember a1\n"
+      "id 11112222333344445555666677778888\ncrc32c 13f3abc3\n";
   EXPECT_EQ(*files_->ReadWhole(path + "/member/identity"), identity);
   EXPECT_EQ(*files_->ReadWhole(path + "/member/identity.copy"), identity);
   EXPECT_EQ(*files_->ReadWhole(path + "/member/store"), "store-1\ncrc32c 046b60b4\n");
+}
+
+TEST_F(DataDirTest, KeepsThePreviousFormatUntilItIsSet) {
+  const std::string path = root_ + "/data";
+  const std::string previous =
+      "pintle data-dir\nformat 2\ncluster c1\nmember a1\n"
+      "id 11112222333344445555666677778888\ncrc32c 27b22677\n";
+  ASSERT_TRUE(Claim(path).ok());
+  ASSERT_TRUE((*DataDir::ClaimStores(*files_, path))->SetFormat(DataDirFormat::kLeveldb).ok());
+  const auto dir = *DataDir::Claim(*files_, path, kClaimant, kFresh);
+  EXPECT_EQ(dir->format(), DataDirFormat::kLeveldb);
+  EXPECT_EQ(*files_->ReadWhole(path + "/member/identity"), previous);
+  EXPECT_EQ(*files_->ReadWhole(path + "/member/identity.copy"), previous);
+  EXPECT_EQ(DataDir::ClaimStores(*files_, path).status().code(),
+            absl::StatusCode::kFailedPrecondition);
 }
 
 TEST_F(DataDirTest, TheIdIsDrawnOnce) {
@@ -177,7 +193,8 @@ TEST_F(DataDirTest, ADamagedIdentityIsMendedFromItsCopy) {
 TEST_F(DataDirTest, AnotherFormatIsRefused) {
   const std::string path = root_ + "/data";
   ASSERT_TRUE(Claim(path).ok());
-  const std::string other = "pintle data-dir\nformat 3\ncrc32c 78ca846a\n";
+  const std::string other = WithChecksum(
+      "pintle data-dir\nformat 4\ncluster c1\nmember a1\nid 11112222333344445555666677778888\n");
   for (const std::string name : {"identity", "identity.copy"})
     Write(path + "/member/" + name, other);
   EXPECT_EQ(Claim(path).code(), absl::StatusCode::kFailedPrecondition);

@@ -34,7 +34,8 @@ class Recovery {
   // The store comes before the WAL, which then need not load what the store has.
   absl::StatusOr<Recovered> Run() {
     PINTLE_RETURN_IF_ERROR(ClaimDirectory());
-    store_status_ = files_.store->Open(files_.data_dir->store_folder());
+    store_status_ = environment_.host.UpgradeStore(*files_.data_dir);
+    if (store_status_.ok()) store_status_ = files_.store->Open(files_.data_dir->store_folder());
     if (!store_status_.ok() && !absl::IsDataLoss(store_status_)) return store_status_;
     PINTLE_RETURN_IF_ERROR(OpenWal());
     PINTLE_RETURN_IF_ERROR(DecodeMembership());
@@ -151,6 +152,8 @@ class Recovery {
     base::LogWarning("rebuilding the store: {}", store_status_.ToString());
     PINTLE_ASSIGN_OR_RETURN(const std::string folder, files_.data_dir->NewStoreFolder());
     PINTLE_RETURN_IF_ERROR(files_.store->Open(folder));
+    // The corrupt store may be of the previous format.
+    PINTLE_RETURN_IF_ERROR(files_.data_dir->SetFormat(storage::DataDirFormat::kSegments));
     base::FaultPoint("member.before_new_store_counts");
     PINTLE_RETURN_IF_ERROR(files_.data_dir->UseNewStore());
     base::FaultPoint("member.after_new_store_counts");

@@ -1,4 +1,4 @@
-#include "server/inspect/overlay_file_system.h"
+#include "server/storage/overlay_file_system.h"
 
 #include <algorithm>
 #include <cstring>
@@ -6,10 +6,7 @@
 
 #include "base/status_macros.h"
 
-namespace pintle::server::inspect {
-
-using storage::File;
-using storage::FileLock;
+namespace pintle::server::storage {
 
 class OverlayFileSystem::MemoryFile final : public File {
  public:
@@ -160,4 +157,4 @@ absl::StatusOr<uint64_t> OverlayFileSystem::FreeBytes(const std::string& path) {
   return below_.FreeBytes(path);
 }
 
-}  // namespace pintle::server::inspect
+}  // namespace pintle::server::storage

@@ -1,0 +1,117 @@
+#include "server/commands/downgrade_main.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <chrono>
+#include <iostream>
+#include <optional>
+#include <string>
+
+#include "base/advice.h"
+#include "base/status_macros.h"
+#include "server/backup/status_text.h"
+#include "server/commands/exit_status.h"
+#include "server/commands/operator_options.h"
+#include "server/commands/terminal_progress.h"
+#include "server/conversion/conversion.h"
+#include "server/operations/data_files.h"
+#include "server/storage/disk_reserve.h"
+
+namespace pintle::server::commands {
+namespace {
+
+constexpr char kAboutDowngrade[] =
+    "Converts a stopped member's store to the format of release 1.0.0 and earlier. Run it before\n"
+    "you start such a release; the Debian package does so by itself. It can be repeated after an\n"
+    "interruption, and starting this release again undoes it.\n"
+    "Exit status: 0 success, 1 failure, 2 usage error.";
+
+// A bar on a terminal; otherwise a line now and then, for a container's log.
+backup::StoppableProgress DowngradeProgress() {
+  using Clock = std::chrono::steady_clock;
+  return [bar = TerminalProgress(), next = Clock::time_point()](const char* what, uint64_t done,
+                                                                uint64_t all) mutable {
+    bar(what, done, all);
+    if (isatty(STDERR_FILENO) != 0 || Clock::now() < next) return absl::OkStatus();
+    next = Clock::now() + std::chrono::seconds(5);
+    std::cerr << what << ": " << backup::HumanBytes(done) << " of " << backup::HumanBytes(all)
+              << '\n';
+    return absl::OkStatus();
+  };
+}
+
+// nullopt: no member has used the directory.
+absl::StatusOr<std::optional<struct stat>> StatIdentity(const std::string& data_dir) {
+  for (const char* name : {"/member/identity", "/member/identity.copy"}) {
+    const std::string path = data_dir + name;
+    struct stat info {};
+    if (stat(path.c_str(), &info) == 0) return std::optional(info);
+    if (errno != ENOENT) return absl::ErrnoToStatus(errno, path);
+  }
+  return std::nullopt;
+}
+
+// Changing the files' owner afterwards would leave root's files behind if the command is killed.
+// Returns the path by which that user reaches `data_dir`, whose parents may be closed to it.
+absl::StatusOr<std::string> BecomeOwner(const struct stat& owner, const std::string& data_dir) {
+  if (geteuid() != 0 || owner.st_uid == 0) return data_dir;
+  if (chdir(data_dir.c_str()) != 0) return absl::ErrnoToStatus(errno, data_dir);
+  if (setgid(owner.st_gid) != 0 || setuid(owner.st_uid) != 0)
+    return absl::ErrnoToStatus(errno, "cannot switch to the user that owns " + data_dir);
+  return access(data_dir.c_str(), X_OK) == 0 ? data_dir : ".";
+}
+
+absl::Status ConvertBack(const std::string& data_dir) {
+  storage::DiskReserve reserve(storage::MakePosixFileSystem(), data_dir + "/member/reserve");
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<storage::DataDir> dir,
+                          storage::DataDir::ClaimStores(reserve.files(), data_dir));
+  absl::Status converted = conversion::Downgrade(reserve.files(), *dir, DowngradeProgress());
+  if (!absl::IsDataLoss(converted)) return converted;
+  return base::WithAdvice(converted,
+                          "The member's files are corrupt. Replace the member, or restore a "
+                          "backup with the older release.");
+}
+
+absl::Status RunDowngrade(const std::string& given_dir, const OperatorOptions& options) {
+  Config config;
+  config.data_dir = given_dir;
+  if (given_dir.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(const operations::Settings settings,
+                            operations::LoadSettings(options.source));
+    config = settings.config;
+  }
+  // Without permission, a migrated member's directory would look like none.
+  PINTLE_RETURN_IF_ERROR(StatIdentity(config.data_dir + "/pintle").status());
+  const std::string own_dir = storage::AbsolutePath(operations::OwnDataDir(config));
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<struct stat> identity, StatIdentity(own_dir));
+  if (!identity) {
+    // A configured member may never have started; a path on the command line may be mistyped.
+    if (!given_dir.empty()) return absl::NotFoundError("found no member's data in " + given_dir);
+    std::cout << own_dir << " holds no member's data; nothing to do.\n";
+    return absl::OkStatus();
+  }
+  PINTLE_RETURN_IF_ERROR(operations::CheckStopped(config));
+  PINTLE_ASSIGN_OR_RETURN(const std::string path, BecomeOwner(*identity, own_dir));
+  PINTLE_RETURN_IF_ERROR(ConvertBack(path));
+  std::cout << "Release 1.0.0 can open " << config.data_dir << ".\n";
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+int DowngradeMain(int argc, char** argv) {
+  CLI::App app(kAboutDowngrade, "pintle downgrade");
+  OperatorOptions options;
+  std::string data_dir;
+  AddConfigOption(app, options);
+  app.add_option("--data-dir", data_dir, "The member's --data-dir, instead of its configuration")
+      ->check(NotEmpty())
+      ->excludes("--config-file");
+  if (const std::optional<int> ended = ParseTool(app, TakeMemberFlags(argc, argv, options), argv))
+    return *ended;
+  return Finish(RunDowngrade(data_dir, options));
+}
+
+}  // namespace pintle::server::commands
