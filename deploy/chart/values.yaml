@@ -1,6 +1,7 @@
 image:
   repository: localhost/pintle/etcd
   tag: ""                # default: the chart's appVersion
+  downgradeFrom: ""      # with an older tag: the tag that has been running, which converts each volume back
   pullPolicy: IfNotPresent
   pullSecrets: []        # example: [{name: my-registry}]
 

@@ -44,6 +44,23 @@ spec:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      {{- $settings := mergeOverwrite (include "pintle.settings" . | fromYaml) .Values.settings }}
+      {{- with .Values.image.downgradeFrom }}
+      initContainers:
+      - name: downgrade
+        image: {{ $.Values.image.repository }}:{{ . }}
+        imagePullPolicy: {{ $.Values.image.pullPolicy }}
+        command: [pintle, downgrade]
+        env:  # unlike --data-dir, this accepts an empty volume
+        - {name: ETCD_DATA_DIR, value: {{ index $settings "data-dir" | quote }}}
+        resources: {{ toJson $.Values.resources }}
+        securityContext:
+          allowPrivilegeEscalation: false
+          readOnlyRootFilesystem: true
+          capabilities: {drop: [ALL]}
+        volumeMounts:
+        - {name: data, mountPath: /var/lib/etcd}
+      {{- end }}
       containers:
       - name: pintle
         image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
@@ -51,7 +68,7 @@ spec:
         command: [pintle, member, run]  # a member that has lost its volume replaces itself
         env:
         - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-        {{- range $flag, $value := mergeOverwrite (include "pintle.settings" . | fromYaml) .Values.settings }}
+        {{- range $flag, $value := $settings }}
         - name: ETCD_{{ $flag | upper | replace "-" "_" }}
           {{- /* toJson, as Helm would print a large number with an exponent. */}}
           value: {{ ternary $value (toJson $value) (kindIs "string" $value) | quote }}
