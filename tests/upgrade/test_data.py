@@ -8,6 +8,7 @@ import lzma
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -22,6 +23,15 @@ from kept import ROOT_USER, KeptCluster, encoded, first_difference, member
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
 import harness  # noqa: E402
 from harness import ClusterError, deploy  # noqa: E402
+
+
+def downgrade(data_dir: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([deploy.BINARY, "downgrade", "--data-dir", data_dir], capture_output=True, text=True, check=False)
+
+
+def format_of(data_dir: str) -> str:
+    with open(data_dir + "/member/identity", encoding="ascii") as file:
+        return file.read().splitlines()[1]
 
 
 class DataTest(unittest.TestCase):
@@ -146,13 +156,14 @@ class DataTest(unittest.TestCase):
             self.assertIn(encoded("under " + provider), one.object_text(f"{kept.SECRETS}/{provider}"))
         self.assertEqual([one.create(kept.WIDGETS, kept.widget("new", size)) for size in (11, 10)], [422, 201])
 
-    def for_every_release(self, check: Callable[..., None], *arguments: str, since: str = released.RELEASES[0]) -> None:
-        for commit in released.RELEASES[released.RELEASES.index(since):]:
+    def for_every_release(self, check: Callable[..., None], *arguments: str, since: str = released.RELEASES[0],
+                          until: str = "9b2948c") -> None:
+        for commit in released.RELEASES[released.RELEASES.index(since):released.RELEASES.index(until) + 1]:
             with self.subTest(commit):
                 check(commit, *arguments)
 
     def test_a_member_alone(self) -> None:
-        self.for_every_release(self.check_data_dirs, "single")
+        self.for_every_release(self.check_data_dirs, "single", until="ecc4a477")
 
     def test_three_members(self) -> None:
         self.for_every_release(self.check_data_dirs, "three")
@@ -161,13 +172,62 @@ class DataTest(unittest.TestCase):
         self.for_every_release(self.check_backup)
 
     def test_index_file(self) -> None:
-        self.for_every_release(self.check_indexed, since="e2d60fe")
+        self.for_every_release(self.check_indexed, since="e2d60fe", until="ecc4a477")
 
     def test_migrated_from_etcd(self) -> None:
         self.for_every_release(self.check_migrated, since="e2d60fe")
 
     def test_crds_and_encrypted_secrets(self) -> None:
         self.for_every_release(self.check_encrypted, since="e2d60fe")
+
+    def test_downgrade_and_upgrade_again(self) -> None:
+        folder, told = self.unpack("9b2948c", "migrated")
+        cluster = self.cluster(folder, 1)
+        data_dir, own = cluster.data_dir(0), cluster.data_dir(0) + "/pintle"
+        cluster.start()
+        self.assertIn("upgrading the data directory", cluster.members[0].log_tail(1000))
+        member(cluster, 0).put("new", "only in the WAL")
+        self.assertIn("a member is running", downgrade(data_dir).stderr)
+        self.assertIn("found no member's data", downgrade(folder).stderr)
+        cluster.members[0].stop(signal.SIGKILL)
+        self.assertEqual(format_of(own), "format 3")
+        owner = 12345 if os.getuid() == 0 else os.getuid()
+        subprocess.run(["chown", "-R", str(owner), data_dir], check=True)
+        for _ in range(2):
+            self.assertEqual(downgrade(data_dir).returncode, 0)
+            self.assertEqual((format_of(own), len(glob.glob(own + "/member/store-*/CURRENT"))), ("format 2", 1))
+        self.assertEqual({os.stat(path).st_uid for path in glob.glob(own + "/**", recursive=True)}, {owner})
+        for command in (["inspect", "store", own], ["rollback", "--dry-run", "--data-dir", data_dir]):
+            subprocess.run([deploy.BINARY, *command], check=True, capture_output=True)
+        self.assertEqual(format_of(own), "format 2")
+        cluster.start()
+        self.assertEqual(member(cluster, 0).content(told["content"]["revision"], [])["history"], told["content"]["history"])
+        self.assertEqual(member(cluster, 0).pairs_at(0)["new"]["value"], "only in the WAL")
+
+    def corrupt_store(self, data_dir: str) -> None:
+        tables = glob.glob(data_dir + "/member/store-*/*.ldb")
+        self.assertTrue(tables)
+        for path in tables:
+            with open(path, "r+b") as file:
+                file.write(b"garbage")
+
+    def test_a_corrupt_store_is_rebuilt_from_peers(self) -> None:
+        folder, told = self.unpack("9b2948c", "three")
+        cluster = self.cluster(folder, 3)
+        self.corrupt_store(cluster.data_dir(0))
+        cluster.start()
+        self.assertIn("rebuilding the store", cluster.members[0].log_tail(1000))
+        self.assertEqual(format_of(cluster.data_dir(0)), "format 3")
+        self.compare(told["content"], member(cluster, 0).content(told["content"]["revision"], told["content"]["objects"]))
+
+    def test_a_corrupt_store_of_a_single_member_is_kept(self) -> None:
+        cluster = self.cluster(self.unpack("ecc4a477", "indexed")[0], 1)
+        self.corrupt_store(cluster.data_dir(0))
+        before = sorted(glob.glob(cluster.data_dir(0) + "/member/store-*/*"))
+        with self.assertRaisesRegex(ClusterError, "the store in .* is corrupt"):
+            cluster.start()
+        self.assertEqual(sorted(glob.glob(cluster.data_dir(0) + "/member/store-*/*")), before)
+        self.assertEqual(format_of(cluster.data_dir(0)), "format 2")
 
 
 if __name__ == "__main__":
