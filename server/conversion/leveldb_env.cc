@@ -140,8 +140,10 @@ leveldb::Status LeveldbEnv::NewSequentialFile(const std::string& name,
 leveldb::Status LeveldbEnv::NewRandomAccessFile(const std::string& name,
                                                 leveldb::RandomAccessFile** file) {
   absl::StatusOr<std::unique_ptr<storage::File>> opened = files_.OpenForRead(name);
-  *file = opened.ok() ? new TableInput(*std::move(opened)) : nullptr;
-  return opened.ok() ? leveldb::Status::OK() : Translate(opened.status());
+  *file = nullptr;
+  if (!opened.ok()) return Translate(opened.status());
+  *file = new TableInput(*std::move(opened));
+  return leveldb::Status::OK();
 }
 
 leveldb::Status LeveldbEnv::NewWritableFile(const std::string& name, leveldb::WritableFile** file) {
