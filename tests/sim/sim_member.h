@@ -138,6 +138,7 @@ class SimMember final : private server::replica::MemberHost {
   void Do(std::function<void()> action) { Later(absl::ZeroDuration(), std::move(action)); }
 
  private:
+  absl::Status UpgradeStore(server::storage::DataDir&) override { return absl::OkStatus(); }
   absl::StatusOr<std::unique_ptr<kv::Backend>> OpenBackend(const std::string& folder) override;
   absl::StatusOr<std::optional<server::replica::MemberList>> AskMembers() override;
   void MustStop(server::replica::Refusal refusal, const std::string& message) override;
