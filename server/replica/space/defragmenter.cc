@@ -11,7 +11,7 @@ namespace pintle::server::replica {
 namespace {
 
 constexpr int kPausePerStepTime = 4;
-constexpr absl::Duration kLookAgainAfter = absl::Milliseconds(100);
+constexpr absl::Duration kCheckReadersEvery = absl::Milliseconds(100);
 constexpr uint64_t kFreedPerFlushedByte = 2;
 // Writers pay for garbage beyond three quarters of the live data and this many minimums.
 constexpr uint64_t kToleratedMinimums = 16;
@@ -129,7 +129,7 @@ absl::StatusOr<Defragmenter::Progress> Defragmenter::Step(storage::WriteBehind& 
 
 Defragmenter::Progress Defragmenter::WaitForReaders() {
   const absl::Time now = clock_.Now();
-  next_step_ = now + kLookAgainAfter;
+  next_step_ = now + kCheckReadersEvery;
   if (!pass_->blocked_since) pass_->blocked_since = now;
   const absl::Duration patience = counters_.frozen_stores > 0 ? kWaitForReaders : kWaitForHashes;
   if (!pass_->requested || now < *pass_->blocked_since + patience) return Progress::kWait;
