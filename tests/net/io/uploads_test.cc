@@ -89,6 +89,8 @@ class UploadingClient {
     for (const ReceivedFrame& frame : TakeFrames(bytes)) {
       if (frame.type == kSettingsFrame) {
         ReadSettings(frame.payload);
+      } else if (frame.type == kPingFrame) {
+        unsent_ += Frame(kPingFrame, kAck, 0, frame.payload);
       } else if (frame.type == kWindowUpdateFrame && frame.stream == 0) {
         connection_window_ += ParseHttp2Number(frame.payload);
       } else if (frame.type == kWindowUpdateFrame && is_open(frame.stream)) {
@@ -125,6 +127,9 @@ class UploadsTest : public ::testing::Test {
     });
     router_.Unary("/t.T/Hold", [this](const std::string&, std::shared_ptr<GrpcCall> call) {
       held_.push_back(std::move(call));
+    });
+    router_.Unary("/t.T/Get", [](const std::string&, const std::shared_ptr<GrpcCall>& call) {
+      call->Reply(std::string(kUploadBytes, 'v'));
     });
     router_.Stream("/t.T/Chat", [this](const std::shared_ptr<GrpcCall>&) {
       auto stream = std::make_unique<LambdaStream>();
@@ -285,6 +290,50 @@ TEST_F(UploadsTest, ANewClientDoesNotWaitForEveryStalledOne) {
   Wait(Uploads::kPatienceTicks + 2);
   clients_.back()->Pump();
   EXPECT_EQ(served_, 1);
+}
+
+TEST_F(UploadsTest, AStalledClientReservesNothingUntilItResponds) {
+  UploadingClient& frozen = Connect();
+  for (int call = 0; call < 8; ++call) frozen.Call(kUploadBytes);
+  frozen.Pump();
+  ASSERT_EQ(queue_->reserved_bytes(), kQueueBytes);
+  Wait(Uploads::kPatienceTicks + 2);
+  EXPECT_EQ(frozen.resets(), 4);
+  EXPECT_EQ(queue_->reserved_bytes(), 0u);
+  EXPECT_FALSE(queue_->has_waiters());
+  for (int round = 0; round < 10; ++round) frozen.Pump();
+  EXPECT_EQ(served_, 4);
+}
+
+TEST_F(UploadsTest, LaterReadsDoNotStarveAnUpload) {
+  UploadingClient& client = Connect();
+  std::vector<uint32_t> earlier;
+  for (int call = 0; call < 40; ++call) earlier.push_back(client.Call(1, "/t.T/Get"));
+  client.Call(kUploadBytes);
+  for (int call = 0; call < 40; ++call) client.Call(1, "/t.T/Get");
+  for (int round = 0; round < 3; ++round) client.Pump();
+  EXPECT_EQ(queue_->reserved_bytes(), 0u) << "behind reads that wait for room";
+  for (const uint32_t id : earlier) client.Cancel(id);
+  for (int round = 0; round < 3; ++round) client.Pump();
+  EXPECT_EQ(queue_->reserved_bytes(), kUploadBytes);
+}
+
+TEST_F(UploadsTest, BusyConnectionsGetLargeWindowsUpToTheLimit) {
+  const auto queue = std::make_shared<UploadQueue>(UploadQueue::kLargeWindowBytes);
+  const ServerContext context{ServerOptions{.upload_queue = queue}, &router_, handler_};
+  const auto grows = [](UploadingClient& client) {
+    for (int call = 0; call < 1000; ++call) {
+      client.Call(1000);
+      client.Pump();
+    }
+    return client.connection_window() > UploadQueue::kLargeWindowBytes / 2;
+  };
+  auto first = std::make_unique<UploadingClient>(context);
+  UploadingClient second(context);
+  EXPECT_TRUE(grows(*first));
+  EXPECT_FALSE(grows(second));
+  first.reset();
+  EXPECT_TRUE(grows(second));
 }
 
 TEST_F(UploadsTest, SlowClientsStayAndTricklingOnesDoNot) {
