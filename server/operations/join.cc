@@ -20,6 +20,7 @@
 #include "server/operations/unit.h"
 #include "server/replica/peers/peer_address.h"
 #include "server/startup/stored_meta.h"
+#include "server/takeover/layout.h"
 
 namespace pintle::server::operations {
 namespace {
@@ -273,6 +274,8 @@ absl::StatusOr<Plan> PlanJoin(const Settings& settings, const Connector& connect
 absl::StatusOr<Config> RejoinIfLost(Settings settings, const Connector& connector) {
   Config& config = settings.config;
   const std::vector<std::string>& urls = config.initial_advertise_peer_urls;
+  const auto files = storage::MakePosixFileSystem();
+  PINTLE_RETURN_IF_ERROR(takeover::CheckFormat(*files, OwnDataDir(config)));
   const Identity identity = IdentityOf(config);
   const absl::StatusOr<Survey> survey =
       TakeSurvey(connector, OtherPeerUrls(config, urls), identity ? identity->cluster_id : 0);
@@ -284,7 +287,6 @@ absl::StatusOr<Config> RejoinIfLost(Settings settings, const Connector& connecto
   if (lost || removed || (!identity && own->member.promotes_itself))
     config.initial_cluster_state = "existing";
   if (!lost && !removed) return config;
-  const auto files = storage::MakePosixFileSystem();
   if (identity && lost &&
       !ReadStoredMeta(*files, OwnDataDir(config), {replica::kRestoredMeta}).empty()) {
     return Obstacle(

@@ -60,8 +60,10 @@ absl::StatusOr<Membership> MembershipOf(const Config& config,
                                         const std::shared_ptr<net::TlsPolicy>& tls,
                                         const Wait& wait) {
   const bool existing = config.initial_cluster_state == "existing";
+  const auto files = storage::MakePosixFileSystem();
+  PINTLE_RETURN_IF_ERROR(takeover::CheckFormat(*files, config.data_dir));
   const std::optional<storage::DataDirIdentity> identity =
-      takeover::IdentityIn(*storage::MakePosixFileSystem(), config.data_dir);
+      takeover::IdentityIn(*files, config.data_dir);
   if (!identity) {
     PINTLE_RETURN_IF_ERROR(CheckInitialCluster(config));
     PINTLE_RETURN_IF_ERROR(TryListening(config));

@@ -67,6 +67,19 @@ std::optional<storage::DataDirIdentity> IdentityIn(storage::FileSystem& files,
   return std::nullopt;
 }
 
+absl::Status CheckFormat(storage::FileSystem& files, const std::string& data_dir) {
+  for (const char* name : {"/member/identity", "/member/identity.copy"}) {
+    const absl::StatusOr<std::string> text = files.ReadWhole(data_dir + name);
+    if (!text.ok()) continue;
+    const absl::Status status = storage::ParseIdentity(*text).status();
+    if (!absl::IsFailedPrecondition(status)) continue;
+    return absl::FailedPreconditionError(
+        absl::StrFormat("%s: %s/member. Run `pintle downgrade` of the release that wrote it",
+                        status.message(), data_dir));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status CheckNoEtcdData(storage::FileSystem& files, const std::string& data_dir) {
   if (!HasSnapDirectory(files, data_dir) && !HasEtcdLog(files, data_dir)) return absl::OkStatus();
   if (IsUnusedDatabase(files, data_dir + "/member/snap/db")) return absl::OkStatus();

@@ -32,6 +32,8 @@ Found Look(storage::FileSystem& files, const Place& etcd);
 // nullopt: <data_dir>/member has no readable Pintle identity.
 std::optional<storage::DataDirIdentity> IdentityIn(storage::FileSystem& files,
                                                    const std::string& data_dir);
+// FAILED_PRECONDITION if that is because a later release wrote it: the data is not lost.
+absl::Status CheckFormat(storage::FileSystem& files, const std::string& data_dir);
 
 // For kNothingOfEtcd. Earlier releases let etcd start inside Pintle's own member/ directory, and a
 // restore may be copied into it. FAILED_PRECONDITION, naming both choices, if such files hold keys.

@@ -16,6 +16,7 @@ import machines
 from harness import deploy, main, wait_for
 
 ROOT_USER = "--user=root:secret"
+LATER_IDENTITY = "pintle data directory\nformat 99\ncrc32c ef974037\n"
 
 
 class Host:
@@ -231,6 +232,21 @@ class Operations(unittest.TestCase):
         subprocess.run([deploy.BINARY, "snapshot", "restore", backup, "--", *flags], check=True, capture_output=True)
         refused = subprocess.run(cluster.members[0].arguments, capture_output=True, text=True, timeout=60, check=False)
         self.assertIn("restored from a backup", refused.stderr)
+
+    def test_a_later_format_is_not_taken_for_lost_data(self):
+        cluster = deploy.Cluster(str(self.directory), 3)
+        self.addCleanup(cluster.stop)
+        cluster.start()
+        cluster.members[1].stop()
+        data_dir = Path(cluster.data_dir(1))
+        for name in ("identity", "identity.copy"):
+            (data_dir / "member" / name).write_text(LATER_IDENTITY)
+        before = sorted(data_dir.rglob("*"))
+        binary, *flags = cluster.members[1].arguments
+        for command in ([binary, "member", "run", *flags], [binary, *flags, "--initial-cluster-state=existing"]):
+            refused = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+            self.assertIn("unsupported data directory format", refused.stderr)
+            self.assertEqual(sorted(data_dir.rglob("*")), before)
 
     def test_help_and_mistyped_commands(self):
         for arguments, status, text in (("help", 0, "pintle member"), ("help member replace", 0, "--dry-run"),
