@@ -152,13 +152,14 @@ TEST(MemberReportTest, ComesBackAndNothingElseDoes) {
       .keeps_alarm = true,
       .checkpoints = {HashAt(1024, 7), HashAt(2000, 9, Checkpoint::Kind::kContent)}};
   const std::string bytes = EncodeReport(report);
-  EXPECT_EQ(bytes.size(), 11u + 2 * 17);
+  EXPECT_EQ(bytes.size(), 11u + 3 * 17);
   MemberReport read;
   ASSERT_TRUE(DecodeReport(bytes, read));
   EXPECT_EQ(read.from, report.from);
   EXPECT_TRUE(read.short_of_room);
   EXPECT_TRUE(read.keeps_alarm);
   EXPECT_EQ(read.checkpoints, report.checkpoints);
+  EXPECT_FALSE(read.from_leveldb);
   for (size_t cut = 0; cut < bytes.size(); ++cut)
     EXPECT_FALSE(DecodeReport(bytes.substr(0, cut), read));
   EXPECT_FALSE(DecodeReport(bytes + "x", read));
@@ -238,6 +239,41 @@ TEST_F(IntegrityTest, TheOddOneDoesNotTrustItself) {
   Pass(2, /*is_leader=*/false);
   EXPECT_EQ(distrusted_, "the hash chain at entry 1024 does not match the other members");
   EXPECT_TRUE(alarms_.empty());
+}
+
+TEST_F(IntegrityTest, LeveldbStoresAloneDoNotOutvoteItsContent) {
+  integrity_.Reached(ContentAt(10, 7));
+  others_ = {{.from = kTwo, .checkpoints = {ContentAt(10, 8)}, .from_leveldb = true},
+             {.from = kThree, .checkpoints = {ContentAt(10, 8)}, .from_leveldb = true}};
+  EXPECT_EQ(EncodeReport(others_[0]).size(), 11u + 17) << "as release 1.0.0 sends it";
+  Pass(2 * HashVotes::kMostLooks);
+  EXPECT_EQ(distrusted_, "");
+  EXPECT_TRUE(alarms_.empty());
+  integrity_.Reached(ContentAt(20, 7));
+  others_ = {{.from = kTwo, .checkpoints = {ContentAt(20, 8)}, .from_leveldb = true},
+             {.from = kThree, .checkpoints = {ContentAt(20, 8)}}};
+  Pass(2);
+  EXPECT_EQ(distrusted_, "the store content at entry 20 does not match the other members");
+}
+
+TEST_F(IntegrityTest, LeveldbStoresDoOutvoteItsChain) {
+  integrity_.Reached(HashAt(1024, 7));
+  const std::vector<Checkpoint> theirs{ContentAt(10, 8), HashAt(1024, 8)};
+  others_ = {{.from = kTwo, .checkpoints = theirs, .from_leveldb = true},
+             {.from = kThree, .checkpoints = theirs, .from_leveldb = true}};
+  Pass(2);
+  EXPECT_NE(distrusted_, "");
+}
+
+TEST_F(IntegrityTest, ALostCheckThatIsReplayedCausesNoSecondRebuild) {
+  integrity_.Reached(ContentAt(10, 7));
+  others_ = {{.from = kTwo, .checkpoints = {ContentAt(10, 8)}},
+             {.from = kThree, .checkpoints = {ContentAt(10, 8)}}};
+  Pass(2);
+  EXPECT_NE(std::exchange(distrusted_, ""), "");
+  integrity_.Reached(ContentAt(10, 7));
+  Pass(5);
+  EXPECT_EQ(distrusted_, "");
 }
 
 TEST_F(IntegrityTest, StrangersDoNotVote) {

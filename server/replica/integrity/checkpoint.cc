@@ -1,5 +1,7 @@
 #include "server/replica/integrity/checkpoint.h"
 
+#include <algorithm>
+
 #include "base/byte_codec.h"
 
 namespace pintle::server::replica {
@@ -10,6 +12,13 @@ constexpr char kVersion = 1;
 constexpr char kShortOfRoom = 1;
 constexpr char kKeepsAlarm = 2;
 constexpr char kCheckNoticeTag = 'c';
+// Release 1.0.0 drops a report with an unknown flag, but accepts this and never looks at it.
+constexpr Checkpoint kNotLeveldbMark{Checkpoint::Kind::kContent, raft::Index(0),
+                                     Checkpoint::kNoWitness};
+
+bool HasContentHash(const MemberReport& report) {
+  return std::ranges::count(report.checkpoints, Checkpoint::Kind::kContent, &Checkpoint::kind) > 0;
+}
 
 bool TakeCheckpoint(base::ByteReader& reader, Checkpoint& checkpoint) {
   std::string_view kind;
@@ -31,8 +40,10 @@ std::string EncodeReport(const MemberReport& report) {
   base::AppendFixed64(out, report.from.value());
   out.push_back(static_cast<char>((report.short_of_room ? kShortOfRoom : 0) |
                                   (report.keeps_alarm ? kKeepsAlarm : 0)));
-  out.push_back(static_cast<char>(report.checkpoints.size()));
-  for (const Checkpoint& checkpoint : report.checkpoints) {
+  std::vector<Checkpoint> checkpoints = report.checkpoints;
+  if (HasContentHash(report) && !report.from_leveldb) checkpoints.push_back(kNotLeveldbMark);
+  out.push_back(static_cast<char>(checkpoints.size()));
+  for (const Checkpoint& checkpoint : checkpoints) {
     out.push_back(static_cast<char>(checkpoint.kind));
     base::AppendFixed64(out, checkpoint.index.value());
     base::AppendFixed64(out, checkpoint.hash);
@@ -58,6 +69,8 @@ bool DecodeReport(std::string_view body, MemberReport& report) {
   for (Checkpoint& checkpoint : report.checkpoints) {
     if (!TakeCheckpoint(reader, checkpoint)) return false;
   }
+  const bool is_marked = std::erase(report.checkpoints, kNotLeveldbMark) > 0;
+  report.from_leveldb = HasContentHash(report) && !is_marked;
   return reader.empty();
 }
 

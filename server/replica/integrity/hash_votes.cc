@@ -6,10 +6,11 @@
 
 namespace pintle::server::replica {
 
-void HashVotes::Note(raft::MemberId member, const Checkpoint& checkpoint) {
+void HashVotes::Note(raft::MemberId member, const Checkpoint& checkpoint, bool from_leveldb) {
   Votes& votes = noted_[{member, checkpoint.kind}];
   Vote& vote = votes[checkpoint.index];
   if (vote.hash != checkpoint.hash) vote = {.hash = checkpoint.hash};
+  vote.from_leveldb = from_leveldb && checkpoint.kind == Checkpoint::Kind::kContent;
   if (votes.size() > kMaxPerKind) votes.erase(votes.begin());
 }
 
@@ -46,8 +47,10 @@ HashVotes::Verdict HashVotes::Look(raft::MemberId self, const std::vector<raft::
       const Outcome before = std::exchange(vote.outcome, outcome);
       if (is_content && before == Outcome::kOpen) verdict.compared_content = true;
       if (outcome == Outcome::kConfirmed) break;
-      if (outcome == Outcome::kSplit && before == Outcome::kSplit) continue;
-      verdict.kind = outcome == Outcome::kOdd ? Verdict::Kind::kOdd : Verdict::Kind::kSplit;
+      if (outcome != Outcome::kOdd && outcome == before) continue;
+      verdict.kind = outcome == Outcome::kOdd     ? Verdict::Kind::kOdd
+                     : outcome == Outcome::kSplit ? Verdict::Kind::kSplit
+                                                  : Verdict::Kind::kOutvotedByLeveldb;
       verdict.own = own;
       return verdict;
     }
@@ -60,6 +63,7 @@ HashVotes::Outcome HashVotes::Judge(const Checkpoint& own, int& looks,
                                     bool is_awaited) const {
   if (own.hash == Checkpoint::kNoWitness) return Outcome::kOpen;
   std::map<uint64_t, size_t> counts;
+  std::set<uint64_t> not_only_leveldb;
   size_t reported = 0;
   for (const raft::MemberId voter : voters) {
     const auto votes = noted_.find({voter, own.kind});
@@ -68,9 +72,12 @@ HashVotes::Outcome HashVotes::Judge(const Checkpoint& own, int& looks,
     if (vote == votes->second.end()) continue;
     ++reported;
     if (vote->second.hash != Checkpoint::kNoWitness) ++counts[vote->second.hash];
+    if (!vote->second.from_leveldb) not_only_leveldb.insert(vote->second.hash);
   }
   for (const auto& [hash, count] : counts) {
-    if (count > voters.size() / 2) return hash == own.hash ? Outcome::kConfirmed : Outcome::kOdd;
+    if (count <= voters.size() / 2) continue;
+    if (hash == own.hash) return Outcome::kConfirmed;
+    return not_only_leveldb.contains(hash) ? Outcome::kOdd : Outcome::kOutvotedByLeveldb;
   }
   const bool differ = counts.size() > 1 || (counts.size() == 1 && !counts.contains(own.hash));
   if (!differ) return Outcome::kOpen;

@@ -4,6 +4,9 @@
 // hash is odd. Without a majority no member is odd; if there can be none (all have reported), or
 // has been none for long, that is a split.
 //
+// LevelDB stores alone cannot make a member odd by their content hashes: they may all hold a
+// compacted record that came back, and that this member has removed.
+//
 // The two kinds are kept apart. A content hash arrives long after its entry, when the chain may
 // have moved on by any number of checkpoints.
 //
@@ -27,28 +30,29 @@ class HashVotes {
   // A difference that stays undecided for so many looks is a split.
   static constexpr int kMostLooks = 60;
 
-  void Note(raft::MemberId member, const Checkpoint& checkpoint);
+  void Note(raft::MemberId member, const Checkpoint& checkpoint, bool from_leveldb = false);
   // The member's store has been replaced.
   void Forget(raft::MemberId member);
   // The member's newest of one kind, oldest first.
   std::vector<Checkpoint> Newest(raft::MemberId member, Checkpoint::Kind kind, size_t max) const;
 
   struct Verdict {
-    enum class Kind { kNothing, kOdd, kSplit };
+    enum class Kind { kNothing, kOdd, kSplit, kOutvotedByLeveldb };
     Kind kind = Kind::kNothing;
     Checkpoint own;
     // A content hash of `self` has been decided for the first time, whichever way.
     bool compared_content = false;
   };
-  // The verdict on `self`; a split is reported once per index. `awaited`: the content checks that a
-  // voter is still running. Looks at those do not count towards a split.
+  // The verdict on `self`; all but kOdd are reported once per index. `awaited`: the content checks
+  // that a voter is still running. Looks at those do not count towards a split.
   Verdict Look(raft::MemberId self, const std::vector<raft::MemberId>& voters,
                const std::set<raft::Index>& awaited = {});
 
  private:
-  enum class Outcome { kOpen, kConfirmed, kOdd, kSplit };
+  enum class Outcome { kOpen, kConfirmed, kOdd, kSplit, kOutvotedByLeveldb };
   struct Vote {
     uint64_t hash = 0;
+    bool from_leveldb = false;
     // For the member that looks.
     Outcome outcome = Outcome::kOpen;
     int looks = 0;  // at an undecided difference

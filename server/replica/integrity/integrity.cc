@@ -28,7 +28,8 @@ void Integrity::Reached(const Checkpoint& checkpoint) {
   if (reached.kind == Checkpoint::Kind::kContent) {
     last_check_ = now_;
     next_check_ = now_ + check_interval_;
-    if (std::exchange(borrowed_, false)) reached.hash = Checkpoint::kNoWitness;
+    if (std::exchange(borrowed_, false) || reached.index <= lost_check_)
+      reached.hash = Checkpoint::kNoWitness;
   }
   votes_.Note(self_, reached);
 }
@@ -61,7 +62,8 @@ void Integrity::Heard(std::string_view body) {
   if (std::find(voters.begin(), voters.end(), report.from) == voters.end()) return;
   const std::lock_guard lock(mutex_);
   NoteRoom(report.from, report);
-  for (const Checkpoint& checkpoint : report.checkpoints) votes_.Note(report.from, checkpoint);
+  for (const Checkpoint& checkpoint : report.checkpoints)
+    votes_.Note(report.from, checkpoint, report.from_leveldb);
   const auto running = running_.find(report.from);
   const auto is_its_result = [&](const Checkpoint& each) {
     return each.kind == Checkpoint::Kind::kContent && each.index == running->second.index;
@@ -73,8 +75,8 @@ void Integrity::Heard(std::string_view body) {
 std::vector<Checkpoint> Integrity::CheckpointsToReport() const {
   std::vector<Checkpoint> all =
       votes_.Newest(self_, Checkpoint::Kind::kContent, MemberReport::kMaxContentHashes);
-  const std::vector<Checkpoint> chain =
-      votes_.Newest(self_, Checkpoint::Kind::kChain, MemberReport::kMostCheckpoints - all.size());
+  const size_t room = MemberReport::kMostCheckpoints - all.size() - 1;  // the mark takes one
+  const std::vector<Checkpoint> chain = votes_.Newest(self_, Checkpoint::Kind::kChain, room);
   all.insert(all.end(), chain.begin(), chain.end());
   return all;
 }
@@ -141,8 +143,18 @@ void Integrity::LookAtHashes(bool is_leader) {
   if (odd && IsCorrupt()) return;  // an operator is looking at it, and may want to keep this store
   if (odd) {
     base::FaultPoint("integrity.odd");
+    if (verdict.own.kind == Checkpoint::Kind::kContent) {
+      const std::lock_guard lock(mutex_);
+      lost_check_ = std::max(lost_check_, verdict.own.index);
+    }
     host_.ReportCorruption(absl::DataLossError(
         absl::StrCat(NameOf(verdict.own), " does not match the other members")));
+  }
+  if (verdict.kind == HashVotes::Verdict::Kind::kOutvotedByLeveldb) {
+    base::LogWarning(
+        "{} does not match the members of release 1.0.0 or earlier, which may hold compacted "
+        "records; keeping this store until another member is upgraded",
+        NameOf(verdict.own));
   }
   if (verdict.kind == HashVotes::Verdict::Kind::kSplit) {
     base::FaultPoint("integrity.split");

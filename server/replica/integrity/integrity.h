@@ -131,6 +131,9 @@ class Integrity {
   absl::Time leader_since_ = absl::InfiniteFuture();
   absl::Time next_check_ = absl::InfiniteFuture();
   absl::Time last_check_ = absl::InfinitePast();  // seen here
+  // The last content check that we lost. A rebuild from the log repeats it, and if the majority was
+  // wrong, would lose it again and again: so we abstain.
+  raft::Index lost_check_;
   bool borrowed_ = false;  // our content is another member's, and no check has been since
 };
 
