@@ -79,7 +79,7 @@ class StoreCopy {
         old_bytes_(BytesIn(dir.store_folder())) {}
 
   absl::Status CheckSpace() const {
-    PINTLE_ASSIGN_OR_RETURN(const uint64_t free, files_.FreeBytes(dir_.path()));
+    PINTLE_ASSIGN_OR_RETURN(const uint64_t free, files_.FreeBytes(dir_.path() + "/member"));
     const uint64_t available = free + files_.FileSize(dir_.reserve_path()).value_or(0);
     const uint64_t needed = old_bytes_ + old_bytes_ / 8 + kSpareBytes;
     if (available >= needed) return absl::OkStatus();

@@ -144,7 +144,6 @@ std::unique_ptr<const kv::BackendReader> LeveldbStore::NewSnapshot() const {
 }
 
 absl::Status LeveldbStore::Apply(const kv::BackendBatch& batch) {
-  PINTLE_CHECK(batch.dead == nullptr, "a LevelDB store is never compacted");
   leveldb::WriteBatch writes;
   for (const kv::BackendBatch::Op& op : batch.ops) {
     if (op.value == nullptr) {
@@ -153,7 +152,13 @@ absl::Status LeveldbStore::Apply(const kv::BackendBatch& batch) {
       writes.Put(op.key, *op.value);
     }
   }
-  memtable_bytes_ += writes.ApproximateSize() + batch.ops.size() * kMemtableEntryOverhead;
+  size_t entries = batch.ops.size();
+  if (batch.dead != nullptr) {  // from a command that loads the store over an overlay
+    for (const kv::DeadRecord& dead : *batch.dead)
+      writes.Delete(kv::RecordKey(dead.revision(), dead.tombstone != 0));
+    entries += batch.dead->size();
+  }
+  memtable_bytes_ += writes.ApproximateSize() + entries * kMemtableEntryOverhead;
   PINTLE_RETURN_IF_ERROR(FromLeveldb(db_->Write({}, &writes), env_->out_of_space()));
   const size_t limit = in_memory_ ? kMemtableBytesInMemory : kMemtableBytesOnDisk;
   return memtable_bytes_ < limit ? absl::OkStatus() : WriteMemtable();

@@ -2,8 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
+#include <memory>
 #include <string>
 
+#include "kv/record/record.h"
 #include "tests/conversion/contents.h"
 #include "tests/storage/memory_file_system.h"
 
@@ -54,6 +57,19 @@ TEST_F(LeveldbStoreTest, ChangesNoFileOnceItIsOpened) {
   frozen.reset();
   store.reset();
   EXPECT_EQ(FilesIn(disk_, "/store"), before);
+}
+
+// `pintle rollback` and `pintle inspect` may compact while they load a store.
+TEST_F(LeveldbStoreTest, RemovesDeadRecords) {
+  storage::OverlayFileSystem overlay(disk_);
+  const auto store = *LeveldbStore::Open(overlay, "/store");
+  kv::BackendBatch put;
+  put.Put(kv::RecordKey({7, 1}, /*tombstone=*/false), "old");
+  ASSERT_TRUE(store->Apply(put).ok());
+  kv::BackendBatch compaction;
+  compaction.dead = std::make_shared<std::deque<kv::DeadRecord>>(1, kv::DeadRecord{7, 1});
+  ASSERT_TRUE(store->Apply(compaction).ok());
+  EXPECT_EQ(*EntriesOf(*store), all_);
 }
 
 TEST_F(LeveldbStoreTest, ReportsAnyMissingFileAsDataLoss) {
