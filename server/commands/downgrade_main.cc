@@ -18,6 +18,7 @@
 #include "server/conversion/conversion.h"
 #include "server/operations/data_files.h"
 #include "server/storage/disk_reserve.h"
+#include "server/storage/set_aside.h"
 
 namespace pintle::server::commands {
 namespace {
@@ -93,8 +94,11 @@ absl::Status RunDowngrade(const std::string& given_dir, const OperatorOptions& o
     return absl::OkStatus();
   }
   PINTLE_RETURN_IF_ERROR(operations::CheckStopped(config));
+  const bool is_migrated = operations::OwnDataDir(config) != config.data_dir;
   PINTLE_ASSIGN_OR_RETURN(const std::string path, BecomeOwner(*identity, own_dir));
   PINTLE_RETURN_IF_ERROR(ConvertBack(path));
+  const std::string guard = path + (is_migrated ? "/../" : "/") + storage::kFormatGuard;
+  if (unlink(guard.c_str()) != 0 && errno != ENOENT) return absl::ErrnoToStatus(errno, guard);
   std::cout << "Release 1.0.0 can open " << config.data_dir << ".\n";
   return absl::OkStatus();
 }

@@ -10,6 +10,7 @@
 #include "server/commands/exit_status.h"
 #include "server/commands/operator_options.h"
 #include "server/keyring/member_addresses.h"
+#include "server/operations/data_files.h"
 #include "server/operations/procedures.h"
 
 namespace pintle::server::commands {
@@ -80,7 +81,9 @@ absl::StatusOr<Config> PrepareUnattendedStart(std::vector<std::string> flags) {
                                        .password = VariableOrEmpty("ETCDCTL_PASSWORD")};
   PINTLE_ASSIGN_OR_RETURN(const operations::Connector connector,
                           operations::Connector::Create(settings, client));
-  return operations::RejoinIfLost(std::move(settings), connector);
+  PINTLE_ASSIGN_OR_RETURN(Config config, operations::RejoinIfLost(std::move(settings), connector));
+  PINTLE_RETURN_IF_ERROR(operations::WriteFormatGuard(config));
+  return config;
 }
 
 }  // namespace

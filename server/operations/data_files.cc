@@ -141,6 +141,15 @@ std::vector<std::string> NotedPeerUrls(const Config& config) {
   return urls;
 }
 
+absl::Status WriteFormatGuard(const Config& config) {
+  const auto files = storage::MakePosixFileSystem();
+  PINTLE_RETURN_IF_ERROR(storage::MakeFolders(*files, config.data_dir));
+  const std::string path = absl::StrCat(config.data_dir, "/", storage::kFormatGuard);
+  if (files->Exists(path)) return absl::OkStatus();
+  PINTLE_RETURN_IF_ERROR(files->OpenForWrite(path).status());  // empty, so a full disk has room
+  return files->SyncFolder(config.data_dir);
+}
+
 absl::Status CheckStopped(const Config& config) {
   const auto files = storage::MakePosixFileSystem();
   const std::string lock = OwnDataDir(config) + "/member/lock";

@@ -20,6 +20,9 @@ std::optional<storage::DataDirIdentity> IdentityOf(const Config& config);
 // Where the other members were when this one last ran.
 std::vector<std::string> NotedPeerUrls(const Config& config);
 
+// See storage::kFormatGuard.
+absl::Status WriteFormatGuard(const Config& config);
+
 absl::Status CheckStopped(const Config& config);
 // Or, if it does not exist yet, the directory above it.
 absl::Status CheckWritable(std::string path);

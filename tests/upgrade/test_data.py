@@ -184,7 +184,9 @@ class DataTest(unittest.TestCase):
         folder, told = self.unpack("9b2948c", "migrated")
         cluster = self.cluster(folder, 1)
         data_dir, own = cluster.data_dir(0), cluster.data_dir(0) + "/pintle"
+        cluster.members[0].arguments[1:1] = ["member", "run"]
         cluster.start()
+        self.assertTrue(os.path.exists(data_dir + "/format-3"))
         self.assertIn("upgrading the data directory", cluster.members[0].log_tail(1000))
         member(cluster, 0).put("new", "only in the WAL")
         self.assertIn("a member is running", downgrade(data_dir).stderr)
@@ -196,6 +198,7 @@ class DataTest(unittest.TestCase):
         for _ in range(2):
             self.assertEqual(downgrade(data_dir).returncode, 0)
             self.assertEqual((format_of(own), len(glob.glob(own + "/member/store-*/CURRENT"))), ("format 2", 1))
+            self.assertFalse(os.path.exists(data_dir + "/format-3"))
         self.assertEqual({os.stat(path).st_uid for path in glob.glob(own + "/**", recursive=True)}, {owner})
         for command in (["inspect", "store", own], ["rollback", "--dry-run", "--data-dir", data_dir]):
             subprocess.run([deploy.BINARY, *command], check=True, capture_output=True)
