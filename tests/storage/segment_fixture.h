@@ -107,8 +107,9 @@ class SegmentTest : public ::testing::Test {
   absl::Status Open() {
     store_.reset();
     auto opened = SegmentStore::Open(Options());
-    if (opened.ok()) store_ = *std::move(opened);
-    return opened.status();
+    if (!opened.ok()) return opened.status();
+    store_ = *std::move(opened);
+    return absl::OkStatus();
   }
   absl::Status Apply(const kv::BackendBatch& batch) {
     EXPECT_TRUE(model_.Apply(batch).ok());

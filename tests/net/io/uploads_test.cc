@@ -307,8 +307,8 @@ TEST_F(UploadsTest, AStalledClientReservesNothingUntilItResponds) {
 
 TEST_F(UploadsTest, LaterReadsDoNotStarveAnUpload) {
   UploadingClient& client = Connect();
-  std::vector<uint32_t> earlier;
-  for (int call = 0; call < 40; ++call) earlier.push_back(client.Call(1, "/t.T/Get"));
+  std::vector<uint32_t> earlier(40);
+  for (uint32_t& id : earlier) id = client.Call(1, "/t.T/Get");
   client.Call(kUploadBytes);
   for (int call = 0; call < 40; ++call) client.Call(1, "/t.T/Get");
   for (int round = 0; round < 3; ++round) client.Pump();
