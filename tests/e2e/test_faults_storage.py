@@ -205,6 +205,12 @@ class FullDisk(FaultTest):
                     self.assertEqual(error.errno, errno.ENOSPC)
         return ballast
 
+    def make_start_wait(self, folder):
+        """A start needs no space unless it has a file to repair. Returns the ballast."""
+        for name in ("reserve", "identity.copy"):
+            os.remove(os.path.join(folder, "member", name))
+        return self.fill(folder)
+
     def refused(self, i):
         """What a put at member i is refused with."""
         return self.cluster.etcdctl("put", "full/x", "y", check=False, endpoints=self.cluster.client_url(i)).stderr
@@ -258,6 +264,25 @@ class FullDiskTest(FullDisk):
         os.remove(os.path.join(folder, "member", "reserve"))
         ballast = self.fill(folder)
         self.cluster.start_member(victim)
+        self.eventually("its report", lambda: "NOSPACE" in self.cluster.etcdctl(
+            "endpoint", "status", check=False, endpoints=self.cluster.client_url(victim)).stdout, 10)
+        load.more(100)  # the others go on
+        pid = self.cluster.members[victim].pid()
+        os.remove(ballast)
+        self.cluster.wait_healthy(victim, 10)
+        self.eventually("writes", lambda: self.refused(victim) == "", 10)
+        self.assertEqual(self.cluster.members[victim].pid(), pid, "without a restart")
+        load.more(100)
+        load.finish()
+
+    def test_a_start_that_must_write_waits_for_space(self):
+        load = self.start_load()
+        victim = (self.leader() + 1) % 3
+        folder = self.on_small_disk(victim, 96)
+        load.more(50)
+        self.cluster.members[victim].stop()
+        ballast = self.make_start_wait(folder)
+        self.cluster.start_member(victim)
         self.eventually("it to say what it lacks", lambda: CANNOT_START in self.log(victim), 10)
         load.more(100)  # the others go on
         self.settle(2)
@@ -283,8 +308,7 @@ class FullDiskAloneTest(FullDisk):
     def test_a_start_that_waits_for_room_ends_when_it_is_told_to(self):
         folder = self.on_small_disk(0, 96)
         self.cluster.members[0].stop()
-        os.remove(os.path.join(folder, "member", "reserve"))
-        self.fill(folder)
+        self.make_start_wait(folder)
         self.cluster.start_member(0)
         self.eventually("it to wait", lambda: CANNOT_START in self.log(0), 10)
         begun = time.monotonic()
