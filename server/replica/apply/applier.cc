@@ -284,9 +284,9 @@ absl::StatusOr<bool> Applier::CompactSlice() {
     return more && std::get<kv::CompactResult>(answer.result->result).compacted >
                        deps_.store.finished_compaction();
   });
-  for (Answer& answer : std::ranges::subrange(compactions_.begin(), unfinished)) {
-    std::optional<Proposals::Done> waiter = deps_.proposals.Take(answer.request_id);
-    if (waiter) (*waiter)(std::move(answer.result));
+  for (auto answer = compactions_.begin(); answer != unfinished; ++answer) {
+    std::optional<Proposals::Done> waiter = deps_.proposals.Take(answer->request_id);
+    if (waiter) (*waiter)(std::move(answer->result));
   }
   compactions_.erase(compactions_.begin(), unfinished);
   return more;
