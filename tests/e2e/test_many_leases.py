@@ -17,6 +17,8 @@ LEASES = 100_000
 TTL = 20
 FIRST_ID = 1 << 14  # from here on, ids are varints of three bytes
 KEEP_ALIVE_STREAM = 1
+DEFAULT_WINDOW = 65_535
+INITIAL_WINDOW_SIZE = 4
 
 
 def varint3(number):
@@ -30,7 +32,7 @@ class LeaseClient(http2.Connection):
         super().__init__(int(url.rsplit(":", 1)[1]))
         self.socket.settimeout(60)
         self.incoming = self.frames()
-        self.window = 1 << 20
+        self.window = self.connection_window = DEFAULT_WINDOW
         self.streams = itertools.count(3, 2)
         self.ids = []
         self.send(frame(SETTINGS, payload=struct.pack(">HI", 4, 1 << 30)) +
@@ -43,6 +45,10 @@ class LeaseClient(http2.Connection):
         assert kind not in (RST_STREAM, GOAWAY) and not (ended and stream == KEEP_ALIVE_STREAM), f"stream ended: {payload}"
         if kind == WINDOW_UPDATE and stream == KEEP_ALIVE_STREAM:
             self.window += int.from_bytes(payload, "big")
+        if kind == WINDOW_UPDATE and stream == 0:
+            self.connection_window += int.from_bytes(payload, "big")
+        if kind == SETTINGS:
+            self.window += dict(struct.iter_unpack(">HI", payload)).get(INITIAL_WINDOW_SIZE, DEFAULT_WINDOW) - DEFAULT_WINDOW
         return payload if kind == DATA else b"", ended
 
     def grant(self, count):
@@ -51,6 +57,7 @@ class LeaseClient(http2.Connection):
         self.send(b"".join(frame(HEADERS, END_HEADERS, stream, head) +
                            frame(DATA, END_STREAM, stream, http2.message(bytes([8, TTL, 16]) + lease))
                            for lease, stream in zip(ids, self.streams)))
+        self.connection_window -= count * len(http2.message(bytes([8, TTL, 16]) + ids[0]))
         while count:
             count -= self.receive()[1]
         self.ids += ids
@@ -61,9 +68,10 @@ class LeaseClient(http2.Connection):
         data = bytearray()
         for lease in self.ids:
             while len(data) < 5 or len(data) < 5 + data[4]:
-                while size := min(len(unsent), self.window, 16384):
+                while size := min(len(unsent), self.window, self.connection_window, 16384):
                     self.send(frame(DATA, 0, KEEP_ALIVE_STREAM, bytes(unsent[:size])))
                     unsent, self.window = unsent[size:], self.window - size
+                    self.connection_window -= size
                 data += self.receive()[0]
             end = 5 + data[4]
             assert data.endswith(b"\x10" + lease + bytes([24, TTL]), 0, end), f"not renewed: {data[:end]}"
