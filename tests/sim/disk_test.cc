@@ -220,9 +220,9 @@ TEST(VirtualDisk, ALostFileIsMissedUntilItIsMadeAnew) {
 // A store that the disk does not give back is damaged, and not only in trouble: it is made anew.
 TEST(VirtualDisk, AnUnreadableTableIsDamage) {
   VirtualDisk disk(1);
-  ASSERT_TRUE(disk.MakeFolder("/store").ok());
+  ASSERT_TRUE(disk.MakeFolder("/member").ok());
   const server::storage::SegmentStoreOptions options{
-      .directory = "/store", .files = &disk, .flush_on_close = false};
+      .directory = "/member/store", .files = &disk, .flush_on_close = false};
   auto store = server::storage::SegmentStore::Open(options);
   ASSERT_TRUE(store.ok());
   kv::BackendBatch batch;
