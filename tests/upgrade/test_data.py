@@ -184,7 +184,8 @@ class DataTest(unittest.TestCase):
         folder, told = self.unpack("9b2948c", "migrated")
         cluster = self.cluster(folder, 1)
         data_dir, own = cluster.data_dir(0), cluster.data_dir(0) + "/pintle"
-        cluster.members[0].arguments[1:1] = ["member", "run"]
+        arguments = cluster.members[0].arguments
+        arguments[:] = [word for each in arguments for word in ([each, "member", "run"] if each == deploy.BINARY else [each])]
         cluster.start()
         self.assertTrue(os.path.exists(data_dir + "/format-3"))
         self.assertIn("upgrading the data directory", cluster.members[0].log_tail(1000))
