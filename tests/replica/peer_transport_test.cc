@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <spdlog/spdlog.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -31,6 +32,9 @@
 
 namespace pintle::server::replica {
 namespace {
+
+// Created before any thread: ThreadSanitizer cannot see how the library guards its first use.
+[[maybe_unused]] const spdlog::logger* const kLogger = spdlog::default_logger_raw();
 
 using asio::ip::tcp;
 using ::testing::HasSubstr;
