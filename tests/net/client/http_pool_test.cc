@@ -93,6 +93,11 @@ TEST_F(HttpPoolTest, FailsWhenTheResponseIsCutOff) {
 }
 
 TEST_F(HttpPoolTest, TellsALackOfFileDescriptorsFromAFaultOfTheServer) {
+#ifdef __has_feature
+#if __has_feature(address_sanitizer)
+  GTEST_SKIP() << "UBSan opens a pipe to check an object's type";
+#endif
+#endif
   ClientAddress();  // the loop has opened its own descriptors
   origin_.keep_alive = false;
   rlimit limit{};
