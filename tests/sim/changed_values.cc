@@ -15,7 +15,12 @@ namespace pintle::sim {
 class ChangedValues::Door final : public kv::Backend, public server::storage::Rewritable {
  public:
   Door(ChangedValues& changes, std::unique_ptr<server::storage::SegmentStore> backend)
-      : changes_(changes), backend_(std::move(backend)) {}
+      : changes_(changes), backend_(std::move(backend)) {
+    ++changes_.open_stores_;
+  }
+  ~Door() override { --changes_.open_stores_; }
+  Door(const Door&) = delete;
+  Door& operator=(const Door&) = delete;
 
   absl::Status Apply(const kv::BackendBatch& batch) override {
     if (!changes_.armed_) return backend_->Apply(batch);
@@ -76,6 +81,7 @@ bool ChangedValues::ChangeOne(kv::BackendBatch& batch) {
 }
 
 void ChangedValues::LookAt(const kv::BackendReader& content) {
+  if (open_stores_ > 1) return;  // the value may be in a snapshot that is being received
   std::erase_if(changes_, [&](const auto& item) {
     const absl::StatusOr<std::string> bytes = content.Get(item.second.record);
     return !absl::IsDataLoss(bytes.status()) && (!bytes.ok() || *bytes != item.second.bytes);

@@ -50,6 +50,7 @@ class ChangedValues {
 
   const char mark_;
   bool armed_ = false;
+  size_t open_stores_ = 0;
   std::map<std::string, Change> changes_;     // by the value that is there
   std::map<std::string, std::string> right_;  // of all that were ever there
 };
