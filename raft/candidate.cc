@@ -7,12 +7,19 @@
 namespace pintle::raft {
 
 Candidate::Candidate(Core& core, bool pre_vote, bool for_leader)
-    : pre_vote_(pre_vote), timeout_ticks_(core.RandomElectionTimeout()) {
+    : pre_vote_(pre_vote),
+      for_leader_(for_leader),
+      timeout_ticks_(core.RandomElectionTimeout()),
+      survey_(core.id(), core.log.last(), core.quorum.voters()) {
+  Ask(core, core.quorum.voters());
+}
+
+void Candidate::Ask(Core& core, const std::vector<MemberId>& voters) {
   const RequestVote request{
-      .pre_vote = pre_vote, .last_entry = core.log.last(), .transfer = for_leader};
-  for (const MemberId voter : core.quorum.voters()) {
-    if (voter == core.id()) continue;
-    if (pre_vote) {
+      .pre_vote = pre_vote_, .last_entry = core.log.last(), .transfer = for_leader_};
+  for (const MemberId voter : voters) {
+    if (voter == core.id() || !asked_.insert(voter).second) continue;
+    if (pre_vote_) {
       core.SendInTerm(core.term() + 1, voter, request, Durability::kNow);
     } else {
       core.Send(voter, request, Durability::kAfterPersist);
@@ -36,7 +43,7 @@ Transition Candidate::Handle(Core& core, const Message& envelope,
                              const RequestVoteResponse& response) {
   if (response.pre_vote != pre_vote_) return Transition::kStay;
   if (pre_vote_ && core.doubtful()) {
-    const Transition done = Survey(core, envelope.from, response.intact_last);
+    const Transition done = Survey(core, envelope.from, response);
     if (done != Transition::kStay) return done;
   }
   // A grant of a pre-vote speaks of the term after ours; an answer to an earlier campaign is void.
@@ -45,18 +52,20 @@ Transition Candidate::Handle(Core& core, const Message& envelope,
   return Count(core, envelope.from, response.granted);
 }
 
-Transition Candidate::Survey(Core& core, MemberId voter, EntryId intact_last) {
-  if (!core.quorum.Contains(voter)) return Transition::kStay;
-  survey_.Answered(voter, intact_last);
-  const std::optional<EntryId> highest = survey_.Highest(core.quorum, core.id());
+Transition Candidate::Survey(Core& core, MemberId voter, const RequestVoteResponse& response) {
+  if (!asked_.contains(voter)) return Transition::kStay;
+  survey_.Answered(voter, response.intact_last, response.voters);
+  Ask(core, survey_.voters());
+  const std::optional<EntryId> highest = survey_.Highest();
   if (!highest.has_value() || *highest >= core.hard_state.vote_floor) return Transition::kStay;
   core.hard_state.vote_floor = *highest > core.log.last() ? *highest : EntryId{};
   base::FaultPoint("raft.floor_lowered");
   // Whole again: ask anew, with a vote of our own. Else somebody holds more, and may lead.
-  return core.doubtful() ? Transition::kStepDown : Transition::kPreCampaign;
+  return core.doubtful() || !core.promotable() ? Transition::kStepDown : Transition::kPreCampaign;
 }
 
 Transition Candidate::Count(Core& core, MemberId voter, bool granted) {
+  if (!core.promotable()) return Transition::kStay;
   votes_.emplace(voter, granted);
   const VoteResult result = core.quorum.Votes([this](MemberId member) -> std::optional<bool> {
     const auto found = votes_.find(member);

@@ -1,6 +1,6 @@
 // Candidate: counts votes. A pre-candidate (thesis §9.6) only asks whether it would get them, in
 // the term after its own, and changes nothing anywhere; a candidate has begun that term and voted
-// for itself.
+// for itself. A doubtful learner is a pre-candidate only to learn what the others hold.
 //
 // Ignores: answers to what it asked in another role, and requests that only a leader can serve.
 // What this term's leader sends makes it a follower first (raft.cc), so it never gets here.
@@ -8,6 +8,8 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
+#include <vector>
 
 #include "raft/core.h"
 #include "raft/message.h"
@@ -42,14 +44,18 @@ class Candidate {
   }
 
  private:
+  // Sends the request to those that have not had it.
+  void Ask(Core& core, const std::vector<MemberId>& voters);
   // The first answer of a voter counts.
   Transition Count(Core& core, MemberId voter, bool granted);
   // While we are doubtful: lowers the floor when all others have told what they hold.
-  Transition Survey(Core& core, MemberId voter, EntryId intact_last);
+  Transition Survey(Core& core, MemberId voter, const RequestVoteResponse& response);
 
   bool pre_vote_;
+  bool for_leader_;
   uint32_t elapsed_ticks_ = 0;
   uint32_t timeout_ticks_;
+  std::set<MemberId> asked_;
   std::map<MemberId, bool> votes_;
   FloorSurvey survey_;
 };

@@ -60,7 +60,9 @@ Transition Follower::Tick(Core& core) {
   if (elapsed_ticks_ < timeout_ticks_) ++elapsed_ticks_;
   // Who may not campaign does not begin anew: a leader that is silent is protected no longer. A
   // learner's vote may be what a configuration that it does not hold yet is waiting for.
-  if (elapsed_ticks_ < timeout_ticks_ || !core.promotable()) return Transition::kStay;
+  // If it is doubtful, it has to lower its floor before it can give that vote.
+  const bool asks = core.promotable() || (core.conf_known() && core.doubtful());
+  if (elapsed_ticks_ < timeout_ticks_ || !asks) return Transition::kStay;
   elapsed_ticks_ = 0;
   return Transition::kPreCampaign;
 }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "raft/membership.h"
+#include "raft/quorum.h"
 
 namespace pintle::raft {
 namespace {
@@ -71,6 +72,7 @@ void InvariantChecker::ObserveDamage(MemberId member) {
   if (!disk.doubtful() || disk.log.last() > disk.promised.last()) disk.promised = disk.log;
   disk.damaged = true;
   disk.told.clear();
+  disk.told_voters.clear();
 }
 
 absl::Status InvariantChecker::CheckFloor(MemberId member, const HardState& before) {
@@ -86,8 +88,8 @@ absl::Status InvariantChecker::CheckFloor(MemberId member, const HardState& befo
   if (floor >= before.vote_floor || disk.log.last() >= before.vote_floor) return absl::OkStatus();
   const auto seen = members_.find(member);
   if (seen == members_.end()) return absl::OkStatus();
-  for (const auto* list : {&seen->second.conf_state.voters, &seen->second.conf_state.outgoing}) {
-    for (const MemberId voter : *list) {
+  const auto were_asked = [&](const std::vector<MemberId>& voters) {
+    for (const MemberId voter : voters) {
       if (voter == member) continue;
       const auto told = disk.told.find(voter);
       if (told == disk.told.end()) {
@@ -97,6 +99,13 @@ absl::Status InvariantChecker::CheckFloor(MemberId member, const HardState& befo
         return Broken(member, "lowers its vote floor below the log of member ", voter.value());
       }
     }
+    return absl::OkStatus();
+  };
+  const absl::Status own = were_asked(Quorum(seen->second.conf_state).voters());
+  if (!own.ok() && std::ranges::none_of(disk.told_voters, [&](const auto& voters) {
+        return were_asked(voters).ok();
+      })) {
+    return own;
   }
   // What nobody else has either it owes to nobody.
   const EntryId owed = std::max(floor, disk.log.last());
@@ -116,6 +125,8 @@ void InvariantChecker::NoteAnswer(const Message& message, const RequestVoteRespo
   if (disk == disks_.end() || !disk->second.doubtful()) return;
   const auto [told, is_new] = disk->second.told.emplace(message.from, response.intact_last);
   if (!is_new) told->second = std::min(told->second, response.intact_last);
+  if (!response.voters.empty() && response.intact_last > disk->second.log.last())
+    disk->second.told_voters.insert(response.voters);
 }
 
 absl::Status InvariantChecker::CheckVote(const Message& message, MemberId vote) {

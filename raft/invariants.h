@@ -31,6 +31,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <span>
 #include <utility>
 #include <vector>
@@ -77,6 +78,8 @@ class InvariantChecker {
     bool damaged = false;
     // While it is doubtful: the least that each other member has said to hold.
     std::map<MemberId, EntryId> told;
+    // And the voters that were named with a log longer than its own.
+    std::set<std::vector<MemberId>> told_voters;
 
     bool doubtful() const { return hard_state.vote_floor > log.last(); }
   };

@@ -241,7 +241,9 @@ void Raft::AnswerStale(const Message& message) {
 }
 
 RequestVoteResponse Raft::Answer(bool pre_vote, bool granted) const {
-  return {pre_vote, granted, core_.log.last(), core_.doubtful()};
+  RequestVoteResponse response{pre_vote, granted, core_.log.last(), core_.doubtful()};
+  if (pre_vote && core_.conf_known()) response.voters = core_.quorum.voters();
+  return response;
 }
 
 bool Raft::InLease() const {

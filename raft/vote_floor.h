@@ -9,6 +9,8 @@
 // completeness: then the leader of that term has decided about it). When all other voters have
 // said in one round of pre-votes what they really hold, the floor sinks to the largest of that:
 // nobody holds more, so it was never committed, or all its copies are gone and nobody can be asked.
+// The lost entries may have changed the configuration. So the voters that count are those named by
+// the member with the newest log, and a learner asks too, because it may have been promoted.
 // A member that is the only voter has nobody to ask and ignores its floor; its owner has told the
 // operator what was dropped.
 //
@@ -16,32 +18,44 @@
 #pragma once
 
 #include <algorithm>
-#include <map>
 #include <optional>
+#include <set>
+#include <utility>
+#include <vector>
 
-#include "raft/quorum.h"
 #include "raft/types.h"
 
 namespace pintle::raft {
 
 class FloorSurvey {
  public:
-  void Answered(MemberId voter, EntryId intact_last) { answers_[voter] = intact_last; }
+  // `last` and `voters` are those of the member that asks.
+  FloorSurvey(MemberId self, EntryId last, std::vector<MemberId> voters)
+      : answered_{self}, voters_(std::move(voters)), voters_as_of_(last) {}
 
-  // The largest entry that any voter but `self` holds, once all of them have answered.
-  std::optional<EntryId> Highest(const Quorum& quorum, MemberId self) const {
-    EntryId highest;
-    for (const MemberId voter : quorum.voters()) {
-      if (voter == self) continue;
-      const auto answer = answers_.find(voter);
-      if (answer == answers_.end()) return std::nullopt;
-      highest = std::max(highest, answer->second);
-    }
-    return highest;
+  void Answered(MemberId member, EntryId intact_last, const std::vector<MemberId>& voters) {
+    answered_.insert(member);
+    highest_ = std::max(highest_, intact_last);
+    if (voters.empty() || intact_last <= voters_as_of_) return;
+    voters_ = voters;
+    voters_as_of_ = intact_last;
+  }
+
+  // Those of the newest log so far.
+  const std::vector<MemberId>& voters() const { return voters_; }
+
+  // The largest entry that any other member holds, once all of voters() have answered.
+  std::optional<EntryId> Highest() const {
+    const bool complete =
+        std::ranges::all_of(voters_, [this](MemberId voter) { return answered_.contains(voter); });
+    return complete ? std::optional(highest_) : std::nullopt;
   }
 
  private:
-  std::map<MemberId, EntryId> answers_;
+  std::set<MemberId> answered_;
+  std::vector<MemberId> voters_;
+  EntryId voters_as_of_;
+  EntryId highest_;
 };
 
 }  // namespace pintle::raft

@@ -1,6 +1,7 @@
 // Configurations as values, the one in force, and what decides about hand-over and floors.
 #include "raft/membership.h"
 
+#include <array>
 #include <memory>
 #include <string>
 #include <vector>
@@ -150,14 +151,27 @@ TEST(JointQuorumTest, BothMustAgree) {
   EXPECT_EQ(result(Ids({1, 2}), Ids({4, 5})), VoteResult::kLost);
 }
 
-TEST(FloorSurveyTest, AllOthersMustAnswer) {
-  const Quorum quorum(Conf({1, 2, 3}));
-  FloorSurvey survey;
-  EXPECT_EQ(survey.Highest(quorum, MemberId{1}), std::nullopt);
-  survey.Answered(MemberId{2}, {Term{1}, Index{7}});
-  EXPECT_EQ(survey.Highest(quorum, MemberId{1}), std::nullopt);
-  survey.Answered(MemberId{3}, {Term{2}, Index{3}});
-  EXPECT_EQ(survey.Highest(quorum, MemberId{1}), (EntryId{Term{2}, Index{3}}));
+TEST(FloorSurveyTest, WaitsForTheVotersOfTheNewestLog) {
+  const auto at = [](uint64_t index) { return EntryId{Term{1}, Index{index}}; };
+  const auto [one, two, three, four, five] =
+      std::array{MemberId{1}, MemberId{2}, MemberId{3}, MemberId{4}, MemberId{5}};
+  FloorSurvey survey(one, at(3), {one, two, three});
+  EXPECT_EQ(survey.Highest(), std::nullopt);
+  survey.Answered(two, at(7), {one, two, three, four, five});
+  survey.Answered(three, at(5), {one, two, three});
+  EXPECT_EQ(survey.Highest(), std::nullopt);
+  survey.Answered(four, at(9), {one, two, three, four});
+  EXPECT_EQ(survey.Highest(), at(9));
+}
+
+TEST(FloorSurveyTest, KeepsItsVotersIfAnOlderReleaseNamesNone) {
+  const EntryId last{Term{2}, Index{4}};
+  const auto [one, two, three] = std::array{MemberId{1}, MemberId{2}, MemberId{3}};
+  FloorSurvey survey(one, {}, {one, two, three});
+  survey.Answered(two, last, {});
+  EXPECT_EQ(survey.Highest(), std::nullopt);
+  survey.Answered(three, {}, {});
+  EXPECT_EQ(survey.Highest(), last);
 }
 
 TEST(StallWatchTest, TellsOnceAndIsPatientThen) {

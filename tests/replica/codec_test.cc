@@ -24,7 +24,7 @@ raft::EntryId Id(uint64_t term, uint64_t index) { return {raft::Term(term), raft
 std::vector<raft::Message> OneOfEach() {
   const std::vector<raft::MessageBody> bodies{
       raft::RequestVote{true, Id(3, 4), true},
-      raft::RequestVoteResponse{true, true, Id(22, 23), true},
+      raft::RequestVoteResponse{true, true, Id(22, 23), true, {raft::MemberId(31)}},
       raft::AppendEntries{Id(5, 6),
                           raft::Index(7),
                           {{Id(5, 7), raft::EntryKind::kNormal, Bytes("abc")},
@@ -57,7 +57,7 @@ std::vector<raft::Message> OneOfEach() {
 
 std::string Encoded(const raft::Message& message) {
   std::string out;
-  EncodeMessage(message, out);
+  EncodeMessage(message, kHighestPeerProtocol, out);
   return out;
 }
 
@@ -67,9 +67,20 @@ TEST(RaftCodec, EveryBodyComesBack) {
   for (size_t i = 0; i < messages.size(); ++i) {
     ASSERT_EQ(messages[i].body.index(), i);
     raft::Message decoded;
-    ASSERT_TRUE(DecodeMessage(Encoded(messages[i]), decoded)) << i;
+    ASSERT_TRUE(DecodeMessage(Encoded(messages[i]), kHighestPeerProtocol, decoded)) << i;
     EXPECT_EQ(decoded, messages[i]) << i;
   }
+}
+
+TEST(RaftCodec, VersionOneLeavesOutTheVoters) {
+  raft::Message message = OneOfEach()[1];
+  std::string bytes;
+  EncodeMessage(message, 1, bytes);
+  EXPECT_EQ(bytes, Encoded(message).substr(0, 25 + 19));
+  raft::Message decoded;
+  ASSERT_TRUE(DecodeMessage(bytes, 1, decoded));
+  std::get<raft::RequestVoteResponse>(message.body).voters.clear();
+  EXPECT_EQ(decoded, message);
 }
 
 TEST(RaftCodec, NothingShorterOrLongerIsTaken) {
@@ -77,10 +88,12 @@ TEST(RaftCodec, NothingShorterOrLongerIsTaken) {
     const std::string whole = Encoded(message);
     raft::Message decoded;
     for (size_t length = 0; length < whole.size(); ++length) {
-      EXPECT_FALSE(DecodeMessage(std::string_view(whole).substr(0, length), decoded))
+      EXPECT_FALSE(
+          DecodeMessage(std::string_view(whole).substr(0, length), kHighestPeerProtocol, decoded))
           << message.body.index() << " cut to " << length;
     }
-    EXPECT_FALSE(DecodeMessage(whole + '\0', decoded)) << message.body.index();
+    EXPECT_FALSE(DecodeMessage(whole + '\0', kHighestPeerProtocol, decoded))
+        << message.body.index();
   }
 }
 
@@ -101,7 +114,7 @@ TEST(RaftCodec, CorruptionIsRefusedOrMeansAnotherMessage) {
       bytes[random() % bytes.size()] = static_cast<char>(random());
     }
     raft::Message decoded;
-    if (DecodeMessage(bytes, decoded)) {
+    if (DecodeMessage(bytes, kHighestPeerProtocol, decoded)) {
       const std::string again = Encoded(decoded);
       if (const size_t ignored = IgnoredByte(decoded); ignored < bytes.size()) {
         bytes[ignored] = again[ignored];
@@ -119,7 +132,7 @@ TEST(RaftCodec, AListThatClaimsTooMuchIsRefused) {
   std::string bytes = Encoded(message);
   bytes.replace(bytes.size() - 4, 4, "\xff\xff\xff\x7f");
   bytes.append(1000, '\0');
-  EXPECT_FALSE(DecodeMessage(bytes, message));
+  EXPECT_FALSE(DecodeMessage(bytes, kHighestPeerProtocol, message));
 }
 
 TEST(PeerFrame, IsTakenWholeOrNotAtAll) {

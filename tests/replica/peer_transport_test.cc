@@ -362,11 +362,11 @@ TEST_F(PeerTransportTest, GreetingsAreChecked) {
   Hello itself = kGoodHello;
   itself.from = raft::MemberId(1);
   Hello future = kGoodHello;
-  future.lowest_version = future.highest_version = 2;
+  future.lowest_version = future.highest_version = 9;
   const std::vector<std::pair<Hello, std::string>> cases{
       {wrong_target, "member ID mismatch: peer expects 3"},
       {itself, "member ID 1 is invalid or belongs to this member"},
-      {future, "versions 2 to 2"}};
+      {future, "versions 9 to 9"}};
   for (const auto& [hello, words] : cases) {
     Stranger stranger(ports_[0]);
     stranger.Greet(hello);
@@ -383,7 +383,7 @@ TEST_F(PeerTransportTest, GreetingsAreChecked) {
   ASSERT_EQ(good.ReadFrame(body), FrameKind::kHelloOk);
   HelloOk ok;
   ASSERT_TRUE(DecodeHelloOk(body, ok));
-  EXPECT_EQ(ok.version, 1U);
+  EXPECT_EQ(ok.version, kHighestPeerProtocol);
   EXPECT_EQ(ok.member, raft::MemberId(1));
 }
 
@@ -394,11 +394,11 @@ TEST_F(PeerTransportTest, WhatIsDamagedClosesOnlyItsConnection) {
   std::string large("\xff\xff\xff\x7f", 4);
   large.append(100, 'x');
   std::string flipped;
-  EncodeMessage(Numbered(2, 1, 77), flipped);
+  EncodeMessage(Numbered(2, 1, 77), kHighestPeerProtocol, flipped);
   flipped = MakeFrame(FrameKind::kMessage, flipped);
   flipped.back() = static_cast<char>(flipped.back() ^ 1);
   std::string pretender;  // speaks for member 3
-  EncodeMessage(Numbered(3, 1, 77), pretender);
+  EncodeMessage(Numbered(3, 1, 77), kHighestPeerProtocol, pretender);
   const std::vector<std::string> damaged{large,
                                          flipped,
                                          std::string(200, '\0'),
@@ -582,6 +582,7 @@ TEST_F(PeerTransportTest, VersionsMeetInTheMiddleOrNotAtAll) {
   EXPECT_TRUE(Connect(*one, *two));
   EXPECT_TRUE(Connect(*two, *one));
   auto oldest = OptionsOf(3);
+  oldest.highest_version = 1;
   const auto three = Make(oldest);
   ASSERT_TRUE(three->WaitLosses(3));
   (*three)->Send({Numbered(3, 1, 66)});

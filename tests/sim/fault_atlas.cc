@@ -116,9 +116,7 @@ bool FaultAtlas::KeepLogDamage(SimMember& member, bool may_lose) {
       found.hard_state.term < promised.term ||
       (found.hard_state.term == promised.term && found.hard_state.vote != promised.vote);
   const bool harmless = !found.damaged && found.hard_state.vote_floor == raft::EntryId{};
-  const bool stays_doubtful =
-      found.hard_state.vote_floor.index == raft::kMaxIndex && !IsVoterSomewhere(member);
-  if (forgets || stays_doubtful || (!harmless && !may_lose)) {
+  if (forgets || (!harmless && !may_lose)) {
     member.disk().UndoDamage();
     return false;
   }

@@ -19,9 +19,7 @@
 // as nobody may need a snapshot, which would carry the value along. While all members have their
 // logs whole several may hold such values, so that no majority agrees.
 //
-// What has one copy in the world is left alone: a member's newest term and vote. And so is the end
-// of a learner's log: it asks nobody what it may have lost, and would vote for nobody if it was
-// promoted before the next term (raft/README.md, "Damaged logs").
+// What has one copy in the world is left alone: a member's newest term and vote.
 //
 // One thread. A log is damaged while its process is down (it reads it when it starts), a store at
 // any time.

@@ -242,7 +242,7 @@ bool VirtualNetwork::SurvivesDamage(const raft::Message& message) {
   using server::replica::FrameKind;
   std::string bytes;
   const size_t begun = server::replica::BeginFrame(bytes, FrameKind::kMessage);
-  server::replica::EncodeMessage(message, bytes);
+  server::replica::EncodeMessage(message, server::replica::kHighestPeerProtocol, bytes);
   server::replica::FinishFrame(bytes, begun);
   const size_t at = random_.Below(bytes.size());
   bytes[at] = static_cast<char>(bytes[at] ^ static_cast<char>(1 << random_.Below(8)));

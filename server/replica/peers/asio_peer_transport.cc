@@ -217,7 +217,7 @@ bool AsioPeerTransport::OnFrame(PeerSession& session, const Frame& frame) {
 bool AsioPeerTransport::OnMessage(PeerSession& session, const Frame& frame) {
   raft::Message message;
   // Raft believes `from`: nobody speaks for another.
-  if (!DecodeMessage(frame.body, message) || message.from != session.peer() ||
+  if (!DecodeMessage(frame.body, session.version(), message) || message.from != session.peer() ||
       message.to != options_.self) {
     return false;
   }
@@ -263,7 +263,7 @@ void AsioPeerTransport::Send(std::vector<raft::Message> messages) {
     if (link == nullptr) continue;
     std::string frame;
     const size_t at = BeginFrame(frame, FrameKind::kMessage);
-    EncodeMessage(message, frame);
+    EncodeMessage(message, link->version(), frame);
     if (frame.size() - kFrameHeadBytes > options_.max_frame_bytes) {
       base::LogError("peer {:x}: dropped a message of {} bytes, which exceeds the size limit",
                      message.to.value(), frame.size());

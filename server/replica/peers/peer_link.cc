@@ -162,6 +162,7 @@ bool PeerLink::OnFrame(const ConnectionPtr& connection, const Frame& frame) {
     return false;
   }
   connected_ = true;
+  version_.store(hello.version, std::memory_order_relaxed);
   quick_dials_ = 0;
   timer_.cancel();
   backoff_ = options_.redial_min;

@@ -60,6 +60,9 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
 
   // False: dropped (no connection, queue full). Any thread.
   bool Enqueue(std::string frame);
+  // The protocol version of the latest connection. Any thread. If another connection has replaced
+  // it before Enqueue, the peer may close that one, and Raft sends again.
+  uint32_t version() const { return version_.load(std::memory_order_relaxed); }
 
  private:
   // One attempt and, if it succeeds, the connection; a late callback of an earlier one finds its
@@ -108,6 +111,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   absl::Duration backoff_;
   std::string last_reason_;  // logged when it changes
   std::minstd_rand random_;
+  std::atomic<uint32_t> version_{kLowestPeerProtocol};
 
   std::mutex mutex_;  // guards what follows; held for a few words
   bool accepting_ = false;

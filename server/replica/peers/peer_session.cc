@@ -202,9 +202,8 @@ void PeerSession::Accept(const Hello& hello) {
   peer_ = hello.from;
   timer_.cancel();
   reader_.set_limit(options_.max_frame_bytes);
-  const HelloOk ok{.version = std::min(hello.highest_version, options_.highest_version),
-                   .member = options_.self,
-                   .data_dir = own_data_dir_};
+  version_ = std::min(hello.highest_version, options_.highest_version);
+  const HelloOk ok{.version = version_, .member = options_.self, .data_dir = own_data_dir_};
   const auto answer =
       std::make_shared<const std::string>(MakeFrame(FrameKind::kHelloOk, EncodeHelloOk(ok)));
   asio::async_write(stream_, asio::buffer(*answer),

@@ -44,6 +44,7 @@ class PeerSession : public std::enable_shared_from_this<PeerSession> {
   void Close();
 
   raft::MemberId peer() const { return peer_; }  // kNoMember: not greeted yet
+  uint32_t version() const { return version_; }  // of the protocol, once greeted
 
  private:
   void Secure();
@@ -70,6 +71,7 @@ class PeerSession : public std::enable_shared_from_this<PeerSession> {
   asio::steady_timer timer_;
   std::string remote_;
   raft::MemberId peer_;
+  uint32_t version_ = 0;
   bool closed_ = false;
 };
 

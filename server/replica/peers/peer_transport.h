@@ -34,7 +34,7 @@ namespace pintle::server::replica {
 // Of the protocol between members (docs/formats/peers.md). Both sides speak the highest version
 // that both know; none in common: refused.
 inline constexpr uint32_t kLowestPeerProtocol = 1;
-inline constexpr uint32_t kHighestPeerProtocol = 1;
+inline constexpr uint32_t kHighestPeerProtocol = 2;
 
 // A question to one peer and what it is about. The bodies are the asker's and the answerer's own
 // (peer_questions.h). The numbers are on the wire: never reuse one.

@@ -12,6 +12,8 @@ namespace {
 
 using base::ByteReader;
 
+constexpr uint32_t kFirstVersionWithVoters = 2;
+
 template <typename Strong>
 void Put(std::string& out, Strong value) {
   base::AppendFixed64(out, value.value());
@@ -118,6 +120,7 @@ bool TakeMeta(ByteReader& reader, raft::SnapshotMeta& meta) {
 
 struct Encoder {
   std::string& out;
+  uint32_t version;
 
   void operator()(const raft::RequestVote& body) const {
     PutFlag(out, body.pre_vote);
@@ -129,6 +132,7 @@ struct Encoder {
     PutFlag(out, body.granted);
     PutId(out, body.intact_last);
     PutFlag(out, body.doubtful);
+    if (version >= kFirstVersionWithVoters) PutMembers(out, body.voters);
   }
   void operator()(const raft::AppendEntries& body) const {
     PutId(out, body.previous);
@@ -184,6 +188,7 @@ struct Encoder {
 
 struct Decoder {
   ByteReader& reader;
+  uint32_t version;
 
   bool operator()(raft::RequestVote& body) const {
     return TakeFlag(reader, body.pre_vote) && TakeId(reader, body.last_entry) &&
@@ -191,7 +196,8 @@ struct Decoder {
   }
   bool operator()(raft::RequestVoteResponse& body) const {
     return TakeFlag(reader, body.pre_vote) && TakeFlag(reader, body.granted) &&
-           TakeId(reader, body.intact_last) && TakeFlag(reader, body.doubtful);
+           TakeId(reader, body.intact_last) && TakeFlag(reader, body.doubtful) &&
+           (version < kFirstVersionWithVoters || TakeList(reader, body.voters, 8, TakeMember));
   }
   bool operator()(raft::AppendEntries& body) const {
     return TakeId(reader, body.previous) && Take(reader, body.commit_index) &&
@@ -246,22 +252,22 @@ bool EmplaceBody(size_t place, raft::MessageBody& body) {
 
 }  // namespace
 
-void EncodeMessage(const raft::Message& message, std::string& out) {
+void EncodeMessage(const raft::Message& message, uint32_t version, std::string& out) {
   Put(out, message.from);
   Put(out, message.to);
   Put(out, message.term);
   out.push_back(static_cast<char>(message.body.index()));
-  std::visit(Encoder{out}, message.body);
+  std::visit(Encoder{out, version}, message.body);
 }
 
-bool DecodeMessage(std::string_view bytes, raft::Message& message) {
+bool DecodeMessage(std::string_view bytes, uint32_t version, raft::Message& message) {
   ByteReader reader(bytes);
   uint8_t place = 0;
   if (!Take(reader, message.from) || !Take(reader, message.to) || !Take(reader, message.term) ||
       !TakeByte(reader, place) || !EmplaceBody(place, message.body)) {
     return false;
   }
-  return std::visit(Decoder{reader}, message.body) && reader.empty();
+  return std::visit(Decoder{reader, version}, message.body) && reader.empty();
 }
 
 }  // namespace pintle::server::replica

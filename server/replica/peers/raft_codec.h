@@ -7,6 +7,7 @@
 // cannot have made.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -14,7 +15,8 @@
 
 namespace pintle::server::replica {
 
-void EncodeMessage(const raft::Message& message, std::string& out);
-bool DecodeMessage(std::string_view bytes, raft::Message& message);
+// `version` is the peer protocol of the connection. Version 1 leaves out a vote response's voters.
+void EncodeMessage(const raft::Message& message, uint32_t version, std::string& out);
+bool DecodeMessage(std::string_view bytes, uint32_t version, raft::Message& message);
 
 }  // namespace pintle::server::replica
