@@ -61,6 +61,8 @@ ProposeResult Leader::Propose(Core& core, Payload payload) {
   const size_t bytes = (payload ? payload->size() : 0) + Entry::kOverheadBytes;
   // What is appended now might be replaced by the successor (thesis §3.10).
   if (transfer_) return {ProposeOutcome::kNoLeader, {}};
+  // A member that loses its acknowledgment asks only voters what they hold (vote_floor.h).
+  if (!core.quorum.Contains(core.id())) return {ProposeOutcome::kNoLeader, {}};
   const size_t waiting = uncommitted_.bytes();
   if (waiting > 0 && waiting + bytes > core.config.max_uncommitted_bytes) {
     return {ProposeOutcome::kTooMany, {}};
