@@ -256,6 +256,18 @@ TEST_F(IntegrityTest, LeveldbStoresAloneDoNotOutvoteItsContent) {
   EXPECT_EQ(distrusted_, "the store content at entry 20 does not match the other members");
 }
 
+TEST_F(IntegrityTest, ALeveldbStoreThatDiffersRaisesNoAlarmWhileTheThirdIsDown) {
+  integrity_.Reached(ContentAt(10, 7));
+  others_ = {{.from = kTwo, .checkpoints = {ContentAt(10, 8)}, .from_leveldb = true}};
+  Pass(2 * HashVotes::kMostLooks);
+  EXPECT_EQ(distrusted_, "");
+  EXPECT_TRUE(alarms_.empty());
+  integrity_.Reached(ContentAt(20, 7));
+  others_ = {{.from = kTwo, .checkpoints = {ContentAt(20, 8)}}};
+  Pass(2 * HashVotes::kMostLooks);
+  EXPECT_FALSE(alarms_.empty());
+}
+
 TEST_F(IntegrityTest, LeveldbStoresDoOutvoteItsChain) {
   integrity_.Reached(HashAt(1024, 7));
   const std::vector<Checkpoint> theirs{ContentAt(10, 8), HashAt(1024, 8)};

@@ -82,7 +82,11 @@ HashVotes::Outcome HashVotes::Judge(const Checkpoint& own, int& looks,
   const bool differ = counts.size() > 1 || (counts.size() == 1 && !counts.contains(own.hash));
   if (!differ) return Outcome::kOpen;
   if (!is_awaited) looks = std::min(looks + 1, kMostLooks + 1);
-  return reported == voters.size() || looks > kMostLooks ? Outcome::kSplit : Outcome::kOpen;
+  if (reported < voters.size() && looks <= kMostLooks) return Outcome::kOpen;
+  const bool only_leveldb_differs = std::ranges::none_of(counts, [&](const auto& count) {
+    return count.first != own.hash && not_only_leveldb.contains(count.first);
+  });
+  return only_leveldb_differs ? Outcome::kOutvotedByLeveldb : Outcome::kSplit;
 }
 
 }  // namespace pintle::server::replica

@@ -4,7 +4,7 @@
 // hash is odd. Without a majority no member is odd; if there can be none (all have reported), or
 // has been none for long, that is a split.
 //
-// LevelDB stores alone cannot make a member odd by their content hashes: they may all hold a
+// LevelDB stores alone cause neither of the two by their content hashes: they may all hold a
 // compacted record that came back, and that this member has removed.
 //
 // The two kinds are kept apart. A content hash arrives long after its entry, when the chain may
