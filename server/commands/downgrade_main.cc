@@ -45,8 +45,8 @@ backup::StoppableProgress DowngradeProgress() {
 
 // nullopt: no member has used the directory.
 absl::StatusOr<std::optional<struct stat>> StatIdentity(const std::string& data_dir) {
-  for (const char* name : {"/member/identity", "/member/identity.copy"}) {
-    const std::string path = data_dir + name;
+  for (const char* name : storage::kIdentityCopies) {
+    const std::string path = data_dir + "/member" + name;
     struct stat info {};
     if (stat(path.c_str(), &info) == 0) return std::optional(info);
     if (errno != ENOENT) return absl::ErrnoToStatus(errno, path);
@@ -75,6 +75,12 @@ absl::Status ConvertBack(const std::string& data_dir) {
                           "backup with the older release.");
 }
 
+absl::Status RemoveFormatGuard(const std::string& directory) {
+  const std::string guard = directory + "/" + storage::kFormatGuard;
+  if (unlink(guard.c_str()) != 0 && errno != ENOENT) return absl::ErrnoToStatus(errno, guard);
+  return absl::OkStatus();
+}
+
 absl::Status RunDowngrade(const std::string& given_dir, const OperatorOptions& options) {
   Config config;
   config.data_dir = given_dir;
@@ -89,7 +95,9 @@ absl::Status RunDowngrade(const std::string& given_dir, const OperatorOptions& o
   PINTLE_ASSIGN_OR_RETURN(const std::optional<struct stat> identity, StatIdentity(own_dir));
   if (!identity) {
     // A configured member may never have started; a path on the command line may be mistyped.
-    if (!given_dir.empty()) return absl::NotFoundError("found no member's data in " + given_dir);
+    if (!given_dir.empty() && access((given_dir + "/" + storage::kFormatGuard).c_str(), F_OK) != 0)
+      return absl::NotFoundError("found no member's data in " + given_dir);
+    PINTLE_RETURN_IF_ERROR(RemoveFormatGuard(config.data_dir));  // of one that never joined
     std::cout << own_dir << " holds no member's data; nothing to do.\n";
     return absl::OkStatus();
   }
@@ -97,8 +105,7 @@ absl::Status RunDowngrade(const std::string& given_dir, const OperatorOptions& o
   const bool is_migrated = operations::OwnDataDir(config) != config.data_dir;
   PINTLE_ASSIGN_OR_RETURN(const std::string path, BecomeOwner(*identity, own_dir));
   PINTLE_RETURN_IF_ERROR(ConvertBack(path));
-  const std::string guard = path + (is_migrated ? "/../" : "/") + storage::kFormatGuard;
-  if (unlink(guard.c_str()) != 0 && errno != ENOENT) return absl::ErrnoToStatus(errno, guard);
+  PINTLE_RETURN_IF_ERROR(RemoveFormatGuard(is_migrated ? path + "/.." : path));
   std::cout << "Release 1.0.0 can open " << config.data_dir << ".\n";
   return absl::OkStatus();
 }

@@ -17,8 +17,6 @@
 namespace pintle::server::storage {
 namespace {
 
-constexpr const char* kIdentityCopies[] = {"/identity", "/identity.copy"};
-
 std::string FirstLinesOf(DataDirFormat format) {
   return absl::StrCat("pintle data-dir\nformat ", static_cast<int>(format), "\n");
 }

@@ -116,6 +116,9 @@ class DataDir {
   uint64_t store_ = 1;
 };
 
+// Below member/.
+inline constexpr const char* kIdentityCopies[] = {"/identity", "/identity.copy"};
+
 // What the identity file says; for `pintle inspect`. DATA_LOSS when it is not what was written.
 struct DataDirIdentity {
   uint64_t cluster_id = 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string_view>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -35,6 +36,16 @@ bool IsUnusedDatabase(storage::FileSystem& files, const std::string& path) {
   return snapshot.ok() && (*snapshot)->database().ForEach(backup::kKeyBucket, stop).ok();
 }
 
+std::vector<absl::StatusOr<storage::DataDirIdentity>> ReadableIdentities(
+    storage::FileSystem& files, const std::string& data_dir) {
+  std::vector<absl::StatusOr<storage::DataDirIdentity>> identities;
+  for (const char* name : storage::kIdentityCopies) {
+    const absl::StatusOr<std::string> text = files.ReadWhole(data_dir + "/member" + name);
+    if (text.ok()) identities.push_back(storage::ParseIdentity(*text));
+  }
+  return identities;
+}
+
 }  // namespace
 
 Place Beside(const Place& etcd) {
@@ -58,20 +69,15 @@ Found Look(storage::FileSystem& files, const Place& etcd) {
 
 std::optional<storage::DataDirIdentity> IdentityIn(storage::FileSystem& files,
                                                    const std::string& data_dir) {
-  for (const char* name : {"/member/identity", "/member/identity.copy"}) {
-    const absl::StatusOr<std::string> text = files.ReadWhole(data_dir + name);
-    if (!text.ok()) continue;
-    const absl::StatusOr<storage::DataDirIdentity> identity = storage::ParseIdentity(*text);
+  for (const auto& identity : ReadableIdentities(files, data_dir)) {
     if (identity.ok()) return *identity;
   }
   return std::nullopt;
 }
 
 absl::Status CheckFormat(storage::FileSystem& files, const std::string& data_dir) {
-  for (const char* name : {"/member/identity", "/member/identity.copy"}) {
-    const absl::StatusOr<std::string> text = files.ReadWhole(data_dir + name);
-    if (!text.ok()) continue;
-    const absl::Status status = storage::ParseIdentity(*text).status();
+  for (const auto& identity : ReadableIdentities(files, data_dir)) {
+    const absl::Status& status = identity.status();
     if (!absl::IsFailedPrecondition(status)) continue;
     return absl::FailedPreconditionError(
         absl::StrFormat("%s: %s/member. Run `pintle downgrade` of the release that wrote it",

@@ -215,6 +215,14 @@ class DataTest(unittest.TestCase):
             with open(path, "r+b") as file:
                 file.write(b"garbage")
 
+    def test_downgrade_of_a_member_that_never_joined(self) -> None:
+        with tempfile.TemporaryDirectory() as data_dir:
+            self.assertIn("found no member's data", downgrade(data_dir).stderr)
+            with open(data_dir + "/format-3", "w", encoding="ascii"):
+                pass
+            self.assertEqual(downgrade(data_dir).returncode, 0)
+            self.assertEqual(os.listdir(data_dir), [])
+
     def test_a_corrupt_store_is_rebuilt_from_peers(self) -> None:
         folder, told = self.unpack("9b2948c", "three")
         cluster = self.cluster(folder, 3)
