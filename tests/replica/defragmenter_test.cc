@@ -55,13 +55,13 @@ class DefragmenterTest : public storage::SegmentTest {
   std::optional<absl::Status> response_;
 };
 
-TEST_F(DefragmenterTest, IsDueAtHalfOfTheLiveDataOrOnAFullDisk) {
-  Compact(20);
+TEST_F(DefragmenterTest, IsDueAtTwoThirdsOfTheLiveDataOrOnAFullDisk) {
+  Compact(36);
   EXPECT_EQ(Run(), Progress::kWait);
   EXPECT_FALSE(defragmenter_.wants_step());
-  Compact(30);
+  Compact(12);
   EXPECT_EQ(Run(), Progress::kDone);
-  EXPECT_LE(garbage_bytes(), batches_.live_bytes() / 4);
+  EXPECT_LE(garbage_bytes(), batches_.live_bytes() / 2);
   EXPECT_FALSE(defragmenter_.wants_step());
   counters_.disk_full = true;
   EXPECT_TRUE(defragmenter_.wants_step());
@@ -98,7 +98,7 @@ TEST_F(DefragmenterTest, ARequestWaitsForItsCompaction) {
 }
 
 TEST_F(DefragmenterTest, ARequestMakesAnAutomaticPassThorough) {
-  Compact(40);
+  Compact(45);
   ASSERT_EQ(Step(), Progress::kMore);
   Request();
   EXPECT_EQ(Run(), Progress::kDone);

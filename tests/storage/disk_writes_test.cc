@@ -54,7 +54,7 @@ TEST_F(DiskWritesTest, APassLeavesLittleGarbageAndFewFiles) {
     ASSERT_TRUE(Apply(batches_.Compaction(batches_.Below(30))).ok());
     ASSERT_TRUE(RunPass(/*thorough=*/false).ok());
     const uint64_t live = batches_.live_bytes();
-    ASSERT_LE(store_->usage().segments.garbage_bytes, live / 4);
+    ASSERT_LE(store_->usage().segments.garbage_bytes, live / 2);
     ASSERT_LE(SegmentPaths().size(), 3 * live / kSegmentBytes + 8);
   }
   EXPECT_TRUE(EqualsModel());

@@ -58,7 +58,7 @@ void Defragmenter::Close() {
 
 bool Defragmenter::IsDue() const {
   const storage::SegmentUsage& segments = usage_.segments;
-  const uint64_t tolerated = counters_.disk_full ? 0 : segments.live_bytes / 2;
+  const uint64_t tolerated = counters_.disk_full ? 0 : segments.live_bytes / 3 * 2;
   if (segments.garbage_bytes < std::max(min_garbage_bytes_, tolerated) && !segments.too_many_files)
     return false;
   return segments.garbage_bytes > garbage_at_failure_ || clock_.Now() >= retry_at_;

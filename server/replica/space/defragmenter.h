@@ -1,10 +1,10 @@
 // Defragmenter: returns the space of dead records to the file system by rewriting the store's
 // segments (storage/store/rewritable.h, docs/decisions/0025-disk-writes.md).
 //
-// A pass begins when the garbage reaches half of the live data, or small files pile up; sooner when
-// the disk is full; and on request. It takes a fifth of the store thread's time, and all of its
-// idle time if the disk is full or a request waits. Once garbage outgrows that pace, each byte that
-// is flushed must be paid for with two that are freed, which slows the writers down.
+// A pass begins when the garbage reaches two thirds of the live data, or small files pile up;
+// sooner when the disk is full; and on request. It takes a fifth of the store thread's time, and
+// all of its idle time if the disk is full or a request waits. Once garbage outgrows that pace,
+// each byte that is flushed must be paid for with two that are freed, which slows the writers down.
 //
 //   Request ─▶ Admit, once its compaction has finished ─▶ Step … ─▶ Finish
 //

@@ -30,8 +30,8 @@ struct SpaceUsage {
 
 // A sequence of rewrites, the most rewarding first. Each takes a few megabytes.
 struct RewritePass {
-  // Rewrites every segment that has garbage. Otherwise the pass ends once the garbage is a quarter
-  // of the live data, and no segment is mostly garbage.
+  // Rewrites every segment that has garbage. Otherwise the pass ends once the garbage is half of
+  // the live data, and no segment is mostly garbage.
   bool thorough = false;
 
   // Set by a RewriteNext that returns false: segments are left until a reader has released them.

@@ -100,7 +100,7 @@ std::span<const Segment> PlanRewrite(const Segments& segments, uint64_t segment_
   }
   const std::optional<size_t> best = MostGarbage(segments, pass, may_rewrite);
   if (best &&
-      (pass.thorough || IsMostlyGarbage(segments[*best]) || garbage_bytes > usage.live_bytes / 4)) {
+      (pass.thorough || IsMostlyGarbage(segments[*best]) || garbage_bytes > usage.live_bytes / 2)) {
     return pass.merges ? WithNeighbours(segments, *best, *best + 1, segment_bytes, may_rewrite)
                        : std::span(segments).subspan(*best, 1);
   }
