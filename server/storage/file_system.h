@@ -47,9 +47,9 @@ class File {
   virtual absl::Status Truncate(uint64_t size) = 0;
   // The file's bytes and size are on the disk when this returns OK. Its name is not: SyncFolder.
   virtual absl::Status Sync() = 0;
-  // Has the system write these bytes now, and waits for it: a large file whose parts are written
-  // out as they come never makes others wait for one large Sync. Promises nothing, but counts as a
-  // Sync when it fails.
+  // Waits until the bytes before `offset` are written, and has the system start on these: a large
+  // file whose parts are written out as they come never makes others wait for one large Sync.
+  // Promises nothing, but counts as a Sync when it fails.
   virtual absl::Status WriteOut(uint64_t /*offset*/, uint64_t /*size*/) { return absl::OkStatus(); }
 };
 

@@ -147,8 +147,10 @@ class PosixFile final : public File {
     if (syncs_ == Syncs::kNever) return absl::OkStatus();
     constexpr unsigned kAndWait =
         SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
-    const int done = sync_file_range(fd_.get(), static_cast<off64_t>(offset),
-                                     static_cast<off64_t>(size), kAndWait);
+    const auto begin = static_cast<off64_t>(offset);
+    int done = begin == 0 ? 0 : sync_file_range(fd_.get(), 0, begin, kAndWait);
+    if (done == 0)
+      done = sync_file_range(fd_.get(), begin, static_cast<off64_t>(size), SYNC_FILE_RANGE_WRITE);
     // Some file systems do not know it; their Sync does it all.
     if (done != 0 && errno != ENOSYS && errno != EINVAL && errno != ESPIPE) {
       return FromErrno("sync_file_range", path_);
