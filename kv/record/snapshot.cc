@@ -186,7 +186,7 @@ absl::Status SnapshotReader::TakeChunk(std::string_view body) {
   }
   if (body.empty()) return Fail("empty chunk");
   base::FaultPoint("kv.snapshot_before_chunk");
-  PINTLE_RETURN_IF_ERROR(target_.Apply(batch));
+  PINTLE_RETURN_IF_ERROR(apply_(std::move(batch)));
   base::FaultPoint("kv.snapshot_after_chunk");
   return absl::OkStatus();
 }
@@ -215,7 +215,7 @@ absl::Status SnapshotReader::Finish() {
   BackendBatch position;
   position.sequence = head_.sequence;
   position.Put(StateKey(), state_);
-  PINTLE_RETURN_IF_ERROR(target_.Apply(position));
+  PINTLE_RETURN_IF_ERROR(apply_(std::move(position)));
   base::FaultPoint("kv.snapshot_verified");
   return absl::OkStatus();
 }

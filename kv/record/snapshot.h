@@ -10,9 +10,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -67,7 +69,10 @@ class SnapshotWriter {
 class SnapshotReader {
  public:
   // `target`: new and empty. It is a store only once Finish() has said so.
-  explicit SnapshotReader(Backend& target) : target_(target) {}
+  using Apply = std::function<absl::Status(BackendBatch)>;
+  explicit SnapshotReader(Apply apply) : apply_(std::move(apply)) {}
+  explicit SnapshotReader(Backend& target)
+      : SnapshotReader([&target](const BackendBatch& batch) { return target.Apply(batch); }) {}
 
   // The next bytes of the stream, cut anywhere. After an error nothing more is taken.
   absl::Status Feed(std::string_view bytes);
@@ -85,7 +90,7 @@ class SnapshotReader {
   absl::Status TakeTrailer(std::string_view body);
   absl::Status Fail(std::string_view what);
 
-  Backend& target_;
+  const Apply apply_;
   std::string buffer_;  // of parts that are not whole yet
   SnapshotHead head_;
   bool has_head_ = false;

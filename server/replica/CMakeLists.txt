@@ -63,6 +63,7 @@ pintle_sources(pintle_member
     requests/member_change_router.cc
     requests/peer_dispatcher.cc
     requests/request_intake.cc
+    snapshots/background_writer.cc
     snapshots/snapshot_receiver.cc
     snapshots/snapshot_sender.cc
     snapshots/snapshot_worker.cc

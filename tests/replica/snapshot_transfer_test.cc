@@ -124,6 +124,13 @@ TEST_F(TransferTest, TheFollowerHasTheVerySameStore) {
   ExpectCounts(1, 0, 1, 0);
 }
 
+TEST_F(TransferTest, AStoreThatIsWrittenInTheBackgroundIsTheSameToo) {
+  receiver_.WriteInBackground();
+  sender_.Begin(kFollower, frozen_, 1);
+  DeliverAll();
+  ExpectInstalled();
+}
+
 class DamagedContent final : public kv::BackendReader {
  public:
   absl::StatusOr<std::string> Get(std::string_view) const override {

@@ -65,6 +65,7 @@ void RunWriter(Writer& writer) {
 void ReplicaLoop::Start() {
   next_tick_ = Steady::now() + tick_;
   member_.apply_worker().SetQuickHere(true);
+  member_.snapshots().WriteInBackground();
   member_.driver().events().SetWake([this] {
     if (!loop_.OnThread()) loop_.Post([] {});  // the turn follows
   });

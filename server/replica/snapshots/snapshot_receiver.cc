@@ -33,7 +33,12 @@ absl::Status SnapshotReceiver::Begin(raft::MemberId from, uint64_t id) {
   if (from != raft::kNoMember) counters_.snapshots_received.Begun(from.value(), clock_.Now());
   base::FaultPoint("snapshot.receive_begun");
   PINTLE_ASSIGN_OR_RETURN(transfer_->backend, output_.OpenNewStore());
-  transfer_->reader = std::make_unique<kv::SnapshotReader>(*transfer_->backend);
+  if (in_background_) transfer_->writer = std::make_unique<BackgroundWriter>(*transfer_->backend);
+  transfer_->reader =
+      std::make_unique<kv::SnapshotReader>([&transfer = *transfer_](kv::BackendBatch batch) {
+        return transfer.writer != nullptr ? transfer.writer->Add(std::move(batch))
+                                          : transfer.backend->Apply(batch);
+      });
   return absl::OkStatus();
 }
 
@@ -53,6 +58,7 @@ absl::Status SnapshotReceiver::Complete(const raft::SnapshotMeta& meta) {
       head.term != meta.last_entry.term.value()) {
     return absl::DataLossError("the snapshot does not match its announced metadata");
   }
+  if (transfer_->writer != nullptr) PINTLE_RETURN_IF_ERROR(transfer_->writer->Finish());
   transfer_->reader.reset();
   base::FaultPoint("snapshot.before_flush");
   const absl::Time begun = clock_.Now();

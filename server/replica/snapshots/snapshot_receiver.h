@@ -20,6 +20,7 @@
 #include "raft/types.h"
 #include "server/replica/clock.h"
 #include "server/replica/counters.h"
+#include "server/replica/snapshots/background_writer.h"
 
 namespace pintle::server::replica {
 
@@ -48,6 +49,9 @@ class SnapshotReceiver {
   SnapshotReceiver(Output& output, const Clock& clock, MemberCounters& counters)
       : output_(output), clock_(clock), counters_(counters) {}
 
+  // From now on, another thread writes the new store. The simulator has none.
+  void WriteInBackground() { in_background_ = true; }
+
   void Take(raft::MemberId from, const raft::InstallSnapshot& piece);
   // An empty store is to take the place of the one that counts, whatever that holds. Nothing
   // happens while another store is being installed.
@@ -62,7 +66,8 @@ class SnapshotReceiver {
     raft::MemberId from;
     uint64_t id = 0;
     std::unique_ptr<kv::Backend> backend;
-    std::unique_ptr<kv::SnapshotReader> reader;  // into *backend
+    std::unique_ptr<BackgroundWriter> writer;    // into *backend; or null
+    std::unique_ptr<kv::SnapshotReader> reader;  // into *writer, or else *backend
     uint64_t next_offset = 0;
     uint32_t silent_ticks = 0;
     bool installing = false;
@@ -76,6 +81,7 @@ class SnapshotReceiver {
   Output& output_;
   const Clock& clock_;
   MemberCounters& counters_;
+  bool in_background_ = false;
   std::unique_ptr<Transfer> transfer_;
 };
 

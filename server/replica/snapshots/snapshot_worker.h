@@ -73,6 +73,9 @@ class SnapshotWorker final : private SnapshotSender::Output, private SnapshotRec
   // Does what is queued. False: there was nothing.
   bool Step();
 
+  // Before the snapshot thread starts.
+  void WriteInBackground() { receiver_.WriteInBackground(); }
+
  private:
   void Handle(Event& event);
   void Take(const raft::Message& message);
