@@ -47,7 +47,7 @@ class File {
   virtual absl::Status Truncate(uint64_t size) = 0;
   // The file's bytes and size are on the disk when this returns OK. Its name is not: SyncFolder.
   virtual absl::Status Sync() = 0;
-  // Waits until the bytes before `offset` are written, and has the system start on these: a large
+  // Waits for the writes under way before `offset`, and has the system start on these: a large
   // file whose parts are written out as they come never makes others wait for one large Sync.
   // Promises nothing, but counts as a Sync when it fails.
   virtual absl::Status WriteOut(uint64_t /*offset*/, uint64_t /*size*/) { return absl::OkStatus(); }

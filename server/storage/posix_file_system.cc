@@ -145,10 +145,8 @@ class PosixFile final : public File {
 
   absl::Status WriteOut(uint64_t offset, uint64_t size) override {
     if (syncs_ == Syncs::kNever) return absl::OkStatus();
-    constexpr unsigned kAndWait =
-        SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
     const auto begin = static_cast<off64_t>(offset);
-    int done = begin == 0 ? 0 : sync_file_range(fd_.get(), 0, begin, kAndWait);
+    int done = begin == 0 ? 0 : sync_file_range(fd_.get(), 0, begin, SYNC_FILE_RANGE_WAIT_BEFORE);
     if (done == 0)
       done = sync_file_range(fd_.get(), begin, static_cast<off64_t>(size), SYNC_FILE_RANGE_WRITE);
     // Some file systems do not know it; their Sync does it all.
