@@ -68,8 +68,8 @@ class SnapshotWriter {
 
 class SnapshotReader {
  public:
-  // `target`: new and empty. It is a store only once Finish() has said so.
   using Apply = std::function<absl::Status(BackendBatch)>;
+  // The backend that gets the batches is new and empty. It is a store only once Finish() says so.
   explicit SnapshotReader(Apply apply) : apply_(std::move(apply)) {}
   explicit SnapshotReader(Backend& target)
       : SnapshotReader([&target](const BackendBatch& batch) { return target.Apply(batch); }) {}

@@ -17,6 +17,7 @@
 #include "server/commands/terminal_progress.h"
 #include "server/conversion/conversion.h"
 #include "server/operations/data_files.h"
+#include "server/operations/plan.h"
 #include "server/storage/disk_reserve.h"
 #include "server/storage/set_aside.h"
 
@@ -77,6 +78,9 @@ absl::Status ConvertBack(const std::string& data_dir) {
 
 absl::Status RemoveFormatGuard(const std::string& directory) {
   const std::string guard = directory + "/" + storage::kFormatGuard;
+  const auto lock = storage::MakePosixFileSystem()->LockUnchanged(guard);
+  if (absl::IsFailedPrecondition(lock.status()))
+    return operations::Obstacle("a member is running in " + directory, "Stop it first.");
   if (unlink(guard.c_str()) != 0 && errno != ENOENT) return absl::ErrnoToStatus(errno, guard);
   return absl::OkStatus();
 }
@@ -98,7 +102,7 @@ absl::Status RunDowngrade(const std::string& given_dir, const OperatorOptions& o
     if (!given_dir.empty() && access((given_dir + "/" + storage::kFormatGuard).c_str(), F_OK) != 0)
       return absl::NotFoundError("found no member's data in " + given_dir);
     PINTLE_RETURN_IF_ERROR(RemoveFormatGuard(config.data_dir));  // of one that never joined
-    std::cout << own_dir << " holds no member's data; nothing to do.\n";
+    std::cout << own_dir << " holds no member's data; nothing to convert.\n";
     return absl::OkStatus();
   }
   PINTLE_RETURN_IF_ERROR(operations::CheckStopped(config));

@@ -12,6 +12,8 @@
 #include "server/keyring/member_addresses.h"
 #include "server/operations/data_files.h"
 #include "server/operations/procedures.h"
+#include "server/storage/file_system.h"
+#include "server/storage/set_aside.h"
 
 namespace pintle::server::commands {
 namespace {
@@ -94,7 +96,11 @@ int MemberMain(int argc, char** argv, const std::function<int(const Config&)>& s
   };
   if (is(1, "run") && !is(2, "--help") && !is(2, "-h")) {
     const absl::StatusOr<Config> config = PrepareUnattendedStart({argv + 2, argv + argc});
-    return config.ok() ? serve(*config) : Finish(config.status());
+    if (!config.ok()) return Finish(config.status());
+    // For `pintle downgrade`: a member that waits to join has no other lock yet.
+    const auto lock =
+        storage::MakePosixFileSystem()->Lock(config->data_dir + "/" + storage::kFormatGuard);
+    return serve(*config);
   }
   CLI::App app(kAboutMember, "pintle member");
   app.require_subcommand(1);

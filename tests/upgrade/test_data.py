@@ -2,6 +2,7 @@
 """Data-dirs that released versions have left (data/<commit>, by make_data) open with this one: every answer is the one that was
 written down then, again after a restart, by when this version has written the files; and they can be written to."""
 
+import fcntl
 import glob
 import json
 import lzma
@@ -218,8 +219,9 @@ class DataTest(unittest.TestCase):
     def test_downgrade_of_a_member_that_never_joined(self) -> None:
         with tempfile.TemporaryDirectory() as data_dir:
             self.assertIn("found no member's data", downgrade(data_dir).stderr)
-            with open(data_dir + "/format-3", "w", encoding="ascii"):
-                pass
+            with open(data_dir + "/format-3", "w", encoding="ascii") as guard:
+                fcntl.flock(guard, fcntl.LOCK_EX)  # as `pintle member run` does
+                self.assertIn("a member is running", downgrade(data_dir).stderr)
             self.assertEqual(downgrade(data_dir).returncode, 0)
             self.assertEqual(os.listdir(data_dir), [])
 
