@@ -124,8 +124,14 @@ bool FaultAtlas::KeepLogDamage(SimMember& member, bool may_lose) {
   return true;
 }
 
-bool FaultAtlas::DamageStore(SimMember& member, DiskDamage damage) {
+// A member that is alone now may have lost the start of its log while it was not.
+bool FaultAtlas::MayDamageStore(SimMember& member) const {
   if (!MayLose(member) || SomebodyHoldsAChangedValue()) return false;
+  return !doors_.was_alone(member) || member.LogOnDisk().base.index == raft::Index{0};
+}
+
+bool FaultAtlas::DamageStore(SimMember& member, DiskDamage damage) {
+  if (!MayDamageStore(member)) return false;
   const bool alone = doors_.was_alone(member);
   const bool also_log = !alone && random_.Below(4) == 0;
   return member.disk().Damage(damage, kStore, also_log ? kLog : kStore) &&
@@ -140,7 +146,7 @@ void FaultAtlas::ChangeValue(SimMember& member) {
 }
 
 void FaultAtlas::Rot(SimMember& member) {
-  if (!member.up() || !MayLose(member) || SomebodyHoldsAChangedValue()) return;
+  if (!member.up() || !MayDamageStore(member)) return;
   const DiskDamage damage =
       random_.Below(2) == 0 ? DiskDamage::kFlippedBit : DiskDamage::kUnreadableSector;
   if (member.disk().Damage(damage, ".ldb"))

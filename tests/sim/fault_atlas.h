@@ -92,6 +92,7 @@ class FaultAtlas {
   void DamageSomething(SimMember& member, DiskDamage damage);
   bool DamageLog(SimMember& member, DiskDamage damage);
   bool KeepLogDamage(SimMember& member, bool may_lose);
+  bool MayDamageStore(SimMember& member) const;
   bool DamageStore(SimMember& member, DiskDamage damage);
 
   const Settings& settings_;
