@@ -163,6 +163,7 @@ SimMember::Hooks Simulation::MemberHooks() {
             if (!member.wiped()) Check(raft_checks_.Booted(member));
             watchers_->Booted(member);
             freshness_->Booted(member);
+            EndIfSnapshotCarriedChangedValue(member);  // it may have crashed right after installing
             store_checks_.CheckStore(member, "after its start");
           },
       .stopping = [this](SimMember& member) { store_checks_.Stopping(member); },
