@@ -146,7 +146,10 @@ class OneMemberTest(SpaceTest):
         backups = []
         for _ in range(8):
             self.write(0, 32)
-            backups.append(self.stalled_backup())
+            try:
+                backups.append(self.stalled_backup())
+            except urllib.error.HTTPError as ended:  # on a short disk, that can precede the first chunk
+                self.assertIn(b"kept too much disk space in use", ended.read())
             self.delete_and_compact()
         self.assertIn(b"kept too much disk space in use", backups[0].read())
         self.assertNotIn("alarm raised", self.log(0))
