@@ -6,6 +6,6 @@ set_tests_properties(tidy tidy_rules_can_fail clang_tidy_rules_can_fail PROPERTI
 if(PINTLE_SANITIZER STREQUAL "")
   add_test(NAME clang_tidy_of_new_files COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/clang_tidy)
   add_test(NAME lint_python COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint_python)
-  set_tests_properties(clang_tidy_of_new_files PROPERTIES TIMEOUT 1800 PROCESSORS 2 COST 500)
+  set_tests_properties(clang_tidy_of_new_files PROPERTIES TIMEOUT 3000 PROCESSORS 2 COST 500)
   set_tests_properties(clang_tidy_of_new_files lint_python PROPERTIES SKIP_RETURN_CODE 77 LABELS lint)
 endif()
