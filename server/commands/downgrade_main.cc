@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <iostream>
@@ -76,13 +77,10 @@ absl::Status ConvertBack(const std::string& data_dir) {
                           "backup with the older release.");
 }
 
-absl::Status RemoveFormatGuard(const std::string& directory) {
-  const std::string guard = directory + "/" + storage::kFormatGuard;
-  const auto lock = storage::MakePosixFileSystem()->LockUnchanged(guard);
-  if (absl::IsFailedPrecondition(lock.status()))
-    return operations::Obstacle("a member is running in " + directory, "Stop it first.");
-  if (unlink(guard.c_str()) != 0 && errno != ENOENT) return absl::ErrnoToStatus(errno, guard);
-  return absl::OkStatus();
+// As a member leaves it that has never joined, also after an earlier downgrade.
+bool IsUnusedDataDir(const std::string& directory) {
+  const auto names = storage::MakePosixFileSystem()->List(directory);
+  return names.ok() && std::ranges::all_of(*names, storage::IsIgnoredEntry);
 }
 
 absl::Status RunDowngrade(const std::string& given_dir, const OperatorOptions& options) {
@@ -99,9 +97,9 @@ absl::Status RunDowngrade(const std::string& given_dir, const OperatorOptions& o
   PINTLE_ASSIGN_OR_RETURN(const std::optional<struct stat> identity, StatIdentity(own_dir));
   if (!identity) {
     // A configured member may never have started; a path on the command line may be mistyped.
-    if (!given_dir.empty() && access((given_dir + "/" + storage::kFormatGuard).c_str(), F_OK) != 0)
+    if (!given_dir.empty() && !IsUnusedDataDir(given_dir))
       return absl::NotFoundError("found no member's data in " + given_dir);
-    PINTLE_RETURN_IF_ERROR(RemoveFormatGuard(config.data_dir));  // of one that never joined
+    PINTLE_RETURN_IF_ERROR(operations::RemoveFormatGuard(config.data_dir));
     std::cout << own_dir << " holds no member's data; nothing to convert.\n";
     return absl::OkStatus();
   }
@@ -109,7 +107,7 @@ absl::Status RunDowngrade(const std::string& given_dir, const OperatorOptions& o
   const bool is_migrated = operations::OwnDataDir(config) != config.data_dir;
   PINTLE_ASSIGN_OR_RETURN(const std::string path, BecomeOwner(*identity, own_dir));
   PINTLE_RETURN_IF_ERROR(ConvertBack(path));
-  PINTLE_RETURN_IF_ERROR(RemoveFormatGuard(is_migrated ? path + "/.." : path));
+  PINTLE_RETURN_IF_ERROR(operations::RemoveFormatGuard(is_migrated ? path + "/.." : path));
   std::cout << "Release 1.0.0 can open " << config.data_dir << ".\n";
   return absl::OkStatus();
 }

@@ -12,8 +12,6 @@
 #include "server/keyring/member_addresses.h"
 #include "server/operations/data_files.h"
 #include "server/operations/procedures.h"
-#include "server/storage/file_system.h"
-#include "server/storage/set_aside.h"
 
 namespace pintle::server::commands {
 namespace {
@@ -83,9 +81,7 @@ absl::StatusOr<Config> PrepareUnattendedStart(std::vector<std::string> flags) {
                                        .password = VariableOrEmpty("ETCDCTL_PASSWORD")};
   PINTLE_ASSIGN_OR_RETURN(const operations::Connector connector,
                           operations::Connector::Create(settings, client));
-  PINTLE_ASSIGN_OR_RETURN(Config config, operations::RejoinIfLost(std::move(settings), connector));
-  PINTLE_RETURN_IF_ERROR(operations::WriteFormatGuard(config));
-  return config;
+  return operations::RejoinIfLost(std::move(settings), connector);
 }
 
 }  // namespace
@@ -97,10 +93,8 @@ int MemberMain(int argc, char** argv, const std::function<int(const Config&)>& s
   if (is(1, "run") && !is(2, "--help") && !is(2, "-h")) {
     const absl::StatusOr<Config> config = PrepareUnattendedStart({argv + 2, argv + argc});
     if (!config.ok()) return Finish(config.status());
-    // For `pintle downgrade`: a member that waits to join has no other lock yet.
-    const auto lock =
-        storage::MakePosixFileSystem()->Lock(config->data_dir + "/" + storage::kFormatGuard);
-    return serve(*config);
+    const auto lock = operations::LockFormatGuard(*config);
+    return lock.ok() ? serve(*config) : Finish(lock.status());
   }
   CLI::App app(kAboutMember, "pintle member");
   app.require_subcommand(1);

@@ -119,6 +119,16 @@ absl::Status CreateDirectories(const Settings& settings) {
   return absl::OkStatus();
 }
 
+std::string FormatGuardIn(const std::string& directory) {
+  return absl::StrCat(directory, "/", storage::kFormatGuard);
+}
+
+// Words the status of a lock that another process holds.
+absl::Status AsRunningMember(const absl::Status& locked, const std::string& directory) {
+  if (!absl::IsFailedPrecondition(locked)) return locked;
+  return Obstacle("a member is running in " + directory, "Stop it first.");
+}
+
 }  // namespace
 
 std::string OwnDataDir(const Config& config) {
@@ -141,22 +151,30 @@ std::vector<std::string> NotedPeerUrls(const Config& config) {
   return urls;
 }
 
-absl::Status WriteFormatGuard(const Config& config) {
+absl::StatusOr<std::unique_ptr<storage::FileLock>> LockFormatGuard(const Config& config) {
   const auto files = storage::MakePosixFileSystem();
   PINTLE_RETURN_IF_ERROR(storage::MakeFolders(*files, config.data_dir));
-  const std::string path = absl::StrCat(config.data_dir, "/", storage::kFormatGuard);
-  if (files->Exists(path)) return absl::OkStatus();
-  PINTLE_RETURN_IF_ERROR(files->OpenForWrite(path).status());  // empty, so a full disk has room
-  return files->SyncFolder(config.data_dir);
+  const std::string path = FormatGuardIn(config.data_dir);
+  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<storage::FileLock> lock, files->Lock(path));
+  if (!files->Exists(path))  // removed between the open and the lock
+    return Obstacle("pintle downgrade is running in " + config.data_dir, "Start again after it.");
+  PINTLE_RETURN_IF_ERROR(files->SyncFolder(config.data_dir));
+  return lock;
+}
+
+absl::Status RemoveFormatGuard(const std::string& directory) {
+  const std::string guard = FormatGuardIn(directory);
+  const auto lock = storage::MakePosixFileSystem()->LockUnchanged(guard);
+  if (absl::IsNotFound(lock.status())) return absl::OkStatus();
+  PINTLE_RETURN_IF_ERROR(AsRunningMember(lock.status(), directory));
+  return unlink(guard.c_str()) == 0 ? absl::OkStatus() : absl::ErrnoToStatus(errno, guard);
 }
 
 absl::Status CheckStopped(const Config& config) {
   const auto files = storage::MakePosixFileSystem();
   const std::string lock = OwnDataDir(config) + "/member/lock";
   if (!files->Exists(lock)) return absl::OkStatus();
-  absl::Status locked = files->LockUnchanged(lock).status();
-  if (!absl::IsFailedPrecondition(locked)) return locked;
-  return Obstacle("a member is running in " + config.data_dir, "Stop it first.");
+  return AsRunningMember(files->LockUnchanged(lock).status(), config.data_dir);
 }
 
 absl::Status CheckWritable(std::string path) {
@@ -205,7 +223,8 @@ absl::Status GiveToMember(const Settings& settings) {
     std::error_code error;
     for (std::filesystem::recursive_directory_iterator entry(directory, error), end;
          !error && entry != end; entry.increment(error)) {
-      if (storage::IsIgnoredEntry(entry->path().filename().string())) {
+      const std::string name = entry->path().filename().string();
+      if (storage::IsIgnoredEntry(name) && name != storage::kFormatGuard) {
         entry.disable_recursion_pending();
       } else {
         PINTLE_RETURN_IF_ERROR(SetOwner(entry->path(), owner));

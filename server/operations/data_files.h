@@ -2,11 +2,13 @@
 // Data is never deleted: it is moved into a subdirectory, which also works on a mount point.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "server/operations/plan.h"
 #include "server/operations/settings.h"
 #include "server/storage/data_dir.h"
@@ -20,8 +22,11 @@ std::optional<storage::DataDirIdentity> IdentityOf(const Config& config);
 // Where the other members were when this one last ran.
 std::vector<std::string> NotedPeerUrls(const Config& config);
 
-// See storage::kFormatGuard.
-absl::Status WriteFormatGuard(const Config& config);
+// Creates storage::kFormatGuard. The lock keeps `pintle downgrade` from removing it under a member
+// that waits to join, which has no other lock yet.
+absl::StatusOr<std::unique_ptr<storage::FileLock>> LockFormatGuard(const Config& config);
+// `directory` is the member's --data-dir. There may be no guard.
+absl::Status RemoveFormatGuard(const std::string& directory);
 
 absl::Status CheckStopped(const Config& config);
 // Or, if it does not exist yet, the directory above it.

@@ -218,12 +218,19 @@ class DataTest(unittest.TestCase):
 
     def test_downgrade_of_a_member_that_never_joined(self) -> None:
         with tempfile.TemporaryDirectory() as data_dir:
+            self.assertIn("found no member's data", downgrade(data_dir + "/mistyped").stderr)
+            os.mkdir(data_dir + "/foreign")
             self.assertIn("found no member's data", downgrade(data_dir).stderr)
+            os.rmdir(data_dir + "/foreign")
             with open(data_dir + "/format-3", "w", encoding="ascii") as guard:
                 fcntl.flock(guard, fcntl.LOCK_EX)  # as `pintle member run` does
                 self.assertIn("a member is running", downgrade(data_dir).stderr)
-            self.assertEqual(downgrade(data_dir).returncode, 0)
-            self.assertEqual(os.listdir(data_dir), [])
+                started = subprocess.run([deploy.BINARY, "member", "run", f"--data-dir={data_dir}"], capture_output=True, text=True,
+                                         timeout=30, check=False)
+                self.assertIn("format-3 is locked", started.stderr)
+            for _ in range(2):
+                self.assertEqual(downgrade(data_dir).returncode, 0)
+                self.assertEqual(os.listdir(data_dir), [])
 
     def test_a_corrupt_store_is_rebuilt_from_peers(self) -> None:
         folder, told = self.unpack("9b2948c", "three")
