@@ -60,7 +60,8 @@ std::string EtcdWalFolder(const Place& etcd) {
 Found Look(storage::FileSystem& files, const Place& etcd) {
   const std::string member = etcd.data_dir + "/member";
   if (files.Exists(Beside(etcd).data_dir + "/member")) return Found::kTakenOver;
-  if (files.Exists(member + "/identity") || files.Exists(member + "/identity.copy"))
+  if (std::ranges::any_of(storage::kIdentityCopies,
+                          [&](const char* name) { return files.Exists(member + name); }))
     return Found::kNothingOfEtcd;
   return HasSnapDirectory(files, etcd.data_dir) || files.Exists(member + "/wal")
              ? Found::kEtcd

@@ -127,7 +127,8 @@ bool FaultAtlas::KeepLogDamage(SimMember& member, bool may_lose) {
 // A member that is alone now may have lost the start of its log while it was not.
 bool FaultAtlas::MayDamageStore(SimMember& member) const {
   if (!MayLose(member) || SomebodyHoldsAChangedValue()) return false;
-  return !doors_.was_alone(member) || member.LogOnDisk().base.index == raft::Index{0};
+  if (!doors_.was_alone(member)) return true;
+  return member.up() ? member.has_whole_log() : member.LogOnDisk().base.index == raft::Index{0};
 }
 
 bool FaultAtlas::DamageStore(SimMember& member, DiskDamage damage) {
