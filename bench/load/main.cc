@@ -92,6 +92,8 @@ absl::StatusOr<Result> Run(const Options& options) {
 }
 
 bool IsSane(const Options& options) {
+  if (options.total < 0 || (options.total > 0 && !options.trouble.empty())) return false;
+  if (options.total > 0 && options.workload == "keepalive") return false;
   if (options.workload == "keepalive" && options.leases == 0) return false;
   if (options.workload == "watch" && options.prev_kv_watch) return false;
   if (options.trouble == "catching-up" && options.fill == 0) return false;
@@ -128,6 +130,15 @@ void AddWatchAndLeaseFlags(CLI::App& app, Options& options) {
   app.add_flag("--lease-keys", options.lease_keys, "Attach one key to each lease");
 }
 
+void AddPacingFlags(CLI::App& app, Options& options) {
+  app.add_option("--total", options.total, "Measure this many requests, without a warm-up");
+  app.add_flag("--wait", options.wait, "Print \"ready\" after the setup and wait for Enter");
+  app.add_option("--rate", options.rate, "Total requests per second (default: unlimited)");
+  app.add_option_function<double>(
+      "--compact-every", [&options](double every) { options.compact_every = absl::Seconds(every); },
+      "Seconds between compactions, each to the revision of the previous one's time");
+}
+
 int Main(int argc, char** argv) {
   LetServersGoFirst();
   Options options;
@@ -150,7 +161,7 @@ int Main(int argc, char** argv) {
       ->capture_default_str();
   app.add_option("--seconds", seconds, "Measurement duration in seconds")->capture_default_str();
   app.add_option("--warmup", warmup, "Warm-up duration in seconds")->capture_default_str();
-  app.add_option("--rate", options.rate, "Total requests per second (default: unlimited)");
+  AddPacingFlags(app, options);
   app.add_option("--keys", options.keys, "Size of the key space")->capture_default_str();
   app.add_option("--fill", options.fill, "Puts before the run (range: at least one per key)");
   app.add_option("--value-bytes", options.value_bytes, "Size of each random value in bytes")
@@ -171,7 +182,8 @@ int Main(int argc, char** argv) {
     std::fprintf(
         stderr,
         "pintle-bench: a number is out of range, or the flags do not fit the workload (keepalive "
-        "needs --leases, catching-up needs --fill, watch excludes --prev-kv-watch); see --help\n");
+        "needs --leases, catching-up needs --fill, watch excludes --prev-kv-watch, "
+        "--total excludes keepalive and --while); see --help\n");
     return 2;
   }
   absl::StatusOr<std::vector<net::Endpoint>> parsed = net::ParseEndpoints(endpoints, tls);

@@ -18,17 +18,20 @@ struct Options {
   int clients = 64;     // calls in flight, one per client (watch: writers)
   int connections = 8;  // dealt to the endpoints in turn; clients are dealt to them in turn
   absl::Duration duration = absl::Seconds(10);
+  int64_t total = 0;  // above 0: so many calls are made and measured, however long that takes
+  bool wait = false;  // for a line on standard input, before the first call of the workload
   absl::Duration warmup = absl::Seconds(1);
   // Calls a second that are due, of all clients together; 0: the next when the last is answered.
   double rate = 0;
   int64_t keys = 10000;  // size of the key space
   int64_t fill = 0;      // puts made before the run, over the keys in turn
   size_t value_bytes = 256;
-  bool serializable = false;   // range
-  int64_t range_limit = 1;     // range: keys per answer (1: a point read)
-  int watchers = 1000;         // watch
-  int watch_connections = 1;   // watch: streams, one per connection
-  bool prev_kv_watch = false;  // on all keys, as kube-apiserver's watch cache has
+  bool serializable = false;     // range
+  int64_t range_limit = 1;       // range: keys per answer (1: a point read)
+  int watchers = 1000;           // watch
+  int watch_connections = 1;     // watch: streams, one per connection
+  bool prev_kv_watch = false;    // on all keys, as kube-apiserver's watch cache has
+  absl::Duration compact_every;  // to the revision of the previous time, as kube-apiserver does
   // Granted before the run, each with a key attached if wanted; keepalive renews them.
   int64_t leases = 0;
   int64_t lease_ttl_seconds = 3600;

@@ -59,6 +59,7 @@ Runner::~Runner() {
   if (trouble_ != nullptr) BlockOn(kTroubleThread, [this] { trouble_.reset(); });
   BlockOnThread([this] {
     stopping_ = true;
+    compaction_timer_.reset();
     keep_alives_.clear();
     watch_streams_.clear();
     watch_channels_.clear();
@@ -86,6 +87,12 @@ absl::Status Runner::Start() {
   if (options_.fill > 0) PINTLE_RETURN_IF_ERROR(Fill());
   if (options_.workload == "watch" || options_.prev_kv_watch) PINTLE_RETURN_IF_ERROR(OpenWatches());
   if (options_.leases > 0) PINTLE_RETURN_IF_ERROR(GrantLeases());
+  if (options_.wait) {
+    std::puts("ready");
+    std::fflush(stdout);
+    std::getchar();
+  }
+  if (options_.total > 0) return absl::OkStatus();
   BlockOnThread([this] { options_.workload == "keepalive" ? StartKeepAlives() : StartClients(); });
   absl::SleepFor(options_.warmup);
   return absl::OkStatus();
@@ -103,7 +110,11 @@ absl::StatusOr<Result> Runner::Measure() {
   const double own_before = OwnCpuSeconds();
   const absl::Time start = absl::Now();
   BlockOnThread([this] { measuring_ = true; });
-  if (trouble_ == nullptr) absl::SleepFor(options_.duration);
+  if (options_.total > 0) {
+    RunTotal();
+  } else if (trouble_ == nullptr) {
+    absl::SleepFor(options_.duration);
+  }
   while (trouble_ != nullptr && !trouble_->over() &&
          absl::Now() < start + options_.trouble_duration) {
     absl::SleepFor(kTroubleLook);
@@ -131,6 +142,16 @@ absl::StatusOr<Result> Runner::Measure() {
   PINTLE_RETURN_IF_ERROR(trouble_->status());
   result.trouble_rounds = trouble_->rounds();
   return result;
+}
+
+void Runner::RunTotal() {
+  const int64_t operations =
+      options_.total * (options_.workload == "watch" ? options_.watchers : 1);
+  BlockOnThread([this] { StartClients(); });
+  for (bool finished = false; !finished;) {
+    absl::SleepFor(kTroubleLook);
+    BlockOnThread([&] { finished = result_.operations >= operations || result_.errors > 0; });
+  }
 }
 
 absl::Status Runner::Fill() {
@@ -298,6 +319,20 @@ void Runner::StartClients() {
     if (options_.rate > 0) client.due = absl::Now() + absl::Seconds(i / options_.rate);
     IssueWhenDue(client);
   }
+  if (options_.compact_every > absl::ZeroDuration()) CompactLater();
+}
+
+void Runner::CompactLater() {
+  compaction_timer_ = threads_.executor(0).After(options_.compact_every, [this, up_to = revision_] {
+    CompactLater();
+    if (up_to == 0 || up_to == std::exchange(compacted_, up_to)) return;
+    channels_.front()->Unary("/etcdserverpb.KV/Compact", CompactMessage(up_to), kSetUpTimeout,
+                             [this](const absl::StatusOr<std::string>& reply) {
+                               if (stopping_ || reply.ok()) return;
+                               ++result_.errors;
+                               result_.first_error = reply.status().ToString();
+                             });
+  });
 }
 
 void Runner::IssueWhenDue(Client& client) {
@@ -319,8 +354,11 @@ void Runner::RecordOverdue() {
 }
 
 void Runner::Issue(Client& client) {
+  if (++issued_ > options_.total && options_.total > 0) return;
   if (options_.rate <= 0) client.due = absl::Now();
-  client.channel->Unary(client.script->path(), client.script->NextRequest(), kCallTimeout,
+  // grpc-go sends the time that remains, so its grpc-timeout header differs from call to call.
+  const absl::Duration timeout = kCallTimeout - absl::Microseconds(issued_ % 1000);
+  client.channel->Unary(client.script->path(), client.script->NextRequest(), timeout,
                         [this, &client](absl::StatusOr<std::string> reply) {
                           if (stopping_) return;
                           if (!reply.ok()) {
@@ -334,6 +372,7 @@ void Runner::Issue(Client& client) {
                             return;
                           }
                           client.script->OnReply(*reply);
+                          if (compaction_timer_ != nullptr) revision_ = HeaderRevision(*reply);
                           if (measuring_ && options_.workload != "watch") {
                             ++result_.operations;
                             RecordSince(client.due);

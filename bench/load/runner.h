@@ -63,6 +63,8 @@ class Runner {
   struct Client;
   struct KeepAlives;
 
+  void RunTotal();
+  void CompactLater();
   absl::Status Fill();
   absl::Status GrantLeases();
   // Makes `count` calls, a few at a time; `request` is given the number of the call.
@@ -94,6 +96,10 @@ class Runner {
   std::vector<std::unique_ptr<net::GrpcChannel::Stream>> watch_streams_;
   std::unique_ptr<Trouble> trouble_;       // lives on a thread of its own
   std::vector<int64_t> filled_revisions_;  // by key
+  std::unique_ptr<net::Executor::Timer> compaction_timer_;
+  int64_t revision_ = 0;  // of the last response, if there are compactions
+  int64_t compacted_ = 0;
+  int64_t issued_ = 0;
   int watches_created_ = 0;
   bool measuring_ = false;
   bool stopping_ = false;

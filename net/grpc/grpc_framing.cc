@@ -100,7 +100,9 @@ std::optional<absl::Duration> ParseGrpcTimeout(std::string_view text) {
 
 std::string FormatGrpcTimeout(absl::Duration timeout) {
   constexpr int64_t kMaxAmount = 99999999;  // eight digits
-  const int64_t milliseconds = std::max<int64_t>(absl::ToInt64Milliseconds(timeout), 1);
+  const int64_t microseconds = std::max<int64_t>(absl::ToInt64Microseconds(timeout), 1);
+  if (microseconds <= kMaxAmount) return Concat(microseconds, "u");
+  const int64_t milliseconds = absl::ToInt64Milliseconds(timeout);
   if (milliseconds <= kMaxAmount) return Concat(milliseconds, "m");
   return Concat(std::min(absl::ToInt64Seconds(timeout), kMaxAmount), "S");
 }

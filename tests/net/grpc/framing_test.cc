@@ -67,8 +67,9 @@ TEST(GrpcTimeout, ParsesEveryUnitAndRefusesTheRest) {
 }
 
 TEST(GrpcTimeout, FormatsWithinEightDigits) {
-  EXPECT_EQ(FormatGrpcTimeout(absl::Seconds(5)), "5000m");
-  EXPECT_EQ(FormatGrpcTimeout(absl::Nanoseconds(1)), "1m");
+  EXPECT_EQ(FormatGrpcTimeout(absl::Seconds(5)), "5000000u");
+  EXPECT_EQ(FormatGrpcTimeout(absl::Nanoseconds(1)), "1u");
+  EXPECT_EQ(FormatGrpcTimeout(absl::Seconds(100)), "100000m");
   EXPECT_EQ(FormatGrpcTimeout(absl::Hours(48)), "172800S");
 }
 
