@@ -7,7 +7,7 @@
 #include <string>
 
 #include "server/config/config.h"
-#include "server/replica/member_options.h"
+#include "server/replica/core/member_options.h"
 #include "server/startup/membership.h"
 
 namespace pintle::server {

@@ -12,7 +12,7 @@
 #include "base/status_macros.h"
 #include "kv/index/index_file.h"
 #include "kv/record/record.h"
-#include "server/replica/loop/index_keeper.h"
+#include "server/replica/store/index_keeper.h"
 #include "server/storage/log/log_place.h"
 #include "server/storage/set_aside.h"
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/replica/member.h"
+#include "server/replica/member/member.h"
 #include "server/takeover/etcd_entry.h"
 #include "server/takeover/etcd_wal.h"
 

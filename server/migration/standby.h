@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "server/migration/control_socket.h"
-#include "server/replica/member.h"
+#include "server/replica/member/member.h"
 #include "server/storage/data_dir.h"
 #include "server/takeover/etcd_entry.h"
 #include "server/takeover/etcd_wal.h"

@@ -1,12 +1,20 @@
 pintle_sources(pintle_member
   SOURCES
     apply/applier.cc
-    apply/apply_worker.cc
-    apply/auth_codec.cc
-    apply/command_codec.cc
-    apply/downgrade_codec.cc
-    apply/proposal_codec.cc
     apply/simple_tokens.cc
+    apply/store_installer.cc
+    cluster/cluster.cc
+    cluster/peer_directory.cc
+    codec/auth_codec.cc
+    codec/command_codec.cc
+    codec/downgrade_codec.cc
+    codec/proposal_codec.cc
+    core/lifecycle.cc
+    core/log_retention.cc
+    core/member_options.cc
+    core/proposals.cc
+    core/read_gate.cc
+    core/replica.cc
     counters.cc
     errors.cc
     integrity/checkpoint.cc
@@ -15,32 +23,19 @@ pintle_sources(pintle_member
     integrity/integrity.cc
     integrity/integrity_host.cc
     integrity/kv_hashes.cc
-    integrity/store_repair.cc
+    integrity/store_scanner.cc
     leases/lease_asker.cc
     leases/lease_expiry.cc
     leases/lease_leader.cc
     leases/lessor.cc
-    lifecycle.cc
-    loop/driver.cc
-    loop/housekeeping.cc
-    loop/index_keeper.cc
-    loop/log_retention.cc
-    loop/log_writer.cc
-    loop/proposals.cc
-    loop/read_gate.cc
-    loop/replica.cc
-    loop/replica_loop.cc
-    loop/store_writer.cc
-    member.cc
-    member_options.cc
+    member/member.cc
+    member/member_wiring.cc
+    member/replica_loop.cc
+    member/replica_node.cc
     member_state.cc
-    member_wiring.cc
-    membership/cluster.cc
     membership/member_ids.cc
     membership/member_list.cc
     membership/member_rules.cc
-    membership/membership_duties.cc
-    membership/peer_directory.cc
     membership/restore_origin.cc
     peers/asio_peer_contacts.cc
     peers/asio_peer_transport.cc
@@ -59,14 +54,12 @@ pintle_sources(pintle_member
     peers/raft_codec.cc
     recovery/force_new_cluster.cc
     recovery/recovery.cc
-    replica_node.cc
     requests/member_change_router.cc
-    requests/peer_dispatcher.cc
     requests/request_intake.cc
     snapshots/background_writer.cc
     snapshots/snapshot_receiver.cc
     snapshots/snapshot_sender.cc
-    snapshots/snapshot_worker.cc
+    snapshots/store_freezer.cc
     space/alarm_proposer.cc
     space/auto_compactor.cc
     space/defragment_scheduler.cc
@@ -78,6 +71,13 @@ pintle_sources(pintle_member
     space/room_watch.cc
     space/space_control.cc
     store/active_store.cc
-    store/store_freezer.cc
-    store/store_installer.cc
-    store/store_scanner.cc)
+    store/index_keeper.cc
+    store/store_repair.cc
+    workers/apply_worker.cc
+    workers/driver.cc
+    workers/housekeeping.cc
+    workers/log_writer.cc
+    workers/membership_duties.cc
+    workers/peer_dispatcher.cc
+    workers/snapshot_worker.cc
+    workers/store_writer.cc)

@@ -20,7 +20,7 @@
 #include "kv/command.h"
 #include "kv/types.h"
 #include "server/replica/local_member.h"
-#include "server/replica/snapshots/snapshot_counts.h"
+#include "server/replica/snapshot_counts.h"
 
 namespace pintle::server::replica {
 

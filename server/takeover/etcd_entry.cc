@@ -6,7 +6,7 @@
 #include "base/advice.h"
 #include "base/byte_codec.h"
 #include "kv/auth_types.h"
-#include "server/replica/apply/proposal_codec.h"
+#include "server/replica/codec/proposal_codec.h"
 
 namespace pintle::server::takeover {
 namespace {

@@ -12,7 +12,7 @@
 #include "base/status_macros.h"
 #include "kv/store.h"
 #include "server/backup/etcd_export.h"
-#include "server/replica/apply/proposal_codec.h"
+#include "server/replica/codec/proposal_codec.h"
 #include "server/storage/log/checked_text.h"
 #include "server/takeover/etcd_entry.h"
 #include "server/takeover/etcd_writer.h"

@@ -4,7 +4,7 @@
 
 #include "base/status_macros.h"
 #include "server/backup/guard_file.h"
-#include "server/replica/apply/proposal_codec.h"
+#include "server/replica/codec/proposal_codec.h"
 #include "server/takeover/origin.h"
 
 namespace pintle::server::takeover {

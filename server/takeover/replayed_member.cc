@@ -7,7 +7,7 @@
 
 #include "base/status_macros.h"
 #include "server/conversion/leveldb_store.h"
-#include "server/replica/replica_node.h"
+#include "server/replica/member/replica_node.h"
 #include "server/storage/overlay_file_system.h"
 
 namespace pintle::server::takeover {

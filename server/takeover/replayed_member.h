@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
-#include "server/replica/member.h"
+#include "server/replica/member/member.h"
 #include "server/storage/data_dir.h"
 #include "server/storage/file_system.h"
 #include "server/takeover/layout.h"

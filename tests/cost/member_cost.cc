@@ -18,7 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "proto/etcd/rpc.pb.h"
-#include "server/replica/member.h"
+#include "server/replica/member/member.h"
 #include "server/storage/store/segment_store.h"
 #include "tests/replica/virtual_member.h"
 

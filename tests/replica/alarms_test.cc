@@ -9,7 +9,7 @@
 #include "kv/record/memory_backend.h"
 #include "kv/store.h"
 #include "proto/etcd/rpc.pb.h"
-#include "server/replica/apply/command_codec.h"
+#include "server/replica/codec/command_codec.h"
 #include "server/replica/space/alarm_proposer.h"
 #include "server/replica/space/quota.h"
 

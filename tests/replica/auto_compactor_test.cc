@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "kv/errors.h"
-#include "server/replica/apply/command_codec.h"
+#include "server/replica/codec/command_codec.h"
 
 namespace pintle::server::replica {
 namespace {

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/replica/apply/proposal_codec.h"
+#include "server/replica/codec/proposal_codec.h"
 #include "server/storage/fatal.h"
 #include "tests/replica/virtual_cluster.h"
 

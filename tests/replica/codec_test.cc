@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "server/replica/apply/proposal_codec.h"
+#include "server/replica/codec/proposal_codec.h"
 #include "server/replica/membership/member_ids.h"
 #include "server/replica/peers/peer_frame.h"
 #include "server/replica/peers/peer_questions.h"

@@ -1,4 +1,4 @@
-#include "server/replica/apply/command_codec.h"
+#include "server/replica/codec/command_codec.h"
 
 #include <gtest/gtest.h>
 

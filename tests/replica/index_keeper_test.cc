@@ -1,4 +1,4 @@
-#include "server/replica/loop/index_keeper.h"
+#include "server/replica/store/index_keeper.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "server/replica/lifecycle.h"
+#include "server/replica/core/lifecycle.h"
 
 #include <gtest/gtest.h>
 

@@ -9,10 +9,10 @@
 #include <string>
 
 #include "kv/record/memory_backend.h"
-#include "server/replica/apply/downgrade_codec.h"
-#include "server/replica/apply/proposal_codec.h"
+#include "server/replica/cluster/cluster.h"
+#include "server/replica/codec/downgrade_codec.h"
+#include "server/replica/codec/proposal_codec.h"
 #include "server/replica/errors.h"
-#include "server/replica/membership/cluster.h"
 #include "server/replica/membership/member_list.h"
 #include "server/replica/membership/member_rules.h"
 #include "server/replica/peers/peer_greeting.h"

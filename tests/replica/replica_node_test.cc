@@ -1,6 +1,6 @@
 // Whole members with their threads and real sockets, three in one process. Waits have deadlines far
 // beyond what they need: a slow machine makes these tests slow, not red.
-#include "server/replica/replica_node.h"
+#include "server/replica/member/replica_node.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -16,7 +16,7 @@
 #include "absl/time/clock.h"
 #include "kv/record/memory_backend.h"
 #include "proto/etcd/rpc.pb.h"
-#include "server/replica/apply/downgrade_codec.h"
+#include "server/replica/codec/downgrade_codec.h"
 #include "server/replica/errors.h"
 #include "server/replica/membership/member_ids.h"
 #include "server/replica/peers/asio_peer_transport.h"

@@ -13,8 +13,8 @@
 #include "absl/strings/str_cat.h"
 #include "kv/record/memory_backend.h"
 #include "kv/store.h"
-#include "server/replica/loop/log_retention.h"
-#include "server/replica/snapshots/snapshot_counts.h"
+#include "server/replica/core/log_retention.h"
+#include "server/replica/snapshot_counts.h"
 #include "server/replica/snapshots/snapshot_receiver.h"
 #include "server/replica/snapshots/snapshot_sender.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "kv/record/memory_backend.h"
-#include "server/replica/member_options.h"
+#include "server/replica/core/member_options.h"
 
 namespace pintle::server::replica {
 

@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "kv/record/memory_backend.h"
-#include "server/replica/member.h"
+#include "server/replica/member/member.h"
 #include "tests/replica/test_host.h"
 #include "tests/storage/memory_file_system.h"
 

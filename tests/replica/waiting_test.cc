@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "server/replica/core/proposals.h"
+#include "server/replica/core/read_gate.h"
 #include "server/replica/errors.h"
-#include "server/replica/loop/proposals.h"
-#include "server/replica/loop/read_gate.h"
 #include "tests/replica/moments.h"
 
 namespace pintle::server::replica {

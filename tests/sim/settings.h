@@ -10,7 +10,7 @@
 #include <string>
 
 #include "absl/time/time.h"
-#include "server/replica/loop/log_retention.h"
+#include "server/replica/core/log_retention.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/network.h"
 

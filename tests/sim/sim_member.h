@@ -18,7 +18,7 @@
 #include <string>
 #include <vector>
 
-#include "server/replica/member.h"
+#include "server/replica/member/member.h"
 #include "server/replica/peers/peer_greeting.h"
 #include "server/storage/log/wal_recovery.h"
 #include "tests/history/history.h"

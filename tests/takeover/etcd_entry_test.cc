@@ -9,8 +9,8 @@
 #include "base/advice.h"
 #include "base/byte_codec.h"
 #include "proto/etcd/rpc.pb.h"
-#include "server/replica/apply/command_codec.h"
-#include "server/replica/apply/proposal_codec.h"
+#include "server/replica/codec/command_codec.h"
+#include "server/replica/codec/proposal_codec.h"
 #include "server/replica/leases/min_lease_ttl.h"
 #include "tests/takeover/etcd_log.h"
 

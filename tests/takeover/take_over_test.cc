@@ -18,7 +18,7 @@
 #include "kv/store.h"
 #include "raft/membership.h"
 #include "server/backup/etcd_export.h"
-#include "server/replica/apply/proposal_codec.h"
+#include "server/replica/codec/proposal_codec.h"
 #include "server/replica/membership/member_list.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/store/segment_store.h"

@@ -1,5 +1,6 @@
-// Holds each call until the member may serve it (server/replica/lifecycle.h). The call is parsed
-// and authenticated only afterwards, so by the users and roles that the member has caught up with.
+// Holds each call until the member may serve it (server/replica/core/lifecycle.h). The call is
+// parsed and authenticated only afterwards, so by the users and roles that the member has caught up
+// with.
 //
 // Thread: each call's. Limits: 64 MiB of waiting requests ("etcdserver: too many requests").
 #pragma once

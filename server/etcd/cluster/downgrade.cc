@@ -9,7 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/etcd/kv/replies.h"
-#include "server/replica/apply/downgrade_codec.h"
+#include "server/replica/codec/downgrade_codec.h"
 
 namespace pintle::server::etcd {
 namespace {

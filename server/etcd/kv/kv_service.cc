@@ -14,7 +14,7 @@
 #include "server/etcd/auth/auth_caller.h"
 #include "server/etcd/kv/range_stream.h"
 #include "server/etcd/kv/replies.h"
-#include "server/replica/apply/command_codec.h"
+#include "server/replica/codec/command_codec.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::etcd {

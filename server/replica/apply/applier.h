@@ -22,17 +22,17 @@
 
 #include "kv/store.h"
 #include "raft/entry.h"
-#include "server/replica/apply/command_codec.h"
-#include "server/replica/apply/proposal_codec.h"
 #include "server/replica/apply/simple_tokens.h"
 #include "server/replica/clock.h"
+#include "server/replica/cluster/cluster.h"
+#include "server/replica/codec/command_codec.h"
+#include "server/replica/codec/proposal_codec.h"
+#include "server/replica/core/proposals.h"
+#include "server/replica/core/read_gate.h"
 #include "server/replica/counters.h"
 #include "server/replica/feature_level.h"
 #include "server/replica/integrity/checkpoint.h"
 #include "server/replica/leases/lessor.h"
-#include "server/replica/loop/proposals.h"
-#include "server/replica/loop/read_gate.h"
-#include "server/replica/membership/cluster.h"
 #include "watch/hub.h"
 
 namespace pintle::server::replica {

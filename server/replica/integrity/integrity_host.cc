@@ -1,11 +1,11 @@
 #include "server/replica/integrity/integrity_host.h"
 
-#include "server/replica/integrity/store_repair.h"
-#include "server/replica/membership/cluster.h"
+#include "server/replica/cluster/cluster.h"
 #include "server/replica/requests/request_intake.h"
 #include "server/replica/space/alarm_proposer.h"
 #include "server/replica/space/disk_space.h"
 #include "server/replica/space/quota.h"
+#include "server/replica/store/store_repair.h"
 
 namespace pintle::server::replica {
 

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "server/replica/clock.h"
+#include "server/replica/core/member_options.h"
 #include "server/replica/counters.h"
 #include "server/replica/integrity/integrity.h"
-#include "server/replica/member_options.h"
 
 namespace pintle::server::replica {
 

@@ -5,10 +5,10 @@
 
 #include "proto/etcd/rpc.pb.h"
 #include "server/replica/apply/applier.h"
-#include "server/replica/apply/proposal_codec.h"
+#include "server/replica/codec/proposal_codec.h"
+#include "server/replica/core/thread_role.h"
 #include "server/replica/leases/lessor.h"
 #include "server/replica/requests/request_intake.h"
-#include "server/replica/thread_role.h"
 
 namespace pintle::server::replica {
 namespace {

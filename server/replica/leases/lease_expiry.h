@@ -11,9 +11,9 @@
 #include "kv/command.h"
 #include "raft/entry.h"
 #include "server/replica/clock.h"
+#include "server/replica/core/replica.h"
+#include "server/replica/core/thread_role.h"
 #include "server/replica/counters.h"
-#include "server/replica/loop/replica.h"
-#include "server/replica/thread_role.h"
 
 namespace pintle::server::replica {
 

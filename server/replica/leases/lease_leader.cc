@@ -5,8 +5,8 @@
 #include "server/replica/apply/applier.h"
 #include "server/replica/leases/lease_expiry.h"
 #include "server/replica/leases/lessor.h"
-#include "server/replica/loop/driver.h"
 #include "server/replica/requests/request_intake.h"
+#include "server/replica/workers/driver.h"
 
 namespace pintle::server::replica {
 namespace {

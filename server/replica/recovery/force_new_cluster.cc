@@ -8,8 +8,8 @@
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "raft/membership.h"
-#include "server/replica/apply/proposal_codec.h"
-#include "server/replica/membership/cluster.h"
+#include "server/replica/cluster/cluster.h"
+#include "server/replica/codec/proposal_codec.h"
 #include "server/storage/log/checked_text.h"
 
 namespace pintle::server::replica {

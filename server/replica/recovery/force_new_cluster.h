@@ -2,7 +2,7 @@
 #pragma once
 
 #include "absl/status/statusor.h"
-#include "server/replica/member_options.h"
+#include "server/replica/core/member_options.h"
 #include "server/replica/recovery/recovery.h"
 
 namespace pintle::server::replica {

@@ -10,8 +10,8 @@
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "raft/membership.h"
-#include "server/replica/apply/proposal_codec.h"
-#include "server/replica/membership/cluster.h"
+#include "server/replica/cluster/cluster.h"
+#include "server/replica/codec/proposal_codec.h"
 #include "server/replica/recovery/force_new_cluster.h"
 
 namespace pintle::server::replica {

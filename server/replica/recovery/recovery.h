@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "raft/memory_log.h"
 #include "raft/raw_node.h"
-#include "server/replica/member_options.h"
+#include "server/replica/core/member_options.h"
 #include "server/replica/store/active_store.h"
 #include "server/storage/data_dir.h"
 #include "server/storage/log/wal.h"

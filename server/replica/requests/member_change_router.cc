@@ -3,12 +3,12 @@
 #include <string>
 #include <utility>
 
+#include "server/replica/cluster/cluster.h"
+#include "server/replica/core/lifecycle.h"
 #include "server/replica/errors.h"
-#include "server/replica/lifecycle.h"
-#include "server/replica/loop/driver.h"
-#include "server/replica/membership/cluster.h"
 #include "server/replica/peers/peer_questions.h"
 #include "server/replica/requests/request_intake.h"
+#include "server/replica/workers/driver.h"
 
 namespace pintle::server::replica {
 

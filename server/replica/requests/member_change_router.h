@@ -4,7 +4,7 @@
 // Threads: any. It has no state.
 #pragma once
 
-#include "server/replica/member_options.h"
+#include "server/replica/core/member_options.h"
 
 namespace pintle::server::replica {
 

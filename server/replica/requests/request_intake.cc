@@ -3,13 +3,13 @@
 #include <utility>
 
 #include "base/check.h"
-#include "server/replica/apply/proposal_codec.h"
+#include "server/replica/cluster/cluster.h"
+#include "server/replica/codec/proposal_codec.h"
+#include "server/replica/core/lifecycle.h"
 #include "server/replica/errors.h"
-#include "server/replica/lifecycle.h"
-#include "server/replica/loop/driver.h"
-#include "server/replica/membership/cluster.h"
 #include "server/replica/space/disk_space.h"
 #include "server/replica/space/space_control.h"
+#include "server/replica/workers/driver.h"
 
 namespace pintle::server::replica {
 

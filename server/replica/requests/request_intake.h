@@ -10,8 +10,8 @@
 #include <string_view>
 
 #include "raft/entry.h"
-#include "server/replica/member_options.h"
-#include "server/replica/requests/proposer.h"
+#include "server/replica/core/member_options.h"
+#include "server/replica/core/proposer.h"
 
 namespace pintle::server::replica {
 

@@ -20,7 +20,7 @@
 #include "raft/message.h"
 #include "raft/types.h"
 #include "server/replica/clock.h"
-#include "server/replica/snapshots/snapshot_counts.h"
+#include "server/replica/snapshot_counts.h"
 
 namespace pintle::server::replica {
 

@@ -9,7 +9,7 @@
 #include <set>
 
 #include "kv/store.h"
-#include "server/replica/requests/proposer.h"
+#include "server/replica/core/proposer.h"
 
 namespace pintle::server::replica {
 

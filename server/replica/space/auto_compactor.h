@@ -18,7 +18,7 @@
 #include <mutex>
 
 #include "absl/time/time.h"
-#include "server/replica/requests/proposer.h"
+#include "server/replica/core/proposer.h"
 
 namespace pintle::server::replica {
 

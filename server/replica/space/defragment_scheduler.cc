@@ -3,12 +3,12 @@
 #include <utility>
 
 #include "base/status_macros.h"
-#include "server/replica/apply/apply_worker.h"
-#include "server/replica/integrity/store_repair.h"
-#include "server/replica/loop/index_keeper.h"
-#include "server/replica/loop/store_writer.h"
-#include "server/replica/snapshots/snapshot_worker.h"
 #include "server/replica/space/disk_space.h"
+#include "server/replica/store/index_keeper.h"
+#include "server/replica/store/store_repair.h"
+#include "server/replica/workers/apply_worker.h"
+#include "server/replica/workers/snapshot_worker.h"
+#include "server/replica/workers/store_writer.h"
 
 namespace pintle::server::replica {
 namespace {

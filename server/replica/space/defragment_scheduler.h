@@ -10,8 +10,8 @@
 
 #include "absl/status/statusor.h"
 #include "kv/store.h"
+#include "server/replica/core/thread_role.h"
 #include "server/replica/space/defragmenter.h"
-#include "server/replica/thread_role.h"
 #include "server/storage/data_dir.h"
 
 namespace pintle::server::replica {

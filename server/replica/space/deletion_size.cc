@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "server/replica/apply/command_codec.h"
+#include "server/replica/codec/command_codec.h"
 
 namespace pintle::server::replica {
 namespace {

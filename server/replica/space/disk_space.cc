@@ -3,14 +3,14 @@
 #include <algorithm>
 
 #include "kv/errors.h"
+#include "server/replica/core/thread_role.h"
 #include "server/replica/integrity/integrity.h"
-#include "server/replica/loop/log_writer.h"
-#include "server/replica/loop/store_writer.h"
 #include "server/replica/space/alarm_proposer.h"
 #include "server/replica/space/deletion_size.h"
 #include "server/replica/space/frozen_readers.h"
 #include "server/replica/space/quota.h"
-#include "server/replica/thread_role.h"
+#include "server/replica/workers/log_writer.h"
+#include "server/replica/workers/store_writer.h"
 
 namespace pintle::server::replica {
 namespace {

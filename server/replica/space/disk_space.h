@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "server/replica/member_options.h"
+#include "server/replica/core/member_options.h"
 #include "server/replica/space/room_watch.h"
 
 namespace pintle::server::replica {

@@ -1,7 +1,7 @@
 #include "server/replica/space/quota.h"
 
 #include "kv/mvcc/alarm_set.h"
-#include "server/replica/apply/command_codec.h"
+#include "server/replica/codec/command_codec.h"
 
 namespace pintle::server::replica {
 namespace {

@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/replica/apply/apply_worker.h"
 #include "server/replica/integrity/integrity.h"
-#include "server/replica/loop/driver.h"
-#include "server/replica/loop/log_writer.h"
-#include "server/replica/loop/store_writer.h"
 #include "server/replica/space/defragmenter.h"
 #include "server/replica/space/disk_space.h"
+#include "server/replica/workers/apply_worker.h"
+#include "server/replica/workers/driver.h"
+#include "server/replica/workers/log_writer.h"
+#include "server/replica/workers/store_writer.h"
 
 namespace pintle::server::replica {
 namespace {

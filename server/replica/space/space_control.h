@@ -11,9 +11,9 @@
 #include <optional>
 
 #include "absl/time/time.h"
+#include "server/replica/core/member_options.h"
+#include "server/replica/core/thread_role.h"
 #include "server/replica/counters.h"
-#include "server/replica/member_options.h"
-#include "server/replica/thread_role.h"
 
 namespace pintle::server::replica {
 

@@ -4,9 +4,9 @@
 
 #include "base/check.h"
 #include "base/status_macros.h"
-#include "server/replica/integrity/store_repair.h"
-#include "server/replica/loop/index_keeper.h"
-#include "server/replica/loop/store_writer.h"
+#include "server/replica/store/index_keeper.h"
+#include "server/replica/store/store_repair.h"
+#include "server/replica/workers/store_writer.h"
 
 namespace pintle::server::replica {
 

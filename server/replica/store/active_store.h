@@ -15,8 +15,8 @@
 #include "base/mutex.h"
 #include "kv/store.h"
 #include "raft/types.h"
-#include "server/replica/member_options.h"
-#include "server/replica/thread_role.h"
+#include "server/replica/core/member_options.h"
+#include "server/replica/core/thread_role.h"
 #include "server/storage/store/write_behind.h"
 
 namespace pintle::server::replica {

@@ -1,0 +1,59 @@
+// StoreScanner: runs the slow reads of the store and its disks at a bounded rate: hashes, the
+// corruption check, and the measurement of free space.
+//
+// Thread: snapshot. The Schedule functions post to it from any thread.
+#pragma once
+
+#include <cstdint>
+
+#include "server/replica/clock.h"
+#include "server/replica/core/thread_role.h"
+#include "server/replica/counters.h"
+#include "server/replica/integrity/kv_hashes.h"
+
+namespace pintle::server::replica {
+
+class ContentCheck;
+class Defragmenter;
+class DiskSpace;
+class Integrity;
+class Lifecycle;
+class SnapshotWorker;
+class StoreRepair;
+
+class StoreScanner {
+ public:
+  struct Dependencies {
+    const Clock& clock;
+    MemberCounters& counters;
+    const Lifecycle& lifecycle;
+    const Defragmenter& defragmenter;
+    KvHashes& kv_hashes;
+    ContentCheck& content_check;
+    Integrity& integrity;
+    StoreRepair& repair;
+    DiskSpace& disk_space;
+    SnapshotWorker& snapshot_worker;
+  };
+  explicit StoreScanner(const Dependencies& dependencies) : deps_(dependencies) {}
+
+  void ScheduleTick();
+  void ScheduleKvHash(int64_t revision, KvHashes::Done done);
+  void ScheduleContentHash(KvHashes::Done done);
+  // `view` is the first one after the compaction, and nothing in it is deleted yet.
+  void ScheduleCompactionHash(const kv::ReadView& view, kv::KvHashSpan span);
+
+ private:
+  absl::Status CheckAvailable() const;
+  KvHashes::Done Timed(base::Histogram<15>& times, KvHashes::Done done) const;
+  void ScheduleHashing();
+  void Tick();
+  void StepHashes();
+  void StepContentCheck();
+
+  const Dependencies deps_;
+  TaskSlot tick_, hashing_;
+  uint64_t ticks_ ABSL_GUARDED_BY(kSnapshotThread) = 0;
+};
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,204 @@
+// Member: one whole member of the cluster, without threads. It owns the parts, connects them in its
+// constructor, and passes each call of LocalMember to one of them.
+//
+// Production (replica_node.h) gives each worker a thread. The simulator steps them all in one
+// thread and in virtual time. No step waits for another:
+//
+//   driver()         TakeEvents, Tick, DispatchAll    main loop
+//   log_writer()     Step                             log thread
+//   apply_worker()   Step                             apply thread
+//   store_writer()   Step                             store thread
+//   snapshots()      Step                             snapshot thread
+//
+// Open recovers the data directory, starts to listen for peers and returns; the member is then
+// catching up (lifecycle.h). It may be destroyed between any two steps.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "server/replica/apply/applier.h"
+#include "server/replica/apply/simple_tokens.h"
+#include "server/replica/apply/store_installer.h"
+#include "server/replica/cluster/peer_directory.h"
+#include "server/replica/core/lifecycle.h"
+#include "server/replica/core/member_options.h"
+#include "server/replica/counters.h"
+#include "server/replica/integrity/content_check.h"
+#include "server/replica/integrity/integrity.h"
+#include "server/replica/integrity/integrity_host.h"
+#include "server/replica/integrity/kv_hashes.h"
+#include "server/replica/integrity/store_scanner.h"
+#include "server/replica/leases/lease_asker.h"
+#include "server/replica/leases/lease_expiry.h"
+#include "server/replica/leases/lease_leader.h"
+#include "server/replica/local_member.h"
+#include "server/replica/recovery/recovery.h"
+#include "server/replica/requests/member_change_router.h"
+#include "server/replica/requests/request_intake.h"
+#include "server/replica/snapshots/store_freezer.h"
+#include "server/replica/space/alarm_proposer.h"
+#include "server/replica/space/auto_compactor.h"
+#include "server/replica/space/defragment_scheduler.h"
+#include "server/replica/space/defragmenter.h"
+#include "server/replica/space/disk_space.h"
+#include "server/replica/space/frozen_readers.h"
+#include "server/replica/space/quota.h"
+#include "server/replica/space/space_control.h"
+#include "server/replica/store/index_keeper.h"
+#include "server/replica/store/store_repair.h"
+#include "server/replica/workers/apply_worker.h"
+#include "server/replica/workers/driver.h"
+#include "server/replica/workers/housekeeping.h"
+#include "server/replica/workers/log_writer.h"
+#include "server/replica/workers/membership_duties.h"
+#include "server/replica/workers/peer_dispatcher.h"
+#include "server/replica/workers/snapshot_worker.h"
+#include "server/replica/workers/store_writer.h"
+
+namespace pintle::server::replica {
+
+class Member final : public LocalMember {
+ public:
+  static absl::StatusOr<std::unique_ptr<Member>> Open(MemberOptions options,
+                                                      const MemberEnvironment& environment);
+  ~Member() override;
+
+  // Ends MemberOptions::standby. Once. Errors: the peer port cannot be opened.
+  absl::Status Activate();
+  // A simple token that etcd issued before the first entry of this member's log.
+  void AdoptToken(std::string token, std::string user);
+
+  // To stop: Close, which rejects new requests; then end the threads; then FailWaiting.
+  void Close();
+  void FailWaiting();
+
+  Driver& driver() { return driver_; }
+  LogWriter& log_writer() { return log_writer_; }
+  ApplyWorker& apply_worker() { return apply_worker_; }
+  StoreWriter& store_writer() { return store_writer_; }
+  SnapshotWorker& snapshots() { return snapshot_worker_; }
+  PeerHandler& peer_handler() { return peer_dispatcher_; }
+
+  MemberState state() const override { return lifecycle_.state(); }
+  bool Serves(Access access) const override { return lifecycle_.Serves(access); }
+  void WhenServing(Access access, ServingDone done) override;
+  bool in_step() const override { return lifecycle_.InStep(); }
+
+  void ProposeFor(kv::auth::Caller caller, RequestKind kind, std::string body,
+                  ProposeDone done) override;
+  absl::Status CheckRoom(RequestKind kind, std::string_view body) override;
+  bool auth_enabled() const override { return store_.auth_enabled(); }
+  std::optional<std::string> UserOfToken(std::string_view token) override;
+  void LinearizableRead(ReadDone done) override;
+  std::shared_ptr<const kv::ReadView> view() const override { return store_.view(); }
+  void Freeze(FreezeDone done) override;
+  void RunInBackground(std::function<void()> work) override;
+  watch::Hub& hub() override { return *hub_; }
+  MemberStatus status() const override;
+  Identity identity() const override;
+  std::vector<ClusterMember> members() const override { return cluster_.members(); }
+  std::string downgrade_target() const override { return cluster_.downgrade_target(); }
+  bool is_learner() const override { return peers_.is_learner(); }
+  void ChangeMembers(MemberChange change, MembersDone done) override;
+  void RenewLeases(std::vector<kv::LeaseId> ids, RenewDone done) override;
+  void LeaseTimeToLive(kv::LeaseId id, TimeToLiveDone done) override;
+  std::vector<kv::LeaseId> leases() const override;
+  void HashKv(int64_t revision, HashKvDone done) override;
+  void HashAll(HashKvDone done) override;
+  int64_t min_lease_ttl_seconds() const override;
+
+  // Frees the disk space of everything compacted so far. Any thread, and `done` on any.
+  void Defragment(Defragmenter::Done done) { defragment_.Request(std::move(done)); }
+
+  // Whether a client waits for a proposal or a read.
+  bool has_waiting_requests() const;
+  uint32_t feature_level() const override { return cluster_.list()->feature_level; }
+  bool is_member() const { return !cluster_.list()->WasRemoved(options_->member_id); }
+  const storage::Wal::Stats& wal_stats() const { return files_.wal->stats(); }
+  const MemberCounters& counters() const { return *counters_; }
+  PeerTransport::Stats peer_stats() const { return environment_.transport.stats(); }
+  // Lists the store's directories.
+  uint64_t store_disk_bytes() const { return files_.data_dir->StoreBytes(); }
+  // The same as of about a second ago, without I/O.
+  uint64_t recent_store_disk_bytes() const { return disk_space_.store_file_bytes(); }
+  bool disk_is_full() const { return disk_space_.full(); }
+  // For checkers and tests.
+  const kv::Store& store() const { return store_; }
+  const Replica& replica() const { return driver_.replica(); }
+
+ private:
+  Member(std::unique_ptr<const MemberOptions> options, const MemberEnvironment& environment,
+         Recovered& recovered);
+  absl::Status Start(const Recovered& recovered);
+  absl::Status StartTransport();
+
+  const std::unique_ptr<const MemberOptions> options_;
+  const MemberEnvironment environment_;
+  const std::shared_ptr<MemberCounters> counters_ = std::make_shared<MemberCounters>();
+  const MemberFiles files_;
+  kv::Store& store_;
+  RestoreOrigin origin_;
+
+  // The parts refer to each other, also to later ones: a constructor may use only earlier ones.
+
+  // Entry points, for any thread.
+  RequestIntake intake_;
+  LeaseLeader lease_leader_;
+  MemberChangeRouter change_router_;
+  PeerDispatcher peer_dispatcher_;
+  IntegrityHost integrity_host_;
+  DiskSpace disk_space_;
+
+  // Apply thread, and needed by the next.
+  PeerDirectory peers_;
+
+  // Shared state, each with a lock of its own.
+  Lifecycle lifecycle_;
+  const std::unique_ptr<watch::Hub> hub_;
+  Cluster cluster_;
+  Proposals proposals_;
+  ReadGate reads_;
+  SimpleTokens tokens_;
+  Lessor lessor_;
+  LeaseAsker lease_asker_;
+  Quota quota_;
+  AlarmProposer alarms_;
+  AutoCompactor auto_compactor_;
+  Defragmenter defragmenter_;
+  DefragmentScheduler defragment_;
+  FrozenReaders frozen_readers_;
+  Integrity integrity_;
+  ContentCheck content_check_;
+  KvHashes kv_hashes_;
+
+  // Log thread; store thread.
+  LogWriter log_writer_;
+  StoreWriter store_writer_;
+
+  // Apply thread.
+  Applier applier_;
+  StoreRepair repair_;
+  StoreFreezer freezer_;
+  StoreInstaller installer_;
+  ApplyWorker apply_worker_;
+
+  // Snapshot thread.
+  IndexKeeper index_keeper_;
+  StoreScanner scanner_;
+  SnapshotWorker snapshot_worker_;
+
+  // Main loop.
+  MembershipDuties membership_;
+  LeaseExpiry lease_expiry_;
+  SpaceControl space_control_;
+  Housekeeping housekeeping_;
+  Driver driver_;
+};
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,101 @@
+#include "server/replica/snapshots/store_freezer.h"
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/check.h"
+#include "base/fault_point.h"
+#include "raft/membership.h"
+#include "server/replica/cluster/cluster.h"
+#include "server/replica/errors.h"
+#include "server/replica/integrity/content_check.h"
+#include "server/replica/integrity/integrity.h"
+#include "server/replica/space/frozen_readers.h"
+#include "server/replica/store/active_store.h"
+#include "server/replica/store/index_keeper.h"
+#include "server/replica/store/store_repair.h"
+#include "server/replica/workers/apply_worker.h"
+#include "server/replica/workers/driver.h"
+#include "server/replica/workers/snapshot_worker.h"
+
+namespace pintle::server::replica {
+
+std::shared_ptr<const kv::BackendReader> StoreFreezer::Track(
+    std::shared_ptr<const kv::BackendReader> content) {
+  const kv::BackendReader* const reader = content.get();
+  ++deps_.counters->frozen_stores;
+  return deps_.frozen_readers.Track(
+      {reader, [content = std::move(content), counters = deps_.counters, &clock = deps_.clock,
+                begun = deps_.clock.Now()](const kv::BackendReader*) mutable {
+         content.reset();
+         --counters->frozen_stores;
+         counters->frozen_for.Observe(clock.Now() - begun);
+       }});
+}
+
+std::shared_ptr<const kv::BackendReader> StoreFreezer::Freeze() {
+  kApplyThread.Check();
+  return Track(deps_.store.store().NewSnapshot());
+}
+
+void StoreFreezer::ScheduleSnapshot(raft::MemberId follower) {
+  deps_.apply_worker.Post([this, follower] { FreezeForSnapshot(follower); });
+}
+
+void StoreFreezer::FreezeForSnapshot(raft::MemberId follower) {
+  const std::optional<std::string> recorded = deps_.store.store().GetMeta(kConfStateMeta);
+  // A new leader is about to record the membership, and Raft asks again.
+  if (!deps_.repair.usable() || !recorded) return deps_.driver.SnapshotFailed(follower);
+  raft::ConfChange conf;
+  PINTLE_CHECK(raft::DecodeConfChange(*recorded, conf), "the recovery has decoded the membership");
+  FrozenStore frozen{.content = Freeze()};
+  frozen.meta.last_entry = deps_.store.position();
+  frozen.meta.conf_state = conf.conf_state;
+  base::FaultPoint("member.store_frozen");
+  deps_.integrity.SnapshotSent();
+  deps_.snapshot_worker.queue().Push(SnapshotWorker::Need{follower, std::move(frozen)});
+}
+
+void StoreFreezer::ScheduleBackup(LocalMember::FreezeDone done) {
+  deps_.apply_worker.Post([this, done = std::move(done)]() mutable {
+    if (!deps_.repair.usable()) return done(ErrStoreUnderRepair());
+    done(Freeze());
+  });
+}
+
+void StoreFreezer::BeginContentCheck(raft::Index index) {
+  // During a migration, members differ in what they have deleted.
+  if (deps_.cluster.taking_over()) return;
+  deps_.store.store().NewCompactedSnapshot(
+      [this, index](auto content) { deps_.content_check.Begin(Track(std::move(content)), index); });
+}
+
+void StoreFreezer::ScheduleIndexStep() {
+  if (index_step_.Claim()) deps_.apply_worker.Post([this] { FreezeForIndex(index_step_); });
+}
+
+void StoreFreezer::BeforeCompaction() {
+  if (index_update_.Claim()) FreezeForIndex(index_update_);
+}
+
+// Only between two batches do the view and the directory certainly belong to the same backend.
+void StoreFreezer::FreezeForIndex(TaskSlot& claimed) {
+  IndexKeeper::Moment moment{.now = deps_.clock.Now(),
+                             .view = deps_.store.store().view(),
+                             .index = deps_.store.store().IndexFile(),
+                             .folder = deps_.data_dir.store_folder(),
+                             .flush = [this, queue = deps_.store.write_queue()] {
+                               absl::Status flushed = queue->Flush();
+                               if (absl::IsDataLoss(flushed))
+                                 deps_.repair.ReportCorruption(flushed);
+                               return flushed;
+                             }};
+  deps_.snapshot_worker.Post([this, &claimed, moment = std::move(moment)] {
+    claimed.Release();
+    if (&claimed == &index_update_) return deps_.index_keeper.BeforeCompaction(moment);
+    deps_.index_keeper.Step(moment);
+  });
+}
+
+}  // namespace pintle::server::replica

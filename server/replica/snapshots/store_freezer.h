@@ -1,0 +1,68 @@
+// StoreFreezer: takes consistent copies of the store between two batches, for the readers that need
+// all of it: snapshots for followers, backups, corruption checks and the index file.
+//
+// Thread: apply. The Schedule functions post to it from any thread.
+#pragma once
+
+#include <memory>
+
+#include "raft/types.h"
+#include "server/replica/clock.h"
+#include "server/replica/core/thread_role.h"
+#include "server/replica/counters.h"
+#include "server/replica/local_member.h"
+#include "server/storage/data_dir.h"
+
+namespace pintle::server::replica {
+
+class ActiveStore;
+class ApplyWorker;
+class Cluster;
+class ContentCheck;
+class Driver;
+class FrozenReaders;
+class IndexKeeper;
+class Integrity;
+class SnapshotWorker;
+class StoreRepair;
+
+class StoreFreezer {
+ public:
+  struct Dependencies {
+    const Clock& clock;
+    std::shared_ptr<MemberCounters> counters;  // a copy may outlive the member
+    const storage::DataDir& data_dir;
+    const ActiveStore& store;
+    const Cluster& cluster;
+    FrozenReaders& frozen_readers;
+    StoreRepair& repair;
+    Integrity& integrity;
+    ContentCheck& content_check;
+    IndexKeeper& index_keeper;
+    Driver& driver;
+    ApplyWorker& apply_worker;
+    SnapshotWorker& snapshot_worker;
+  };
+  explicit StoreFreezer(Dependencies dependencies) : deps_(std::move(dependencies)) {}
+
+  void ScheduleSnapshot(raft::MemberId follower);
+  void ScheduleBackup(LocalMember::FreezeDone done);
+  void ScheduleIndexStep();
+
+  // The kHashCheck entry at `index` is the last one applied.
+  void BeginContentCheck(raft::Index index);
+  // A compaction has been applied, and has deleted nothing yet.
+  void BeforeCompaction();
+
+ private:
+  std::shared_ptr<const kv::BackendReader> Track(std::shared_ptr<const kv::BackendReader> content);
+  std::shared_ptr<const kv::BackendReader> Freeze();
+  void FreezeForSnapshot(raft::MemberId follower);
+  void FreezeForIndex(TaskSlot& claimed);
+
+  const Dependencies deps_;
+  TaskSlot index_step_;
+  TaskSlot index_update_;  // a step that is queued may come after the compaction has begun
+};
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,87 @@
+// StoreRepair: rebuilds a store that is corrupt or differs from the majority's.
+//
+//   kUsable    ── corruption is reported ──────────────────▶ kCorrupt
+//   kCorrupt   ── an empty store is installed ─────────────▶ kFilling
+//   kFilling   ── the log is applied up to where it was ───▶ kUsable
+//              ── corruption again ────────────────────────▶ kCorrupt
+//   any        ── the leader's snapshot is installed ──────▶ kUsable
+//
+// Nothing is applied to a corrupt store, and until it is usable the member is repairing
+// (lifecycle.h). Raft keeps voting and acknowledging, because the WAL is intact. A store that can
+// be neither written nor rebuilt stops the process.
+//
+// Thread: apply; exceptions are marked.
+#pragma once
+
+#include <atomic>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "absl/status/status.h"
+#include "kv/store.h"
+#include "raft/types.h"
+#include "server/replica/core/thread_role.h"
+
+namespace pintle::server::replica {
+
+class ApplyWorker;
+class Cluster;
+class Driver;
+class Lifecycle;
+class SnapshotWorker;
+
+class StoreRepair {
+ public:
+  struct Dependencies {
+    const kv::Store& store;
+    const Cluster& cluster;
+    const Driver& driver;
+    Lifecycle& lifecycle;
+    ApplyWorker& apply_worker;
+    SnapshotWorker& snapshot_worker;
+  };
+  // `refill_to`: set if the recovery has emptied the store.
+  StoreRepair(const Dependencies& dependencies, bool log_is_whole,
+              std::optional<raft::Index> refill_to)
+      : deps_(dependencies),
+        log_is_whole_(log_is_whole),
+        content_(refill_to ? Content::kFilling : Content::kUsable),
+        refill_to_(refill_to.value_or(raft::Index{})) {}
+
+  bool usable() const { return content() == Content::kUsable; }
+  bool corrupt() const { return content() == Content::kCorrupt; }
+
+  // Any thread.
+  void ReportCorruption(const absl::Status& why);
+  // Any thread. Asks for an empty store again, in case the last attempt failed.
+  void ScheduleRetry();
+  // Any thread.
+  void LogTruncated() { log_is_whole_ = false; }
+
+  void WriteFailed(const absl::Status& why);
+  void Emptied();
+  void SnapshotInstalled();
+  void AppliedUpTo(raft::Index index);
+
+ private:
+  enum class Content { kUsable, kCorrupt, kFilling };
+
+  Content content() const {
+    kApplyThread.Check();
+    return content_;
+  }
+  bool CanRebuild() const;
+  void Rebuild(const absl::Status& why);
+  void LogUnrepairable(const absl::Status& why);
+  void Finish();
+
+  const Dependencies deps_;
+  std::atomic<bool> log_is_whole_;
+  TaskSlot retry_;
+  Content content_ ABSL_GUARDED_BY(kApplyThread);
+  raft::Index refill_to_ ABSL_GUARDED_BY(kApplyThread);
+  std::set<std::string> logged_ ABSL_GUARDED_BY(kApplyThread);
+};
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,464 @@
+#include "server/replica/workers/driver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_format.h"
+#include "base/fault_point.h"
+#include "base/log.h"
+#include "raft/membership.h"
+#include "raft/quorum.h"
+#include "server/replica/core/thread_role.h"
+#include "server/replica/errors.h"
+#include "server/replica/integrity/integrity.h"
+#include "server/replica/leases/lease_expiry.h"
+#include "server/replica/snapshots/store_freezer.h"
+#include "server/replica/space/space_control.h"
+#include "server/replica/store/store_repair.h"
+#include "server/replica/workers/apply_worker.h"
+#include "server/replica/workers/housekeeping.h"
+#include "server/replica/workers/log_writer.h"
+#include "server/replica/workers/membership_duties.h"
+#include "server/replica/workers/snapshot_worker.h"
+
+namespace pintle::server::replica {
+namespace {
+
+constexpr uint64_t kLongestGoneDelayMs = 50;
+constexpr int kEarlyCampaigns = 3;
+
+bool IsPreVote(const raft::Message& message) {
+  const auto* request = std::get_if<raft::RequestVote>(&message.body);
+  return request != nullptr && request->pre_vote;
+}
+
+absl::Status ErrOf(raft::ConfChangeOutcome outcome) {
+  switch (outcome) {
+    case raft::ConfChangeOutcome::kAppended:
+      return absl::OkStatus();
+    case raft::ConfChangeOutcome::kNotLeader:
+      return ErrLeaderChanged();
+    case raft::ConfChangeOutcome::kNotReady:
+    case raft::ConfChangeOutcome::kPending:
+      return ErrUnhealthy();
+    case raft::ConfChangeOutcome::kInvalid:
+      return ErrInvalidConfChange();
+  }
+  return ErrInvalidConfChange();
+}
+
+}  // namespace
+
+Driver::Driver(const Dependencies& dependencies, std::unique_ptr<Replica> replica)
+    : deps_(dependencies), replica_(std::move(replica)) {
+  working_facts_.term = replica_->node().term();
+  working_facts_.commit_index = replica_->node().commit_index();
+  facts_ = working_facts_;
+  newest_term_ = facts_.term.value();
+}
+
+void Driver::Propose(uint64_t request_id, raft::Payload payload) {
+  events_.Push(Proposed{request_id, std::move(payload)});
+}
+
+Driver::Facts Driver::facts() const {
+  const base::MutexLock lock(facts_mutex_);
+  return facts_;
+}
+
+void Driver::TakeEvents() {
+  const ThreadRole::Scope role(kLoopThread);
+  events_.TakeAll(taken_);
+  for (Event& event : taken_) Handle(event);
+  taken_.clear();
+  CampaignWhenDue();
+}
+
+void Driver::DispatchAll() {
+  const ThreadRole::Scope role(kLoopThread);
+  do {  // work may make work: a new leader takes what has waited for one
+    BeginReads();
+    Dispatch(replica_->TakeWork());
+  } while (reads_wait_ || replica_->HasWork());
+}
+
+void Driver::Handle(Event& event) {
+  struct Visitor {
+    Driver& driver;
+    void operator()(raft::Message& message) const { driver.Take(message); }
+    void operator()(Proposed& proposed) const { driver.TakeProposal(std::move(proposed)); }
+    void operator()(ReadsWait&) const { driver.reads_wait_ = true; }
+    void operator()(raft::ReadyNumber& number) const { driver.replica_->Persisted(number); }
+    void operator()(raft::Index& index) const { driver.replica_->node().AppliedUpTo(index); }
+    void operator()(raft::MemberId& peer) const { driver.TakeUnreachable(peer); }
+    void operator()(Gone& gone) const { driver.TakeGone(gone.peer); }
+    void operator()(Link& link) const { driver.TakeLink(link.peer); }
+    void operator()(Task& task) const { task(*driver.replica_); }
+  };
+  std::visit(Visitor{*this}, event);
+}
+
+void Driver::Take(const raft::Message& message) {
+  if (!unreachable_.empty() && unreachable_.erase(message.from) > 0) {
+    deps_.counters.peers.Found(message.from.value());
+  }
+  if (std::holds_alternative<raft::HeartbeatResponse>(message.body)) {
+    const auto sent = heartbeats_sent_.find(message.from);
+    if (sent != heartbeats_sent_.end()) {
+      deps_.counters.peers.RoundTrip(message.from.value(), deps_.clock.Now() - sent->second);
+      heartbeats_sent_.erase(sent);
+    }
+  }
+  if (!Throttles(message)) replica_->node().Step(message);
+}
+
+bool Driver::Throttles(const raft::Message& message) {
+  if (std::holds_alternative<raft::AppendEntries>(message.body)) return throttle_.entries;
+  if (std::holds_alternative<raft::ForwardedProposal>(message.body)) return throttle_.proposals;
+  if (!throttle_.heartbeats || !std::holds_alternative<raft::Heartbeat>(message.body)) return false;
+  const absl::Time now = deps_.clock.Now();
+  if (now < next_heartbeat_) return true;
+  next_heartbeat_ = now + deps_.options.election_timeout() / 3;
+  return false;
+}
+
+void Driver::TakeUnreachable(raft::MemberId peer) {
+  unreachable_.insert(peer);
+  linked_.erase(peer);
+  deps_.counters.peers.Lost(peer.value());
+  heartbeats_sent_.erase(peer);
+  replica_->node().ReportUnreachable(peer);
+}
+
+void Driver::TakeGone(raft::MemberId peer) {
+  replica_->node().LeaderGone(peer);
+  if (!replica_->node().leader_gone() || campaign_at_) return;
+  base::FaultPoint("member.leader_gone");
+  early_campaigns_left_ = kEarlyCampaigns;
+  CampaignIn(absl::ZeroDuration());
+}
+
+void Driver::TakeLink(raft::MemberId peer) {
+  linked_.insert(peer);
+  replica_->node().ReportReachable(peer);
+  if (campaign_at_ || replica_->node().soft_state().leader != raft::kNoMember) return;
+  const auto is_linked = [this](raft::MemberId voter) -> std::optional<bool> {
+    return voter == deps_.options.self() || linked_.contains(voter);
+  };
+  const raft::Quorum quorum(replica_->node().conf_state());
+  if (quorum.Votes(is_linked) != raft::VoteResult::kWon) return;
+  base::FaultPoint("member.quorum_connected");
+  early_campaigns_left_ = kEarlyCampaigns;
+  CampaignIn(absl::ZeroDuration());
+}
+
+void Driver::CampaignIn(absl::Duration time) {
+  const auto spread = absl::Milliseconds(deps_.random.Next() % (kLongestGoneDelayMs + 1));
+  campaign_at_ = deps_.clock.Now() + time + spread;
+}
+
+// Void when a leader was heard meanwhile. The other one may have refused because it had not missed
+// the leader yet, or may have asked at the same moment: that is not worth an election timeout. A
+// third of one is long enough for an election that is under way.
+void Driver::CampaignWhenDue() {
+  if (!campaign_at_ || deps_.clock.Now() < *campaign_at_) return;
+  campaign_at_.reset();
+  if (replica_->node().soft_state().leader != raft::kNoMember) return;
+  replica_->node().Campaign();
+  if (--early_campaigns_left_ > 0) CampaignIn(deps_.options.election_timeout() / 3);
+}
+
+void Driver::ProposeMemberChange(uint64_t request_id, MemberChange change, std::string payload) {
+  Post([this, wanted = ChangeWanted{request_id, std::move(change), std::move(payload)}](
+           Replica&) mutable {
+    if (!TakeChange(wanted)) waiting_changes_.push_back(std::move(wanted));
+  });
+}
+
+// False: to be tried again.
+bool Driver::TakeChange(ChangeWanted& wanted) {
+  Replica& replica = *replica_;
+  if (!deps_.proposals.MarkSent(wanted.request_id, replica.node().term().value())) return true;
+  absl::Status refused;
+  if (replica.node().soft_state().role != raft::Role::kLeader) {
+    refused = ErrLeaderChanged();
+  } else if (const auto target = deps_.membership.Review(wanted.change, replica); !target.ok()) {
+    refused = target.status();
+  } else {
+    using raft::ConfChangeOutcome;
+    const ConfChangeOutcome outcome =
+        target->has_value() ? replica.node().ProposeConfChange(**target, wanted.payload).outcome
+                            : ConfChangeOutcome::kPending;
+    base::FaultPoint("member.conf_change_proposed");
+    if (outcome == ConfChangeOutcome::kPending || outcome == ConfChangeOutcome::kNotReady) {
+      deps_.proposals.MarkSent(wanted.request_id, 0);
+      return false;
+    }
+    refused = ErrOf(outcome);
+  }
+  if (refused.ok()) return true;
+  if (auto done = deps_.proposals.Take(wanted.request_id)) (*done)(refused);
+  return true;
+}
+
+void Driver::RetryChanges() {
+  std::erase_if(waiting_changes_, [this](ChangeWanted& wanted) { return TakeChange(wanted); });
+}
+
+void Driver::TransferLeadership(raft::MemberId target, TransferDone done) {
+  Post([this, target, done = std::move(done)](Replica&) mutable {
+    base::FaultPoint("member.before_transfer");
+    done(Transfer(target));
+  });
+}
+
+raft::TransferOutcome Driver::Transfer(raft::MemberId target) {
+  raft::RawNode& node = replica_->node();
+  if (node.soft_state().role != raft::Role::kLeader) return raft::TransferOutcome::kNotLeader;
+  const auto is_full = [this](raft::MemberId peer) { return deps_.integrity.IsFull(peer); };
+  if (is_full(target)) return raft::TransferOutcome::kNoTarget;
+  if (target == raft::kNoMember && std::ranges::any_of(node.conf_state().voters, is_full)) {
+    target = SuccessorWithSpace();
+  }
+  return node.TransferLeadership(target);
+}
+
+raft::MemberId Driver::SuccessorWithSpace() const {
+  const raft::Status status = replica_->node().GetStatus();
+  raft::PeerStatus best;
+  for (const raft::PeerStatus& peer : status.peers) {
+    const bool in_sync = peer.state == raft::ProgressState::kReplicate && peer.recently_active &&
+                         !peer.store_needs_snapshot && !peer.behind_log;
+    if (!in_sync || !raft::IsVoter(status.conf_state, peer.id) || deps_.integrity.IsFull(peer.id))
+      continue;
+    if (peer.match_index > best.match_index) best = peer;
+  }
+  return best.id;
+}
+
+bool Driver::TransferToMemberWithSpace() {
+  kLoopThread.Check();
+  const raft::MemberId successor = SuccessorWithSpace();
+  return successor != raft::kNoMember && Transfer(successor) == raft::TransferOutcome::kStarted;
+}
+
+void Driver::Activate() {
+  Post([this](Replica& replica) {
+    standby_ = false;
+    if (raft::Quorum(replica.node().conf_state()).IsOnly(deps_.options.self()))
+      replica.node().Campaign();
+  });
+}
+
+void Driver::Restored(raft::SnapshotMeta meta, uint64_t epoch) {
+  Post([this, meta = std::move(meta), epoch](Replica& replica) {
+    apply_epoch_ = epoch;
+    replica.node().Restore(meta);
+  });
+}
+
+void Driver::Rewound(raft::Index applied, uint64_t epoch) {
+  Post([this, applied, epoch](Replica& replica) {
+    apply_epoch_ = epoch;
+    replica.node().RewindApply(applied);
+  });
+}
+
+void Driver::TakeProposal(Proposed proposed) {
+  // Marked first: apply may be quicker than this thread. Nobody waits any more: it timed out while
+  // it queued here.
+  if (!deps_.proposals.MarkSent(proposed.request_id, replica_->node().term().value())) return;
+  const raft::ProposeResult result = replica_->node().Propose(proposed.payload);
+  if (result.outcome == raft::ProposeOutcome::kAppended ||
+      result.outcome == raft::ProposeOutcome::kForwarded)
+    return;
+  deps_.proposals.MarkSent(proposed.request_id, 0);
+  unsent_.push_back(std::move(proposed));
+}
+
+void Driver::RetryUnsent() {
+  std::deque<Proposed> again = std::exchange(unsent_, {});
+  for (Proposed& proposed : again) TakeProposal(std::move(proposed));
+}
+
+void Driver::BeginReads() {
+  if (!reads_wait_) return;
+  reads_wait_ = false;
+  const raft::ReadId id(++last_read_id_);
+  if (deps_.reads.Begin(id)) replica_->node().ReadIndex(id);
+}
+
+void Driver::CountLateTick() {
+  const absl::Time now = deps_.clock.Now();
+  if (replica_->node().soft_state().role != raft::Role::kLeader) {
+    heartbeats_sent_.clear();
+  } else if (now - last_tick_ > 2 * deps_.options.heartbeat_interval()) {
+    deps_.counters.late_heartbeats.Add();
+  }
+  last_tick_ = now;
+}
+
+void Driver::NoteHeartbeats(std::span<const raft::Message> sent) {
+  for (const raft::Message& message : sent) {
+    if (!std::holds_alternative<raft::Heartbeat>(message.body)) continue;
+    heartbeats_sent_.try_emplace(message.to, deps_.clock.Now());
+  }
+}
+
+void Driver::Tick() {
+  const ThreadRole::Scope role(kLoopThread);
+  CountLateTick();
+  if (!standby_) replica_->node().Tick();
+  AnswerExpired();
+  RetryUnsent();
+  RetryChanges();
+  reads_wait_ = true;  // those whose round was dropped try again
+  LeaveIfStoreIsBehind();
+  DropOldEntries();
+  deps_.housekeeping.Tick(*replica_);
+}
+
+// Without its store a leader answers nobody.
+void Driver::LeaveIfStoreIsBehind() {
+  const raft::SoftState state = replica_->node().soft_state();
+  if (state.role != raft::Role::kLeader || state.handing_over) return;
+  if (!replica_->node().store_behind_log()) return;
+  [[maybe_unused]] const raft::TransferOutcome outcome = Transfer(raft::kNoMember);
+}
+
+void Driver::DropOldEntries() {
+  const raft::Index before = replica_->log().FirstIndex();
+  replica_->DropOldEntries(DurableIndex(),
+                           ForStoreOf(deps_.store.size_bytes(), deps_.options.retention));
+  const raft::Index first = replica_->log().FirstIndex();
+  if (first == before) return;
+  base::FaultPoint("member.log_dropped");
+  DropLogBefore(first);
+}
+
+// Without a record of the members there is no snapshot, so the whole log must stay.
+raft::Index Driver::DurableIndex() const {
+  if (!deps_.cluster.recorded()) return {};
+  return raft::Index(deps_.store.durable_sequence().value());
+}
+
+void Driver::DropLogBefore(raft::Index first_kept) {
+  deps_.repair.LogTruncated();
+  deps_.log_writer.DropBefore(first_kept);
+}
+
+bool Driver::TrimLog() {
+  kLoopThread.Check();
+  const raft::Status status = replica_->node().GetStatus();
+  // The newest persisted entry stays: the WAL is only truncated before an entry that it holds.
+  if (status.persisted_index < replica_->log().FirstIndex()) return false;
+  raft::Index last = std::min(DurableIndex(), status.persisted_index - 1);
+  for (const raft::PeerStatus& peer : status.peers) {
+    if (reachable(peer.id) && !peer.behind_log) last = std::min(last, peer.match_index);
+  }
+  replica_->DropOldEntries(last, {.entries = 0, .bytes = 0});
+  const raft::Index first = replica_->log().FirstIndex();
+  if (first == raft::Index{1}) return false;
+  DropLogBefore(first);
+  return true;
+}
+
+// As etcd words it, of a request whose time is up now. No leader is a plain timeout.
+absl::Status Driver::WhyExpired(absl::Time now) const {
+  const absl::Time asked = now - deps_.options.request_timeout();
+  const absl::Time earlier_leader_lost = led_since_ - 2 * deps_.options.election_timeout();
+  if (asked > earlier_leader_lost && asked < led_since_) return ErrTimeoutDueToLeaderFail();
+  return unreachable_.contains(soft_state_.leader) ? ErrTimeoutDueToConnectionLost() : ErrTimeout();
+}
+
+void Driver::AnswerExpired() {
+  const absl::Time now = deps_.clock.Now();
+  for (auto& done : deps_.proposals.TakeExpired(now)) {
+    ++working_facts_.proposals_failed;
+    done(WhyExpired(now));
+  }
+  for (auto& done : deps_.reads.TakeExpired(now)) {
+    deps_.counters.reads_failed.Add();
+    done(ErrTimeout());
+  }
+}
+
+void Driver::Dispatch(Work work) {
+  if (work.soft_state) OnSoftState(*work.soft_state);
+  UpdateFacts();  // first: nobody may hear of a commit that our own facts do not show
+  NoteHeartbeats(work.send);
+  if (throttle_.campaigns) std::erase_if(work.send, IsPreVote);
+  if (!work.send.empty()) deps_.transport.Send(std::move(work.send));
+  for (PersistJob& job : work.persist) {
+    if (soft_state_.role == raft::Role::kLeader) deps_.lease_expiry.Appended(job.entries);
+    deps_.log_writer.queue().Push(std::move(job));
+  }
+  if (!work.apply.empty()) deps_.apply_worker.Take({apply_epoch_, std::move(work.apply)});
+  for (raft::Message& message : work.snapshot_messages) TakeSnapshotMessage(std::move(message));
+  for (const raft::MemberId peer : work.peers_need_snapshot) OfferSnapshot(peer);
+  for (const raft::ReadState& state : work.read_states) {
+    // Apply's view is at least as new as what it has announced.
+    for (auto& done : deps_.reads.Confirmed(state.id, state.read_index)) done(deps_.store.view());
+  }
+  for (const raft::ReadId id : work.dropped_reads) {
+    deps_.counters.reads_repeated.Add();
+    deps_.reads.Dropped(id);
+  }
+}
+
+void Driver::OfferSnapshot(raft::MemberId follower) {
+  if (!deps_.space_control.MaySendSnapshot(follower)) return SnapshotFailed(follower);
+  deps_.freezer.ScheduleSnapshot(follower);
+}
+
+void Driver::SnapshotFailed(raft::MemberId follower) {
+  Post([follower](Replica& replica) { replica.node().SnapshotFailed(follower); });
+}
+
+void Driver::TakeSnapshotMessage(raft::Message message) {
+  const auto* piece = std::get_if<raft::InstallSnapshot>(&message.body);
+  if (piece != nullptr && !replica_->node().WantsSnapshot(piece->meta)) {
+    return replica_->node().SendSnapshotMessage(
+        message.from,
+        raft::InstallSnapshotResponse{.transfer_id = piece->transfer_id, .done = true});
+  }
+  if (piece != nullptr) deps_.space_control.SnapshotOffered();
+  deps_.snapshot_worker.queue().Push(std::move(message));
+}
+
+void Driver::OnSoftState(const raft::SoftState& state) {
+  const bool was_leader = soft_state_.role == raft::Role::kLeader;
+  const bool is_leader = state.role == raft::Role::kLeader;
+  if (state.leader != soft_state_.leader) {
+    if (state.leader != raft::kNoMember) {
+      ++working_facts_.leader_changes;
+      led_since_ = deps_.clock.Now();
+    }
+    const std::string change = state.leader == raft::kNoMember
+                                   ? "lost the leader"
+                                   : absl::StrFormat("leader is %x", state.leader.value());
+    base::LogInfo("{}",
+                  absl::StrFormat("raft: member %x at term %d: %s", deps_.options.self().value(),
+                                  replica_->node().term().value(), change));
+  }
+  soft_state_ = state;
+  if (!is_leader) deps_.snapshot_worker.queue().Push(SnapshotWorker::LostLeadership{});
+  if (is_leader && !was_leader) deps_.lessor.BecameLeader(deps_.clock.Now());
+  if (!is_leader && was_leader) deps_.lessor.LostLeadership();
+  if (state.leader != raft::kNoMember) {
+    RetryUnsent();
+    deps_.housekeeping.CatchUp();
+    reads_wait_ = true;
+  }
+}
+
+void Driver::UpdateFacts() {
+  working_facts_.soft_state = soft_state_;
+  working_facts_.term = replica_->node().term();
+  working_facts_.commit_index = replica_->node().commit_index();
+  newest_term_.store(working_facts_.term.value(), std::memory_order_relaxed);
+  const base::MutexLock lock(facts_mutex_);
+  facts_ = working_facts_;
+}
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,62 @@
+// MembershipDuties: the membership changes that a member makes by itself. Every member publishes
+// its name and URLs. The leader also records the first members, raises the feature level, finishes
+// a migration from etcd and promotes new members. Each is retried until the member list shows it.
+//
+// Thread: the main loop.
+#pragma once
+
+#include <optional>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "server/replica/core/member_options.h"
+#include "server/replica/core/replica.h"
+#include "server/replica/core/thread_role.h"
+#include "server/replica/membership/member_rules.h"
+
+namespace pintle::server::replica {
+
+class ApplyWorker;
+class Cluster;
+class Driver;
+class LeaseExpiry;
+class Lifecycle;
+class RequestIntake;
+
+class MembershipDuties {
+ public:
+  struct Dependencies {
+    const MemberOptions& options;
+    const Clock& clock;
+    const storage::DataDir& data_dir;
+    const kv::Store& store;
+    const Lifecycle& lifecycle;
+    const Cluster& cluster;
+    const Driver& driver;
+    const ApplyWorker& apply_worker;
+    LeaseExpiry& lease_expiry;
+    RequestIntake& intake;
+  };
+  explicit MembershipDuties(const Dependencies& dependencies) : deps_(dependencies) {}
+
+  void Run(Replica& replica);
+
+  // For the leader: the configuration that an operator's change leads to, or why it is rejected.
+  // nullopt: an earlier change is still under way.
+  absl::StatusOr<std::optional<raft::ConfState>> Review(const MemberChange& change,
+                                                        const Replica& replica) const;
+
+ private:
+  void PublishAttributes();
+  void RecordFirstMembers(Replica& replica);
+  void RaiseFeatureLevel(const MemberList& list, Replica& replica);
+  void FinishMigration(const MemberList& list, Replica& replica);
+  void PromoteNewMember(const MemberList& list, Replica& replica);
+  MemberFacts FactsOf(const MemberList& list, const raft::Status& status) const;
+
+  const Dependencies deps_;
+  bool published_ ABSL_GUARDED_BY(kLoopThread) = false;
+  absl::Time next_publish_ ABSL_GUARDED_BY(kLoopThread) = absl::InfinitePast();
+};
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,56 @@
+#include "server/replica/workers/peer_dispatcher.h"
+
+#include <utility>
+
+#include "server/replica/cluster/cluster.h"
+#include "server/replica/integrity/integrity.h"
+#include "server/replica/leases/lease_leader.h"
+#include "server/replica/peers/peer_questions.h"
+#include "server/replica/requests/request_intake.h"
+#include "server/replica/workers/apply_worker.h"
+#include "server/replica/workers/driver.h"
+
+namespace pintle::server::replica {
+
+void PeerDispatcher::OnMessage(raft::Message message) { deps_.driver.Receive(std::move(message)); }
+void PeerDispatcher::OnUnreachable(raft::MemberId peer) { deps_.driver.Unreachable(peer); }
+void PeerDispatcher::OnConnected(raft::MemberId peer) { deps_.driver.Connected(peer); }
+void PeerDispatcher::OnGone(raft::MemberId peer) { deps_.driver.LeaderGone(peer); }
+
+// A malformed question gets no response.
+void PeerDispatcher::OnQuestion(const PeerQuestion& question, Respond respond) {
+  LeaseQuestion lease;
+  MemberChange change;
+  if (question.topic == PeerTopic::kReport) {
+    deps_.integrity.Heard(question.body);
+    respond("");
+  } else if (question.topic == PeerTopic::kLease && DecodeLeaseQuestion(question.body, lease)) {
+    deps_.lease_leader.Answer(lease, [respond = std::move(respond)](const auto& answers) mutable {
+      respond(EncodeLeaseAnswers(answers));
+    });
+  } else if (question.topic == PeerTopic::kMemberChange &&
+             DecodeMemberChange(question.body, change)) {
+    deps_.intake.ProposeMemberChange(
+        std::move(change),
+        [respond = std::move(respond)](const absl::StatusOr<Applied>& applied) mutable {
+          respond(EncodeStatus(applied.status()));
+        });
+  }
+}
+
+// Empty until the log has recorded the members.
+std::string PeerDispatcher::OnMembersQuestion() {
+  const raft::Index applied = deps_.apply_worker.applied_index();
+  if (!deps_.cluster.recorded()) return "";
+  return EncodeJoinFacts({deps_.options.cluster_id, applied, *deps_.cluster.list()});
+}
+
+std::optional<PeerPage> PeerDispatcher::OnPage(std::string_view path) {
+  return deps_.host.PeerPageAt(deps_.member, path);
+}
+
+void PeerDispatcher::OnRefused(Refusal reason, const std::string& message) {
+  deps_.host.MustStop(reason, message);
+}
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,50 @@
+// PeerDispatcher: passes what arrives from other members to the part that handles it.
+//
+// Thread: the transport's. It has no state.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "server/replica/core/member_options.h"
+#include "server/replica/peers/peer_transport.h"
+
+namespace pintle::server::replica {
+
+class ApplyWorker;
+class Cluster;
+class Driver;
+class Integrity;
+class LeaseLeader;
+class RequestIntake;
+
+class PeerDispatcher final : public PeerHandler {
+ public:
+  struct Dependencies {
+    const MemberOptions& options;
+    MemberHost& host;
+    const LocalMember& member;
+    const Cluster& cluster;
+    const ApplyWorker& apply_worker;
+    Driver& driver;
+    RequestIntake& intake;
+    LeaseLeader& lease_leader;
+    Integrity& integrity;
+  };
+  explicit PeerDispatcher(const Dependencies& dependencies) : deps_(dependencies) {}
+
+  void OnMessage(raft::Message message) override;
+  void OnUnreachable(raft::MemberId peer) override;
+  void OnConnected(raft::MemberId peer) override;
+  void OnGone(raft::MemberId peer) override;
+  void OnQuestion(const PeerQuestion& question, Respond respond) override;
+  std::string OnMembersQuestion() override;
+  std::optional<PeerPage> OnPage(std::string_view path) override;
+  void OnRefused(Refusal reason, const std::string& message) override;
+
+ private:
+  const Dependencies deps_;
+};
+
+}  // namespace pintle::server::replica

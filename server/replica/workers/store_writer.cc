@@ -1,0 +1,88 @@
+#include "server/replica/workers/store_writer.h"
+
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "base/fault_point.h"
+#include "base/log.h"
+#include "base/status_macros.h"
+#include "server/replica/core/thread_role.h"
+#include "server/replica/space/defragment_scheduler.h"
+#include "server/replica/workers/apply_worker.h"
+
+namespace pintle::server::replica {
+namespace {
+
+constexpr size_t kMuchBytes = size_t{1} << 20;
+
+}  // namespace
+
+void StoreWriter::Use(std::shared_ptr<storage::WriteBehind> store) {
+  const std::lock_guard lock(mutex_);
+  std::swap(store_, store);
+  waits_for_room_ = false;
+  something_waits_ = true;  // batches, or garbage from an earlier run
+}
+
+void StoreWriter::Waits(size_t bytes) {
+  something_waits_ = true;
+  if (bytes >= kMuchBytes) Tick();
+}
+
+void StoreWriter::Tick() {
+  if (something_waits_.exchange(false)) queue_.Push({});
+}
+
+void StoreWriter::RequestFlush() {
+  if (!flush_requested_.exchange(true)) queue_.Push({});
+}
+
+// Maintenance gets a turn after every batch, or a steady load would starve it.
+absl::StatusOr<bool> StoreWriter::WriteAndMaintain() {
+  const absl::Time begun = deps_.clock.Now();
+  const absl::StatusOr<bool> written = store_->WriteNext();
+  if (!written.ok() && !absl::IsResourceExhausted(written.status())) return written;
+  const bool busy = written.value_or(false);
+  if (busy) deps_.counters.store_writes.Observe(deps_.clock.Now() - begun);
+  if (!busy && flush_requested_.exchange(false) && written.ok())
+    PINTLE_RETURN_IF_ERROR(store_->Flush());
+  PINTLE_ASSIGN_OR_RETURN(const bool more, deps_.defragment.Step(*store_, /*idle=*/!busy));
+  if (more && !busy) queue_.Push({});
+  return busy;
+}
+
+void StoreWriter::NoteRoom(bool room) {
+  if (waits_for_room_ == !room) return;
+  waits_for_room_ = !room;
+  if (room) {
+    base::LogInfo("disk space is available again; resuming store writes");
+  } else {
+    base::LogError("no space left for the store; it will be written once space is freed");
+    base::FaultPoint("store.no_room");
+  }
+}
+
+// False: nothing waits, or nothing can be written now.
+bool StoreWriter::WriteNext() {
+  absl::StatusOr<bool> written = false;
+  std::weak_ptr<storage::WriteBehind> of;
+  {
+    const std::lock_guard lock(mutex_);
+    if (store_ == nullptr) return false;
+    of = store_;
+    written = WriteAndMaintain();
+    NoteRoom(!store_->out_of_space());
+  }
+  if (!written.ok() && !absl::IsResourceExhausted(written.status()))
+    deps_.apply_worker.WriteFailed(std::move(of), written.status());
+  return written.ok() && *written;
+}
+
+void StoreWriter::Step() {
+  const ThreadRole::Scope role(kStoreThread);
+  queue_.TakeAll();
+  while (WriteNext()) deps_.apply_worker.GoOn();
+  if (!waits_for_room()) deps_.apply_worker.GoOn();  // a flush also writes what waits
+}
+
+}  // namespace pintle::server::replica
