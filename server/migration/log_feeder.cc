@@ -24,7 +24,7 @@ absl::Status WaitUntil(replica::Member& member,
   for (; absl::Now() < deadline; absl::SleepFor(absl::Milliseconds(1))) {
     std::promise<bool> promise;
     std::future<bool> holds = promise.get_future();
-    member.driver().Post(
+    member.loop_mailbox().Post(
         [condition, promise = std::move(promise)](replica::Replica& replica) mutable {
           promise.set_value(condition(replica));
         });
@@ -72,10 +72,10 @@ raft::Term LogFeeder::Term() const {
 }
 
 void LogFeeder::Send(raft::Term term, raft::MessageBody body) {
-  member_.driver().Receive({.from = kEtcdAsLeader,
-                            .to = raft::MemberId(wal_->member_id()),
-                            .term = term,
-                            .body = std::move(body)});
+  member_.loop_mailbox().Receive({.from = kEtcdAsLeader,
+                                  .to = raft::MemberId(wal_->member_id()),
+                                  .term = term,
+                                  .body = std::move(body)});
 }
 
 absl::Status LogFeeder::FeedBatch(raft::Index last) {

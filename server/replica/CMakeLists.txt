@@ -10,6 +10,7 @@ pintle_sources(pintle_member
     codec/downgrade_codec.cc
     codec/proposal_codec.cc
     core/lifecycle.cc
+    core/log_proposer.cc
     core/log_retention.cc
     core/member_options.cc
     core/proposals.cc
@@ -67,6 +68,7 @@ pintle_sources(pintle_member
     space/deletion_size.cc
     space/disk_space.cc
     space/frozen_readers.cc
+    space/peer_space.cc
     space/quota.cc
     space/room_watch.cc
     space/space_control.cc

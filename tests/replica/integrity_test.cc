@@ -198,7 +198,8 @@ class IntegrityTest : public ::testing::Test, public Integrity::Host {
   int raised_ = 0;
   std::string distrusted_;
   int checks_ = 0;
-  Integrity integrity_{kOne, absl::Seconds(30), *this};
+  PeerSpace peer_space_;
+  Integrity integrity_{kOne, absl::Seconds(30), peer_space_, *this};
 
   std::vector<raft::MemberId> Voters() const override { return kVoters; }
   std::vector<kv::Alarm> Alarms() const override { return alarms_; }
@@ -349,7 +350,7 @@ TEST_F(IntegrityTest, FullDisksRaiseTheAlarmOnlyWithoutAQuorumThatHasSpace) {
   others_ = {{.from = kTwo}, {.from = kThree, .short_of_room = true}};
   Pass(7);
   EXPECT_TRUE(alarms_.empty());
-  EXPECT_TRUE(integrity_.IsFull(kThree));
+  EXPECT_TRUE(peer_space_.IsFull(kThree));
   others_[0].short_of_room = true;
   Pass(2);
   EXPECT_EQ(alarms_.size(), 2u);
@@ -366,11 +367,11 @@ TEST_F(IntegrityTest, AFullDiskIsToldAndActedUponAtOnce) {
   now_ += absl::Milliseconds(100);
   integrity_.Tick(now_, true);
   EXPECT_EQ(sent_.size(), 1u);
-  EXPECT_TRUE(integrity_.OthersHaveSpace());
+  EXPECT_TRUE(peer_space_.QuorumHasSpace(kVoters, /*without=*/kOne));
   now_ += absl::Milliseconds(100);
   integrity_.Heard(EncodeReport({.from = kThree, .short_of_room = true}));
   integrity_.Tick(now_, true);
-  EXPECT_FALSE(integrity_.OthersHaveSpace());
+  EXPECT_FALSE(peer_space_.QuorumHasSpace(kVoters, /*without=*/kOne));
   EXPECT_EQ(alarms_.size(), 2u);
 }
 

@@ -298,7 +298,8 @@ class ClusterTest : public ::testing::Test {
   void Open() {
     cluster_.reset();
     store_ = *kv::Store::Open(backend_, {});
-    cluster_ = std::make_unique<Cluster>(Three().members, *store_, observer_);
+    cluster_ = std::make_unique<Cluster>(Three().members, *store_);
+    cluster_->SetObserver(observer_);
   }
   void Write() {
     ++index_;
@@ -395,7 +396,8 @@ TEST(TakenOver, MembersThatWereEtcdsAreMadeTheSame) {
     store->Apply(kv::auth::Request(kv::auth::UserAdd{"alice", own_hash}));
     EXPECT_TRUE(store->Write(kv::Sequence(1), 1).ok());
     CountingObserver observer;
-    Cluster cluster({}, *store, observer);
+    Cluster cluster({}, *store);
+    cluster.SetObserver(observer);
     EXPECT_TRUE(cluster.taking_over());
     cluster.FinishTakeOver("\5alice\6leader");
     EXPECT_FALSE(cluster.taking_over());

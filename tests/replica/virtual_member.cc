@@ -108,7 +108,7 @@ void VirtualMember::Tick() {
 }
 
 void VirtualMember::Receive(const raft::Message& message) {
-  member_->driver().Receive(message);
+  member_->loop_mailbox().Receive(message);
   Turn();
 }
 
@@ -121,7 +121,7 @@ void VirtualMember::Propose(RequestKind kind, std::string body, LocalMember::Pro
 }
 
 void VirtualMember::ProposeRaw(raft::Payload payload) {
-  member_->driver().Post([payload = std::move(payload)](Replica& replica) {
+  member_->loop_mailbox().Post([payload = std::move(payload)](Replica& replica) {
     PINTLE_CHECK(replica.node().Propose(payload).outcome == raft::ProposeOutcome::kAppended,
                  "a leader");
   });
@@ -137,17 +137,17 @@ void VirtualMember::Read(LocalMember::ReadDone done) {
 }
 
 void VirtualMember::ConnectTo(raft::MemberId peer) {
-  member_->driver().Connected(peer);
+  member_->loop_mailbox().Connected(peer);
   Turn();
 }
 
 void VirtualMember::SeeEndOf(raft::MemberId peer) {
-  member_->driver().LeaderGone(peer);
+  member_->loop_mailbox().LeaderGone(peer);
   Turn();
 }
 
 void VirtualMember::HandOver() {
-  member_->driver().TransferLeadership(raft::kNoMember, [](raft::TransferOutcome) {});
+  member_->loop_mailbox().TransferLeadership(raft::kNoMember, [](raft::TransferOutcome) {});
   Turn();
 }
 

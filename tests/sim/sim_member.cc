@@ -274,11 +274,11 @@ void SimMember::Boot() {
     member_->apply_worker().SetObserver([this](std::span<const raft::Entry> entries) {
       if (!frozen_) applied_.insert(applied_.end(), entries.begin(), entries.end());
     });
-    member_->apply_worker().SetRestoreObserver([this](const raft::SnapshotMeta& meta) {
+    member_->installer().SetRestoreObserver([this](const raft::SnapshotMeta& meta) {
       TellApplied();
       if (!frozen_) hooks_.restored(*this, meta);
     });
-    member_->apply_worker().SetRewindObserver([this](raft::Index index) {
+    member_->installer().SetRewindObserver([this](raft::Index index) {
       TellApplied();
       if (!frozen_) hooks_.rewound(*this, index);
     });
@@ -380,7 +380,7 @@ void SimMember::WakeWhenDue() {
 }
 
 void SimMember::TransferLeadership() {
-  member_->driver().TransferLeadership(raft::kNoMember, [](raft::TransferOutcome) {});
+  member_->loop_mailbox().TransferLeadership(raft::kNoMember, [](raft::TransferOutcome) {});
   Wake();
 }
 

@@ -198,7 +198,7 @@ SimMember::Hooks Simulation::MemberHooks() {
             Check(raft_checks_.Turned(member));
             CheckHash(member);
             freshness_->Read(member);
-            const server::replica::Driver::Facts facts = member.member().driver().facts();
+            const server::replica::RaftStatus facts = member.member().raft_status();
             Mix(member.place() * 1000003 + facts.term.value());
             Mix(facts.commit_index.value());
           },

@@ -16,13 +16,8 @@
 #include "raft/membership.h"
 #include "server/replica/codec/command_codec.h"
 #include "server/replica/codec/proposal_codec.h"
-#include "server/replica/core/member_options.h"
 #include "server/replica/core/thread_role.h"
 #include "server/replica/errors.h"
-#include "server/replica/integrity/integrity.h"
-#include "server/replica/integrity/store_scanner.h"
-#include "server/replica/snapshots/store_freezer.h"
-#include "server/replica/workers/driver.h"
 #include "server/storage/fatal.h"
 
 namespace pintle::server::replica {
@@ -108,7 +103,8 @@ void Applier::EndEntry(raft::EntryId id) {
 // False: it is not quick, and nothing has been done.
 bool Applier::ApplyOne(const raft::Entry& entry, Pace pace) {
   if (entry.kind == raft::EntryKind::kNoOp) {
-    if (entry.id.term > no_op_term()) deps_.lessor.TermApplied(deps_.clock.Now());
+    if (entry.id.term > deps_.apply_progress.no_op_term())
+      deps_.lessor.TermApplied(deps_.clock.Now());
     no_op_term_ = entry.id.term;
     return true;
   }
@@ -256,9 +252,9 @@ void Applier::AnswerAll(raft::Index applied_index) {
 }
 
 void Applier::ProposeLostAgain(raft::Term no_op_term) {
-  applied_no_op_term_.store(no_op_term.value(), std::memory_order_release);
+  deps_.apply_progress.NoOpApplied(no_op_term);
   Proposals::Lost lost = deps_.proposals.TakeLostBefore(no_op_term.value());
-  for (auto& [id, payload] : lost.again) deps_.driver.Propose(id, std::move(payload));
+  for (auto& [id, payload] : lost.again) deps_.loop_mailbox.Propose(id, std::move(payload));
   if (!lost.again.empty()) base::FaultPoint("apply.lost_proposed_again");
   for (auto& done : lost.answer) done(ErrTimeoutDueToLeaderFail());
 }

@@ -11,7 +11,6 @@
 // (store_repair.h says what follows); the store takes nothing more.
 #pragma once
 
-#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -27,21 +26,21 @@
 #include "server/replica/cluster/cluster.h"
 #include "server/replica/codec/command_codec.h"
 #include "server/replica/codec/proposal_codec.h"
+#include "server/replica/core/apply_progress.h"
+#include "server/replica/core/loop_mailbox.h"
+#include "server/replica/core/member_options.h"
 #include "server/replica/core/proposals.h"
 #include "server/replica/core/read_gate.h"
 #include "server/replica/counters.h"
 #include "server/replica/feature_level.h"
 #include "server/replica/integrity/checkpoint.h"
+#include "server/replica/integrity/integrity.h"
+#include "server/replica/integrity/store_scanner.h"
 #include "server/replica/leases/lessor.h"
+#include "server/replica/snapshots/store_freezer.h"
 #include "watch/hub.h"
 
 namespace pintle::server::replica {
-
-class Driver;
-class Integrity;
-class MemberHost;
-class StoreFreezer;
-class StoreScanner;
 
 class Applier {
  public:
@@ -59,7 +58,8 @@ class Applier {
     Integrity& integrity;
     StoreScanner& scanner;
     StoreFreezer& freezer;
-    Driver& driver;
+    ApplyProgress& apply_progress;
+    LoopMailbox& loop_mailbox;
   };
   // `feature_level`: the highest that this member knows. `last_index`: the end of the log at the
   // start; the tokens of the entries up to there are lost.
@@ -77,12 +77,6 @@ class Applier {
   // One slice of compaction's physical side; true while there is more. At its end, who asked for a
   // physical compaction is answered.
   absl::StatusOr<bool> CompactSlice();
-
-  // The newest term whose leader's no-op is applied here: nothing of an older term comes any more.
-  // Any thread.
-  raft::Term no_op_term() const {
-    return raft::Term(applied_no_op_term_.load(std::memory_order_acquire));
-  }
 
   // The newest published state. Any thread.
   std::shared_ptr<const kv::ReadView> view() const { return deps_.store.view(); }
@@ -120,7 +114,6 @@ class Applier {
   // Physical compactions whose records are not all deleted yet (Proposals::WaitOn).
   std::vector<Answer> compactions_;
   std::optional<absl::Time> compacting_since_;  // records are being deleted
-  std::atomic<uint64_t> applied_no_op_term_{0};
 };
 
 }  // namespace pintle::server::replica

@@ -6,17 +6,7 @@
 #include "base/fault_point.h"
 #include "base/log.h"
 #include "base/status_macros.h"
-#include "server/replica/apply/simple_tokens.h"
-#include "server/replica/cluster/peer_directory.h"
 #include "server/replica/errors.h"
-#include "server/replica/integrity/content_check.h"
-#include "server/replica/integrity/integrity.h"
-#include "server/replica/integrity/kv_hashes.h"
-#include "server/replica/space/frozen_readers.h"
-#include "server/replica/store/active_store.h"
-#include "server/replica/store/store_repair.h"
-#include "server/replica/workers/apply_worker.h"
-#include "server/replica/workers/driver.h"
 #include "server/storage/fatal.h"
 
 namespace pintle::server::replica {
@@ -45,7 +35,10 @@ absl::Status StoreInstaller::InstallSnapshot(ReceivedStore received) {
   deps_.integrity.Installed();
   deps_.repair.SnapshotInstalled();
   deps_.proposals.SentMayBeApplied();
-  deps_.driver.Restored(received.meta, deps_.apply_worker.Restored(received.meta));
+  if (restored_) restored_(received.meta);
+  if (deps_.lifecycle.state() == MemberState::kCatchingUp)
+    deps_.lifecycle.Applied(index, deps_.peers.HasJoined());
+  deps_.loop_mailbox.Restored(received.meta, deps_.apply_progress.BeginEpoch(index));
   const kv::Store& store = deps_.store.store();
   for (auto& done : deps_.reads.Applied(index)) done(store.view());
   base::LogInfo("installed a snapshot: store at index {}, revision {}", index.value(),
@@ -63,7 +56,8 @@ absl::Status StoreInstaller::InstallEmpty(std::unique_ptr<kv::Backend> backend) 
   deps_.repair.Emptied();
   ResetDerivedState();
   deps_.reads.Rewound(raft::Index{});
-  deps_.driver.Rewound(raft::Index{}, deps_.apply_worker.Rewound(raft::Index{}));
+  if (rewound_) rewound_(raft::Index{});
+  deps_.loop_mailbox.Rewound(raft::Index{}, deps_.apply_progress.BeginEpoch(raft::Index{}));
   return absl::OkStatus();
 }
 

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_format.h"
 #include "base/byte_codec.h"
+#include "base/check.h"
 #include "base/fault_point.h"
 #include "base/log.h"
 #include "server/replica/codec/downgrade_codec.h"
@@ -82,14 +83,24 @@ std::string EncodePasswords(const kv::auth::AuthState& auth, uint32_t feature_le
   return out;
 }
 
-Cluster::Cluster(std::vector<ClusterMember> initial, kv::Store& store, Observer& observer)
-    : store_(store), initial_(Sorted(std::move(initial))), observer_(observer) {
+Cluster::Cluster(std::vector<ClusterMember> initial, kv::Store& store)
+    : store_(store), initial_(Sorted(std::move(initial))) {
   Load();
+}
+
+void Cluster::SetObserver(Observer& observer) {
+  PINTLE_CHECK(observer_ == nullptr, "there is only one observer");
+  observer_ = &observer;
+}
+
+void Cluster::Notify() {
+  PINTLE_CHECK(observer_ != nullptr, "the transport would miss this change");
+  observer_->MembersChanged();
 }
 
 void Cluster::Reload() {
   Load();
-  observer_.MembersChanged();
+  Notify();
 }
 
 void Cluster::Load() {
@@ -116,7 +127,7 @@ void Cluster::Store(MemberList list) {
     list_ = std::make_shared<const MemberList>(std::move(list));
     recorded_ = true;
   }
-  observer_.MembersChanged();
+  Notify();
 }
 
 void Cluster::Begin(std::string_view first_members) {
@@ -204,6 +215,15 @@ std::optional<uint64_t> Cluster::FinishChange() {
 std::shared_ptr<const MemberList> Cluster::list() const {
   const std::lock_guard lock(mutex_);
   return list_;
+}
+
+std::vector<raft::MemberId> Cluster::voters() const {
+  std::vector<raft::MemberId> voters;
+  const std::shared_ptr<const MemberList> now = list();
+  for (const ClusterMember& member : now->members) {
+    if (!member.is_learner) voters.emplace_back(member.id);
+  }
+  return voters;
 }
 
 bool Cluster::recorded() const {

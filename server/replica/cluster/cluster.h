@@ -41,7 +41,9 @@ class Cluster {
     virtual void MembersChanged() = 0;
   };
   // `initial`: the members as long as the store knows none.
-  Cluster(std::vector<ClusterMember> initial, kv::Store& store, Observer& observer);
+  Cluster(std::vector<ClusterMember> initial, kv::Store& store);
+  // Once, before the first change.
+  void SetObserver(Observer& observer);
 
   // ---- Apply thread ----
 
@@ -67,6 +69,7 @@ class Cluster {
   // The store holds the list.
   bool recorded() const;
   std::vector<ClusterMember> members() const { return list()->members; }  // sorted by id
+  std::vector<raft::MemberId> voters() const;
   // The members were etcd's, and what they hold is not to be compared yet.
   bool taking_over() const;
   // The version to go back to; empty: none.
@@ -76,11 +79,12 @@ class Cluster {
 
  private:
   void Load();
+  void Notify();
   void Store(MemberList list);
 
   kv::Store& store_;
   const MemberList initial_;
-  Observer& observer_;
+  Observer* observer_ = nullptr;
   mutable std::mutex mutex_;
   std::shared_ptr<const MemberList> list_;
   bool recorded_ = false;

@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/fault_point.h"
 #include "base/status_macros.h"
-#include "server/replica/workers/apply_worker.h"
 #include "server/storage/fatal.h"
 
 namespace pintle::server::replica {
@@ -24,7 +23,9 @@ std::string TooOldMessage(uint32_t cluster_level, uint32_t own_level) {
 }  // namespace
 
 PeerDirectory::PeerDirectory(const Dependencies& dependencies, bool founds_cluster)
-    : deps_(dependencies), founds_cluster_(founds_cluster) {}
+    : deps_(dependencies), founds_cluster_(founds_cluster) {
+  deps_.cluster.SetObserver(*this);
+}
 
 absl::Status PeerDirectory::Start(bool knows_voters) {
   kApplyThread.Check();
@@ -113,7 +114,7 @@ PeerSet PeerDirectory::Peers() const {
 }
 
 void PeerDirectory::ScheduleSave() {
-  if (unsaved_.exchange(false)) deps_.apply_worker.Post([this] { Save(); });
+  if (unsaved_.exchange(false)) deps_.apply_mailbox.Post([this] { Save(); });
 }
 
 void PeerDirectory::Save() {

@@ -9,13 +9,12 @@
 
 #include "absl/status/status.h"
 #include "server/replica/cluster/cluster.h"
+#include "server/replica/core/apply_mailbox.h"
 #include "server/replica/core/member_options.h"
 #include "server/replica/core/thread_role.h"
 #include "server/storage/peer_notes.h"
 
 namespace pintle::server::replica {
-
-class ApplyWorker;
 
 class PeerDirectory final : public Cluster::Observer {
  public:
@@ -25,9 +24,10 @@ class PeerDirectory final : public Cluster::Observer {
     PeerTransport& transport;
     storage::PeerNotes& notes;
     const kv::Store& store;
-    const Cluster& cluster;
-    ApplyWorker& apply_worker;
+    Cluster& cluster;
+    ApplyMailbox& apply_mailbox;
   };
+  // Registers itself as the observer of `cluster`.
   PeerDirectory(const Dependencies& dependencies, bool founds_cluster);
 
   // Before the transport starts. Fails if the member was removed, or its version is too old.

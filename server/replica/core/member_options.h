@@ -21,13 +21,23 @@
 #include "server/replica/local_member.h"
 #include "server/replica/membership/member_list.h"
 #include "server/replica/peers/peer_transport.h"
-#include "server/replica/space/auto_compactor.h"
-#include "server/replica/store/index_keeper.h"
 #include "server/storage/data_dir.h"
 #include "server/storage/disk_reserve.h"
 #include "server/storage/log/wal.h"
 
 namespace pintle::server::replica {
+
+// Both zero: never. At most one of them is set.
+struct AutoCompactorOptions {
+  absl::Duration period;
+  int64_t revisions = 0;
+};
+
+struct IndexKeeperOptions {
+  int64_t least_keys = 100'000;  // fewer are read in no time
+  absl::Duration look_every = absl::Seconds(5);
+  absl::Duration longest_wait = absl::Minutes(10);  // for a calm moment
+};
 
 struct MemberOptions {
   uint64_t cluster_id = 0;
@@ -49,7 +59,7 @@ struct MemberOptions {
   // started again with their data. Once: a flag that is still there at the next start does nothing.
   bool force_new_cluster = false;
   // Until Member::Activate, it neither talks to peers nor campaigns: another program still has its
-  // member ID, and the owner passes that program's log to Driver::Receive.
+  // member ID, and the owner passes that program's log to LoopMailbox::Receive.
   bool standby = false;
   int64_t heartbeat_interval_ms = 100;
   int64_t election_timeout_ms = 1000;
@@ -60,7 +70,7 @@ struct MemberOptions {
   absl::Duration lease_checkpoint_interval = absl::Minutes(5);
   int64_t quota_bytes = 0;  // of the store (quota.h); 0: none
   // Compactions that the leader proposes by itself.
-  AutoCompactor::Options auto_compaction;
+  AutoCompactorOptions auto_compaction;
   // How often the leader has everybody's content checked (content_check.h).
   absl::Duration content_check_interval = absl::InfiniteDuration();
   // With less free the disk counts as full, before anything fails (room_watch.h). 0: free space is
@@ -72,7 +82,7 @@ struct MemberOptions {
   storage::WalOptions wal;
   LogRetention retention;
   kv::StoreOptions store;
-  IndexKeeper::Options index;
+  IndexKeeperOptions index;
   watch::HubOptions hub;
 
   raft::MemberId self() const { return raft::MemberId(member_id); }

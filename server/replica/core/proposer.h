@@ -1,4 +1,4 @@
-// Proposer: how the member's own background tasks write to the log. RequestIntake implements it.
+// Proposer: how the member's own background tasks write to the log. LogProposer implements it.
 #pragma once
 
 #include <string>

@@ -94,10 +94,7 @@ void Integrity::AnnounceCheck(absl::Time now) {
 }
 
 void Integrity::NoteRoom(raft::MemberId member, const MemberReport& report) {
-  const auto before = said_.find(member);
-  room_changed_ |= report.short_of_room != (before != said_.end() && before->second.short_of_room);
-  said_[member] = {
-      .at = now_, .short_of_room = report.short_of_room, .keeps_alarm = report.keeps_alarm};
+  room_changed_ |= peer_space_.Record(member, report.short_of_room, report.keeps_alarm);
 }
 
 void Integrity::Tick(absl::Time now, bool is_leader) {
@@ -107,7 +104,7 @@ void Integrity::Tick(absl::Time now, bool is_leader) {
     const std::lock_guard lock(mutex_);
     if (now_ == absl::InfinitePast()) next_check_ = now + check_interval_;
     now_ = now;
-    first_tick_ = std::min(first_tick_, now);
+    peer_space_.Tick(now);
     if (!is_leader) leader_since_ = absl::InfiniteFuture();
     if (is_leader && leader_since_ == absl::InfiniteFuture()) leader_since_ = now;
     NoteRoom(self_, report);
@@ -178,36 +175,16 @@ bool Integrity::IsCorrupt() const {
                      [](const kv::Alarm& alarm) { return alarm.type == kv::AlarmType::kCorrupt; });
 }
 
-bool Integrity::IsFull(raft::MemberId member) {
-  const std::lock_guard lock(mutex_);
-  const auto said = said_.find(member);
-  return said != said_.end() && said->second.short_of_room;
-}
-
-bool Integrity::QuorumHasSpace(raft::MemberId without) {
-  const std::vector<raft::MemberId> voters = host_.Voters();
-  const std::lock_guard lock(mutex_);
-  const auto has_space = [&](raft::MemberId voter) {
-    if (voter == without) return false;
-    const auto said = said_.find(voter);
-    if (said != said_.end() && said->second.short_of_room) return false;
-    // Right after our start, a voter has had no time to report.
-    const absl::Time heard = said == said_.end() ? absl::InfinitePast() : said->second.at;
-    return now_ <= std::max(heard, first_tick_) + kSilentAfter;
-  };
-  return static_cast<size_t>(std::ranges::count_if(voters, has_space)) > voters.size() / 2;
-}
-
 void Integrity::LookAtRoom(absl::Time now) {
-  std::map<raft::MemberId, Said> said;
+  PeerSpace::Reports said;
   bool heard_all = false;
   {
     const std::lock_guard lock(mutex_);
     heard_all = now - leader_since_ >= kSilentAfter;
-    std::erase_if(said_, [&](const auto& one) { return now - one.second.at > kSilentAfter; });
-    said = said_;
+    said = peer_space_.DropSilent();
   }
-  const bool quorum_has_space = QuorumHasSpace(/*without=*/raft::kNoMember);
+  const bool quorum_has_space =
+      peer_space_.QuorumHasSpace(host_.Voters(), /*without=*/raft::kNoMember);
   for (auto& [member, one] : said) {
     if (quorum_has_space) one.short_of_room = false;  // no reason to raise an alarm, or to keep it
     if (one.short_of_room) {
@@ -219,8 +196,7 @@ void Integrity::LookAtRoom(absl::Time now) {
 
 // Not a new one: who raised it may not have said yet that it is due. Who has not spoken to us yet
 // may be full.
-void Integrity::TakeBackAlarms(absl::Time now, const std::map<raft::MemberId, Said>& said,
-                               bool heard_all) {
+void Integrity::TakeBackAlarms(absl::Time now, const PeerSpace::Reports& said, bool heard_all) {
   std::map<kv::Alarm, absl::Time> since;
   for (const kv::Alarm& alarm : host_.Alarms()) {
     if (alarm.type != kv::AlarmType::kNoSpace || !alarm.automatic) continue;

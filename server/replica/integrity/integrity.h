@@ -35,6 +35,7 @@
 #include "server/replica/integrity/checkpoint.h"
 #include "server/replica/integrity/content_check.h"
 #include "server/replica/integrity/hash_votes.h"
+#include "server/replica/space/peer_space.h"
 
 namespace pintle::server::replica {
 
@@ -42,7 +43,7 @@ class Integrity {
  public:
   static constexpr absl::Duration kReportEvery = absl::Seconds(1);
   // A member that says nothing for so long is taken for gone.
-  static constexpr absl::Duration kSilentAfter = absl::Seconds(5);
+  static constexpr absl::Duration kSilentAfter = PeerSpace::kSilentAfter;
   // A check that reads nothing for so long, as on a hung disk, no longer holds up the others.
   static constexpr absl::Duration kStalledAfter = absl::Minutes(5);
 
@@ -64,8 +65,8 @@ class Integrity {
     virtual void ContentCompared() = 0;
   };
   // `check_interval`: infinite: never.
-  Integrity(raft::MemberId self, absl::Duration check_interval, Host& host)
-      : self_(self), check_interval_(check_interval), host_(host) {}
+  Integrity(raft::MemberId self, absl::Duration check_interval, PeerSpace& peer_space, Host& host)
+      : self_(self), check_interval_(check_interval), peer_space_(peer_space), host_(host) {}
 
   // Our store, there.
   void Reached(const Checkpoint& checkpoint);
@@ -82,18 +83,7 @@ class Integrity {
   // From one thread.
   void Tick(absl::Time now, bool is_leader);
 
-  // By the latest reports.
-  bool IsFull(raft::MemberId member);
-  // Whether the other voters that are up and have disk space form a quorum.
-  bool OthersHaveSpace() { return QuorumHasSpace(/*without=*/self_); }
-
  private:
-  struct Said {
-    absl::Time at;
-    bool short_of_room = false;
-    bool keeps_alarm = false;
-  };
-
   struct RunningCheck {
     raft::Index index;
     absl::Time heard_at;
@@ -104,13 +94,13 @@ class Integrity {
   void NoteRoom(raft::MemberId member, const MemberReport& report);
   void LookAtHashes(bool is_leader);
   bool IsCorrupt() const;
-  bool QuorumHasSpace(raft::MemberId without);
   void LookAtRoom(absl::Time now);
-  void TakeBackAlarms(absl::Time now, const std::map<raft::MemberId, Said>& said, bool heard_all);
+  void TakeBackAlarms(absl::Time now, const PeerSpace::Reports& said, bool heard_all);
   void LookAtTime(absl::Time now);
 
   const raft::MemberId self_;
   const absl::Duration check_interval_;
+  PeerSpace& peer_space_;
   Host& host_;
 
   // Alarms that the leader may take back, and since when it knows them (Tick's).
@@ -122,11 +112,9 @@ class Integrity {
   std::mutex mutex_;
   HashVotes votes_;
   std::map<raft::MemberId, RunningCheck> running_;  // with our own, and those of learners
-  std::map<raft::MemberId, Said> said_;             // with our own
   bool room_changed_ = false;                       // somebody has said something else than before
   bool split_ = false;                              // seen, and there was no CORRUPT since
   absl::Time now_ = absl::InfinitePast();
-  absl::Time first_tick_ = absl::InfiniteFuture();
   absl::Time next_report_ = absl::InfinitePast();
   absl::Time leader_since_ = absl::InfiniteFuture();
   absl::Time next_check_ = absl::InfiniteFuture();

@@ -1,23 +1,8 @@
 #include "server/replica/integrity/integrity_host.h"
 
-#include "server/replica/cluster/cluster.h"
-#include "server/replica/requests/request_intake.h"
-#include "server/replica/space/alarm_proposer.h"
-#include "server/replica/space/disk_space.h"
-#include "server/replica/space/quota.h"
-#include "server/replica/store/store_repair.h"
-
 namespace pintle::server::replica {
 
-std::vector<raft::MemberId> IntegrityHost::Voters() const {
-  std::vector<raft::MemberId> voters;
-  const std::shared_ptr<const MemberList> list = deps_.cluster.list();
-  for (const ClusterMember& member : list->members) {
-    if (!member.is_learner) voters.emplace_back(member.id);
-  }
-  return voters;
-}
-
+std::vector<raft::MemberId> IntegrityHost::Voters() const { return deps_.cluster.voters(); }
 std::vector<kv::Alarm> IntegrityHost::Alarms() const { return deps_.store.view()->Alarms(); }
 bool IntegrityHost::DiskIsFull() const { return deps_.disk_space.full(); }
 bool IntegrityHost::QuotaKeepsAlarm() const { return deps_.quota.KeepsAlarm(); }
@@ -42,7 +27,8 @@ void IntegrityHost::Raise(const kv::Alarm& alarm) { deps_.alarms.Raise(alarm); }
 void IntegrityHost::Clear(const kv::Alarm& alarm) { deps_.alarms.Clear(alarm); }
 
 void IntegrityHost::ProposeCheck() {
-  deps_.intake.ProposeInternal(RequestKind::kHashCheck, "", [](const absl::StatusOr<Applied>&) {});
+  deps_.proposer.ProposeInternal(RequestKind::kHashCheck, "",
+                                 [](const absl::StatusOr<Applied>&) {});
 }
 
 void IntegrityHost::ContentCompared() {

@@ -8,18 +8,17 @@
 #include <vector>
 
 #include "server/replica/clock.h"
+#include "server/replica/cluster/cluster.h"
 #include "server/replica/core/member_options.h"
+#include "server/replica/core/proposer.h"
 #include "server/replica/counters.h"
 #include "server/replica/integrity/integrity.h"
+#include "server/replica/space/alarm_proposer.h"
+#include "server/replica/space/disk_space.h"
+#include "server/replica/space/quota.h"
+#include "server/replica/store/store_repair.h"
 
 namespace pintle::server::replica {
-
-class AlarmProposer;
-class Cluster;
-class DiskSpace;
-class Quota;
-class RequestIntake;
-class StoreRepair;
 
 class IntegrityHost final : public Integrity::Host {
  public:
@@ -35,7 +34,7 @@ class IntegrityHost final : public Integrity::Host {
     const ContentCheck& content_check;
     StoreRepair& repair;
     AlarmProposer& alarms;
-    RequestIntake& intake;
+    Proposer& proposer;
   };
   explicit IntegrityHost(const Dependencies& dependencies) : deps_(dependencies) {}
 

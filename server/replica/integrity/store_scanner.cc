@@ -4,14 +4,7 @@
 #include <utility>
 
 #include "base/fault_point.h"
-#include "server/replica/core/lifecycle.h"
 #include "server/replica/errors.h"
-#include "server/replica/integrity/content_check.h"
-#include "server/replica/integrity/integrity.h"
-#include "server/replica/space/defragmenter.h"
-#include "server/replica/space/disk_space.h"
-#include "server/replica/store/store_repair.h"
-#include "server/replica/workers/snapshot_worker.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -24,7 +17,7 @@ constexpr uint64_t kMeasureStoreTicks = 10;
 void StoreScanner::ScheduleTick() {
   const bool has_work =
       deps_.disk_space.is_monitored() || deps_.content_check.busy() || deps_.kv_hashes.busy();
-  if (has_work && tick_.Claim()) deps_.snapshot_worker.Post([this] { Tick(); });
+  if (has_work && tick_.Claim()) deps_.snapshot_mailbox.Post([this] { Tick(); });
 }
 
 void StoreScanner::Tick() {
@@ -76,7 +69,7 @@ KvHashes::Done StoreScanner::Timed(base::Histogram<15>& times, KvHashes::Done do
 
 void StoreScanner::ScheduleHashing() {
   if (!deps_.kv_hashes.busy() || !hashing_.Claim()) return;
-  deps_.snapshot_worker.Post([this] {
+  deps_.snapshot_mailbox.Post([this] {
     hashing_.Release();
     StepHashes();
   });

@@ -7,19 +7,18 @@
 #include <cstdint>
 
 #include "server/replica/clock.h"
+#include "server/replica/core/lifecycle.h"
+#include "server/replica/core/snapshot_mailbox.h"
 #include "server/replica/core/thread_role.h"
 #include "server/replica/counters.h"
+#include "server/replica/integrity/content_check.h"
+#include "server/replica/integrity/integrity.h"
 #include "server/replica/integrity/kv_hashes.h"
+#include "server/replica/space/defragmenter.h"
+#include "server/replica/space/disk_space.h"
+#include "server/replica/store/store_repair.h"
 
 namespace pintle::server::replica {
-
-class ContentCheck;
-class Defragmenter;
-class DiskSpace;
-class Integrity;
-class Lifecycle;
-class SnapshotWorker;
-class StoreRepair;
 
 class StoreScanner {
  public:
@@ -33,7 +32,7 @@ class StoreScanner {
     Integrity& integrity;
     StoreRepair& repair;
     DiskSpace& disk_space;
-    SnapshotWorker& snapshot_worker;
+    SnapshotMailbox& snapshot_mailbox;
   };
   explicit StoreScanner(const Dependencies& dependencies) : deps_(dependencies) {}
 

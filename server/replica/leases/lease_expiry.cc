@@ -4,11 +4,8 @@
 #include <vector>
 
 #include "proto/etcd/rpc.pb.h"
-#include "server/replica/apply/applier.h"
 #include "server/replica/codec/proposal_codec.h"
 #include "server/replica/core/thread_role.h"
-#include "server/replica/leases/lessor.h"
-#include "server/replica/requests/request_intake.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -34,7 +31,8 @@ void LeaseExpiry::Tick(Replica& replica) {
   kLoopThread.Check();
   raft::RawNode& node = replica.node();
   // Once this term's no-op is applied, so is everything that earlier leaders promised.
-  if (node.soft_state().role != raft::Role::kLeader || deps_.applier.no_op_term() < node.term())
+  if (node.soft_state().role != raft::Role::kLeader ||
+      deps_.apply_progress.no_op_term() < node.term())
     return;
   const absl::Time now = deps_.clock.Now();
   const Lessor::Due due = deps_.lessor.TakeDue(now, kMaxRevocationsPerTick, kMaxCheckpointsPerTick);
@@ -44,10 +42,10 @@ void LeaseExpiry::Tick(Replica& replica) {
     request.set_id(id.value());
     // If this is rejected or lost, the lessor returns the lease again.
     (void)node.Propose(
-        deps_.intake.NewPayload(RequestKind::kLeaseRevoke, request.SerializeAsString()));
+        deps_.proposer.NewPayload(RequestKind::kLeaseRevoke, request.SerializeAsString()));
   }
   if (due.checkpoints.empty()) return;
-  const raft::ProposeResult result = node.Propose(deps_.intake.NewPayload(
+  const raft::ProposeResult result = node.Propose(deps_.proposer.NewPayload(
       RequestKind::kLeaseCheckpoint, EncodeLeaseCheckpoints(due.checkpoints)));
   if (result.outcome != raft::ProposeOutcome::kAppended)
     deps_.lessor.NotProposed(due.checkpoints, now);
@@ -56,13 +54,13 @@ void LeaseExpiry::Tick(Replica& replica) {
 bool LeaseExpiry::CheckpointAll(Replica& replica) {
   kLoopThread.Check();
   raft::RawNode& node = replica.node();
-  if (deps_.applier.no_op_term() < node.term()) return false;
+  if (deps_.apply_progress.no_op_term() < node.term()) return false;
   if (all_checkpointed_in_ == node.term()) return true;
   const auto all = deps_.lessor.TakeAllCheckpoints(deps_.clock.Now());
   for (std::span rest(all); !rest.empty();) {
     const auto batch = rest.first(std::min(rest.size(), kMaxCheckpointsPerTick));
     const raft::ProposeResult result = node.Propose(
-        deps_.intake.NewPayload(RequestKind::kLeaseCheckpoint, EncodeLeaseCheckpoints(batch)));
+        deps_.proposer.NewPayload(RequestKind::kLeaseCheckpoint, EncodeLeaseCheckpoints(batch)));
     if (result.outcome != raft::ProposeOutcome::kAppended) return false;
     rest = rest.subspan(batch.size());
   }

@@ -11,15 +11,14 @@
 #include "kv/command.h"
 #include "raft/entry.h"
 #include "server/replica/clock.h"
+#include "server/replica/core/apply_progress.h"
+#include "server/replica/core/log_proposer.h"
 #include "server/replica/core/replica.h"
 #include "server/replica/core/thread_role.h"
 #include "server/replica/counters.h"
+#include "server/replica/leases/lessor.h"
 
 namespace pintle::server::replica {
-
-class Applier;
-class Lessor;
-class RequestIntake;
 
 // The body of a kLeaseCheckpoint entry.
 std::string EncodeLeaseCheckpoints(std::span<const kv::LeaseCheckpointRequest::Item> items);
@@ -30,8 +29,8 @@ class LeaseExpiry {
     const Clock& clock;
     MemberCounters& counters;
     Lessor& lessor;
-    const Applier& applier;
-    RequestIntake& intake;
+    const ApplyProgress& apply_progress;
+    LogProposer& proposer;
   };
   explicit LeaseExpiry(const Dependencies& dependencies) : deps_(dependencies) {}
 

@@ -2,11 +2,7 @@
 
 #include <utility>
 
-#include "server/replica/apply/applier.h"
 #include "server/replica/leases/lease_expiry.h"
-#include "server/replica/leases/lessor.h"
-#include "server/replica/requests/request_intake.h"
-#include "server/replica/workers/driver.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -18,15 +14,16 @@ LeaseAnswers AskAgain(const LeaseQuestion& question) { return LeaseAnswers(quest
 
 }  // namespace
 
-raft::MemberId LeaseLeader::leader() const { return deps_.driver.facts().soft_state.leader; }
-raft::Term LeaseLeader::term() const { return deps_.driver.facts().term; }
+raft::MemberId LeaseLeader::leader() const { return deps_.raft_status.Get().soft_state.leader; }
+raft::Term LeaseLeader::term() const { return deps_.raft_status.Get().term; }
 
 void LeaseLeader::Answer(const LeaseQuestion& question, Done done) {
   Confirm(question, question.kind != LeaseQuestion::Kind::kKeepAlive, std::move(done));
 }
 
 void LeaseLeader::Confirm(LeaseQuestion question, bool wait_for_apply, Done done) {
-  if (deps_.driver.facts().soft_state.role != raft::Role::kLeader) return done(AskAgain(question));
+  if (deps_.raft_status.Get().soft_state.role != raft::Role::kLeader)
+    return done(AskAgain(question));
   deps_.intake.Read(wait_for_apply, [this, question = std::move(question), wait_for_apply,
                                      done = std::move(done)](const auto& confirmed) mutable {
     if (!confirmed.ok()) return done(AskAgain(question));
@@ -35,12 +32,13 @@ void LeaseLeader::Confirm(LeaseQuestion question, bool wait_for_apply, Done done
 }
 
 void LeaseLeader::OnConfirmed(const LeaseQuestion& question, bool waited_for_apply, Done done) {
-  const Driver::Facts facts = deps_.driver.facts();
+  const RaftStatus status = deps_.raft_status.Get();
   // Until this term's no-op is applied, an earlier leader's revocation may still come.
-  if (facts.soft_state.role != raft::Role::kLeader || deps_.applier.no_op_term() < facts.term)
+  if (status.soft_state.role != raft::Role::kLeader ||
+      deps_.apply_progress.no_op_term() < status.term)
     return done(AskAgain(question));
   if (question.kind == LeaseQuestion::Kind::kKeepAlive)
-    return Renew(question, waited_for_apply, facts.term, std::move(done));
+    return Renew(question, waited_for_apply, status.term, std::move(done));
   LeaseAnswers answers;
   for (const kv::LeaseId id : question.ids) {
     const LocalMember::LeaseTime time = deps_.lessor.TimeToLive(id, deps_.clock.Now());
@@ -86,7 +84,7 @@ void LeaseLeader::CancelCheckpoints(std::vector<LoggedRenewal> renewals, raft::T
   items.reserve(renewals.size());
   for (const LoggedRenewal& renewal : renewals)
     items.push_back({.id = renewal.id, .remaining_ttl_seconds = 0});
-  deps_.intake.ProposeInternal(
+  deps_.proposer.ProposeInternal(
       RequestKind::kLeaseCheckpoint, EncodeLeaseCheckpoints(items),
       [this, renewals = std::move(renewals), term, answers = std::move(answers),
        done = std::move(done)](const absl::StatusOr<Applied>& applied) mutable {

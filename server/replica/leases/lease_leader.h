@@ -13,15 +13,15 @@
 #include <vector>
 
 #include "server/replica/clock.h"
+#include "server/replica/core/apply_progress.h"
+#include "server/replica/core/log_proposer.h"
+#include "server/replica/core/raft_status.h"
 #include "server/replica/counters.h"
 #include "server/replica/leases/lease_asker.h"
+#include "server/replica/leases/lessor.h"
+#include "server/replica/requests/request_intake.h"
 
 namespace pintle::server::replica {
-
-class Applier;
-class Driver;
-class Lessor;
-class RequestIntake;
 
 class LeaseLeader final : public LeaseAsker::OwnMember {
  public:
@@ -29,8 +29,9 @@ class LeaseLeader final : public LeaseAsker::OwnMember {
     const Clock& clock;
     MemberCounters& counters;
     Lessor& lessor;
-    const Driver& driver;
-    const Applier& applier;
+    const PublishedRaftStatus& raft_status;
+    const ApplyProgress& apply_progress;
+    LogProposer& proposer;
     RequestIntake& intake;
   };
   explicit LeaseLeader(const Dependencies& dependencies) : deps_(dependencies) {}

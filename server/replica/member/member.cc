@@ -44,7 +44,7 @@ absl::Status Member::Start(const Recovered& recovered) {
 }
 
 absl::Status Member::Activate() {
-  driver_.Activate();
+  loop_mailbox_.Activate();
   return StartTransport();
 }
 
@@ -59,6 +59,10 @@ absl::Status Member::StartTransport() {
 Member::~Member() {
   Close();
   FailWaiting();
+  // The mailboxes are destroyed last, but what their tasks own must not outlive the other parts.
+  loop_mailbox_.queue().TakeAll();
+  snapshot_mailbox_.queue().TakeAll();
+  apply_mailbox_.queue().TakeAll();
 }
 
 void Member::Close() {
@@ -106,7 +110,9 @@ std::optional<std::string> Member::UserOfToken(std::string_view token) {
 
 void Member::Freeze(FreezeDone done) { freezer_.ScheduleBackup(std::move(done)); }
 
-void Member::RunInBackground(std::function<void()> work) { snapshot_worker_.Post(std::move(work)); }
+void Member::RunInBackground(std::function<void()> work) {
+  snapshot_mailbox_.Post(std::move(work));
+}
 
 void Member::ChangeMembers(MemberChange change, MembersDone done) {
   change_router_.Change(std::move(change), std::move(done));
@@ -119,23 +125,23 @@ void Member::HashKv(int64_t revision, HashKvDone done) {
 void Member::HashAll(HashKvDone done) { scanner_.ScheduleContentHash(std::move(done)); }
 
 MemberStatus Member::status() const {
-  const Driver::Facts facts = driver_.facts();
+  const RaftStatus published = raft_status_.Get();
   // No leader while left behind, so that watches that require one move to another member.
   return {.cluster_id = options_->cluster_id,
           .member_id = options_->member_id,
-          .leader_id = space_control_.left_behind() ? 0 : facts.soft_state.leader.value(),
-          .raft_term = facts.term.value(),
-          .committed_index = facts.commit_index.value(),
-          .applied_index = apply_worker_.applied_index().value(),
-          .is_leader = facts.soft_state.role == raft::Role::kLeader,
+          .leader_id = space_control_.left_behind() ? 0 : published.soft_state.leader.value(),
+          .raft_term = published.term.value(),
+          .committed_index = published.commit_index.value(),
+          .applied_index = apply_progress_.applied_index().value(),
+          .is_leader = published.soft_state.role == raft::Role::kLeader,
           .db_size_bytes = store_.size_bytes(),
-          .leader_changes = facts.leader_changes,
+          .leader_changes = published.leader_changes,
           .proposals_pending = static_cast<int64_t>(proposals_.size()),
-          .proposals_failed = facts.proposals_failed};
+          .proposals_failed = published.proposals_failed};
 }
 
 LocalMember::Identity Member::identity() const {
-  return {options_->cluster_id, options_->member_id, driver_.newest_term()};
+  return {options_->cluster_id, options_->member_id, raft_status_.term().value()};
 }
 
 void Member::RenewLeases(std::vector<kv::LeaseId> ids, RenewDone done) {

@@ -26,8 +26,16 @@
 #include "server/replica/apply/simple_tokens.h"
 #include "server/replica/apply/store_installer.h"
 #include "server/replica/cluster/peer_directory.h"
+#include "server/replica/core/apply_mailbox.h"
+#include "server/replica/core/apply_progress.h"
 #include "server/replica/core/lifecycle.h"
+#include "server/replica/core/log_mailbox.h"
+#include "server/replica/core/log_proposer.h"
+#include "server/replica/core/loop_mailbox.h"
 #include "server/replica/core/member_options.h"
+#include "server/replica/core/raft_status.h"
+#include "server/replica/core/snapshot_mailbox.h"
+#include "server/replica/core/store_mailbox.h"
 #include "server/replica/counters.h"
 #include "server/replica/integrity/content_check.h"
 #include "server/replica/integrity/integrity.h"
@@ -48,6 +56,7 @@
 #include "server/replica/space/defragmenter.h"
 #include "server/replica/space/disk_space.h"
 #include "server/replica/space/frozen_readers.h"
+#include "server/replica/space/peer_space.h"
 #include "server/replica/space/quota.h"
 #include "server/replica/space/space_control.h"
 #include "server/replica/store/index_keeper.h"
@@ -78,6 +87,7 @@ class Member final : public LocalMember {
   void Close();
   void FailWaiting();
 
+  LoopMailbox& loop_mailbox() { return loop_mailbox_; }
   Driver& driver() { return driver_; }
   LogWriter& log_writer() { return log_writer_; }
   ApplyWorker& apply_worker() { return apply_worker_; }
@@ -130,6 +140,8 @@ class Member final : public LocalMember {
   bool disk_is_full() const { return disk_space_.full(); }
   // For checkers and tests.
   const kv::Store& store() const { return store_; }
+  RaftStatus raft_status() const { return raft_status_.Get(); }
+  StoreInstaller& installer() { return installer_; }
   const Replica& replica() const { return driver_.replica(); }
 
  private:
@@ -145,60 +157,75 @@ class Member final : public LocalMember {
   kv::Store& store_;
   RestoreOrigin origin_;
 
-  // The parts refer to each other, also to later ones: a constructor may use only earlier ones.
+  // The parts, layer by layer. Each is given only earlier ones.
 
-  // Entry points, for any thread.
-  RequestIntake intake_;
-  LeaseLeader lease_leader_;
-  MemberChangeRouter change_router_;
-  PeerDispatcher peer_dispatcher_;
-  IntegrityHost integrity_host_;
-  DiskSpace disk_space_;
-
-  // Apply thread, and needed by the next.
-  PeerDirectory peers_;
-
-  // Shared state, each with a lock of its own.
+  // core/
+  LoopMailbox loop_mailbox_;
+  LogMailbox log_mailbox_;
+  ApplyMailbox apply_mailbox_;
+  StoreMailbox store_mailbox_;
+  SnapshotMailbox snapshot_mailbox_;
+  PublishedRaftStatus raft_status_;
+  ApplyProgress apply_progress_;
   Lifecycle lifecycle_;
-  const std::unique_ptr<watch::Hub> hub_;
-  Cluster cluster_;
   Proposals proposals_;
   ReadGate reads_;
-  SimpleTokens tokens_;
-  Lessor lessor_;
-  LeaseAsker lease_asker_;
+  LogProposer proposer_;
+
+  // cluster/
+  Cluster cluster_;
+  PeerDirectory peers_;
+
+  // store/
+  IndexKeeper index_keeper_;
+  StoreRepair repair_;
+
+  // space/
+  PeerSpace peer_space_;
   Quota quota_;
   AlarmProposer alarms_;
   AutoCompactor auto_compactor_;
+  FrozenReaders frozen_readers_;
+  DiskSpace disk_space_;
   Defragmenter defragmenter_;
   DefragmentScheduler defragment_;
-  FrozenReaders frozen_readers_;
-  Integrity integrity_;
+  SpaceControl space_control_;
+
+  // integrity/
   ContentCheck content_check_;
   KvHashes kv_hashes_;
-
-  // Log thread; store thread.
-  LogWriter log_writer_;
-  StoreWriter store_writer_;
-
-  // Apply thread.
-  Applier applier_;
-  StoreRepair repair_;
-  StoreFreezer freezer_;
-  StoreInstaller installer_;
-  ApplyWorker apply_worker_;
-
-  // Snapshot thread.
-  IndexKeeper index_keeper_;
+  IntegrityHost integrity_host_;
+  Integrity integrity_;
   StoreScanner scanner_;
-  SnapshotWorker snapshot_worker_;
 
-  // Main loop.
-  MembershipDuties membership_;
+  // snapshots/
+  StoreFreezer freezer_;
+
+  // requests/
+  RequestIntake intake_;
+  MemberChangeRouter change_router_;
+
+  // leases/
+  Lessor lessor_;
+  LeaseLeader lease_leader_;
+  LeaseAsker lease_asker_;
   LeaseExpiry lease_expiry_;
-  SpaceControl space_control_;
+
+  // apply/
+  const std::unique_ptr<watch::Hub> hub_;
+  SimpleTokens tokens_;
+  Applier applier_;
+  StoreInstaller installer_;
+
+  // workers/
+  LogWriter log_writer_;
+  ApplyWorker apply_worker_;
+  StoreWriter store_writer_;
+  SnapshotWorker snapshot_worker_;
+  MembershipDuties membership_;
   Housekeeping housekeeping_;
   Driver driver_;
+  PeerDispatcher peer_dispatcher_;
 };
 
 }  // namespace pintle::server::replica

@@ -60,10 +60,10 @@ void ReplicaNode::HandOver(absl::Duration limit) {
   base::LogInfo("transferring leadership");
   // Shared: the answer may come after we have given up.
   const auto nobody_there = std::make_shared<std::atomic<bool>>(false);
-  member_->driver().TransferLeadership(raft::kNoMember,
-                                       [nobody_there](raft::TransferOutcome outcome) {
-                                         *nobody_there = outcome != raft::TransferOutcome::kStarted;
-                                       });
+  member_->loop_mailbox().TransferLeadership(
+      raft::kNoMember, [nobody_there](raft::TransferOutcome outcome) {
+        *nobody_there = outcome != raft::TransferOutcome::kStarted;
+      });
   const absl::Time deadline = clock_.Now() + limit;
   while (clock_.Now() < deadline) {
     const MemberStatus status = member_->status();
@@ -83,7 +83,7 @@ void ReplicaNode::WaitUntilAnswered(absl::Duration limit) {
 }
 
 void ReplicaNode::MoveLeader(uint64_t target, absl::AnyInvocable<void(absl::Status)> done) {
-  member_->driver().TransferLeadership(
+  member_->loop_mailbox().TransferLeadership(
       raft::MemberId(target), [done = std::move(done)](raft::TransferOutcome outcome) mutable {
         switch (outcome) {
           case raft::TransferOutcome::kStarted:

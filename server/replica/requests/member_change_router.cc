@@ -3,21 +3,17 @@
 #include <string>
 #include <utility>
 
-#include "server/replica/cluster/cluster.h"
-#include "server/replica/core/lifecycle.h"
 #include "server/replica/errors.h"
 #include "server/replica/peers/peer_questions.h"
-#include "server/replica/requests/request_intake.h"
-#include "server/replica/workers/driver.h"
 
 namespace pintle::server::replica {
 
 void MemberChangeRouter::Change(MemberChange change, LocalMember::MembersDone done) {
   if (deps_.lifecycle.stopping()) return done(ErrStopped());
-  const raft::SoftState state = deps_.driver.facts().soft_state;
+  const raft::SoftState state = deps_.raft_status.Get().soft_state;
   if (state.leader == raft::kNoMember) return done(ErrNoLeader());
   if (state.role != raft::Role::kLeader) return Forward(state.leader, change, std::move(done));
-  deps_.intake.ProposeMemberChange(
+  deps_.proposer.ProposeMemberChange(
       std::move(change),
       [this, done = std::move(done)](const absl::StatusOr<Applied>& applied) mutable {
         Respond(applied.status(), done);

@@ -4,14 +4,14 @@
 // Threads: any. It has no state.
 #pragma once
 
+#include "server/replica/cluster/cluster.h"
+#include "server/replica/core/lifecycle.h"
+#include "server/replica/core/log_proposer.h"
 #include "server/replica/core/member_options.h"
+#include "server/replica/core/raft_status.h"
+#include "server/replica/requests/request_intake.h"
 
 namespace pintle::server::replica {
-
-class Cluster;
-class Driver;
-class Lifecycle;
-class RequestIntake;
 
 class MemberChangeRouter {
  public:
@@ -20,7 +20,8 @@ class MemberChangeRouter {
     PeerTransport& transport;
     const Lifecycle& lifecycle;
     const Cluster& cluster;
-    const Driver& driver;
+    const PublishedRaftStatus& raft_status;
+    LogProposer& proposer;
     RequestIntake& intake;
   };
   explicit MemberChangeRouter(const Dependencies& dependencies) : deps_(dependencies) {}

@@ -3,13 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "server/replica/cluster/cluster.h"
-#include "server/replica/codec/proposal_codec.h"
-#include "server/replica/core/lifecycle.h"
 #include "server/replica/errors.h"
-#include "server/replica/space/disk_space.h"
-#include "server/replica/space/space_control.h"
-#include "server/replica/workers/driver.h"
 
 namespace pintle::server::replica {
 
@@ -24,43 +18,7 @@ void RequestIntake::Propose(const kv::auth::Caller& caller, RequestKind kind,
   if (body.size() > deps_.options.max_request_bytes) return done(ErrRequestTooLarge());
   if (deps_.space_control.left_behind()) return done(ErrRetryElsewhere());
   if (deps_.space_control.backlogged()) return done(ErrTooManyRequests());
-  Submit(caller, kind, body, std::move(done));
-}
-
-void RequestIntake::ProposeInternal(RequestKind kind, const std::string& body, ProposeDone done) {
-  Submit(kv::auth::Caller::Cluster(), kind, body, std::move(done));
-}
-
-void RequestIntake::Submit(const kv::auth::Caller& caller, RequestKind kind,
-                           const std::string& body, ProposeDone done) {
-  const uint64_t id = ++last_id_;
-  raft::Payload payload = EncodeProposal(id, kind, body, caller);
-  if (Register(id, payload->size(), done, payload)) deps_.driver.Propose(id, std::move(payload));
-}
-
-void RequestIntake::ProposeMemberChange(MemberChange change, ProposeDone done) {
-  const uint64_t id = ++last_id_;
-  const raft::Payload payload =
-      EncodeProposal(id, RequestKind::kMemberChange, EncodeMemberChange(change));
-  if (Register(id, payload->size(), done, /*repeatable=*/nullptr))
-    deps_.driver.ProposeMemberChange(id, std::move(change), *payload);
-}
-
-// False: `done` has been called.
-bool RequestIntake::Register(uint64_t id, size_t bytes, ProposeDone& done,
-                             raft::Payload repeatable) {
-  const absl::Time deadline = deps_.clock.Now() + request_timeout_;
-  if (!deps_.proposals.Add(id, bytes, deadline, done, std::move(repeatable))) {
-    done(ErrTooManyRequests());
-    return false;
-  }
-  if (!deps_.lifecycle.stopping()) return true;
-  if (auto late = deps_.proposals.Take(id)) (*late)(ErrStopped());  // FailAll may have run already
-  return false;
-}
-
-raft::Payload RequestIntake::NewPayload(RequestKind kind, std::string_view body) {
-  return EncodeProposal(++last_id_, kind, body);
+  deps_.proposer.Submit(caller, kind, body, std::move(done));
 }
 
 void RequestIntake::Read(bool wait_for_apply, LocalMember::ReadDone done) {
@@ -73,7 +31,7 @@ void RequestIntake::Read(bool wait_for_apply, LocalMember::ReadDone done) {
   if (deps_.lifecycle.stopping()) {  // FailAll may have run already
     for (auto& late : deps_.reads.TakeAll()) late(ErrStopped());
   } else if (added == ReadGate::AddResult::kFirst) {
-    deps_.driver.WakeForReads();
+    deps_.loop_mailbox.WakeForReads();
   }
 }
 

@@ -1,29 +1,24 @@
-// RequestIntake: where writes and linearizable reads enter the member. It checks a request,
-// registers its callback in Proposals or the ReadGate, and passes it to the Driver.
+// RequestIntake: where writes and linearizable reads enter the member. It checks a request, and
+// passes it to the LogProposer or registers it in the ReadGate.
 //
-// Threads: any; its only state is the request ID. Every callback is called exactly once.
+// Threads: any. It has no state. Every callback is called exactly once.
 #pragma once
 
-#include <atomic>
-#include <cstdint>
 #include <string>
-#include <string_view>
 
-#include "raft/entry.h"
+#include "server/replica/cluster/cluster.h"
+#include "server/replica/core/lifecycle.h"
+#include "server/replica/core/log_proposer.h"
+#include "server/replica/core/loop_mailbox.h"
 #include "server/replica/core/member_options.h"
-#include "server/replica/core/proposer.h"
+#include "server/replica/core/proposals.h"
+#include "server/replica/core/read_gate.h"
+#include "server/replica/space/disk_space.h"
+#include "server/replica/space/space_control.h"
 
 namespace pintle::server::replica {
 
-class Cluster;
-class DiskSpace;
-class Driver;
-class Lifecycle;
-class Proposals;
-class ReadGate;
-class SpaceControl;
-
-class RequestIntake final : public Proposer {
+class RequestIntake {
  public:
   struct Dependencies {
     const MemberOptions& options;
@@ -34,21 +29,15 @@ class RequestIntake final : public Proposer {
     const SpaceControl& space_control;
     Proposals& proposals;
     ReadGate& reads;
-    Driver& driver;
+    LogProposer& proposer;
+    LoopMailbox& loop_mailbox;
   };
-  // `last_id` is random, so that an entry of an earlier run or of another member is never taken for
-  // the outcome of a request of this one.
-  RequestIntake(const Dependencies& dependencies, uint64_t last_id)
-      : deps_(dependencies), request_timeout_(deps_.options.request_timeout()), last_id_(last_id) {}
+  explicit RequestIntake(const Dependencies& dependencies)
+      : deps_(dependencies), request_timeout_(deps_.options.request_timeout()) {}
 
   using ProposeDone = LocalMember::ProposeDone;
   void Propose(const kv::auth::Caller& caller, RequestKind kind, const std::string& body,
                ProposeDone done);
-  void ProposeInternal(RequestKind kind, const std::string& body, ProposeDone done) override;
-  // Fails unless this member leads.
-  void ProposeMemberChange(MemberChange change, ProposeDone done);
-  // For an entry that the leader appends itself, and that nothing waits for.
-  raft::Payload NewPayload(RequestKind kind, std::string_view body);
 
   // Without `wait_for_apply`, it only confirms the leader, and the view may be older.
   void Read(bool wait_for_apply, LocalMember::ReadDone done);
@@ -57,13 +46,8 @@ class RequestIntake final : public Proposer {
   void FailAll();
 
  private:
-  void Submit(const kv::auth::Caller& caller, RequestKind kind, const std::string& body,
-              ProposeDone done);
-  bool Register(uint64_t id, size_t bytes, ProposeDone& done, raft::Payload repeatable);
-
   const Dependencies deps_;
   const absl::Duration request_timeout_;
-  std::atomic<uint64_t> last_id_;
 };
 
 }  // namespace pintle::server::replica

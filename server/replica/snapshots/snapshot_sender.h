@@ -20,15 +20,10 @@
 #include "raft/message.h"
 #include "raft/types.h"
 #include "server/replica/clock.h"
+#include "server/replica/core/snapshot_mailbox.h"
 #include "server/replica/snapshot_counts.h"
 
 namespace pintle::server::replica {
-
-// The store between two batches, and what it stands for.
-struct FrozenStore {
-  std::shared_ptr<const kv::BackendReader> content;
-  raft::SnapshotMeta meta;
-};
 
 class SnapshotSender {
  public:

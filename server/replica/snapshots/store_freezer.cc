@@ -7,17 +7,7 @@
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "raft/membership.h"
-#include "server/replica/cluster/cluster.h"
 #include "server/replica/errors.h"
-#include "server/replica/integrity/content_check.h"
-#include "server/replica/integrity/integrity.h"
-#include "server/replica/space/frozen_readers.h"
-#include "server/replica/store/active_store.h"
-#include "server/replica/store/index_keeper.h"
-#include "server/replica/store/store_repair.h"
-#include "server/replica/workers/apply_worker.h"
-#include "server/replica/workers/driver.h"
-#include "server/replica/workers/snapshot_worker.h"
 
 namespace pintle::server::replica {
 
@@ -40,13 +30,13 @@ std::shared_ptr<const kv::BackendReader> StoreFreezer::Freeze() {
 }
 
 void StoreFreezer::ScheduleSnapshot(raft::MemberId follower) {
-  deps_.apply_worker.Post([this, follower] { FreezeForSnapshot(follower); });
+  deps_.apply_mailbox.Post([this, follower] { FreezeForSnapshot(follower); });
 }
 
 void StoreFreezer::FreezeForSnapshot(raft::MemberId follower) {
   const std::optional<std::string> recorded = deps_.store.store().GetMeta(kConfStateMeta);
   // A new leader is about to record the membership, and Raft asks again.
-  if (!deps_.repair.usable() || !recorded) return deps_.driver.SnapshotFailed(follower);
+  if (!deps_.repair.usable() || !recorded) return deps_.loop_mailbox.SnapshotFailed(follower);
   raft::ConfChange conf;
   PINTLE_CHECK(raft::DecodeConfChange(*recorded, conf), "the recovery has decoded the membership");
   FrozenStore frozen{.content = Freeze()};
@@ -54,11 +44,11 @@ void StoreFreezer::FreezeForSnapshot(raft::MemberId follower) {
   frozen.meta.conf_state = conf.conf_state;
   base::FaultPoint("member.store_frozen");
   deps_.integrity.SnapshotSent();
-  deps_.snapshot_worker.queue().Push(SnapshotWorker::Need{follower, std::move(frozen)});
+  deps_.snapshot_mailbox.Push(SnapshotMailbox::Need{follower, std::move(frozen)});
 }
 
 void StoreFreezer::ScheduleBackup(LocalMember::FreezeDone done) {
-  deps_.apply_worker.Post([this, done = std::move(done)]() mutable {
+  deps_.apply_mailbox.Post([this, done = std::move(done)]() mutable {
     if (!deps_.repair.usable()) return done(ErrStoreUnderRepair());
     done(Freeze());
   });
@@ -72,7 +62,7 @@ void StoreFreezer::BeginContentCheck(raft::Index index) {
 }
 
 void StoreFreezer::ScheduleIndexStep() {
-  if (index_step_.Claim()) deps_.apply_worker.Post([this] { FreezeForIndex(index_step_); });
+  if (index_step_.Claim()) deps_.apply_mailbox.Post([this] { FreezeForIndex(index_step_); });
 }
 
 void StoreFreezer::BeforeCompaction() {
@@ -91,7 +81,7 @@ void StoreFreezer::FreezeForIndex(TaskSlot& claimed) {
                                  deps_.repair.ReportCorruption(flushed);
                                return flushed;
                              }};
-  deps_.snapshot_worker.Post([this, &claimed, moment = std::move(moment)] {
+  deps_.snapshot_mailbox.Post([this, &claimed, moment = std::move(moment)] {
     claimed.Release();
     if (&claimed == &index_update_) return deps_.index_keeper.BeforeCompaction(moment);
     deps_.index_keeper.Step(moment);

@@ -8,23 +8,22 @@
 
 #include "raft/types.h"
 #include "server/replica/clock.h"
+#include "server/replica/cluster/cluster.h"
+#include "server/replica/core/apply_mailbox.h"
+#include "server/replica/core/loop_mailbox.h"
+#include "server/replica/core/snapshot_mailbox.h"
 #include "server/replica/core/thread_role.h"
 #include "server/replica/counters.h"
+#include "server/replica/integrity/content_check.h"
+#include "server/replica/integrity/integrity.h"
 #include "server/replica/local_member.h"
+#include "server/replica/space/frozen_readers.h"
+#include "server/replica/store/active_store.h"
+#include "server/replica/store/index_keeper.h"
+#include "server/replica/store/store_repair.h"
 #include "server/storage/data_dir.h"
 
 namespace pintle::server::replica {
-
-class ActiveStore;
-class ApplyWorker;
-class Cluster;
-class ContentCheck;
-class Driver;
-class FrozenReaders;
-class IndexKeeper;
-class Integrity;
-class SnapshotWorker;
-class StoreRepair;
 
 class StoreFreezer {
  public:
@@ -39,9 +38,9 @@ class StoreFreezer {
     Integrity& integrity;
     ContentCheck& content_check;
     IndexKeeper& index_keeper;
-    Driver& driver;
-    ApplyWorker& apply_worker;
-    SnapshotWorker& snapshot_worker;
+    LoopMailbox& loop_mailbox;
+    ApplyMailbox& apply_mailbox;
+    SnapshotMailbox& snapshot_mailbox;
   };
   explicit StoreFreezer(Dependencies dependencies) : deps_(std::move(dependencies)) {}
 

@@ -18,17 +18,14 @@
 #include <mutex>
 
 #include "absl/time/time.h"
+#include "server/replica/core/member_options.h"
 #include "server/replica/core/proposer.h"
 
 namespace pintle::server::replica {
 
 class AutoCompactor {
  public:
-  // Both zero: never. At most one of them is set.
-  struct Options {
-    absl::Duration period;
-    int64_t revisions = 0;
-  };
+  using Options = AutoCompactorOptions;
   AutoCompactor(Options options, Proposer& proposer) : options_(options), proposer_(proposer) {}
 
   // `newest`: the store's revision.

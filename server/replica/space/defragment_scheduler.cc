@@ -3,12 +3,6 @@
 #include <utility>
 
 #include "base/status_macros.h"
-#include "server/replica/space/disk_space.h"
-#include "server/replica/store/index_keeper.h"
-#include "server/replica/store/store_repair.h"
-#include "server/replica/workers/apply_worker.h"
-#include "server/replica/workers/snapshot_worker.h"
-#include "server/replica/workers/store_writer.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -26,18 +20,18 @@ void DefragmentScheduler::Request(Defragmenter::Done done) {
 void DefragmentScheduler::Tick() {
   kLoopThread.Check();
   if (finish_in_ticks_ > 0 && --finish_in_ticks_ == 0) ScheduleFinish();
-  if (deps_.defragmenter.wants_step()) deps_.store_writer.queue().Push({});
+  if (deps_.defragmenter.wants_step()) deps_.store_mailbox.Wake();
   ScheduleAdmission();
 }
 
 void DefragmentScheduler::ScheduleAdmission() {
   if (!deps_.defragmenter.waits_for_compaction() || !admission_.Claim()) return;
-  deps_.apply_worker.Post([this] {
+  deps_.apply_mailbox.Post([this] {
     admission_.Release();
     if (!deps_.repair.usable()) return;
     const kv::Store& store = deps_.store;
     deps_.defragmenter.Admit(store.compacted() ? INT64_MAX : store.finished_compaction());
-    deps_.store_writer.queue().Push({});
+    deps_.store_mailbox.Wake();
   });
 }
 
@@ -60,7 +54,7 @@ absl::StatusOr<bool> DefragmentScheduler::Step(storage::WriteBehind& store, bool
 // Measures before the response, so that the client's next request sees the new sizes.
 void DefragmentScheduler::ScheduleFinish() {
   if (!finish_.Claim()) return;
-  deps_.snapshot_worker.Post([this] {
+  deps_.snapshot_mailbox.Post([this] {
     finish_.Release();
     deps_.index_keeper.RemoveIfStale(deps_.data_dir.store_folder(),
                                      deps_.store.view()->compact_revision());

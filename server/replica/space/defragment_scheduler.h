@@ -10,18 +10,17 @@
 
 #include "absl/status/statusor.h"
 #include "kv/store.h"
+#include "server/replica/core/apply_mailbox.h"
+#include "server/replica/core/snapshot_mailbox.h"
+#include "server/replica/core/store_mailbox.h"
 #include "server/replica/core/thread_role.h"
 #include "server/replica/space/defragmenter.h"
+#include "server/replica/space/disk_space.h"
+#include "server/replica/store/index_keeper.h"
+#include "server/replica/store/store_repair.h"
 #include "server/storage/data_dir.h"
 
 namespace pintle::server::replica {
-
-class ApplyWorker;
-class DiskSpace;
-class IndexKeeper;
-class SnapshotWorker;
-class StoreRepair;
-class StoreWriter;
 
 class DefragmentScheduler {
  public:
@@ -32,9 +31,9 @@ class DefragmentScheduler {
     Defragmenter& defragmenter;
     DiskSpace& disk_space;
     IndexKeeper& index_keeper;
-    ApplyWorker& apply_worker;
-    StoreWriter& store_writer;
-    SnapshotWorker& snapshot_worker;
+    ApplyMailbox& apply_mailbox;
+    StoreMailbox& store_mailbox;
+    SnapshotMailbox& snapshot_mailbox;
   };
   explicit DefragmentScheduler(const Dependencies& dependencies) : deps_(dependencies) {}
 

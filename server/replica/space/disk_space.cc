@@ -4,13 +4,7 @@
 
 #include "kv/errors.h"
 #include "server/replica/core/thread_role.h"
-#include "server/replica/integrity/integrity.h"
-#include "server/replica/space/alarm_proposer.h"
 #include "server/replica/space/deletion_size.h"
-#include "server/replica/space/frozen_readers.h"
-#include "server/replica/space/quota.h"
-#include "server/replica/workers/log_writer.h"
-#include "server/replica/workers/store_writer.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -24,10 +18,14 @@ constexpr uint64_t kNearlyFullFactor = 4;
 }  // namespace
 
 bool DiskSpace::write_failed() const {
-  return deps_.store_writer.waits_for_room() || deps_.log_writer.waits_for_room();
+  return deps_.store_mailbox.waits_for_room() || deps_.log_mailbox.waits_for_room();
 }
 
 bool DiskSpace::full() const { return free_space_.low() || write_failed(); }
+
+bool DiskSpace::OthersHaveSpace() const {
+  return deps_.peer_space.QuorumHasSpace(deps_.cluster.voters(), /*without=*/deps_.options.self());
+}
 
 absl::Status DiskSpace::Check(RequestKind kind, std::string_view body) {
   const MemberOptions& options = deps_.options;
@@ -38,7 +36,7 @@ absl::Status DiskSpace::Check(RequestKind kind, std::string_view body) {
     return kv::ErrNoSpace();
   }
   // Not left to the alarm, which may never be applied on a full disk.
-  if (!full() || deps_.integrity.OthersHaveSpace()) return absl::OkStatus();
+  if (!full() || OthersHaveSpace()) return absl::OkStatus();
   if (Quota::TakesRoom(kind, body)) return kv::ErrNoSpace();
   if (kind != RequestKind::kDeleteRange || options.reserve == nullptr) return absl::OkStatus();
   const uint64_t free = deps_.files.FreeBytes(options.data_dir).value_or(0);

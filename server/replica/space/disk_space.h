@@ -9,17 +9,17 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "server/replica/cluster/cluster.h"
+#include "server/replica/core/log_mailbox.h"
 #include "server/replica/core/member_options.h"
+#include "server/replica/core/store_mailbox.h"
+#include "server/replica/space/alarm_proposer.h"
+#include "server/replica/space/frozen_readers.h"
+#include "server/replica/space/peer_space.h"
+#include "server/replica/space/quota.h"
 #include "server/replica/space/room_watch.h"
 
 namespace pintle::server::replica {
-
-class AlarmProposer;
-class FrozenReaders;
-class Integrity;
-class LogWriter;
-class Quota;
-class StoreWriter;
 
 class DiskSpace {
  public:
@@ -29,11 +29,12 @@ class DiskSpace {
     storage::FileSystem& files;
     const storage::DataDir& data_dir;
     const kv::Store& store;
-    const LogWriter& log_writer;
-    const StoreWriter& store_writer;
+    const Cluster& cluster;
+    const LogMailbox& log_mailbox;
+    const StoreMailbox& store_mailbox;
     Quota& quota;
     AlarmProposer& alarms;
-    Integrity& integrity;
+    const PeerSpace& peer_space;
     FrozenReaders& frozen_readers;
   };
   explicit DiskSpace(const Dependencies& dependencies)
@@ -43,6 +44,8 @@ class DiskSpace {
   absl::Status Check(RequestKind kind, std::string_view body);
   // Free space is low, or a write has failed for lack of it.
   bool full() const;
+  // The other voters that are up and have disk space form a quorum.
+  bool OthersHaveSpace() const;
   bool is_monitored() const { return deps_.options.least_room_bytes > 0; }
   // As of the last measurement.
   uint64_t store_file_bytes() const { return store_file_bytes_; }

@@ -3,14 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/replica/integrity/integrity.h"
-#include "server/replica/space/defragmenter.h"
-#include "server/replica/space/disk_space.h"
-#include "server/replica/workers/apply_worker.h"
-#include "server/replica/workers/driver.h"
-#include "server/replica/workers/log_writer.h"
-#include "server/replica/workers/store_writer.h"
-
 namespace pintle::server::replica {
 namespace {
 
@@ -20,63 +12,63 @@ constexpr absl::Duration kSnapshotToFullDiskEvery = absl::Seconds(15);
 
 }  // namespace
 
-void SpaceControl::Tick(bool leads) {
+void SpaceControl::Tick(bool leads, RaftControl& control) {
   kLoopThread.Check();
   const bool full = deps_.disk_space.full();
   deps_.counters.disk_full = full;
-  BoundLog();
-  const bool stalled = deps_.log_writer.waits_for_room() || backlogged_;
-  const bool dispensable = full && deps_.integrity.OthersHaveSpace();
-  left_behind_ = !leads && IsLeftBehind(dispensable, stalled);
-  deps_.driver.SetThrottle({.entries = stalled,
-                            .proposals = backlogged_,
-                            .heartbeats = left_behind_ && stalled,
-                            .campaigns = dispensable});
+  BoundLog(control);
+  const bool stalled = deps_.log_mailbox.waits_for_room() || backlogged_;
+  const bool dispensable = full && deps_.disk_space.OthersHaveSpace();
+  const raft::Index committed = control.replica().node().commit_index();
+  left_behind_ = !leads && IsLeftBehind(committed, dispensable, stalled);
+  control.SetThrottle({.entries = stalled,
+                       .proposals = backlogged_,
+                       .heartbeats = left_behind_ && stalled,
+                       .campaigns = dispensable});
   const absl::Time now = deps_.clock.Now();
-  if (leads && full && now >= next_transfer_ && deps_.driver.TransferToMemberWithSpace())
+  if (leads && full && now >= next_transfer_ && control.TransferToMemberWithSpace())
     next_transfer_ = now + kElectionTimeoutsPerTransfer * deps_.options.election_timeout();
 }
 
 // The log is kept until the store has flushed, and requests that change nothing fill no memtable.
-void SpaceControl::BoundLog() {
+void SpaceControl::BoundLog(RaftControl& control) {
   const LogRetention& retention = deps_.options.retention;
-  const Replica& replica = deps_.driver.replica();
+  const Replica& replica = control.replica();
   const raft::Index durable(deps_.store.durable_sequence().value());
-  const raft::Index applied = deps_.apply_worker.applied_index();
+  const raft::Index applied = deps_.apply_progress.applied_index();
   const uint64_t written = deps_.wal.stats().bytes_written;
   if (std::exchange(last_durable_, durable) != durable) wal_bytes_at_flush_ = written;
   const uint64_t excess = BytesAwaitingStore(replica.log(), durable, retention);
-  const bool store_blocked = deps_.store_writer.waits_for_room();
+  const bool store_blocked = deps_.store_mailbox.waits_for_room();
   const uint64_t max_excess =
       store_blocked ? retention.max_unflushed_bytes : retention.max_backlog_bytes;
   // Uncommitted entries alone must not stop replication: it takes a further entry to commit them.
   backlogged_ = excess > max_excess && replica.node().commit_index() > durable;
-  const bool blocked = store_blocked || deps_.log_writer.waits_for_room();
+  const bool blocked = store_blocked || deps_.log_mailbox.waits_for_room();
   const bool trim = deps_.disk_space.is_monitored() && (blocked || deps_.defragmenter.urgent());
   const bool grown =
       std::max(excess, written - wal_bytes_at_flush_) > retention.max_unflushed_bytes;
-  if (applied > durable && (grown || trim)) deps_.store_writer.RequestFlush();
-  if (trim && deps_.driver.TrimLog()) deps_.log_writer.DropNow();
+  if (applied > durable && (grown || trim)) deps_.store_mailbox.RequestFlush();
+  if (trim && control.TrimLog()) deps_.log_mailbox.DropNow();
 }
 
-bool SpaceControl::IsLeftBehind(bool dispensable, bool log_stalled) {
-  const raft::Index committed = deps_.driver.replica().node().commit_index();
+bool SpaceControl::IsLeftBehind(raft::Index committed, bool dispensable, bool log_stalled) {
   const raft::Index due = std::exchange(committed_at_last_tick_, committed);
   // A snapshot that does not fit is discarded, after which the disk may no longer count as full.
   if (committed_at_snapshot_offer_ == committed) return dispensable || left_behind_;
   const bool apply_stalled =
-      deps_.store_writer.waits_for_room() && deps_.apply_worker.applied_index() < due;
+      deps_.store_mailbox.waits_for_room() && deps_.apply_progress.applied_index() < due;
   return dispensable && (log_stalled || apply_stalled);
 }
 
-void SpaceControl::SnapshotOffered() {
+void SpaceControl::SnapshotOffered(raft::Index committed) {
   kLoopThread.Check();
-  committed_at_snapshot_offer_ = deps_.driver.replica().node().commit_index();
+  committed_at_snapshot_offer_ = committed;
 }
 
 bool SpaceControl::MaySendSnapshot(raft::MemberId follower) {
   kLoopThread.Check();
-  if (!deps_.integrity.IsFull(follower)) return true;
+  if (!deps_.peer_space.IsFull(follower)) return true;
   const absl::Time now = deps_.clock.Now();
   std::erase_if(snapshots_to_full_disks_,
                 [now](const auto& sent) { return now - sent.second >= kSnapshotToFullDiskEvery; });

@@ -11,19 +11,18 @@
 #include <optional>
 
 #include "absl/time/time.h"
+#include "server/replica/core/apply_progress.h"
+#include "server/replica/core/log_mailbox.h"
 #include "server/replica/core/member_options.h"
+#include "server/replica/core/raft_control.h"
+#include "server/replica/core/store_mailbox.h"
 #include "server/replica/core/thread_role.h"
 #include "server/replica/counters.h"
+#include "server/replica/space/defragmenter.h"
+#include "server/replica/space/disk_space.h"
+#include "server/replica/space/peer_space.h"
 
 namespace pintle::server::replica {
-
-class ApplyWorker;
-class Defragmenter;
-class DiskSpace;
-class Driver;
-class Integrity;
-class LogWriter;
-class StoreWriter;
 
 class SpaceControl {
  public:
@@ -35,16 +34,15 @@ class SpaceControl {
     const storage::Wal& wal;
     const DiskSpace& disk_space;
     const Defragmenter& defragmenter;
-    const ApplyWorker& apply_worker;
-    Integrity& integrity;
-    Driver& driver;
-    LogWriter& log_writer;
-    StoreWriter& store_writer;
+    const PeerSpace& peer_space;
+    const ApplyProgress& apply_progress;
+    LogMailbox& log_mailbox;
+    StoreMailbox& store_mailbox;
   };
   explicit SpaceControl(const Dependencies& dependencies) : deps_(dependencies) {}
 
-  void Tick(bool leads);
-  void SnapshotOffered();
+  void Tick(bool leads, RaftControl& control);
+  void SnapshotOffered(raft::Index committed);
   // A snapshot fits on a full disk only if the store has shrunk, so those are sent rarely.
   bool MaySendSnapshot(raft::MemberId follower);
 
@@ -54,8 +52,9 @@ class SpaceControl {
   bool left_behind() const { return left_behind_; }
 
  private:
-  void BoundLog() ABSL_EXCLUSIVE_LOCKS_REQUIRED(kLoopThread);
-  bool IsLeftBehind(bool dispensable, bool log_stalled) ABSL_EXCLUSIVE_LOCKS_REQUIRED(kLoopThread);
+  void BoundLog(RaftControl& control) ABSL_EXCLUSIVE_LOCKS_REQUIRED(kLoopThread);
+  bool IsLeftBehind(raft::Index committed, bool dispensable, bool log_stalled)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(kLoopThread);
 
   const Dependencies deps_;
   std::atomic<bool> backlogged_ = false;

@@ -5,8 +5,6 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "server/replica/store/index_keeper.h"
-#include "server/replica/store/store_repair.h"
-#include "server/replica/workers/store_writer.h"
 
 namespace pintle::server::replica {
 
@@ -17,7 +15,7 @@ absl::Status ActiveStore::Open(const std::string& folder) {
   return Replace(std::move(backend), folder);
 }
 
-void ActiveStore::Attach(StoreWriter& writer, StoreRepair& repair) {
+void ActiveStore::Attach(Writer& writer, StoreRepair& repair) {
   kApplyThread.Check();
   PINTLE_CHECK(is_open() && writer_ == nullptr, "attached too early, or twice");
   writer_ = &writer;

@@ -17,15 +17,23 @@
 #include "raft/types.h"
 #include "server/replica/core/member_options.h"
 #include "server/replica/core/thread_role.h"
+#include "server/replica/store/store_repair.h"
 #include "server/storage/store/write_behind.h"
 
 namespace pintle::server::replica {
 
-class StoreRepair;
-class StoreWriter;
-
 class ActiveStore {
  public:
+  // Writes the queued batches to the backend, on another thread.
+  class Writer {
+   public:
+    virtual ~Writer() = default;
+    // Switches to this queue. Waits for a write that is under way.
+    virtual void Use(std::shared_ptr<storage::WriteBehind> store) = 0;
+    // The queue has grown to this size.
+    virtual void Waits(size_t bytes) = 0;
+  };
+
   ActiveStore(const MemberOptions& options, storage::FileSystem& files, MemberHost& host)
       : options_(options), files_(files), host_(host) {}
 
@@ -33,7 +41,7 @@ class ActiveStore {
   absl::Status Open(const std::string& folder);
   bool is_open() const { return store_ != nullptr; }
   // Once, when the recovery is over. Until then, Open's result reports corruption.
-  void Attach(StoreWriter& writer, StoreRepair& repair);
+  void Attach(Writer& writer, StoreRepair& repair);
 
   absl::Status Replace(std::unique_ptr<kv::Backend> backend, const std::string& folder);
 
@@ -57,7 +65,7 @@ class ActiveStore {
   storage::FileSystem& files_;
   MemberHost& host_;
   // Set before any other thread starts.
-  StoreWriter* writer_ = nullptr;
+  Writer* writer_ = nullptr;
   StoreRepair* repair_ = nullptr;
 
   std::shared_ptr<storage::WriteBehind> write_queue_ ABSL_GUARDED_BY(kApplyThread);

@@ -25,17 +25,14 @@
 #include "absl/time/time.h"
 #include "kv/byte_source.h"
 #include "kv/read_view.h"
+#include "server/replica/core/member_options.h"
 #include "server/storage/file_system.h"
 
 namespace pintle::server::replica {
 
 class IndexKeeper {
  public:
-  struct Options {
-    int64_t least_keys = 100'000;  // fewer are read in no time
-    absl::Duration look_every = absl::Seconds(5);
-    absl::Duration longest_wait = absl::Minutes(10);  // for a calm moment
-  };
+  using Options = IndexKeeperOptions;
   // A store, all of the same moment.
   struct Moment {
     absl::Time now;

@@ -3,11 +3,6 @@
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "base/log.h"
-#include "server/replica/cluster/cluster.h"
-#include "server/replica/core/lifecycle.h"
-#include "server/replica/workers/apply_worker.h"
-#include "server/replica/workers/driver.h"
-#include "server/replica/workers/snapshot_worker.h"
 #include "server/storage/fatal.h"
 
 namespace pintle::server::replica {
@@ -20,7 +15,7 @@ constexpr size_t kMaxLoggedCorruptions = 100;
 // During a repair, readers can only have the old store. Apply reports through WriteFailed.
 void StoreRepair::ReportCorruption(const absl::Status& why) {
   if (deps_.lifecycle.repairing()) return;
-  deps_.apply_worker.Post([this, why] {
+  deps_.apply_mailbox.Post([this, why] {
     if (!usable()) return;
     if (CanRebuild()) return Rebuild(why);
     LogUnrepairable(why);
@@ -44,10 +39,10 @@ void StoreRepair::Rebuild(const absl::Status& why) {
   base::FaultPoint("repair.unsound");
   content_ = Content::kCorrupt;
   deps_.lifecycle.RepairBegan(deps_.store.auth_enabled());
-  refill_to_ = deps_.driver.facts().commit_index;
-  deps_.apply_worker.Stop();
-  deps_.snapshot_worker.queue().Push(SnapshotWorker::StoreInDoubt{});
-  deps_.snapshot_worker.queue().Push(SnapshotWorker::StartAnew{});
+  refill_to_ = deps_.raft_status.Get().commit_index;
+  deps_.apply_progress.Stop();
+  deps_.snapshot_mailbox.Push(SnapshotMailbox::StoreInDoubt{});
+  deps_.snapshot_mailbox.Push(SnapshotMailbox::StartAnew{});
 }
 
 // There is no better copy, and most of this one can still be read.
@@ -62,9 +57,9 @@ void StoreRepair::LogUnrepairable(const absl::Status& why) {
 
 void StoreRepair::ScheduleRetry() {
   if (!retry_.Claim()) return;
-  deps_.apply_worker.Post([this] {
+  deps_.apply_mailbox.Post([this] {
     retry_.Release();
-    if (corrupt()) deps_.snapshot_worker.queue().Push(SnapshotWorker::StartAnew{});
+    if (corrupt()) deps_.snapshot_mailbox.Push(SnapshotMailbox::StartAnew{});
   });
 }
 

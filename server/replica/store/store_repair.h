@@ -21,25 +21,26 @@
 #include "absl/status/status.h"
 #include "kv/store.h"
 #include "raft/types.h"
+#include "server/replica/cluster/cluster.h"
+#include "server/replica/core/apply_mailbox.h"
+#include "server/replica/core/apply_progress.h"
+#include "server/replica/core/lifecycle.h"
+#include "server/replica/core/raft_status.h"
+#include "server/replica/core/snapshot_mailbox.h"
 #include "server/replica/core/thread_role.h"
 
 namespace pintle::server::replica {
-
-class ApplyWorker;
-class Cluster;
-class Driver;
-class Lifecycle;
-class SnapshotWorker;
 
 class StoreRepair {
  public:
   struct Dependencies {
     const kv::Store& store;
     const Cluster& cluster;
-    const Driver& driver;
+    const PublishedRaftStatus& raft_status;
     Lifecycle& lifecycle;
-    ApplyWorker& apply_worker;
-    SnapshotWorker& snapshot_worker;
+    ApplyProgress& apply_progress;
+    ApplyMailbox& apply_mailbox;
+    SnapshotMailbox& snapshot_mailbox;
   };
   // `refill_to`: set if the recovery has emptied the store.
   StoreRepair(const Dependencies& dependencies, bool log_is_whole,

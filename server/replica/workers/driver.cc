@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
 #include "absl/strings/str_format.h"
 #include "base/fault_point.h"
@@ -10,16 +11,6 @@
 #include "raft/quorum.h"
 #include "server/replica/core/thread_role.h"
 #include "server/replica/errors.h"
-#include "server/replica/integrity/integrity.h"
-#include "server/replica/leases/lease_expiry.h"
-#include "server/replica/snapshots/store_freezer.h"
-#include "server/replica/space/space_control.h"
-#include "server/replica/store/store_repair.h"
-#include "server/replica/workers/apply_worker.h"
-#include "server/replica/workers/housekeeping.h"
-#include "server/replica/workers/log_writer.h"
-#include "server/replica/workers/membership_duties.h"
-#include "server/replica/workers/snapshot_worker.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -51,24 +42,14 @@ absl::Status ErrOf(raft::ConfChangeOutcome outcome) {
 
 Driver::Driver(const Dependencies& dependencies, std::unique_ptr<Replica> replica)
     : deps_(dependencies), replica_(std::move(replica)) {
-  working_facts_.term = replica_->node().term();
-  working_facts_.commit_index = replica_->node().commit_index();
-  facts_ = working_facts_;
-  newest_term_ = facts_.term.value();
-}
-
-void Driver::Propose(uint64_t request_id, raft::Payload payload) {
-  events_.Push(Proposed{request_id, std::move(payload)});
-}
-
-Driver::Facts Driver::facts() const {
-  const base::MutexLock lock(facts_mutex_);
-  return facts_;
+  status_.term = replica_->node().term();
+  status_.commit_index = replica_->node().commit_index();
+  deps_.raft_status.Publish(status_);
 }
 
 void Driver::TakeEvents() {
   const ThreadRole::Scope role(kLoopThread);
-  events_.TakeAll(taken_);
+  events().TakeAll(taken_);
   for (Event& event : taken_) Handle(event);
   taken_.clear();
   CampaignWhenDue();
@@ -87,13 +68,33 @@ void Driver::Handle(Event& event) {
     Driver& driver;
     void operator()(raft::Message& message) const { driver.Take(message); }
     void operator()(Proposed& proposed) const { driver.TakeProposal(std::move(proposed)); }
-    void operator()(ReadsWait&) const { driver.reads_wait_ = true; }
-    void operator()(raft::ReadyNumber& number) const { driver.replica_->Persisted(number); }
-    void operator()(raft::Index& index) const { driver.replica_->node().AppliedUpTo(index); }
-    void operator()(raft::MemberId& peer) const { driver.TakeUnreachable(peer); }
-    void operator()(Gone& gone) const { driver.TakeGone(gone.peer); }
-    void operator()(Link& link) const { driver.TakeLink(link.peer); }
-    void operator()(Task& task) const { task(*driver.replica_); }
+    void operator()(ChangeWanted& wanted) const {
+      if (!driver.TakeChange(wanted)) driver.waiting_changes_.push_back(std::move(wanted));
+    }
+    void operator()(LoopMailbox::ReadsWait&) const { driver.reads_wait_ = true; }
+    void operator()(LoopMailbox::LogPersisted& log) const {
+      driver.replica_->Persisted(log.number);
+    }
+    void operator()(LoopMailbox::EntriesApplied& applied) const {
+      driver.replica_->node().AppliedUpTo(applied.index);
+    }
+    void operator()(LoopMailbox::PeerUnreachable& lost) const { driver.TakeUnreachable(lost.peer); }
+    void operator()(LoopMailbox::PeerConnected& link) const { driver.TakeLink(link.peer); }
+    void operator()(LoopMailbox::PeerGone& gone) const { driver.TakeGone(gone.peer); }
+    void operator()(LoopMailbox::TransferRequest& request) const {
+      base::FaultPoint("member.before_transfer");
+      request.done(driver.Transfer(request.target));
+    }
+    void operator()(LoopMailbox::Activation&) const { driver.Activate(); }
+    void operator()(LoopMailbox::StoreRestored& restored) const {
+      driver.apply_epoch_ = restored.epoch;
+      driver.replica_->node().Restore(restored.meta);
+    }
+    void operator()(LoopMailbox::StoreRewound& rewound) const {
+      driver.apply_epoch_ = rewound.epoch;
+      driver.replica_->node().RewindApply(rewound.applied);
+    }
+    void operator()(LoopMailbox::Task& task) const { task(*driver.replica_); }
   };
   std::visit(Visitor{*this}, event);
 }
@@ -168,13 +169,6 @@ void Driver::CampaignWhenDue() {
   if (--early_campaigns_left_ > 0) CampaignIn(deps_.options.election_timeout() / 3);
 }
 
-void Driver::ProposeMemberChange(uint64_t request_id, MemberChange change, std::string payload) {
-  Post([this, wanted = ChangeWanted{request_id, std::move(change), std::move(payload)}](
-           Replica&) mutable {
-    if (!TakeChange(wanted)) waiting_changes_.push_back(std::move(wanted));
-  });
-}
-
 // False: to be tried again.
 bool Driver::TakeChange(ChangeWanted& wanted) {
   Replica& replica = *replica_;
@@ -182,7 +176,7 @@ bool Driver::TakeChange(ChangeWanted& wanted) {
   absl::Status refused;
   if (replica.node().soft_state().role != raft::Role::kLeader) {
     refused = ErrLeaderChanged();
-  } else if (const auto target = deps_.membership.Review(wanted.change, replica); !target.ok()) {
+  } else if (const auto target = deps_.membership.Review(wanted.change, *this); !target.ok()) {
     refused = target.status();
   } else {
     using raft::ConfChangeOutcome;
@@ -205,17 +199,10 @@ void Driver::RetryChanges() {
   std::erase_if(waiting_changes_, [this](ChangeWanted& wanted) { return TakeChange(wanted); });
 }
 
-void Driver::TransferLeadership(raft::MemberId target, TransferDone done) {
-  Post([this, target, done = std::move(done)](Replica&) mutable {
-    base::FaultPoint("member.before_transfer");
-    done(Transfer(target));
-  });
-}
-
 raft::TransferOutcome Driver::Transfer(raft::MemberId target) {
   raft::RawNode& node = replica_->node();
   if (node.soft_state().role != raft::Role::kLeader) return raft::TransferOutcome::kNotLeader;
-  const auto is_full = [this](raft::MemberId peer) { return deps_.integrity.IsFull(peer); };
+  const auto is_full = [this](raft::MemberId peer) { return deps_.peer_space.IsFull(peer); };
   if (is_full(target)) return raft::TransferOutcome::kNoTarget;
   if (target == raft::kNoMember && std::ranges::any_of(node.conf_state().voters, is_full)) {
     target = SuccessorWithSpace();
@@ -229,7 +216,7 @@ raft::MemberId Driver::SuccessorWithSpace() const {
   for (const raft::PeerStatus& peer : status.peers) {
     const bool in_sync = peer.state == raft::ProgressState::kReplicate && peer.recently_active &&
                          !peer.store_needs_snapshot && !peer.behind_log;
-    if (!in_sync || !raft::IsVoter(status.conf_state, peer.id) || deps_.integrity.IsFull(peer.id))
+    if (!in_sync || !raft::IsVoter(status.conf_state, peer.id) || deps_.peer_space.IsFull(peer.id))
       continue;
     if (peer.match_index > best.match_index) best = peer;
   }
@@ -243,25 +230,9 @@ bool Driver::TransferToMemberWithSpace() {
 }
 
 void Driver::Activate() {
-  Post([this](Replica& replica) {
-    standby_ = false;
-    if (raft::Quorum(replica.node().conf_state()).IsOnly(deps_.options.self()))
-      replica.node().Campaign();
-  });
-}
-
-void Driver::Restored(raft::SnapshotMeta meta, uint64_t epoch) {
-  Post([this, meta = std::move(meta), epoch](Replica& replica) {
-    apply_epoch_ = epoch;
-    replica.node().Restore(meta);
-  });
-}
-
-void Driver::Rewound(raft::Index applied, uint64_t epoch) {
-  Post([this, applied, epoch](Replica& replica) {
-    apply_epoch_ = epoch;
-    replica.node().RewindApply(applied);
-  });
+  standby_ = false;
+  raft::RawNode& node = replica_->node();
+  if (raft::Quorum(node.conf_state()).IsOnly(deps_.options.self())) node.Campaign();
 }
 
 void Driver::TakeProposal(Proposed proposed) {
@@ -315,7 +286,7 @@ void Driver::Tick() {
   reads_wait_ = true;  // those whose round was dropped try again
   LeaveIfStoreIsBehind();
   DropOldEntries();
-  deps_.housekeeping.Tick(*replica_);
+  deps_.housekeeping.Tick(*replica_, *this);
 }
 
 // Without its store a leader answers nobody.
@@ -344,7 +315,7 @@ raft::Index Driver::DurableIndex() const {
 
 void Driver::DropLogBefore(raft::Index first_kept) {
   deps_.repair.LogTruncated();
-  deps_.log_writer.DropBefore(first_kept);
+  deps_.log_mailbox.DropBefore(first_kept);
 }
 
 bool Driver::TrimLog() {
@@ -374,7 +345,7 @@ absl::Status Driver::WhyExpired(absl::Time now) const {
 void Driver::AnswerExpired() {
   const absl::Time now = deps_.clock.Now();
   for (auto& done : deps_.proposals.TakeExpired(now)) {
-    ++working_facts_.proposals_failed;
+    ++status_.proposals_failed;
     done(WhyExpired(now));
   }
   for (auto& done : deps_.reads.TakeExpired(now)) {
@@ -385,13 +356,13 @@ void Driver::AnswerExpired() {
 
 void Driver::Dispatch(Work work) {
   if (work.soft_state) OnSoftState(*work.soft_state);
-  UpdateFacts();  // first: nobody may hear of a commit that our own facts do not show
+  PublishStatus();  // first: nobody may hear of a commit that our own status does not show
   NoteHeartbeats(work.send);
   if (throttle_.campaigns) std::erase_if(work.send, IsPreVote);
   if (!work.send.empty()) deps_.transport.Send(std::move(work.send));
   for (PersistJob& job : work.persist) {
     if (soft_state_.role == raft::Role::kLeader) deps_.lease_expiry.Appended(job.entries);
-    deps_.log_writer.queue().Push(std::move(job));
+    deps_.log_mailbox.Persist(std::move(job));
   }
   if (!work.apply.empty()) deps_.apply_worker.Take({apply_epoch_, std::move(work.apply)});
   for (raft::Message& message : work.snapshot_messages) TakeSnapshotMessage(std::move(message));
@@ -407,12 +378,9 @@ void Driver::Dispatch(Work work) {
 }
 
 void Driver::OfferSnapshot(raft::MemberId follower) {
-  if (!deps_.space_control.MaySendSnapshot(follower)) return SnapshotFailed(follower);
+  if (!deps_.space_control.MaySendSnapshot(follower))
+    return deps_.loop_mailbox.SnapshotFailed(follower);
   deps_.freezer.ScheduleSnapshot(follower);
-}
-
-void Driver::SnapshotFailed(raft::MemberId follower) {
-  Post([follower](Replica& replica) { replica.node().SnapshotFailed(follower); });
 }
 
 void Driver::TakeSnapshotMessage(raft::Message message) {
@@ -422,8 +390,8 @@ void Driver::TakeSnapshotMessage(raft::Message message) {
         message.from,
         raft::InstallSnapshotResponse{.transfer_id = piece->transfer_id, .done = true});
   }
-  if (piece != nullptr) deps_.space_control.SnapshotOffered();
-  deps_.snapshot_worker.queue().Push(std::move(message));
+  if (piece != nullptr) deps_.space_control.SnapshotOffered(replica_->node().commit_index());
+  deps_.snapshot_mailbox.Push(std::move(message));
 }
 
 void Driver::OnSoftState(const raft::SoftState& state) {
@@ -431,7 +399,7 @@ void Driver::OnSoftState(const raft::SoftState& state) {
   const bool is_leader = state.role == raft::Role::kLeader;
   if (state.leader != soft_state_.leader) {
     if (state.leader != raft::kNoMember) {
-      ++working_facts_.leader_changes;
+      ++status_.leader_changes;
       led_since_ = deps_.clock.Now();
     }
     const std::string change = state.leader == raft::kNoMember
@@ -442,7 +410,7 @@ void Driver::OnSoftState(const raft::SoftState& state) {
                                   replica_->node().term().value(), change));
   }
   soft_state_ = state;
-  if (!is_leader) deps_.snapshot_worker.queue().Push(SnapshotWorker::LostLeadership{});
+  if (!is_leader) deps_.snapshot_mailbox.Push(SnapshotMailbox::LostLeadership{});
   if (is_leader && !was_leader) deps_.lessor.BecameLeader(deps_.clock.Now());
   if (!is_leader && was_leader) deps_.lessor.LostLeadership();
   if (state.leader != raft::kNoMember) {
@@ -452,13 +420,11 @@ void Driver::OnSoftState(const raft::SoftState& state) {
   }
 }
 
-void Driver::UpdateFacts() {
-  working_facts_.soft_state = soft_state_;
-  working_facts_.term = replica_->node().term();
-  working_facts_.commit_index = replica_->node().commit_index();
-  newest_term_.store(working_facts_.term.value(), std::memory_order_relaxed);
-  const base::MutexLock lock(facts_mutex_);
-  facts_ = working_facts_;
+void Driver::PublishStatus() {
+  status_.soft_state = soft_state_;
+  status_.term = replica_->node().term();
+  status_.commit_index = replica_->node().commit_index();
+  deps_.raft_status.Publish(status_);
 }
 
 }  // namespace pintle::server::replica

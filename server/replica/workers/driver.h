@@ -2,11 +2,10 @@
 // hands out what follows, and keeps the tick and all deadlines. Steppable: no thread, no Asio, no
 // clock of its own; the loop (replica_loop.h) and the simulator drive the very same object.
 //
-// It waits for neither disk nor apply, so that heartbeats keep their time. Threads: the first group
-// of functions from any, the second from the replica thread. Owner: Member.
+// It waits for neither disk nor apply, so that heartbeats keep their time. Thread: the main
+// loop; other threads post to the LoopMailbox. Owner: Member.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -15,38 +14,38 @@
 #include <set>
 #include <span>
 #include <string>
-#include <variant>
+#include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "base/mutex.h"
 #include "raft/random.h"
 #include "server/replica/clock.h"
+#include "server/replica/cluster/cluster.h"
 #include "server/replica/core/batch_queue.h"
+#include "server/replica/core/log_mailbox.h"
+#include "server/replica/core/loop_mailbox.h"
 #include "server/replica/core/member_options.h"
 #include "server/replica/core/proposals.h"
+#include "server/replica/core/raft_control.h"
+#include "server/replica/core/raft_status.h"
 #include "server/replica/core/read_gate.h"
 #include "server/replica/core/replica.h"
+#include "server/replica/core/snapshot_mailbox.h"
 #include "server/replica/counters.h"
+#include "server/replica/leases/lease_expiry.h"
+#include "server/replica/leases/lessor.h"
 #include "server/replica/peers/peer_transport.h"
+#include "server/replica/snapshots/store_freezer.h"
+#include "server/replica/space/peer_space.h"
+#include "server/replica/space/space_control.h"
+#include "server/replica/store/store_repair.h"
+#include "server/replica/workers/apply_worker.h"
+#include "server/replica/workers/housekeeping.h"
+#include "server/replica/workers/membership_duties.h"
 
 namespace pintle::server::replica {
 
-class ApplyWorker;
-class Cluster;
-class Housekeeping;
-class Integrity;
-class LeaseExpiry;
-class Lessor;
-class LogWriter;
-class MembershipDuties;
-class SnapshotWorker;
-class SpaceControl;
-class StoreFreezer;
-class StoreRepair;
-
-class Driver {
+class Driver final : public RaftControl {
  public:
   struct Dependencies {
     const MemberOptions& options;
@@ -59,12 +58,14 @@ class Driver {
     Proposals& proposals;
     ReadGate& reads;
     Lessor& lessor;
-    Integrity& integrity;
-    LogWriter& log_writer;
+    const PeerSpace& peer_space;
+    LoopMailbox& loop_mailbox;
+    PublishedRaftStatus& raft_status;
+    LogMailbox& log_mailbox;
     ApplyWorker& apply_worker;
     StoreFreezer& freezer;
     StoreRepair& repair;
-    SnapshotWorker& snapshot_worker;
+    SnapshotMailbox& snapshot_mailbox;
     const MembershipDuties& membership;
     LeaseExpiry& lease_expiry;
     SpaceControl& space_control;
@@ -72,79 +73,7 @@ class Driver {
   };
   Driver(const Dependencies& dependencies, std::unique_ptr<Replica> replica);
 
-  // Any thread.
-  void Propose(uint64_t request_id, raft::Payload payload);
-  void WakeForReads() { events_.Push(ReadsWait{}); }
-  void Receive(raft::Message message) { events_.Push(std::move(message)); }
-  void Unreachable(raft::MemberId peer) { events_.Push(peer); }
-  // What is sent to it arrives: if we lead, it hears so at once. Where nobody leads, and a quorum
-  // can be asked, we campaign after random 0-50 ms: a cluster that starts does not wait for an
-  // election timeout. Pre-votes make it safe where others have a leader.
-  void Connected(raft::MemberId peer) { events_.Push(Link{peer}); }
-  // The peer's process is gone: connection closed, a new one refused (RawNode::LeaderGone). After a
-  // random 0-50 ms without a word from it, if it led us, we campaign; while there is no leader,
-  // twice more, each time a third of an election timeout later.
-  void LeaderGone(raft::MemberId peer) { events_.Push(Gone{peer}); }
-
-  // Appends the change if MembershipDuties approves it, and otherwise fails the request. It waits
-  // while another change is under way, or nothing of this term is committed yet. `payload` has the
-  // request ID, and is applied like a proposal.
-  void ProposeMemberChange(uint64_t request_id, MemberChange change, std::string payload);
-
-  // kNoMember: to the best there is. `done` on the replica thread.
-  using TransferDone = absl::AnyInvocable<void(raft::TransferOutcome)>;
-  void TransferLeadership(raft::MemberId target, TransferDone done);
-
-  // Ends MemberOptions::standby.
-  void Activate();
-
-  // Runs on the replica thread, before the next Dispatch.
-  using Task = absl::AnyInvocable<void(Replica&)>;
-  void Post(Task task) { events_.Push(std::move(task)); }
-
-  // The store has got another content; `epoch` is that of the apply worker from now on.
-  void Restored(raft::SnapshotMeta meta, uint64_t epoch);
-  void Rewound(raft::Index applied, uint64_t epoch);
-
-  void SnapshotFailed(raft::MemberId follower);
-  void Persisted(raft::ReadyNumber number) { events_.Push(number); }
-  void AppliedUpTo(raft::Index index) { events_.Push(index); }
-
-  // What the driver last saw.
-  struct Facts {
-    raft::SoftState soft_state;
-    raft::Term term;
-    raft::Index commit_index;
-    int64_t leader_changes = 0;
-    int64_t proposals_failed = 0;
-  };
-  Facts facts() const;
-  // facts().term, without a lock.
-  uint64_t newest_term() const { return newest_term_.load(std::memory_order_relaxed); }
-
- private:
-  struct Proposed {
-    uint64_t request_id = 0;
-    raft::Payload payload;
-  };
-  struct ChangeWanted {
-    uint64_t request_id = 0;
-    MemberChange change;
-    std::string payload;
-  };
-  struct ReadsWait {};
-  struct Gone {
-    raft::MemberId peer;
-  };
-  struct Link {
-    raft::MemberId peer;
-  };
-  using Event = std::variant<raft::Message, Proposed, ReadsWait, raft::ReadyNumber, raft::Index,
-                             raft::MemberId, Gone, Link, Task>;
-
- public:
-  // Replica thread.
-  BatchQueue<Event>& events() { return events_; }
+  BatchQueue<LoopMailbox::Event>& events() { return deps_.loop_mailbox.queue(); }
   // Takes everything that has come in, and does what is due.
   void TakeEvents();
   // When something is due that cannot wait for the next tick: TakeEvents does it then.
@@ -154,25 +83,17 @@ class Driver {
   // Hands out everything that follows from what was taken.
   void DispatchAll();
 
-  // Messages to drop while this member cannot store more. To raft that is a lossy network.
-  struct Throttle {
-    bool entries = false;    // incoming, which would pile up in memory
-    bool proposals = false;  // forwarded by followers, likewise
-    // Incoming, all but a few per election timeout: each response makes the leader resend entries.
-    bool heartbeats = false;
-    bool campaigns = false;  // outgoing pre-votes
-  };
-  void SetThrottle(Throttle throttle) { throttle_ = throttle; }
-  // False: no follower with disk space is in sync.
-  bool TransferToMemberWithSpace();
-  // Drops all entries that neither the store nor a reachable follower needs. False: there are none.
-  bool TrimLog();
-
-  const Replica& replica() const { return *replica_; }
-  // Nothing is known against it: its link stands, or something has come since it was lost.
-  bool reachable(raft::MemberId peer) const { return !unreachable_.contains(peer); }
+  const Replica& replica() const override { return *replica_; }
+  bool reachable(raft::MemberId peer) const override { return !unreachable_.contains(peer); }
+  void SetThrottle(Throttle throttle) override { throttle_ = throttle; }
+  bool TransferToMemberWithSpace() override;
+  bool TrimLog() override;
 
  private:
+  using Event = LoopMailbox::Event;
+  using Proposed = LoopMailbox::Proposal;
+  using ChangeWanted = LoopMailbox::MemberChangeProposal;
+
   void Handle(Event& event);
   void Take(const raft::Message& message);
   bool Throttles(const raft::Message& message);
@@ -181,6 +102,7 @@ class Driver {
   void TakeUnreachable(raft::MemberId peer);
   void TakeGone(raft::MemberId peer);
   void TakeLink(raft::MemberId peer);
+  void Activate();
   void CampaignIn(absl::Duration time);
   void CampaignWhenDue();
   void TakeProposal(Proposed proposed);
@@ -198,13 +120,12 @@ class Driver {
   void TakeSnapshotMessage(raft::Message message);
   void Dispatch(Work work);
   void OnSoftState(const raft::SoftState& state);
-  void UpdateFacts();
+  void PublishStatus();
   void CountLateTick();
   void NoteHeartbeats(std::span<const raft::Message> sent);
 
   const Dependencies deps_;
   const std::unique_ptr<Replica> replica_;
-  BatchQueue<Event> events_;
   std::vector<Event> taken_;  // within TakeEvents
 
   std::set<raft::MemberId> unreachable_;  // nothing has come from them since their link was lost
@@ -219,16 +140,12 @@ class Driver {
   uint64_t apply_epoch_ = 0;
   absl::Time led_since_ = absl::InfinitePast();  // when we heard of the leader that there is
   raft::SoftState soft_state_;
-  Facts working_facts_;
+  RaftStatus status_;
   Throttle throttle_;
   absl::Time next_heartbeat_ = absl::InfinitePast();  // to pass the throttle
 
   absl::Time last_tick_ = absl::InfiniteFuture();
   std::map<raft::MemberId, absl::Time> heartbeats_sent_;  // not answered yet, the first of them
-
-  std::atomic<uint64_t> newest_term_{0};
-  mutable base::Mutex facts_mutex_;
-  Facts facts_ ABSL_GUARDED_BY(facts_mutex_);
 };
 
 }  // namespace pintle::server::replica

@@ -2,25 +2,6 @@
 
 #include <optional>
 
-#include "server/replica/cluster/peer_directory.h"
-#include "server/replica/core/lifecycle.h"
-#include "server/replica/integrity/integrity.h"
-#include "server/replica/integrity/store_scanner.h"
-#include "server/replica/leases/lease_asker.h"
-#include "server/replica/leases/lease_expiry.h"
-#include "server/replica/requests/request_intake.h"
-#include "server/replica/snapshots/store_freezer.h"
-#include "server/replica/space/auto_compactor.h"
-#include "server/replica/space/defragment_scheduler.h"
-#include "server/replica/space/quota.h"
-#include "server/replica/space/space_control.h"
-#include "server/replica/store/index_keeper.h"
-#include "server/replica/store/store_repair.h"
-#include "server/replica/workers/driver.h"
-#include "server/replica/workers/membership_duties.h"
-#include "server/replica/workers/snapshot_worker.h"
-#include "server/replica/workers/store_writer.h"
-
 namespace pintle::server::replica {
 namespace {
 
@@ -29,18 +10,18 @@ constexpr uint64_t kRetryTicks = 5;
 
 }  // namespace
 
-void Housekeeping::Tick(Replica& replica) {
+void Housekeeping::Tick(Replica& replica, RaftControl& control) {
   kLoopThread.Check();
   ++ticks_;
-  const raft::SoftState state = deps_.driver.facts().soft_state;
+  const raft::SoftState state = deps_.raft_status.Get().soft_state;
   const bool leads = state.role == raft::Role::kLeader;
   const bool has_leader = state.leader != raft::kNoMember && !deps_.space_control.left_behind();
   deps_.lifecycle.Tick(has_leader);
   if (has_leader) CatchUp();
-  if (ticks_ % kMembershipTicks == 0) deps_.membership.Run(replica);
+  if (ticks_ % kMembershipTicks == 0) deps_.membership.Run(replica, control);
   deps_.lease_asker.Retry();
   deps_.lease_expiry.Tick(replica);
-  TickStorage(leads);
+  TickStorage(leads, control);
   if (ticks_ % kRetryTicks != 0) return;
   if (deps_.lifecycle.repairing()) RetryRepair(leads);
   deps_.peers.ScheduleSave();
@@ -55,12 +36,12 @@ void Housekeeping::CatchUp() {
   });
 }
 
-void Housekeeping::TickStorage(bool leads) {
+void Housekeeping::TickStorage(bool leads, RaftControl& control) {
   const absl::Time now = deps_.clock.Now();
-  deps_.store_writer.Tick();
-  if (deps_.snapshot_worker.busy()) deps_.snapshot_worker.queue().Push(SnapshotWorker::Ticked{});
+  deps_.store_mailbox.WakeIfDirty();
+  deps_.snapshot_mailbox.TickIfBusy();
   deps_.scanner.ScheduleTick();
-  deps_.space_control.Tick(leads);
+  deps_.space_control.Tick(leads, control);
   deps_.defragment.Tick();
   if (deps_.index_keeper.Due(now)) deps_.freezer.ScheduleIndexStep();
   deps_.quota.Look(now);
@@ -71,7 +52,7 @@ void Housekeeping::TickStorage(bool leads) {
 void Housekeeping::RetryRepair(bool leads) {
   deps_.repair.ScheduleRetry();
   // Without its store, a leader can neither renew leases nor send snapshots.
-  if (leads) deps_.driver.TransferLeadership(raft::kNoMember, [](raft::TransferOutcome) {});
+  if (leads) deps_.loop_mailbox.TransferLeadership(raft::kNoMember, [](raft::TransferOutcome) {});
 }
 
 }  // namespace pintle::server::replica

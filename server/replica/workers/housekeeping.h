@@ -7,29 +7,30 @@
 
 #include "kv/store.h"
 #include "server/replica/clock.h"
+#include "server/replica/cluster/peer_directory.h"
+#include "server/replica/core/lifecycle.h"
+#include "server/replica/core/loop_mailbox.h"
+#include "server/replica/core/raft_control.h"
+#include "server/replica/core/raft_status.h"
 #include "server/replica/core/replica.h"
+#include "server/replica/core/snapshot_mailbox.h"
+#include "server/replica/core/store_mailbox.h"
 #include "server/replica/core/thread_role.h"
+#include "server/replica/integrity/integrity.h"
+#include "server/replica/integrity/store_scanner.h"
+#include "server/replica/leases/lease_asker.h"
+#include "server/replica/leases/lease_expiry.h"
+#include "server/replica/requests/request_intake.h"
+#include "server/replica/snapshots/store_freezer.h"
+#include "server/replica/space/auto_compactor.h"
+#include "server/replica/space/defragment_scheduler.h"
+#include "server/replica/space/quota.h"
+#include "server/replica/space/space_control.h"
+#include "server/replica/store/index_keeper.h"
+#include "server/replica/store/store_repair.h"
+#include "server/replica/workers/membership_duties.h"
 
 namespace pintle::server::replica {
-
-class AutoCompactor;
-class DefragmentScheduler;
-class Driver;
-class IndexKeeper;
-class Integrity;
-class LeaseAsker;
-class LeaseExpiry;
-class Lifecycle;
-class MembershipDuties;
-class PeerDirectory;
-class Quota;
-class RequestIntake;
-class SnapshotWorker;
-class SpaceControl;
-class StoreFreezer;
-class StoreRepair;
-class StoreScanner;
-class StoreWriter;
 
 class Housekeeping {
  public:
@@ -38,13 +39,14 @@ class Housekeeping {
     const kv::Store& store;
     Lifecycle& lifecycle;
     RequestIntake& intake;
-    Driver& driver;
+    const PublishedRaftStatus& raft_status;
+    LoopMailbox& loop_mailbox;
     MembershipDuties& membership;
     PeerDirectory& peers;
     LeaseAsker& lease_asker;
     LeaseExpiry& lease_expiry;
-    StoreWriter& store_writer;
-    SnapshotWorker& snapshot_worker;
+    StoreMailbox& store_mailbox;
+    SnapshotMailbox& snapshot_mailbox;
     StoreScanner& scanner;
     StoreFreezer& freezer;
     IndexKeeper& index_keeper;
@@ -58,12 +60,12 @@ class Housekeeping {
   explicit Housekeeping(const Dependencies& dependencies) : deps_(dependencies) {}
 
   // Once per heartbeat interval.
-  void Tick(Replica& replica);
+  void Tick(Replica& replica, RaftControl& control);
   // A leader is known. Starts a round of catching up, if the lifecycle needs one.
   void CatchUp();
 
  private:
-  void TickStorage(bool leads);
+  void TickStorage(bool leads, RaftControl& control);
   void RetryRepair(bool leads);
 
   const Dependencies deps_;

@@ -9,7 +9,6 @@
 #include "base/status_macros.h"
 #include "raft/membership.h"
 #include "server/replica/core/thread_role.h"
-#include "server/replica/workers/driver.h"
 #include "server/storage/fatal.h"
 
 namespace pintle::server::replica {
@@ -24,7 +23,7 @@ size_t CostOf(const PersistJob& job) {
   return bytes;
 }
 
-void Join(PersistJob& write, PersistJob&& job) {
+void AppendToWrite(PersistJob& write, PersistJob&& job) {
   write.number = job.number;
   if (job.hard_state) write.hard_state = job.hard_state;
   write.entries.insert(write.entries.end(), std::make_move_iterator(job.entries.begin()),
@@ -39,14 +38,14 @@ void LogWriter::TakeNextWrite() {
   size_t bytes = CostOf(*write_);
   while (!jobs_.empty() && bytes < kWriteBytes && !jobs_.front().log_base) {
     bytes += CostOf(jobs_.front());
-    Join(*write_, std::move(jobs_.front()));
+    AppendToWrite(*write_, std::move(jobs_.front()));
     jobs_.pop_front();
   }
 }
 
 void LogWriter::NoteRoom(bool room) {
-  if (waits_for_room_ == !room) return;
-  waits_for_room_ = !room;
+  if (waits_for_room() == !room) return;
+  mailbox_.set_waits_for_room(!room);
   if (room) {
     base::LogInfo("disk space is available again; resuming WAL writes");
   } else {
@@ -66,7 +65,7 @@ absl::Status LogWriter::Write() {
 
 // What cannot be dropped for want of room is dropped later.
 absl::Status LogWriter::DropOld() {
-  const raft::Index first_kept(first_kept_.load(std::memory_order_relaxed));
+  const raft::Index first_kept = mailbox_.first_kept();
   if (first_kept > wal_.last().index) return absl::OkStatus();
   const absl::Status dropped = wal_.TruncateBefore(first_kept);
   return absl::IsResourceExhausted(dropped) ? absl::OkStatus() : dropped;
@@ -74,7 +73,7 @@ absl::Status LogWriter::DropOld() {
 
 bool LogWriter::Step() {
   const ThreadRole::Scope role(kLogThread);
-  queue_.TakeAll(taken_);
+  queue().TakeAll(taken_);
   for (PersistJob& job : taken_) {
     if (job.number != raft::ReadyNumber{}) {
       jobs_.push_back(std::move(job));
@@ -88,11 +87,11 @@ bool LogWriter::Step() {
     base::FaultPoint("log.before_write");
     const absl::Status written = Write();
     NoteRoom(!absl::IsResourceExhausted(written));
-    if (waits_for_room_) return true;
+    if (waits_for_room()) return true;
     if (!storage::DieUnlessOk(written, "writing the WAL")) return true;
     base::FaultPoint("log.after_sync");
     if (observer_) observer_(*write_);
-    driver_.Persisted(write_->number);
+    loop_mailbox_.Persisted(write_->number);
     write_.reset();
     if (!storage::DieUnlessOk(DropOld(), "removing old WAL segments")) return true;
   }

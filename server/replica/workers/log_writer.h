@@ -8,7 +8,6 @@
 // Thread: wal (the simulator's only one).
 #pragma once
 
-#include <atomic>
 #include <deque>
 #include <functional>
 #include <optional>
@@ -16,26 +15,19 @@
 
 #include "raft/ready.h"
 #include "server/replica/core/batch_queue.h"
+#include "server/replica/core/log_mailbox.h"
+#include "server/replica/core/loop_mailbox.h"
 #include "server/replica/core/replica.h"
 #include "server/storage/log/wal.h"
 
 namespace pintle::server::replica {
 
-class Driver;
-
 class LogWriter {
  public:
-  LogWriter(storage::Wal& wal, Driver& driver) : wal_(wal), driver_(driver) {}
+  LogWriter(storage::Wal& wal, LogMailbox& mailbox, LoopMailbox& loop_mailbox)
+      : wal_(wal), mailbox_(mailbox), loop_mailbox_(loop_mailbox) {}
 
-  BatchQueue<PersistJob>& queue() { return queue_; }
-
-  // Entries before it are not needed any more. Any thread; done with one of the next writes.
-  void DropBefore(raft::Index first_kept) {
-    first_kept_.store(first_kept.value(), std::memory_order_relaxed);
-  }
-
-  // Does not leave that to the next write. Any thread.
-  void DropNow() { queue_.Push({}); }
+  BatchQueue<PersistJob>& queue() { return mailbox_.queue(); }
 
   // For checkers: is shown each write once it is durable, before anybody else hears of it.
   using Observer = std::function<void(const PersistJob&)>;
@@ -45,7 +37,7 @@ class LogWriter {
   bool Step();
   // The last Step found no room on the disk: come back in a while, also when nothing is queued.
   // Any thread.
-  bool waits_for_room() const { return waits_for_room_.load(std::memory_order_relaxed); }
+  bool waits_for_room() const { return mailbox_.waits_for_room(); }
 
  private:
   void TakeNextWrite();
@@ -54,14 +46,12 @@ class LogWriter {
   void NoteRoom(bool room);
 
   storage::Wal& wal_;
-  Driver& driver_;
-  BatchQueue<PersistJob> queue_;
+  LogMailbox& mailbox_;
+  LoopMailbox& loop_mailbox_;
   Observer observer_;
   std::vector<PersistJob> taken_;    // from the queue, which gets its capacity back
   std::deque<PersistJob> jobs_;      // taken, not yet part of a write
   std::optional<PersistJob> write_;  // taken, not yet durable
-  std::atomic<bool> waits_for_room_{false};
-  std::atomic<uint64_t> first_kept_{0};
 };
 
 }  // namespace pintle::server::replica

@@ -6,23 +6,17 @@
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "base/status_macros.h"
-#include "server/replica/cluster/cluster.h"
-#include "server/replica/core/lifecycle.h"
-#include "server/replica/leases/lease_expiry.h"
-#include "server/replica/requests/request_intake.h"
-#include "server/replica/workers/apply_worker.h"
-#include "server/replica/workers/driver.h"
 
 namespace pintle::server::replica {
 
-void MembershipDuties::Run(Replica& replica) {
+void MembershipDuties::Run(Replica& replica, const RaftControl& control) {
   PublishAttributes();
   if (replica.node().soft_state().role != raft::Role::kLeader) return;
   if (!deps_.cluster.recorded()) return RecordFirstMembers(replica);
   const std::shared_ptr<const MemberList> list = deps_.cluster.list();
   RaiseFeatureLevel(*list, replica);
   if (deps_.cluster.taking_over()) FinishMigration(*list, replica);
-  PromoteNewMember(*list, replica);
+  PromoteNewMember(*list, replica, control);
 }
 
 void MembershipDuties::PublishAttributes() {
@@ -45,7 +39,7 @@ void MembershipDuties::PublishAttributes() {
 
 void MembershipDuties::RecordFirstMembers(Replica& replica) {
   base::FaultPoint("member.first_members_proposed");
-  const raft::Payload payload = deps_.intake.NewPayload(
+  const raft::Payload payload = deps_.proposer.NewPayload(
       RequestKind::kFirstMembers, EncodeMemberList({.members = deps_.cluster.members()}));
   (void)replica.node().ProposeConfChange(replica.node().conf_state(), *payload);
 }
@@ -55,7 +49,7 @@ void MembershipDuties::RaiseFeatureLevel(const MemberList& list, Replica& replic
   if (common <= list.feature_level || !deps_.cluster.downgrade_target().empty()) return;
   base::FaultPoint("member.feature_level_proposed");
   (void)replica.node().Propose(
-      deps_.intake.NewPayload(RequestKind::kFeatureLevel, EncodeFeatureLevel(common)));
+      deps_.proposer.NewPayload(RequestKind::kFeatureLevel, EncodeFeatureLevel(common)));
 }
 
 // The hash check that follows finds a member whose etcd had different data.
@@ -64,41 +58,44 @@ void MembershipDuties::FinishMigration(const MemberList& list, Replica& replica)
   if (list.feature_level < FeatureLevelOf(kKind) || deps_.lifecycle.repairing()) return;
   // etcd may keep checkpoints only in memory, so a member has those that came from its WAL.
   if (!deps_.lease_expiry.CheckpointAll(replica)) return;
-  (void)replica.node().Propose(deps_.intake.NewPayload(
+  (void)replica.node().Propose(deps_.proposer.NewPayload(
       kKind, EncodePasswords(deps_.store.view()->auth(), list.feature_level)));
-  (void)replica.node().Propose(deps_.intake.NewPayload(RequestKind::kHashCheck, ""));
+  (void)replica.node().Propose(deps_.proposer.NewPayload(RequestKind::kHashCheck, ""));
 }
 
-void MembershipDuties::PromoteNewMember(const MemberList& list, Replica& replica) {
+void MembershipDuties::PromoteNewMember(const MemberList& list, Replica& replica,
+                                        const RaftControl& control) {
   if (std::ranges::none_of(list.members, &ClusterMember::promotes_itself)) return;
   const raft::Status status = replica.node().GetStatus();
-  if (deps_.apply_worker.applied_index() < status.conf_index) return;
-  const MemberChange promotion = DuePromotion(FactsOf(list, status));
+  if (deps_.apply_progress.applied_index() < status.conf_index) return;
+  const MemberChange promotion = DuePromotion(FactsOf(list, status, control));
   if (promotion.id == 0) return;
   base::FaultPoint("member.promotion_proposed");
   const raft::Payload payload =
-      deps_.intake.NewPayload(RequestKind::kMemberChange, EncodeMemberChange(promotion));
+      deps_.proposer.NewPayload(RequestKind::kMemberChange, EncodeMemberChange(promotion));
   (void)replica.node().ProposeConfChange(
       TargetOf(promotion, list.Find(promotion.id), status.conf_state), *payload);
 }
 
 absl::StatusOr<std::optional<raft::ConfState>> MembershipDuties::Review(
-    const MemberChange& change, const Replica& replica) const {
+    const MemberChange& change, const RaftControl& control) const {
+  const Replica& replica = control.replica();
   PINTLE_CHECK(replica.node().soft_state().role == raft::Role::kLeader, "only a leader decides");
   const raft::Status status = replica.node().GetStatus();
-  const bool list_is_behind = deps_.apply_worker.applied_index() < status.conf_index;
+  const bool list_is_behind = deps_.apply_progress.applied_index() < status.conf_index;
   if (list_is_behind || status.conf_state.joint() || !deps_.cluster.recorded()) return std::nullopt;
   const std::shared_ptr<const MemberList> list = deps_.cluster.list();
-  PINTLE_RETURN_IF_ERROR(CheckMemberChange(change, FactsOf(*list, status)));
+  PINTLE_RETURN_IF_ERROR(CheckMemberChange(change, FactsOf(*list, status, control)));
   return TargetOf(change, list->Find(change.id), status.conf_state);
 }
 
-MemberFacts MembershipDuties::FactsOf(const MemberList& list, const raft::Status& status) const {
+MemberFacts MembershipDuties::FactsOf(const MemberList& list, const raft::Status& status,
+                                      const RaftControl& control) const {
   kLoopThread.Check();
   return {.list = list,
           .status = status,
           .strict = deps_.options.strict_reconfig_check,
-          .connected = [this](uint64_t id) { return deps_.driver.reachable(raft::MemberId(id)); },
+          .connected = [&control](uint64_t id) { return control.reachable(raft::MemberId(id)); },
           .own_store_usable = !deps_.lifecycle.repairing(),
           .max_learners = deps_.options.max_learners};
 }

@@ -9,19 +9,19 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "server/replica/cluster/cluster.h"
+#include "server/replica/core/apply_progress.h"
+#include "server/replica/core/lifecycle.h"
+#include "server/replica/core/log_proposer.h"
 #include "server/replica/core/member_options.h"
+#include "server/replica/core/raft_control.h"
 #include "server/replica/core/replica.h"
 #include "server/replica/core/thread_role.h"
+#include "server/replica/leases/lease_expiry.h"
 #include "server/replica/membership/member_rules.h"
+#include "server/replica/requests/request_intake.h"
 
 namespace pintle::server::replica {
-
-class ApplyWorker;
-class Cluster;
-class Driver;
-class LeaseExpiry;
-class Lifecycle;
-class RequestIntake;
 
 class MembershipDuties {
  public:
@@ -32,27 +32,28 @@ class MembershipDuties {
     const kv::Store& store;
     const Lifecycle& lifecycle;
     const Cluster& cluster;
-    const Driver& driver;
-    const ApplyWorker& apply_worker;
+    const ApplyProgress& apply_progress;
     LeaseExpiry& lease_expiry;
+    LogProposer& proposer;
     RequestIntake& intake;
   };
   explicit MembershipDuties(const Dependencies& dependencies) : deps_(dependencies) {}
 
-  void Run(Replica& replica);
+  void Run(Replica& replica, const RaftControl& control);
 
   // For the leader: the configuration that an operator's change leads to, or why it is rejected.
   // nullopt: an earlier change is still under way.
   absl::StatusOr<std::optional<raft::ConfState>> Review(const MemberChange& change,
-                                                        const Replica& replica) const;
+                                                        const RaftControl& control) const;
 
  private:
   void PublishAttributes();
   void RecordFirstMembers(Replica& replica);
   void RaiseFeatureLevel(const MemberList& list, Replica& replica);
   void FinishMigration(const MemberList& list, Replica& replica);
-  void PromoteNewMember(const MemberList& list, Replica& replica);
-  MemberFacts FactsOf(const MemberList& list, const raft::Status& status) const;
+  void PromoteNewMember(const MemberList& list, Replica& replica, const RaftControl& control);
+  MemberFacts FactsOf(const MemberList& list, const raft::Status& status,
+                      const RaftControl& control) const;
 
   const Dependencies deps_;
   bool published_ ABSL_GUARDED_BY(kLoopThread) = false;

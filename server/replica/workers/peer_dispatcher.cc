@@ -2,20 +2,16 @@
 
 #include <utility>
 
-#include "server/replica/cluster/cluster.h"
-#include "server/replica/integrity/integrity.h"
-#include "server/replica/leases/lease_leader.h"
 #include "server/replica/peers/peer_questions.h"
-#include "server/replica/requests/request_intake.h"
-#include "server/replica/workers/apply_worker.h"
-#include "server/replica/workers/driver.h"
 
 namespace pintle::server::replica {
 
-void PeerDispatcher::OnMessage(raft::Message message) { deps_.driver.Receive(std::move(message)); }
-void PeerDispatcher::OnUnreachable(raft::MemberId peer) { deps_.driver.Unreachable(peer); }
-void PeerDispatcher::OnConnected(raft::MemberId peer) { deps_.driver.Connected(peer); }
-void PeerDispatcher::OnGone(raft::MemberId peer) { deps_.driver.LeaderGone(peer); }
+void PeerDispatcher::OnMessage(raft::Message message) {
+  deps_.loop_mailbox.Receive(std::move(message));
+}
+void PeerDispatcher::OnUnreachable(raft::MemberId peer) { deps_.loop_mailbox.Unreachable(peer); }
+void PeerDispatcher::OnConnected(raft::MemberId peer) { deps_.loop_mailbox.Connected(peer); }
+void PeerDispatcher::OnGone(raft::MemberId peer) { deps_.loop_mailbox.LeaderGone(peer); }
 
 // A malformed question gets no response.
 void PeerDispatcher::OnQuestion(const PeerQuestion& question, Respond respond) {
@@ -30,7 +26,7 @@ void PeerDispatcher::OnQuestion(const PeerQuestion& question, Respond respond) {
     });
   } else if (question.topic == PeerTopic::kMemberChange &&
              DecodeMemberChange(question.body, change)) {
-    deps_.intake.ProposeMemberChange(
+    deps_.proposer.ProposeMemberChange(
         std::move(change),
         [respond = std::move(respond)](const absl::StatusOr<Applied>& applied) mutable {
           respond(EncodeStatus(applied.status()));
@@ -40,7 +36,7 @@ void PeerDispatcher::OnQuestion(const PeerQuestion& question, Respond respond) {
 
 // Empty until the log has recorded the members.
 std::string PeerDispatcher::OnMembersQuestion() {
-  const raft::Index applied = deps_.apply_worker.applied_index();
+  const raft::Index applied = deps_.apply_progress.applied_index();
   if (!deps_.cluster.recorded()) return "";
   return EncodeJoinFacts({deps_.options.cluster_id, applied, *deps_.cluster.list()});
 }

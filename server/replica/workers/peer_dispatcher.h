@@ -7,17 +7,16 @@
 #include <string>
 #include <string_view>
 
+#include "server/replica/cluster/cluster.h"
+#include "server/replica/core/apply_progress.h"
+#include "server/replica/core/log_proposer.h"
+#include "server/replica/core/loop_mailbox.h"
 #include "server/replica/core/member_options.h"
+#include "server/replica/integrity/integrity.h"
+#include "server/replica/leases/lease_leader.h"
 #include "server/replica/peers/peer_transport.h"
 
 namespace pintle::server::replica {
-
-class ApplyWorker;
-class Cluster;
-class Driver;
-class Integrity;
-class LeaseLeader;
-class RequestIntake;
 
 class PeerDispatcher final : public PeerHandler {
  public:
@@ -26,9 +25,9 @@ class PeerDispatcher final : public PeerHandler {
     MemberHost& host;
     const LocalMember& member;
     const Cluster& cluster;
-    const ApplyWorker& apply_worker;
-    Driver& driver;
-    RequestIntake& intake;
+    const ApplyProgress& apply_progress;
+    LoopMailbox& loop_mailbox;
+    LogProposer& proposer;
     LeaseLeader& lease_leader;
     Integrity& integrity;
   };

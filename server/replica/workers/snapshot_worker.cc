@@ -4,33 +4,30 @@
 
 #include "base/log.h"
 #include "base/status_macros.h"
-#include "server/replica/apply/store_installer.h"
-#include "server/replica/store/active_store.h"
-#include "server/replica/store/store_repair.h"
-#include "server/replica/workers/apply_worker.h"
-#include "server/replica/workers/driver.h"
 
 namespace pintle::server::replica {
 
 bool SnapshotWorker::Step() {
   const ThreadRole::Scope role(kSnapshotThread);
-  std::vector<Event> events = queue_.TakeAll();
-  for (Event& event : events) Handle(event);
-  busy_.store(sender_.busy() || receiver_.busy() || has_old_stores_, std::memory_order_relaxed);
+  std::vector<SnapshotMailbox::Event> events = queue().TakeAll();
+  for (SnapshotMailbox::Event& event : events) Handle(event);
+  deps_.snapshot_mailbox.set_busy(sender_.busy() || receiver_.busy() || has_old_stores_);
   return !events.empty();
 }
 
-void SnapshotWorker::Handle(Event& event) {
+void SnapshotWorker::Handle(SnapshotMailbox::Event& event) {
   struct Visitor {
     SnapshotWorker& self;
-    void operator()(Need& need) const { self.BeginTransfer(need); }
+    void operator()(SnapshotMailbox::Need& need) const { self.BeginTransfer(need); }
     void operator()(const raft::Message& message) const { self.Take(message); }
-    void operator()(Ticked) const { self.Tick(); }
-    void operator()(LostLeadership) const { self.sender_.DropAll(); }
-    void operator()(StoreInDoubt) const { self.sender_.FailAll(); }
-    void operator()(const Installed& installed) const { self.OnInstalled(installed.result); }
-    void operator()(StartAnew) const { self.receiver_.StartAnew(); }
-    void operator()(const Task& task) const { task(); }
+    void operator()(SnapshotMailbox::Ticked) const { self.Tick(); }
+    void operator()(SnapshotMailbox::LostLeadership) const { self.sender_.DropAll(); }
+    void operator()(SnapshotMailbox::StoreInDoubt) const { self.sender_.FailAll(); }
+    void operator()(const SnapshotMailbox::Installed& installed) const {
+      self.OnInstalled(installed.result);
+    }
+    void operator()(SnapshotMailbox::StartAnew) const { self.receiver_.StartAnew(); }
+    void operator()(const SnapshotMailbox::Task& task) const { task(); }
   };
   std::visit(Visitor{*this}, event);
 }
@@ -43,7 +40,7 @@ void SnapshotWorker::Take(const raft::Message& message) {
   }
 }
 
-void SnapshotWorker::BeginTransfer(Need& need) {
+void SnapshotWorker::BeginTransfer(SnapshotMailbox::Need& need) {
   kSnapshotThread.Check();
   sender_.Begin(need.peer, std::move(need.frozen), ++last_transfer_id_);
 }
@@ -65,14 +62,14 @@ void SnapshotWorker::Tick() {
 }
 
 void SnapshotWorker::SendChunk(raft::MemberId follower, raft::InstallSnapshot chunk) {
-  deps_.driver.Post([follower, chunk = std::move(chunk)](Replica& replica) mutable {
+  deps_.loop_mailbox.Post([follower, chunk = std::move(chunk)](Replica& replica) mutable {
     if (chunk.offset == 0) replica.node().SnapshotSending(follower, chunk.meta.last_entry.index);
     replica.node().SendSnapshotMessage(follower, std::move(chunk));
   });
 }
 
 void SnapshotWorker::TransferFailed(raft::MemberId follower) {
-  deps_.driver.SnapshotFailed(follower);
+  deps_.loop_mailbox.SnapshotFailed(follower);
 }
 
 void SnapshotWorker::ReportCorruption(const absl::Status& why) {
@@ -90,14 +87,15 @@ void SnapshotWorker::DropNewStore() {
 }
 
 void SnapshotWorker::Respond(raft::MemberId leader, raft::InstallSnapshotResponse response) {
-  deps_.driver.Post([leader, response](Replica& replica) {
+  deps_.loop_mailbox.Post([leader, response](Replica& replica) {
     replica.node().SendSnapshotMessage(leader, response);
   });
 }
 
 void SnapshotWorker::Install(ReceivedStore received) {
-  deps_.apply_worker.Post([this, received = std::move(received)]() mutable {
-    queue_.Push(Installed{deps_.installer.Install(std::move(received))});
+  deps_.apply_mailbox.Post([this, received = std::move(received)]() mutable {
+    deps_.snapshot_mailbox.Push(
+        SnapshotMailbox::Installed{deps_.installer.Install(std::move(received))});
   });
 }
 

@@ -1,53 +1,30 @@
 // SnapshotWorker: the snapshot thread's work, one turn at a time: pieces of snapshots that are sent
 // and received, so that neither apply nor raft waits for them.
 //
-// Thread: snapshot (the simulator's only one); queue() and busy() from any. Bound of the queue: one
-// piece or answer per transfer and member is under way, a tick is pushed only while busy().
+// Thread: snapshot (the simulator's only one). Other threads post to the SnapshotMailbox.
 #pragma once
 
-#include <atomic>
-#include <functional>
 #include <variant>
 #include <vector>
 
 #include "raft/message.h"
 #include "raft/random.h"
+#include "server/replica/apply/store_installer.h"
+#include "server/replica/core/apply_mailbox.h"
 #include "server/replica/core/batch_queue.h"
+#include "server/replica/core/loop_mailbox.h"
 #include "server/replica/core/member_options.h"
+#include "server/replica/core/snapshot_mailbox.h"
 #include "server/replica/core/thread_role.h"
 #include "server/replica/snapshots/snapshot_receiver.h"
 #include "server/replica/snapshots/snapshot_sender.h"
+#include "server/replica/store/active_store.h"
+#include "server/replica/store/store_repair.h"
 
 namespace pintle::server::replica {
 
-class ActiveStore;
-class ApplyWorker;
-class Driver;
-class StoreInstaller;
-class StoreRepair;
-
 class SnapshotWorker final : private SnapshotSender::Output, private SnapshotReceiver::Output {
  public:
-  // A follower needs a snapshot, and this is one.
-  struct Need {
-    raft::MemberId peer;
-    FrozenStore frozen;
-  };
-  struct Ticked {};
-  struct LostLeadership {};
-  // What is being sent is not to be believed; raft is told, and asks again.
-  struct StoreInDoubt {};
-  // The installation of what was received has ended.
-  struct Installed {
-    absl::Status result;
-  };
-  // An empty store instead of the present one (SnapshotReceiver::StartAnew).
-  struct StartAnew {};
-  // Something else that reads the disk, and can wait (content_check.h).
-  using Task = std::function<void()>;
-  using Event = std::variant<Need, raft::Message, Ticked, LostLeadership, StoreInDoubt, Installed,
-                             StartAnew, Task>;
-
   struct Dependencies {
     const Clock& clock;
     MemberCounters& counters;
@@ -56,8 +33,9 @@ class SnapshotWorker final : private SnapshotSender::Output, private SnapshotRec
     ActiveStore& store;
     StoreRepair& repair;
     StoreInstaller& installer;
-    ApplyWorker& apply_worker;
-    Driver& driver;
+    SnapshotMailbox& snapshot_mailbox;
+    ApplyMailbox& apply_mailbox;
+    LoopMailbox& loop_mailbox;
   };
   // `first_transfer_id`: drawn at random, so that no two runs name the same one.
   SnapshotWorker(const Dependencies& dependencies, uint64_t first_transfer_id)
@@ -66,9 +44,7 @@ class SnapshotWorker final : private SnapshotSender::Output, private SnapshotRec
         receiver_(*this, deps_.clock, deps_.counters),
         last_transfer_id_(first_transfer_id) {}
 
-  void Post(Task task) { queue_.Push(std::move(task)); }
-  BatchQueue<Event>& queue() { return queue_; }
-  bool busy() const { return busy_.load(std::memory_order_relaxed); }
+  BatchQueue<SnapshotMailbox::Event>& queue() { return deps_.snapshot_mailbox.queue(); }
 
   // Does what is queued. False: there was nothing.
   bool Step();
@@ -77,11 +53,11 @@ class SnapshotWorker final : private SnapshotSender::Output, private SnapshotRec
   void WriteInBackground() { receiver_.WriteInBackground(); }
 
  private:
-  void Handle(Event& event);
+  void Handle(SnapshotMailbox::Event& event);
   void Take(const raft::Message& message);
   void Tick();
   void OnInstalled(const absl::Status& result);
-  void BeginTransfer(Need& need);
+  void BeginTransfer(SnapshotMailbox::Need& need);
 
   void SendChunk(raft::MemberId follower, raft::InstallSnapshot chunk) override;
   void TransferFailed(raft::MemberId follower) override;
@@ -94,10 +70,8 @@ class SnapshotWorker final : private SnapshotSender::Output, private SnapshotRec
   const Dependencies deps_;
   SnapshotSender sender_;
   SnapshotReceiver receiver_;
-  BatchQueue<Event> queue_;
   uint64_t last_transfer_id_ ABSL_GUARDED_BY(kSnapshotThread);
   bool has_old_stores_ ABSL_GUARDED_BY(kSnapshotThread) = false;
-  std::atomic<bool> busy_{false};
 };
 
 }  // namespace pintle::server::replica

@@ -7,8 +7,6 @@
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "server/replica/core/thread_role.h"
-#include "server/replica/space/defragment_scheduler.h"
-#include "server/replica/workers/apply_worker.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -20,21 +18,13 @@ constexpr size_t kMuchBytes = size_t{1} << 20;
 void StoreWriter::Use(std::shared_ptr<storage::WriteBehind> store) {
   const std::lock_guard lock(mutex_);
   std::swap(store_, store);
-  waits_for_room_ = false;
-  something_waits_ = true;  // batches, or garbage from an earlier run
+  deps_.store_mailbox.set_waits_for_room(false);
+  deps_.store_mailbox.MarkDirty();  // batches, or garbage from an earlier run
 }
 
 void StoreWriter::Waits(size_t bytes) {
-  something_waits_ = true;
-  if (bytes >= kMuchBytes) Tick();
-}
-
-void StoreWriter::Tick() {
-  if (something_waits_.exchange(false)) queue_.Push({});
-}
-
-void StoreWriter::RequestFlush() {
-  if (!flush_requested_.exchange(true)) queue_.Push({});
+  deps_.store_mailbox.MarkDirty();
+  if (bytes >= kMuchBytes) deps_.store_mailbox.WakeIfDirty();
 }
 
 // Maintenance gets a turn after every batch, or a steady load would starve it.
@@ -44,16 +34,16 @@ absl::StatusOr<bool> StoreWriter::WriteAndMaintain() {
   if (!written.ok() && !absl::IsResourceExhausted(written.status())) return written;
   const bool busy = written.value_or(false);
   if (busy) deps_.counters.store_writes.Observe(deps_.clock.Now() - begun);
-  if (!busy && flush_requested_.exchange(false) && written.ok())
+  if (!busy && deps_.store_mailbox.TakeFlushRequest() && written.ok())
     PINTLE_RETURN_IF_ERROR(store_->Flush());
   PINTLE_ASSIGN_OR_RETURN(const bool more, deps_.defragment.Step(*store_, /*idle=*/!busy));
-  if (more && !busy) queue_.Push({});
+  if (more && !busy) deps_.store_mailbox.Wake();
   return busy;
 }
 
 void StoreWriter::NoteRoom(bool room) {
-  if (waits_for_room_ == !room) return;
-  waits_for_room_ = !room;
+  if (waits_for_room() == !room) return;
+  deps_.store_mailbox.set_waits_for_room(!room);
   if (room) {
     base::LogInfo("disk space is available again; resuming store writes");
   } else {
@@ -80,7 +70,7 @@ bool StoreWriter::WriteNext() {
 
 void StoreWriter::Step() {
   const ThreadRole::Scope role(kStoreThread);
-  queue_.TakeAll();
+  queue().TakeAll();
   while (WriteNext()) deps_.apply_worker.GoOn();
   if (!waits_for_room()) deps_.apply_worker.GoOn();  // a flush also writes what waits
 }

@@ -10,7 +10,6 @@
 // rest from any. Owner: Member.
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <memory>
 #include <mutex>
@@ -18,39 +17,35 @@
 #include "absl/status/status.h"
 #include "server/replica/clock.h"
 #include "server/replica/core/batch_queue.h"
+#include "server/replica/core/store_mailbox.h"
 #include "server/replica/counters.h"
+#include "server/replica/space/defragment_scheduler.h"
+#include "server/replica/store/active_store.h"
+#include "server/replica/workers/apply_worker.h"
 #include "server/storage/store/write_behind.h"
 
 namespace pintle::server::replica {
 
-class ApplyWorker;
-class DefragmentScheduler;
-
-class StoreWriter {
+class StoreWriter final : public ActiveStore::Writer {
  public:
   struct Dependencies {
     const Clock& clock;
     MemberCounters& counters;
+    StoreMailbox& store_mailbox;
     ApplyWorker& apply_worker;
     DefragmentScheduler& defragment;
   };
   explicit StoreWriter(const Dependencies& dependencies) : deps_(dependencies) {}
 
-  struct SomethingWaits {};
-  BatchQueue<SomethingWaits>& queue() { return queue_; }
-  // From now on it is this one that is written to. Waits for a write that is under way.
-  void Use(std::shared_ptr<storage::WriteBehind> store);
+  BatchQueue<StoreMailbox::WakeUp>& queue() { return deps_.store_mailbox.queue(); }
 
-  // So much waits in the store's queue.
-  void Waits(size_t bytes);
-  void Tick();
-  // The store is flushed once all that waits is written.
-  void RequestFlush();
+  void Use(std::shared_ptr<storage::WriteBehind> store) override;
+  void Waits(size_t bytes) override;
 
   // Writes all that waits.
   void Step();
   // The last Step found no room on the disk: come back in a while, also when nothing is queued.
-  bool waits_for_room() const { return waits_for_room_.load(std::memory_order_relaxed); }
+  bool waits_for_room() const { return deps_.store_mailbox.waits_for_room(); }
 
  private:
   bool WriteNext();
@@ -58,12 +53,8 @@ class StoreWriter {
   void NoteRoom(bool room);
 
   const Dependencies deps_;
-  BatchQueue<SomethingWaits> queue_;
   std::mutex mutex_;  // held while one batch is written
   std::shared_ptr<storage::WriteBehind> store_;
-  std::atomic<bool> something_waits_{false};  // and nobody has been woken for it
-  std::atomic<bool> waits_for_room_{false};
-  std::atomic<bool> flush_requested_{false};
 };
 
 }  // namespace pintle::server::replica

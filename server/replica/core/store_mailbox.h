@@ -1,0 +1,43 @@
+// StoreMailbox: wakes the store thread, and tells whether that thread is waiting for disk space.
+// The batches themselves wait in storage::WriteBehind.
+//
+// Threads: any.
+#pragma once
+
+#include <atomic>
+
+#include "server/replica/core/batch_queue.h"
+
+namespace pintle::server::replica {
+
+class StoreMailbox {
+ public:
+  struct WakeUp {};
+
+  void Wake() { queue_.Push({}); }
+  // There is work that can wait for the next WakeIfDirty, so that a lone put wakes no thread.
+  void MarkDirty() { dirty_ = true; }
+  void WakeIfDirty() {
+    if (dirty_.exchange(false)) Wake();
+  }
+  // The store is flushed once all waiting batches are written.
+  void RequestFlush() {
+    if (!flush_requested_.exchange(true)) Wake();
+  }
+
+  // The last write failed because the disk is full.
+  bool waits_for_room() const { return waits_for_room_.load(std::memory_order_relaxed); }
+
+  // For the consumer.
+  BatchQueue<WakeUp>& queue() { return queue_; }
+  bool TakeFlushRequest() { return flush_requested_.exchange(false); }
+  void set_waits_for_room(bool waits) { waits_for_room_ = waits; }
+
+ private:
+  BatchQueue<WakeUp> queue_;
+  std::atomic<bool> dirty_ = false;
+  std::atomic<bool> flush_requested_ = false;
+  std::atomic<bool> waits_for_room_ = false;
+};
+
+}  // namespace pintle::server::replica
