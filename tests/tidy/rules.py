@@ -73,6 +73,8 @@ LAYERS = {
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],
     "server/": ["storage", "replica", "crypto", "backup", "conversion", "inspect", "takeover", "etcd", "admin", "kube", "page",
                 "keyring", "config", "logging", "migration", "startup", "api_migration", "operations", "envtest", "commands", "."],
+    "server/replica/": [".", "codec", "membership", "peers", "core", "cluster", "store", "recovery", "space", "integrity",
+                        "snapshots", "requests", "leases", "apply", "workers", "member"],
     # After k8s.io/apiserver.
     "server/kube/": ["formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership", "meta",
                      "request", "storage", "selection", "response", "metrics", "allocator", "apiextensions", "webhook",

@@ -36,6 +36,7 @@ class RulesCanFail(unittest.TestCase):
         self.fails(rules.check_inner_layers, "net/io/x.cc", '#include "net/http/http.h"\n')
         self.fails(rules.check_inner_layers, "kv/x.h", '#include "kv/mvcc/txn.h"\n')
         self.fails(rules.check_inner_layers, "server/keyring/x.cc", '#include "server/config/config.h"\n')
+        self.fails(rules.check_inner_layers, "server/replica/core/x.cc", '#include "server/replica/workers/driver.h"\n')
         self.fails(rules.check_inner_layers, "net/unlisted/x.cc", "")
         self.passes(rules.check_inner_layers, "net/client/x.cc", '#include "net/server.h"\n#include "net/io/dial.h"\n')
         self.passes(rules.check_inner_layers, "kv/auth/x.h", '#include "kv/types.h"\n')
