@@ -70,26 +70,6 @@ size_t VarintSize(uint64_t value) {
   return value == 0 ? 1 : (static_cast<size_t>(std::bit_width(value)) + 6) / 7;
 }
 
-bool ByteReader::TakeFixed32(uint32_t& value) {
-  std::string_view bytes;
-  if (!TakeBytes(sizeof(value), bytes)) return false;
-  std::memcpy(&value, bytes.data(), sizeof(value));
-  return true;
-}
-
-bool ByteReader::TakeFixed64(uint64_t& value) {
-  std::string_view bytes;
-  if (!TakeBytes(sizeof(value), bytes)) return false;
-  std::memcpy(&value, bytes.data(), sizeof(value));
-  return true;
-}
-
-bool ByteReader::TakeBigEndian64(uint64_t& value) {
-  if (!TakeFixed64(value)) return false;
-  value = __builtin_bswap64(value);
-  return true;
-}
-
 bool ByteReader::TakeVarint(uint64_t& value) {
   if (!rest_.empty() && static_cast<uint8_t>(rest_[0]) < 0x80) {  // most tags and lengths
     value = static_cast<uint8_t>(rest_[0]);
@@ -107,13 +87,6 @@ bool ByteReader::TakeVarint(uint64_t& value) {
     }
   }
   return Fail();
-}
-
-bool ByteReader::TakeBytes(size_t count, std::string_view& value) {
-  if (!ok_ || rest_.size() < count) return Fail();
-  value = rest_.substr(0, count);
-  rest_.remove_prefix(count);
-  return true;
 }
 
 bool ByteReader::TakeText(std::string& text) {

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <cstring>
 #include <string>
 #include <string_view>
 
@@ -28,11 +29,18 @@ size_t VarintSize(uint64_t value);
 // A few Protobuf fields on the stack, to be appended in one go.
 class WireFields {
  public:
-  static constexpr size_t kMaxFields = 4;
+  static constexpr size_t kMaxFields = 6;
 
   // Both are left out when zero.
   WireFields& Integer(uint32_t field, uint64_t value) { return Field(field << 3, value); }
   WireFields& Length(uint32_t field, size_t bytes) { return Field(field << 3 | 2, bytes); }
+  // The start of a nested message, which is present even when empty.
+  WireFields& Message(uint32_t field, size_t bytes) {
+    Varint(field << 3 | 2);
+    Varint(bytes);
+    return *this;
+  }
+
   std::string_view bytes() const { return {bytes_, size_}; }
 
  private:
@@ -82,6 +90,33 @@ class ByteReader {
   std::string_view rest_;
   bool ok_ = true;
 };
+
+inline bool ByteReader::TakeBytes(size_t count, std::string_view& value) {
+  if (!ok_ || rest_.size() < count) return Fail();
+  value = {rest_.data(), count};
+  rest_.remove_prefix(count);
+  return true;
+}
+
+inline bool ByteReader::TakeFixed32(uint32_t& value) {
+  std::string_view bytes;
+  if (!TakeBytes(sizeof(value), bytes)) return false;
+  std::memcpy(&value, bytes.data(), sizeof(value));
+  return true;
+}
+
+inline bool ByteReader::TakeFixed64(uint64_t& value) {
+  std::string_view bytes;
+  if (!TakeBytes(sizeof(value), bytes)) return false;
+  std::memcpy(&value, bytes.data(), sizeof(value));
+  return true;
+}
+
+inline bool ByteReader::TakeBigEndian64(uint64_t& value) {
+  if (!TakeFixed64(value)) return false;
+  value = __builtin_bswap64(value);
+  return true;
+}
 
 // One field of a Protobuf message, as ForEachField hands it out.
 struct WireField {

@@ -20,8 +20,9 @@ inline constexpr size_t kShards = 8;
 
 // Where this thread adds.
 inline size_t ThreadShard() {
-  static std::atomic<size_t> threads{0};
-  thread_local const size_t mine = threads.fetch_add(1, std::memory_order_relaxed) % kShards;
+  static constinit std::atomic<size_t> threads{0};
+  static constinit thread_local size_t mine = kShards;
+  if (mine == kShards) mine = threads.fetch_add(1, std::memory_order_relaxed) % kShards;
   return mine;
 }
 
@@ -73,9 +74,10 @@ class Histogram {
  public:
   Histogram(double start, double factor) : edges_(Edges<N>(start, factor)) {}
 
-  void Observe(double value) {
-    counts_[static_cast<size_t>(std::ranges::lower_bound(edges_, value) - edges_.begin())].Add();
-    sum_.fetch_add(value, std::memory_order_relaxed);
+  void Observe(double value, uint64_t times = 1) {
+    counts_[static_cast<size_t>(std::ranges::lower_bound(edges_, value) - edges_.begin())].Add(
+        times);
+    sum_.fetch_add(value * static_cast<double>(times), std::memory_order_relaxed);
   }
   void Observe(absl::Duration took) { Observe(absl::ToDoubleSeconds(took)); }
 
@@ -100,9 +102,10 @@ class SharedHistogram {
   SharedHistogram(double start, double factor) : edges_(Edges<N>(start, factor)) {}
 
   void Observe(absl::Duration took) {
-    const double seconds = absl::ToDoubleSeconds(took);
+    const int64_t nanoseconds = std::max(absl::ToInt64Nanoseconds(took), int64_t{0});
+    const double seconds = static_cast<double>(nanoseconds) / 1e9;
     counts_.Add(static_cast<size_t>(std::ranges::lower_bound(edges_, seconds) - edges_.begin()));
-    counts_.Add(N + 1, static_cast<uint64_t>(std::max(absl::ToInt64Nanoseconds(took), int64_t{0})));
+    counts_.Add(N + 1, static_cast<uint64_t>(nanoseconds));
   }
 
   const std::array<double, N>& edges() const { return edges_; }

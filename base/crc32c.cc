@@ -51,11 +51,16 @@ __attribute__((target("sse4.2"))) uint32_t ExtendByInstruction(uint32_t crc,
   const char* at = bytes.data();
   size_t left = bytes.size();
   uint64_t wide = crc;
-  for (; left >= 8; at += 8, left -= 8) {
+  const auto word_at = [](const char* place) {
     uint64_t word = 0;
-    std::memcpy(&word, at, sizeof(word));
-    wide = __builtin_ia32_crc32di(wide, word);
+    std::memcpy(&word, place, sizeof(word));
+    return word;
+  };
+  for (; left >= 64; at += 64, left -= 64) {
+#pragma GCC unroll 8
+    for (size_t i = 0; i < 64; i += 8) wide = __builtin_ia32_crc32di(wide, word_at(at + i));
   }
+  for (; left >= 8; at += 8, left -= 8) wide = __builtin_ia32_crc32di(wide, word_at(at));
   crc = static_cast<uint32_t>(wide);
   for (; left > 0; ++at, --left) crc = __builtin_ia32_crc32qi(crc, static_cast<uint8_t>(*at));
   return crc;

@@ -33,6 +33,7 @@ pintle_library(pintle_kv
     record/snapshot.cc
     record/spliced_reader.cc
     record/value_cache.cc
+    request_parser.cc
     store.cc
     types.cc
     validate.cc

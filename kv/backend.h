@@ -16,8 +16,10 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "kv/types.h"
@@ -34,22 +36,39 @@ struct DeadRecord {
   Revision revision() const { return {main, sub}; }
 };
 
+// Holds a record's key without an allocation.
+class BackendKey {
+ public:
+  // NOLINTBEGIN(*-explicit-*)
+  BackendKey(std::string_view key) : bytes_(key.begin(), key.end()) {}
+  BackendKey(const std::string& key) : BackendKey(std::string_view(key)) {}
+  operator std::string_view() const { return {bytes_.data(), bytes_.size()}; }
+  // NOLINTEND(*-explicit-*)
+  size_t size() const { return bytes_.size(); }
+
+ private:
+  absl::InlinedVector<char, 24> bytes_;
+};
+
 struct BackendBatch {
   struct Op {
-    std::string key;
-    std::shared_ptr<const std::string> value;  // null: delete; never of a record
+    Op(std::string_view op_key, base::SharedBytes op_value)
+        : key(op_key), value(std::move(op_value)) {}
+
+    BackendKey key;
+    base::SharedBytes value;  // null: delete; never of a record
   };
   std::vector<Op> ops;
   std::shared_ptr<const std::deque<DeadRecord>> dead;  // of earlier batches, in any order; or null
   Sequence sequence;  // the newest applied position that this batch leads to; 0: it does not move
 
-  void Put(std::string key, std::string value) {
-    ops.push_back({std::move(key), std::make_shared<const std::string>(std::move(value))});
+  void Put(std::string_view key, std::string_view value) {
+    PutShared(key, base::SharedBytes(value));
   }
-  void PutShared(std::string key, std::shared_ptr<const std::string> value) {
-    ops.push_back({std::move(key), std::move(value)});
+  void PutShared(std::string_view key, base::SharedBytes value) {
+    ops.emplace_back(key, std::move(value));
   }
-  void Delete(std::string key) { ops.push_back({std::move(key), nullptr}); }
+  void Delete(std::string_view key) { PutShared(key, nullptr); }
 };
 
 // What can be read: a backend as it is, or one frozen at a moment.

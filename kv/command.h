@@ -1,5 +1,5 @@
-// What can be asked of the store, and what it answers. Plain values; the wire forms are converted
-// at the edge (server/replica for what comes out of the log, server/etcd for answers).
+// What can be asked of the store, and what it answers. Keys and values of a request may point into
+// its message (request_parser.h); server/etcd encodes the responses.
 //
 // Requests are assumed to have passed the static checks of kv/validate.h; the store checks what
 // depends on state.
@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "kv/auth_request.h"
@@ -38,6 +39,7 @@ struct RangeRequest {
   bool skip_count = false;
   // With skip_count and a limit: it also stops once it has about so many bytes. 0: it does not.
   size_t max_bytes = 0;
+  bool serializable = false;  // for the API server, which chooses the view
 
   [[nodiscard]] bool filtered() const {
     return min_mod_revision != 0 || max_mod_revision != 0 || min_create_revision != 0 ||
@@ -51,8 +53,8 @@ struct RangeRequest {
 };
 
 struct PutRequest {
-  std::string key;
-  std::string value;
+  base::BytesOrView key;
+  base::BytesOrView value;
   LeaseId lease;
   bool prev_kv = false;
   bool ignore_value = false;
@@ -72,17 +74,19 @@ struct Compare {
   KeyRange range;
   int64_t number = 0;  // operand of every target but kValue; 0 when the request's oneof does not
                        // match the target
-  std::string value;   // operand of kValue
+  base::BytesOrView value;  // operand of kValue
 };
 
 struct TxnRequest;
 using TxnOp =
     std::variant<RangeRequest, PutRequest, DeleteRangeRequest, std::shared_ptr<TxnRequest>>;
 
+// Kubernetes' transactions have one of each, and so need no allocation.
+using TxnOps = absl::InlinedVector<TxnOp, 1>;
 struct TxnRequest {
-  std::vector<Compare> compares;
-  std::vector<TxnOp> success;
-  std::vector<TxnOp> failure;
+  absl::InlinedVector<Compare, 1> compares;
+  TxnOps success;
+  TxnOps failure;
 };
 
 struct CompactRequest {
@@ -158,7 +162,7 @@ using TxnOpResult =
 struct TxnResult {
   int64_t revision = 0;  // 0 in a nested one, as etcd leaves it
   bool succeeded = false;
-  std::vector<TxnOpResult> responses;
+  absl::InlinedVector<TxnOpResult, 1> responses;
 };
 
 struct CompactResult {

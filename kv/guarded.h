@@ -1,10 +1,10 @@
-// Guarded<T>: a value behind a mutex, the only lock in kv.
+// Guarded<T>: a value behind a mutex.
 //
-// The store is single-threaded by design; three things are shared with reader threads and need the
-// minimum of synchronisation: the pointer to the newest view, the value cache, and the memory
-// backend of tests. A mutex and not std::atomic<std::shared_ptr>: libstdc++ 12 builds that one from
-// a spin bit, which ThreadSanitizer does not understand and which costs the same; every critical
-// section here is a few pointer moves.
+// The store is single-threaded by design; a few things are shared with reader threads and need the
+// minimum of synchronisation. What every read needs (the newest view, the value cache) is in a
+// base::ReadMostly instead. A mutex and not std::atomic<std::shared_ptr>: libstdc++ 12 builds that
+// one from a spin bit, which ThreadSanitizer does not understand and which costs the same; every
+// critical section here is a few pointer moves.
 #pragma once
 
 #include <mutex>

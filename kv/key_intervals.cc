@@ -13,8 +13,9 @@ bool EndsBefore(std::string_view a, std::string_view b) {
 }
 
 KeyIntervals::Interval ToInterval(const KeyRange& range) {
-  if (range.single()) return {range.key, range.key + '\0'};
-  return {range.key, range.to_the_end() ? std::string() : range.end};
+  const std::string key(range.key);
+  if (range.single()) return {key, KeyAfter(key)};
+  return {key, std::string(range.to_the_end() ? "" : range.end.view())};
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/fault_point.h"
+#include "base/read_mostly.h"
 #include "base/status_macros.h"
 #include "kv/guarded.h"
 #include "kv/mvcc/store_impl.h"
@@ -40,8 +41,9 @@ class ReloadableStore final : public Store {
     return std::max(shared->opened_sequence, shared->backend->durable_sequence());
   }
 
-  ApplyResult ApplyFor(const auth::Caller& caller, const Command& command) override {
-    return content_->Apply(caller, command);
+  absl::StatusOr<CommandResult> ApplyInBatch(const auth::Caller& caller, const Command& command,
+                                             std::vector<Event>& events) override {
+    return content_->Apply(caller, command, events);
   }
   bool IsQuick(const Command& command) const override { return content_->IsQuick(command); }
   void PutMeta(std::string_view name, std::string bytes) override {
@@ -86,26 +88,26 @@ class ReloadableStore final : public Store {
   IndexSource IndexFile() const override { return content_->IndexFile(); }
 
   std::shared_ptr<const ReadView> view() const override {
-    return newest_.With([](const auto& view) { return view; });
+    return newest_.Read([](const auto& view) { return view; });
   }
 
   bool auth_enabled() const override { return auth_enabled_.load(std::memory_order_relaxed); }
 
-  int64_t size_bytes() const override {
-    return shared_.With([](const auto& shared) { return shared->size_bytes.load(); });
-  }
+  int64_t size_bytes() const override { return size_bytes_.load(std::memory_order_relaxed); }
 
  private:
   void Show() {
     auto view = content_->view();
     auth_enabled_.store(view->auth().enabled(), std::memory_order_relaxed);
-    newest_.With([&](auto& newest) { std::swap(newest, view); });  // the old one goes outside
+    size_bytes_.store(content_->size_bytes(), std::memory_order_relaxed);
+    newest_.Write([&](auto& newest) { std::swap(newest, view); });  // the old one goes outside
   }
 
   const StoreOptions options_;
   std::unique_ptr<StoreImpl> content_;
   Guarded<std::shared_ptr<SharedState>> shared_;
-  Guarded<std::shared_ptr<const ReadView>> newest_;
+  base::ReadMostly<std::shared_ptr<const ReadView>> newest_;
+  std::atomic<int64_t> size_bytes_ = 0;
   std::atomic<bool> auth_enabled_ = false;
 };
 

@@ -5,7 +5,7 @@
 // when it is up. No I/O of its own: bytes go through Backend.
 //
 // Life of a batch (applier):
-//     for each entry:  ApplyResult r = store.Apply(command);   // in memory, in order; or PutMeta
+//     for each entry:  store.ApplyInBatch(…, events);          // in memory, in order; or PutMeta
 //                      store.EndEntry(index, term);            // also when it changed nothing
 //     store.Write(index, term);  // one atomic backend batch: state delta + position. Fails only if
 //                                // the disk does.
@@ -24,6 +24,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -77,7 +78,15 @@ class Store {
   virtual Sequence durable_sequence() const = 0;
 
   // On behalf of `caller`, who may not be allowed to (kv/auth/authorize.h).
-  virtual ApplyResult ApplyFor(const auth::Caller& caller, const Command& command) = 0;
+  // Its events are appended to `events`, the batch's.
+  virtual absl::StatusOr<CommandResult> ApplyInBatch(const auth::Caller& caller,
+                                                     const Command& command,
+                                                     std::vector<Event>& events) = 0;
+  ApplyResult ApplyFor(const auth::Caller& caller, const Command& command) {
+    ApplyResult applied;
+    applied.result = ApplyInBatch(caller, command, applied.events);
+    return applied;
+  }
   ApplyResult Apply(const Command& command) { return ApplyFor(auth::Caller::Cluster(), command); }
 
   // Applying it touches few keys, and reads no value that is not in memory.
@@ -131,7 +140,8 @@ class Store {
   // Whether authentication is on in the newest published view. Any thread, costs one load.
   virtual bool auth_enabled() const = 0;
 
-  // Logical bytes of everything readable, history and leases (etcd's db size in use). Any thread.
+  // Logical bytes of everything readable, history and leases (etcd's db size in use), as of the
+  // newest view. Any thread, costs one load.
   virtual int64_t size_bytes() const = 0;
 
   // Deleted by CompactSlice since the content was opened. Apply thread.

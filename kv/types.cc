@@ -55,7 +55,14 @@ std::string EncodeKeyValue(const KeyValue& pair) {
                                      .lease = pair.lease});
 }
 
-std::string EncodeKeyValue(const KeyValueView& pair) {
+std::string EncodeKeyValue(const KeyValueView& pair) { return std::string(*ShareKeyValue(pair)); }
+
+std::string_view KeyIn(const EncodedKeyValue& encoded, const KeyValueView& pair) {
+  const size_t size = pair.key.size();
+  return size == 0 ? "" : encoded->substr(size < 0x80 ? 2 : 1 + base::VarintSize(size), size);
+}
+
+EncodedKeyValue ShareKeyValue(const KeyValueView& pair) {
   base::WireFields before_key, before_value, last;
   before_key.Length(kKey, pair.key.size());
   before_value.Integer(kCreateRevision, static_cast<uint64_t>(pair.create_revision))
@@ -63,14 +70,8 @@ std::string EncodeKeyValue(const KeyValueView& pair) {
       .Integer(kVersion, static_cast<uint64_t>(pair.version))
       .Length(kValue, pair.value.size());
   last.Integer(kLease, static_cast<uint64_t>(pair.lease.value()));
-  const std::string_view pieces[] = {before_key.bytes(), pair.key, before_value.bytes(), pair.value,
-                                     last.bytes()};
-  size_t size = 0;
-  for (const std::string_view piece : pieces) size += piece.size();
-  std::string out;
-  out.reserve(size);  // exact: millions of these are kept
-  for (const std::string_view piece : pieces) out.append(piece);
-  return out;
+  return EncodedKeyValue::Join(
+      {before_key.bytes(), pair.key, before_value.bytes(), pair.value, last.bytes()});
 }
 
 bool ParseKeyValue(std::string_view encoded, KeyValueView& pair) {

@@ -61,7 +61,7 @@ struct Touched {
   }
 };
 
-absl::Status CheckDuplicates(const std::vector<TxnOp>& ops, Touched& touched);
+absl::Status CheckDuplicates(const TxnOps& ops, Touched& touched);
 
 // The puts of one branch of a nested transaction. `sibling` are those of its other branch: only one
 // of the two runs.
@@ -90,7 +90,7 @@ absl::Status CheckNested(const TxnRequest& nested, Touched& touched) {
 // Deletes of this list first, then the nested transactions, then the puts of this list. The order
 // is what makes etcd's verdicts, its blind spot included: a nested put before a later sibling's
 // delete of the same key passes.
-absl::Status CheckDuplicates(const std::vector<TxnOp>& ops, Touched& touched) {
+absl::Status CheckDuplicates(const TxnOps& ops, Touched& touched) {
   for (const TxnOp& op : ops) {
     if (const auto* removal = std::get_if<DeleteRangeRequest>(&op)) {
       touched.deletes.push_back(&removal->range);
@@ -134,6 +134,7 @@ absl::Status ValidateDeleteRange(const DeleteRangeRequest& request) {
 absl::Status ValidateTxn(const TxnRequest& request, int max_ops) {
   PINTLE_RETURN_IF_ERROR(ValidateTxnOps(request, max_ops));
   for (const auto* branch : {&request.success, &request.failure}) {
+    if (branch->size() == 1 && !std::holds_alternative<Nested>(branch->front())) continue;
     Touched touched;
     PINTLE_RETURN_IF_ERROR(CheckDuplicates(*branch, touched));
   }

@@ -20,6 +20,8 @@ pintle_library(pintle_net
     http2/exchange.cc
     http2/frames.cc
     http2/header_blocks.cc
+    http2/hpack_decoder.cc
+    http2/huffman.cc
     http2/session.cc
     io/asio_impl.cc
     io/backlog.cc
@@ -30,6 +32,7 @@ pintle_library(pintle_net
     io/guarded_executor.cc
     io/listen.cc
     io/lookup.cc
+    io/poller.cc
     io/upload_queue.cc
     io/uploads.cc
     io_threads.cc

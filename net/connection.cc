@@ -4,13 +4,12 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <asio/buffer.hpp>
 #include <asio/error.hpp>
 #include <asio/ip/tcp.hpp>
-#include <asio/write.hpp>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -57,16 +56,23 @@ std::string PeerName(const Connection::Socket& socket) {
 }  // namespace
 
 Connection::Connection(EventLoop& loop, Socket socket, std::shared_ptr<ByteCounters> counters)
-    : loop_(loop), socket_(std::move(socket)), counters_(std::move(counters)) {
-  SetSocketOptions(socket_);
-  peer_ = std::make_shared<const PeerIdentity>(PeerIdentity{.address = PeerName(socket_)});
+    : loop_(loop), counters_(std::move(counters)) {
+  SetSocketOptions(socket);
+  peer_ = std::make_shared<const PeerIdentity>(PeerIdentity{.address = PeerName(socket)});
+  asio::error_code ignored;  // Start notices an invalid socket
+  socket_ = socket.release(ignored);
+}
+
+Connection::~Connection() {
+  if (!closed_) ::close(socket_);
 }
 
 void Connection::Start(SessionFactory make_session, OnClosed on_closed) {
   on_closed_ = std::move(on_closed);
   session_ = make_session(*this);
+  if (!loop_.poller().Add(socket_, shared_from_this())) aborting_ = true;
+  loop_.PollSoon();
   RequestFlush();
-  StartRead();
 }
 
 void Connection::Shutdown() {
@@ -86,8 +92,8 @@ void Connection::CloseNow() {
       shared_from_this();  // the owner may let go in on_closed_
   closed_ = true;
   linger_timer_.reset();
-  asio::error_code ignored;
-  socket_.close(ignored);
+  loop_.poller().Remove(socket_);
+  ::close(socket_);
   session_->Closed();
   if (OnClosed on_closed = std::move(on_closed_)) on_closed();
 }
@@ -98,45 +104,45 @@ void Connection::RequestFlush() {
   loop_.RequestFlush(shared_from_this());
 }
 
-void Connection::StartRead() {
-  if (reading_ || closed_ || end_received_) return;
-  if (!lingering_ && !session_->WantsRead()) return;
-  reading_ = true;
-  socket_.async_read_some(asio::buffer(own_buffer_),
-                          [self = shared_from_this()](const asio::error_code& error, size_t count) {
-                            self->reading_ = false;
-                            if (self->closed_) return;
-                            EventLoop::Turn turn(self->loop_);
-                            self->OnRead(error, count);
-                          });
+void Connection::OnReady(Events events) {
+  if (events.writable && std::exchange(writing_, false)) RequestFlush();
+  readable_ = readable_ || events.readable;
+  hung_up_ = hung_up_ || events.hung_up;
+  if (MayRead()) Read();
 }
 
-void Connection::OnRead(const asio::error_code& error, size_t count) {
-  if (error == asio::error::eof) {
+bool Connection::MayRead() const {
+  return readable_ && !closed_ && !end_received_ && (lingering_ || session_->WantsRead());
+}
+
+void Connection::StartRead() {
+  if (!MayRead()) return;
+  loop_.poller().Again(socket_);
+  loop_.PollSoon();
+}
+
+void Connection::Read() {
+  std::array<char, EventLoop::kReadBufferBytes>& buffer = loop_.read_buffer();
+  const ssize_t count = ::recv(socket_, buffer.data(), buffer.size(), 0);
+  if (count == 0) {
     end_received_ = true;
     if (lingering_) return CloseNow();
     session_->ReceiveEnd();
     return RequestFlush();
   }
-  if (error) return CloseNow();
-  if (counters_ != nullptr) counters_->received.fetch_add(count, std::memory_order_relaxed);
-  if (!lingering_) session_->Receive(std::string_view(own_buffer_.data(), count));
-  if (count == own_buffer_.size()) ReadMore();
+  if (count < 0) {
+    if (errno != EAGAIN && errno != EINTR) return CloseNow();
+    readable_ = errno == EINTR;
+    return StartRead();
+  }
+  const auto received = static_cast<size_t>(count);
+  // A short read has emptied the socket. An end that was reported with the data is not reported
+  // again.
+  readable_ = received == buffer.size() || hung_up_;
+  if (counters_ != nullptr) counters_->received.fetch_add(received, std::memory_order_relaxed);
+  if (!lingering_) session_->Receive(std::string_view(buffer.data(), received));
   RequestFlush();
   StartRead();
-}
-
-void Connection::ReadMore() {
-  constexpr int kRounds = 8;  // then the loop's other connections have their turn
-  for (int round = 0; round < kRounds && (lingering_ || session_->WantsRead()); ++round) {
-    std::array<char, EventLoop::kReadBufferBytes>& buffer = loop_.read_buffer();
-    const ssize_t count = ::recv(socket_.native_handle(), buffer.data(), buffer.size(), 0);
-    if (count <= 0) return;  // nothing now, or an end that the next asynchronous read will report
-    const size_t received = static_cast<size_t>(count);
-    if (counters_ != nullptr) counters_->received.fetch_add(received, std::memory_order_relaxed);
-    if (!lingering_) session_->Receive(std::string_view(buffer.data(), received));
-    if (received < buffer.size()) return;
-  }
 }
 
 void Connection::Flush() {
@@ -169,31 +175,37 @@ bool Connection::SendShown(std::span<const std::string_view> shown) {
   msghdr message = {};
   message.msg_iov = parts.data();
   message.msg_iovlen = shown.size();
-  const ssize_t count = ::sendmsg(socket_.native_handle(), &message, MSG_NOSIGNAL);
-  if (count < 0 && errno != EINTR && errno != EAGAIN && errno != EWOULDBLOCK) {
-    CloseNow();
-    return false;
-  }
-  const size_t sent = static_cast<size_t>(std::max<ssize_t>(count, 0));
-  if (sent < all) WaitUntilWritable();
-  if (counters_ != nullptr) counters_->sent.fetch_add(sent, std::memory_order_relaxed);
-  if (sent > 0) session_->Sent(sent);
+  const size_t sent = NoteSent(::sendmsg(socket_, &message, MSG_NOSIGNAL), all);
+  if (sent > 0 && !closed_) session_->Sent(sent);
   return sent == all;
+}
+
+size_t Connection::Send(std::string_view bytes) {
+  return NoteSent(::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL), bytes.size());
+}
+
+size_t Connection::NoteSent(ssize_t count, size_t wanted) {
+  if (count < 0 && errno != EINTR && errno != EAGAIN) {
+    CloseNow();
+    return 0;
+  }
+  const auto sent = static_cast<size_t>(std::max<ssize_t>(count, 0));
+  if (counters_ != nullptr) counters_->sent.fetch_add(sent, std::memory_order_relaxed);
+  if (sent < wanted) WaitUntilWritable();
+  return sent;
 }
 
 void Connection::WaitUntilWritable() {
   writing_ = true;
-  socket_.async_wait(Socket::wait_write,
-                     [self = shared_from_this()](const asio::error_code& error) {
-                       self->writing_ = false;
-                       if (self->closed_) return;
-                       EventLoop::Turn turn(self->loop_);
-                       if (error) return self->CloseNow();
-                       self->RequestFlush();
-                     });
+  if (!loop_.poller().WatchWrites(socket_)) CloseNow();
 }
 
 bool Connection::FlushOnce() {
+  if (!unwritten_.empty()) {
+    unwritten_.erase(0, Send(unwritten_));
+    if (!unwritten_.empty()) return false;
+    std::string().swap(unwritten_);
+  }
   thread_local std::array<std::string_view, kMostParts> shown;
   if (const size_t count = session_->Show(shown); count > 0)
     return SendShown(std::span(shown).first(count));
@@ -201,30 +213,10 @@ bool Connection::FlushOnce() {
   buffer.clear();
   session_->Produce(buffer, kWriteBytes);
   if (buffer.empty()) return false;
-  asio::error_code error;
-  const size_t sent = socket_.write_some(asio::buffer(buffer), error);
-  if (error && error != asio::error::would_block && error != asio::error::try_again) {
-    CloseNow();
-    return false;
-  }
-  if (counters_ != nullptr) counters_->sent.fetch_add(buffer.size(), std::memory_order_relaxed);
+  const size_t sent = Send(buffer);
   if (sent == buffer.size()) return true;
-  StartWrite(std::string_view(buffer).substr(sent));
+  if (!closed_) unwritten_.assign(buffer, sent);
   return false;
-}
-
-void Connection::StartWrite(std::string_view rest) {
-  writing_ = true;
-  unwritten_.assign(rest);
-  asio::async_write(socket_, asio::buffer(unwritten_),
-                    [self = shared_from_this()](const asio::error_code& error, size_t) {
-                      self->writing_ = false;
-                      std::string().swap(self->unwritten_);
-                      if (self->closed_) return;
-                      EventLoop::Turn turn(self->loop_);
-                      if (error) return self->CloseNow();
-                      self->RequestFlush();
-                    });
 }
 
 // Closing while the peer still sends would reset the connection and could take the last answer with
@@ -232,9 +224,7 @@ void Connection::StartWrite(std::string_view rest) {
 void Connection::Linger() {
   if (end_received_) return CloseNow();
   lingering_ = true;
-  asio::error_code error;
-  socket_.shutdown(asio::socket_base::shutdown_send, error);
-  if (error) return CloseNow();
+  if (::shutdown(socket_, SHUT_WR) != 0) return CloseNow();
   linger_timer_ = loop_.After(absl::Seconds(1), [this] { CloseNow(); });
   StartRead();
 }

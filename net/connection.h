@@ -1,12 +1,13 @@
 // Connection: one TCP or Unix socket and the session that speaks over it. Private to net/.
 //
-// Reads go into a small buffer of the connection's own, so that an idle connection stays small;
-// what does not fit is read into the loop's shared buffer. Writes are tried at once from the loop's
-// shared buffer, and only what the kernel refuses is kept: at most one write is under way, of at
-// most 64 KiB. Thread: its EventLoop's. Lifetime: shared by the owner and the operations under way.
+// Reads go into the loop's shared buffer, so that an idle connection stays small. Writes are tried
+// at once from the loop's shared buffer, and only what the kernel refuses is kept: at most 64 KiB.
+// Thread: its EventLoop's. Lifetime: shared by the owner and, until it is closed, the loop's
+// poller.
 #pragma once
 
-#include <array>
+#include <sys/types.h>
+
 #include <asio/generic/stream_protocol.hpp>
 #include <atomic>
 #include <cstdint>
@@ -28,6 +29,7 @@ struct ByteCounters {
 
 class Connection final : public SessionHost,
                          public Flushable,
+                         public Pollable,
                          public std::enable_shared_from_this<Connection> {
  public:
   using SessionFactory = absl::AnyInvocable<std::unique_ptr<Session>(SessionHost&)>;
@@ -37,6 +39,7 @@ class Connection final : public SessionHost,
 
   // `counters` may be null, else outlives the connection.
   Connection(EventLoop& loop, Socket socket, std::shared_ptr<ByteCounters> counters);
+  ~Connection() override;
 
   // `on_closed` runs once, when the socket is closed and the session has been told.
   void Start(SessionFactory make_session, OnClosed on_closed);
@@ -48,39 +51,41 @@ class Connection final : public SessionHost,
   Executor& executor() override { return loop_; }
   const std::shared_ptr<const PeerIdentity>& peer() const override { return peer_; }
   void Flush() override;
+  void OnReady(Events events) override;
 
   Session& session() { return *session_; }
 
  private:
-  static constexpr size_t kOwnBufferBytes = 4096;
   static constexpr size_t kWriteBytes = size_t{64} << 10;
   static constexpr size_t kMostParts = 128;
 
+  bool MayRead() const;
   void StartRead();
-  void OnRead(const asio::error_code& error, size_t count);
-  void ReadMore();
+  void Read();
   bool FlushOnce();  // false: nothing left, or the kernel takes no more now
   bool SendShown(std::span<const std::string_view> shown);  // likewise
   void WaitUntilWritable();
-  void StartWrite(std::string_view rest);
+  // Returns how much the kernel took. It waits or closes if that is not everything.
+  size_t Send(std::string_view bytes);
+  size_t NoteSent(ssize_t count, size_t wanted);
   void Linger();
 
   EventLoop& loop_;
-  Socket socket_;
+  int socket_ = -1;
   std::shared_ptr<ByteCounters> counters_;
   std::shared_ptr<const PeerIdentity> peer_;
   std::unique_ptr<Session> session_;
   OnClosed on_closed_;
   std::unique_ptr<Executor::Timer> linger_timer_;
-  std::string unwritten_;  // what the kernel refused, while writing_
-  bool reading_ = false;
-  bool writing_ = false;
+  std::string unwritten_;  // what the kernel refused
+  bool readable_ = false;  // the socket may hold data
+  bool hung_up_ = false;
+  bool writing_ = false;  // waits until the socket is writable
   bool flush_requested_ = false;
   bool end_received_ = false;
   bool lingering_ = false;
   bool aborting_ = false;
   bool closed_ = false;
-  std::array<char, kOwnBufferBytes> own_buffer_;
 };
 
 }  // namespace pintle::net

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/counters.h"
 
 namespace pintle::net {
 
@@ -11,7 +12,11 @@ IoThreads::IoThreads(int count) : impl_(std::make_unique<Impl>()) {
     impl_->own.push_back(std::make_unique<EventLoop>());
     impl_->loops.push_back(impl_->own.back().get());
   }
-  for (const std::unique_ptr<EventLoop>& loop : impl_->own) loop->Start();
+  for (const std::unique_ptr<EventLoop>& loop : impl_->own) {
+    // Shards are handed out in turn: threads that take theirs together get different ones.
+    loop->Post([] { base::ThreadShard(); });
+    loop->Start();
+  }
 }
 
 IoThreads::IoThreads(EventLoop& loop) : impl_(std::make_unique<Impl>()) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/pool.h"
 #include "net/http/http1_session.h"
 #include "net/http2/exchange.h"
 
@@ -63,8 +64,9 @@ std::unique_ptr<Session> ServerSession::MakeSession(bool http2) {
 std::shared_ptr<Http2StreamUser> ServerSession::OnRequest(Http2Stream& stream, SessionHost& host,
                                                           bool over_limit) {
   if (stream.request().grpc) {
-    auto call = std::make_shared<GrpcServerCall>(stream, host, context_.methods,
-                                                 context_.options.max_grpc_message_bytes);
+    auto call = std::allocate_shared<GrpcServerCall>(base::PoolAllocator<GrpcServerCall>(), stream,
+                                                     host, context_.methods,
+                                                     context_.options.max_grpc_message_bytes);
     call->Begin(over_limit);
     return call;
   }

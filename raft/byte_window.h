@@ -4,8 +4,8 @@
 #pragma once
 
 #include <cstddef>
-#include <deque>
 
+#include "base/ring.h"
 #include "raft/types.h"
 
 namespace pintle::raft {
@@ -36,7 +36,7 @@ class ByteWindow {
 
  private:
   Index released_;
-  std::deque<size_t> costs_;  // of released_ + 1 and following
+  base::Ring<size_t> costs_;  // of released_ + 1 and following
   size_t bytes_ = 0;
 };
 

@@ -1,16 +1,17 @@
 // Entry: one position of the replicated log.
 //
 // The payload is written once and shared: the same immutable bytes go to the WAL, to every peer and
-// to apply. Copying an Entry copies a pointer; the pointer may cross threads.
+// to apply. Consecutive payloads are slices of one buffer. Copying an Entry copies a pointer; the
+// pointer may cross threads.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/shared_bytes.h"
 #include "raft/types.h"
 
 namespace pintle::raft {
@@ -23,18 +24,16 @@ enum class EntryKind : uint8_t {
   kConfChange = 2,  // the whole new ConfState and the owner's context (membership.h)
 };
 
-using Payload = std::shared_ptr<const std::string>;
+using Payload = base::SharedBytes;
 
-inline bool SameBytes(const Payload& a, const Payload& b) {
-  return (a ? std::string_view(*a) : "") == (b ? std::string_view(*b) : "");
-}
+inline bool SameBytes(const Payload& a, const Payload& b) { return *a == *b; }
 
 struct Entry {
   EntryId id;
   EntryKind kind = EntryKind::kNormal;
   Payload payload;  // may be null: the same as empty
 
-  std::string_view bytes() const { return payload ? std::string_view(*payload) : ""; }
+  std::string_view bytes() const { return *payload; }
   // What an entry counts for against every byte limit: its payload and a constant for what
   // surrounds it.
   size_t cost_bytes() const { return bytes().size() + kOverheadBytes; }

@@ -69,7 +69,7 @@ Transition Follower::Tick(Core& core) {
 
 ProposeResult Follower::Propose(Core& core, Payload payload) {
   if (leader() == kNoMember) return {ProposeOutcome::kNoLeader, {}};
-  const size_t bytes = (payload ? payload->size() : 0) + Entry::kOverheadBytes;
+  const size_t bytes = payload->size() + Entry::kOverheadBytes;
   if (forward_bytes_ + bytes > core.config.max_append_bytes) FlushForwards(core);
   forwards_.push_back(std::move(payload));
   forward_bytes_ += bytes;

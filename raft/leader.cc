@@ -58,7 +58,7 @@ void Leader::SendHeartbeat(Core& core, MemberId peer, const Progress& progress) 
 }
 
 ProposeResult Leader::Propose(Core& core, Payload payload) {
-  const size_t bytes = (payload ? payload->size() : 0) + Entry::kOverheadBytes;
+  const size_t bytes = payload->size() + Entry::kOverheadBytes;
   // What is appended now might be replaced by the successor (thesis §3.10).
   if (transfer_) return {ProposeOutcome::kNoLeader, {}};
   // A member that loses its acknowledgment asks only voters what they hold (vote_floor.h).
@@ -143,7 +143,7 @@ Transition Leader::Handle(Core& core, const Message& envelope, const ForwardedPr
     return Transition::kStay;
   }
   for (const Payload& payload : proposal.payloads) {
-    const size_t bytes = (payload ? payload->size() : 0) + Entry::kOverheadBytes;
+    const size_t bytes = payload->size() + Entry::kOverheadBytes;
     // What does not fit is lost, as it might have been on the way.
     if (held_bytes_ + bytes > kMostHeldAppends * core.config.max_append_bytes) break;
     held_bytes_ += bytes;
@@ -155,14 +155,24 @@ Transition Leader::Handle(Core& core, const Message& envelope, const ForwardedPr
 
 void Leader::AppendHeld(Core& core) {
   while (!held_.empty()) {
-    const size_t bytes = (held_.front() ? held_.front()->size() : 0) + Entry::kOverheadBytes;
+    const size_t bytes = held_.front()->size() + Entry::kOverheadBytes;
     if (Propose(core, held_.front()).outcome != ProposeOutcome::kAppended) return;
     held_bytes_ -= bytes;
     held_.pop_front();
   }
 }
 
-Transition Leader::Handle(Core&, const Message& envelope, const ReadIndexRequest& request) {
+Transition Leader::Handle(Core& core, const Message& envelope, const ReadIndexRequest& request) {
+  // The follower was in this term after its reads began, and so are we. If the two are a quorum, no
+  // later leader had been elected by then, and a round of heartbeats would prove no more.
+  const VoteResult confirmed = core.quorum.Votes([&](MemberId member) -> std::optional<bool> {
+    return member == core.id() || member == envelope.from;
+  });
+  if (confirmed == VoteResult::kWon && core.knows_commit_index()) {
+    core.Send(envelope.from, ReadIndexResponse{request.id, core.log.commit_index()},
+              Durability::kNow);
+    return Transition::kStay;
+  }
   // If too many wait, the follower's own patience ends it.
   (void)reads_.Add(RemoteRead{envelope.from, request.id});
   return Transition::kStay;

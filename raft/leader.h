@@ -11,12 +11,12 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <string_view>
 #include <vector>
 
+#include "base/ring.h"
 #include "raft/byte_window.h"
 #include "raft/core.h"
 #include "raft/message.h"
@@ -118,7 +118,7 @@ class Leader {
   std::map<MemberId, SeenRequests> forwarded_;
   // Forwarded, and not appended yet: we are handing over (and may give that up), or too much is
   // uncommitted. Ends with the role.
-  std::deque<Payload> held_;
+  base::Ring<Payload> held_;
   size_t held_bytes_ = 0;
 };
 

@@ -38,9 +38,8 @@ void Leader::TickDepartures(const Core& core) {
 }
 
 EntryId Leader::AppendConf(Core& core, const ConfState& conf_state, std::string_view context) {
-  const EntryId id =
-      Append(core, EntryKind::kConfChange,
-             std::make_shared<const std::string>(EncodeConfChange(conf_state, context)));
+  const EntryId id = Append(core, EntryKind::kConfChange,
+                            base::SharedBytes(EncodeConfChange(conf_state, context)));
   SyncPeers(core, /*added=*/true);
   return id;
 }

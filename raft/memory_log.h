@@ -6,11 +6,11 @@
 #pragma once
 
 #include <cstddef>
-#include <deque>
 #include <optional>
 #include <span>
 #include <vector>
 
+#include "base/ring.h"
 #include "raft/log_storage.h"
 
 namespace pintle::raft {
@@ -45,7 +45,7 @@ class MemoryLog final : public LogStorage {
   const Entry& At(Index index) const { return entries_[index - FirstIndex()]; }
 
   EntryId base_;  // the entry before the first one held
-  std::deque<Entry> entries_;
+  base::Ring<Entry> entries_;
   size_t size_bytes_ = 0;
 };
 

@@ -56,6 +56,8 @@ void RaftLog::Read(IndexRange range, size_t max_bytes, std::vector<Entry>& out) 
   if (range.empty()) return;
   PINTLE_CHECK(range.first >= first_index() && range.last <= last_.index,
                "read range is outside the log");
+  constexpr size_t kMaxReserved = 1024;  // `max_bytes` may allow far fewer than the range has
+  if (out.empty()) out.reserve(std::min<size_t>(range.last - range.first + 1, kMaxReserved));
   size_t bytes = 0;
   Index index = range.first;
   if (index < unstable_.first_index()) {

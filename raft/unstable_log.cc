@@ -18,13 +18,15 @@ void UnstableLog::TruncateSuffix(Index last_kept) {
   // ours any more.
   persisted_index_ = std::min(persisted_index_, last_kept);
   handed_out_index_ = std::min(handed_out_index_, last_kept);
-  for (InFlight& ready : in_flight_) ready.last_index = std::min(ready.last_index, last_kept);
+  for (size_t i = 0; i < in_flight_.size(); ++i)
+    in_flight_[i].last_index = std::min(in_flight_[i].last_index, last_kept);
 }
 
 void UnstableLog::HandOut(ReadyNumber number, std::vector<Entry>& out) {
   if (!HasNew()) return;
   const size_t from = handed_out_index_ - persisted_index_;
-  out.insert(out.end(), entries_.begin() + static_cast<ptrdiff_t>(from), entries_.end());
+  out.reserve(out.size() + entries_.size() - from);
+  for (size_t i = from; i < entries_.size(); ++i) out.push_back(entries_[i]);
   handed_out_index_ = last_index();
   in_flight_.push_back({number, handed_out_index_});
 }
@@ -33,10 +35,7 @@ void UnstableLog::Persisted(ReadyNumber number) {
   while (!in_flight_.empty() && in_flight_.front().number <= number) {
     const Index durable = in_flight_.front().last_index;
     in_flight_.pop_front();
-    if (durable <= persisted_index_) continue;
-    const auto count = static_cast<ptrdiff_t>(durable - persisted_index_);
-    entries_.erase(entries_.begin(), entries_.begin() + count);
-    persisted_index_ = durable;
+    for (; persisted_index_ < durable; ++persisted_index_) entries_.pop_front();
   }
 }
 

@@ -9,10 +9,10 @@
 #pragma once
 
 #include <cstddef>
-#include <deque>
 #include <span>
 #include <vector>
 
+#include "base/ring.h"
 #include "raft/entry.h"
 #include "raft/ready.h"
 
@@ -49,9 +49,9 @@ class UnstableLog {
   };
 
   Index persisted_index_;
-  std::deque<Entry> entries_;  // from persisted_index_ + 1
+  base::Ring<Entry> entries_;  // from persisted_index_ + 1
   Index handed_out_index_ = persisted_index_;
-  std::deque<InFlight> in_flight_;
+  base::Ring<InFlight> in_flight_;
 };
 
 }  // namespace pintle::raft

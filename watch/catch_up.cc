@@ -45,12 +45,12 @@ std::optional<Scanned> ScanWindow(HubCore& core, const kv::ChangeFilter& filter,
   missed.next = slice.next;
   size_t bytes = 0;
   for (EventRef& event : slice.events) {
-    if (bytes > max_bytes && event->revision() != missed.events.back()->revision()) {
-      missed.next = event->revision();
+    if (bytes > max_bytes && event->revision.main != missed.events.back()->revision.main) {
+      missed.next = event->revision.main;
       break;
     }
-    const bool wanted = filter.Matches(event->event());
-    (wanted ? bytes : scanned.skipped_bytes) += event->size();
+    const bool wanted = filter.Matches(*event);
+    (wanted ? bytes : scanned.skipped_bytes) += MemoryOf(*event);
     if (wanted) missed.events.push_back(std::move(event));
   }
   return scanned;
@@ -63,7 +63,7 @@ absl::StatusOr<Scanned> ScanStore(const kv::ReadView& view, const kv::ChangeFilt
                   .skipped_bytes = history.skipped_bytes};
   for (kv::Event& event : history.events) {
     if (filter.Wants(event.type)) {
-      scanned.missed.events.push_back(std::make_shared<const LoggedEvent>(std::move(event)));
+      scanned.missed.events.push_back(std::make_shared<const kv::Event>(std::move(event)));
     } else {
       scanned.skipped_bytes += event.kv->size();
     }
@@ -108,7 +108,7 @@ absl::StatusOr<Missed> CatchUp::ReadListed(const kv::ReadView& view, int64_t fro
   auto each = std::ranges::lower_bound(listed_.revisions, from, {}, &kv::Revision::main);
   for (; each != listed_.revisions.end(); ++each) {
     const bool full = bytes > max_bytes || missed.events.size() >= kListedPiece;
-    if (full && each->main != missed.events.back()->revision()) {
+    if (full && each->main != missed.events.back()->revision.main) {
       missed.next = each->main;
       break;
     }
@@ -116,11 +116,11 @@ absl::StatusOr<Missed> CatchUp::ReadListed(const kv::ReadView& view, int64_t fro
         core_.window.With([&](const EventWindow& window) { return window.Find(*each); });
     if (event == nullptr) {
       PINTLE_ASSIGN_OR_RETURN(kv::Event stored, view.EventAt(*each));
-      event = std::make_shared<const LoggedEvent>(std::move(stored));
+      event = std::make_shared<const kv::Event>(std::move(stored));
     }
     // The store may have been replaced since the list was made: never return a foreign key.
-    if (!filter_.Matches(event->event())) return absl::DataLossError("the history has changed");
-    bytes += event->size();
+    if (!filter_.Matches(*event)) return absl::DataLossError("the history has changed");
+    bytes += MemoryOf(*event);
     missed.events.push_back(std::move(event));
   }
   return missed;

@@ -4,8 +4,17 @@
 #include <memory>
 
 #include "base/check.h"
+#include "base/pool.h"
 
 namespace pintle::watch {
+
+const EventRef& EventWindow::Slot::Share() const {
+  if (shared != nullptr) return shared;
+  return shared = std::allocate_shared<kv::Event>(
+             base::PoolAllocator<kv::Event>(),
+             kv::Event{event.type, event.revision, event.key.ShallowCopy(), event.kv,
+                       event.create_revision, event.previous});
+}
 
 void EventWindow::StartAt(int64_t revision) {
   if (revision_ < revision) Reset(revision);
@@ -19,7 +28,7 @@ void EventWindow::Reset(int64_t revision) {
   first_revision_ = revision + 1;
 }
 
-EventWindow::Position EventWindow::Append(std::span<const kv::Event> events, int64_t revision,
+EventWindow::Position EventWindow::Append(std::span<kv::Event> events, int64_t revision,
                                           size_t max_bytes) {
   PINTLE_CHECK(events.empty() || events.front().revision.main > revision_,
                "events are published once and in order");
@@ -28,9 +37,9 @@ EventWindow::Position EventWindow::Append(std::span<const kv::Event> events, int
     first_revision_ = events.empty() ? revision + 1 : events.front().revision.main;
   }
   const Position position = first_position_ + events_.size();
-  for (const kv::Event& event : events) {
-    events_.push_back(std::make_shared<const LoggedEvent>(event));
-    bytes_ += events_.back()->size();
+  for (kv::Event& event : events) {
+    bytes_ += MemoryOf(event);
+    events_.push_back({std::move(event), nullptr});
   }
   revision_ = std::max(revision_, revision);
   return position;
@@ -38,9 +47,9 @@ EventWindow::Position EventWindow::Append(std::span<const kv::Event> events, int
 
 void EventWindow::Evict(size_t max_bytes) {
   while (bytes_ > max_bytes && !events_.empty()) {
-    const int64_t leaving = events_.front()->revision();
-    while (!events_.empty() && events_.front()->revision() == leaving) {
-      bytes_ -= events_.front()->size();
+    const int64_t leaving = events_.front().event.revision.main;
+    while (!events_.empty() && events_.front().event.revision.main == leaving) {
+      bytes_ -= MemoryOf(events_.front().event);
       events_.pop_front();
       ++first_position_;
     }
@@ -50,18 +59,18 @@ void EventWindow::Evict(size_t max_bytes) {
 
 EventRef EventWindow::At(Position position) const {
   if (position < first_position_ || position - first_position_ >= events_.size()) return nullptr;
-  return events_[position - first_position_];
+  return events_[position - first_position_].Share();
 }
 
 EventWindow::Slice EventWindow::From(int64_t from, size_t max_events) const {
   Slice slice{.events = {}, .next = revision_ + 1};
   for (auto it = LowerBound({from, 0}); it != events_.end(); ++it) {
-    const int64_t revision = (*it)->revision();
-    if (slice.events.size() >= max_events && revision != slice.events.back()->revision()) {
+    const int64_t revision = it->event.revision.main;
+    if (slice.events.size() >= max_events && revision != slice.events.back()->revision.main) {
       slice.next = revision;
       break;
     }
-    slice.events.push_back(*it);
+    slice.events.push_back(it->Share());
   }
   return slice;
 }
@@ -72,12 +81,12 @@ size_t EventWindow::CountFrom(int64_t from) const {
 
 EventRef EventWindow::Find(kv::Revision revision) const {
   const auto it = LowerBound(revision);
-  return it != events_.end() && (*it)->event().revision == revision ? *it : nullptr;
+  return it != events_.end() && it->event.revision == revision ? it->Share() : nullptr;
 }
 
-std::deque<EventRef>::const_iterator EventWindow::LowerBound(kv::Revision revision) const {
+std::deque<EventWindow::Slot>::const_iterator EventWindow::LowerBound(kv::Revision revision) const {
   return std::ranges::lower_bound(events_, revision, {},
-                                  [](const EventRef& event) { return event->event().revision; });
+                                  [](const Slot& slot) { return slot.event.revision; });
 }
 
 }  // namespace pintle::watch

@@ -8,13 +8,18 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <span>
 #include <vector>
 
 #include "kv/types.h"
-#include "watch/logged_event.h"
 
 namespace pintle::watch {
+
+using EventRef = std::shared_ptr<const kv::Event>;
+
+// What it costs to keep, with its place in the window and the copy that watchers share.
+inline size_t MemoryOf(const kv::Event& event) { return event.kv->size() + 256; }
 
 class EventWindow {
  public:
@@ -30,8 +35,8 @@ class EventWindow {
   void Reset(int64_t revision);
 
   // Whole revisions, in order, newer than everything here, without a gap. What was here before
-  // stays within `max_bytes`. Returns the position of the first event.
-  Position Append(std::span<const kv::Event> events, int64_t revision, size_t max_bytes);
+  // stays within `max_bytes`. Takes the events, and returns the position of the first.
+  Position Append(std::span<kv::Event> events, int64_t revision, size_t max_bytes);
 
   // Everything in [first_revision(), revision()] is here. -1 before StartAt and Append.
   int64_t first_revision() const { return first_revision_; }
@@ -39,6 +44,10 @@ class EventWindow {
   size_t bytes() const { return bytes_; }
 
   EventRef At(Position position) const;  // null when it has left
+  // Of the last Append, and valid until the next Append or Reset.
+  const kv::Event& Peek(Position position) const {
+    return events_[position - first_position_].event;
+  }
 
   // Events of revisions >= `from`, whole revisions, up to the one that reaches `max_events`.
   // `from` >= first_revision(). `next` is the first revision not looked at.
@@ -53,10 +62,18 @@ class EventWindow {
   EventRef Find(kv::Revision revision) const;  // null when that change is not here
 
  private:
-  std::deque<EventRef>::const_iterator LowerBound(kv::Revision revision) const;
+  // An event that nobody watches gets no allocation of its own.
+  struct Slot {
+    const EventRef& Share() const;
+
+    kv::Event event;
+    mutable EventRef shared;
+  };
+
+  std::deque<Slot>::const_iterator LowerBound(kv::Revision revision) const;
   void Evict(size_t max_bytes);
 
-  std::deque<EventRef> events_;
+  std::deque<Slot> events_;
   Position first_position_ = 0;
   int64_t first_revision_ = -1;
   int64_t revision_ = -1;

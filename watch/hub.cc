@@ -14,28 +14,38 @@ class HubImpl final : public Hub {
   HubImpl(HubOptions options, ViewSource views)
       : core_(std::make_shared<HubCore>(options, std::move(views))) {}
 
-  void Publish(std::span<const kv::Event> events, int64_t revision) override {
+  void Publish(std::vector<kv::Event> events, int64_t revision) override {
     core_->audience.With([&](Audience& audience) {
-      const size_t window_bytes = audience.index.size() > 0 ? core_->window_bytes : 0;
-      const EventWindow::Position position = core_->window.With(
-          [&](EventWindow& window) { return window.Append(events, revision, window_bytes); });
-      for (size_t i = 0; i < events.size(); ++i) {
-        audience.index.ForEach(events[i].key, [&](HubSubscription& subscription) {
-          if (subscription.Gather(position + i, events[i])) touched_.push_back(&subscription);
+      audience.offered_revision = revision;
+      if (audience.index.size() == 0) {
+        const int64_t before = events.empty() ? revision : events.front().revision.main - 1;
+        core_->window.With([&](EventWindow& window) { window.Reset(before); });
+        return audience.unwatched.swap(events);
+      }
+      const EventWindow::Position position = core_->window.With([&](EventWindow& window) {
+        const EventWindow::Position first = window.Append(events, revision, core_->window_bytes);
+        for (size_t i = 0; i < events.size(); ++i) appended_.push_back(&window.Peek(first + i));
+        return first;
+      });
+      for (size_t i = 0; i < appended_.size(); ++i) {
+        const kv::Event& event = *appended_[i];
+        audience.index.ForEach(event.key, [&](HubSubscription& subscription) {
+          if (subscription.Gather(position + i, event)) touched_.push_back(&subscription);
         });
         const bool revision_ends =
-            i + 1 == events.size() || events[i + 1].revision.main != events[i].revision.main;
+            i + 1 == appended_.size() || appended_[i + 1]->revision.main != event.revision.main;
         if (!revision_ends) continue;
         for (HubSubscription* subscription : touched_) subscription->OfferGathered();
         touched_.clear();
       }
-      audience.offered_revision = revision;
+      appended_.clear();
     });
   }
 
   void Reset(int64_t revision) override {
     core_->audience.With([&](Audience& audience) {
       core_->window.With([&](EventWindow& window) { window.Reset(revision); });
+      audience.unwatched.clear();
       base::FaultPoint("watch.window_reset");
       const int64_t offered = std::exchange(audience.offered_revision, revision);
       audience.index.ForEachItem(
@@ -62,7 +72,8 @@ class HubImpl final : public Hub {
 
  private:
   const std::shared_ptr<HubCore> core_;
-  std::vector<HubSubscription*> touched_;  // by the revision being published; apply thread only
+  std::vector<const kv::Event*> appended_;  // within Publish, whose lock keeps them in the window
+  std::vector<HubSubscription*> touched_;   // by the revision being published; apply thread only
 };
 
 }  // namespace

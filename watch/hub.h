@@ -1,7 +1,7 @@
 // Hub: turns what apply returns into what watchers receive.
 //
 // One window of recent events by revision, bounded in bytes and kept while somebody watches; a
-// subscription is a cursor into it, found by key or range. Events are encoded once, whoever asks. A
+// subscription is a cursor into it, found by key or range. Events share the store's records. A
 // slow subscription lags alone: it holds no lock that Publish needs, is served from the store's
 // history when it falls out of the window, and ends as compacted only when its history is gone.
 //
@@ -20,7 +20,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -43,15 +42,11 @@ struct SubscribeOptions {
   bool want_deletes = true;
   bool prev_kv = false;
   bool prev_kv_of_deletes = false;  // the same, for deletions only
-  bool encoded = true;              // false: Delivered::encoded is not needed, and stays null
 };
 
-// One event ready for delivery; `encoded` is the bytes of an mvccpb.Event (with prev_kv where asked
-// for), shared between all watchers that want the same form.
 struct Delivered {
   std::shared_ptr<const kv::Event> event;  // shared with the window; never null
   kv::EncodedKeyValue prev_kv;  // only with SubscribeOptions::prev_kv; null when none or compacted
-  std::shared_ptr<const std::string> encoded;
 };
 
 struct Batch {
@@ -93,7 +88,7 @@ class Hub {
 
   // Events of whole revisions, in order; before the store publishes them as readable. `revision` is
   // the store's revision after them.
-  virtual void Publish(std::span<const kv::Event> events, int64_t revision) = 0;
+  virtual void Publish(std::vector<kv::Event> events, int64_t revision) = 0;
 
   // The store has got another content (kv::Store::Reload, before the next Publish): an installed
   // snapshot, or an older position from which the log is applied again. `revision` is its revision.

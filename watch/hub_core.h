@@ -11,6 +11,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <vector>
 
 #include "kv/guarded.h"
 #include "watch/event_window.h"
@@ -25,6 +26,9 @@ struct Audience {
   RangeIndex<HubSubscription> index;
   // Everything up to here has been offered to every subscription that wants it.
   int64_t offered_revision = -1;
+  // The last batch, while there is no subscription. The first one puts it into the window, since
+  // the store may not have published it yet.
+  std::vector<kv::Event> unwatched;
 };
 
 struct HubCore {

@@ -18,6 +18,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
+#include "base/hash64.h"
 #include "kv/types.h"
 
 namespace pintle::watch {
@@ -30,7 +31,7 @@ class RangeIndex {
     ++size_;
     if (range.single()) {
       std::vector<T*>& items = keys_[range.key];
-      if (items.empty()) sorted_keys_.insert(range.key);
+      if (items.empty()) sorted_keys_.emplace(range.key);
       items.push_back(item);
       return;
     }
@@ -43,7 +44,7 @@ class RangeIndex {
       if (it == keys_.end() || !Erase(it->second, item)) return;
       if (it->second.empty()) {
         keys_.erase(it);
-        sorted_keys_.erase(range.key);
+        sorted_keys_.erase(std::string(range.key));
       }
       --size_;
       return;
@@ -96,7 +97,7 @@ class RangeIndex {
   using Link = std::unique_ptr<Node>;
 
   static End EndOf(const kv::KeyRange& range) {
-    return range.to_the_end() ? End{{}, true} : End{range.end, false};
+    return range.to_the_end() ? End{{}, true} : End{std::string(range.end), false};
   }
 
   static bool Erase(std::vector<T*>& items, T* item) {
@@ -146,7 +147,7 @@ class RangeIndex {
   void Insert(Link& link, const kv::KeyRange& range, T* item) {
     const End end = EndOf(range);
     if (link == nullptr) {
-      link = std::make_unique<Node>(Node{.begin = range.key,
+      link = std::make_unique<Node>(Node{.begin = std::string(range.key),
                                          .end = end,
                                          .reach = end,
                                          .priority = NextPriority(),
@@ -227,7 +228,7 @@ class RangeIndex {
   // Looked up by std::string_view, which this Abseil does not take for its own.
   struct KeyHash {
     using is_transparent = void;
-    size_t operator()(std::string_view key) const { return std::hash<std::string_view>()(key); }
+    size_t operator()(std::string_view key) const { return base::Hash64(key, 0); }
   };
   absl::flat_hash_map<std::string, std::vector<T*>, KeyHash, std::equal_to<>> keys_;
   std::set<std::string> sorted_keys_;  // the same keys

@@ -14,7 +14,6 @@ constexpr size_t kFetch = 256;
 constexpr int64_t kNothingCompacted = -1;
 
 size_t BytesOf(const Delivered& delivered) {
-  if (delivered.encoded != nullptr) return delivered.encoded->size();
   return delivered.event->kv->size() +
          (delivered.prev_kv == nullptr ? 0 : delivered.prev_kv->size());
 }
@@ -38,6 +37,9 @@ int64_t HubSubscription::Begin(Audience& audience) {
   const auto view = core_->views();
   const int64_t compacted = view->compact_revision();
   const int64_t revision = core_->window.With([&](EventWindow& window) {
+    if (!audience.unwatched.empty())
+      window.Append(audience.unwatched, audience.offered_revision, core_->window_bytes);
+    audience.unwatched.clear();
     window.StartAt(view->revision());
     return window.revision();
   });
@@ -91,7 +93,7 @@ std::vector<EventRef> HubSubscription::Fetch() const {
   events.reserve(std::min(taken_.size(), kFetch));
   core_->window.With([&](const EventWindow& window) {
     for (const Inbox::Item& item : taken_) {
-      if (events.size() >= kFetch && item.revision != events.back()->revision()) break;
+      if (events.size() >= kFetch && item.revision != events.back()->revision.main) break;
       EventRef event = window.At(item.position);
       if (event == nullptr) break;
       events.push_back(std::move(event));
@@ -109,13 +111,14 @@ Batch HubSubscription::NextLive(size_t max_bytes) {
     return NextMissed(max_bytes);
   }
   Batch batch;
+  batch.events.reserve(events.size());
   size_t bytes = 0;
   for (const EventRef& event : events) {
-    if (bytes > max_bytes && event->revision() != batch.revision) break;
+    if (bytes > max_bytes && event->revision.main != batch.revision) break;
     taken_.pop_front();
     if (absl::Status given = Deliver(event, kNothingCompacted, batch); !given.ok())
       return End(std::move(given));
-    batch.revision = event->revision();
+    batch.revision = event->revision.main;
     bytes += BytesOf(batch.events.back());
   }
   through_ = batch.revision;
@@ -201,26 +204,18 @@ bool HubSubscription::Wants(const kv::Event& event) const {
 // has to be: an event without it would say that there was nothing. A key that is deleted and
 // created again in one revision is, as in etcd, a created one.
 absl::Status HubSubscription::Deliver(const EventRef& event, int64_t compacted, Batch& batch) {
-  Delivered delivered{.event = {event, &event->event()}, .prev_kv = nullptr, .encoded = nullptr};
-  const bool created = event->event().type == kv::EventType::kPut &&
-                       event->event().create_revision == event->revision();
-  const bool wants_previous = options_.prev_kv || (options_.prev_kv_of_deletes &&
-                                                   event->event().type == kv::EventType::kDelete);
-  const kv::Revision previous = event->event().previous;
-  if (wants_previous && !created && previous.main != 0 && event->revision() > compacted) {
-    const auto record = [&](kv::Revision revision) {
-      const EventRef recent =
-          core_->window.With([&](const EventWindow& window) { return window.Find(revision); });
-      return recent != nullptr ? recent->event().kv : core_->views()->Record(revision);
-    };
-    auto with_prev = options_.encoded ? event->WithPrev(record)
-                                      : LoggedEvent::WithPrevious{record(previous), nullptr};
-    if (with_prev.prev_kv == nullptr && event->revision() > core_->views()->compact_revision())
+  Delivered delivered{.event = event, .prev_kv = nullptr};
+  const bool created =
+      event->type == kv::EventType::kPut && event->create_revision == event->revision.main;
+  const bool wants_previous =
+      options_.prev_kv || (options_.prev_kv_of_deletes && event->type == kv::EventType::kDelete);
+  const kv::Revision previous = event->previous;
+  if (wants_previous && !created && previous.main != 0 && event->revision.main > compacted) {
+    const EventRef recent =
+        core_->window.With([&](const EventWindow& window) { return window.Find(previous); });
+    delivered.prev_kv = recent != nullptr ? recent->kv : core_->views()->Record(previous);
+    if (delivered.prev_kv == nullptr && event->revision.main > core_->views()->compact_revision())
       return absl::DataLossError("cannot read the previous value of an event");
-    delivered.prev_kv = std::move(with_prev.prev_kv);
-    delivered.encoded = std::move(with_prev.encoded);
-  } else if (options_.encoded) {
-    delivered.encoded = event->Plain();
   }
   batch.events.push_back(std::move(delivered));
   core_->events_delivered.fetch_add(watches_, std::memory_order_relaxed);

@@ -153,8 +153,7 @@ void CountSteps(benchmark::State& state, const Members& members, size_t items_pe
 void CommitBatches(benchmark::State& state, bool observed) {
   const auto size = static_cast<size_t>(state.range(0));
   const auto batch = static_cast<size_t>(state.range(1));
-  const auto payload =
-      std::make_shared<const std::string>(std::string(static_cast<size_t>(state.range(2)), 'x'));
+  const auto payload = base::SharedBytes(std::string(static_cast<size_t>(state.range(2)), 'x'));
   Members members(size, observed);
   Index expected = members.applied(0);
   for (auto _ : state) {
@@ -196,7 +195,7 @@ void BM_Read(benchmark::State& state) {
 BENCHMARK(BM_Read)->ArgsProduct({{3}, {1, 64, 1024}});
 
 void BM_Forward(benchmark::State& state) {
-  const auto payload = std::make_shared<const std::string>(std::string(256, 'x'));
+  const auto payload = base::SharedBytes(std::string(256, 'x'));
   Members members(3);
   Index expected = members.applied(1);
   for (auto _ : state) {

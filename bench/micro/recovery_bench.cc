@@ -86,7 +86,7 @@ class FilledLog {
     for (uint64_t index = 1; index <= puts; ++index) {
       write.push_back({{raft::Term(1), raft::Index(index)},
                        raft::EntryKind::kNormal,
-                       std::make_shared<const std::string>(PutOf(index))});
+                       base::SharedBytes(PutOf(index))});
       if (write.size() < kPutsPerWrite && index < puts) continue;
       PINTLE_CHECK(wal->Append(std::nullopt, write, /*sync=*/false).ok(), "writing the log");
       write.clear();

@@ -27,7 +27,7 @@ std::vector<raft::Entry> MakeBatch(int64_t puts) {
   for (int64_t i = 0; i < puts; ++i) {
     batch.push_back({{raft::Term(1), raft::Index()},
                      raft::EntryKind::kNormal,
-                     std::make_shared<const std::string>(kPutBytes, 'p')});
+                     base::SharedBytes(std::string(kPutBytes, 'p'))});
   }
   return batch;
 }

@@ -38,9 +38,9 @@ class Fixture {
                             .version = revision_};
     const kv::Event event{.revision = {revision_, 0},
                           .key = pair.key,
-                          .kv = std::make_shared<const std::string>(kv::EncodeKeyValue(pair)),
+                          .kv = base::SharedBytes(kv::EncodeKeyValue(pair)),
                           .create_revision = 2};
-    hub_->Publish(std::span(&event, 1), revision_);
+    hub_->Publish({event}, revision_);
   }
 
   size_t PullAll() {
@@ -49,7 +49,7 @@ class Fixture {
       Batch batch;
       do {
         batch = subscription->Next(1 << 20);
-        for (const Delivered& delivered : batch.events) bytes += delivered.encoded->size();
+        for (const Delivered& delivered : batch.events) bytes += delivered.event->kv->size();
       } while (batch.more);
     }
     return bytes;

@@ -37,7 +37,7 @@ RecordDigest DigestOfRecord(Revision revision, bool tombstone, std::string_view 
           .bytes = static_cast<uint32_t>(etcd_key.size() + record.size())};
 }
 
-bool HasLiveKey(const KeyTree::Node* keys, int64_t revision) {
+bool HasLiveKey(KeyTree::Root keys, int64_t revision) {
   return !KeyTree::Walk<Visiting::kAll>(
       keys, {}, [revision](const KeyEntry& entry) { return !entry.LiveAt(revision).has_value(); });
 }

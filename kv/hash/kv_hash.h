@@ -48,7 +48,7 @@ class KvHash {
   struct Parts {
     std::shared_ptr<const BackendReader> content;  // frozen, with everything that `keys` knows
     std::shared_ptr<const ReadView> view;          // keeps `keys` alive
-    const KeyTree::Node* keys = nullptr;
+    KeyTree::Root keys;
   };
   KvHash(Parts parts, Span span);
 
@@ -79,6 +79,6 @@ class KvHash {
   bool done_ = false;
 };
 
-bool HasLiveKey(const KeyTree::Node* keys, int64_t revision);
+bool HasLiveKey(KeyTree::Root keys, int64_t revision);
 
 }  // namespace pintle::kv

@@ -5,15 +5,20 @@
 // publication are changed in place, older ones are copied (Reclaimer frees them when their last
 // reader is gone).
 //
+// Replace is the exception: it puts a newer version of an entry into a leaf that readers may see. A
+// reader's Root has a revision, and it follows `previous()` back to the version of that revision.
+//
 // Every subtree knows how many of its entries are live (readable now) and how many are dirty (carry
 // something that a compaction could remove), so that counting an interval is O(log n) and walks
 // skip what they need not see. For the same reason it has an upper bound of its entries' revisions.
 //
 // Entry: `std::string_view key() const`, `bool live() const`, `bool dirty() const`, `size_t bytes()
-// const`, `static void Free(void*)`, and optionally `int64_t mod_revision() const`.
+// const`, `static void Free(void*)`, optionally `int64_t mod_revision() const`, and for Replace
+// `const Entry* previous() const`.
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cstdint>
 #include <cstdlib>
@@ -55,6 +60,26 @@ class CowTree {
     bool leaf = false;
   };
 
+  struct Root {
+    const Node* node = nullptr;
+    int64_t revision = INT64_MAX;  // what Replace has put in after it is not seen
+  };
+
+  // Where a key is in the writer's tree. Valid until the next Put or Erase.
+  class Place {
+   public:
+    const Entry* entry() const { return entry_; }  // null: there is no such key
+
+   private:
+    friend class CowTree;
+    static constexpr size_t kMaxDepth = 12;
+
+    const Entry* entry_ = nullptr;
+    size_t depth_ = 0;  // the leaf is nodes_[depth_]
+    std::array<Node*, kMaxDepth> nodes_{};
+    std::array<uint8_t, kMaxDepth> indexes_{};
+  };
+
   explicit CowTree(Reclaimer& reclaimer) : reclaimer_(reclaimer), root_(NewLeaf()) {}
   CowTree(const CowTree&) = delete;
   CowTree& operator=(const CowTree&) = delete;
@@ -62,7 +87,45 @@ class CowTree {
   ~CowTree() { RetireAll(root_); }
 
   // Valid until the next change; for as long as a Pin taken after the last change is held.
-  const Node* root() const { return root_; }
+  // `revision` is that of the last change, for a root that is to outlast the next one.
+  Root root(int64_t revision = INT64_MAX) const { return {root_, revision}; }
+
+  void Locate(std::string_view key, Place& place) const {
+    Node* node = root_;
+    for (place.depth_ = 0; !node->leaf; ++place.depth_) {
+      PINTLE_CHECK(place.depth_ + 1 < Place::kMaxDepth, "the tree is too deep");
+      const int at = ChildFor(AsInner(node), key);
+      place.nodes_[place.depth_] = node;
+      place.indexes_[place.depth_] = static_cast<uint8_t>(at);
+      node = AsInner(node)->children[at].node;
+    }
+    const int at = FindInLeaf(AsLeaf(node), key);
+    place.nodes_[place.depth_] = node;
+    place.indexes_[place.depth_] = static_cast<uint8_t>(at);
+    place.entry_ = at < 0 ? nullptr : AsLeaf(node)->entries[at];
+  }
+
+  // Puts `next` in the place of its previous(), without copying a node. Both are live, `next` is
+  // dirty, and its revision is above that of every Root. Older roots then count more dirty entries
+  // and a higher newest revision than they have, which only makes a walk visit more.
+  void Replace(Place& place, Entry* next) {
+    PINTLE_CHECK(next->previous() == place.entry_ && place.entry_->live() && next->live(),
+                 "only a live entry's live successor takes its place");
+    Leaf* const leaf = AsLeaf(place.nodes_[place.depth_]);
+    const int at = place.indexes_[place.depth_];
+    const bool was_dirty = (leaf->dirty >> at & 1) != 0;
+    for (size_t i = 0; i < place.depth_; ++i) {
+      Inner* const inner = AsInner(place.nodes_[i]);
+      Store(inner->newest, next->mod_revision());
+      uint32_t& dirty = inner->children[place.indexes_[i]].counts.dirty;
+      if (!was_dirty) Store(dirty, dirty + 1);
+    }
+    Store(leaf->newest, next->mod_revision());
+    Store(leaf->dirty, leaf->dirty | uint64_t{1} << at);
+    RetireEntry(leaf->entries[at]);
+    Store(leaf->entries[at], next);
+    place.entry_ = next;
+  }
 
   // Puts `entry` (owned from now on) in the place of its key.
   void Put(Entry* entry) {
@@ -104,7 +167,7 @@ class CowTree {
 
   // False when there is no such key.
   bool Erase(std::string_view key) {
-    if (Find(root_, key) == nullptr) return false;
+    if (Find(root(), key) == nullptr) return false;
     root_ = EraseIn(root_, key);
     while (!root_->leaf && root_->size <= 1) {
       Node* only = root_->size == 1 ? AsInner(root_)->children[0].node : NewLeaf();
@@ -114,28 +177,29 @@ class CowTree {
     return true;
   }
 
-  static const Entry* Find(const Node* node, std::string_view key) {
+  static const Entry* Find(Root root, std::string_view key) {
+    const Node* node = root.node;
     while (!node->leaf) node = AsInner(node)->children[ChildFor(AsInner(node), key)].node;
     const Leaf* leaf = AsLeaf(node);
     const int at = FindInLeaf(leaf, key);
-    return at < 0 ? nullptr : leaf->entries[at];
+    return at < 0 ? nullptr : VersionAt(leaf, at, root.revision);
   }
 
-  static int64_t CountLive(const Node* root, const KeyBounds& bounds) {
+  static int64_t CountLive(Root root, const KeyBounds& bounds) {
     if (bounds.empty()) return 0;
-    const int64_t end = bounds.unbounded ? Sum(root).live : Rank(root, bounds.last);
-    return end - Rank(root, bounds.first);
+    const int64_t end = bounds.unbounded ? Sum(root.node).live : Rank(root.node, bounds.last);
+    return end - Rank(root.node, bounds.first);
   }
 
   // Calls `visit(const Entry&)` in key order until it returns false; false when it did.
   template <Visiting kWhich, typename Visit>
-  static bool Walk(const Node* root, const KeyBounds& bounds, Visit&& visit) {
+  static bool Walk(Root root, const KeyBounds& bounds, Visit&& visit) {
     if (bounds.empty()) return true;
     return WalkIn<kWhich>(root, bounds, /*check_first=*/true, visit);
   }
 
   // Ends the process when the tree is not one: for tests.
-  static void CheckInvariants(const Node* root) { CheckNode(root, {}, {}, false); }
+  static void CheckInvariants(Root root) { CheckNode(root.node, {}, {}, false); }
 
  private:
   struct Separator {
@@ -187,7 +251,26 @@ class CowTree {
     node->newest = std::max(node->newest, revision);
   }
 
+  // For the fields that Replace changes under readers.
+  template <typename T>
+  static T Load(const T& field) {
+    return __atomic_load_n(&field, __ATOMIC_ACQUIRE);
+  }
+  template <typename T>
+  static void Store(T& field, T value) {
+    __atomic_store_n(&field, value, __ATOMIC_RELEASE);
+  }
+
   // ---- reading
+
+  // A reader's pin covers the older versions: they were retired after its root was published.
+  static const Entry* VersionAt(const Leaf* leaf, int at, [[maybe_unused]] int64_t revision) {
+    const Entry* entry = Load(leaf->entries[at]);
+    if constexpr (requires { entry->previous(); }) {
+      while (entry->mod_revision() > revision) entry = entry->previous();
+    }
+    return entry;
+  }
 
   static int LowerBound(const Leaf* leaf, std::string_view key) {
     int low = 0;
@@ -196,12 +279,12 @@ class CowTree {
       // Each entry is a cache miss. Those that the next three steps may need are loaded together.
       for (int eighth = 1; step % 3 == 0 && eighth < 8; ++eighth) {
         const auto* entry =
-            reinterpret_cast<const char*>(leaf->entries[low + (high - low) * eighth / 8]);
+            reinterpret_cast<const char*>(Load(leaf->entries[low + (high - low) * eighth / 8]));
         __builtin_prefetch(entry);
         __builtin_prefetch(entry + 64);
       }
       const int middle = (low + high) / 2;
-      if (leaf->entries[middle]->key() < key) {
+      if (Load(leaf->entries[middle])->key() < key) {
         low = middle + 1;
       } else {
         high = middle;
@@ -218,7 +301,9 @@ class CowTree {
       hash = (hash ^ word) * 0x9e3779b97f4a7c15;
       key.remove_prefix(sizeof(word));
     }
-    for (const char byte : key) hash = (hash ^ static_cast<uint8_t>(byte)) * 0x9e3779b97f4a7c15;
+    uint64_t rest = 0;
+    for (const char byte : key) rest = rest << 8 | static_cast<uint8_t>(byte);
+    hash = (hash ^ rest) * 0x9e3779b97f4a7c15;
     return static_cast<uint8_t>(hash >> 56);
   }
 
@@ -234,7 +319,7 @@ class CowTree {
       // sorts out.
       for (uint64_t hits = (word - kOnes) & ~word & (kOnes << 7); hits != 0; hits &= hits - 1) {
         const int at = base + std::countr_zero(hits) / 8;
-        if (at < leaf->size && leaf->entries[at]->key() == key) return at;
+        if (at < leaf->size && Load(leaf->entries[at])->key() == key) return at;
       }
     }
     return -1;
@@ -292,14 +377,14 @@ class CowTree {
 
   static Counts Sum(const Leaf* leaf) {
     return {static_cast<uint32_t>(std::popcount(leaf->live)),
-            static_cast<uint32_t>(std::popcount(leaf->dirty))};
+            static_cast<uint32_t>(std::popcount(Load(leaf->dirty)))};
   }
   static Counts Sum(const Node* node) {
     if (node->leaf) return Sum(AsLeaf(node));
     Counts sum;
     for (int i = 0; i < node->size; ++i) {
       sum.live += AsInner(node)->children[i].counts.live;
-      sum.dirty += AsInner(node)->children[i].counts.dirty;
+      sum.dirty += Load(AsInner(node)->children[i].counts.dirty);
     }
     return sum;
   }
@@ -320,30 +405,33 @@ class CowTree {
   }
 
   template <Visiting kWhich, typename Visit>
-  static bool WalkIn(const Node* node, const KeyBounds& bounds, bool check_first, Visit&& visit) {
-    if (kWhich == Visiting::kChanged && node->newest < bounds.changed_since) return true;
-    if (node->leaf) return WalkLeaf<kWhich>(AsLeaf(node), bounds, check_first, visit);
+  static bool WalkIn(Root subtree, const KeyBounds& bounds, bool check_first, Visit&& visit) {
+    const Node* const node = subtree.node;
+    if (kWhich == Visiting::kChanged && Load(node->newest) < bounds.changed_since) return true;
+    if (node->leaf) return WalkLeaf<kWhich>(subtree, bounds, check_first, visit);
     const Inner* inner = AsInner(node);
     const int start = check_first ? ChildFor(inner, bounds.first) : 0;
     for (int i = start; i < inner->size; ++i) {
       const Child& child = inner->children[i];
       if (!bounds.unbounded && child.bound != nullptr && child.bound->key() >= bounds.last) break;
       if (kWhich == Visiting::kLive && child.counts.live == 0) continue;
-      if (kWhich == Visiting::kDirty && child.counts.dirty == 0) continue;
-      if (!WalkIn<kWhich>(child.node, bounds, check_first && i == start, visit)) return false;
+      if (kWhich == Visiting::kDirty && Load(child.counts.dirty) == 0) continue;
+      if (!WalkIn<kWhich>({child.node, subtree.revision}, bounds, check_first && i == start, visit))
+        return false;
     }
     return true;
   }
 
   template <Visiting kWhich, typename Visit>
-  static bool WalkLeaf(const Leaf* leaf, const KeyBounds& bounds, bool check_first, Visit&& visit) {
+  static bool WalkLeaf(Root subtree, const KeyBounds& bounds, bool check_first, Visit&& visit) {
+    const Leaf* const leaf = AsLeaf(subtree.node);
     uint64_t mask = Below(leaf->size);
     if (kWhich == Visiting::kLive) mask = leaf->live;
-    if (kWhich == Visiting::kDirty) mask = leaf->dirty;
+    if (kWhich == Visiting::kDirty) mask = Load(leaf->dirty);
     if (check_first) mask &= ~Below(LowerBound(leaf, bounds.first));
     if (!bounds.unbounded) mask &= Below(LowerBound(leaf, bounds.last));
     for (; mask != 0; mask &= mask - 1) {
-      if (!visit(std::as_const(*leaf->entries[std::countr_zero(mask)]))) return false;
+      if (!visit(*VersionAt(leaf, std::countr_zero(mask), subtree.revision))) return false;
     }
     return true;
   }

@@ -49,7 +49,7 @@ void AppendEntry(std::string& out, const KeyEntry& entry, std::string_view befor
 
 class IndexFileWriter {
  public:
-  IndexFileWriter(std::shared_ptr<const void> holder, const KeyTree::Node* keys, int64_t revision,
+  IndexFileWriter(std::shared_ptr<const void> holder, KeyTree::Root keys, int64_t revision,
                   int64_t since)
       : holder_(std::move(holder)), keys_(keys), revision_(revision), since_(since) {}
 
@@ -97,7 +97,7 @@ class IndexFileWriter {
   }
 
   const std::shared_ptr<const void> holder_;
-  const KeyTree::Node* const keys_;
+  const KeyTree::Root keys_;
   const int64_t revision_, since_;
   Step step_ = Step::kHead;
   std::string next_;  // the first key that has not been written
@@ -143,8 +143,8 @@ void FreeWithPast(KeyEntry* entry) {
 
 }  // namespace
 
-ByteSource IndexFileOf(std::shared_ptr<const void> holder, const KeyTree::Node* keys,
-                       int64_t revision, int64_t since) {
+ByteSource IndexFileOf(std::shared_ptr<const void> holder, KeyTree::Root keys, int64_t revision,
+                       int64_t since) {
   return [writer = std::make_shared<IndexFileWriter>(std::move(holder), keys, revision, since)] {
     return writer->Next();
   };

@@ -21,8 +21,8 @@ namespace pintle::kv {
 
 // The file's bytes. `keys` are as of `revision`, and `holder` keeps them alive. With `since` above
 // 0, an update from that revision.
-ByteSource IndexFileOf(std::shared_ptr<const void> holder, const KeyTree::Node* keys,
-                       int64_t revision, int64_t since);
+ByteSource IndexFileOf(std::shared_ptr<const void> holder, KeyTree::Root keys, int64_t revision,
+                       int64_t since);
 
 class IndexFileReader {
  public:

@@ -37,7 +37,13 @@ size_t KeyEntry::BytesFor(size_t key_size, bool has_more) {
 }
 
 KeyEntry* KeyEntry::New(std::string_view key, const NewVersion& newest, Past past) {
-  const bool has_more = newest.lease || newest.revision.sub != 0 || past.versions != nullptr;
+  return Make(key, newest, past, nullptr);
+}
+
+KeyEntry* KeyEntry::Make(std::string_view key, const NewVersion& newest, Past past,
+                         const KeyEntry* previous) {
+  const bool has_more =
+      newest.lease || newest.revision.sub != 0 || past.versions != nullptr || past.only != nullptr;
   void* memory = std::malloc(BytesFor(key.size(), has_more));
   PINTLE_CHECK(memory != nullptr, "out of memory");
   auto* entry = new (memory) KeyEntry;
@@ -48,9 +54,17 @@ KeyEntry* KeyEntry::New(std::string_view key, const NewVersion& newest, Past pas
   entry->key_size_ = static_cast<uint32_t>(key.size()) & 0x7fffffffu;
   entry->has_more_ = has_more ? 1 : 0;
   std::memcpy(entry->key_bytes_, key.data(), key.size());
-  if (has_more) {
-    new (static_cast<char*>(memory) + PlaceOfMore(key.size()))
-        More{newest.lease, past, static_cast<uint32_t>(newest.revision.sub)};
+  if (!has_more) return entry;
+  auto* more = new (static_cast<char*>(memory) + PlaceOfMore(key.size())) More;
+  more->lease = newest.lease;
+  more->previous = previous;
+  more->sub = static_cast<uint32_t>(newest.revision.sub);
+  more->count = past.count & 0x7fffffffu;
+  if (past.only != nullptr) {
+    more->has_only = 1;
+    new (&more->only) OldVersion(*past.only);
+  } else {
+    more->versions = past.versions;
   }
   return entry;
 }
@@ -72,15 +86,17 @@ OldVersion KeyEntry::AsOld() const {
           .record_bytes = record_bytes_ & 0x7fffffffu};
 }
 
-Past KeyEntry::PastOfNext() const {
+KeyEntry* KeyEntry::Successor(const NewVersion& version) const {
   const Past own = past();
+  const OldVersion old = AsOld();
+  if (own.count == 0) return Make(key(), version, {nullptr, 1, &old}, this);
   Past next{own.versions, own.count + 1};
   if (own.versions == nullptr || own.versions->capacity == own.count) {
-    next.versions = OldVersions::New(std::max<uint32_t>(2, own.count * 2));
+    next.versions = OldVersions::New(std::max<uint32_t>(4, own.count * 2));
     std::ranges::copy(own.items(), next.versions->items);
   }
-  next.versions->items[own.count] = AsOld();
-  return next;
+  next.versions->items[own.count] = old;
+  return Make(key(), version, next, this);
 }
 
 uint32_t KeyEntry::OldUpTo(int64_t main) const {

@@ -1,9 +1,9 @@
 // KeyEntry: everything the key index knows of one key. Immutable once in the tree.
 //
 // One allocation per key, as small as can be: there may be millions. It has the newest version's
-// fields and the key's bytes. Older versions, which most keys do not have, are an array of their
-// own that successive entries of one key share: a writer only appends behind what older entries can
-// see, so readers of old roots need no lock and no copy.
+// fields and the key's bytes. A first older version lies in the entry too. More are an array of
+// their own that successive entries of one key share: a writer only appends behind what older
+// entries can see, so readers of old roots need no lock and no copy.
 #pragma once
 
 #include <cstddef>
@@ -47,7 +47,9 @@ struct NewVersion {
 struct Past {
   OldVersions* versions = nullptr;
   uint32_t count = 0;
+  const OldVersion* only = nullptr;  // instead of an array: a single one, which lies in its entry
   std::span<const OldVersion> items() const {
+    if (only != nullptr) return {only, 1};
     return count == 0 ? std::span<const OldVersion>() : std::span(versions->items, count);
   }
 };
@@ -64,7 +66,13 @@ class KeyEntry {
   int64_t version() const { return version_; }                  // and lease
   LeaseId lease() const { return has_more_ ? more().lease : LeaseId(); }
   Revision revision() const { return {mod_revision_, has_more_ ? more().sub : 0}; }
-  Past past() const { return has_more_ ? more().past : Past(); }
+  Past past() const {
+    if (!has_more_) return {};
+    const More& rest = more();
+    return rest.has_only ? Past{nullptr, 1, &rest.only} : Past{rest.versions, rest.count};
+  }
+  // The entry that Successor made this of. It is freed once no reader needs it (cow_tree.h).
+  const KeyEntry* previous() const { return has_more_ ? more().previous : nullptr; }
   NewVersion newest() const;
 
   bool tombstone() const { return version_ == 0; }
@@ -74,10 +82,9 @@ class KeyEntry {
 
   // This version, as the next entry's past.
   OldVersion AsOld() const;
-  // The past of the version that follows this one: ours, with this one behind it. In another array,
-  // when ours was full: that is the caller's to free then.
-  Past PastOfNext() const;
-
+  // The next entry of this key. If it has another array of past versions, this one's is the
+  // caller's to free.
+  KeyEntry* Successor(const NewVersion& version) const;
   // The pair that a reader at revision `main` sees; nothing when there was none.
   std::optional<Revision> LiveAt(int64_t main) const;
 
@@ -87,12 +94,22 @@ class KeyEntry {
  private:
   // What most entries do not have. It lies behind the key, and only where it is needed.
   struct More {
+    More() : versions(nullptr) {}
+
     LeaseId lease;
-    Past past;
+    const KeyEntry* previous = nullptr;
     uint32_t sub = 0;
+    uint32_t count : 31 = 0;
+    uint32_t has_only : 1 = 0;
+    union {
+      OldVersions* versions;
+      OldVersion only;
+    };
   };
 
   KeyEntry() = default;
+  static KeyEntry* Make(std::string_view key, const NewVersion& newest, Past past,
+                        const KeyEntry* previous);
   static size_t PlaceOfMore(size_t key_size);
   static size_t BytesFor(size_t key_size, bool has_more);
   const More& more() const {

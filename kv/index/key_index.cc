@@ -11,7 +11,7 @@ KeyBounds BoundsOf(const KeyRange& range) {
   return {.first = range.key, .last = range.end, .unbounded = range.to_the_end()};
 }
 
-int64_t CountLive(const KeyTree::Node* root, const KeyRange& range) {
+int64_t CountLive(KeyTree::Root root, const KeyRange& range) {
   if (!range.single()) return KeyTree::CountLive(root, BoundsOf(range));
   const KeyEntry* entry = KeyTree::Find(root, range.key);
   return entry != nullptr && entry->live() ? 1 : 0;
@@ -34,17 +34,21 @@ void KeyIndex::Retire(OldVersions* versions) {
 }
 
 void KeyIndex::Add(std::string_view key, const KeyEntry* current, const NewVersion& version) {
+  PINTLE_CHECK(has_found_ && found_.entry() == current, "Find comes before Add");
   if (current == nullptr) return tree_.Put(KeyEntry::New(key, version));
   PINTLE_CHECK(current->revision() < version.revision, "a key's revisions only grow");
   // Slots behind an entry's past are seen by no reader of any root, because only the newest entry
   // of a key is ever followed.
-  const Past past = current->PastOfNext();
-  if (past.versions != current->past().versions) Retire(current->past().versions);
-  tree_.Put(KeyEntry::New(key, version, past));
+  KeyEntry* const next = current->Successor(version);
+  if (next->past().versions != current->past().versions) Retire(current->past().versions);
+  if (current->live() && next->live()) return tree_.Replace(found_, next);
+  has_found_ = false;
+  tree_.Put(next);
 }
 
 KeyIndex::Progress KeyIndex::Compact(int64_t compact_revision, std::string_view from, int limit,
                                      const std::function<void(const DeadRecord&)>& removed) {
+  has_found_ = false;
   // Entries may go while the tree changes: first choose, then change.
   std::vector<const KeyEntry*> dirty;
   int64_t versions = 0;

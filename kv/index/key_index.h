@@ -25,7 +25,7 @@ KeyBounds BoundsOf(const KeyRange& range);
 
 // Calls visit(const KeyEntry&) for keys of `range`, in order, until it returns false.
 template <Visiting kWhich, typename Visit>
-void WalkRange(const KeyTree::Node* root, const KeyRange& range, Visit&& visit) {
+void WalkRange(KeyTree::Root root, const KeyRange& range, Visit&& visit) {
   if (!range.single()) {
     KeyTree::Walk<kWhich>(root, BoundsOf(range), visit);
     return;
@@ -35,7 +35,7 @@ void WalkRange(const KeyTree::Node* root, const KeyRange& range, Visit&& visit) 
   visit(*entry);
 }
 
-int64_t CountLive(const KeyTree::Node* root, const KeyRange& range);
+int64_t CountLive(KeyTree::Root root, const KeyRange& range);
 
 // The version of `key` that a reader just before revision `main` saw: Event::previous. {0,0} when
 // there was none, or when compaction took that revision.
@@ -46,13 +46,20 @@ class KeyIndex {
   explicit KeyIndex(Reclaimer& reclaimer) : reclaimer_(reclaimer), tree_(reclaimer) {}
   ~KeyIndex();
 
-  const KeyTree::Node* root() const { return tree_.root(); }
-  const KeyEntry* Find(std::string_view key) const { return KeyTree::Find(tree_.root(), key); }
+  // CowTree::root.
+  KeyTree::Root root(int64_t revision = INT64_MAX) const { return tree_.root(revision); }
+  // A request looks its key up several times, and searches the tree once.
+  const KeyEntry* Find(std::string_view key) const {
+    if (!has_found_ || found_.entry() == nullptr || found_.entry()->key() != key)
+      tree_.Locate(key, found_);
+    has_found_ = true;
+    return found_.entry();
+  }
 
   // Of an empty index; in the order of the keys, each once (KeyLoader).
   void Fill(std::span<KeyEntry* const> entries) { tree_.Fill(entries); }
   // The newest version of `key` from now on. Revisions only grow.
-  // `current` is what Find(key) says.
+  // `current` is what Find(key) has just returned.
   void Add(std::string_view key, const KeyEntry* current, const NewVersion& version);
 
   // Forgets what nobody can ask for once `compact_revision` is compacted: for every key all
@@ -74,6 +81,8 @@ class KeyIndex {
 
   Reclaimer& reclaimer_;
   KeyTree tree_;
+  mutable KeyTree::Place found_;
+  mutable bool has_found_ = false;  // found_ is valid
 };
 
 }  // namespace pintle::kv

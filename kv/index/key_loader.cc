@@ -51,9 +51,8 @@ void Sort(std::span<Item> items, size_t from) {
 
 // The entry that follows `entry`, which is gone then.
 KeyEntry* Successor(KeyEntry* entry, const NewVersion& version) {
-  const Past past = entry->PastOfNext();
-  if (past.versions != entry->past().versions) OldVersions::Free(entry->past().versions);
-  KeyEntry* const next = KeyEntry::New(entry->key(), version, past);
+  KeyEntry* const next = entry->Successor(version);
+  if (next->past().versions != entry->past().versions) OldVersions::Free(entry->past().versions);
   KeyEntry::Free(entry);
   return next;
 }

@@ -30,11 +30,11 @@ int64_t RoomFor(const PutRequest& put) {
   return kPairBytes + static_cast<int64_t>(put.key.size() + put.value.size());
 }
 
-int64_t RoomFor(const std::vector<TxnOp>& ops);
+int64_t RoomFor(const TxnOps& ops);
 int64_t RoomFor(const TxnRequest& txn) {
   return std::max(RoomFor(txn.success), RoomFor(txn.failure));
 }
-int64_t RoomFor(const std::vector<TxnOp>& ops) {
+int64_t RoomFor(const TxnOps& ops) {
   int64_t bytes = 0;
   for (const TxnOp& op : ops) {
     if (const auto* put = std::get_if<PutRequest>(&op)) bytes += RoomFor(*put);

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "base/fault_point.h"
 #include "base/status_macros.h"
@@ -12,13 +13,15 @@ namespace pintle::kv {
 absl::Status Compaction::Run(WorkingState& state, int64_t compact_revision) {
   if (compact_revision <= finished_) return absl::OkStatus();
   if (!under_way()) target_ = compact_revision;
+  std::vector<DeadRecord> dead;
   KeyIndex::Progress progress =
       state.keys.Compact(target_, next_key_, slice_, [&](const DeadRecord& removed) {
         state.size_bytes -= removed.bytes;
-        cache_.Erase(removed.revision());
         ++deleted_records_;
-        dead_.push_back(removed);
+        dead.push_back(removed);
       });
+  cache_.Erase(dead);
+  dead_.insert(dead_.end(), dead.begin(), dead.end());
   debt_ -= slice_;
   next_key_ = std::move(progress.next);
   return progress.more ? absl::OkStatus() : Finish();

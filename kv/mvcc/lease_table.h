@@ -50,8 +50,8 @@ using LeaseTree = CowTree<LeaseEntry>;
 using AttachmentTree = CowTree<Attachment>;
 
 struct LeaseRoots {
-  const LeaseTree::Node* leases = nullptr;
-  const AttachmentTree::Node* attachments = nullptr;
+  LeaseTree::Root leases;
+  AttachmentTree::Root attachments;
 };
 
 std::optional<StoredLease> FindLease(const LeaseRoots& roots, LeaseId id);

@@ -19,7 +19,8 @@ class Look {
   explicit Look(const WorkingState& state) : state_(state) {}
 
   bool operator()(const PutRequest& put) {
-    return ++keys_ <= kMostKeys && (!(put.prev_kv || put.ignore_value) || Holds({put.key, ""}));
+    return ++keys_ <= kMostKeys &&
+           (!(put.prev_kv || put.ignore_value) || Holds({base::BytesOrView::View(put.key), {}}));
   }
   bool operator()(const DeleteRangeRequest& request) {
     return IsSmall(request.range) && (!request.prev_kv || Holds(request.range));
@@ -36,15 +37,12 @@ class Look {
       if (!IsSmall(compare.range)) return false;
       if (compare.target == Compare::Target::kValue && !Holds(compare.range)) return false;
     }
-    const int64_t keys = keys_;
-    if (AreQuick(txn.success) && AreQuick(txn.failure)) return true;
     // Kubernetes' updates read the key only if their compare fails, and it seldom does.
     const auto is_nested = [](const TxnOp& op) {
       return std::holds_alternative<std::shared_ptr<TxnRequest>>(op);
     };
     if (std::ranges::any_of(txn.success, is_nested) || std::ranges::any_of(txn.failure, is_nested))
-      return false;
-    keys_ = keys;
+      return AreQuick(txn.success) && AreQuick(txn.failure);
     const absl::StatusOr<TxnPath> path = ChooseBranches(state_.Source(state_.revision), txn);
     return path.ok() && AreQuick(path->front() ? txn.success : txn.failure);
   }
@@ -57,7 +55,7 @@ class Look {
   }
 
  private:
-  bool AreQuick(const std::vector<TxnOp>& ops) {
+  bool AreQuick(const TxnOps& ops) {
     return std::ranges::all_of(ops, [this](const TxnOp& op) { return std::visit(*this, op); });
   }
   bool IsSmall(const KeyRange& range) {

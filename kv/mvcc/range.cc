@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -58,7 +59,7 @@ void Sort(const RangeRequest& request, std::vector<Row>& rows) {
 
 EncodedKeyValue WithoutValue(KeyValueView pair) {
   pair.value = {};
-  return std::make_shared<const std::string>(EncodeKeyValue(pair));
+  return ShareKeyValue(pair);
 }
 
 KeyValueView FromIndex(const KeyEntry& entry) {
@@ -155,6 +156,16 @@ absl::Status AnswerInOrder(const RangeSource& source, const RangeRequest& reques
   return absl::OkStatus();
 }
 
+absl::Status AnswerOneKey(const RangeSource& source, std::string_view key, int64_t revision,
+                          RangeResult& result) {
+  const KeyEntry* const entry = KeyTree::Find(source.root, key);
+  const std::optional<Revision> seen = entry == nullptr ? std::nullopt : entry->LiveAt(revision);
+  if (!seen.has_value()) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(result.kvs.emplace_back(), source.records.Get(*seen));
+  result.count = 1;
+  return absl::OkStatus();
+}
+
 absl::Status AnswerFilteredAndSorted(const RangeSource& source, const RangeRequest& request,
                                      const std::vector<Found>& found, int64_t limit,
                                      RangeResult& result) {
@@ -196,6 +207,11 @@ absl::StatusOr<RangeResult> EvaluateRange(const RangeSource& source, const Range
 
   RangeResult result;
   result.revision = source.revision;
+  if (request.range.single() && as_is && !request.count_only && !request.keys_only &&
+      !request.skip_count) {
+    PINTLE_RETURN_IF_ERROR(AnswerOneKey(source, request.range.key, at, result));
+    return result;
+  }
   std::vector<Found> found;
   if (request.skip_count && as_is && limit != kNoLimit && !request.count_only) {
     CollectFirst(source, request.range, at, limit + 1, found);

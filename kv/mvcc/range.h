@@ -13,11 +13,12 @@ namespace pintle::kv {
 
 // What a range is read from.
 struct RangeSource {
-  const KeyTree::Node* root = nullptr;
+  KeyTree::Root root;
   int64_t root_revision = 0;  // the newest change in `root`
   int64_t revision = 0;       // the newest revision that may be asked for; goes into the answer
   int64_t compact_revision = 0;
   const RecordReader& records;
+  const KeyIndex* writer = nullptr;  // if `root` is its current one: it remembers the last key
 };
 
 // The revision that a request reads at, or ErrFutureRevision, ErrCompacted.

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/cleanup/cleanup.h"
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "base/status_macros.h"
@@ -27,7 +28,7 @@ StoreImpl::StoreImpl(std::shared_ptr<Backend> backend, const StoreOptions& optio
     : backend_(std::move(backend)),
       shared_(
           std::make_shared<SharedState>(backend_, options.value_cache_bytes, options.on_damage)),
-      state_(shared_->records, shared_->cache, shared_->size_bytes),
+      state_(shared_->records, shared_->cache),
       compaction_(*backend_, shared_->cache, options.compaction_slice) {}
 
 StoreImpl::~StoreImpl() {
@@ -43,13 +44,12 @@ absl::Status StoreImpl::Check(const auth::Caller& caller, const Command& command
                    [this](LeaseId id) { return KeysOf(state_.leases.roots(), id); });
 }
 
-ApplyResult StoreImpl::Apply(const auth::Caller& caller, const Command& command) {
-  if (absl::Status refused = Check(caller, command); !refused.ok()) {
-    return {.result = std::move(refused), .events = {}};
-  }
-  WriteTxn txn(state_);
-  auto result = std::visit([&](const auto& request) { return Execute(request, txn); }, command);
-  return {.result = std::move(result), .events = txn.Finish()};
+absl::StatusOr<CommandResult> StoreImpl::Apply(const auth::Caller& caller, const Command& command,
+                                               std::vector<Event>& events) {
+  PINTLE_RETURN_IF_ERROR(Check(caller, command));
+  WriteTxn txn(state_, events);
+  const absl::Cleanup finish = [&txn] { txn.Finish(); };
+  return std::visit([&](const auto& request) { return Execute(request, txn); }, command);
 }
 
 absl::StatusOr<CommandResult> StoreImpl::Execute(const PutRequest& request, WriteTxn& txn) {
@@ -63,7 +63,9 @@ absl::StatusOr<CommandResult> StoreImpl::Execute(const DeleteRangeRequest& reque
 }
 
 absl::StatusOr<CommandResult> StoreImpl::Execute(const TxnRequest& request, WriteTxn& txn) {
-  PINTLE_ASSIGN_OR_RETURN(TxnResult result, ApplyTxn(state_, txn, request));
+  absl::StatusOr<CommandResult> result(absl::in_place, std::in_place_type<TxnResult>);
+  absl::Status status = ApplyTxn(state_, txn, request, std::get<TxnResult>(*result));
+  if (!status.ok()) result = std::move(status);
   return result;
 }
 
@@ -176,10 +178,10 @@ absl::Status StoreImpl::Write(Sequence sequence, uint64_t term) {
     return status;
   }
   base::FaultPoint("kv.after_write");
-  state_.batch.ops.reserve(std::min(ops, kMostOpsExpected));
+  state_.batch.ops.reserve(std::min(ops + ops / 4, kMostOpsExpected));
   hashed_ops_ = 0;
   if (!compacted()) compaction_.AddDebt(state_.records.size());
-  state_.records.Clear();
+  state_.records.Written();
   written_ = ended_;
   return absl::OkStatus();
 }
@@ -187,7 +189,7 @@ absl::Status StoreImpl::Write(Sequence sequence, uint64_t term) {
 void StoreImpl::Publish() {
   PINTLE_CHECK(state_.batch.ops.empty(), "what is published must have been written");
   const uint64_t retired = state_.reclaimer.retired_bytes();
-  StoreView::Content content{.keys = state_.keys.root(),
+  StoreView::Content content{.keys = state_.keys.root(state_.revision),
                              .leases = state_.leases.roots(),
                              .revision = state_.revision,
                              .compact_revision = state_.compact_revision,

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "kv/byte_source.h"
 #include "kv/mvcc/compaction.h"
@@ -35,7 +36,9 @@ class StoreImpl {
   const std::shared_ptr<SharedState>& shared() const { return shared_; }
   std::shared_ptr<const ReadView> view() const;
 
-  ApplyResult Apply(const auth::Caller& caller, const Command& command);
+  int64_t size_bytes() const { return state_.size_bytes; }
+  absl::StatusOr<CommandResult> Apply(const auth::Caller& caller, const Command& command,
+                                      std::vector<Event>& events);
   bool IsQuick(const Command& command) const { return kv::IsQuick(state_, command); }
   void PutMeta(std::string_view name, std::string bytes);
   std::optional<std::string> GetMeta(std::string_view name) const;

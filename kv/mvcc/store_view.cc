@@ -91,15 +91,18 @@ absl::StatusOr<RangeResult> StoreView::RangeHere(const RangeRequest& request) co
 }
 
 absl::StatusOr<RangeResult> StoreView::Range(const RangeRequest& request) const {
-  std::shared_ptr<const StoreView> view = shared_from_this();
+  const StoreView* view = this;
+  std::shared_ptr<const StoreView> held;
   for (int i = 0; i < kMaxOvertaken; ++i) {
     auto result = view->RangeHere(request);
+    if (result.ok()) return result;
     shared_->Note(result.status());
     if (request.revision > 0 || !IsCompacted(result.status())) return result;
     auto newer = shared_->views.With([](const SharedState::Views& views) { return views.newest; });
     if (newer == nullptr) return Replaced();
-    if (newer == view) return result;
-    view = std::move(newer);
+    if (newer.get() == view) return result;
+    held = std::move(newer);
+    view = held.get();
   }
   return absl::UnavailableError("the read was repeatedly interrupted by compactions");
 }

@@ -49,8 +49,7 @@ struct SharedState {
   const std::function<void(const absl::Status&)> on_damage;
   std::atomic<bool> replaced = false;  // the store has another content
   std::atomic<int64_t> compact_revision =
-      -1;  // of the newest view: older ones must not answer below it
-  std::atomic<int64_t> size_bytes = 0;
+      -1;                    // of the newest view: older ones must not answer below it
   Sequence opened_sequence;  // what was found when the backend was opened: durable by itself
 
   // The newest view, and those that a page was cut from: who asks for the next page names their
@@ -68,7 +67,7 @@ struct SharedState {
 class StoreView : public ReadView, public std::enable_shared_from_this<StoreView> {
  public:
   struct Content {
-    const KeyTree::Node* keys = nullptr;
+    KeyTree::Root keys;
     LeaseRoots leases;
     int64_t revision = 1;
     int64_t compact_revision = -1;

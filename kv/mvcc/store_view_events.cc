@@ -53,7 +53,7 @@ Event StoreView::EventOf(const RecordId& id, const KeyValueView& pair,
   const KeyEntry* entry = KeyTree::Find(content_.keys, pair.key);
   return {.type = id.tombstone ? EventType::kDelete : EventType::kPut,
           .revision = id.revision,
-          .key = std::string(pair.key),
+          .key = pair.key,
           .kv = std::move(encoded),
           .create_revision = pair.create_revision,
           .previous = PreviousOf(entry, id.revision.main, ReadableFrom())};
@@ -94,7 +94,7 @@ absl::StatusOr<ReadView::History> StoreView::ScanEvents(const KeyRange& range, i
       return true;
     }
     auto encoded = shared_->cache.Get(id->revision);
-    if (encoded == nullptr) encoded = std::make_shared<const std::string>(value);
+    if (encoded == nullptr) encoded = base::SharedBytes(value);
     history.events.push_back(EventOf(*id, pair, std::move(encoded)));
     return true;
   };

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "base/status_macros.h"
 #include "kv/errors.h"
@@ -50,6 +51,11 @@ bool NumberHolds(const Compare& compare, const KeyEntry* entry) {
 }
 
 absl::StatusOr<bool> CompareHolds(const RangeSource& source, const Compare& compare) {
+  if (source.writer != nullptr && compare.range.single() &&
+      compare.target != Compare::Target::kValue) {
+    const KeyEntry* const entry = source.writer->Find(compare.range.key);
+    return NumberHolds(compare, entry != nullptr && entry->live() ? entry : nullptr);
+  }
   bool any = false;
   bool holds = true;
   std::vector<Revision> revisions;
@@ -89,7 +95,7 @@ absl::Status Choose(const RangeSource& source, const TxnRequest& request, TxnPat
   return absl::OkStatus();
 }
 
-const std::vector<TxnOp>& TakeBranch(const TxnRequest& request, const TxnPath& path, size_t& at) {
+const TxnOps& TakeBranch(const TxnRequest& request, const TxnPath& path, size_t& at) {
   return path[at++] ? request.success : request.failure;
 }
 
@@ -129,9 +135,8 @@ absl::Status CheckOps(const WorkingState& state, const WriteTxn& txn, const TxnR
   return CheckOps(request, path, at, check_range);
 }
 
-TxnResult Execute(WorkingState& state, WriteTxn& txn, const TxnRequest& request,
-                  const TxnPath& path, size_t& at) {
-  TxnResult result;
+void Execute(WorkingState& state, WriteTxn& txn, const TxnRequest& request, const TxnPath& path,
+             size_t& at, TxnResult& result) {
   result.succeeded = path[at];
   for (const TxnOp& op : TakeBranch(request, path, at)) {
     if (const auto* range = std::get_if<RangeRequest>(&op)) {
@@ -144,11 +149,11 @@ TxnResult Execute(WorkingState& state, WriteTxn& txn, const TxnRequest& request,
       result.responses.emplace_back(txn.DeleteRange(*removal));
     } else {
       const auto& nested = *std::get<std::shared_ptr<TxnRequest>>(op);
-      result.responses.emplace_back(
-          std::make_shared<TxnResult>(Execute(state, txn, nested, path, at)));
+      const auto response = std::make_shared<TxnResult>();
+      Execute(state, txn, nested, path, at, *response);
+      result.responses.emplace_back(response);
     }
   }
-  return result;
 }
 
 }  // namespace
@@ -167,22 +172,23 @@ absl::Status CheckRangeInTxn(const RangeRequest& request, int64_t revision,
   return absl::OkStatus();
 }
 
-absl::StatusOr<TxnResult> ApplyTxn(WorkingState& state, WriteTxn& txn, const TxnRequest& request) {
-  auto path = ChooseBranches(state.Source(state.revision), request);
-  if (!path.ok()) {
-    state.Fail(path.status());
-    return path.status();
+absl::Status ApplyTxn(WorkingState& state, WriteTxn& txn, const TxnRequest& request,
+                      TxnResult& result) {
+  TxnPath path;
+  if (absl::Status chosen = Choose(state.Source(state.revision), request, path); !chosen.ok()) {
+    state.Fail(chosen);
+    return chosen;
   }
-  PINTLE_RETURN_IF_ERROR(CheckOps(state, txn, request, *path));
+  PINTLE_RETURN_IF_ERROR(CheckOps(state, txn, request, path));
   size_t executed = 0;
-  TxnResult result = Execute(state, txn, request, *path, executed);
+  Execute(state, txn, request, path, executed, result);
   result.revision = txn.revision();
-  return result;
+  return absl::OkStatus();
 }
 
 absl::StatusOr<TxnResult> ReadTxn(const RangeSource& source, const TxnRequest& request) {
   PINTLE_ASSIGN_OR_RETURN(const TxnPath path, ChooseBranches(source, request));
-  const std::vector<TxnOp>& ops = path[0] ? request.success : request.failure;
+  const TxnOps& ops = path[0] ? request.success : request.failure;
   for (const TxnOp& op : ops) {
     const auto* range = std::get_if<RangeRequest>(&op);
     if (range == nullptr)

@@ -1,8 +1,7 @@
 // Txn: compares first, all of them; then what could still fail; then the operations.
 #pragma once
 
-#include <vector>
-
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "kv/command.h"
@@ -13,7 +12,7 @@ namespace pintle::kv {
 
 // Which branch every transaction of the tree takes, in the order of execution: the outer one first,
 // then the nested ones of the branch taken.
-using TxnPath = std::vector<bool>;
+using TxnPath = absl::InlinedVector<bool, 16>;
 
 // Every compare on the path is evaluated on `source`, before anything runs. Fails only if a record
 // cannot be read.
@@ -25,7 +24,8 @@ absl::Status CheckRangeInTxn(const RangeRequest& request, int64_t revision,
                              int64_t compact_revision);
 
 // Applies a transaction. On an error nothing has changed.
-absl::StatusOr<TxnResult> ApplyTxn(WorkingState& state, WriteTxn& txn, const TxnRequest& request);
+absl::Status ApplyTxn(WorkingState& state, WriteTxn& txn, const TxnRequest& request,
+                      TxnResult& result);
 
 // For a transaction of ranges only.
 absl::StatusOr<TxnResult> ReadTxn(const RangeSource& source, const TxnRequest& request);

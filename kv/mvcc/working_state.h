@@ -2,7 +2,6 @@
 // commands change.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -21,15 +20,16 @@
 namespace pintle::kv {
 
 struct WorkingState {
-  WorkingState(const StoredRecords& stored, ValueCache& cache, std::atomic<int64_t>& size)
-      : keys(reclaimer), leases(reclaimer), records(stored, cache), size_bytes(size) {}
+  WorkingState(const StoredRecords& stored, ValueCache& cache)
+      : keys(reclaimer), leases(reclaimer), records(stored, cache) {}
 
   RangeSource Source(int64_t read_revision) const {
     return {.root = keys.root(),
             .root_revision = read_revision,
             .revision = read_revision,
             .compact_revision = compact_revision,
-            .records = records};
+            .records = records,
+            .writer = &keys};
   }
 
   // A record that the state needs cannot be read: what this member would answer is no longer what
@@ -45,7 +45,7 @@ struct WorkingState {
   BackendBatch batch;  // what the next Write writes
   int64_t revision = 1;
   int64_t compact_revision = -1;
-  std::atomic<int64_t>& size_bytes;
+  int64_t size_bytes = 0;
   std::map<std::string, std::string, std::less<>> server;  // PutMeta
   AlarmSet alarms;
   auth::AuthTable auth;

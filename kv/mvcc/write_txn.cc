@@ -24,20 +24,34 @@ EncodedKeyValue WriteTxn::Load(const KeyEntry& entry) {
   auto pair = state_.records.Get(entry.revision());
   if (pair.ok()) return *std::move(pair);
   state_.Fail(pair.status());
-  return std::make_shared<const std::string>();
+  return base::SharedBytes("");
 }
 
-void WriteTxn::Store(Event event, const KeyEntry* current, const NewVersion& version) {
-  const bool tombstone = event.type == EventType::kDelete;
-  std::string record_key = RecordKey(event.revision, tombstone);
-  state_.size_bytes += static_cast<int64_t>(record_key.size() + event.kv->size());
-  if (current != nullptr) {
-    state_.records.Outdate(current->revision(), current->newest().record_bytes);
-  }
-  state_.keys.Add(event.key, current, version);
-  state_.records.Add(event.revision, event.kv);
-  state_.batch.PutShared(std::move(record_key), event.kv);
-  events_.push_back(std::move(event));
+void WriteTxn::Store(const KeyValueView& pair, const KeyEntry* current) {
+  const Revision revision = NextRevision();
+  ++changes_;
+  const bool tombstone = pair.version == 0;
+  EncodedKeyValue record = ShareKeyValue(pair);
+  state_.size_bytes += static_cast<int64_t>(RecordKeyBytes(tombstone) + record->size());
+  state_.batch.PutShared(InlineRecordKey(revision, tombstone).view(), record);
+  state_.records.Add({.revision = revision,
+                      .pair = record,
+                      .outdated = current == nullptr ? Revision() : current->revision(),
+                      .outdated_bytes = current == nullptr ? 0 : current->newest().record_bytes});
+
+  Event& event = events_.emplace_back();
+  event.type = tombstone ? EventType::kDelete : EventType::kPut;
+  event.revision = revision;
+  event.key = base::BytesOrView::View(KeyIn(record, pair));
+  event.create_revision = pair.create_revision;
+  event.previous = PreviousOf(current, revision.main, state_.compact_revision);
+  event.kv = std::move(record);
+  state_.keys.Add(pair.key, current,
+                  {.revision = revision,
+                   .create_revision = pair.create_revision,
+                   .version = pair.version,
+                   .lease = pair.lease,
+                   .record_bytes = event.kv->size()});
 }
 
 PutResult WriteTxn::Put(const PutRequest& request) {
@@ -63,34 +77,14 @@ PutResult WriteTxn::Put(const PutRequest& request) {
     if (pair.lease) state_.leases.Attach(pair.lease, request.key);
   }
 
-  Event event{.type = EventType::kPut,
-              .revision = revision,
-              .key = request.key,
-              .kv = std::make_shared<const std::string>(EncodeKeyValue(pair)),
-              .create_revision = pair.create_revision,
-              .previous = PreviousOf(current, revision.main, state_.compact_revision)};
-  const NewVersion version{.revision = revision,
-                           .create_revision = pair.create_revision,
-                           .version = pair.version,
-                           .lease = pair.lease,
-                           .record_bytes = event.kv->size()};
-  Store(std::move(event), current, version);
+  Store(pair, current);
   return {.revision = revision.main, .prev_kv = request.prev_kv ? std::move(previous) : nullptr};
 }
 
 void WriteTxn::Delete(std::string_view key) {
-  const Revision revision = NextRevision();
   const KeyEntry* current = state_.keys.Find(key);
   if (current->lease()) state_.leases.Detach(current->lease(), key);
-  const KeyValueView tombstone{.key = key, .mod_revision = revision.main};
-  Event event{.type = EventType::kDelete,
-              .revision = revision,
-              .key = std::string(key),
-              .kv = std::make_shared<const std::string>(EncodeKeyValue(tombstone)),
-              .create_revision = 0,
-              .previous = PreviousOf(current, revision.main, state_.compact_revision)};
-  const NewVersion version{.revision = revision, .record_bytes = event.kv->size()};
-  Store(std::move(event), current, version);
+  Store({.key = key, .mod_revision = NextRevision().main}, current);
 }
 
 DeleteRangeResult WriteTxn::DeleteRange(const DeleteRangeRequest& request) {
@@ -118,11 +112,6 @@ DeleteRangeResult WriteTxn::DeleteRange(const DeleteRangeRequest& request) {
 
 absl::StatusOr<RangeResult> WriteTxn::Range(const RangeRequest& request) const {
   return EvaluateRange(state_.Source(revision()), request);
-}
-
-std::vector<Event> WriteTxn::Finish() {
-  state_.revision = revision();
-  return std::move(events_);
 }
 
 }  // namespace pintle::kv

@@ -18,10 +18,12 @@ namespace pintle::kv {
 
 class WriteTxn {
  public:
-  explicit WriteTxn(WorkingState& state) : state_(state), begin_revision_(state.revision) {}
+  // Appends its events to `events`.
+  WriteTxn(WorkingState& state, std::vector<Event>& events)
+      : state_(state), begin_revision_(state.revision), events_(events) {}
 
   // Revision that readers inside see: the one at the start, one more once something has changed.
-  int64_t revision() const { return begin_revision_ + (events_.empty() ? 0 : 1); }
+  int64_t revision() const { return begin_revision_ + (changes_ == 0 ? 0 : 1); }
 
   // Depend on state and so may refuse a put: its lease exists; the key whose value or lease is to
   // be kept exists. etcd looks first at the lease in a put of its own, last in a transaction.
@@ -34,18 +36,18 @@ class WriteTxn {
   absl::StatusOr<RangeResult> Range(const RangeRequest& request) const;
   void Delete(std::string_view key);  // which is live
 
-  std::vector<Event> Finish();
+  void Finish() { state_.revision = revision(); }
 
  private:
-  Revision NextRevision() const {
-    return {begin_revision_ + 1, static_cast<int64_t>(events_.size())};
-  }
+  Revision NextRevision() const { return {begin_revision_ + 1, changes_}; }
   EncodedKeyValue Load(const KeyEntry& entry);
-  void Store(Event event, const KeyEntry* current, const NewVersion& version);
+  // A tombstone has version 0.
+  void Store(const KeyValueView& pair, const KeyEntry* current);
 
   WorkingState& state_;
   const int64_t begin_revision_;
-  std::vector<Event> events_;
+  std::vector<Event>& events_;
+  int64_t changes_ = 0;
 };
 
 }  // namespace pintle::kv

@@ -13,9 +13,9 @@ absl::Status MemoryBackend::Apply(const BackendBatch& batch) {
     if (map.use_count() > 1) map = std::make_shared<Map>(*map);
     for (const BackendBatch::Op& op : batch.ops) {
       if (op.value == nullptr) {
-        map->erase(op.key);
+        map->erase(std::string(op.key));
       } else {
-        (*map)[op.key] = op.value;
+        (*map)[std::string(op.key)] = op.value;
       }
     }
     if (batch.dead == nullptr) return;
@@ -31,12 +31,12 @@ Sequence MemoryBackend::durable_sequence() const {
 }
 
 absl::StatusOr<std::string> MemoryBackend::Get(std::string_view key) const {
-  const auto value = map_.With([&](const auto& map) -> std::shared_ptr<const std::string> {
+  const auto value = map_.With([&](const auto& map) -> base::SharedBytes {
     auto it = map->find(key);
     return it == map->end() ? nullptr : it->second;
   });
   if (value == nullptr) return KeyNotFound(key);
-  return *value;
+  return std::string(*value);
 }
 
 absl::Status MemoryBackend::Scan(
@@ -45,7 +45,7 @@ absl::Status MemoryBackend::Scan(
   // `visit` is foreign code: it runs on pieces copied out of the lock.
   constexpr size_t kPiece = 256;
   std::string from(first);
-  std::vector<std::pair<std::string, std::shared_ptr<const std::string>>> piece;
+  std::vector<std::pair<std::string, base::SharedBytes>> piece;
   do {
     piece.clear();
     map_.With([&](const auto& map) {

@@ -30,7 +30,7 @@ class MemoryBackend : public Backend {
   std::unique_ptr<MemoryBackend> Clone() const;
 
  private:
-  using Map = std::map<std::string, std::shared_ptr<const std::string>, std::less<>>;
+  using Map = std::map<std::string, base::SharedBytes, std::less<>>;
   Guarded<std::shared_ptr<Map>> map_{std::make_shared<Map>()};
   Guarded<Sequence> sequence_;
 };

@@ -25,13 +25,17 @@ uint64_t OrderedId(LeaseId id) { return static_cast<uint64_t>(id.value()) ^ (uin
 
 }  // namespace
 
-std::string RecordKey(Revision revision, bool tombstone) {
+InlineRecordKey::InlineRecordKey(Revision revision, bool tombstone)
+    : size_(RecordKeyBytes(tombstone)) {
   const uint64_t numbers[] = {__builtin_bswap64(static_cast<uint64_t>(revision.main)),
                               __builtin_bswap64(static_cast<uint64_t>(revision.sub))};
-  char key[sizeof(numbers) + 2] = {kRecordPrefix};
-  std::memcpy(key + 1, numbers, sizeof(numbers));
-  key[sizeof(key) - 1] = kTombstoneMark;
-  return {key, sizeof(key) - (tombstone ? 0 : 1)};
+  bytes_.front() = kRecordPrefix;
+  std::memcpy(bytes_.data() + 1, numbers, sizeof(numbers));
+  bytes_.back() = kTombstoneMark;
+}
+
+std::string RecordKey(Revision revision, bool tombstone) {
+  return std::string(InlineRecordKey(revision, tombstone).view());
 }
 
 std::string FirstRecordKey(int64_t main) { return RecordKey({main, 0}, false); }
@@ -39,12 +43,11 @@ std::string FirstRecordKey(int64_t main) { return RecordKey({main, 0}, false); }
 std::optional<RecordId> ParseRecordKey(std::string_view key) {
   if (key.size() < 17 || key.size() > 18 || key[0] != kRecordPrefix) return std::nullopt;
   if (key.size() == 18 && key[17] != kTombstoneMark) return std::nullopt;
-  base::ByteReader reader(key.substr(1));
-  uint64_t main = 0;
-  uint64_t sub = 0;
-  reader.TakeBigEndian64(main);
-  reader.TakeBigEndian64(sub);
-  return RecordId{{static_cast<int64_t>(main), static_cast<int64_t>(sub)}, key.size() == 18};
+  uint64_t numbers[2];
+  std::memcpy(numbers, key.data() + 1, sizeof(numbers));
+  return RecordId{{static_cast<int64_t>(__builtin_bswap64(numbers[0])),
+                   static_cast<int64_t>(__builtin_bswap64(numbers[1]))},
+                  key.size() == 18};
 }
 
 std::vector<DeadRecord> SortedDeadRecords(const std::deque<DeadRecord>& dead) {

@@ -2,6 +2,7 @@
 // specification; a golden test holds both to it.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -23,6 +24,16 @@ inline constexpr uint64_t kRecordFormatVersion1 = 1;
 // Records: 'k' + big-endian main + big-endian sub, and 't' behind it for a tombstone.
 std::string RecordKey(Revision revision, bool tombstone);
 constexpr size_t RecordKeyBytes(bool tombstone) { return tombstone ? 18 : 17; }
+// The same without an allocation.
+class InlineRecordKey {
+ public:
+  InlineRecordKey(Revision revision, bool tombstone);
+  std::string_view view() const { return {bytes_.data(), size_}; }
+
+ private:
+  std::array<char, RecordKeyBytes(true)> bytes_{};
+  size_t size_;
+};
 // The first key that a record of `main` or a later one can have.
 std::string FirstRecordKey(int64_t main);
 struct RecordId {

@@ -39,20 +39,19 @@ absl::StatusOr<EncodedKeyValue> StoredRecords::Get(Revision revision) const {
     return absl::DataLossError(
         absl::StrCat("stored record ", Printable(key), " does not match its revision"));
   }
-  auto encoded = std::make_shared<const std::string>(*std::move(bytes));
+  auto encoded = base::SharedBytes(*bytes);
   cache_.Offer(revision, encoded);
   return encoded;
 }
 
-void PendingRecords::Add(Revision revision, EncodedKeyValue pair) {
-  cache_.Put(revision, pair);
-  pending_.emplace_back(revision, std::move(pair));
+void PendingRecords::Written() {
+  cache_.Put(pending_);
+  pending_.clear();
 }
 
 EncodedKeyValue PendingRecords::InMemory(Revision revision) const {
-  auto it = std::lower_bound(pending_.begin(), pending_.end(), revision,
-                             [](const auto& item, Revision r) { return item.first < r; });
-  if (it != pending_.end() && it->first == revision) return it->second;
+  const auto it = std::ranges::lower_bound(pending_, revision, {}, &ValueCache::Written::revision);
+  if (it != pending_.end() && it->revision == revision) return it->pair;
   return stored_.InMemory(revision);
 }
 

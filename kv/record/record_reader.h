@@ -51,11 +51,9 @@ class PendingRecords : public RecordReader {
   PendingRecords(const StoredRecords& stored, ValueCache& cache) : stored_(stored), cache_(cache) {}
 
   // Revisions only grow within a batch.
-  void Add(Revision revision, EncodedKeyValue pair);
-  // What is added next takes its place.
-  void Outdate(Revision revision, size_t bytes) { cache_.Outdate(revision, bytes); }
-  // The batch is in the backend.
-  void Clear() { pending_.clear(); }
+  void Add(ValueCache::Written record) { pending_.push_back(std::move(record)); }
+  // The batch is in the backend: its records go to the cache.
+  void Written();
   size_t size() const { return pending_.size(); }
 
   // Reading it needs no disk.
@@ -67,7 +65,7 @@ class PendingRecords : public RecordReader {
  private:
   const StoredRecords& stored_;
   ValueCache& cache_;
-  std::vector<std::pair<Revision, EncodedKeyValue>> pending_;
+  std::vector<ValueCache::Written> pending_;
 };
 
 }  // namespace pintle::kv

@@ -1,12 +1,15 @@
 #include "kv/record/value_cache.h"
 
+#include <algorithm>
+#include <atomic>
 #include <utility>
 
 namespace pintle::kv {
 namespace {
 
-// Slot, hash entry, string and control block of one pair, with malloc's share.
+// Slot, hash entry and reference count of one pair, with malloc's share.
 constexpr size_t kOverheadBytes = 160;
+constexpr size_t kMaxChangesAtOnce = 64;  // readers wait for them
 
 constexpr size_t kOffersPerAdmission = 8;
 constexpr size_t kMaxOfferedBytes = size_t{32} << 10;  // larger values are always admitted
@@ -21,8 +24,14 @@ uint64_t KeyOf(Revision revision) {
 
 ValueCache::ValueCache(size_t budget_bytes) : shard_budget_(budget_bytes / kShards) {}
 
-Guarded<ValueCache::Shard>& ValueCache::ShardOf(Revision revision) {
-  return shards_[static_cast<size_t>(revision.main + revision.sub) % kShards];
+size_t ValueCache::ShardOf(Revision revision) {
+  return static_cast<size_t>(revision.main + revision.sub) % kShards;
+}
+
+const ValueCache::Slot* ValueCache::Shard::Find(Revision revision) const {
+  const auto it = slot_of.find(KeyOf(revision));
+  return it != slot_of.end() && slots[it->second].revision == revision ? &slots[it->second]
+                                                                       : nullptr;
 }
 
 void ValueCache::Shard::Evict(size_t slot) {
@@ -42,8 +51,7 @@ EncodedKeyValue ValueCache::Shard::TakeOffered(Revision revision) {
 
 void ValueCache::Shard::Erase(Revision revision) {
   TakeOffered(revision);
-  const auto it = slot_of.find(KeyOf(revision));
-  if (it != slot_of.end() && slots[it->second].revision == revision) Evict(it->second);
+  if (const Slot* slot = Find(revision)) Evict(static_cast<size_t>(slot - slots.data()));
 }
 
 void ValueCache::Shard::MakeRoom(size_t budget) {
@@ -59,8 +67,12 @@ void ValueCache::Shard::MakeRoom(size_t budget) {
 void ValueCache::Shard::Insert(Revision revision, EncodedKeyValue pair, size_t budget) {
   const size_t cost = pair->size() + kOverheadBytes;
   if (cost > budget) return;
-  if (auto it = slot_of.find(KeyOf(revision)); it != slot_of.end()) Evict(it->second);
   MakeRoom(budget - cost);
+  auto [place, is_new] = slot_of.try_emplace(KeyOf(revision));
+  if (!is_new) {
+    Evict(place->second);
+    place = slot_of.try_emplace(KeyOf(revision)).first;
+  }
   uint32_t slot = 0;
   if (free.empty()) {
     slot = static_cast<uint32_t>(slots.size());
@@ -70,19 +82,40 @@ void ValueCache::Shard::Insert(Revision revision, EncodedKeyValue pair, size_t b
     free.pop_back();
   }
   slots[slot] = {revision, std::move(pair), static_cast<uint32_t>(cost), false};
-  slot_of[KeyOf(revision)] = slot;
+  place->second = slot;
   bytes += cost;
 }
 
-void ValueCache::Put(Revision revision, EncodedKeyValue pair) {
-  ShardOf(revision).With([&](Shard& shard) {
-    shard.TakeOffered(revision);
-    shard.Insert(revision, std::move(pair), shard_budget_);
-  });
+void ValueCache::Shard::Outdate(Revision revision, size_t pair_bytes) {
+  outdated.push_back({revision, pair_bytes + kOverheadBytes});
+  outdated_bytes += outdated.back().cost;
+  while (outdated_bytes > kMostOutdatedBytes / kShards) {
+    outdated_bytes -= outdated.front().cost;
+    Erase(outdated.front().revision);
+    outdated.pop_front();
+  }
+  if (!outdated.empty()) slot_of.prefetch(KeyOf(outdated.front().revision));
+}
+
+void ValueCache::Put(std::span<Written> batch) {
+  for (size_t first = 0; first < batch.size(); first += kMaxChangesAtOnce) {
+    const std::span<Written> part =
+        batch.subspan(first, std::min(kMaxChangesAtOnce, batch.size() - first));
+    shards_.Write([&](Shards& shards) {
+      for (const Written& each : part)
+        shards[ShardOf(each.revision)].slot_of.prefetch(KeyOf(each.revision));
+      for (Written& each : part) {
+        if (each.outdated.main != 0)
+          shards[ShardOf(each.outdated)].Outdate(each.outdated, each.outdated_bytes);
+        shards[ShardOf(each.revision)].Insert(each.revision, std::move(each.pair), shard_budget_);
+      }
+    });
+  }
 }
 
 void ValueCache::Offer(Revision revision, EncodedKeyValue pair) {
-  ShardOf(revision).With([&](Shard& shard) {
+  shards_.Write([&](Shards& shards) {
+    Shard& shard = shards[ShardOf(revision)];
     shard.TakeOffered(revision);
     const bool has_room = shard.bytes + pair->size() + kOverheadBytes <= shard_budget_;
     if (has_room || pair->size() > kMaxOfferedBytes || ++shard.offers % kOffersPerAdmission == 0)
@@ -92,40 +125,40 @@ void ValueCache::Offer(Revision revision, EncodedKeyValue pair) {
 }
 
 EncodedKeyValue ValueCache::Get(Revision revision) {
-  return ShardOf(revision).With([&](Shard& shard) -> EncodedKeyValue {
-    const auto it = shard.slot_of.find(KeyOf(revision));
-    if (it != shard.slot_of.end() && shard.slots[it->second].revision == revision) {
-      shard.slots[it->second].used = true;
-      return shard.slots[it->second].pair;
+  bool offered = false;
+  EncodedKeyValue pair = shards_.Read([&](const Shards& shards) -> EncodedKeyValue {
+    const Shard& shard = shards[ShardOf(revision)];
+    if (const Slot* slot = shard.Find(revision)) {
+      std::atomic_ref(slot->used).store(true, std::memory_order_relaxed);
+      return slot->pair;
     }
-    EncodedKeyValue pair = shard.TakeOffered(revision);
-    if (pair != nullptr) shard.Insert(revision, pair, shard_budget_);
-    return pair;
+    const auto slot = std::ranges::find(shard.offered, revision, &Slot::revision);
+    offered = slot != shard.offered.end();
+    return offered ? slot->pair : nullptr;
   });
+  if (!offered) return pair;
+  shards_.Write([&](Shards& shards) {
+    Shard& shard = shards[ShardOf(revision)];
+    if (shard.TakeOffered(revision) != nullptr) shard.Insert(revision, pair, shard_budget_);
+  });
+  return pair;
 }
 
-void ValueCache::Outdate(Revision revision, size_t pair_bytes) {
-  ShardOf(revision).With([&](Shard& shard) {
-    shard.outdated.push_back({revision, pair_bytes + kOverheadBytes});
-    shard.outdated_bytes += shard.outdated.back().cost;
-    while (shard.outdated_bytes > kMostOutdatedBytes / kShards) {
-      shard.outdated_bytes -= shard.outdated.front().cost;
-      shard.Erase(shard.outdated.front().revision);
-      shard.outdated.pop_front();
-    }
-  });
-}
-
-void ValueCache::Erase(Revision revision) {
-  ShardOf(revision).With([&](Shard& shard) { shard.Erase(revision); });
+void ValueCache::Erase(std::span<const DeadRecord> records) {
+  for (size_t first = 0; first < records.size(); first += kMaxChangesAtOnce) {
+    shards_.Write([&](Shards& shards) {
+      for (size_t i = first; i < std::min(first + kMaxChangesAtOnce, records.size()); ++i)
+        shards[ShardOf(records[i].revision())].Erase(records[i].revision());
+    });
+  }
 }
 
 size_t ValueCache::bytes() const {
-  size_t sum = 0;
-  for (const auto& shard : shards_) {
-    sum += shard.With([](const Shard& s) { return s.bytes; });
-  }
-  return sum;
+  return shards_.Read([](const Shards& shards) {
+    size_t sum = 0;
+    for (const Shard& shard : shards) sum += shard.bytes;
+    return sum;
+  });
 }
 
 }  // namespace pintle::kv

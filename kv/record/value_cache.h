@@ -1,6 +1,7 @@
 // ValueCache: recently used encoded pairs, by revision, within a budget of bytes.
 //
-// Any thread. Sixteen shards, each a CLOCK (second chance) ring: a hit costs one hash lookup and
+// Any thread; hits on different threads share no lock. Sixteen shards, so that a table grows in
+// small steps, each a CLOCK (second chance) ring: a hit costs one hash lookup and
 // sets a bit. What is put in is never changed, so a pair handed out stays valid when its slot is
 // evicted. Pairs whose key has a newer one are hardly read again, but by watchers who want to know
 // what was there before: of those only the last few stay.
@@ -12,11 +13,13 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
+#include <span>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "kv/guarded.h"
+#include "base/read_mostly.h"
+#include "base/ring.h"
+#include "kv/backend.h"
 #include "kv/types.h"
 
 namespace pintle::kv {
@@ -27,11 +30,17 @@ class ValueCache {
 
   static constexpr size_t kMostOutdatedBytes = size_t{8} << 20;
 
-  void Put(Revision revision, EncodedKeyValue pair);
+  struct Written {
+    Revision revision;
+    EncodedKeyValue pair;
+    Revision outdated;  // the previous record of its key; {0, 0}: there is none
+    size_t outdated_bytes = 0;
+  };
+  // Takes the pairs.
+  void Put(std::span<Written> batch);
   void Offer(Revision revision, EncodedKeyValue pair);  // after a miss
-  void Outdate(Revision revision, size_t pair_bytes);   // its key has a newer one
   EncodedKeyValue Get(Revision revision);               // null: not here
-  void Erase(Revision revision);
+  void Erase(std::span<const DeadRecord> records);
   size_t bytes() const;
 
  private:
@@ -39,7 +48,7 @@ class ValueCache {
     Revision revision;
     EncodedKeyValue pair;  // null: free
     uint32_t cost = 0;
-    bool used = false;  // since the hand last passed
+    mutable bool used = false;  // since the hand last passed; readers set it atomically
   };
   struct Outdated {
     Revision revision;
@@ -47,6 +56,8 @@ class ValueCache {
   };
   struct Shard {
     void Insert(Revision revision, EncodedKeyValue pair, size_t budget);
+    const Slot* Find(Revision revision) const;
+    void Outdate(Revision revision, size_t pair_bytes);
     EncodedKeyValue TakeOffered(Revision revision);
     void Evict(size_t slot);
     void MakeRoom(size_t budget);
@@ -57,17 +68,18 @@ class ValueCache {
     std::vector<uint32_t> free;
     size_t hand = 0;
     size_t bytes = 0;
-    std::deque<Outdated> outdated;  // as they became it; some may have gone by themselves
+    base::Ring<Outdated> outdated;  // as they became it; some may have gone by themselves
     size_t outdated_bytes = 0;
     std::array<Slot, 3> offered;  // the last that were not admitted; small, and outside the budget
     size_t offers = 0;
   };
   static constexpr size_t kShards = 16;
 
-  Guarded<Shard>& ShardOf(Revision revision);
+  using Shards = std::array<Shard, kShards>;
+  static size_t ShardOf(Revision revision);
 
   const size_t shard_budget_;
-  std::array<Guarded<Shard>, kShards> shards_;
+  base::ReadMostly<Shards> shards_;
 };
 
 }  // namespace pintle::kv

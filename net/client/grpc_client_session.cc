@@ -244,13 +244,15 @@ void GrpcClientSession::EndClosedCalls() {
 }
 
 void GrpcClientSession::TellEnded() {
-  for (const Http2Connection::Ended& each : connection_.TakeEnded()) {
+  Http2Connection::EndedStreams ended = connection_.TakeEnded();
+  for (const Http2Connection::Ended& each : ended) {
     GrpcClientCall& call = *static_cast<CallStream&>(*each.stream).call;
     call.session_ = nullptr;
     call.stream_ = nullptr;
     call.End(call.Outcome(each.error));
     call.callbacks = {};  // what they hold may hold the call
   }
+  connection_.Recycle(std::move(ended));
 }
 
 void GrpcClientSession::Receive(std::string_view bytes) {

@@ -42,8 +42,9 @@ class GrpcCall : public Room {
   virtual bool SendFramed(std::string messages, size_t count);
   // Ends the call with this status; code and message go to the client as they are. Once.
   virtual void Finish(const absl::Status& status) = 0;
-  // Unary answer: Send + Finish(OK), leaving in one piece.
-  virtual void Reply(std::string message) = 0;
+  // Unary answer: Send + Finish(OK), leaving in one piece. A small message may be copied
+  // instead of taken, so that the caller can reuse its capacity.
+  virtual void Reply(std::string&& message) = 0;
 
   virtual size_t unsent_bytes() const = 0;
   bool WantsMore(size_t most_unsent_bytes) override { return unsent_bytes() < most_unsent_bytes; }
@@ -61,8 +62,8 @@ class GrpcCall : public Room {
   virtual Executor& executor() = 0;
 };
 
-// A unary method: gets the one request message.
-using UnaryMethod = std::function<void(std::string request, std::shared_ptr<GrpcCall> call)>;
+// A unary method: gets the one request message, which is valid until it returns.
+using UnaryMethod = std::function<void(std::string_view request, std::shared_ptr<GrpcCall> call)>;
 
 // A streaming method: `open` makes the handler of one call; messages come in order,
 // flow-controlled.

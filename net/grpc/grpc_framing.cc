@@ -9,14 +9,6 @@
 
 namespace pintle::net {
 
-std::string GrpcPrefix(size_t message_bytes) {
-  std::string prefix(kGrpcPrefixBytes, '\0');
-  for (size_t i = 0; i < 4; ++i) {
-    prefix[4 - i] = static_cast<char>((message_bytes >> (8 * i)) & 0xff);
-  }
-  return prefix;
-}
-
 bool GrpcCall::SendFramed(std::string messages, size_t /*count*/) {
   const std::string whole = std::move(messages);
   GrpcDeframer deframer(whole.size());
@@ -63,6 +55,16 @@ GrpcDeframer::Result GrpcDeframer::Next(std::string_view& bytes, std::string& me
   message_.clear();
   prefix_bytes_ = 0;
   return prefix_[0] == 0 ? Result::kMessage : Inflated(message);
+}
+
+std::optional<std::string_view> GrpcDeframer::Whole(std::string_view bytes) const {
+  if (mid_message() || bytes.size() < kGrpcPrefixBytes) return std::nullopt;
+  const size_t size = bytes.size() - kGrpcPrefixBytes;
+  if (size > max_message_bytes_ ||
+      std::memcmp(bytes.data(), GrpcPrefixBytes(size).data(), kGrpcPrefixBytes) != 0) {
+    return std::nullopt;
+  }
+  return bytes.substr(kGrpcPrefixBytes);
 }
 
 GrpcDeframer::Result GrpcDeframer::Inflated(std::string& message) {

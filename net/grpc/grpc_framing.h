@@ -5,6 +5,7 @@
 // know.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -20,7 +21,13 @@ namespace pintle::net {
 inline constexpr size_t kGrpcPrefixBytes = 5;
 
 // One byte "not compressed", four bytes of length.
-std::string GrpcPrefix(size_t message_bytes);
+inline std::array<char, kGrpcPrefixBytes> GrpcPrefixBytes(size_t message_bytes) {
+  return {0, static_cast<char>(message_bytes >> 24), static_cast<char>(message_bytes >> 16),
+          static_cast<char>(message_bytes >> 8), static_cast<char>(message_bytes)};
+}
+inline std::string GrpcPrefix(size_t message_bytes) {
+  return {GrpcPrefixBytes(message_bytes).data(), kGrpcPrefixBytes};
+}
 
 // Cuts a stream of bytes into messages.
 class GrpcDeframer {
@@ -35,6 +42,8 @@ class GrpcDeframer {
   // the stream is over.
   Result Next(std::string_view& bytes, std::string& message);
 
+  // The message, if `bytes` is exactly one that is valid and not compressed. Changes nothing.
+  std::optional<std::string_view> Whole(std::string_view bytes) const;
   const absl::Status& error() const { return error_; }
   bool mid_message() const { return prefix_bytes_ > 0; }
   size_t buffered_bytes() const { return message_.size(); }

@@ -10,6 +10,8 @@ namespace {
 
 constexpr Http2Field kHead[] = {{":status", "200"}, {"content-type", "application/grpc"}};
 
+constexpr Http2Field kOkTrailers[] = {{"grpc-status", "0"}};
+
 Http2Trailers StatusTrailers(const absl::Status& status) {
   Http2Trailers trailers;
   trailers.emplace_back("grpc-status", std::to_string(static_cast<int>(status.code())));
@@ -51,11 +53,12 @@ GrpcServerCall::GrpcServerCall(Http2Stream& stream, SessionHost& host, const Grp
       deframer_(max_message_bytes) {}
 
 void GrpcServerCall::Begin(bool over_limit) {
-  absl::Status status = ReadHead();
+  unary_ = static_cast<const GrpcEntry<UnaryMethod>*>(request_->route);
+  absl::Status status = unary_ != nullptr ? ReadTimeout() : ReadHead();
   if (status.ok() && over_limit) {
     status = absl::ResourceExhaustedError("too many concurrent calls on this connection");
   }
-  if (status.ok()) status = FindMethod(request_->path);
+  if (status.ok() && unary_ == nullptr) status = FindMethod(request_->path);
   if (!status.ok()) return Finish(status);
   if (unary_ == nullptr) StartDeadline();
 }
@@ -68,7 +71,11 @@ absl::Status GrpcServerCall::ReadHead() {
   const absl::StatusOr<GrpcEncoding> encoding = GrpcEncodingOf(metadata().Get("grpc-encoding"));
   if (!encoding.ok()) return encoding.status();
   deframer_.set_encoding(*encoding);
-  const std::string_view timeout = metadata().Get("grpc-timeout");
+  return ReadTimeout();
+}
+
+absl::Status GrpcServerCall::ReadTimeout() {
+  const std::string_view timeout = stream_->varied_value();
   if (timeout.empty()) return absl::OkStatus();
   const std::optional<absl::Duration> parsed = ParseGrpcTimeout(timeout);
   if (!parsed.has_value()) {
@@ -83,6 +90,7 @@ absl::Status GrpcServerCall::FindMethod(const std::string& path) {
   if (const auto unary = methods_.router->unary().find(path);
       unary != methods_.router->unary().end()) {
     unary_ = &unary->second;
+    if (!metadata().Has("grpc-encoding")) request_->route = unary_;  // ReadHead has nothing to do
     return absl::OkStatus();
   }
   const auto stream = methods_.router->stream().find(path);
@@ -147,14 +155,20 @@ void GrpcServerCall::Finish(const absl::Status& status) {
   stream_->SendHead(fields, /*last=*/true);
 }
 
-void GrpcServerCall::Reply(std::string message) {
+void GrpcServerCall::Reply(std::string&& message) {
   assert(executor_.OnThread());
   if (ended_ || stream_ == nullptr) return;
   ended_ = true;
-  stream_->BeginAnswer();
-  Queue(std::move(message));
+  const auto prefix = GrpcPrefixBytes(message.size());
+  if (stream_->SendWhole(kHead, {prefix.data(), prefix.size()}, message, kOkTrailers)) {
+    stats_.Sent();
+  } else {
+    stream_->BeginAnswer();
+    // A reused buffer may be much larger than the budget would count.
+    Queue(message.size() < kHttp2FrameBytes ? std::string(message) : std::move(message));
+    stream_->End({{"grpc-status", "0"}});
+  }
   stats_.End(absl::StatusCode::kOk);
-  stream_->End({{"grpc-status", "0"}});
 }
 
 void GrpcServerCall::ResumeRequests() {
@@ -172,6 +186,12 @@ void GrpcServerCall::DeliverBuffered() {
 }
 
 void GrpcServerCall::OnStreamData(std::string_view bytes) {
+  if (unary_ != nullptr && !unary_begun_ && !ended_ && !request_->content_length.has_value()) {
+    if (const auto message = deframer_.Whole(bytes); message.has_value() && HasRoom(0)) {
+      unary_begun_ = true;
+      return CallUnary(*message);
+    }
+  }
   if (undelivered_.empty()) Deliver(bytes);
   if (!ended_ && !unary_begun_) undelivered_.append(bytes);
 }
@@ -206,15 +226,16 @@ void GrpcServerCall::OnMessage(std::string message) {
 }
 
 void GrpcServerCall::CallUnaryWithRoom() {
-  if (HasRoom(0)) return CallUnary();
-  OnRoom(0, [this] { CallUnary(); });
+  const auto call = [this] { CallUnary(std::exchange(unary_request_, {})); };
+  if (HasRoom(0)) return call();
+  OnRoom(0, call);
   StartDeadline();
 }
 
-void GrpcServerCall::CallUnary() {
+void GrpcServerCall::CallUnary(std::string_view request) {
   stats_.Begin(*unary_->stats);
   stats_.Received();
-  Invoke([this] { (*unary_)(std::exchange(unary_request_, {}), SharedAs<GrpcServerCall>()); });
+  Invoke([&] { (*unary_)(request, SharedAs<GrpcServerCall>()); });
   StartDeadline();  // not needed by what was answered at once
 }
 
@@ -246,8 +267,8 @@ void GrpcServerCall::Release() {
   stats_.End(absl::StatusCode::kCancelled);
   RunAndDropCallbacks();
   handler_.reset();
-  std::string().swap(undelivered_);
-  std::string().swap(unary_request_);
+  if (!undelivered_.empty()) std::string().swap(undelivered_);
+  if (!unary_request_.empty()) std::string().swap(unary_request_);
 }
 
 }  // namespace pintle::net

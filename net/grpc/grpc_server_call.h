@@ -33,7 +33,7 @@ class GrpcServerCall final : public Http2Answer<GrpcCall> {
   bool Send(std::string message) override;
   bool SendFramed(std::string messages, size_t count) override;
   void Finish(const absl::Status& status) override;
-  void Reply(std::string message) override;
+  void Reply(std::string&& message) override;
   void PauseRequests() override { paused_ = true; }
   void ResumeRequests() override;
   bool HasRoom(size_t answer_bytes) const override {
@@ -57,11 +57,12 @@ class GrpcServerCall final : public Http2Answer<GrpcCall> {
   void Fail() override { Finish(absl::InternalError("internal error, see the server's log")); }
   absl::Status FindMethod(const std::string& path);
   absl::Status ReadHead();
+  absl::Status ReadTimeout();
   void Deliver(std::string_view& bytes);
   void DeliverBuffered();
   void OnMessage(std::string message);
   void CallUnaryWithRoom();
-  void CallUnary();
+  void CallUnary(std::string_view request);
   void OnDeadline();
   void StartDeadline();
   void Queue(std::string message);

@@ -1,6 +1,9 @@
 #include "net/http2/connection.h"
 
 #include <algorithm>
+#include <array>
+
+#include "base/check.h"
 
 namespace pintle::net {
 namespace {
@@ -12,6 +15,7 @@ constexpr size_t kMostSettings = 32;  // of one frame
 constexpr size_t kPriorityBytes = 5;
 constexpr size_t kSettingBytes = 6;
 constexpr size_t kMaxIdleQueueBytes = size_t{32} << 10;
+constexpr size_t kMaxIdleStreams = 128;  // that the lists of streams keep capacity for
 constexpr size_t kPingBytes = 8;
 constexpr std::string_view kShutdownPing = "shutdown";
 static_assert(kShutdownPing.size() == kPingBytes);
@@ -338,7 +342,7 @@ void Http2Connection::OnWindowUpdate(const Http2FrameHead& head, std::string_vie
     if (more == 0) return Fail(Http2Error::kProtocolError);
     send_window_ += more;
     if (send_window_ > kMostWindowBytes) return Fail(Http2Error::kFlowControlError);
-    ready_.insert(ready_.end(), stalled_.begin(), stalled_.end());
+    for (const uint32_t id : stalled_) ready_.push_back(id);
     stalled_.clear();
     return;
   }
@@ -438,6 +442,39 @@ void Http2Connection::End(Stream& stream, Http2Trailers trailers) {
   Schedule(stream);
 }
 
+bool Http2Connection::SendWhole(Stream& stream, std::span<const Http2Field> head,
+                                std::string_view prefix, std::string_view body,
+                                std::span<const Http2Field> trailers) {
+  const size_t size = prefix.size() + body.size();
+  if (stream.closed_ || stream.head_sent_ || over_ || !ready_.empty() || !stalled_.empty() ||
+      queued_.size() + size > kHttp2FrameBytes ||
+      static_cast<int64_t>(size) > std::min(send_window_, stream.send_window_)) {
+    return false;
+  }
+  std::array<char, 128> frames;  // NOLINT(*-member-init): written before it is read
+  const auto put = [](char* out, std::string_view bytes) {
+    for (const char byte : bytes) *out++ = byte;  // a few
+    return out;
+  };
+  const auto put_block = [&](std::span<const Http2Field> fields, uint8_t flags) {
+    const std::string_view block = writer_.WriteConstant(fields);
+    PINTLE_CHECK(2 * Head::kBytes + block.size() + prefix.size() <= frames.size(), "a long head");
+    const Head frame{block.size(), Http2FrameType::kHeaders, flags, stream.id_};
+    return put(frame.WriteTo(frames.data()), block);
+  };
+  const auto queue_to = [&](const char* end) {
+    queued_.append(frames.data(), static_cast<size_t>(end - frames.data()));
+  };
+  const Head data{size, Http2FrameType::kData, 0, stream.id_};
+  queue_to(put(data.WriteTo(put_block(head, Head::kEndHeaders)), prefix));
+  queued_.append(body);
+  queue_to(put_block(trailers, Head::kEndHeaders | Head::kEndStream));
+  send_window_ -= static_cast<int64_t>(size);
+  stream.head_sent_ = stream.ending_ = true;
+  last_heads_.push_back(stream.id_);
+  return true;
+}
+
 void Http2Connection::Reset(Stream& stream, Http2Error error) {
   if (stream.closed_) return;
   QueueNumber(Http2FrameType::kRstStream, stream.id_, static_cast<uint32_t>(error));
@@ -523,16 +560,20 @@ void Http2Connection::Produce(std::string& out, size_t limit_bytes) {
 }
 
 void Http2Connection::TakeQueued(std::string& out) {
+  writer_.ReleaseLargeBuffers();
+  if (queued_.empty() && last_heads_.empty()) return;
   out.append(queued_);
   queued_.clear();
   // An error can quote a request's headers; an idle connection must not keep that much.
   if (queued_.capacity() > kMaxIdleQueueBytes) std::string().swap(queued_);
-  writer_.ReleaseLargeBuffers();
   unsent_acks_ = 0;
-  if (last_heads_.empty()) return;
-  for (const uint32_t id : std::exchange(last_heads_, {})) {
-    if (Stream* stream = Find(id); stream != nullptr) OwnEnd(*stream);
+  // Indexes, not iterators: the user is told of a reset, and may respond on another stream.
+  const size_t count = last_heads_.size();
+  for (size_t i = 0; i < count; ++i) {
+    if (Stream* stream = Find(last_heads_[i]); stream != nullptr) OwnEnd(*stream);
   }
+  last_heads_.erase(last_heads_.begin(), last_heads_.begin() + static_cast<ptrdiff_t>(count));
+  if (last_heads_.capacity() > kMaxIdleStreams) last_heads_.shrink_to_fit();
 }
 
 void Http2Connection::Schedule(Stream& stream) {
@@ -596,6 +637,11 @@ void Http2Connection::Close(Stream& stream, Http2Error error) {
   given_back_ -= stream.granted_;  // or cancelled uploads would enlarge the window for good
   ended_.push_back({std::move(found->second), error});
   streams_.erase(found);
+}
+
+void Http2Connection::Recycle(EndedStreams ended) {
+  ended.clear();
+  if (ended_.empty() && ended.capacity() <= kMaxIdleStreams) ended_.swap(ended);
 }
 
 void Http2Connection::CloseAll() {

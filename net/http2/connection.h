@@ -20,7 +20,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <span>
 #include <string>
@@ -31,6 +30,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
 #include "absl/functional/function_ref.h"
+#include "base/ring.h"
 #include "net/http2/frames.h"
 #include "net/http2/header_blocks.h"
 #include "net/io/byte_queue.h"
@@ -113,6 +113,8 @@ class Http2Connection {
   // Appends what is to be sent, some `limit_bytes`.
   void Produce(std::string& out, size_t limit_bytes);
   size_t unsent_frame_bytes() const { return queued_.size(); }  // but for data
+  // Within User::OnHead: Http2HeaderReader::varied_value.
+  std::string_view varied_value() const { return reader_.varied_value(); }
   size_t cached_head_bytes() const { return reader_.cached_bytes(); }
   // Memory for the header block that is still arriving; 0 if there is none.
   size_t partial_head_bytes() const;
@@ -128,6 +130,10 @@ class Http2Connection {
   void Write(Stream& stream, std::string bytes);
   void Write(Stream& stream, ByteQueue& bytes);           // all of them
   void End(Stream& stream, Http2Trailers trailers = {});  // after what was written
+  // A whole response of `prefix` and `body`, framed at once. `head` and `trailers` are short static
+  // constants. False, and nothing is done: it is large, or would have to wait for its turn.
+  bool SendWhole(Stream& stream, std::span<const Http2Field> head, std::string_view prefix,
+                 std::string_view body, std::span<const Http2Field> trailers);
   void Reset(Stream& stream, Http2Error error);
   // Opens the stream's window again by what was received, once that is half of the window.
   void Consume(Stream& stream, size_t bytes);
@@ -157,8 +163,10 @@ class Http2Connection {
     Http2Error error;
   };
   bool has_ended() const { return !ended_.empty(); }
-  using EndedStreams = absl::InlinedVector<Ended, 2>;
+  using EndedStreams = std::vector<Ended>;
   EndedStreams TakeEnded() { return std::exchange(ended_, {}); }
+  // Destroys what TakeEnded has returned, and keeps the vector's capacity.
+  void Recycle(EndedStreams ended);
   // Ends all that is open, without a frame.
   void CloseAll();
   void ForEach(absl::FunctionRef<void(Stream&)> use);
@@ -223,8 +231,8 @@ class Http2Connection {
   std::vector<uint32_t> last_heads_;  // streams that end with a head in queued_
   int unsent_acks_ = 0;
   Http2HeaderWriter writer_;
-  std::deque<uint32_t> ready_;    // streams with something to say
-  std::deque<uint32_t> stalled_;  // those which wait for the connection's window
+  base::Ring<uint32_t> ready_;     // streams with something to say
+  std::vector<uint32_t> stalled_;  // those which wait for the connection's window
   int64_t send_window_ = 65535;
   int64_t peer_stream_window_ = 65535;
   size_t peer_max_streams_ = 10000;  // until it says so

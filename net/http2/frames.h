@@ -3,8 +3,11 @@
 // Source: RFC 9113 §4.1 (a frame's head), §6 (types and flags), §7 (error codes).
 #pragma once
 
+#include <endian.h>
+
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <string>
 #include <string_view>
 
@@ -58,6 +61,13 @@ enum class Http2Setting : uint16_t {
   kNoRfc7540Priorities = 9,
 };
 
+// Big-endian. `bytes`: at least four; the value's highest bit is left to the caller.
+inline uint32_t ParseHttp2Number(std::string_view bytes) {
+  uint32_t number = 0;
+  std::memcpy(&number, bytes.data(), sizeof number);
+  return be32toh(number);
+}
+
 struct Http2FrameHead {
   static constexpr size_t kBytes = 9;
   // Flags.
@@ -74,12 +84,29 @@ struct Http2FrameHead {
 
   bool Has(uint8_t flag) const { return (flags & flag) != 0; }
 
-  static Http2FrameHead Parse(std::string_view bytes);  // at least kBytes
-  void AppendTo(std::string& out) const;
+  // `bytes`: at least kBytes.
+  static Http2FrameHead Parse(std::string_view bytes) {
+    return {.length = ParseHttp2Number(bytes) >> 8,
+            .type = static_cast<Http2FrameType>(bytes[3]),
+            .flags = static_cast<uint8_t>(bytes[4]),
+            .stream = ParseHttp2Number({bytes.data() + 5, 4}) & 0x7fffffff};
+  }
+  // Returns the end of what it has written.
+  char* WriteTo(char* out) const {
+    const uint32_t front = htobe32(static_cast<uint32_t>(length << 8 | static_cast<uint8_t>(type)));
+    const uint32_t id = htobe32(stream);
+    std::memcpy(out, &front, sizeof front);
+    out[4] = static_cast<char>(flags);
+    std::memcpy(out + 5, &id, sizeof id);
+    return out + kBytes;
+  }
+  void AppendTo(std::string& out) const {
+    char bytes[kBytes];
+    WriteTo(bytes);
+    out.append(bytes, kBytes);
+  }
 };
 
-// Big-endian. `bytes`: at least four; the value's highest bit is left to the caller.
-uint32_t ParseHttp2Number(std::string_view bytes);
 void AppendHttp2Number(std::string& out, uint32_t value);
 
 }  // namespace pintle::net

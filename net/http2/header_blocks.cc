@@ -3,17 +3,19 @@
 #include <nghttp2/nghttp2.h>
 
 #include <algorithm>
+#include <bit>
 
 #include "absl/container/inlined_vector.h"
+#include "absl/strings/ascii.h"
 #include "base/check.h"
 #include "net/http2/frames.h"
 
 namespace pintle::net {
 namespace {
 
-constexpr size_t kTableBytes = 4096;  // RFC 7541 §4.2, RFC 9113 §6.5.2
-constexpr size_t kMostKnown = 4;      // blocks; a client has a head for each method that it uses
-constexpr size_t kMostKnownBytes = 1024;      // of one
+constexpr size_t kMostKnown = 4;  // blocks; a client has a head for each method that it uses
+constexpr size_t kMostKnownBytes = 1024;  // of one
+constexpr size_t kMaxCachedFields = 32;
 constexpr size_t kMaxCachedHeadBytes = 4096;  // of one, decoded
 
 // A number at the front (RFC 7541 §5.1), `mask` of whose first byte is its own.
@@ -41,8 +43,7 @@ void SkipText(std::string_view& block) {
   block.remove_prefix(std::min(bytes, block.size()));
 }
 
-// Whether a block adds to the table, or changes its size (RFC 7541 §6). It has been read, or
-// written, without an error.
+// Whether a block adds to the table, or changes its size (RFC 7541 §6). It is well-formed.
 bool ChangesTable(std::string_view block) {
   while (!block.empty()) {
     const auto first = static_cast<uint8_t>(block.front());
@@ -60,7 +61,7 @@ bool ChangesTable(std::string_view block) {
 
 // Takes the place of the oldest.
 template <typename Known>
-void Remember(std::vector<Known>& all, size_t& next, Known known) {
+void ReplaceOldest(std::vector<Known>& all, size_t& next, Known known) {
   if (all.size() < kMostKnown) return all.push_back(std::move(known));
   all[next] = std::move(known);
   next = (next + 1) % kMostKnown;
@@ -70,61 +71,148 @@ uint8_t* Bytes(std::string_view text) {
   return reinterpret_cast<uint8_t*>(const_cast<char*>(text.data()));
 }
 
-std::string_view Text(const uint8_t* bytes, size_t size) {
-  return {reinterpret_cast<const char*>(bytes), size};
-}
-
 }  // namespace
 
-Http2HeaderReader::Http2HeaderReader() {
-  PINTLE_CHECK(nghttp2_hd_inflate_new(&inflater_) == 0, "out of memory");
+void Http2HeaderReader::Known::Add(const Field& field) {
+  too_large_ = too_large_ || fields_.size() == kMaxCachedFields ||
+               text_.size() + field.name.size() + field.value.size() > kMaxCachedHeadBytes;
+  if (too_large_) return;
+  if (fields_.empty()) {
+    fields_.reserve(kMaxCachedFields / 4);
+    text_.reserve(256);
+  }
+  fields_.push_back({field.id, static_cast<uint16_t>(text_.size()),
+                     static_cast<uint16_t>(field.name.size()),
+                     static_cast<uint16_t>(field.value.size())});
+  text_.append(field.name).append(field.value);
 }
 
-Http2HeaderReader::~Http2HeaderReader() { nghttp2_hd_inflate_del(inflater_); }
+Http2HeaderReader::Field Http2HeaderReader::Known::At(size_t index) const {
+  const Place& place = fields_[index];
+  const char* const name = text_.data() + place.offset;
+  if (place.varies) return {{name, place.name_bytes}, varied_value()};
+  return {{name, place.name_bytes}, {name + place.name_bytes, place.value_bytes}, place.id};
+}
+
+// Only letters and digits, which need no validation by the head.
+bool Http2HeaderReader::Known::Vary(std::string_view value) {
+  if (value.empty() || value.size() > varied_.size()) return false;
+  if (!std::ranges::all_of(value, [](unsigned char c) { return absl::ascii_isalnum(c); }))
+    return false;
+  varied_bytes_ = value.copy(varied_.data(), value.size());
+  return true;
+}
+
+inline bool Http2HeaderReader::Known::Matches(size_t index, const Field& field) {
+  if (index >= fields_.size()) return false;
+  Place& place = fields_[index];
+  if (field.id != 0 && field.id == place.id) return true;
+  const Field own = At(index);
+  if (own.name != field.name) return false;
+  if (place.varies) return Vary(field.value);
+  if (own.value != field.value) return false;
+  place.id = field.id;
+  return true;
+}
+
+bool Http2HeaderReader::Known::Finish(std::shared_ptr<const Http2Head> head) {
+  if (too_large_ || head->memory_bytes() > kMaxCachedHeadBytes) return false;
+  head_ = std::move(head);
+  const std::string_view varying = head_->varying_field();
+  for (size_t i = 0; i < fields_.size() && !varying.empty(); ++i) {
+    if (At(i).name != varying) continue;
+    if (Vary(At(i).value)) {
+      fields_[i].varies = true;
+      fields_[i].id = 0;
+    }
+    break;
+  }
+  return true;
+}
+
+inline bool Http2HeaderReader::AllHave(unsigned candidates, size_t index, uint64_t id) const {
+  if (id == 0 || candidates == 0) return false;
+  for (; candidates != 0; candidates &= candidates - 1) {
+    if (!known_[static_cast<size_t>(std::countr_zero(candidates))].Has(index, id)) return false;
+  }
+  return true;
+}
 
 std::shared_ptr<const Http2Head> Http2HeaderReader::Read(std::string_view block, MakeHead make) {
-  for (const Known& known : known_) {
-    if (known.block == block) return known.head;
+  varied_value_ = {};
+  unsigned candidates = (1U << known_.size()) - 1;  // bit i: known_[i] has matched so far
+  const auto first = [this](unsigned set) {
+    return set == 0 ? nullptr : &known_[static_cast<size_t>(std::countr_zero(set))];
+  };
+  size_t count = 0;
+  Field field;
+  for (; !block.empty(); ++count) {
+    if (AllHave(candidates, count, decoder_.PeekId(block.front()))) {
+      decoder_.Skip(block);
+      continue;
+    }
+    const HpackDecoder::Result result = decoder_.Next(block, field);
+    if (result == HpackDecoder::Result::kIncomplete && block.empty()) break;
+    if (result != HpackDecoder::Result::kField) return nullptr;
+    unsigned matching = 0;
+    for (unsigned left = candidates; left != 0; left &= left - 1) {
+      if (first(left)->Matches(count, field)) matching |= left & -left;
+    }
+    if (matching == 0) return ReadNew(first(candidates), count, &field, block, make);
+    candidates = matching;
   }
-  std::shared_ptr<Http2Head> head = make();
-  if (!ReadPart(block, /*last=*/true, *head)) return nullptr;
-  if (ChangesTable(block)) {
-    known_.clear();
-    next_ = 0;
-  } else if (block.size() <= kMostKnownBytes && head->memory_bytes() <= kMaxCachedHeadBytes) {
-    Remember(known_, next_, {std::string(block), head});
+  for (unsigned left = candidates; left != 0; left &= left - 1) {
+    const Known& known = *first(left);
+    if (known.size() != count) continue;
+    decoder_.EndBlock();
+    varied_value_ = known.varied_value();
+    return known.head();
   }
+  return ReadNew(first(candidates), count, nullptr, {}, make);
+}
+
+std::shared_ptr<const Http2Head> Http2HeaderReader::ReadNew(const Known* like, size_t count,
+                                                            const Field* next,
+                                                            std::string_view rest, MakeHead make) {
+  const std::shared_ptr<Http2Head> head = make();
+  Known known;
+  const auto add = [&](const Field& field) {
+    head->Add(field.name, field.value);
+    known.Add(field);
+  };
+  for (size_t i = 0; i < count; ++i) add(like->At(i));
+  if (next != nullptr) add(*next);
+  Field field;
+  HpackDecoder::Result result{};
+  while ((result = decoder_.Next(rest, field)) == HpackDecoder::Result::kField) add(field);
+  if (result == HpackDecoder::Result::kError || !rest.empty()) return nullptr;
+  decoder_.EndBlock();
+  if (known.Finish(head)) Remember(std::move(known));
   return head;
 }
 
-size_t Http2HeaderReader::cached_bytes() const {
-  size_t bytes = 0;
-  for (const Known& known : known_) bytes += known.block.size() + known.head->memory_bytes();
-  return bytes;
+void Http2HeaderReader::Remember(Known known) {
+  ReplaceOldest(known_, next_, std::move(known));
+  cached_bytes_ = 0;
+  for (const Known& each : known_) cached_bytes_ += each.memory_bytes();
 }
 
 bool Http2HeaderReader::ReadPart(std::string_view part, bool last, Http2Head& head) {
-  if (!last) known_.clear();  // what a block in parts does to the table is not looked at
-  while (true) {
-    nghttp2_nv field;
-    int flags = 0;
-    const ssize_t used =
-        nghttp2_hd_inflate_hd2(inflater_, &field, &flags, Bytes(part), part.size(), last ? 1 : 0);
-    if (used < 0) return false;
-    part.remove_prefix(static_cast<size_t>(used));
-    if ((flags & NGHTTP2_HD_INFLATE_EMIT) != 0) {
-      head.Add(Text(field.name, field.namelen), Text(field.value, field.valuelen));
-    } else if ((flags & NGHTTP2_HD_INFLATE_FINAL) != 0) {
-      nghttp2_hd_inflate_end_headers(inflater_);
-      return true;
-    } else if (part.empty()) {
-      return !last;
-    }
-  }
+  varied_value_ = {};
+  std::string joined = std::exchange(partial_, {});
+  if (!joined.empty()) part = joined.append(part);
+  Field field;
+  HpackDecoder::Result result{};
+  while ((result = decoder_.Next(part, field)) == HpackDecoder::Result::kField)
+    head.Add(field.name, field.value);
+  if (result == HpackDecoder::Result::kError || (last && !part.empty())) return false;
+  partial_ = part;
+  if (last) decoder_.EndBlock();
+  return true;
 }
 
 Http2HeaderWriter::Http2HeaderWriter() {
-  PINTLE_CHECK(nghttp2_hd_deflate_new(&deflater_, kTableBytes) == 0, "out of memory");
+  PINTLE_CHECK(nghttp2_hd_deflate_new(&deflater_, HpackDecoder::kTableBytes) == 0, "out of memory");
 }
 
 Http2HeaderWriter::~Http2HeaderWriter() { nghttp2_hd_deflate_del(deflater_); }
@@ -154,7 +242,18 @@ std::string_view Http2HeaderWriter::Write(std::span<const Http2Field> fields) {
     known_.clear();
     next_ = 0;
   } else if (fields_.size() <= kMostKnownBytes) {
-    Remember(known_, next_, {fields_, std::string(block)});
+    ReplaceOldest(known_, next_, {fields_, std::string(block)});
+  }
+  return block;
+}
+
+std::string_view Http2HeaderWriter::WriteConstant(std::span<const Http2Field> fields) {
+  for (const Known& known : known_) {
+    if (known.constant == fields.data()) return known.block;
+  }
+  const std::string_view block = Write(fields);
+  for (Known& known : known_) {
+    if (known.fields == fields_) known.constant = fields.data();
   }
   return block;
 }

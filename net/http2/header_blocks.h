@@ -1,13 +1,14 @@
 // Header blocks of one HTTP/2 connection: fields to bytes and back. Private to net/.
 //
-// nghttp2 does the compression (HPACK). A gRPC connection says the same few blocks over and over,
-// though: those are remembered, each end's own way, and cost a comparison. A block may be
-// remembered for as long as the table that blocks refer to stays as it is, and if it does not
-// change the table itself.
+// A gRPC connection repeats a few heads, so both ends cache them. The reader compares a block's
+// fields with those of its recent heads while it decodes them, mostly by their table entries, and
+// returns the same object again. The writer, which compresses with nghttp2, reuses a block for as
+// long as the table stays as it is.
 //
 // Source: RFC 7541.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -18,9 +19,9 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "net/http2/hpack_decoder.h"
 
 struct nghttp2_hd_deflater;
-struct nghttp2_hd_inflater;
 
 namespace pintle::net {
 
@@ -33,32 +34,73 @@ class Http2Head {
   virtual void Add(std::string_view name, std::string_view value) = 0;
   // Approximate memory in use, which can be thousands of times the size of the block.
   virtual size_t memory_bytes() const = 0;
+  // The name of a field that differs from request to request, or empty. The head is then reused
+  // whatever that field's value, which its user takes from Http2HeaderReader::varied_value.
+  virtual std::string_view varying_field() const { return {}; }
 };
 
 class Http2HeaderReader {
  public:
   using MakeHead = absl::FunctionRef<std::shared_ptr<Http2Head>()>;
 
-  Http2HeaderReader();
-  ~Http2HeaderReader();
-  Http2HeaderReader(const Http2HeaderReader&) = delete;
-  Http2HeaderReader& operator=(const Http2HeaderReader&) = delete;
-
   // A block in one piece. Null: it cannot be read, and nothing that follows can.
   std::shared_ptr<const Http2Head> Read(std::string_view block, MakeHead make);
   // A block in several, in order. False: as above.
   bool ReadPart(std::string_view part, bool last, Http2Head& head);
-  size_t cached_bytes() const;
+  // The value of the varying field in the last block, until the next one. Empty: the head has it.
+  std::string_view varied_value() const { return varied_value_; }
+  size_t cached_bytes() const { return cached_bytes_; }
 
  private:
-  struct Known {
-    std::string block;
-    std::shared_ptr<const Http2Head> head;
+  using Field = HpackDecoder::Field;
+
+  // A head, and the fields that it was made of.
+  class Known {
+   public:
+    void Add(const Field& field);
+    bool Matches(size_t index, const Field& field);
+    bool Has(size_t index, uint64_t id) const {
+      return index < fields_.size() && fields_[index].id == id;
+    }
+    // False: it is too large to keep.
+    bool Finish(std::shared_ptr<const Http2Head> head);
+    Field At(size_t index) const;
+    size_t size() const { return fields_.size(); }
+    size_t memory_bytes() const { return text_.size() + head_->memory_bytes(); }
+    const std::shared_ptr<const Http2Head>& head() const { return head_; }
+    std::string_view varied_value() const { return {varied_.data(), varied_bytes_}; }
+
+   private:
+    struct Place {
+      uint64_t id = 0;
+      uint16_t offset = 0;  // in text_
+      uint16_t name_bytes = 0;
+      uint16_t value_bytes = 0;
+      bool varies = false;
+    };
+
+    bool Vary(std::string_view value);
+
+    std::shared_ptr<const Http2Head> head_;
+    std::vector<Place> fields_;
+    std::string text_;
+    bool too_large_ = false;
+    std::array<char, 9> varied_{};  // as long as a grpc-timeout can be
+    size_t varied_bytes_ = 0;
   };
 
-  nghttp2_hd_inflater* inflater_ = nullptr;
+  bool AllHave(unsigned candidates, size_t index, uint64_t id) const;
+  // Makes a head of the first `count` fields of `like`, of `next` unless it is null, and of `rest`.
+  std::shared_ptr<const Http2Head> ReadNew(const Known* like, size_t count, const Field* next,
+                                           std::string_view rest, MakeHead make);
+  void Remember(Known known);
+
+  HpackDecoder decoder_;
+  std::string partial_;  // the start of a field, from earlier parts
   std::vector<Known> known_;
   size_t next_ = 0;  // to be replaced
+  size_t cached_bytes_ = 0;
+  std::string_view varied_value_;
 };
 
 class Http2HeaderWriter {
@@ -70,6 +112,8 @@ class Http2HeaderWriter {
 
   // Valid until the next call.
   std::string_view Write(std::span<const Http2Field> fields);
+  // The same for a static constant, which is recognized by its address.
+  std::string_view WriteConstant(std::span<const Http2Field> fields);
   // The other end's SETTINGS_HEADER_TABLE_SIZE.
   void LimitTable(uint32_t bytes);
   void ReleaseLargeBuffers();
@@ -78,6 +122,7 @@ class Http2HeaderWriter {
   struct Known {
     std::string fields;
     std::string block;
+    const Http2Field* constant = nullptr;
   };
 
   std::string_view Deflate(std::span<const Http2Field> fields);

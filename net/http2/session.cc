@@ -139,6 +139,20 @@ size_t Http2Request::memory_bytes() const {
 
 // ---- Http2Stream ----
 
+std::string_view Http2Stream::varied_value() const {
+  const std::string_view value = session_.connection_.varied_value();
+  return value.empty() ? request_->headers.Get(request_->varying_field()) : value;
+}
+
+bool Http2Stream::SendWhole(std::span<const Http2Field> head, std::string_view prefix,
+                            std::string_view body, std::span<const Http2Field> trailers) {
+  if (!session_.connection_.SendWhole(*this, head, prefix, body, trailers)) return false;
+  session_.sent_bytes_ += body.size();
+  session_.sent_since_ping_ = true;
+  session_.host_.RequestFlush();
+  return true;
+}
+
 void Http2Stream::SendHead(std::span<const Http2Field> fields, bool last) {
   if (closed() || head_sent()) return;
   session_.sent_since_ping_ = true;
@@ -539,7 +553,6 @@ void Http2Session::OnUploadStalled(uint32_t id) {
 }
 
 bool Http2Session::ShouldThrottle() const {
-  if (!throttled_ && held_bytes_ <= BacklogPart::kShareBytes) return false;
   if (held_bytes_ > (throttled_ ? kUnthrottleBelowHeldBytes : kThrottleAboveHeldBytes)) return true;
   if (options_.upload_queue == nullptr) return false;
   const auto limit = static_cast<int64_t>(options_.upload_queue->limit_bytes());
@@ -609,12 +622,12 @@ void Http2Session::Forget(Http2Stream& stream) {
 
 void Http2Session::TellUsers() {
   Report();
-  TellDrained();
-  TellEnded();
-  AdmitWaiting(waiting_, 0);
-  AdmitWaiting(waiting_large_, kLargeAnswerBytes);
-  GoOnWithStopped();
-  UpdateThrottle();
+  if (!drained_.empty()) TellDrained();
+  if (connection_.has_ended()) TellEnded();
+  if (!waiting_.empty()) AdmitWaiting(waiting_, 0);
+  if (!waiting_large_.empty()) AdmitWaiting(waiting_large_, kLargeAnswerBytes);
+  if (!stopped_.empty()) GoOnWithStopped();
+  if (throttled_ || held_bytes_ > BacklogPart::kShareBytes) UpdateThrottle();
   large_uploads_.Admit();
   small_uploads_.Admit();
   LookAgain();
@@ -636,13 +649,14 @@ void Http2Session::TellDrained() {
 // A callback may end further streams.
 void Http2Session::TellEnded() {
   while (connection_.has_ended()) {
-    const Http2Connection::EndedStreams ended = connection_.TakeEnded();
+    Http2Connection::EndedStreams ended = connection_.TakeEnded();
     for (const Http2Connection::Ended& each : ended)
       Forget(static_cast<Http2Stream&>(*each.stream));
     for (const Http2Connection::Ended& each : ended) {
       const auto user = std::move(static_cast<Http2Stream&>(*each.stream).user_);
       if (user != nullptr) user->OnStreamClose();
     }
+    connection_.Recycle(std::move(ended));
   }
 }
 

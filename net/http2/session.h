@@ -51,6 +51,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/pool.h"
 #include "net/http/http.h"
 #include "net/http2/connection.h"
 #include "net/io/backlog.h"
@@ -84,7 +85,7 @@ class Http2StreamUser {
   virtual bool WantsData() const { return true; }
 };
 
-// A request's head. Shared by all that came in the same bytes.
+// A request's head. Shared by all that came with the same fields, but for gRPC's timeout.
 class Http2Request final : public Http2Head {
  public:
   explicit Http2Request(size_t max_bytes) : max_bytes_(max_bytes) {}
@@ -94,6 +95,7 @@ class Http2Request final : public Http2Head {
   bool valid_as_trailers() const { return !malformed_ && !has_pseudo_field_; }
   bool too_large() const { return bytes_ > max_bytes_; }
   size_t memory_bytes() const override;
+  std::string_view varying_field() const override { return grpc ? "grpc-timeout" : ""; }
 
   std::string method;
   std::string path;  // with query
@@ -101,6 +103,7 @@ class Http2Request final : public Http2Head {
   Headers headers;  // without pseudo headers, te and content-type; ":authority" is "host"
   std::optional<uint64_t> content_length;
   bool grpc = false;
+  mutable const void* route = nullptr;  // what the application has found for the first request
 
  private:
   bool IsValid(std::string_view name, std::string_view value) const;
@@ -113,13 +116,19 @@ class Http2Request final : public Http2Head {
   bool malformed_ = false;
 };
 
-class Http2Stream final : public Http2Connection::Stream {
+class Http2Stream final : public Http2Connection::Stream, public base::Pooled<Http2Stream> {
  public:
   explicit Http2Stream(Http2Session& session) : session_(session) {}
 
   const Http2Request& request() const { return *request_; }
   const std::shared_ptr<const Http2Request>& shared_request() const { return request_; }
 
+  // Within Http2Application::OnRequest: the value of the request's varying field.
+  std::string_view varied_value() const;
+
+  // Http2Connection::SendWhole.
+  bool SendWhole(std::span<const Http2Field> head, std::string_view prefix, std::string_view body,
+                 std::span<const Http2Field> trailers);
   // The head of the answer, with more to follow, or without (`last`).
   void SendHead(std::span<const Http2Field> fields, bool last);
   void Write(std::string bytes);

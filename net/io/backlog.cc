@@ -4,10 +4,7 @@
 
 namespace pintle::net {
 
-void BacklogPart::Report(size_t bytes, size_t taken_bytes) {
-  taken_bytes_ += taken_bytes;
-  if (bytes < kWorthReporting) bytes = 0;
-  if (bytes == reported_bytes_) return;
+void BacklogPart::ChargeBudget(size_t bytes) {
   budget_->Add(static_cast<int64_t>(bytes) - static_cast<int64_t>(reported_bytes_));
   reported_bytes_ = bytes;
   if (host_ != nullptr && bytes > kShareBytes && timer_ == nullptr) WatchTaking();

@@ -37,7 +37,11 @@ class BacklogPart {
   BacklogPart& operator=(const BacklogPart&) = delete;
 
   // So much is kept now, after `taken_bytes` have gone.
-  void Report(size_t bytes, size_t taken_bytes);
+  void Report(size_t bytes, size_t taken_bytes) {
+    taken_bytes_ += taken_bytes;
+    if (bytes < kWorthReporting) bytes = 0;
+    if (bytes != reported_bytes_) ChargeBudget(bytes);
+  }
   // The same, of what has grown since: only when it is worth a word before the batch ends.
   void ReportGrowth(size_t bytes) {
     if (bytes >= reported_bytes_ + kShareBytes) Report(bytes, 0);
@@ -56,6 +60,7 @@ class BacklogPart {
   void End();  // the connection keeps nothing any more
 
  private:
+  void ChargeBudget(size_t bytes);
   void WatchTaking();
 
   Budget* budget_;

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
+#include "base/shared_bytes.h"
 
 namespace pintle::net {
 
@@ -21,7 +22,7 @@ class ByteQueue {
     pieces_.push_back({.text = std::move(bytes)});
   }
   // First `text`, then `part`, which lies in `whole`: that is kept until both have left.
-  void Append(std::string text, std::shared_ptr<const std::string> whole, std::string_view part) {
+  void Append(std::string text, base::SharedBytes whole, std::string_view part) {
     if (part.empty()) return Append(std::move(text));
     size_ += text.size() + part.size();
     pieces_.push_back({.text = std::move(text), .whole = std::move(whole), .part = part});
@@ -44,8 +45,8 @@ class ByteQueue {
  private:
   struct Piece {
     std::string text;
-    std::shared_ptr<const std::string> whole;  // or null
-    std::string_view part;                     // of it
+    base::SharedBytes whole;  // or null
+    std::string_view part;    // of it
 
     size_t size() const { return text.size() + part.size(); }
     // What lies together from there on.

@@ -21,7 +21,7 @@ class CloseCallbacks {
   }
 
   void Run(Executor& executor) {
-    if (std::exchange(closed_, true)) return;
+    if (std::exchange(closed_, true) || callbacks_.empty()) return;
     auto callbacks = std::move(callbacks_);
     callbacks_.clear();
     for (absl::AnyInvocable<void()>& callback : callbacks) executor.Invoke([&] { callback(); });

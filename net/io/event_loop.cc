@@ -12,7 +12,7 @@ namespace {
 
 // Of what is ready, in one turn: somebody waits for its end.
 constexpr int kMostHandlers = 256;
-constexpr auto kMostTime = std::chrono::milliseconds(5);
+constexpr std::chrono::microseconds kMostTime(5000);
 
 }  // namespace
 
@@ -35,6 +35,9 @@ class EventLoop::LoopTimer final : public Executor::Timer {
 EventLoop::~EventLoop() {
   Stop();
   DropWork();
+  poller_.Clear();
+  DropTasks();
+  poller_ready_.release();  // the poller closes it
 }
 
 void EventLoop::Post(absl::AnyInvocable<void()> work) {
@@ -61,6 +64,55 @@ void EventLoop::RunPosted() {
   }
 }
 
+void EventLoop::PostTask(std::unique_ptr<Task> task) {
+  if (stopped_) return;
+  Task* const added = task.release();
+  Task* newest = tasks_.load(std::memory_order_relaxed);
+  do {
+    added->next_ = newest;
+  } while (!tasks_.compare_exchange_weak(newest, added, std::memory_order_release,
+                                         std::memory_order_relaxed));
+  if (newest == nullptr) asio::post(io_, [this] { RunTasks(); });
+}
+
+void EventLoop::RunTasks() {
+  Task* oldest = nullptr;
+  for (Task* task = tasks_.exchange(nullptr, std::memory_order_acquire); task != nullptr;)
+    task = std::exchange(task->next_, std::exchange(oldest, task));
+  const Turn turn(*this);
+  while (oldest != nullptr) std::unique_ptr<Task>(std::exchange(oldest, oldest->next_))->Run();
+}
+
+void EventLoop::DropTasks() {
+  Task* task = tasks_.exchange(nullptr, std::memory_order_acquire);
+  while (task != nullptr) delete std::exchange(task, task->next_);
+}
+
+void EventLoop::PollSoon() {
+  if (poll_posted_) return;
+  if (poller_.has_queued()) {
+    poll_posted_ = true;
+    asio::post(io_, [this] {
+      poll_posted_ = false;
+      Poll();
+    });
+  } else if (!std::exchange(poll_armed_, true)) {
+    poller_ready_.async_wait(asio::posix::descriptor_base::wait_read,
+                             [this](const asio::error_code& error) {
+                               poll_armed_ = false;
+                               if (error != asio::error::operation_aborted) Poll();
+                             });
+  }
+}
+
+void EventLoop::Poll() {
+  {
+    const Turn turn(*this);
+    poller_.Dispatch(kMostTime / 2);
+  }
+  PollSoon();
+}
+
 void EventLoop::RequestFlush(std::shared_ptr<Flushable> flushable) {
   to_flush_.push_back(std::move(flushable));
   if (turn_depth_ > 0 || flush_posted_) return;
@@ -71,17 +123,15 @@ void EventLoop::RequestFlush(std::shared_ptr<Flushable> flushable) {
 void EventLoop::FlushAll() {
   flush_posted_ = false;
   if (to_flush_.empty()) return;
-  std::vector<std::shared_ptr<Flushable>> batch;
+  std::vector<std::shared_ptr<Flushable>> batch = std::move(flushed_);
   batch.swap(to_flush_);
   ++turn_depth_;  // what asks to be flushed meanwhile waits for the next round: others get their
                   // turn first
   for (const std::shared_ptr<Flushable>& flushable : batch) flushable->Flush();
   --turn_depth_;
-  if (to_flush_.empty()) {
-    batch.clear();
-    if (to_flush_.empty()) to_flush_.swap(batch);  // keeps the capacity
-    return;
-  }
+  batch.clear();
+  flushed_ = std::move(batch);
+  if (to_flush_.empty() || flush_posted_) return;
   flush_posted_ = true;
   asio::post(io_, [this] { FlushAll(); });
 }
@@ -186,6 +236,7 @@ void EventLoop::DropWork() {
     posted.swap(posted_);
   }
   posted.clear();
+  DropTasks();
   locals_.clear();  // closing a connection asks for a flush, which is dropped below
   std::vector<std::shared_ptr<Flushable>> to_flush;
   to_flush.swap(to_flush_);

@@ -1,14 +1,15 @@
 // EventLoop: one thread's Asio loop, with what connections share on it. Private to net/, but for
-// the loop that a member and its connections share (server/replica/replica_node.h).
+// the loop that a member and its connections share (server/replica/member/replica_node.h).
 //
 // Post is cheap: work collects in a vector and the loop is woken once per burst. Connections that
 // want to send are noted and flushed once, when the turn that made them want it ends, so that
 // replies made in one turn leave in one write. Owner: IoThreads, or ReplicaNode. Everything but
-// Post, Do, After and OnThread belongs to the loop's thread.
+// Post, PostTask, Do, After and OnThread belongs to the loop's thread.
 #pragma once
 
 #include <array>
 #include <asio/io_context.hpp>
+#include <asio/posix/stream_descriptor.hpp>
 #include <asio/steady_timer.hpp>
 #include <atomic>
 #include <chrono>
@@ -25,6 +26,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "net/io/executor.h"
+#include "net/io/poller.h"
 
 namespace pintle::net {
 
@@ -51,6 +53,7 @@ class EventLoop final : public Executor {
   EventLoop& operator=(const EventLoop&) = delete;
 
   void Post(absl::AnyInvocable<void()> work) override;
+  void PostTask(std::unique_ptr<Task> task) override;
   [[nodiscard]] std::unique_ptr<Timer> After(absl::Duration delay,
                                              absl::AnyInvocable<void()> work) override;
   bool OnThread() const override { return std::this_thread::get_id() == thread_id_.load(); }
@@ -84,6 +87,9 @@ class EventLoop final : public Executor {
   std::array<char, kReadBufferBytes>& read_buffer() { return read_buffer_; }
   std::string& write_buffer() { return write_buffer_; }
   void RequestFlush(std::shared_ptr<Flushable> flushable);
+  // Call PollSoon after Poller::Add and Poller::Again.
+  Poller& poller() { return poller_; }
+  void PollSoon();
 
   // One turn of the loop: whatever wanted flushing is flushed when the outermost ends.
   class Turn {
@@ -116,6 +122,9 @@ class EventLoop final : public Executor {
 
   void Run();
   void RunPosted();
+  void RunTasks();
+  void DropTasks();
+  void Poll();
   void FlushAll();
   void ArmTimer(Clock::time_point at);
   void OnTimer();
@@ -123,6 +132,7 @@ class EventLoop final : public Executor {
   // std::mutex, not Abseil's: ThreadSanitizer cannot see into the packaged Abseil.
   std::mutex mutex_;  // guards posted_
   std::vector<absl::AnyInvocable<void()>> posted_;
+  std::atomic<Task*> tasks_ = nullptr;  // the newest first
   BeforeWaiting before_waiting_;
   std::thread thread_;
   std::atomic<bool> running_ = false;
@@ -137,12 +147,17 @@ class EventLoop final : public Executor {
   int turn_depth_ = 0;
   bool flush_posted_ = false;
   std::vector<std::shared_ptr<Flushable>> to_flush_;
+  std::vector<std::shared_ptr<Flushable>> flushed_;  // empty; its capacity is reused
+  Poller poller_;
+  bool poll_posted_ = false;
+  bool poll_armed_ = false;
   std::array<char, kReadBufferBytes> read_buffer_;
   std::string write_buffer_;
 
   asio::io_context io_{
-      1};  // destroyed first but for the timer: its handlers may still touch the members above
+      1};  // destroyed first but for the next two: its handlers may still touch the members above
   asio::steady_timer timer_{io_};
+  asio::posix::stream_descriptor poller_ready_{io_, poller_.descriptor()};
 };
 
 }  // namespace pintle::net

@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <memory>
+#include <utility>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"
@@ -22,6 +23,21 @@ class Executor {
   // Runs `work` on the executor's thread, in order of posting; any thread. Dropped when the loop
   // has stopped.
   virtual void Post(absl::AnyInvocable<void()> work) = 0;
+
+  // The same for what another thread does for every request: a loop takes it without a lock or an
+  // allocation. Tasks keep their order among themselves, but not relative to Post.
+  class Task {
+   public:
+    virtual ~Task() = default;
+    virtual void Run() = 0;
+
+   private:
+    friend class EventLoop;
+    Task* next_ = nullptr;
+  };
+  virtual void PostTask(std::unique_ptr<Task> task) {
+    Post([task = std::move(task)] { task->Run(); });
+  }
 
   // Runs `work` once, `delay` from now, on the executor's thread. Destroying the Timer (on that
   // thread) cancels it.

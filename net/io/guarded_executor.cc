@@ -1,7 +1,6 @@
 #include "net/io/guarded_executor.h"
 
 #include <exception>
-#include <optional>
 
 #include "absl/strings/escaping.h"
 #include "base/log.h"
@@ -26,10 +25,9 @@ void ReportException(std::string_view where, std::string_view what) {
   base::LogError("unexpected exception in {}: {}", Loggable(where), Loggable(what));
 }
 
-std::optional<std::string> ExceptionOf(absl::FunctionRef<void()> work) {
+std::string CurrentException() {
   try {
-    work();
-    return std::nullopt;
+    throw;
   } catch (const std::exception& exception) {
     return exception.what();
   } catch (...) {
@@ -55,9 +53,11 @@ std::unique_ptr<Executor::Timer> GuardedExecutor::After(absl::Duration delay,
 
 void GuardedExecutor::Invoke(absl::FunctionRef<void()> work) {
   const auto self = shared_from_this();  // unwinding may drop the last other reference
-  const std::optional<std::string> exception = ExceptionOf(work);
-  if (!exception.has_value()) return;
-  ReportException(Describe(), *exception);
+  try {
+    return work();
+  } catch (...) {
+    ReportException(Describe(), CurrentException());
+  }
   if (failed_.exchange(true)) return;
   // At once where possible: a stream must not continue past the part that it has lost.
   if (OnThread()) return Fail();
@@ -70,7 +70,11 @@ void GuardedExecutor::AbortRequest(Executor& executor) {
 }
 
 void InvokeGuarded(std::string_view name, absl::FunctionRef<void()> work) {
-  if (const auto exception = ExceptionOf(work)) ReportException(name, *exception);
+  try {
+    work();
+  } catch (...) {
+    ReportException(name, CurrentException());
+  }
 }
 
 uint64_t ContainedExceptions() { return contained_exceptions; }

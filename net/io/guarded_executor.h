@@ -42,7 +42,7 @@ class GuardedExecutor : public Executor, public std::enable_shared_from_this<Gua
 
   template <typename Derived>
   std::shared_ptr<Derived> SharedAs() {
-    return std::static_pointer_cast<Derived>(shared_from_this());
+    return {shared_from_this(), static_cast<Derived*>(this)};
   }
 
  private:

@@ -146,10 +146,11 @@ std::unique_ptr<const kv::BackendReader> LeveldbStore::NewSnapshot() const {
 absl::Status LeveldbStore::Apply(const kv::BackendBatch& batch) {
   leveldb::WriteBatch writes;
   for (const kv::BackendBatch::Op& op : batch.ops) {
+    const leveldb::Slice key(std::string_view(op.key).data(), op.key.size());
     if (op.value == nullptr) {
-      writes.Delete(op.key);
+      writes.Delete(key);
     } else {
-      writes.Put(op.key, *op.value);
+      writes.Put(key, {op.value->data(), op.value->size()});
     }
   }
   size_t entries = batch.ops.size();

@@ -1,5 +1,7 @@
 #include "server/etcd/service.h"
 
+#include <optional>
+
 #include "net/http/http.h"
 #include "server/etcd/auth/auth_caller.h"
 #include "server/replica/errors.h"
@@ -39,23 +41,23 @@ class ClosedStream final : public net::GrpcStreamHandler {
   void OnHalfClose() override {}
 };
 
-using ViewPtr = std::shared_ptr<const kv::ReadView>;
+class AppliedWrite final : public Continuation, public base::Pooled<AppliedWrite> {
+ public:
+  AppliedWrite(std::shared_ptr<net::GrpcCall> call, UseApplied use)
+      : Continuation(std::move(call)), use_(std::move(use)) {}
 
-void UseNewest(const Service& service, net::GrpcCall& call, UseView& use) {
-  const absl::StatusOr<ViewPtr> view = service.member.ServedView(replica::Access::kKeys);
-  if (!view.ok()) return call.Finish(view.status());
-  use(**view);
-}
+  std::optional<absl::StatusOr<replica::Applied>> applied;
 
-// On the call's thread.
-void UseOutcome(const std::shared_ptr<net::GrpcCall>& call, UseApplied& use,
-                absl::StatusOr<replica::Applied>& applied) {
-  if (!applied.ok()) return call->Finish(applied.status());
-  if (call->HasRoom(0)) return use(*std::move(applied));
-  call->OnRoom(0, [call, use = std::move(use), applied = std::move(applied)]() mutable {
-    use(*std::move(applied));
-  });
-}
+ private:
+  void Continue() override {
+    if (!applied->ok()) return call()->Finish(applied->status());
+    if (call()->HasRoom(0)) return use_(**applied);
+    call()->OnRoom(0, [call = call(), use = std::move(use_),
+                       result = **std::move(applied)]() mutable { use(result); });
+  }
+
+  UseApplied use_;
+};
 
 }  // namespace
 
@@ -76,8 +78,18 @@ absl::Status CheckMetadata(const Service& service, const net::GrpcCall& call, bo
   const std::string_view version = call.metadata().Get(kClientVersion);
   if (!IsUtf8(version)) return ErrInvalidClientApiVersion();
   service.counters->client_versions.Count(version, stream);
-  if (RequiresLeader(call) && service.member.status().leader_id == 0) return replica::ErrNoLeader();
+  if (RequiresLeader(call) && !service.member.has_leader()) return replica::ErrNoLeader();
   return absl::OkStatus();
+}
+
+bool AcceptUnary(const Service& service, net::GrpcCall& call, bool by_learners) {
+  if (!by_learners && service.member.is_learner()) {
+    RefuseAsLearner(call);
+    return false;
+  }
+  const absl::Status refused = CheckMetadata(service, call);
+  if (!refused.ok()) call.Finish(refused);
+  return refused.ok();
 }
 
 absl::Status CheckStream(const Service& service, const net::GrpcCall& call) {
@@ -86,7 +98,7 @@ absl::Status CheckStream(const Service& service, const net::GrpcCall& call) {
 }
 
 void AddNotBuilt(net::GrpcRouter& router, std::string path) {
-  router.Unary(path, [path](std::string, std::shared_ptr<net::GrpcCall> call) {
+  router.Unary(path, [path](std::string_view, std::shared_ptr<net::GrpcCall> call) {
     call->Finish(ErrNotBuilt(path));
   });
 }
@@ -107,19 +119,14 @@ void OnCallThread(const std::shared_ptr<net::GrpcCall>& call, absl::AnyInvocable
   }
 }
 
-void WithView(const Service& service, bool serializable, std::shared_ptr<net::GrpcCall> call,
-              UseView use) {
-  if (serializable) return UseNewest(service, *call, use);
-  service.member.LinearizableRead([&service, call = std::move(call),
-                                   use = std::move(use)](absl::StatusOr<ViewPtr> view) mutable {
-    OnCallThread(call, [&service, call, use = std::move(use), view = std::move(view)]() mutable {
-      if (!view.ok()) return call->Finish(view.status());
-      if (call->HasRoom(0)) return use(**view);
-      // A view is not kept for a client that does not read: a newer one will do as well.
-      call->OnRoom(
-          0, [&service, call, use = std::move(use)]() mutable { UseNewest(service, *call, use); });
-    });
-  });
+void Continuation::Resume(std::unique_ptr<Continuation> continuation) {
+  net::Executor& loop = continuation->call_->executor().loop();
+  if (loop.OnThread()) return continuation->Run();
+  loop.PostTask(std::move(continuation));
+}
+
+void Continuation::Run() {
+  call_->executor().Invoke([this] { Continue(); });
 }
 
 bool MustAsk(const Service& service, AuthRule rule) {
@@ -131,31 +138,27 @@ void AdmitThen(const Service& service, AuthRule rule, std::shared_ptr<net::GrpcC
   Admit(service, rule, std::move(call), std::move(go));
 }
 
-void ProposeThen(const Service& service, replica::RequestKind kind, std::string body,
+void ProposeThen(const Service& service, replica::RequestKind kind, std::string_view body,
                  std::shared_ptr<net::GrpcCall> call, UseApplied use) {
   // Nobody asks who calls: the caller is nobody, which apply finds wrong if it is on by then.
   if (!service.member.auth_enabled()) {
-    return ProposeAs(service, kv::auth::Caller(), kind, std::move(body), std::move(call),
-                     std::move(use));
+    return ProposeAs(service, kv::auth::Caller(), kind, body, std::move(call), std::move(use));
   }
   WithCaller(service, call,
-             [&service, kind, body = std::move(body), call,
+             [&service, kind, body = std::string(body), call,
               use = std::move(use)](const kv::auth::Caller& caller) mutable {
-               ProposeAs(service, caller, kind, std::move(body), std::move(call), std::move(use));
+               ProposeAs(service, caller, kind, body, std::move(call), std::move(use));
              });
 }
 
-void ProposeAs(const Service& service, kv::auth::Caller caller, replica::RequestKind kind,
-               std::string body, std::shared_ptr<net::GrpcCall> call, UseApplied use) {
+void ProposeAs(const Service& service, const kv::auth::Caller& caller, replica::RequestKind kind,
+               std::string_view body, std::shared_ptr<net::GrpcCall> call, UseApplied use) {
+  auto write = std::make_unique<AppliedWrite>(std::move(call), std::move(use));
   service.member.ProposeFor(
-      std::move(caller), kind, std::move(body),
-      [call = std::move(call),
-       use = std::move(use)](absl::StatusOr<replica::Applied> applied) mutable {
-        net::Executor& executor = call->executor();
-        if (executor.OnThread()) return executor.Invoke([&] { UseOutcome(call, use, applied); });
-        executor.Post([call, use = std::move(use), applied = std::move(applied)]() mutable {
-          UseOutcome(call, use, applied);
-        });
+      caller, kind, body,
+      [write = std::move(write)](absl::StatusOr<replica::Applied>&& applied) mutable {
+        write->applied.emplace(std::move(applied));
+        Continuation::Resume(std::move(write));
       });
 }
 

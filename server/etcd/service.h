@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "base/pool.h"
 #include "net/grpc/grpc.h"
 #include "server/etcd/auth/auth_rules.h"
 #include "server/etcd/errors.h"
@@ -52,6 +53,9 @@ void RefuseAsLearner(net::GrpcCall& call);
 // else.
 bool LearnersAnswer(std::string_view path);
 
+// The checks of every unary method. False: it has ended the call.
+bool AcceptUnary(const Service& service, net::GrpcCall& call, bool by_learners);
+
 template <typename Proto>
 bool ParseMessage(std::string_view bytes, Proto& message) {
   return message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
@@ -70,13 +74,11 @@ void AddUnary(net::GrpcRouter& router, const std::string& path, ServicePtr servi
   const bool by_learners = LearnersAnswer(path);
   const AuthRule rule = AuthRuleOf(path);
   router.Unary(path, [service = std::move(service), handler, by_learners, rule](
-                         std::string bytes, std::shared_ptr<net::GrpcCall> call) {
+                         std::string_view message, std::shared_ptr<net::GrpcCall> call) {
+    std::string bytes(message);
     Proto request;
     if (!ParseMessage(bytes, request)) return call->Finish(ErrNotAMessage());
-    if (!by_learners && service->member.is_learner()) return RefuseAsLearner(*call);
-    if (absl::Status refused = CheckMetadata(*service, *call); !refused.ok()) {
-      return call->Finish(refused);
-    }
+    if (!AcceptUnary(*service, *call, by_learners)) return;
     if (!MustAsk(*service, rule)) {
       return handler(service, request, std::move(bytes), std::move(call));
     }
@@ -95,19 +97,71 @@ void AddNotBuiltStream(net::GrpcRouter& router, std::string path);
 // Runs on the call's thread: at once when this is it.
 void OnCallThread(const std::shared_ptr<net::GrpcCall>& call, absl::AnyInvocable<void()> work);
 
+// What remains of a call once the member has responded, on any thread. It runs on the call's.
+class Continuation : public net::Executor::Task {
+ public:
+  explicit Continuation(std::shared_ptr<net::GrpcCall> call) : call_(std::move(call)) {}
+  static void Resume(std::unique_ptr<Continuation> continuation);
+
+ protected:
+  virtual void Continue() = 0;
+  const std::shared_ptr<net::GrpcCall>& call() const { return call_; }
+
+ private:
+  void Run() final;
+
+  const std::shared_ptr<net::GrpcCall> call_;
+};
+
+template <typename Use>
+void UseNewestView(const Service& service, net::GrpcCall& call, Use& use) {
+  const auto view = service.member.ServedView(replica::Access::kKeys);
+  if (!view.ok()) return call.Finish(view.status());
+  use(**view);
+}
+
+template <typename Use>
+class ConfirmedRead final : public Continuation, public base::Pooled<ConfirmedRead<Use>> {
+ public:
+  ConfirmedRead(const Service& service, std::shared_ptr<net::GrpcCall> call, Use&& use)
+      : Continuation(std::move(call)), service_(service), use_(std::move(use)) {}
+
+  absl::StatusOr<std::shared_ptr<const kv::ReadView>> view{nullptr};
+
+ private:
+  void Continue() override {
+    if (!view.ok()) return call()->Finish(view.status());
+    if (call()->HasRoom(0)) return use_(**view);
+    // A view is not kept for a client that does not read: a newer one will do as well.
+    call()->OnRoom(0, [&service = service_, call = call(), use = std::move(use_)]() mutable {
+      UseNewestView(service, *call, use);
+    });
+  }
+
+  const Service& service_;
+  Use use_;
+};
+
 // A view for reading: the newest local one when `serializable`, else one confirmed by a quorum.
-// `use` is run on the call's thread; an error ends the call.
-using UseView = absl::AnyInvocable<void(const kv::ReadView&)>;
+// `use(const kv::ReadView&)` is run on the call's thread; an error ends the call.
+template <typename Use>
 void WithView(const Service& service, bool serializable, std::shared_ptr<net::GrpcCall> call,
-              UseView use);
+              Use use) {
+  if (serializable) return UseNewestView(service, *call, use);
+  auto read = std::make_unique<ConfirmedRead<Use>>(service, std::move(call), std::move(use));
+  service.member.LinearizableRead([read = std::move(read)](auto&& view) mutable {
+    read->view = std::forward<decltype(view)>(view);
+    Continuation::Resume(std::move(read));
+  });
+}
 
 // Proposes on behalf of the caller and runs `reply` with what was applied, on the call's thread; an
 // error ends the call.
-using UseApplied = absl::AnyInvocable<void(replica::Applied)>;
-void ProposeThen(const Service& service, replica::RequestKind kind, std::string body,
+using UseApplied = absl::AnyInvocable<void(const replica::Applied&)>;
+void ProposeThen(const Service& service, replica::RequestKind kind, std::string_view body,
                  std::shared_ptr<net::GrpcCall> call, UseApplied use);
 // The same when it is known already who calls.
-void ProposeAs(const Service& service, kv::auth::Caller caller, replica::RequestKind kind,
-               std::string body, std::shared_ptr<net::GrpcCall> call, UseApplied use);
+void ProposeAs(const Service& service, const kv::auth::Caller& caller, replica::RequestKind kind,
+               std::string_view body, std::shared_ptr<net::GrpcCall> call, UseApplied use);
 
 }  // namespace pintle::server::etcd

@@ -51,22 +51,25 @@ size_t CountOps(const kv::TxnResult& txn, MemberCounters& counters) {
 
 }  // namespace
 
-void MemberCounters::Count(const kv::CommandResult& result, std::span<const kv::Event> events) {
-  uint64_t deleted = 0;
-  for (const kv::Event& event : events) {
-    if (event.type == kv::EventType::kPut) {
-      puts.Add();
-      put_bytes.Add(event.kv->size());
-    } else {
-      ++deleted;
-    }
+void MemberCounters::CountPuts(std::span<const kv::Event> batch) {
+  uint64_t count = 0;
+  uint64_t bytes = 0;
+  for (const kv::Event& event : batch) {
+    if (event.type != kv::EventType::kPut) continue;
+    ++count;
+    bytes += event.kv->size();
   }
+  puts.Add(count);
+  put_bytes.Add(bytes);
+}
+
+void MemberCounters::Count(const kv::CommandResult& result, size_t events) {
   if (const auto* txn = std::get_if<kv::TxnResult>(&result)) {
     if (CountOps(*txn, *this) > 1) txns.Add();
   } else if (std::holds_alternative<kv::DeleteRangeResult>(result)) {
     deletes.Add();
-  } else {
-    deletes.Add(deleted);  // a lease's keys go one by one
+  } else if (std::holds_alternative<kv::LeaseResult>(result)) {
+    deletes.Add(events);  // a lease's keys go one by one
   }
 }
 

@@ -67,8 +67,8 @@ class ApplyTimes {
   using Times = base::Histogram<kEdges>;
   static constexpr size_t kKinds = 20;
 
-  void Observe(RequestKind kind, bool success, absl::Duration took) {
-    times_[Index(kind)][success ? 1 : 0].Observe(took);
+  void Observe(RequestKind kind, bool success, double seconds, uint64_t times) {
+    times_[Index(kind)][success ? 1 : 0].Observe(seconds, times);
   }
   // As etcd names the kind in its label "op".
   static std::string_view NameOf(size_t index);
@@ -124,7 +124,8 @@ struct MemberCounters {
   base::Histogram<15> key_hashes{0.01, 2};      // HashKV
 
   // What one command led to that was not refused.
-  void Count(const kv::CommandResult& result, std::span<const kv::Event> events);
+  void Count(const kv::CommandResult& result, size_t events);
+  void CountPuts(std::span<const kv::Event> batch);
 };
 
 }  // namespace pintle::server::replica

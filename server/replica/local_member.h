@@ -133,11 +133,11 @@ class LocalMember {
   // `body`: the encoded request message, already checked (kv/validate.h). An error that apply gives
   // (for example "etcdserver: requested lease not found") comes as the status.
   using ProposeDone = absl::AnyInvocable<void(absl::StatusOr<Applied>)>;
-  void Propose(RequestKind kind, std::string body, ProposeDone done) {
-    ProposeFor(kv::auth::Caller::Cluster(), kind, std::move(body), std::move(done));
+  void Propose(RequestKind kind, std::string_view body, ProposeDone done) {
+    ProposeFor(kv::auth::Caller::Cluster(), kind, body, std::move(done));
   }
   // On behalf of a client: whether it may is decided at apply (kv/auth/authorize.h).
-  virtual void ProposeFor(kv::auth::Caller caller, RequestKind kind, std::string body,
+  virtual void ProposeFor(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
                           ProposeDone done) = 0;
 
   // "database space exceeded", and the alarm is on its way, when the request would take the store
@@ -173,6 +173,8 @@ class LocalMember {
   virtual void RunInBackground(std::function<void()> work) = 0;
   virtual watch::Hub& hub() = 0;
   virtual MemberStatus status() const = 0;
+  // status().leader_id != 0, without a lock.
+  virtual bool has_leader() const { return status().leader_id != 0; }
   // The part of it that every answer names; costs a load.
   struct Identity {
     uint64_t cluster_id = 0;

@@ -32,7 +32,7 @@ absl::Status Rewrite(const std::string& directory, std::string_view key, std::st
   KeyValueView pair;
   pintle::kv::ParseKeyValue(*all.ops[newest].value, pair);
   pair.value = value;
-  all.ops[newest].value = std::make_shared<const std::string>(pintle::kv::EncodeKeyValue(pair));
+  all.ops[newest].value = pintle::base::SharedBytes(pintle::kv::EncodeKeyValue(pair));
   store.reset();
   std::filesystem::remove_all(directory);
   PINTLE_ASSIGN_OR_RETURN(store, SegmentStore::Open({.directory = directory}));

@@ -115,7 +115,7 @@ class FakeCall final : public net::GrpcCall {
     status_ = status;
     Close();
   }
-  void Reply(std::string message) override {
+  void Reply(std::string&& message) override {
     Send(std::move(message));
     Finish(absl::OkStatus());
   }
@@ -252,7 +252,7 @@ class FakeMember final : public replica::LocalMember {
     for (auto& release : std::exchange(held_, {})) release();
   }
 
-  void ProposeFor(kv::auth::Caller caller, replica::RequestKind kind, std::string body,
+  void ProposeFor(const kv::auth::Caller& caller, replica::RequestKind kind, std::string_view body,
                   ProposeDone done) override {
     ++proposals;
     if (!refuse.ok()) {

@@ -40,5 +40,6 @@ pintle_fuzzer(kube_objects SOURCES kube_objects.cc DEPS pintle_kube)
 pintle_fuzzer(request
   SOURCES request.cc
   DEPS pintle_etcd GTest::gtest)
+pintle_fuzzer(request_parser SOURCES request_parser.cc DEPS pintle_member)
 pintle_fuzzer(snapshot_file SOURCES snapshot_file.cc DEPS pintle_etcd)
 pintle_fuzzer(wal SOURCES wal.cc DEPS pintle_member)

@@ -56,8 +56,8 @@ class Echo final : public GrpcStreamHandler {
 
 void Feed(std::string_view bytes, size_t piece, bool hello) {
   GrpcRouter router;
-  router.Unary("/t.T/Echo", [](std::string request, std::shared_ptr<GrpcCall> call) {
-    call->Reply(std::move(request));
+  router.Unary("/t.T/Echo", [](std::string_view request, std::shared_ptr<GrpcCall> call) {
+    call->Reply(std::string(request));
   });
   router.Stream("/t.T/Chat", [](std::shared_ptr<GrpcCall> call) {
     return std::make_unique<Echo>(std::move(call));

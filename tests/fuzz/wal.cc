@@ -38,7 +38,7 @@ std::string BodyOf(uint64_t index) { return "entry " + std::to_string(index); }
 raft::Entry EntryAt(uint64_t term, raft::Index index) {
   return {{raft::Term(term), index},
           raft::EntryKind::kNormal,
-          std::make_shared<const std::string>(BodyOf(index.value()))};
+          base::SharedBytes(BodyOf(index.value()))};
 }
 
 std::unique_ptr<Wal> Open(FileSystem& files, WalContents& contents) {

@@ -51,10 +51,9 @@ class InspectTest : public ::testing::Test {
                                   contents);
     ASSERT_TRUE(wal.ok()) << wal.status();
     for (uint64_t index = 1; index <= 3; ++index) {
-      const raft::Entry entry{
-          {raft::Term(4), raft::Index(index)},
-          index == 1 ? raft::EntryKind::kNoOp : raft::EntryKind::kNormal,
-          std::make_shared<const std::string>("payload-" + std::to_string(index))};
+      const raft::Entry entry{{raft::Term(4), raft::Index(index)},
+                              index == 1 ? raft::EntryKind::kNoOp : raft::EntryKind::kNormal,
+                              base::SharedBytes("payload-" + std::to_string(index))};
       const raft::HardState state{raft::Term(4), raft::MemberId(0xa1), raft::Index(index - 1)};
       ASSERT_TRUE((*wal)->Append(state, std::span(&entry, 1), true).ok());
     }

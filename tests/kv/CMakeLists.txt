@@ -16,6 +16,7 @@ pintle_test(kv_test
     on_disk_test.cc
     record/record_test.cc
     record/snapshot_test.cc
+    request_parser_test.cc
     store_model_test.cc
     validate_test.cc
   THREADED concurrency_test.cc record/value_cache_test.cc

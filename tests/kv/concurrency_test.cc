@@ -3,8 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <random>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "kv/errors.h"
@@ -96,6 +98,58 @@ TEST_F(ConcurrencyTest, ReadersSeeWholeRevisions) {
     auto more = store_->CompactSlice();
     ASSERT_TRUE(more.ok());
     if (::testing::Test::HasFailure()) break;
+  }
+  done_ = true;
+  for (std::thread& reader : readers) reader.join();
+}
+
+// An update changes a leaf that older views share. The simple version is a list of all changes.
+TEST_F(ConcurrencyTest, AViewKeepsItsRevisionWhileKeysAreUpdatedInPlace) {
+  constexpr size_t kManyKeys = 300;
+  const auto name = [](size_t key) { return "k" + std::to_string(1000 + key); };
+  using ModRevisions = std::vector<int64_t>;  // by key; 0: deleted
+  std::mt19937 random(1);
+  std::vector<Command> commands;
+  std::vector<ModRevisions> states(2, ModRevisions(kManyKeys));  // by revision
+  while (commands.size() < 4000) {
+    const size_t key = random() % (random() % 2 == 0 ? 4 : kManyKeys);
+    ModRevisions next = states.back();
+    const bool deletes = next[key] != 0 && random() % 10 == 0;
+    commands.push_back(deletes ? Command(DeleteRangeRequest{{name(key), ""}})
+                               : PutOf(name(key), "v"));
+    next[key] = deletes ? 0 : static_cast<int64_t>(states.size());
+    states.push_back(std::move(next));
+  }
+
+  const auto check = [&](const ReadView& view) {
+    RangeRequest request = RangeOf({"k", "l"});
+    request.keys_only = true;
+    const auto result = view.Range(request);
+    ASSERT_TRUE(result.ok()) << result.status();
+    ModRevisions found(kManyKeys);
+    for (const EncodedKeyValue& encoded : result->kvs) {
+      KeyValueView pair;
+      ASSERT_TRUE(ParseKeyValue(*encoded, pair));
+      found.at(std::stoul(std::string(pair.key.substr(1))) - 1000) = pair.mod_revision;
+    }
+    ASSERT_EQ(found, states.at(static_cast<size_t>(result->revision)));
+    ASSERT_EQ(result->revision, view.revision());
+    ++reads_;
+  };
+  std::vector<std::thread> readers;
+  readers.reserve(3);
+  for (const int repeats : {1, 5, 40}) {
+    readers.emplace_back([&, repeats] {
+      while (!done_) {
+        const auto view = store_->view();
+        for (int i = 0; i < repeats; ++i) check(*view);
+      }
+    });
+  }
+  for (size_t i = 0; i < commands.size(); ++i) {
+    const auto before = store_->view();
+    Do(commands[i]);
+    if (i % 50 == 0) check(*before);
   }
   done_ = true;
   for (std::thread& reader : readers) reader.join();

@@ -71,7 +71,7 @@ class ModelStore {
 
  private:
   static EncodedKeyValue Encode(const KeyValue& pair) {
-    return std::make_shared<const std::string>(EncodeKeyValue(pair));
+    return base::SharedBytes(EncodeKeyValue(pair));
   }
 
   static int64_t Field(const KeyValue& pair, SortTarget target) {
@@ -149,16 +149,16 @@ class ModelStore {
   }
   bool LacksKey(const PutRequest& request) const {
     return (request.ignore_value || request.ignore_lease) &&
-           !states_.at(revision).contains(request.key);
+           !states_.at(revision).contains(std::string(request.key));
   }
 
   PutResult Put(const PutRequest& request) {
     PutResult result{.revision = revision + 1};
-    KeyValue pair{.key = request.key,
-                  .value = request.value,
+    KeyValue pair{.key = std::string(request.key),
+                  .value = std::string(request.value),
                   .create_revision = revision + 1,
                   .lease = request.lease};
-    if (const auto it = now_.find(request.key); it != now_.end()) {
+    if (const auto it = now_.find(pair.key); it != now_.end()) {
       pair.create_revision = it->second.create_revision;
       pair.version = it->second.version;
       if (request.prev_kv) result.prev_kv = Encode(it->second);
@@ -167,7 +167,7 @@ class ModelStore {
     }
     pair.mod_revision = revision + 1;
     ++pair.version;
-    now_[request.key] = pair;
+    now_[pair.key] = pair;
     Record(EventType::kPut, pair);
     return result;
   }
@@ -226,7 +226,7 @@ class ModelStore {
     });
   }
 
-  const std::vector<TxnOp>& Branch(const TxnRequest& request) const {
+  const TxnOps& Branch(const TxnRequest& request) const {
     for (const Compare& compare : request.compares) {
       if (!Holds(compare)) return request.failure;
     }
@@ -259,7 +259,7 @@ class ModelStore {
   }
 
   TxnResult Run(const TxnRequest& request, bool outer) {
-    const std::vector<TxnOp>& branch = Branch(request);
+    const TxnOps& branch = Branch(request);
     TxnResult result{.succeeded = &branch == &request.success};
     for (const TxnOp& op : branch) {
       if (const auto* range = std::get_if<RangeRequest>(&op)) {

@@ -67,7 +67,7 @@ class Generator {
     request.prev_kv = OneIn(3);
     if (OneIn(6)) {
       request.ignore_value = true;
-      request.value.clear();
+      request.value = {};
     }
     if (OneIn(6)) {
       request.ignore_lease = true;
@@ -86,7 +86,7 @@ class Generator {
     Compare compare{.result = Compare::Result{static_cast<uint8_t>(Below(4))},
                     .target = Compare::Target{static_cast<uint8_t>(Below(5))},
                     .range = OneIn(4) ? Interval() : KeyRange{Key(), ""}};
-    const auto it = model_.Now().find(compare.range.key);
+    const auto it = model_.Now().find(std::string(compare.range.key));
     compare.number = OneIn(2) ? Below(5) : it != model_.Now().end() ? it->second.mod_revision : 0;
     compare.value = std::to_string(Below(1000));
     return compare;
@@ -142,7 +142,8 @@ class StoreModel : public StoreTest, public ::testing::WithParamInterface<int> {
     for (int i = 0; i < 6; ++i) {
       const RangeRequest request = generator.Range();
       ASSERT_EQ(Text(view.Range(request)), Text(model_.Range(request)))
-          << request.range.key << ".." << request.range.end << " at " << request.revision;
+          << request.range.key.view() << ".." << request.range.end.view() << " at "
+          << request.revision;
     }
     const KeyRange range = generator.Interval();
     const int64_t from = std::max<int64_t>(1, generator.SomeRevision());

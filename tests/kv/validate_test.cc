@@ -31,7 +31,7 @@ TEST(ValidatePut, KeepsNoValueAndNoLeaseBesideIgnore) {
   EXPECT_EQ(ValidatePut(put), ErrLeaseProvided());
   put.ignore_value = true;
   EXPECT_EQ(ValidatePut(put), ErrValueProvided());
-  put.value.clear();
+  put.value = {};
   EXPECT_EQ(ValidatePut(put), ErrLeaseProvided());
   put.lease = LeaseId(0);
   EXPECT_TRUE(ValidatePut(put).ok());
@@ -73,7 +73,7 @@ TEST(ValidateTxn, NestedOnesGetWhatIsLeft) {
 
 TEST(ValidateTxn, SaysTheFirstMistakeInEtcdsOrder) {
   TxnRequest txn = WithOps(129, 0, 0);
-  txn.compares[0].range.key.clear();
+  txn.compares[0].range.key = {};
   EXPECT_EQ(ValidateTxn(txn), ErrTooManyOps());
   txn.compares.resize(2);
   txn.success = {RangeRequest{}};
@@ -93,12 +93,12 @@ TEST(ValidateTxn, SaysTheFirstMistakeInEtcdsOrder) {
 
 struct DuplicateCase {
   const char* name;
-  std::vector<TxnOp> ops;
+  TxnOps ops;
   bool allowed;
 };
 
 TxnOp Put(const char* key) { return PutOf(key, ""); }
-TxnOp Branches(std::vector<TxnOp> success, std::vector<TxnOp> failure = {}) {
+TxnOp Branches(TxnOps success, TxnOps failure = {}) {
   return Nested({.success = std::move(success), .failure = std::move(failure)});
 }
 

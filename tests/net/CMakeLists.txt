@@ -10,6 +10,7 @@ pintle_test(net_tests
     grpc/grpc_server_test.cc
     http/http1_session_test.cc
     http/websocket_test.cc
+    http2/header_blocks_test.cc
     http2/http2_connection_test.cc
     http2/http2_session_test.cc
     io/backlog_test.cc

@@ -98,12 +98,13 @@ TEST(Server, AnswersFromOtherThreadsComeBackThroughTheExecutor) {
   TestServer server(
       {},
       [&](GrpcRouter& router) {
-        router.Unary("/t.T/Threaded", [&](std::string request, std::shared_ptr<GrpcCall> call) {
-          std::lock_guard lock(mutex);
-          workers.emplace_back([call, request] {
-            call->executor().Post([call, request] { call->Reply(request + "!"); });
-          });
-        });
+        router.Unary("/t.T/Threaded",
+                     [&](std::string_view request, std::shared_ptr<GrpcCall> call) {
+                       std::lock_guard lock(mutex);
+                       workers.emplace_back([call, request = std::string(request)] {
+                         call->executor().Post([call, request] { call->Reply(request + "!"); });
+                       });
+                     });
       },
       EchoHandler, 0, 2);
   RawSocket socket(server.port());
@@ -231,7 +232,7 @@ TEST(Server, StopDrainsWithGoawayAndClosesIdleConnections) {
   std::mutex mutex;
   std::shared_ptr<GrpcCall> held;
   TestServer server({}, [&](GrpcRouter& router) {
-    router.Unary("/t.T/Hold", [&](std::string, std::shared_ptr<GrpcCall> call) {
+    router.Unary("/t.T/Hold", [&](std::string_view, std::shared_ptr<GrpcCall> call) {
       std::lock_guard lock(mutex);
       held = std::move(call);
     });

@@ -300,8 +300,8 @@ void EchoHandler(HttpRequest request, std::shared_ptr<HttpExchange> exchange) {
 TestServer::TestServer(ServerOptions options, std::function<void(GrpcRouter&)> add_methods,
                        LambdaHandler::Function http, uint16_t port, int threads)
     : threads_(threads), http_(std::move(http)) {
-  router_.Unary("/t.T/Echo", [](std::string request, std::shared_ptr<GrpcCall> call) {
-    call->Reply(std::move(request));
+  router_.Unary("/t.T/Echo", [](std::string_view request, std::shared_ptr<GrpcCall> call) {
+    call->Reply(std::string(request));
   });
   router_.Stream("/t.T/Chat", [](std::shared_ptr<GrpcCall> call) {
     auto stream = std::make_unique<LambdaStream>();

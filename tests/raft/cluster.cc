@@ -108,9 +108,7 @@ void Cluster::Campaign(MemberId id) {
 
 ProposeResult Cluster::Propose(MemberId id, std::string payload) {
   ProposeResult result{ProposeOutcome::kNoLeader, {}};
-  Input(id, [&](RawNode& node) {
-    result = node.Propose(std::make_shared<const std::string>(std::move(payload)));
-  });
+  Input(id, [&](RawNode& node) { result = node.Propose(base::SharedBytes(payload)); });
   return result;
 }
 

@@ -14,7 +14,7 @@ namespace {
 // A transfer that takes longer has lost a piece.
 constexpr int kPatienceTicks = 15;
 
-Payload Piece(std::string_view text) { return std::make_shared<const std::string>(text); }
+Payload Piece(std::string_view text) { return base::SharedBytes(text); }
 
 }  // namespace
 

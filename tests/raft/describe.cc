@@ -46,7 +46,8 @@ struct BodyText {
   }
   std::string operator()(const ForwardedProposal& body) const {
     std::string text = absl::StrCat("Forward #", body.id.number);
-    for (const Payload& payload : body.payloads) absl::StrAppend(&text, " \"", *payload, "\"");
+    for (const Payload& payload : body.payloads)
+      absl::StrAppend(&text, " \"", std::string(*payload), "\"");
     return text;
   }
   std::string operator()(const ReadIndexRequest& body) const {

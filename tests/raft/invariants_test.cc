@@ -20,8 +20,7 @@ constexpr MemberId kTwo{2};
 constexpr MemberId kThree{3};
 
 Entry MakeEntry(uint64_t term, uint64_t index, const std::string& bytes = "") {
-  return {
-      {Term{term}, Index{index}}, EntryKind::kNormal, std::make_shared<const std::string>(bytes)};
+  return {{Term{term}, Index{index}}, EntryKind::kNormal, base::SharedBytes(bytes)};
 }
 
 class InvariantCheckerTest : public testing::Test {

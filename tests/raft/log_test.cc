@@ -12,9 +12,8 @@ namespace pintle::raft {
 namespace {
 
 Entry SizedEntry(uint64_t term, uint64_t index, size_t bytes = 0) {
-  return {{Term{term}, Index{index}},
-          EntryKind::kNormal,
-          std::make_shared<const std::string>(std::string(bytes, 'x'))};
+  return {
+      {Term{term}, Index{index}}, EntryKind::kNormal, base::SharedBytes(std::string(bytes, 'x'))};
 }
 
 // Entries from `first` on, with these terms.

@@ -30,7 +30,7 @@ ConfState Conf(std::initializer_list<uint64_t> voters,
 Entry ConfEntry(uint64_t index, const ConfState& conf) {
   return {{Term{1}, Index{index}},
           EntryKind::kConfChange,
-          std::make_shared<const std::string>(EncodeConfChange(conf, "context"))};
+          base::SharedBytes(EncodeConfChange(conf, "context"))};
 }
 
 TEST(MembershipTest, EntriesComeBack) {

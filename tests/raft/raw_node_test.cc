@@ -14,7 +14,7 @@ namespace {
 constexpr MemberId kSelf{1};
 constexpr MemberId kPeer{2};
 
-Payload Bytes(size_t count) { return std::make_shared<const std::string>(std::string(count, 'x')); }
+Payload Bytes(size_t count) { return base::SharedBytes(std::string(count, 'x')); }
 
 class RawNodeTest : public testing::Test {
  protected:

@@ -230,7 +230,7 @@ void Script::SetDisk(const Words& words) {
     if (option.first != "log") continue;
     for (const absl::string_view term : absl::StrSplit(option.second, ',', absl::SkipEmpty())) {
       const EntryId id{Term{Number(term)}, Index{log.size() + 1}};
-      log.push_back({id, EntryKind::kNormal, std::make_shared<const std::string>(Describe(id))});
+      log.push_back({id, EntryKind::kNormal, base::SharedBytes(Describe(id))});
     }
   }
   cluster_->Crash(Id(words[1]), 0);
@@ -256,7 +256,7 @@ bool Script::ExecuteInput(const Words& words) {
     std::vector<std::string> outcomes;
     cluster_->Input(Id(words[1]), [&](RawNode& node) {
       for (size_t i = 2; i < words.size(); ++i) {
-        const auto payload = std::make_shared<const std::string>(std::string(words[i]));
+        const auto payload = base::SharedBytes(std::string(words[i]));
         const std::string_view text = OutcomeText(node.Propose(payload).outcome);
         outcomes.emplace_back(text);
       }

@@ -218,8 +218,7 @@ class Soak {
       case 1:
         cluster_->Input(member, [&](RawNode& node) {
           for (int i = 0; i < 4; ++i) {
-            (void)node.Propose(
-                std::make_shared<const std::string>(absl::StrCat("p", ++proposals_)));
+            (void)node.Propose(base::SharedBytes(absl::StrCat("p", ++proposals_)));
           }
         });
         break;

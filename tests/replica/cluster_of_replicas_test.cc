@@ -56,6 +56,52 @@ TEST(ClusterOfReplicas, NothingIsAcknowledgedBeforeAQuorumOfDisksHasIt) {
   cluster.CheckAgreement();
 }
 
+TEST(ClusterOfReplicas, WritesWaitForTheLeadersSyncAndThenGoAsOneMessage) {
+  VirtualCluster cluster(3);
+  const size_t leader = cluster.RunUntilLeader();
+  cluster.Run(3);
+  VirtualMember& member = cluster.member(leader);
+  const auto appended = [&] {
+    std::vector<size_t> sizes;
+    for (const raft::Message& message : member.TakeMessages()) {
+      const auto* append = std::get_if<raft::AppendEntries>(&message.body);
+      if (append != nullptr && !append->entries.empty()) sizes.push_back(append->entries.size());
+    }
+    return sizes;
+  };
+  const auto put = [&] { member.Propose(RequestKind::kPut, "\x0a\x01k", [](const auto&) {}); };
+  put();
+  EXPECT_THAT(appended(), ::testing::ElementsAre(1, 1)) << "a lone write waits for nothing";
+  for (int i = 0; i < 5; ++i) put();
+  EXPECT_THAT(appended(), ::testing::IsEmpty());
+  ASSERT_TRUE(member.WriteLog());
+  EXPECT_THAT(appended(), ::testing::ElementsAre(5, 5)) << "nor do they wait for the followers";
+}
+
+TEST(ClusterOfReplicas, WritesGoOnWhileTheLeadersDiskHangs) {
+  VirtualCluster cluster(3);
+  const size_t leader = cluster.RunUntilLeader();
+  cluster.Run(3);
+  cluster.HangDisk(leader);
+  for (size_t i = 0; i < 9; ++i) cluster.Put(i % VirtualCluster::kMembers);
+  cluster.Run(1);
+  for (const auto& write : cluster.writes()) EXPECT_EQ(write.state, State::kAcknowledged);
+}
+
+TEST(ClusterOfReplicas, ReadsBehindALostRoundDoNotWaitForIt) {
+  VirtualCluster cluster(3);
+  const size_t follower = (cluster.RunUntilLeader() + 1) % VirtualCluster::kMembers;
+  cluster.Run(3);
+  VirtualMember& member = cluster.member(follower);
+  member.Read([](const auto&) {});
+  EXPECT_EQ(member.TakeMessages().size(), 1);
+  bool answered = false;
+  member.Read([&](const auto& view) { answered = view.ok(); });
+  EXPECT_THAT(member.TakeMessages(), ::testing::IsEmpty()) << "one at a time";
+  cluster.Run(2);
+  EXPECT_TRUE(answered);
+}
+
 // The leader ends while one follower misses an entry. The one that has it sees that first, and is
 // refused by the other, who cannot win himself: he asks again, long before an election timeout.
 TEST(ClusterOfReplicas, WhoIsRefusedTooEarlyAsksAgainBeforeAnElectionTimeout) {

@@ -14,9 +14,7 @@
 namespace pintle::server::replica {
 namespace {
 
-raft::Payload Bytes(std::string bytes) {
-  return std::make_shared<const std::string>(std::move(bytes));
-}
+raft::Payload Bytes(std::string bytes) { return base::SharedBytes(bytes); }
 
 raft::EntryId Id(uint64_t term, uint64_t index) { return {raft::Term(term), raft::Index(index)}; }
 

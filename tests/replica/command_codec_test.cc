@@ -4,16 +4,24 @@
 
 #include <random>
 #include <string>
-#include <tuple>
+
+#include "proto/etcd/rpc.pb.h"
 
 namespace pintle::server::replica {
 namespace {
 
 template <typename T>
 T Decoded(RequestKind kind, const google::protobuf::MessageLite& message) {
-  const absl::StatusOr<kv::Command> command = DecodeCommand(kind, message.SerializeAsString());
+  const std::string body = message.SerializeAsString();
+  const absl::StatusOr<kv::Command> command = DecodeCommand(kind, body);
   EXPECT_TRUE(command.ok()) << command.status();
   return std::get<T>(*command);
+}
+
+kv::RangeRequest ToKv(const etcdserverpb::RangeRequest& range) {
+  etcdserverpb::TxnRequest txn;
+  *txn.add_success()->mutable_request_range() = range;
+  return std::get<kv::RangeRequest>(Decoded<kv::TxnRequest>(RequestKind::kTxn, txn).success.at(0));
 }
 
 TEST(CommandCodec, Put) {
@@ -112,7 +120,8 @@ TEST(CommandCodec, TxnWithEveryCompareAndNesting) {
   txn.add_success()->mutable_request_txn()->add_failure()->mutable_request_put()->set_key("p");
   txn.add_failure()->mutable_request_delete_range()->set_key("d");
   txn.add_failure();  // an operation without a request
-  const auto got = Decoded<kv::TxnRequest>(RequestKind::kTxn, txn);
+  const std::string body = txn.SerializeAsString();
+  const auto got = std::get<kv::TxnRequest>(DecodeCommand(RequestKind::kTxn, body).value());
   ASSERT_EQ(got.compares.size(), 3u);
   EXPECT_EQ(got.compares[0].result, kv::Compare::Result::kNotEqual);
   EXPECT_EQ(got.compares[0].target, kv::Compare::Target::kMod);
@@ -133,36 +142,6 @@ TEST(CommandCodec, UnknownEnumNumbersStayUnknown) {
   range.set_sort_target(static_cast<etcdserverpb::RangeRequest::SortTarget>(256));
   EXPECT_GT(static_cast<int>(ToKv(range).sort_order), static_cast<int>(kv::SortOrder::kDescend));
   EXPECT_GT(static_cast<int>(ToKv(range).sort_target), static_cast<int>(kv::SortTarget::kValue));
-}
-
-TEST(CommandCodec, AReusedDecoderKeepsNothingOfEarlierEntries) {
-  const auto fields = [](const kv::Command& command) {
-    const auto& put = std::get<kv::PutRequest>(command);
-    return std::tuple(put.key, put.value, put.lease, put.prev_kv, put.ignore_value,
-                      put.ignore_lease);
-  };
-  std::mt19937 random(1);
-  const auto text = [&] { return std::string(random() % 3 * 20, static_cast<char>(random())); };
-  CommandDecoder decoder;
-  for (int i = 0; i < 5000; ++i) {
-    etcdserverpb::PutRequest put;
-    put.set_key(text());
-    put.set_value(text());
-    put.set_lease(static_cast<int64_t>(random() % 2));
-    put.set_prev_kv(random() % 2 == 0);
-    put.set_ignore_value(random() % 2 == 0);
-    put.set_ignore_lease(random() % 2 == 0);
-    std::string body = put.SerializeAsString();
-    if (random() % 5 == 0) body.resize(random() % (body.size() + 1));
-    const RequestKind kind = random() % 5 == 0 ? RequestKind::kDeleteRange : RequestKind::kPut;
-    const absl::StatusOr<kv::Command> expected = DecodeCommand(kind, body);
-    const absl::StatusOr<kv::Command>& decoded = decoder.Decode(kind, body);
-    ASSERT_EQ(decoded.status(), expected.status());
-    if (!expected.ok()) continue;
-    ASSERT_EQ(decoded->index(), expected->index());
-    if (kind != RequestKind::kPut) continue;
-    ASSERT_TRUE(fields(*decoded) == fields(*expected)) << i;
-  }
 }
 
 TEST(CommandCodec, WhatIsNoCommandIsAnError) {

@@ -266,9 +266,8 @@ TEST_F(PeerTransportTest, ALargeMessageArrivesWhole) {
   ASSERT_TRUE(Connect(*one, *two));
   std::string bytes(size_t{8} << 20, '\0');
   for (size_t i = 0; i < bytes.size(); ++i) bytes[i] = static_cast<char>(i * 2654435761U >> 13);
-  const raft::Message large{
-      raft::MemberId(1), raft::MemberId(2), raft::Term(7),
-      raft::ForwardedProposal{{1, 2}, {std::make_shared<const std::string>(bytes)}}};
+  const raft::Message large{raft::MemberId(1), raft::MemberId(2), raft::Term(7),
+                            raft::ForwardedProposal{{1, 2}, {base::SharedBytes(bytes)}}};
   (*one)->Send({large, Numbered(1, 2, 5)});
   ASSERT_TRUE(two->Wait([](const auto& got, int) {
     return !got.empty() && std::holds_alternative<raft::Heartbeat>(got.back().body) &&
@@ -487,7 +486,7 @@ TEST_F(PeerTransportTest, AFullQueueDropsAndReports) {
   asio::write(socket, asio::buffer(ok));
   const raft::Message message{
       raft::MemberId(1), raft::MemberId(2), raft::Term(7),
-      raft::ForwardedProposal{{1, 2}, {std::make_shared<const std::string>(100000, 'q')}}};
+      raft::ForwardedProposal{{1, 2}, {base::SharedBytes(std::string(100000, 'q'))}}};
   // The system's buffers take some megabytes first.
   const auto deadline = std::chrono::steady_clock::now() + kPatience;
   while (one->losses() == 0 && std::chrono::steady_clock::now() < deadline) {

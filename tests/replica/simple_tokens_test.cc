@@ -20,7 +20,8 @@ TEST(SimpleTokens, LiveFromTheirLastUse) {
   EXPECT_EQ(tokens.Use("b.2", At(10)), std::nullopt) << "was not used";
   EXPECT_EQ(tokens.Use("a.1", At(18)), "ann");
   EXPECT_EQ(tokens.Use("a.1", At(28)), std::nullopt);
-  EXPECT_EQ(tokens.size(), 0u) << "nothing is left of them";
+  tokens.Issue("c.3", "cy", At(28));
+  EXPECT_EQ(tokens.size(), 1u) << "the next login leaves nothing of them";
   EXPECT_EQ(tokens.Use("never", At(28)), std::nullopt);
 }
 

@@ -210,9 +210,9 @@ TEST_F(TransferTest, TheSenderWaitsForASlowInstallation) {
 
 TEST_F(TransferTest, ADamagedStreamInstallsNothingAndIsToldToRaftAfterAPause) {
   sender_.Begin(kFollower, frozen_, 1);
-  std::string bytes = *pieces_.front().data;
+  std::string bytes(*pieces_.front().data);
   bytes[1000] ^= 1;
-  pieces_.front().data = std::make_shared<const std::string>(bytes);
+  pieces_.front().data = base::SharedBytes(bytes);
   DeliverAll();
   EXPECT_FALSE(received_.has_value());
   EXPECT_FALSE(receiver_.busy());
@@ -280,7 +280,7 @@ class RetentionTest : public ::testing::Test {
   RetentionTest() {
     for (uint64_t i = 1; i <= 100; ++i) {
       const raft::Entry entry{.id = {raft::Term(1), raft::Index(i)},
-                              .payload = std::make_shared<const std::string>(1000, 'e')};
+                              .payload = base::SharedBytes(std::string(1000, 'e'))};
       log_.Append({&entry, 1});
     }
   }

@@ -22,7 +22,11 @@ class ProposalsTest : public ::testing::Test {
  protected:
   bool Add(uint64_t id, absl::Time deadline, raft::Payload payload = nullptr) {
     Proposals::Done done = [this, id](const absl::StatusOr<Applied>&) { answered_.push_back(id); };
-    return proposals_.Add(id, 100, deadline, done, std::move(payload));
+    if (payload == nullptr) return !IsRejected(proposals_.AddOnce(id, 100, deadline, done));
+    if (IsRejected(proposals_.Queue({id, std::move(payload)}, done))) return false;
+    std::vector<Proposals::Proposal> admitted;
+    proposals_.Admit(deadline, admitted);
+    return admitted.size() == 1;
   }
   std::vector<uint64_t> Answered(std::vector<Proposals::Done> dones) {
     answered_.clear();
@@ -30,7 +34,7 @@ class ProposalsTest : public ::testing::Test {
     return answered_;
   }
 
-  Proposals proposals_{3};
+  Proposals proposals_{3, 1};
   std::vector<uint64_t> answered_;
 };
 
@@ -52,6 +56,8 @@ TEST_F(ProposalsTest, LeaveOnce) {
   EXPECT_THAT(Answered(proposals_.TakeExpired(At(1.5))), IsEmpty());
   EXPECT_THAT(Answered(proposals_.TakeExpired(At(2))), ElementsAre(2));
   EXPECT_THAT(Answered(proposals_.TakeAll()), IsEmpty());
+  EXPECT_FALSE(Add(3, At(3))) << "nobody would respond";
+  EXPECT_FALSE(Add(3, At(3), base::SharedBytes("payload")));
   EXPECT_FALSE(proposals_.MarkSent(2, 1));
 }
 
@@ -93,7 +99,7 @@ TEST_F(ProposalsTest, AreLostForCertainOnlyWhenSentInAnEarlierTerm) {
 }
 
 TEST_F(ProposalsTest, WhatIsLostIsProposedAgainAndWaitsOn) {
-  const auto payload = std::make_shared<const std::string>("payload");
+  const auto payload = base::SharedBytes("payload");
   Add(2, At(1), payload);
   Add(1, At(1), payload);
   proposals_.MarkSent(1, 4);
@@ -122,7 +128,7 @@ TEST_F(ProposalsTest, AreAnsweredInTheOrderInWhichTheyCame) {
 }
 
 TEST_F(ProposalsTest, AreNotLostForCertainOnceAnotherStoreMayHoldThem) {
-  const auto payload = std::make_shared<const std::string>("payload");
+  const auto payload = base::SharedBytes("payload");
   Add(1, At(1), payload);
   Add(2, At(1), payload);
   proposals_.MarkSent(1, 4);
@@ -136,9 +142,11 @@ TEST_F(ProposalsTest, AreNotLostForCertainOnceAnotherStoreMayHoldThem) {
 
 class ReadGateTest : public ::testing::Test {
  protected:
-  ReadGate::AddResult Add(int name, absl::Time deadline) {
+  // kFirst: nobody waited for a round before.
+  Intake Add(int name, absl::Time deadline, bool applied = true) {
     ReadGate::Done done = [this, name](const auto&) { answered_.push_back(name); };
-    return gate_.Add(deadline, done);
+    if (const Intake queued = gate_.Queue(done, applied); IsRejected(queued)) return queued;
+    return gate_.Admit(deadline) ? Intake::kFirst : Intake::kJoined;
   }
   std::vector<int> Answered(std::vector<ReadGate::Done> dones) {
     answered_.clear();
@@ -151,17 +159,17 @@ class ReadGateTest : public ::testing::Test {
 };
 
 TEST_F(ReadGateTest, WaitersShareARoundAndThenWaitForApply) {
-  EXPECT_EQ(Add(1, At(1)), ReadGate::AddResult::kFirst);
-  EXPECT_EQ(Add(2, At(1)), ReadGate::AddResult::kJoined);
+  EXPECT_EQ(Add(1, At(1)), Intake::kFirst);
+  EXPECT_EQ(Add(2, At(1)), Intake::kJoined);
   EXPECT_TRUE(gate_.Begin(raft::ReadId(1)));
   EXPECT_FALSE(gate_.Begin(raft::ReadId(2)));
   // Who comes later is not in that round.
-  EXPECT_EQ(Add(3, At(1)), ReadGate::AddResult::kFirst);
-  EXPECT_EQ(Add(4, At(1)), ReadGate::AddResult::kFull);
+  EXPECT_EQ(Add(3, At(1)), Intake::kFirst);
+  EXPECT_EQ(Add(4, At(1)), Intake::kFull);
   EXPECT_THAT(Answered(gate_.Confirmed(raft::ReadId(1), raft::Index(10))), IsEmpty());
   EXPECT_THAT(Answered(gate_.Applied(raft::Index(9))), IsEmpty());
   EXPECT_THAT(Answered(gate_.Applied(raft::Index(10))), ElementsAre(1, 2));
-  EXPECT_EQ(Add(4, At(1)), ReadGate::AddResult::kJoined);
+  EXPECT_EQ(Add(4, At(1)), Intake::kJoined);
 }
 
 TEST_F(ReadGateTest, WhatIsAppliedAlreadyGoesAtOnce) {
@@ -173,10 +181,7 @@ TEST_F(ReadGateTest, WhatIsAppliedAlreadyGoesAtOnce) {
 }
 
 TEST_F(ReadGateTest, WhoWantsOnlyTheWordOfAQuorumDoesNotWaitForApply) {
-  for (const int name : {1, 2, 3}) {
-    ReadGate::Done done = [this, name](const auto&) { answered_.push_back(name); };
-    gate_.Add(At(1), done, /*applied=*/name == 2);
-  }
+  for (const int name : {1, 2, 3}) Add(name, At(1), /*applied=*/name == 2);
   gate_.Begin(raft::ReadId(1));
   EXPECT_THAT(Answered(gate_.Confirmed(raft::ReadId(1), raft::Index(10))), ElementsAre(1, 3));
   EXPECT_EQ(gate_.size(), 1u);
@@ -202,7 +207,7 @@ TEST_F(ReadGateTest, ReadersExpireWhereverTheyWait) {
   EXPECT_THAT(Answered(gate_.TakeExpired(At(1))), ElementsAre(3, 1));
   EXPECT_THAT(Answered(gate_.TakeExpired(At(2))), ElementsAre(2));
   EXPECT_THAT(Answered(gate_.Applied(raft::Index(10))), IsEmpty());
-  EXPECT_EQ(Add(4, At(3)), ReadGate::AddResult::kFirst);
+  EXPECT_EQ(Add(4, At(3)), Intake::kFirst);
   EXPECT_THAT(Answered(gate_.TakeAll()), ElementsAre(4));
 }
 

@@ -127,7 +127,7 @@ TEST_F(MetricsTest, SnapshotsByMember) {
 
 TEST_F(MetricsTest, CallsByMethodTypeAndCode) {
   router_.Unary("/etcdserverpb.KV/Range",
-                [](std::string, const std::shared_ptr<net::GrpcCall>&) {});
+                [](std::string_view, const std::shared_ptr<net::GrpcCall>&) {});
   router_.Stream("/etcdserverpb.Watch/Watch", [](const std::shared_ptr<net::GrpcCall>&) {
     return std::unique_ptr<net::GrpcStreamHandler>();
   });
@@ -181,10 +181,9 @@ TEST_F(MetricsTest, AppliedRequests) {
   counters_.Count(result, {});
   counters_.Count(kv::CommandResult(kv::TxnResult{.responses = {kv::PutResult{}}}), {});
   counters_.Count(kv::CommandResult(kv::DeleteRangeResult{}), {});
-  const std::vector<kv::Event> two(2, kv::Event{.type = kv::EventType::kDelete});
-  counters_.Count(kv::CommandResult(kv::LeaseResult{}), two);
-  counters_.applies.Observe(replica::RequestKind::kTxn, true, absl::Milliseconds(3));
-  counters_.applies.Observe(replica::RequestKind::kHashCheck, false, absl::Seconds(1));
+  counters_.Count(kv::CommandResult(kv::LeaseResult{}), 2);
+  counters_.applies.Observe(replica::RequestKind::kTxn, true, 0.003, 1);
+  counters_.applies.Observe(replica::RequestKind::kHashCheck, false, 1, 1);
   const std::string text = Text();
   EXPECT_THAT(text, HasSubstr("\netcd_mvcc_txn_total 1\n"));
   EXPECT_THAT(text, HasSubstr("\netcd_mvcc_range_total 2\n"));

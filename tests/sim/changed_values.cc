@@ -72,9 +72,9 @@ bool ChangedValues::ChangeOne(kv::BackendBatch& batch) {
     wrong[0] = mark_;
     pair.value = wrong;
     const std::string bytes = kv::EncodeKeyValue(pair);
-    changes_[wrong] = {op.key, bytes};
+    changes_[wrong] = {std::string(op.key), bytes};
     right_[wrong] = right;
-    op.value = std::make_shared<const std::string>(bytes);
+    op.value = base::SharedBytes(bytes);
     return true;
   }
   return false;

@@ -135,14 +135,15 @@ void Watchers::CheckPrevious(const Watcher& watcher, const watch::Batch& batch) 
   const int64_t compacted = watcher.member->member().view()->compact_revision();
   for (const watch::Delivered& delivered : batch.events) {
     const kv::Event& event = *delivered.event;
-    const auto truth = history_.At(event.key, event.revision.main - 1);
+    const auto truth = history_.At(std::string(event.key), event.revision.main - 1);
     if (delivered.prev_kv == nullptr && event.revision.main - 1 < compacted) continue;
     const auto given = delivered.prev_kv == nullptr
                            ? std::nullopt
                            : std::optional<history::Pair>(watcher.member->Told(delivered.prev_kv));
     if (given == truth) continue;
-    check_(absl::InternalError(absl::StrCat("a watch got a wrong previous pair of ", event.key,
-                                            " at revision ", event.revision.main)));
+    check_(absl::InternalError(absl::StrCat("a watch got a wrong previous pair of ",
+                                            std::string(event.key), " at revision ",
+                                            event.revision.main)));
   }
 }
 

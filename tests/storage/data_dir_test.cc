@@ -262,7 +262,7 @@ TEST_F(DataDirTest, TheLogWorksOnDisk) {
     for (uint64_t i = 1; i <= 10; ++i) {
       const raft::Entry entry{{raft::Term(1), raft::Index(round * 10 + i)},
                               raft::EntryKind::kNormal,
-                              std::make_shared<const std::string>(std::string(1500, 'd'))};
+                              base::SharedBytes(std::string(1500, 'd'))};
       ASSERT_TRUE((*wal)->Append(std::nullopt, std::span(&entry, 1), true).ok());
     }
   }

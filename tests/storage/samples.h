@@ -28,7 +28,7 @@ inline raft::EntryId Id(uint64_t term, uint64_t index) {
 
 inline raft::Entry MakeEntry(uint64_t term, uint64_t index, std::string bytes,
                              raft::EntryKind kind = raft::EntryKind::kNormal) {
-  return {Id(term, index), kind, std::make_shared<const std::string>(std::move(bytes))};
+  return {Id(term, index), kind, base::SharedBytes(bytes)};
 }
 
 inline raft::HardState MakeState(uint64_t term, uint64_t vote, uint64_t commit) {

@@ -32,7 +32,7 @@ TEST_F(SegmentStoreTest, ReadsAsTheModelDoes) {
   std::vector<std::string> keys = {"", "k", "l", "~"};
   for (int step = 0; step < 1500; ++step) {
     const kv::BackendBatch batch = batches_.Any();
-    for (const auto& op : batch.ops) keys.push_back(op.key);
+    for (const auto& op : batch.ops) keys.emplace_back(op.key);
     ASSERT_TRUE(Apply(batch).ok());
     if (batches_.Below(40) == 0) {
       ASSERT_TRUE(RunPass(batches_.Below(2) == 0).ok());

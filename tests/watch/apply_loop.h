@@ -138,8 +138,8 @@ inline std::string Text(const Delivered& delivered) {
   EXPECT_TRUE(kv::ParseKeyValue(*event.kv, pair));
   EXPECT_EQ(pair.key, event.key);
   std::string text = event.type == kv::EventType::kPut
-                         ? "PUT " + event.key + "=" + std::string(pair.value)
-                         : "DELETE " + event.key;
+                         ? "PUT " + std::string(event.key) + "=" + std::string(pair.value)
+                         : "DELETE " + std::string(event.key);
   text += " @" + std::to_string(event.revision.main);
   if (delivered.prev_kv != nullptr) {
     kv::KeyValueView previous;

@@ -33,7 +33,7 @@ class RandomHistory {
     if (Below(60) == 0) busy_ = Below(kPrefixes);
     if (Below(100) == 0) {
       const kv::KeyRange range = Prefix(AnyPrefix());
-      return loop.Delete(range.key, range.end);
+      return loop.Delete(std::string(range.key), std::string(range.end));
     }
     if (Below(10) == 0) return loop.Delete(Key(AnyPrefix()));
     kv::TxnRequest txn;
@@ -69,7 +69,7 @@ class RandomHistory {
 std::string Describe(const kv::Event& event) {
   return absl::StrCat(static_cast<int>(event.type), " ", event.revision.main, ".",
                       event.revision.sub, " ", event.create_revision, " ", event.previous.main, ".",
-                      event.previous.sub, " ", event.key, " ", *event.kv);
+                      event.previous.sub, " ", std::string(event.key), " ", std::string(*event.kv));
 }
 
 std::vector<std::string> ListAndRead(const kv::ReadView& view, const kv::ChangeFilter& filter,

@@ -179,7 +179,7 @@ TEST(HubTest, ACreatedKeyHasNoPrevious) {
   EXPECT_THAT(watcher.Drain(), ElementsAre("DELETE a @3 was a=0", "PUT a=1 @3"));
 }
 
-TEST(HubTest, EncodedOnceForAllOfTheSameForm) {
+TEST(HubTest, AllWatchersShareTheStoresRecord) {
   ApplyLoop loop;
   loop.Put("a", "0");
   int64_t revision = 0;
@@ -188,25 +188,20 @@ TEST(HubTest, EncodedOnceForAllOfTheSameForm) {
         {.range = {"a", ""}, .prev_kv = prev_kv}, [] {}, revision);
   };
   const auto plain1 = subscribe(false);
-  const auto plain2 = subscribe(false);
   const auto prev1 = subscribe(true);
-  const auto prev2 = subscribe(true);
   loop.Put("a", "1");
-  const auto encoded = [](Subscription& s) { return s.Next(1 << 20).events.at(0).encoded; };
-  const auto plain = encoded(*plain1);
-  const auto prev = encoded(*prev1);
-  EXPECT_EQ(plain, encoded(*plain2));
-  EXPECT_EQ(prev, encoded(*prev2));
-  EXPECT_NE(plain, prev);
+  const Delivered plain = plain1->Next(1 << 20).events.at(0);
+  const Delivered prev = prev1->Next(1 << 20).events.at(0);
+  EXPECT_EQ(plain.event, prev.event);
+  EXPECT_EQ(plain.prev_kv, nullptr);
 
-  mvccpb::Event event;
-  ASSERT_TRUE(event.ParseFromString(*prev));
-  EXPECT_EQ(event.type(), mvccpb::Event::PUT);
-  EXPECT_EQ(event.kv().value(), "1");
-  EXPECT_EQ(event.kv().mod_revision(), 3);
-  EXPECT_EQ(event.prev_kv().value(), "0");
-  ASSERT_TRUE(event.ParseFromString(*plain));
-  EXPECT_FALSE(event.has_prev_kv());
+  mvccpb::KeyValue pair;
+  EXPECT_EQ(prev.event->type, kv::EventType::kPut);
+  ASSERT_TRUE(pair.ParseFromString(std::string(*prev.event->kv)));
+  EXPECT_EQ(pair.value(), "1");
+  EXPECT_EQ(pair.mod_revision(), 3);
+  ASSERT_TRUE(pair.ParseFromString(std::string(*prev.prev_kv)));
+  EXPECT_EQ(pair.value(), "0");
 }
 
 TEST(HubTest, DeleteIsEncodedAsEtcdDoes) {
@@ -216,12 +211,13 @@ TEST(HubTest, DeleteIsEncodedAsEtcdDoes) {
   const auto subscription = loop.hub().Subscribe(
       {.range = {"a", ""}}, [] {}, revision);
   loop.Delete("a");
-  mvccpb::Event event;
-  ASSERT_TRUE(event.ParseFromString(*subscription->Next(1).events.at(0).encoded));
-  EXPECT_EQ(event.type(), mvccpb::Event::DELETE);
-  EXPECT_EQ(event.kv().key(), "a");
-  EXPECT_EQ(event.kv().mod_revision(), 3);
-  EXPECT_EQ(event.kv().create_revision(), 0);
+  const auto event = subscription->Next(1).events.at(0).event;
+  EXPECT_EQ(event->type, kv::EventType::kDelete);
+  mvccpb::KeyValue pair;
+  ASSERT_TRUE(pair.ParseFromString(std::string(*event->kv)));
+  EXPECT_EQ(pair.key(), "a");
+  EXPECT_EQ(pair.mod_revision(), 3);
+  EXPECT_EQ(pair.create_revision(), 0);
 }
 
 TEST(HubTest, ARevisionIsNeverSplit) {

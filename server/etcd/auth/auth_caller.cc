@@ -66,13 +66,13 @@ absl::Status CheckRule(AuthRule rule, const kv::auth::AuthState& state, const Ca
   return absl::OkStatus();
 }
 
+}  // namespace
+
 absl::StatusOr<Caller> CallerIn(const kv::ReadView& view, const Service& service,
                                 const net::GrpcCall& call) {
   if (!view.auth().enabled()) return Caller();
   return CallerOf(service, call, view.auth().revision());
 }
-
-}  // namespace
 
 absl::StatusOr<Caller> CallerOf(const Service& service, const net::GrpcCall& call,
                                 uint64_t auth_revision) {
@@ -129,19 +129,6 @@ void Admit(const Service& service, AuthRule rule, std::shared_ptr<net::GrpcCall>
                if (!refused.ok()) return called.Finish(refused);
                go();
              });
-}
-
-void ReadAs(const Service& service, bool serializable, std::shared_ptr<net::GrpcCall> call,
-            UseViewAs use) {
-  net::GrpcCall& called = *call;
-  const bool newest =
-      serializable && !(service.member.auth_enabled() && TokenIsAhead(service, called));
-  WithView(service, newest, std::move(call),
-           [&service, &called, use = std::move(use)](const kv::ReadView& view) mutable {
-             const auto caller = CallerIn(view, service, called);
-             if (!caller.ok()) return called.Finish(caller.status());
-             use(view, *caller);
-           });
 }
 
 absl::Status Recheck(const Service& service, const Caller& caller) {

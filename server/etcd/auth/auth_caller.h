@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
@@ -26,6 +27,10 @@ namespace pintle::server::etcd {
 absl::StatusOr<kv::auth::Caller> CallerOf(const Service& service, const net::GrpcCall& call,
                                           uint64_t auth_revision);
 
+// The same by the view's own auth state; nobody, if authentication is off there.
+absl::StatusOr<kv::auth::Caller> CallerIn(const kv::ReadView& view, const Service& service,
+                                          const net::GrpcCall& call);
+
 // The HTTP endpoints that change something: the caller of a request with these headers is root.
 absl::Status CheckHttpRoot(const Service& service, const net::Headers& headers);
 
@@ -42,9 +47,19 @@ void Admit(const Service& service, AuthRule rule, std::shared_ptr<net::GrpcCall>
 
 // WithView for a read on behalf of the caller: `use` asks the view's own auth state, and
 // `Recheck` when it has read.
-using UseViewAs = absl::AnyInvocable<void(const kv::ReadView&, const kv::auth::Caller&)>;
+template <typename Use>  // void(const kv::ReadView&, const kv::auth::Caller&)
 void ReadAs(const Service& service, bool serializable, std::shared_ptr<net::GrpcCall> call,
-            UseViewAs use);
+            Use use) {
+  net::GrpcCall& called = *call;
+  const bool newest =
+      serializable && !(service.member.auth_enabled() && TokenIsAhead(service, called));
+  WithView(service, newest, std::move(call),
+           [&service, &called, use = std::move(use)](const kv::ReadView& view) mutable {
+             const auto caller = CallerIn(view, service, called);
+             if (!caller.ok()) return called.Finish(caller.status());
+             use(view, *caller);
+           });
+}
 
 // ErrAuthOldRevision: users, roles or permissions have changed since the caller was let.
 absl::Status Recheck(const Service& service, const kv::auth::Caller& caller);

@@ -146,8 +146,8 @@ void Authenticate(const ServicePtr& service, const etcdserverpb::AuthenticateReq
 
 void ShowPermission(const kv::auth::Permission& permission, authpb::Permission& out) {
   out.set_permtype(static_cast<authpb::Permission::Type>(permission.type));
-  out.set_key(permission.range.key);
-  out.set_range_end(permission.range.end);
+  out.set_key(std::string(permission.range.key));
+  out.set_range_end(std::string(permission.range.end));
 }
 
 // And at the roles that one has. The role root has one permission, whatever was granted to it.

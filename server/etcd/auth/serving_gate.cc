@@ -45,8 +45,7 @@ class ServingGate : public std::enable_shared_from_this<ServingGate> {
   void Wait(MethodAccess method, std::shared_ptr<net::GrpcCall> call, size_t bytes,
             absl::AnyInvocable<void()> next) {
     replica::LocalMember& member = service_->member;
-    if (RequiresLeader(*call) && member.status().leader_id == 0)
-      return call->Finish(replica::ErrNoLeader());
+    if (RequiresLeader(*call) && !member.has_leader()) return call->Finish(replica::ErrNoLeader());
     absl::Cleanup release = [self = shared_from_this(), bytes] { self->waiting_bytes_ -= bytes; };
     if ((waiting_bytes_ += bytes) > kMaxWaitingBytes)
       return call->Finish(replica::ErrTooManyRequests());
@@ -89,11 +88,11 @@ class GatedStream final : public net::GrpcStreamHandler {
 net::UnaryMethod GatedUnaryMethod(std::shared_ptr<ServingGate> gate, MethodAccess access,
                                   net::UnaryMethod method) {
   return [gate = std::move(gate), access, method = std::move(method)](
-             std::string request, std::shared_ptr<net::GrpcCall> call) {
-    if (gate->Passes(access)) return method(std::move(request), std::move(call));
+             std::string_view request, std::shared_ptr<net::GrpcCall> call) {
+    if (gate->Passes(access)) return method(request, std::move(call));
     const size_t bytes = request.size();
-    gate->Wait(access, call, bytes, [method, request = std::move(request), call]() mutable {
-      method(std::move(request), std::move(call));
+    gate->Wait(access, call, bytes, [method, request = std::string(request), call]() mutable {
+      method(request, std::move(call));
     });
   };
 }

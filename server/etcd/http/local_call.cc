@@ -36,7 +36,7 @@ void LocalCall::Message(std::string message) {
   } else if (const auto* method = std::exchange(unary_, nullptr); method != nullptr) {
     if (options_.counted) stats_.Begin(*method->stats);
     stats_.Received();
-    (*method)(std::move(message), shared_from_this());
+    (*method)(message, shared_from_this());
   }
 }
 
@@ -101,7 +101,7 @@ void LocalCall::Finish(const absl::Status& status) {
   });
 }
 
-void LocalCall::Reply(std::string message) {
+void LocalCall::Reply(std::string&& message) {
   Send(std::move(message));
   Finish(absl::OkStatus());
 }

@@ -54,7 +54,7 @@ class LocalCall final : public net::GrpcCall, public std::enable_shared_from_thi
   std::string_view common_name() const override { return options_.common_name; }
   bool Send(std::string message) override;
   void Finish(const absl::Status& status) override;
-  void Reply(std::string message) override;
+  void Reply(std::string&& message) override;
   void PauseRequests() override { paused_ = true; }
   void ResumeRequests() override;
   size_t unsent_bytes() const override { return undelivered_bytes_; }

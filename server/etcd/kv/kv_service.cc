@@ -1,20 +1,22 @@
 #include "server/etcd/kv/kv_service.h"
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 #include <vector>
 
-#include "absl/time/clock.h"
+#include "base/check.h"
 #include "kv/auth/authorize.h"
+#include "kv/request_parser.h"
 #include "kv/validate.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/etcd/auth/auth_caller.h"
 #include "server/etcd/kv/range_stream.h"
 #include "server/etcd/kv/replies.h"
-#include "server/replica/codec/command_codec.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::etcd {
@@ -23,45 +25,6 @@ namespace {
 using CallPtr = std::shared_ptr<net::GrpcCall>;
 using kv::auth::Caller;
 using replica::RequestKind;
-using replica::ToKv;
-
-void CountRange(FaceCounters& counters, absl::Time begun, bool answered) {
-  (answered ? counters.ranges : counters.failed_ranges).Observe(absl::Now() - begun);
-}
-
-// What was read, unless the caller's rights have changed meanwhile. An answer that is too large for
-// now is not kept: `again` reads once more when there is room for it.
-template <typename Again>
-void Answer(const Service& service, net::GrpcCall& call, const Caller& caller,
-            absl::StatusOr<std::string> message, const Again& again) {
-  absl::Status status = Recheck(service, caller);
-  status.Update(message.status());
-  if (!status.ok()) return call.Finish(status);
-  if (!call.HasRoom(message->size())) return call.OnRoom(message->size(), again);
-  call.Reply(*std::move(message));
-}
-
-// On a thread of its own. False: too many wait there already.
-template <typename Encoded, typename Again>
-bool ReadElsewhere(const ServicePtr& service, const kv::ReadView& confirmed, const CallPtr& call,
-                   const Caller& caller, const Encoded& encoded, const Again& again) {
-  return service->long_reads->Do(call->executor(), [=, least = confirmed.sequence()] {
-    // The newest: an old one would be kept for it. Unless the store has been made anew meanwhile.
-    const auto view = service->member.view();
-    absl::StatusOr<std::string> message = replica::ErrStoreUnderRepair();
-    if (service->member.store_usable() && view->sequence() >= least) message = encoded(*view);
-    call->executor().Post([=, message = std::move(message)]() mutable {
-      Answer(*service, *call, caller, std::move(message), again);
-    });
-  });
-}
-
-template <typename Encoded, typename Again>
-void Read(const ServicePtr& service, const kv::ReadView& view, bool is_long, const CallPtr& call,
-          const Caller& caller, const Encoded& encoded, const Again& again) {
-  if (is_long && ReadElsewhere(service, view, call, caller, encoded, again)) return;
-  Answer(*service, *call, caller, encoded(view), again);
-}
 
 // More than the others of this thread should wait for.
 bool IsLong(const kv::ReadView& view, const kv::RangeRequest& range) {
@@ -86,135 +49,155 @@ bool IsLong(const kv::ReadView& view, const kv::TxnRequest& txn) {
   return std::ranges::any_of(txn.success, is_long) || std::ranges::any_of(txn.failure, is_long);
 }
 
-absl::StatusOr<std::string> EncodedRange(const Service& service, const kv::ReadView& view,
-                                         const kv::RangeRequest& range) {
-  const absl::Time begun = absl::Now();
+absl::Status CheckCaller(const kv::ReadView& view, const Caller& caller,
+                         const kv::RangeRequest& range) {
+  return view.auth().CheckRead(caller, range.range);
+}
+
+absl::Status CheckCaller(const kv::ReadView& view, const Caller& caller,
+                         const kv::TxnRequest& txn) {
+  const auto no_leases = [](kv::LeaseId) { return std::vector<std::string>(); };
+  return AuthorizeTxn(view.auth(), caller, txn, no_leases);
+}
+
+absl::Status Evaluate(const Service& service, const kv::ReadView& view,
+                      const kv::RangeRequest& range, std::string& response) {
+  const auto begun = std::chrono::steady_clock::now();
   const auto result = view.Range(range);
-  CountRange(*service.counters, begun, result.ok());
+  FaceCounters& counters = *service.counters;
+  (result.ok() ? counters.ranges : counters.failed_ranges)
+      .Observe(absl::FromChrono(std::chrono::steady_clock::now() - begun));
+  if (result.ok()) AppendResponse(FactsOf(service.member), *result, response);
+  return result.status();
+}
+
+absl::Status Evaluate(const Service& service, const kv::ReadView& view, const kv::TxnRequest& txn,
+                      std::string& response) {
+  const auto result = view.ReadOnlyTxn(txn);
   if (!result.ok()) return result.status();
-  return EncodeRangeResponse(FactsOf(service.member), *result);
+  service.counters->ranges_in_txns.Add(result->responses.size());
+  AppendResponse(FactsOf(service.member), *result, response);
+  return absl::OkStatus();
 }
 
-using RangePtr = std::shared_ptr<const kv::RangeRequest>;
+// A range or a read-only transaction. It has a copy of the request, since it may have to wait.
+template <typename Request>
+class KvRead {
+ public:
+  static void Start(const ServicePtr& service, bool serializable, const Request& request,
+                    const CallPtr& call) {
+    ReadAs(*service, serializable, call, KvRead(service, request, call));
+  }
 
-void ReadRange(const ServicePtr& service, bool serializable, const RangePtr& range,
-               const CallPtr& call) {
-  ReadAs(
-      *service, serializable, call,
-      [service, call, range](const kv::ReadView& view, const Caller& caller) {
-        if (absl::Status refused = view.auth().CheckRead(caller, range->range); !refused.ok()) {
-          return call->Finish(refused);
-        }
-        Read(
-            service, view, IsLong(view, *range), call, caller,
-            [service, range](const kv::ReadView& at) { return EncodedRange(*service, at, *range); },
-            // A view that is newer than one that was confirmed is as good.
-            [service, range, call] { ReadRange(service, /*serializable=*/true, range, call); });
+  void operator()(const kv::ReadView& view, const Caller& caller) const {
+    if (absl::Status refused = CheckCaller(view, caller, request_); !refused.ok())
+      return call_->Finish(refused);
+    if (IsLong(view, request_) && ReadElsewhere(view.sequence(), caller)) return;
+    ResponseBuffer response;
+    Respond(caller, Evaluate(*service_, view, request_, response.text), response.text);
+  }
+
+ private:
+  KvRead(ServicePtr service, const Request& request, CallPtr call)  // NOLINT(*-pass-by-value)
+      : service_(std::move(service)), request_(request), call_(std::move(call)) {}
+
+  // On a thread of its own. False: too many wait there already.
+  bool ReadElsewhere(kv::Sequence confirmed, const Caller& caller) const {
+    return service_->long_reads->Do(call_->executor(), [read = *this, confirmed, caller] {
+      // The newest: an old one would be kept for it. Unless the store has been made anew meanwhile.
+      const replica::LocalMember& member = read.service_->member;
+      const auto view = member.view();
+      std::string response;
+      absl::Status status = replica::ErrStoreUnderRepair();
+      if (member.store_usable() && view->sequence() >= confirmed)
+        status = Evaluate(*read.service_, *view, read.request_, response);
+      read.call_->executor().Post([read, caller, status, response = std::move(response)]() mutable {
+        read.Respond(caller, status, response);
       });
-}
+    });
+  }
 
-void Range(const ServicePtr& service, const etcdserverpb::RangeRequest& request, std::string,
-           CallPtr call) {
-  if (!request.serializable() && service->member.is_learner()) {
-    RefuseAsLearner(*call);
-    return;
+  // With what was read, unless the caller's rights have changed meanwhile. A response that is too
+  // large for now is not kept, but read again when there is room, from a view that is newer than
+  // the confirmed one and so as good.
+  void Respond(const Caller& caller, const absl::Status& read, std::string& response) const {
+    absl::Status status = Recheck(*service_, caller);
+    status.Update(read);
+    if (!status.ok()) return call_->Finish(status);
+    if (call_->HasRoom(response.size())) return call_->Reply(std::move(response));
+    call_->OnRoom(response.size(), [again = *this] {
+      Start(again.service_, /*serializable=*/true, again.request_, again.call_);
+    });
   }
-  kv::RangeRequest range = ToKv(request);
-  if (absl::Status bad = kv::ValidateRange(range); !bad.ok()) {
-    call->Finish(bad);
-    return;
-  }
-  ReadRange(service, request.serializable(),
-            std::make_shared<const kv::RangeRequest>(std::move(range)), call);
-}
+
+  ServicePtr service_;
+  Request request_;
+  CallPtr call_;
+};
 
 // ProposeThen keeps the call alive, so the callback is two references and needs no allocation.
-template <typename Result, std::string (*kEncode)(const HeaderFacts&, const Result&)>
-void ProposeAndReply(const Service& service, RequestKind kind, std::string bytes, CallPtr call) {
+template <typename Result>
+void ProposeAndReply(const Service& service, RequestKind kind, std::string_view bytes,
+                     CallPtr call) {
   UseApplied reply = [&member = service.member, &call = *call](const replica::Applied& applied) {
-    call.Reply(kEncode(FactsOf(member), std::get<Result>(applied.result)));
+    ResponseBuffer response;
+    AppendResponse(FactsOf(member), std::get<Result>(applied.result), response.text);
+    call.Reply(std::move(response.text));
   };
-  ProposeThen(service, kind, std::move(bytes), std::move(call), std::move(reply));
+  ProposeThen(service, kind, bytes, std::move(call), std::move(reply));
 }
 
-void Put(const ServicePtr& service, etcdserverpb::PutRequest& request, std::string bytes,
-         CallPtr call) {
+void Serve(const ServicePtr& service, const kv::RangeRequest& range, std::string_view,
+           CallPtr call) {
+  if (!range.serializable && service->member.is_learner()) return RefuseAsLearner(*call);
+  if (absl::Status bad = kv::ValidateRange(range); !bad.ok()) return call->Finish(bad);
+  KvRead<kv::RangeRequest>::Start(service, range.serializable, range, call);
+}
+
+void Serve(const ServicePtr& service, const kv::PutRequest& put, std::string_view bytes,
+           CallPtr call) {
   absl::Status bad = service->member.CheckRoom(RequestKind::kPut, bytes);
-  if (bad.ok()) bad = kv::ValidatePut(ToKv(std::move(request)));
+  if (bad.ok()) bad = kv::ValidatePut(put);
   if (!bad.ok()) return call->Finish(bad);
-  ProposeAndReply<kv::PutResult, EncodePutResponse>(*service, RequestKind::kPut, std::move(bytes),
-                                                    std::move(call));
+  ProposeAndReply<kv::PutResult>(*service, RequestKind::kPut, bytes, std::move(call));
 }
 
-void DeleteRange(const ServicePtr& service, const etcdserverpb::DeleteRangeRequest& request,
-                 std::string bytes, CallPtr call) {
-  if (absl::Status bad = kv::ValidateDeleteRange(ToKv(request)); !bad.ok()) {
-    call->Finish(bad);
-    return;
-  }
-  ProposeAndReply<kv::DeleteRangeResult, EncodeDeleteRangeResponse>(
-      *service, RequestKind::kDeleteRange, std::move(bytes), std::move(call));
+void Serve(const ServicePtr& service, const kv::DeleteRangeRequest& deletion,
+           std::string_view bytes, CallPtr call) {
+  if (absl::Status bad = kv::ValidateDeleteRange(deletion); !bad.ok()) return call->Finish(bad);
+  ProposeAndReply<kv::DeleteRangeResult>(*service, RequestKind::kDeleteRange, bytes,
+                                         std::move(call));
 }
 
 // As in etcd, a transaction whose both branches are plain ranges does not go through the log;
 // it may be answered locally when all of them allow that (one without operations does).
-struct ReadOnly {
-  bool yes = true;
-  bool serializable = true;
-
-  explicit ReadOnly(const etcdserverpb::TxnRequest& request) {
-    Look(request.success());
-    Look(request.failure());
-  }
-
- private:
-  template <typename Ops>
-  void Look(const Ops& ops) {
-    for (const auto& op : ops) {
-      yes = yes && op.has_request_range();
-      serializable = serializable && op.request_range().serializable();
-    }
-  }
-};
-
-absl::StatusOr<std::string> EncodedTxn(const Service& service, const kv::ReadView& view,
-                                       const kv::TxnRequest& txn) {
-  const auto result = view.ReadOnlyTxn(txn);
-  if (!result.ok()) return result.status();
-  service.counters->ranges_in_txns.Add(result->responses.size());
-  return EncodeTxnResponse(FactsOf(service.member), *result);
-}
-
-using TxnPtr = std::shared_ptr<const kv::TxnRequest>;
-
-void ReadTxn(const ServicePtr& service, bool serializable, const TxnPtr& txn, const CallPtr& call) {
-  ReadAs(*service, serializable, call,
-         [service, call, txn](const kv::ReadView& view, const Caller& caller) {
-           const auto no_leases = [](kv::LeaseId) { return std::vector<std::string>(); };
-           if (absl::Status refused = AuthorizeTxn(view.auth(), caller, *txn, no_leases);
-               !refused.ok()) {
-             return call->Finish(refused);
-           }
-           Read(
-               service, view, IsLong(view, *txn), call, caller,
-               [service, txn](const kv::ReadView& at) { return EncodedTxn(*service, at, *txn); },
-               [service, txn, call] { ReadTxn(service, /*serializable=*/true, txn, call); });
-         });
-}
-
-void Txn(const ServicePtr& service, etcdserverpb::TxnRequest& request, std::string bytes,
-         CallPtr call) {
-  const ReadOnly read_only(request);
-  kv::TxnRequest txn = ToKv(std::move(request));
+void Serve(const ServicePtr& service, const kv::TxnRequest& txn, std::string_view bytes,
+           CallPtr call) {
   absl::Status bad = service->member.CheckRoom(RequestKind::kTxn, bytes);
   if (bad.ok()) bad = kv::ValidateTxn(txn, service->options.max_txn_ops);
   if (!bad.ok()) return call->Finish(bad);
-  if (!read_only.yes) {
-    return ProposeAndReply<kv::TxnResult, EncodeTxnResponse>(*service, RequestKind::kTxn,
-                                                             std::move(bytes), std::move(call));
+  bool serializable = true;
+  for (const kv::TxnOps* branch : {&txn.success, &txn.failure}) {
+    for (const kv::TxnOp& op : *branch) {
+      const auto* range = std::get_if<kv::RangeRequest>(&op);
+      if (range == nullptr)
+        return ProposeAndReply<kv::TxnResult>(*service, RequestKind::kTxn, bytes, std::move(call));
+      serializable = serializable && range->serializable;
+    }
   }
-  ReadTxn(service, read_only.serializable, std::make_shared<const kv::TxnRequest>(std::move(txn)),
-          call);
+  KvRead<kv::TxnRequest>::Start(service, serializable, txn, call);
+}
+
+// As AddUnary, with a request that points into the message.
+template <typename Request>
+void AddKvMethod(net::GrpcRouter& router, const std::string& path, ServicePtr service) {
+  PINTLE_CHECK(AuthRuleOf(path) == AuthRule::kInside, "the method itself checks who calls");
+  router.Unary(path, [service = std::move(service), by_learners = LearnersAnswer(path)](
+                         std::string_view bytes, CallPtr call) {
+    Request request;
+    if (!kv::ParseRequest(bytes, request)) return call->Finish(ErrNotAMessage());
+    if (AcceptUnary(*service, *call, by_learners)) Serve(service, request, bytes, std::move(call));
+  });
 }
 
 // `physical` is part of the proposal: the applier answers it when the records are deleted.
@@ -230,11 +213,10 @@ void Compact(const ServicePtr& service, const etcdserverpb::CompactionRequest&, 
 }  // namespace
 
 void RegisterKv(net::GrpcRouter& router, ServicePtr service) {
-  AddUnary<etcdserverpb::RangeRequest>(router, "/etcdserverpb.KV/Range", service, Range);
-  AddUnary<etcdserverpb::PutRequest>(router, "/etcdserverpb.KV/Put", service, Put);
-  AddUnary<etcdserverpb::DeleteRangeRequest>(router, "/etcdserverpb.KV/DeleteRange", service,
-                                             DeleteRange);
-  AddUnary<etcdserverpb::TxnRequest>(router, "/etcdserverpb.KV/Txn", service, Txn);
+  AddKvMethod<kv::RangeRequest>(router, "/etcdserverpb.KV/Range", service);
+  AddKvMethod<kv::PutRequest>(router, "/etcdserverpb.KV/Put", service);
+  AddKvMethod<kv::DeleteRangeRequest>(router, "/etcdserverpb.KV/DeleteRange", service);
+  AddKvMethod<kv::TxnRequest>(router, "/etcdserverpb.KV/Txn", service);
   AddUnary<etcdserverpb::CompactionRequest>(router, "/etcdserverpb.KV/Compact", service, Compact);
   router.Stream("/etcdserverpb.KV/RangeStream",
                 [service](CallPtr call) { return OpenRangeStream(service, std::move(call)); });

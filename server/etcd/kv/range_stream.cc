@@ -5,11 +5,10 @@
 #include <utility>
 
 #include "base/byte_codec.h"
+#include "kv/request_parser.h"
 #include "kv/validate.h"
-#include "proto/etcd/rpc.pb.h"
 #include "server/etcd/auth/auth_caller.h"
 #include "server/etcd/kv/replies.h"
-#include "server/replica/codec/command_codec.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::etcd {
@@ -36,12 +35,12 @@ class Pieces : public std::enable_shared_from_this<Pieces> {
 
   void Receive(std::string_view bytes) {
     if (call_ == nullptr || std::exchange(asked_, true)) return;
-    etcdserverpb::RangeRequest message;
-    if (!ParseMessage(bytes, message)) return Fail(ErrNotAMessage());
-    request_ = replica::ToKv(message);
+    kv::RangeRequest parsed;
+    if (!kv::ParseRequest(bytes, parsed)) return Fail(ErrNotAMessage());
+    request_ = parsed;  // a copy owns its keys
     if (absl::Status bad = Check(request_); !bad.ok()) return Fail(bad);
     call_->OnDrain([self = shared_from_this()] { self->Drained(); });
-    Ask(message.serializable());
+    Ask(request_.serializable);
   }
 
   void HalfClose() {
@@ -116,7 +115,7 @@ class Pieces : public std::enable_shared_from_this<Pieces> {
       whole.revision = header_revision_;
       whole.count = count_;
       whole.more = !request_.count_only && count_ > sent_;
-      piece = EncodeRangeResponse(FactsOf(service_->member), whole);
+      AppendResponse(FactsOf(service_->member), whole, piece);
     } else {
       for (const auto& pair : result.kvs) base::AppendMessageField(piece, 2, *pair);
     }

@@ -1,6 +1,10 @@
 #include "server/etcd/kv/replies.h"
 
+#include <memory>
+#include <string_view>
+#include <type_traits>
 #include <variant>
+#include <vector>
 
 #include "base/byte_codec.h"
 
@@ -8,84 +12,102 @@ namespace pintle::server::etcd {
 namespace {
 
 using base::AppendMessageField;
-using base::AppendVarintField;
+using base::WireFields;
 
 constexpr uint32_t kHeaderField = 1;  // of every response
 
-constexpr size_t kFixedBytes = 64;  // header, tags and counters of one answer, roughly
-
-void AppendFields(std::string& out, const kv::RangeResult& result) {
-  for (const auto& pair : result.kvs) AppendMessageField(out, 2, *pair);
-  AppendVarintField(out, 3, result.more ? 1 : 0);
-  AppendVarintField(out, 4, static_cast<uint64_t>(result.count));
-}
-
-void AppendFields(std::string& out, const kv::PutResult& result) {
-  if (result.prev_kv != nullptr) AppendMessageField(out, 2, *result.prev_kv);
-}
-
-void AppendFields(std::string& out, const kv::DeleteRangeResult& result) {
-  AppendVarintField(out, 2, static_cast<uint64_t>(result.deleted));
-  for (const auto& pair : result.prev_kvs) AppendMessageField(out, 3, *pair);
-}
-
-void AppendFields(std::string& out, const kv::TxnResult& result);
-
-template <typename Pairs>
-size_t SizeOf(const Pairs& pairs) {
-  size_t size = kFixedBytes;
-  for (const auto& pair : pairs) size += pair->size() + 6;
-  return size;
-}
-
-size_t SizeHint(const kv::RangeResult& result) { return SizeOf(result.kvs); }
-size_t SizeHint(const kv::PutResult& result) {
-  return kFixedBytes + (result.prev_kv == nullptr ? 0 : result.prev_kv->size());
-}
-size_t SizeHint(const kv::DeleteRangeResult& result) { return SizeOf(result.prev_kvs); }
-size_t SizeHint(const kv::TxnResult& result) { return kFixedBytes * (1 + result.responses.size()); }
-
-template <typename Result>
-std::string Encode(const base::WireFields& header, const Result& result) {
-  std::string out;
-  out.reserve(SizeHint(result));
-  AppendMessageField(out, kHeaderField, header.bytes());
-  AppendFields(out, result);
-  return out;
-}
-
 // That of a nested response has no facts.
-base::WireFields HeaderFields(const HeaderFacts& facts, int64_t revision) {
-  base::WireFields header;
+WireFields HeaderFields(const HeaderFacts& facts, int64_t revision) {
+  WireFields header;
   header.Integer(1, facts.cluster_id).Integer(2, facts.member_id);
   header.Integer(3, static_cast<uint64_t>(revision)).Integer(4, facts.raft_term);
   return header;
 }
 
-// The number of an answer's variant in ResponseOp is its place in TxnOpResult, from 1.
-std::string EncodeNested(const kv::TxnOpResult& response) {
-  const auto one = [](const auto& result) {
-    return Encode(HeaderFields({}, result.revision), result);
-  };
-  std::string out;
-  std::string body;
-  if (const auto* range = std::get_if<kv::RangeResult>(&response)) {
-    body = one(*range);
-  } else if (const auto* put = std::get_if<kv::PutResult>(&response)) {
-    body = one(*put);
-  } else if (const auto* deleted = std::get_if<kv::DeleteRangeResult>(&response)) {
-    body = one(*deleted);
-  } else {
-    body = one(*std::get<std::shared_ptr<kv::TxnResult>>(response));
-  }
-  out.reserve(body.size() + 6);
-  AppendMessageField(out, static_cast<uint32_t>(response.index()) + 1, body);
-  return out;
+// Takes the place of a string, to find the size of a nested message.
+struct SizeCounter {
+  void append(std::string_view bytes) { size += bytes.size(); }
+  size_t size = 0;
+};
+
+template <typename Out>
+void PutFields(Out& out, const WireFields& fields) {
+  if (!fields.bytes().empty()) out.append(fields.bytes());
 }
 
-void AppendFields(std::string& out, const kv::TxnResult& result) {
-  AppendVarintField(out, 2, result.succeeded ? 1 : 0);
-  for (const auto& response : result.responses) AppendMessageField(out, 3, EncodeNested(response));
+template <typename Out>
+void PutMessage(Out& out, uint32_t field, std::string_view message) {
+  PutFields(out, WireFields().Message(field, message.size()));
+  out.append(message);
+}
+
+template <typename Out>
+void PutBody(Out& out, const kv::RangeResult& result) {
+  for (const kv::EncodedKeyValue& pair : result.kvs) PutMessage(out, 2, *pair);
+  PutFields(
+      out,
+      WireFields().Integer(3, result.more ? 1 : 0).Integer(4, static_cast<uint64_t>(result.count)));
+}
+
+template <typename Out>
+void PutBody(Out& out, const kv::PutResult& result) {
+  if (result.prev_kv != nullptr) PutMessage(out, 2, *result.prev_kv);
+}
+
+template <typename Out>
+void PutBody(Out& out, const kv::DeleteRangeResult& result) {
+  PutFields(out, WireFields().Integer(2, static_cast<uint64_t>(result.deleted)));
+  for (const kv::EncodedKeyValue& pair : result.prev_kvs) PutMessage(out, 3, *pair);
+}
+
+template <typename Out>
+void PutBody(Out& out, const kv::TxnResult& result);
+
+template <typename Result>
+const Result& Unwrapped(const Result& result) {
+  return result;
+}
+const kv::TxnResult& Unwrapped(const std::shared_ptr<kv::TxnResult>& nested) { return *nested; }
+
+// A ResponseOp, whose `field` holds the response.
+template <typename Out, typename Result>
+void PutNested(Out& out, uint32_t field, const Result& result) {
+  const WireFields header = HeaderFields({}, result.revision);
+  SizeCounter body;
+  PutBody(body, result);
+  const size_t size = 2 + header.bytes().size() + body.size;
+  WireFields front;
+  front.Message(3, 1 + base::VarintSize(size) + size).Message(field, size);
+  PutFields(out, front.Message(kHeaderField, header.bytes().size()));
+  PutFields(out, header);
+  if constexpr (std::is_same_v<Out, SizeCounter>) {
+    out.size += body.size;
+  } else {
+    PutBody(out, result);
+  }
+}
+
+template <typename Out>
+void PutBody(Out& out, const kv::TxnResult& result) {
+  PutFields(out, WireFields().Integer(2, result.succeeded ? 1 : 0));
+  for (const kv::TxnOpResult& response : result.responses) {
+    const auto field = static_cast<uint32_t>(response.index()) + 1;  // as in TxnOpResult
+    std::visit([&](const auto& each) { PutNested(out, field, Unwrapped(each)); }, response);
+  }
+}
+
+// A long list is not to be copied as it grows.
+void ReserveFor(const std::vector<kv::EncodedKeyValue>& pairs, std::string& out) {
+  constexpr size_t kFixedBytes = 64;
+  size_t size = out.size() + kFixedBytes;
+  for (const kv::EncodedKeyValue& pair : pairs) size += pair->size() + 6;
+  if (size > out.capacity()) out.reserve(size);
+}
+
+template <typename Result>
+void PutResponse(const HeaderFacts& facts, const Result& result, std::string& out) {
+  PutMessage(out, kHeaderField, HeaderFields(facts, result.revision).bytes());
+  PutBody(out, result);
 }
 
 }  // namespace
@@ -99,21 +121,23 @@ std::string EncodeHeader(const HeaderFacts& facts, int64_t revision) {
   return std::string(HeaderFields(facts, revision).bytes());
 }
 
-std::string EncodeRangeResponse(const HeaderFacts& facts, const kv::RangeResult& result) {
-  return Encode(HeaderFields(facts, result.revision), result);
+void AppendResponse(const HeaderFacts& facts, const kv::RangeResult& result, std::string& out) {
+  ReserveFor(result.kvs, out);
+  PutResponse(facts, result, out);
 }
 
-std::string EncodePutResponse(const HeaderFacts& facts, const kv::PutResult& result) {
-  return Encode(HeaderFields(facts, result.revision), result);
+void AppendResponse(const HeaderFacts& facts, const kv::PutResult& result, std::string& out) {
+  PutResponse(facts, result, out);
 }
 
-std::string EncodeDeleteRangeResponse(const HeaderFacts& facts,
-                                      const kv::DeleteRangeResult& result) {
-  return Encode(HeaderFields(facts, result.revision), result);
+void AppendResponse(const HeaderFacts& facts, const kv::DeleteRangeResult& result,
+                    std::string& out) {
+  ReserveFor(result.prev_kvs, out);
+  PutResponse(facts, result, out);
 }
 
-std::string EncodeTxnResponse(const HeaderFacts& facts, const kv::TxnResult& result) {
-  return Encode(HeaderFields(facts, result.revision), result);
+void AppendResponse(const HeaderFacts& facts, const kv::TxnResult& result, std::string& out) {
+  PutResponse(facts, result, out);
 }
 
 std::string EncodeHeaderOnly(const HeaderFacts& facts, int64_t revision) {

@@ -2,8 +2,10 @@
 // reply is built as a Protobuf object and encoded again. Field numbers: proto/etcd/rpc.proto.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "kv/command.h"
 #include "server/replica/local_member.h"
@@ -22,13 +24,31 @@ HeaderFacts FactsOf(const replica::LocalMember& member);
 // A ResponseHeader message, without tag.
 std::string EncodeHeader(const HeaderFacts& facts, int64_t revision);
 
-std::string EncodeRangeResponse(const HeaderFacts& facts, const kv::RangeResult& result);
-std::string EncodePutResponse(const HeaderFacts& facts, const kv::PutResult& result);
-std::string EncodeDeleteRangeResponse(const HeaderFacts& facts,
-                                      const kv::DeleteRangeResult& result);
-// Answers nested in it have a header with only the revision; that of a nested transaction is empty.
-std::string EncodeTxnResponse(const HeaderFacts& facts, const kv::TxnResult& result);
+// RangeResponse, PutResponse, DeleteRangeResponse and TxnResponse. Responses nested in the last
+// have a header with only the revision; that of a nested transaction is empty.
+void AppendResponse(const HeaderFacts& facts, const kv::RangeResult& result, std::string& out);
+void AppendResponse(const HeaderFacts& facts, const kv::PutResult& result, std::string& out);
+void AppendResponse(const HeaderFacts& facts, const kv::DeleteRangeResult& result,
+                    std::string& out);
+void AppendResponse(const HeaderFacts& facts, const kv::TxnResult& result, std::string& out);
 // Any answer that is nothing but its header (Compact, LeaseRevoke).
 std::string EncodeHeaderOnly(const HeaderFacts& facts, int64_t revision);
+
+// Lends this thread's buffer for one response, so that a small one needs no allocation.
+class ResponseBuffer {
+ public:
+  ResponseBuffer() : text(std::move(spare)) { text.clear(); }
+  ~ResponseBuffer() {
+    constexpr size_t kMaxKeptBytes = size_t{32} << 10;
+    if (text.capacity() <= kMaxKeptBytes) spare = std::move(text);
+  }
+  ResponseBuffer(const ResponseBuffer&) = delete;
+  ResponseBuffer& operator=(const ResponseBuffer&) = delete;
+
+  std::string text;
+
+ private:
+  static inline thread_local std::string spare;
+};
 
 }  // namespace pintle::server::etcd

@@ -22,10 +22,28 @@ constexpr uint32_t kCancelReason = 6;
 constexpr uint32_t kFragment = 7;
 constexpr uint32_t kEvents = 11;
 
-size_t EncodedSize(const watch::Delivered& delivered) {
-  const size_t size = delivered.encoded->size();
-  return 1 + base::VarintSize(size) + size;
-}
+// Fields of mvccpb.Event.
+constexpr uint32_t kEventType = 1;
+constexpr uint32_t kEventKv = 2;
+constexpr uint32_t kEventPrevKv = 3;
+
+// An event as a field of the response: what goes around the store's records.
+struct EventFraming {
+  explicit EventFraming(const watch::Delivered& delivered) {
+    const kv::Event& event = *delivered.event;
+    before_kv.Integer(kEventType, static_cast<uint64_t>(event.type))
+        .Message(kEventKv, event.kv->size());
+    if (delivered.prev_kv != nullptr) before_prev.Message(kEventPrevKv, delivered.prev_kv->size());
+    size = before_kv.bytes().size() + event.kv->size() + before_prev.bytes().size() +
+           delivered.prev_kv->size();
+    size += field.Message(kEvents, size).bytes().size();
+  }
+
+  base::WireFields field;
+  base::WireFields before_kv;
+  base::WireFields before_prev;
+  size_t size = 0;
+};
 
 }  // namespace
 
@@ -45,18 +63,22 @@ EventMessages::EventMessages(const HeaderFacts& facts, watch::Batch batch, size_
     : batch_(std::move(batch)) {
   constexpr size_t kLongestId = 11;
   constexpr size_t kMark = 2;
+  constexpr size_t kMaxFramingBytes = 20;
   if (batch_.events.empty()) return;
   AppendMessageField(header_, kHeader, EncodeHeader(facts, batch_.revision));
   size_t total = 0;
-  for (const watch::Delivered& event : batch_.events) total += EncodedSize(event);
+  for (const watch::Delivered& event : batch_.events)
+    total += kMaxFramingBytes + event.event->kv->size() + event.prev_kv->size();
   events_.reserve(total);
   Part part;
   for (const watch::Delivered& event : batch_.events) {
-    const size_t size = EncodedSize(event);
+    const EventFraming framing(event);
+    const size_t size = framing.size;
     const size_t with_it = header_.size() + kLongestId + kMark + part.bytes + size;
     if (fragment_bytes > 0 && part.bytes > 0 && with_it >= fragment_bytes)
       parts_.push_back(std::exchange(part, {.offset = events_.size()}));
-    AppendMessageField(events_, kEvents, *event.encoded);
+    events_.append(framing.field.bytes()).append(framing.before_kv.bytes());
+    events_.append(*event.event->kv).append(framing.before_prev.bytes()).append(*event.prev_kv);
     part.bytes += size;
   }
   parts_.push_back(part);

@@ -1,5 +1,4 @@
-// WatchResponse messages as bytes: the watch id per watch, events spliced in as the hub encoded
-// them, once for all.
+// WatchResponse messages as bytes: the watch id per watch, and the store's records spliced in.
 #pragma once
 
 #include <cstdint>

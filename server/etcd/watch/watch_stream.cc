@@ -171,8 +171,8 @@ void WatchStream::Create(const etcdserverpb::WatchCreateRequest& request) {
   const int64_t feed_id = next_feed_++;
   watches_[id] = {.feed = feed_id, .progress_notify = request.progress_notify()};
   Feed& feed = feeds_[feed_id];
-  feed.wanted = {.key = options.range.key,
-                 .range_end = options.range.end,
+  feed.wanted = {.key = std::string(options.range.key),
+                 .range_end = std::string(options.range.end),
                  .puts = options.want_puts,
                  .deletes = options.want_deletes,
                  .prev_kv = options.prev_kv,

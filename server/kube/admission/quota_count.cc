@@ -99,8 +99,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
     for (const kv::EncodedKeyValue& encoded : page->kvs) {
       kv::KeyValueView pair;
       if (!kv::ParseKeyValue(*encoded, pair)) continue;
-      rest_.key.assign(pair.key);
-      rest_.key.push_back('\0');
+      rest_.key = kv::KeyAfter(pair.key);
       const Result<Json> object = DecodeStoredPart(row, pair, UsageProjection(row));
       if (!object.ok() || !InScope(quota_.object, row, *object)) continue;
       for (const auto& [name, amount] : UsageOf(row, *object)) {

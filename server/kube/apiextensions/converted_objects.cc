@@ -37,7 +37,8 @@ std::unique_ptr<ConvertedObjects::Duty> ConvertedObjects::Begin(const Resource& 
 }
 
 void ConvertedObjects::Publish(kv::Revision place, const kv::EncodedKeyValue& result) {
-  if (result != nullptr) cache_.Put(place, result);
+  kv::ValueCache::Written converted{.revision = place, .pair = result};
+  if (result != nullptr) cache_.Put({&converted, 1});
   std::unique_lock lock(mutex_);
   auto entry = under_way_.extract({place.main, place.sub});
   lock.unlock();

@@ -64,8 +64,7 @@ class DefinitionCleanup : public std::enable_shared_from_this<DefinitionCleanup>
         if (!kv::ParseKeyValue(*each, pair)) continue;
         any = true;
         AddObject(pair, txn);
-        request.range.key.assign(pair.key);
-        request.range.key.push_back('\0');
+        request.range.key = kv::KeyAfter(pair.key);
       }
       more = page->more;
     }

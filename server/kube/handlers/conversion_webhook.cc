@@ -71,7 +71,7 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
     kv::ParseKeyValue(*pairs_[i], pair);
     const std::string value = EncodeConverted(object);
     pair.value = value;
-    pairs_[i] = std::make_shared<const std::string>(kv::EncodeKeyValue(pair));
+    pairs_[i] = kv::ShareKeyValue(pair);
   }
 
   // The first call makes an object pending, and the second takes the result.

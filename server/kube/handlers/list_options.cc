@@ -189,9 +189,10 @@ Result<int64_t> ListOptions::RevisionIn(const kv::ReadView& view) const {
 kv::KeyRange ListOptions::RestOf(const Resource& resource, const kv::KeyRange& whole) const {
   if (!token) return whole;
   // The client writes the token: it may narrow the authorized range, never move it.
-  std::string end = whole.single() ? whole.key + '\0' : whole.end;
-  std::string key = std::clamp(StrCat(resource.storage_prefix, "/", token->start), whole.key, end);
-  return {std::move(key), std::move(end)};
+  const std::string end = whole.single() ? kv::KeyAfter(whole.key) : std::string(whole.end);
+  const std::string key =
+      std::clamp(StrCat(resource.storage_prefix, "/", token->start), std::string(whole.key), end);
+  return {key, end};
 }
 
 Json ListMetadata(const Call& call, const ListOptions& options, int64_t revision,

@@ -92,7 +92,7 @@ void WatchStream::Start(ViewPtr view) {
   });
   StartTimers();
   if (const auto& crd = call_->resource().crd)
-    definition_changes_ = SubscribeTo({.range = {crd->key, ""}, .encoded = false});
+    definition_changes_ = SubscribeTo({.range = {crd->key, ""}});
   Begin(std::move(view));
 }
 
@@ -168,10 +168,8 @@ void WatchStream::Subscribe(int64_t from_revision) {
     return;
   }
   // A DELETED event carries the last state.
-  subscription_ = SubscribeTo({.range = range_,
-                               .start_revision = from_revision,
-                               .prev_kv_of_deletes = true,
-                               .encoded = false});
+  subscription_ =
+      SubscribeTo({.range = range_, .start_revision = from_revision, .prev_kv_of_deletes = true});
 }
 
 // The client then starts a new watch, which is served by the new schema.
@@ -246,7 +244,7 @@ void WatchStream::SendPage(const SelectedPage& page) {
     kv::ParseKeyValue(*page.pairs[sent], pair);
     SendInitial(pair);
     if (finished_) return;
-    initial_rest_.key.assign(pair.key).push_back('\0');
+    initial_rest_.key = kv::KeyAfter(pair.key);
   }
   call_->face.metrics->RecordWatchEvents(call_->resource(), sent);
   // Few at a time while they are large.

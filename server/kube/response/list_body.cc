@@ -220,7 +220,7 @@ class ProtobufList final : public ListBody {
 
 }  // namespace
 
-void ListBody::AppendPart(const std::shared_ptr<const std::string>& whole, std::string_view part) {
+void ListBody::AppendPart(const base::SharedBytes& whole, std::string_view part) {
   if (part.size() < kWorthSharing && text_.size() < kMostText) {
     text_ += part;
     return;

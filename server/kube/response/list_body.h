@@ -54,7 +54,7 @@ class ListBody {
 
  protected:
   // `part` lies in `whole`.
-  void AppendPart(const std::shared_ptr<const std::string>& whole, std::string_view part);
+  void AppendPart(const base::SharedBytes& whole, std::string_view part);
 
   std::string front_;     // before all
   net::ByteQueue bytes_;  // then this

@@ -40,7 +40,7 @@ Result<kv::EncodedKeyValue> ObjectMessages::Of(const kv::KeyValueView& pair) {
   KUBE_RETURN_IF_ERROR(text_.AppendItem(pair, json_));
   const std::optional<std::string_view> message = transcoder_.Message(*definition_, json_);
   if (!message) return UndecodableError(pair);
-  auto made = std::make_shared<const std::string>(*message);
+  auto made = base::SharedBytes(*message);
   kept_.Offer(place, made);
   return kv::EncodedKeyValue(std::move(made));
 }

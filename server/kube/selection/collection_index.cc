@@ -38,7 +38,7 @@ CollectionIndex::CollectionIndex(replica::LocalMember& member, Resource resource
       reader_(resource_),
       budget_(std::move(budget)),
       unloaded_(CollectionRange(resource_, "")),
-      feed_(unloaded_.key, FirstRevision(*member.view(), unloaded_)) {}
+      feed_(std::string(unloaded_.key), FirstRevision(*member.view(), unloaded_)) {}
 
 CollectionIndex::~CollectionIndex() { budget_->used_bytes -= charged_bytes_; }
 
@@ -107,14 +107,12 @@ void CollectionIndex::LoadPage() {
     if (!kv::ParseKeyValue(*encoded, pair)) return End(absl::DataLossError("unreadable pair"));
     ValuesPtr values = ValuesOf(pair);
     table_.Put(pair.key, pair.mod_revision, values);
-    unloaded_.key.assign(pair.key).push_back('\0');
+    unloaded_.key = kv::KeyAfter(pair.key);
   }
   if (page->more) return;
   int64_t store_revision = 0;
   subscription_ = member_.hub().Subscribe(
-      {.range = CollectionRange(resource_, ""),
-       .start_revision = feed_.revision() + 1,
-       .encoded = false},
+      {.range = CollectionRange(resource_, ""), .start_revision = feed_.revision() + 1},
       [scheduler = scheduler_] { scheduler->Schedule(scheduler); }, store_revision);
 }
 
@@ -138,7 +136,7 @@ bool CollectionIndex::FollowBatch() {
 }
 
 void CollectionIndex::Apply(const kv::Event& event) {
-  ObjectChange change{event.key, event.revision, event.previous, {}, {}};
+  ObjectChange change{std::string(event.key), event.revision, event.previous, {}, {}};
   if (event.type == kv::EventType::kDelete) {
     change.before = table_.Remove(event.key);
   } else {

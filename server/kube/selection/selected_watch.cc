@@ -15,7 +15,7 @@ void AddTransition(kv::Event event, kv::EncodedKeyValue previous, bool was, bool
   event.type = is ? kv::EventType::kPut : kv::EventType::kDelete;
   event.create_revision = was ? 0 : event.revision.main;
   batch.events.push_back(
-      {std::make_shared<const kv::Event>(std::move(event)), std::move(previous), nullptr});
+      {std::make_shared<const kv::Event>(std::move(event)), std::move(previous)});
 }
 
 bool IsInSelection(const Matcher& matcher, const kv::KeyValueView& pair, bool if_undecodable) {
@@ -86,8 +86,8 @@ class SelectedSubscription final : public watch::Subscription {
     watcher_.next_revision = left_at_ = revision;
     int64_t store_revision = 0;
     own_ = member_.hub().Subscribe(
-        {.range = watcher_.range, .start_revision = revision, .prev_kv = true, .encoded = false},
-        watcher_.wake, store_revision);
+        {.range = watcher_.range, .start_revision = revision, .prev_kv = true}, watcher_.wake,
+        store_revision);
   }
 
   watch::Batch NextFromStore(size_t max_bytes) {
@@ -158,7 +158,7 @@ class SelectedSubscription final : public watch::Subscription {
       AddTransition(std::move(event), std::move(previous), was, is, batch);
       return true;
     }
-    watch::Delivered whole{std::make_shared<const kv::Event>(std::move(event)), previous, nullptr};
+    watch::Delivered whole{std::make_shared<const kv::Event>(std::move(event)), previous};
     if (!is_converted()) return AddNarrowed(matcher_, whole, batch);
     batch.events.push_back(std::move(whole));
     return true;

@@ -70,7 +70,6 @@ bool StoreFollower::Load() {
   watch::SubscribeOptions options;
   options.range = range_;
   options.start_revision = view->revision() + 1;
-  options.encoded = false;
   int64_t revision = 0;
   subscription_ = member_.hub().Subscribe(
       std::move(options), [this] { has_news_.store(true, std::memory_order_release); }, revision);

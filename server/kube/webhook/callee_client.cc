@@ -39,7 +39,7 @@ absl::Status ChooseEndpoint(const Json& service, const kv::ReadView& view,
   };
   // Controllers name a slice after its Service, which saves reading the whole namespace.
   const kv::KeyRange all = CollectionRange(slices, StringAt(service, {"metadata", "namespace"}));
-  const std::string stem = all.key + Name(service);
+  const std::string stem = std::string(all.key) + Name(service);
   for (const kv::KeyRange& range : {kv::KeyRange{stem, stem + "."}, all}) {
     if (!ready.empty() || port == ports.end()) break;
     const Result<std::vector<Stored>> found = ReadRange(view, slices, range);

@@ -1,13 +1,11 @@
 #include "server/replica/apply/applier.h"
 
 #include <algorithm>
-#include <iterator>
 #include <optional>
 #include <ranges>
 #include <utility>
 #include <variant>
 
-#include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/check.h"
@@ -22,9 +20,6 @@
 
 namespace pintle::server::replica {
 namespace {
-
-// etcd's --warning-apply-duration by default.
-constexpr absl::Duration kSlowApply = absl::Milliseconds(100);
 
 // No command of the store.
 bool IsOfCluster(RequestKind kind) {
@@ -45,13 +40,17 @@ bool IsOfCluster(RequestKind kind) {
 }  // namespace
 
 Applier::Applier(const Dependencies& dependencies, uint32_t feature_level, raft::Index last_index)
-    : deps_(dependencies), feature_level_(feature_level), tokens_after_(last_index) {
+    : deps_(dependencies),
+      feature_level_(feature_level),
+      tokens_after_(last_index),
+      timer_(deps_.clock, deps_.counters) {
   if (!deps_.store.compacted()) compacting_since_ = deps_.clock.Now();  // goes on
 }
 
 absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace pace) {
   kApplyThread.Check();
   events_.clear();
+  events_.reserve(entries.size());
   answers_.clear();
   checkpoints_.clear();
   compacted_.clear();
@@ -60,13 +59,18 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
   for (; applied < entries.size() && ApplyOne(entries[applied], pace); ++applied) {
     EndEntry(entries[applied].id);
   }
+  timer_.Flush();
   if (applied == 0) return 0;
   if (observer_) observer_(entries.first(applied));
   const raft::EntryId last_id = entries[applied - 1].id;
   const raft::Index last = last_id.index;
   PINTLE_RETURN_IF_ERROR(deps_.store.Write(kv::Sequence(last.value()), last_id.term.value()));
   base::FaultPoint("apply.written");
-  if (!events_.empty()) deps_.hub.Publish(events_, events_.back().revision.main);
+  if (!events_.empty()) {
+    deps_.counters.CountPuts(events_);
+    const int64_t revision = events_.back().revision.main;
+    deps_.hub.Publish(std::exchange(events_, {}), revision);
+  }
   base::FaultPoint("apply.events_published");
   deps_.store.Publish();
   base::FaultPoint("apply.published");
@@ -75,23 +79,6 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
   if (!compacted_.empty()) deps_.freezer.BeforeCompaction();
   AnswerAll(last);
   return applied;
-}
-
-absl::StatusOr<Applied> Applier::ApplyTimed(const DecodedProposal& proposal,
-                                            const absl::StatusOr<kv::Command>& command,
-                                            raft::Index index) {
-  const absl::Time start = deps_.clock.Now();
-  absl::StatusOr<Applied> result =
-      command.ok() ? ApplyCommand(proposal, *command, index) : command.status();
-  const absl::Duration took = deps_.clock.Now() - start;
-  MemberCounters& counters = deps_.counters;
-  counters.applies.Observe(proposal.kind, result.ok(), took);
-  if (took > kSlowApply) counters.slow_applies.Add();
-  if (proposal.kind == RequestKind::kCompaction && result.ok()) {
-    counters.index_compactions_ms.Observe(absl::ToDoubleMilliseconds(took));
-    compacting_since_ = start;
-  }
-  return result;
 }
 
 void Applier::EndEntry(raft::EntryId id) {
@@ -144,30 +131,60 @@ bool Applier::ApplyProposal(std::string_view payload, bool joint, raft::EntryId 
     deps_.proposals.MarkSent(proposal.request_id, 0);
     return true;
   }
-  absl::StatusOr<Applied> result = Applied{};
-  if (of_cluster) {
-    ApplyToCluster(proposal.kind, proposal.body);
-  } else {
-    const absl::StatusOr<kv::Command>& command = decoder_.Decode(proposal.kind, proposal.body);
-    if (pace == Pace::kQuick && command.ok() && !deps_.store.IsQuick(*command)) return false;
-    result = ApplyTimed(proposal, command, id.index);
-  }
-  if (result.ok()) {
-    result->raft_term = id.term.value();
-    result->raft_index = id.index.value();
-  }
-  const bool later = proposal.kind == RequestKind::kCompaction && result.ok() &&
-                     IsPhysicalCompaction(proposal.body);
-  if (later) deps_.proposals.WaitOn(proposal.request_id);
-  (later ? compactions_ : answers_).push_back({proposal.request_id, std::move(result)});
+  if (!of_cluster) return ApplyCommand(proposal, id, pace);
+  timer_.Flush();
+  ApplyToCluster(proposal.kind, proposal.body);
+  AddAnswer(proposal, id, kv::CommandResult());
   return true;
+}
+
+bool Applier::ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pace pace) {
+  const absl::StatusOr<kv::Command> command = DecodeCommand(proposal.kind, proposal.body);
+  if (pace == Pace::kQuick && command.ok() && !deps_.store.IsQuick(*command)) return false;
+  timer_.Begin(proposal.kind);
+  if (!command.ok()) {
+    timer_.Failed();
+    AddAnswer(proposal, id, command.status());
+    return true;
+  }
+  const size_t earlier_events = events_.size();
+  absl::StatusOr<kv::CommandResult> result =
+      deps_.store.ApplyInBatch(proposal.caller, *command, events_);
+  if (result.ok()) {
+    deps_.counters.Count(*result, events_.size() - earlier_events);
+  } else {
+    timer_.Failed();
+  }
+  if (proposal.kind != RequestKind::kPut && proposal.kind != RequestKind::kTxn)
+    Follow(proposal.kind, *command, result, id.index);
+  AddAnswer(proposal, id, std::move(result));
+  return true;
+}
+
+void Applier::AddAnswer(const DecodedProposal& proposal, raft::EntryId id,
+                        absl::StatusOr<kv::CommandResult>&& result) {
+  if (!deps_.proposals.MayBeOwn(proposal.request_id)) return;
+  if (!result.ok()) {
+    answers_.emplace_back(proposal.request_id, result.status());
+    return;
+  }
+  const bool later =
+      proposal.kind == RequestKind::kCompaction && IsPhysicalCompaction(proposal.body);
+  if (later) deps_.proposals.WaitOn(proposal.request_id);
+  (later ? compactions_ : answers_)
+      .emplace_back(
+          proposal.request_id,
+          Applied{.raft_term = id.term.value(),
+                  .raft_index = id.index.value(),
+                  .revision = std::visit([](const auto& each) { return each.revision; }, *result),
+                  .result = *std::move(result)});
 }
 
 void Applier::FinishMemberChange(const raft::EntryId& id) {
   base::FaultPoint("apply.joint_left");
   if (const std::optional<uint64_t> request = deps_.cluster.FinishChange()) {
-    answers_.push_back(
-        {*request, Applied{.raft_term = id.term.value(), .raft_index = id.index.value()}});
+    answers_.emplace_back(*request,
+                          Applied{.raft_term = id.term.value(), .raft_index = id.index.value()});
   }
 }
 
@@ -179,21 +196,22 @@ void Applier::ApplyToCluster(RequestKind kind, std::string_view body) {
   if (kind == RequestKind::kTakenOver) return deps_.cluster.FinishTakeOver(body);
 }
 
-absl::StatusOr<Applied> Applier::ApplyCommand(const DecodedProposal& proposal,
-                                              const kv::Command& command, raft::Index index) {
-  kv::ApplyResult applied = deps_.store.ApplyFor(proposal.caller, command);
-  if (applied.result.ok()) deps_.counters.Count(*applied.result, applied.events);
-  std::move(applied.events.begin(), applied.events.end(), std::back_inserter(events_));
-  if (!applied.result.ok()) {
+// What the server keeps beside the store.
+void Applier::Follow(RequestKind kind, const kv::Command& command,
+                     const absl::StatusOr<kv::CommandResult>& result, raft::Index index) {
+  if (!result.ok()) {
     if (const auto* revoke = std::get_if<kv::LeaseRevokeRequest>(&command)) {
       deps_.lessor.RevocationRefused(revoke->id);
     }
-    return applied.result.status();
+    return;
   }
-  FollowLeases(proposal.kind, *applied.result, command);
-  if (const auto* compaction = std::get_if<kv::CompactResult>(&*applied.result)) {
+  FollowLeases(kind, *result, command);
+  if (const auto* compaction = std::get_if<kv::CompactResult>(&*result)) {
     compacted_.push_back(
         {.compact_revision = compaction->compacted_before, .revision = compaction->compacted});
+    const absl::Duration took = timer_.Flush();
+    deps_.counters.index_compactions_ms.Observe(absl::ToDoubleMilliseconds(took));
+    compacting_since_ = deps_.clock.Now() - took;
   }
   const auto* alarm = std::get_if<kv::AlarmRequest>(&command);
   if (alarm != nullptr && alarm->action != kv::AlarmRequest::Action::kGet) {
@@ -201,9 +219,6 @@ absl::StatusOr<Applied> Applier::ApplyCommand(const DecodedProposal& proposal,
     deps_.host.AlarmChanged(*alarm);
   }
   if (const auto* auth = std::get_if<kv::auth::Request>(&command)) FollowAuth(*auth, index);
-  Applied answer{.result = *std::move(applied.result)};
-  answer.revision = std::visit([](const auto& result) { return result.revision; }, answer.result);
-  return answer;
 }
 
 void Applier::FollowLeases(RequestKind kind, const kv::CommandResult& result,
@@ -240,21 +255,23 @@ void Applier::FollowAuth(const kv::auth::Request& request, raft::Index index) {
 }
 
 void Applier::AnswerAll(raft::Index applied_index) {
-  absl::InlinedVector<uint64_t, 8> ids;
-  ids.reserve(answers_.size());
-  for (const Answer& answer : answers_) ids.push_back(answer.request_id);
-  std::vector<std::optional<Proposals::Done>> waiters = deps_.proposals.TakeMany(ids);
+  answer_ids_.clear();
+  for (const Answer& answer : answers_) answer_ids_.push_back(answer.request_id);
+  std::vector<std::optional<Proposals::Done>> waiters = deps_.proposals.TakeMany(answer_ids_);
   for (size_t i = 0; i < waiters.size(); ++i) {
     if (waiters[i]) (*waiters[i])(std::move(answers_[i].result));
   }
   if (no_op_term_ > raft::Term()) ProposeLostAgain(no_op_term_);
-  for (auto& done : deps_.reads.Applied(applied_index)) done(deps_.store.view());
+  std::vector<ReadGate::Done> readers = deps_.reads.Applied(applied_index);
+  if (readers.empty()) return;
+  const std::shared_ptr<const kv::ReadView> newest = view();
+  for (ReadGate::Done& done : readers) done(newest);
 }
 
 void Applier::ProposeLostAgain(raft::Term no_op_term) {
   deps_.apply_progress.NoOpApplied(no_op_term);
   Proposals::Lost lost = deps_.proposals.TakeLostBefore(no_op_term.value());
-  for (auto& [id, payload] : lost.again) deps_.loop_mailbox.Propose(id, std::move(payload));
+  for (auto& proposal : lost.again) deps_.loop_mailbox.ProposeAgain(std::move(proposal));
   if (!lost.again.empty()) base::FaultPoint("apply.lost_proposed_again");
   for (auto& done : lost.answer) done(ErrTimeoutDueToLeaderFail());
 }

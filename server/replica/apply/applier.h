@@ -21,6 +21,7 @@
 
 #include "kv/store.h"
 #include "raft/entry.h"
+#include "server/replica/apply/apply_timer.h"
 #include "server/replica/apply/simple_tokens.h"
 #include "server/replica/clock.h"
 #include "server/replica/cluster/cluster.h"
@@ -83,18 +84,23 @@ class Applier {
 
  private:
   struct Answer {
-    uint64_t request_id = 0;
-    absl::StatusOr<Applied> result = absl::InternalError("not applied");
+    Answer(uint64_t id, absl::StatusOr<Applied> applied)
+        : request_id(id), result(std::move(applied)) {}
+
+    uint64_t request_id;
+    absl::StatusOr<Applied> result;
   };
+
   bool ApplyOne(const raft::Entry& entry, Pace pace);
   bool ApplyProposal(std::string_view payload, bool joint, raft::EntryId id, Pace pace);
   void FinishMemberChange(const raft::EntryId& id);
-  absl::StatusOr<Applied> ApplyTimed(const DecodedProposal& proposal,
-                                     const absl::StatusOr<kv::Command>& command, raft::Index index);
+  bool ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pace pace);
   void ApplyToCluster(RequestKind kind, std::string_view body);
   void EndEntry(raft::EntryId id);
-  absl::StatusOr<Applied> ApplyCommand(const DecodedProposal& proposal, const kv::Command& command,
-                                       raft::Index index);
+  void Follow(RequestKind kind, const kv::Command& command,
+              const absl::StatusOr<kv::CommandResult>& result, raft::Index index);
+  void AddAnswer(const DecodedProposal& proposal, raft::EntryId id,
+                 absl::StatusOr<kv::CommandResult>&& result);
   void FollowLeases(RequestKind kind, const kv::CommandResult& result, const kv::Command& command);
   void FollowAuth(const kv::auth::Request& request, raft::Index index);
   void AnswerAll(raft::Index applied_index);
@@ -104,10 +110,11 @@ class Applier {
   const uint32_t feature_level_;
   raft::Index tokens_after_;
   Observer observer_;
-  CommandDecoder decoder_;
+  ApplyTimer timer_;
   // Of the batch under way.
   std::vector<kv::Event> events_;
-  std::vector<Answer> answers_;
+  std::vector<Answer> answers_;  // to this member's requests
+  std::vector<uint64_t> answer_ids_;
   std::vector<Checkpoint> checkpoints_;
   std::vector<kv::KvHashSpan> compacted_;
   raft::Term no_op_term_;  // the newest leader whose no-op was in it

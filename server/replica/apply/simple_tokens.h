@@ -3,19 +3,22 @@
 // A token is issued by an Authenticate entry, so that every member knows it from the same place in
 // the log on; how long it lives, counted from its last use, each member measures for itself. Kept
 // in memory only: after a restart its owner asks for a new one.
-// Threads: any; one mutex, held for a few instructions. Limit: kMostTokens, then the one that would
-// be the first to run out goes.
+// Threads: any; Use shares no lock with other readers. Limit: kMostTokens, then about the first to
+// run out goes.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <list>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/time/time.h"
+#include "base/read_mostly.h"
 
 namespace pintle::server::replica {
 
@@ -34,19 +37,24 @@ class SimpleTokens {
 
  private:
   struct Token {
-    std::string text;
-    std::string user;
-    absl::Time until;
-  };
-  using Tokens = std::list<Token>;
+    Token(std::string its_text, std::string its_user, int64_t until)
+        : text(std::move(its_text)), user(std::move(its_user)), until_ns(until), listed_ns(until) {}
 
-  void DropOld(absl::Time now);
-  void Drop(Tokens::iterator token);
+    const std::string text;
+    const std::string user;
+    mutable std::atomic<int64_t> until_ns;
+    int64_t listed_ns;  // until_ns when it went to the end of the list
+  };
+  struct Table {
+    void DropOld(int64_t now_ns);
+    void Drop(std::list<Token>::iterator token);
+
+    std::list<Token> tokens;
+    absl::flat_hash_map<std::string_view, std::list<Token>::iterator> by_text;
+  };
 
   const absl::Duration time_to_live_;
-  mutable std::mutex mutex_;
-  Tokens tokens_;  // the first to run out in front
-  absl::flat_hash_map<std::string, Tokens::iterator> by_text_;
+  base::ReadMostly<Table> table_;
 };
 
 }  // namespace pintle::server::replica

@@ -2,8 +2,7 @@
 //
 // The body of a log entry is the request message itself (RequestKind says which), the same bytes
 // that the client sent. Pure functions, any thread. Unknown enum numbers become a value that is
-// unknown in kv too, so that kv/validate.h can refuse it; an operation without a variant becomes a
-// null nested transaction.
+// unknown in kv too, so that it can be rejected.
 #pragma once
 
 #include <string_view>
@@ -15,30 +14,15 @@
 
 namespace pintle::server::replica {
 
-kv::RangeRequest ToKv(const etcdserverpb::RangeRequest& request);
-kv::PutRequest ToKv(etcdserverpb::PutRequest&& request);  // takes keys and values, not copies
-kv::DeleteRangeRequest ToKv(const etcdserverpb::DeleteRangeRequest& request);
-kv::TxnRequest ToKv(etcdserverpb::TxnRequest&& request);
 kv::CompactRequest ToKv(const etcdserverpb::CompactionRequest& request);
 kv::LeaseGrantRequest ToKv(const etcdserverpb::LeaseGrantRequest& request);
 kv::LeaseRevokeRequest ToKv(const etcdserverpb::LeaseRevokeRequest& request);
 kv::LeaseCheckpointRequest ToKv(const etcdserverpb::LeaseCheckpointRequest& request);
 kv::AlarmRequest ToKv(const etcdserverpb::AlarmRequest& request);
 
-// The body of a log entry. kHashCheck and kMemberAttributes are no commands of the store. Error:
-// INVALID_ARGUMENT, not that message, or a kind that is no command.
+// The body of a log entry, into which the result may point. kHashCheck and kMemberAttributes are no
+// commands of the store. Error: INVALID_ARGUMENT, not that message, or a kind that is no command.
 absl::StatusOr<kv::Command> DecodeCommand(RequestKind kind, std::string_view body);
-
-// DecodeCommand for one entry after another: a put reuses the buffers of the one before it.
-class CommandDecoder {
- public:
-  // Valid until the next call.
-  const absl::StatusOr<kv::Command>& Decode(RequestKind kind, std::string_view body);
-
- private:
-  etcdserverpb::PutRequest put_;
-  absl::StatusOr<kv::Command> command_;
-};
 
 // Whether the body of a kCompaction entry asks to be answered only when the records are deleted.
 bool IsPhysicalCompaction(std::string_view body);

@@ -25,6 +25,8 @@ struct DecodedProposal {
 
 raft::Payload EncodeProposal(uint64_t request_id, RequestKind kind, std::string_view body,
                              const kv::auth::Caller& caller = kv::auth::Caller::Cluster());
+// Looks at the kind alone.
+bool IsProposalOf(RequestKind kind, std::string_view payload);
 // False: not a proposal.
 bool DecodeProposal(std::string_view payload, DecodedProposal& proposal);
 

@@ -12,36 +12,28 @@ void LogProposer::ProposeInternal(RequestKind kind, const std::string& body, Pro
   Submit(kv::auth::Caller::Cluster(), kind, body, std::move(done));
 }
 
-void LogProposer::Submit(const kv::auth::Caller& caller, RequestKind kind, const std::string& body,
+void LogProposer::Submit(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
                          ProposeDone done) {
-  const uint64_t id = ++last_id_;
-  raft::Payload payload = EncodeProposal(id, kind, body, caller);
-  if (Register(id, payload->size(), done, payload))
-    deps_.loop_mailbox.Propose(id, std::move(payload));
+  if (deps_.lifecycle.stopping()) return done(ErrStopped());
+  const uint64_t id = deps_.proposals.NewId();
+  const Intake result = deps_.proposals.Queue({id, EncodeProposal(id, kind, body, caller)}, done);
+  if (result == Intake::kFirst) deps_.loop_mailbox.WakeForProposals();
+  if (IsRejected(result)) done(ErrOfRejected(result));
 }
 
 void LogProposer::ProposeMemberChange(MemberChange change, ProposeDone done) {
-  const uint64_t id = ++last_id_;
+  if (deps_.lifecycle.stopping()) return done(ErrStopped());
+  const uint64_t id = deps_.proposals.NewId();
   const raft::Payload payload =
       EncodeProposal(id, RequestKind::kMemberChange, EncodeMemberChange(change));
-  if (Register(id, payload->size(), done, /*repeatable=*/nullptr))
-    deps_.loop_mailbox.ProposeMemberChange(id, std::move(change), *payload);
-}
-
-// False: `done` has been called.
-bool LogProposer::Register(uint64_t id, size_t bytes, ProposeDone& done, raft::Payload repeatable) {
   const absl::Time deadline = deps_.clock.Now() + deps_.request_timeout;
-  if (!deps_.proposals.Add(id, bytes, deadline, done, std::move(repeatable))) {
-    done(ErrTooManyRequests());
-    return false;
-  }
-  if (!deps_.lifecycle.stopping()) return true;
-  if (auto late = deps_.proposals.Take(id)) (*late)(ErrStopped());  // FailAll may have run already
-  return false;
+  const Intake result = deps_.proposals.AddOnce(id, payload->size(), deadline, done);
+  if (IsRejected(result)) return done(ErrOfRejected(result));
+  deps_.loop_mailbox.ProposeMemberChange(id, std::move(change), std::string(*payload));
 }
 
 raft::Payload LogProposer::NewPayload(RequestKind kind, std::string_view body) {
-  return EncodeProposal(++last_id_, kind, body);
+  return EncodeProposal(deps_.proposals.NewId(), kind, body);
 }
 
 }  // namespace pintle::server::replica

@@ -1,10 +1,9 @@
-// LogProposer: gives a proposal its request ID, registers its callback in Proposals, and posts it
-// to the main loop. Clients' requests are checked first, by RequestIntake.
+// LogProposer: encodes a proposal with a new request ID, queues it in Proposals, and wakes
+// the main loop. Clients' requests are checked first, by RequestIntake.
 //
-// Threads: any; its only state is the request ID. Every callback is called exactly once.
+// Threads: any. It has no state. Every callback is called exactly once.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -28,13 +27,10 @@ class LogProposer final : public Proposer {
     Proposals& proposals;
     LoopMailbox& loop_mailbox;
   };
-  // `last_id` is random, so that an entry of an earlier run or of another member is never taken for
-  // the outcome of a request of this one.
-  LogProposer(const Dependencies& dependencies, uint64_t last_id)
-      : deps_(dependencies), last_id_(last_id) {}
+  explicit LogProposer(const Dependencies& dependencies) : deps_(dependencies) {}
 
   using ProposeDone = LocalMember::ProposeDone;
-  void Submit(const kv::auth::Caller& caller, RequestKind kind, const std::string& body,
+  void Submit(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
               ProposeDone done);
   void ProposeInternal(RequestKind kind, const std::string& body, ProposeDone done) override;
   // Fails unless this member leads.
@@ -43,10 +39,7 @@ class LogProposer final : public Proposer {
   raft::Payload NewPayload(RequestKind kind, std::string_view body);
 
  private:
-  bool Register(uint64_t id, size_t bytes, ProposeDone& done, raft::Payload repeatable);
-
   const Dependencies deps_;
-  std::atomic<uint64_t> last_id_;
 };
 
 }  // namespace pintle::server::replica

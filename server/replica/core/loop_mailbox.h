@@ -12,6 +12,7 @@
 #include "absl/functional/any_invocable.h"
 #include "raft/message.h"
 #include "server/replica/core/batch_queue.h"
+#include "server/replica/core/proposals.h"
 #include "server/replica/core/replica.h"
 #include "server/replica/local_member.h"
 
@@ -22,15 +23,13 @@ class LoopMailbox {
   using TransferDone = absl::AnyInvocable<void(raft::TransferOutcome)>;
   using Task = absl::AnyInvocable<void(Replica&)>;
 
-  struct Proposal {
-    uint64_t request_id = 0;
-    raft::Payload payload;
-  };
+  using Proposal = Proposals::Proposal;
   struct MemberChangeProposal {
     uint64_t request_id = 0;
     MemberChange change;
     std::string payload;
   };
+  struct ProposalsWait {};
   struct ReadsWait {};
   struct LogPersisted {
     raft::ReadyNumber number;
@@ -60,13 +59,14 @@ class LoopMailbox {
     raft::Index applied;
     uint64_t epoch = 0;
   };
-  using Event = std::variant<raft::Message, Proposal, MemberChangeProposal, ReadsWait, LogPersisted,
-                             EntriesApplied, PeerUnreachable, PeerConnected, PeerGone,
-                             TransferRequest, Activation, StoreRestored, StoreRewound, Task>;
+  using Event =
+      std::variant<raft::Message, Proposal, MemberChangeProposal, ProposalsWait, ReadsWait,
+                   LogPersisted, EntriesApplied, PeerUnreachable, PeerConnected, PeerGone,
+                   TransferRequest, Activation, StoreRestored, StoreRewound, Task>;
 
-  void Propose(uint64_t request_id, raft::Payload payload) {
-    queue_.Push(Proposal{request_id, std::move(payload)});
-  }
+  void WakeForProposals() { queue_.Push(ProposalsWait{}); }
+  // One that a leader change has lost.
+  void ProposeAgain(Proposal proposal) { queue_.Push(std::move(proposal)); }
   // The change is appended if MembershipDuties approves it, and otherwise the request fails. It
   // waits while another change is under way, or nothing of this term is committed yet. `payload`
   // has the request ID, and is applied like a proposal.

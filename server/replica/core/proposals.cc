@@ -1,77 +1,134 @@
 #include "server/replica/core/proposals.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace pintle::server::replica {
 
-bool Proposals::Add(uint64_t id, size_t bytes, absl::Time deadline, Done& done,
-                    raft::Payload payload) {
-  const std::lock_guard lock(mutex_);
-  if (waiters_.size() + patient_.size() >= limit_ || bytes_ + bytes > kMostBytes) return false;
-  bytes_ += bytes;
-  waiters_[id] = Waiter{std::move(done), bytes, kNotSent, std::move(payload)};
-  deadlines_.emplace_back(deadline, id);
-  return true;
+bool Proposals::Reserve(size_t bytes) {
+  const size_t count_before = count_.fetch_add(1, std::memory_order_relaxed);
+  const size_t bytes_before = bytes_.fetch_add(bytes, std::memory_order_relaxed);
+  if (count_before < limit_ && bytes_before + bytes <= kMostBytes) return true;
+  Release(1, bytes);
+  return false;
+}
+
+void Proposals::Release(size_t count, size_t bytes) {
+  count_.fetch_sub(count, std::memory_order_relaxed);
+  bytes_.fetch_sub(bytes, std::memory_order_relaxed);
+}
+
+Intake Proposals::Queue(Proposal proposal, Done& done) {
+  const size_t bytes = proposal.payload->size();
+  if (!Reserve(bytes)) return Intake::kFull;
+  Queued queued{std::move(proposal), std::move(done)};
+  const Intake result = queue_.Push(queued);
+  if (result == Intake::kClosed) {
+    Release(1, bytes);
+    done = std::move(queued.done);
+  }
+  return result;
+}
+
+void Proposals::Admit(absl::Time deadline, std::vector<Proposal>& admitted) {
+  const base::MutexLock lock(mutex_);
+  queue_.Drain([&, &waiters = waiters_, &arrivals = arrivals_](Queued& queued) {
+    Waiter& waiter = waiters[queued.proposal.id];
+    waiter.done = std::move(queued.done);
+    waiter.payload = queued.proposal.payload;
+    waiter.bytes = waiter.payload->size();
+    waiter.deadline = deadline;
+    waiter.arrival = arrivals++;
+    admitted.push_back(std::move(queued.proposal));
+  });
+}
+
+Intake Proposals::AddOnce(uint64_t id, size_t bytes, absl::Time deadline, Done& done) {
+  const base::MutexLock lock(mutex_);
+  if (closed_) return Intake::kClosed;
+  if (!Reserve(bytes)) return Intake::kFull;
+  waiters_[id] = Waiter{std::move(done), nullptr, bytes, deadline, arrivals_++};
+  return Intake::kJoined;
 }
 
 bool Proposals::MarkSent(uint64_t id, uint64_t term) {
-  const std::lock_guard lock(mutex_);
-  const auto it = waiters_.find(id);
-  if (it == waiters_.end()) return false;
-  it->second.sent_in_term = term;
-  return true;
+  std::vector<Proposal> one{{id, nullptr}};
+  MarkSent(one, term);
+  return !one.empty();
+}
+
+void Proposals::MarkSent(std::vector<Proposal>& proposals, uint64_t term) {
+  const base::MutexLock lock(mutex_);
+  std::erase_if(proposals, [term, &waiters = waiters_](const Proposal& proposal) {
+    const auto it = waiters.find(proposal.id);
+    if (it != waiters.end()) it->second.sent_in_term = term;
+    return it == waiters.end();
+  });
 }
 
 std::optional<Proposals::Done> Proposals::TakeLocked(uint64_t id) {
   const auto it = waiters_.find(id);
   if (it == waiters_.end()) return std::nullopt;
   std::optional<Done> done = std::move(it->second.done);
-  bytes_ -= it->second.bytes;
+  Release(1, it->second.bytes);
   waiters_.erase(it);
   return done;
 }
 
+std::vector<uint64_t> Proposals::IdsWhere(absl::FunctionRef<bool(const Waiter&)> wanted) const {
+  std::vector<std::pair<uint64_t, uint64_t>> by_arrival;
+  for (const auto& [id, waiter] : waiters_) {
+    if (wanted(waiter)) by_arrival.emplace_back(waiter.arrival, id);
+  }
+  std::ranges::sort(by_arrival);
+  std::vector<uint64_t> ids;
+  ids.reserve(by_arrival.size());
+  for (const auto& [arrival, id] : by_arrival) ids.push_back(id);
+  return ids;
+}
+
 void Proposals::WaitOn(uint64_t id) {
-  const std::lock_guard lock(mutex_);
-  if (auto done = TakeLocked(id)) patient_.emplace(id, *std::move(done));
+  const base::MutexLock lock(mutex_);
+  const auto it = waiters_.find(id);
+  if (it == waiters_.end()) return;
+  patient_.emplace(id, std::move(it->second.done));
+  Release(0, it->second.bytes);
+  waiters_.erase(it);
 }
 
 std::optional<Proposals::Done> Proposals::Take(uint64_t id) {
-  const std::lock_guard lock(mutex_);
-  if (auto patient = patient_.extract(id)) return std::move(patient.mapped());
-  return TakeLocked(id);
+  const base::MutexLock lock(mutex_);
+  auto patient = patient_.extract(id);
+  if (!patient) return TakeLocked(id);
+  Release(1, 0);
+  return std::move(patient.mapped());
 }
 
 std::vector<std::optional<Proposals::Done>> Proposals::TakeMany(std::span<const uint64_t> ids) {
   std::vector<std::optional<Done>> taken;
+  if (ids.empty()) return taken;
   taken.reserve(ids.size());
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   for (const uint64_t id : ids) taken.push_back(TakeLocked(id));
-  // Answered ones at the front need no deadline any more: keeps the queue as short as the waiters
-  // are.
-  while (!deadlines_.empty() && !waiters_.contains(deadlines_.front().second))
-    deadlines_.pop_front();
   return taken;
 }
 
 std::vector<Proposals::Done> Proposals::TakeExpired(absl::Time now) {
   std::vector<Done> expired;
-  const std::lock_guard lock(mutex_);
-  while (!deadlines_.empty() && deadlines_.front().first <= now) {
-    if (auto done = TakeLocked(deadlines_.front().second)) expired.push_back(std::move(*done));
-    deadlines_.pop_front();
-  }
+  const base::MutexLock lock(mutex_);
+  for (const uint64_t id : IdsWhere([now](const Waiter& each) { return each.deadline <= now; }))
+    expired.push_back(*TakeLocked(id));
   return expired;
 }
 
 Proposals::Lost Proposals::TakeLostBefore(uint64_t term) {
+  const auto is_lost = [term](const Waiter& waiter) {
+    return waiter.sent_in_term != kNotSent && waiter.sent_in_term < term;
+  };
   Lost lost;
-  const std::lock_guard lock(mutex_);
-  for (const auto& [deadline, id] : deadlines_) {
-    const auto found = waiters_.find(id);
-    if (found == waiters_.end()) continue;
-    Waiter& waiter = found->second;
-    if (waiter.sent_in_term == kNotSent || waiter.sent_in_term >= term) continue;
+  const base::MutexLock lock(mutex_);
+  for (const uint64_t id : IdsWhere(is_lost)) {
+    Waiter& waiter = waiters_.at(id);
     if (waiter.payload) {
       waiter.sent_in_term = kNotSent;
       lost.again.push_back({id, waiter.payload});
@@ -83,7 +140,7 @@ Proposals::Lost Proposals::TakeLostBefore(uint64_t term) {
 }
 
 void Proposals::SentMayBeApplied() {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   for (auto& [id, waiter] : waiters_) {
     if (waiter.sent_in_term != kNotSent) waiter.sent_in_term = kNeverLost;
   }
@@ -91,18 +148,17 @@ void Proposals::SentMayBeApplied() {
 
 std::vector<Proposals::Done> Proposals::TakeAll() {
   std::vector<Done> all;
-  const std::lock_guard lock(mutex_);
-  for (const auto& [deadline, id] : deadlines_) {
-    if (auto done = TakeLocked(id)) all.push_back(*std::move(done));
-  }
-  deadlines_.clear();
+  const base::MutexLock lock(mutex_);
+  closed_ = true;
+  for (const uint64_t id : IdsWhere([](const Waiter&) { return true; }))
+    all.push_back(*TakeLocked(id));
+  Release(patient_.size(), 0);
   for (auto& [id, done] : std::exchange(patient_, {})) all.push_back(std::move(done));
+  queue_.Close([&](Queued& queued) {
+    Release(1, queued.proposal.payload->size());
+    all.push_back(std::move(queued.done));
+  });
   return all;
-}
-
-size_t Proposals::size() const {
-  const std::lock_guard lock(mutex_);
-  return waiters_.size() + patient_.size();
 }
 
 }  // namespace pintle::server::replica

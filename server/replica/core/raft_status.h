@@ -28,18 +28,21 @@ class PublishedRaftStatus {
     const base::MutexLock lock(mutex_);
     return status_;
   }
-  // Takes no lock.
+  // These two take no lock.
+  bool has_leader() const { return has_leader_.load(std::memory_order_relaxed); }
   raft::Term term() const { return raft::Term(term_.load(std::memory_order_relaxed)); }
 
   void Publish(const RaftStatus& status) {
     PINTLE_CHECK(status.term >= term(), "the term never decreases");
     term_.store(status.term.value(), std::memory_order_relaxed);
+    has_leader_.store(status.soft_state.leader != raft::kNoMember, std::memory_order_relaxed);
     const base::MutexLock lock(mutex_);
     status_ = status;
   }
 
  private:
   std::atomic<uint64_t> term_ = 0;
+  std::atomic<bool> has_leader_ = false;
   mutable base::Mutex mutex_;
   RaftStatus status_ ABSL_GUARDED_BY(mutex_);
 };

@@ -6,17 +6,38 @@
 
 namespace pintle::server::replica {
 
-ReadGate::AddResult ReadGate::Add(absl::Time deadline, Done& done, bool applied) {
-  const std::lock_guard lock(mutex_);
-  if (size_ >= limit_) return AddResult::kFull;
-  ++size_;
-  waiting_.push_back({deadline, std::move(done), applied});
-  return waiting_.size() == 1 ? AddResult::kFirst : AddResult::kJoined;
+Intake ReadGate::Queue(Done& done, bool applied) {
+  Reader reader{{}, std::move(done), applied};
+  const bool fits = size_.fetch_add(1, std::memory_order_relaxed) < limit_;
+  const Intake result = fits ? queue_.Push(reader) : Intake::kFull;
+  if (IsRejected(result)) {
+    size_.fetch_sub(1, std::memory_order_relaxed);
+    done = std::move(reader.done);
+  }
+  return result;
+}
+
+bool ReadGate::Admit(absl::Time deadline) {
+  constexpr size_t kUsualReaders = 32;
+  const base::MutexLock lock(mutex_);
+  const bool first = waiting_.empty();
+  waiting_.reserve(kUsualReaders);
+  queue_.Drain([deadline, &waiting = waiting_](Reader& reader) {
+    reader.deadline = deadline;
+    waiting.push_back(std::move(reader));
+  });
+  return first;
+}
+
+bool ReadGate::round_in_flight() const {
+  const base::MutexLock lock(mutex_);
+  return rounds_.contains(newest_round_);
 }
 
 bool ReadGate::Begin(raft::ReadId id) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   if (waiting_.empty()) return false;
+  newest_round_ = id;
   rounds_[id] = std::exchange(waiting_, {});
   return true;
 }
@@ -30,7 +51,7 @@ std::vector<ReadGate::Done> ReadGate::Release(Readers readers) {
 }
 
 std::vector<ReadGate::Done> ReadGate::Confirmed(raft::ReadId id, raft::Index index) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   const auto round = rounds_.extract(id);
   if (round.empty()) return {};
   if (index <= applied_index_) return Release(std::move(round.mapped()));
@@ -45,13 +66,13 @@ std::vector<ReadGate::Done> ReadGate::Confirmed(raft::ReadId id, raft::Index ind
 }
 
 void ReadGate::Dropped(raft::ReadId id) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   const auto round = rounds_.extract(id);
   if (!round.empty()) std::ranges::move(round.mapped(), std::back_inserter(waiting_));
 }
 
 std::vector<ReadGate::Done> ReadGate::Applied(raft::Index index) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   applied_index_ = index;
   std::vector<Done> free;
   while (!confirmed_.empty() && confirmed_.begin()->first <= index) {
@@ -62,7 +83,7 @@ std::vector<ReadGate::Done> ReadGate::Applied(raft::Index index) {
 }
 
 void ReadGate::Rewound(raft::Index index) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   applied_index_ = index;
 }
 
@@ -77,7 +98,7 @@ void ReadGate::DropExpired(Readers& readers, absl::Time now, std::vector<Done>& 
 }
 
 std::vector<ReadGate::Done> ReadGate::TakeExpired(absl::Time now) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   std::vector<Done> expired;
   DropExpired(waiting_, now, expired);
   for (auto& [id, readers] : rounds_) DropExpired(readers, now, expired);
@@ -85,11 +106,12 @@ std::vector<ReadGate::Done> ReadGate::TakeExpired(absl::Time now) {
   return expired;
 }
 
-size_t ReadGate::size() const {
-  const std::lock_guard lock(mutex_);
-  return size_;
+std::vector<ReadGate::Done> ReadGate::TakeAll() {
+  {
+    const base::MutexLock lock(mutex_);
+    queue_.Close([&waiting = waiting_](Reader& reader) { waiting.push_back(std::move(reader)); });
+  }
+  return TakeExpired(absl::InfiniteFuture());
 }
-
-std::vector<ReadGate::Done> ReadGate::TakeAll() { return TakeExpired(absl::InfiniteFuture()); }
 
 }  // namespace pintle::server::replica

@@ -71,9 +71,9 @@ bool LeaseExpiry::CheckpointAll(Replica& replica) {
 void LeaseExpiry::Appended(std::span<const raft::Entry> entries) {
   kLoopThread.Check();
   for (const raft::Entry& entry : entries) {
+    if (!IsProposalOf(RequestKind::kLeaseRevoke, entry.bytes())) continue;
     DecodedProposal proposal;
-    if (entry.kind != raft::EntryKind::kNormal || !DecodeProposal(entry.bytes(), proposal) ||
-        proposal.kind != RequestKind::kLeaseRevoke)
+    if (entry.kind != raft::EntryKind::kNormal || !DecodeProposal(entry.bytes(), proposal))
       continue;
     etcdserverpb::LeaseRevokeRequest request;
     if (request.ParseFromArray(proposal.body.data(), static_cast<int>(proposal.body.size())))

@@ -86,7 +86,7 @@ void Member::WhenServing(Access access, ServingDone done) {
   lifecycle_.WhenServing(access, std::move(done));
 }
 
-void Member::ProposeFor(kv::auth::Caller caller, RequestKind kind, std::string body,
+void Member::ProposeFor(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
                         ProposeDone done) {
   intake_.Propose(caller, kind, body, std::move(done));
 }

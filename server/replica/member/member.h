@@ -100,7 +100,7 @@ class Member final : public LocalMember {
   void WhenServing(Access access, ServingDone done) override;
   bool in_step() const override { return lifecycle_.InStep(); }
 
-  void ProposeFor(kv::auth::Caller caller, RequestKind kind, std::string body,
+  void ProposeFor(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
                   ProposeDone done) override;
   absl::Status CheckRoom(RequestKind kind, std::string_view body) override;
   bool auth_enabled() const override { return store_.auth_enabled(); }
@@ -111,6 +111,9 @@ class Member final : public LocalMember {
   void RunInBackground(std::function<void()> work) override;
   watch::Hub& hub() override { return *hub_; }
   MemberStatus status() const override;
+  bool has_leader() const override {
+    return raft_status_.has_leader() && !space_control_.left_behind();
+  }
   Identity identity() const override;
   std::vector<ClusterMember> members() const override { return cluster_.members(); }
   std::string downgrade_target() const override { return cluster_.downgrade_target(); }

@@ -10,6 +10,7 @@
 #include <asio/post.hpp>
 #include <cctype>
 #include <chrono>
+#include <span>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -72,6 +73,16 @@ absl::Status ListenOnFile(SocketAcceptor& acceptor, const PeerAddress& address) 
   if (error) return ListenError(address, "bind", error);
   acceptor.listen(asio::socket_base::max_listen_connections, error);
   return error ? ListenError(address, "listen", error) : absl::OkStatus();
+}
+
+void AppendMessageFrame(const raft::Message& message, uint32_t version, size_t max_bytes,
+                        std::string& out) {
+  const size_t at = BeginFrame(out, FrameKind::kMessage);
+  EncodeMessage(message, version, out);
+  if (out.size() - at - kFrameHeadBytes <= max_bytes) return FinishFrame(out, at);
+  base::LogError("peer {:x}: dropped a message of {} bytes, which exceeds the size limit",
+                 message.to.value(), out.size() - at);
+  out.resize(at);
 }
 
 absl::Status Stopped() { return absl::UnavailableError("this member is shutting down"); }
@@ -257,21 +268,26 @@ void AsioPeerTransport::OnUnreachable(raft::MemberId peer) {
   handler_->OnUnreachable(peer);
 }
 
+// One write for each peer.
 void AsioPeerTransport::Send(std::vector<raft::Message> messages) {
-  for (const auto& message : messages) {
-    const std::shared_ptr<PeerLink> link = LinkTo(message.to);
+  constexpr size_t kWriteBytes = size_t{256} << 10;
+  thread_local std::string frames;
+  for (auto first = messages.begin(); first != messages.end(); ++first) {
+    const raft::MemberId peer = first->to;
+    const std::shared_ptr<PeerLink> link = peer == raft::kNoMember ? nullptr : LinkTo(peer);
     if (link == nullptr) continue;
-    std::string frame;
-    const size_t at = BeginFrame(frame, FrameKind::kMessage);
-    EncodeMessage(message, link->version(), frame);
-    if (frame.size() - kFrameHeadBytes > options_.max_frame_bytes) {
-      base::LogError("peer {:x}: dropped a message of {} bytes, which exceeds the size limit",
-                     message.to.value(), frame.size());
-      continue;
+    for (raft::Message& message : std::span(first, messages.end())) {
+      if (message.to != peer) continue;
+      AppendMessageFrame(message, link->version(), options_.max_frame_bytes, frames);
+      message.to = raft::kNoMember;  // it is done
+      if (frames.size() < kWriteBytes) continue;
+      link->Enqueue(frames);
+      frames.clear();
     }
-    FinishFrame(frame, at);
-    link->Enqueue(std::move(frame));
+    if (!frames.empty()) link->Enqueue(frames);
+    frames.clear();
   }
+  if (frames.capacity() > 8 * kWriteBytes) std::string().swap(frames);
 }
 
 void AsioPeerTransport::Ask(raft::MemberId peer, PeerQuestion question, absl::Duration timeout,

@@ -1,6 +1,7 @@
 #include "server/replica/peers/peer_frame.h"
 
 #include <algorithm>
+#include <cstring>
 
 #include "base/byte_codec.h"
 #include "base/crc32c.h"
@@ -14,9 +15,7 @@ constexpr std::string_view kMagic = "PINTLPRS";
 constexpr uint32_t kMaxHandshakeUrls = 16;
 
 void PutAt(std::string& out, size_t at, uint32_t value) {
-  std::string encoded;
-  base::AppendFixed32(encoded, value);
-  out.replace(at, encoded.size(), encoded);
+  std::memcpy(out.data() + at, &value, sizeof value);
 }
 
 bool TakeMemberId(ByteReader& reader, raft::MemberId& member) {

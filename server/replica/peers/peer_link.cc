@@ -230,16 +230,29 @@ void PeerLink::DialLater(absl::Duration wait) {
   });
 }
 
-bool PeerLink::Enqueue(std::string frame) {
+// Returns how much an idle connection without TLS has taken. The queued rest finds any error.
+size_t PeerLink::WriteAtOnce(std::string_view frames) {
+  if (!accepting_ || queued_bytes_ > 0 || !loop_.OnThread() || connection_->stream.secure())
+    return 0;
+  const ssize_t count = ::send(connection_->stream.socket().native_handle(), frames.data(),
+                               frames.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+  if (count <= 0) return 0;
+  counters_->sent_bytes += static_cast<uint64_t>(count);
+  return static_cast<size_t>(count);
+}
+
+bool PeerLink::Enqueue(std::string_view frames) {
   bool wake = false;
   bool became_full = false;
   {
     const std::lock_guard lock(mutex_);
+    frames.remove_prefix(WriteAtOnce(frames));
+    if (frames.empty()) return true;
     const bool fits =
-        queued_bytes_ == 0 || queued_bytes_ + frame.size() <= options_.max_queued_bytes;
+        queued_bytes_ == 0 || queued_bytes_ + frames.size() <= options_.max_queued_bytes;
     if (accepting_ && fits) {
-      queued_bytes_ += frame.size();
-      queued_.push_back(std::move(frame));
+      queued_bytes_ += frames.size();
+      queued_.emplace_back(frames);
       wake = !std::exchange(woken_, true);
     } else {
       if (accepting_) became_full = !std::exchange(full_, true);

@@ -15,6 +15,7 @@
 #include <mutex>
 #include <random>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "net/io/event_loop.h"
@@ -59,7 +60,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void DialNow();
 
   // False: dropped (no connection, queue full). Any thread.
-  bool Enqueue(std::string frame);
+  bool Enqueue(std::string_view frames);
   // The protocol version of the latest connection. Any thread. If another connection has replaced
   // it before Enqueue, the peer may close that one, and Raft sends again.
   uint32_t version() const { return version_.load(std::memory_order_relaxed); }
@@ -84,6 +85,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   bool OnFrame(const ConnectionPtr& connection, const Frame& frame);
   void Lose(const ConnectionPtr& connection, const std::string& reason);
   void DialLater(absl::Duration wait);
+  size_t WriteAtOnce(std::string_view frames);
   void WakeUp();
   void Flush();
   bool current(const ConnectionPtr& connection) const {
@@ -113,7 +115,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::minstd_rand random_;
   std::atomic<uint32_t> version_{kLowestPeerProtocol};
 
-  std::mutex mutex_;  // guards what follows; held for a few words
+  std::mutex mutex_;  // guards what follows; held for a few words, or a write that cannot block
   bool accepting_ = false;
   bool woken_ = false;
   bool full_ = false;

@@ -1,6 +1,6 @@
 #include "server/replica/peers/raft_codec.h"
 
-#include <memory>
+#include <bit>
 #include <utility>
 #include <variant>
 
@@ -64,14 +64,21 @@ bool TakePayload(ByteReader& reader, raft::Payload& payload) {
   uint32_t size = 0;
   std::string_view bytes;
   if (!reader.TakeFixed32(size) || !reader.TakeBytes(size, bytes)) return false;
-  payload = bytes.empty() ? nullptr : std::make_shared<const std::string>(bytes);
+  thread_local base::ByteArena arena;
+  payload = bytes.empty() ? nullptr : arena.Join({bytes});
   return true;
 }
 
 void PutEntry(std::string& out, const raft::Entry& entry) {
-  PutId(out, entry.id);
-  out.push_back(static_cast<char>(entry.kind));
-  PutBytes(out, entry.bytes());
+  struct [[gnu::packed]] {
+    uint64_t term;
+    uint64_t index;
+    raft::EntryKind kind;
+    uint32_t size;
+  } const head{entry.id.term.value(), entry.id.index.value(), entry.kind,
+               static_cast<uint32_t>(entry.bytes().size())};
+  static_assert(sizeof head == 21 && std::endian::native == std::endian::little);
+  out.append(reinterpret_cast<const char*>(&head), sizeof head).append(entry.bytes());
 }
 bool TakeEntry(ByteReader& reader, raft::Entry& entry) {
   uint8_t kind = 0;
@@ -161,8 +168,7 @@ struct Encoder {
   void operator()(const raft::ForwardedProposal& body) const {
     PutRequestId(out, body.id);
     base::AppendFixed32(out, static_cast<uint32_t>(body.payloads.size()));
-    for (const auto& payload : body.payloads)
-      PutBytes(out, payload ? std::string_view(*payload) : "");
+    for (const auto& payload : body.payloads) PutBytes(out, *payload);
   }
   void operator()(const raft::ReadIndexRequest& body) const { PutRequestId(out, body.id); }
   void operator()(const raft::ReadIndexResponse& body) const {
@@ -175,7 +181,7 @@ struct Encoder {
     base::AppendFixed64(out, body.offset);
     base::AppendFixed64(out, body.total_bytes);
     PutFlag(out, body.done);
-    PutBytes(out, body.data ? std::string_view(*body.data) : "");
+    PutBytes(out, *body.data);
   }
   void operator()(const raft::InstallSnapshotResponse& body) const {
     base::AppendFixed64(out, body.transfer_id);

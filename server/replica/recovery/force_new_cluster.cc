@@ -112,9 +112,8 @@ absl::Status ForceNewCluster(const MemberOptions& options, storage::FileSystem& 
   std::vector<raft::Entry> entries;
   for (std::string& payload : ChangesToBeAlone(options.member_id, found, options.peer_urls)) {
     last = {hard_state.term, raft::Index(last.index.value() + 1)};
-    entries.push_back({.id = last,
-                       .kind = raft::EntryKind::kConfChange,
-                       .payload = std::make_shared<const std::string>(std::move(payload))});
+    entries.push_back(
+        {.id = last, .kind = raft::EntryKind::kConfChange, .payload = base::SharedBytes(payload)});
   }
   PINTLE_RETURN_IF_ERROR(files.wal->Append(hard_state, entries, /*sync=*/true));
   contents.hard_state = hard_state;

@@ -7,8 +7,8 @@
 
 namespace pintle::server::replica {
 
-void RequestIntake::Propose(const kv::auth::Caller& caller, RequestKind kind,
-                            const std::string& body, ProposeDone done) {
+void RequestIntake::Propose(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
+                            ProposeDone done) {
   if (deps_.lifecycle.stopping()) return done(ErrStopped());
   if (deps_.lifecycle.repairing()) return done(ErrStoreUnderRepair());
   // An older member would have to stop at this entry.
@@ -25,14 +25,9 @@ void RequestIntake::Read(bool wait_for_apply, LocalMember::ReadDone done) {
   if (deps_.lifecycle.stopping()) return done(ErrStopped());
   if (deps_.lifecycle.repairing()) return done(ErrStoreUnderRepair());
   if (deps_.space_control.left_behind()) return done(ErrDiskFull());
-  const ReadGate::AddResult added =
-      deps_.reads.Add(deps_.clock.Now() + request_timeout_, done, wait_for_apply);
-  if (added == ReadGate::AddResult::kFull) return done(ErrTooManyRequests());
-  if (deps_.lifecycle.stopping()) {  // FailAll may have run already
-    for (auto& late : deps_.reads.TakeAll()) late(ErrStopped());
-  } else if (added == ReadGate::AddResult::kFirst) {
-    deps_.loop_mailbox.WakeForReads();
-  }
+  const Intake result = deps_.reads.Queue(done, wait_for_apply);
+  if (result == Intake::kFirst) deps_.loop_mailbox.WakeForReads();
+  if (IsRejected(result)) done(ErrOfRejected(result));
 }
 
 void RequestIntake::FailAll() {

@@ -4,7 +4,7 @@
 // Threads: any. It has no state. Every callback is called exactly once.
 #pragma once
 
-#include <string>
+#include <string_view>
 
 #include "server/replica/cluster/cluster.h"
 #include "server/replica/core/lifecycle.h"
@@ -22,7 +22,6 @@ class RequestIntake {
  public:
   struct Dependencies {
     const MemberOptions& options;
-    const Clock& clock;
     const Lifecycle& lifecycle;
     const Cluster& cluster;
     DiskSpace& disk_space;
@@ -32,11 +31,10 @@ class RequestIntake {
     LogProposer& proposer;
     LoopMailbox& loop_mailbox;
   };
-  explicit RequestIntake(const Dependencies& dependencies)
-      : deps_(dependencies), request_timeout_(deps_.options.request_timeout()) {}
+  explicit RequestIntake(const Dependencies& dependencies) : deps_(dependencies) {}
 
   using ProposeDone = LocalMember::ProposeDone;
-  void Propose(const kv::auth::Caller& caller, RequestKind kind, const std::string& body,
+  void Propose(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
                ProposeDone done);
 
   // Without `wait_for_apply`, it only confirms the leader, and the view may be older.
@@ -47,7 +45,6 @@ class RequestIntake {
 
  private:
   const Dependencies deps_;
-  const absl::Duration request_timeout_;
 };
 
 }  // namespace pintle::server::replica

@@ -33,7 +33,7 @@ void SnapshotSender::SendNext(raft::MemberId peer, Transfer& transfer) {
   absl::StatusOr<std::string> data = transfer.writer->Next(kPieceBytes);
   if (absl::IsDataLoss(data.status())) output_.ReportCorruption(data.status());
   if (!data.ok()) return Fail(peer, transfer, data.status().ToString());
-  piece.data = std::make_shared<const std::string>(*std::move(data));
+  piece.data = base::SharedBytes(*data);
   piece.done = transfer.writer->done();
   if (piece.done) piece.total_bytes = transfer.writer->offset();
   transfer.piece = std::move(piece);

@@ -12,9 +12,11 @@ namespace pintle::server::replica {
 namespace {
 
 bool IsHashCheck(const raft::Entry& entry) {
+  if (entry.kind != raft::EntryKind::kNormal ||
+      !IsProposalOf(RequestKind::kHashCheck, entry.bytes()))
+    return false;
   DecodedProposal proposal;
-  return entry.kind == raft::EntryKind::kNormal && DecodeProposal(entry.bytes(), proposal) &&
-         proposal.kind == RequestKind::kHashCheck;
+  return DecodeProposal(entry.bytes(), proposal);
 }
 
 // A larger batch is worth the hand-over: applying is half of the loop's work for a put, and the

@@ -1,6 +1,7 @@
 #include "server/replica/workers/driver.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 #include <variant>
 
@@ -52,13 +53,15 @@ void Driver::TakeEvents() {
   events().TakeAll(taken_);
   for (Event& event : taken_) Handle(event);
   taken_.clear();
+  if (MayStartBatch()) StartBatch();
   CampaignWhenDue();
 }
 
 void Driver::DispatchAll() {
   const ThreadRole::Scope role(kLoopThread);
   do {  // work may make work: a new leader takes what has waited for one
-    BeginReads();
+    // One round at a time, as in etcd: those who come meanwhile share the next.
+    if (std::exchange(reads_wait_, false) && !deps_.reads.round_in_flight()) BeginRound();
     Dispatch(replica_->TakeWork());
   } while (reads_wait_ || replica_->HasWork());
 }
@@ -67,11 +70,16 @@ void Driver::Handle(Event& event) {
   struct Visitor {
     Driver& driver;
     void operator()(raft::Message& message) const { driver.Take(message); }
-    void operator()(Proposed& proposed) const { driver.TakeProposal(std::move(proposed)); }
+    void operator()(Proposed& proposed) const { driver.batch_.push_back(std::move(proposed)); }
+    void operator()(LoopMailbox::ProposalsWait&) const {
+      driver.deps_.proposals.Admit(driver.RequestDeadline(), driver.batch_);
+    }
     void operator()(ChangeWanted& wanted) const {
       if (!driver.TakeChange(wanted)) driver.waiting_changes_.push_back(std::move(wanted));
     }
-    void operator()(LoopMailbox::ReadsWait&) const { driver.reads_wait_ = true; }
+    void operator()(LoopMailbox::ReadsWait&) const {
+      if (driver.deps_.reads.Admit(driver.RequestDeadline())) driver.reads_wait_ = true;
+    }
     void operator()(LoopMailbox::LogPersisted& log) const {
       driver.replica_->Persisted(log.number);
     }
@@ -99,7 +107,7 @@ void Driver::Handle(Event& event) {
   std::visit(Visitor{*this}, event);
 }
 
-void Driver::Take(const raft::Message& message) {
+void Driver::Take(raft::Message& message) {
   if (!unreachable_.empty() && unreachable_.erase(message.from) > 0) {
     deps_.counters.peers.Found(message.from.value());
   }
@@ -110,7 +118,10 @@ void Driver::Take(const raft::Message& message) {
       heartbeats_sent_.erase(sent);
     }
   }
-  if (!Throttles(message)) replica_->node().Step(message);
+  if (Throttles(message)) return;
+  if (std::holds_alternative<raft::ForwardedProposal>(message.body))
+    return forwarded_.push_back(std::move(message));
+  replica_->node().Step(message);
 }
 
 bool Driver::Throttles(const raft::Message& message) {
@@ -235,28 +246,63 @@ void Driver::Activate() {
   if (raft::Quorum(node.conf_state()).IsOnly(deps_.options.self())) node.Campaign();
 }
 
-void Driver::TakeProposal(Proposed proposed) {
-  // Marked first: apply may be quicker than this thread. Nobody waits any more: it timed out while
-  // it queued here.
-  if (!deps_.proposals.MarkSent(proposed.request_id, replica_->node().term().value())) return;
-  const raft::ProposeResult result = replica_->node().Propose(proposed.payload);
-  if (result.outcome == raft::ProposeOutcome::kAppended ||
-      result.outcome == raft::ProposeOutcome::kForwarded)
-    return;
-  deps_.proposals.MarkSent(proposed.request_id, 0);
-  unsent_.push_back(std::move(proposed));
+absl::Time Driver::RequestDeadline() const {
+  return deps_.clock.Now() + deps_.options.request_timeout();
+}
+
+// What a leader appends while its log is being synced could not be written any earlier, so it waits
+// and goes to the followers as one message. Either the leader's disk or a quorum ends the wait: a
+// slow link adds nothing to it, and neither does a slow disk on the leader alone.
+bool Driver::MayStartBatch() {
+  if (batch_.empty() && forwarded_.empty()) return false;
+  const raft::RawNode& node = replica_->node();
+  if (node.soft_state().role != raft::Role::kLeader) return true;
+  const raft::Index last = node.last_entry().index;
+  batch_behind_ = std::min(batch_behind_.value_or(last), last);
+  return std::max(node.persisted_index(), node.commit_index()) >= *batch_behind_;
+}
+
+void Driver::StartBatch() {
+  batch_behind_.reset();
+  for (const raft::Message& message : forwarded_) replica_->node().Step(message);
+  forwarded_.clear();
+  Propose(batch_);
+}
+
+// Empties `proposals`.
+void Driver::Propose(std::vector<Proposed>& proposals) {
+  if (proposals.empty()) return;
+  // Marked first: apply may be quicker than this thread.
+  deps_.proposals.MarkSent(proposals, replica_->node().term().value());
+  std::erase_if(proposals, [this](const Proposed& proposed) {
+    const raft::ProposeOutcome outcome = replica_->node().Propose(proposed.payload).outcome;
+    return outcome == raft::ProposeOutcome::kAppended ||
+           outcome == raft::ProposeOutcome::kForwarded;
+  });
+  if (proposals.empty()) return;
+  deps_.proposals.MarkSent(proposals, 0);
+  std::ranges::move(proposals, std::back_inserter(unsent_));
+  proposals.clear();
 }
 
 void Driver::RetryUnsent() {
-  std::deque<Proposed> again = std::exchange(unsent_, {});
-  for (Proposed& proposed : again) TakeProposal(std::move(proposed));
+  std::vector<Proposed> again = std::exchange(unsent_, {});
+  Propose(again);
 }
 
-void Driver::BeginReads() {
-  if (!reads_wait_) return;
-  reads_wait_ = false;
+void Driver::BeginRound() {
   const raft::ReadId id(++last_read_id_);
   if (deps_.reads.Begin(id)) replica_->node().ReadIndex(id);
+}
+
+void Driver::AnswerConfirmed(std::span<const raft::ReadState> confirmed) {
+  for (const raft::ReadState& state : confirmed) {
+    std::vector<ReadGate::Done> readers = deps_.reads.Confirmed(state.id, state.read_index);
+    // Taken afterwards: apply's view is at least as new as what it has announced.
+    const std::shared_ptr<const kv::ReadView> view = deps_.store.view();
+    for (ReadGate::Done& done : readers) done(view);
+    reads_wait_ = true;
+  }
 }
 
 void Driver::CountLateTick() {
@@ -282,8 +328,9 @@ void Driver::Tick() {
   if (!standby_) replica_->node().Tick();
   AnswerExpired();
   RetryUnsent();
+  StartBatch();
   RetryChanges();
-  reads_wait_ = true;  // those whose round was dropped try again
+  BeginRound();  // for those whose round was dropped, or who wait behind one that was lost
   LeaveIfStoreIsBehind();
   DropOldEntries();
   deps_.housekeeping.Tick(*replica_, *this);
@@ -367,10 +414,7 @@ void Driver::Dispatch(Work work) {
   if (!work.apply.empty()) deps_.apply_worker.Take({apply_epoch_, std::move(work.apply)});
   for (raft::Message& message : work.snapshot_messages) TakeSnapshotMessage(std::move(message));
   for (const raft::MemberId peer : work.peers_need_snapshot) OfferSnapshot(peer);
-  for (const raft::ReadState& state : work.read_states) {
-    // Apply's view is at least as new as what it has announced.
-    for (auto& done : deps_.reads.Confirmed(state.id, state.read_index)) done(deps_.store.view());
-  }
+  AnswerConfirmed(work.read_states);
   for (const raft::ReadId id : work.dropped_reads) {
     deps_.counters.reads_repeated.Add();
     deps_.reads.Dropped(id);

@@ -95,7 +95,7 @@ class Driver final : public RaftControl {
   using ChangeWanted = LoopMailbox::MemberChangeProposal;
 
   void Handle(Event& event);
-  void Take(const raft::Message& message);
+  void Take(raft::Message& message);
   bool Throttles(const raft::Message& message);
   raft::MemberId SuccessorWithSpace() const;
   raft::TransferOutcome Transfer(raft::MemberId target);
@@ -105,11 +105,15 @@ class Driver final : public RaftControl {
   void Activate();
   void CampaignIn(absl::Duration time);
   void CampaignWhenDue();
-  void TakeProposal(Proposed proposed);
+  absl::Time RequestDeadline() const;
+  bool MayStartBatch();
+  void StartBatch();
+  void Propose(std::vector<Proposed>& proposals);
   void RetryUnsent();
   bool TakeChange(ChangeWanted& wanted);
   void RetryChanges();
-  void BeginReads();
+  void BeginRound();
+  void AnswerConfirmed(std::span<const raft::ReadState> confirmed);
   void AnswerExpired();
   absl::Status WhyExpired(absl::Time now) const;
   void LeaveIfStoreIsBehind();
@@ -130,7 +134,11 @@ class Driver final : public RaftControl {
 
   std::set<raft::MemberId> unreachable_;  // nothing has come from them since their link was lost
   std::set<raft::MemberId> linked_;       // Connected, and not lost since
-  std::deque<Proposed> unsent_;  // raft would not take them yet (no leader, too much uncommitted)
+  // The next batch. Followers bound what they forward as Proposals does.
+  std::vector<Proposed> batch_;
+  std::vector<raft::Message> forwarded_;
+  std::optional<raft::Index> batch_behind_;  // the last entry when it began to wait
+  std::vector<Proposed> unsent_;  // raft would not take them yet (no leader, too much uncommitted)
   std::deque<ChangeWanted> waiting_changes_;  // bounded by Proposals, as unsent_ is
   bool standby_ = deps_.options.standby;
   bool reads_wait_ = false;

@@ -271,7 +271,7 @@ absl::Status Wal::WriteBase(const std::optional<raft::HardState>& hard_state, bo
   if (members) {
     record.push_back({.id = base_,
                       .kind = raft::EntryKind::kConfChange,
-                      .payload = std::make_shared<const std::string>(*std::move(members))});
+                      .payload = base::SharedBytes(*members)});
   }
   return Write(head, record, /*sync=*/true);
 }

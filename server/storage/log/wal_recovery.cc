@@ -210,8 +210,7 @@ void WalReader::ReadEntries(std::string_view bytes, const Found& found) {
     if (intact) {
       const std::string_view payload = bytes.substr(found.start.offset + head.offset, head.length);
       const bool left_out = head.id.index <= left_out_ && head.kind == raft::EntryKind::kNormal;
-      slot.entry = raft::Entry{head.id, head.kind,
-                               left_out ? nullptr : std::make_shared<const std::string>(payload)};
+      slot.entry = raft::Entry{head.id, head.kind, left_out ? nullptr : base::SharedBytes(payload)};
     } else {
       Damage(found.start, found.start.offset + found.head.bytes,
              absl::StrCat(readable ? "the payload" : "the term and index", " of entry ",

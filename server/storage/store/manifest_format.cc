@@ -85,7 +85,7 @@ class EditReplay {
     for (uint64_t left = TakeNumber(reader); left > 0 && reader.TakeDelimited(key); --left)
       state_.erase(std::string(key));
     while (!reader.empty() && reader.TakeDelimited(key) && reader.TakeDelimited(value))
-      state_[std::string(key)] = std::make_shared<const std::string>(value);
+      state_[std::string(key)] = base::SharedBytes(value);
     return reader.ok();
   }
 

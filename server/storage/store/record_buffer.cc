@@ -48,7 +48,7 @@ kv::EncodedKeyValue RecordBuffer::Find(const kv::RecordId& id) const {
 
 void RecordBuffer::ForEach(std::string_view first,
                            const std::function<bool(const Record&)>& visit) const {
-  const auto is_before = [&](const Record& record) { return record.key() < first; };
+  const auto is_before = [&](const Record& record) { return record.key().view() < first; };
   const auto visit_chunk = [&](const Chunk& chunk) {
     return std::all_of(std::ranges::partition_point(chunk, is_before), chunk.end(),
                        std::cref(visit));

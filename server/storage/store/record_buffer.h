@@ -25,7 +25,7 @@ class RecordBuffer {
     kv::EncodedKeyValue value;
 
     size_t bytes() const { return kv::RecordKeyBytes(id.tombstone) + value->size(); }
-    std::string key() const { return kv::RecordKey(id.revision, id.tombstone); }
+    kv::InlineRecordKey key() const { return {id.revision, id.tombstone}; }
   };
 
   void Append(Record record);

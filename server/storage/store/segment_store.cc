@@ -37,13 +37,14 @@ DeadSet NewlyDead(const Segment& segment, std::span<const kv::DeadRecord> dead) 
 }  // namespace
 
 absl::Status SegmentStore::Add(const kv::BackendBatch::Op& op) {
-  unflushed_bytes_ += op.key.size() + (op.value == nullptr ? 0 : op.value->size());
-  if (op.key >= kv::kFirstStateKey) {
-    const bool is_new = contents_.state_changes.insert_or_assign(op.key, op.value).second;
+  unflushed_bytes_ += op.key.size() + op.value->size();
+  const std::optional<kv::RecordId> id = kv::ParseRecordKey(op.key);
+  if (!id && std::string_view(op.key) >= kv::kFirstStateKey) {
+    const bool is_new =
+        contents_.state_changes.insert_or_assign(std::string(op.key), op.value).second;
     if (is_new) unflushed_bytes_ += kStateChangeOverheadBytes;
     return absl::OkStatus();
   }
-  const std::optional<kv::RecordId> id = kv::ParseRecordKey(op.key);
   if (!id || op.value == nullptr || id->revision <= newest_record_)
     return absl::DataLossError("a record is invalid or out of order: " + kv::Printable(op.key));
   newest_record_ = id->revision;
@@ -108,7 +109,7 @@ absl::StatusOr<std::string> SegmentStore::Get(std::string_view key) const {
   {
     const base::MutexLock lock(mutex_);
     if (!id) return contents_.Get(key);
-    if (const kv::EncodedKeyValue value = contents_.buffer.Find(*id)) return *value;
+    if (const kv::EncodedKeyValue value = contents_.buffer.Find(*id)) return std::string(*value);
     on_disk.segments = contents_.segments;
   }
   return on_disk.Get(key);

@@ -151,7 +151,7 @@ absl::StatusOr<std::vector<SegmentInfo>> SegmentStore::WriteBuffer(const RecordB
   for (uint64_t left = buffer.bytes(); left > 0; left -= written.back().record_bytes) {
     PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<SegmentWriter> writer, NewSegment());
     buffer.ForEach(next, [&](const RecordBuffer::Record& record) {
-      return writer->Add(record.key(), *record.value) && writer->record_bytes() < part_bytes;
+      return writer->Add(record.key().view(), *record.value) && writer->record_bytes() < part_bytes;
     });
     PINTLE_ASSIGN_OR_RETURN(const SegmentInfo info, writer->Finish());
     written.push_back(info);

@@ -18,7 +18,7 @@
 namespace pintle::server::storage {
 
 // A null value deletes its key.
-using StateChanges = std::map<std::string, std::shared_ptr<const std::string>, std::less<>>;
+using StateChanges = std::map<std::string, base::SharedBytes, std::less<>>;
 
 class StateTable final : public kv::BackendReader {
  public:

@@ -15,9 +15,9 @@ absl::StatusOr<std::string> StoreContents::Get(std::string_view key) const {
     const auto changed = state_changes.find(key);
     if (changed == state_changes.end()) return state->Get(key);
     if (changed->second == nullptr) return kv::KeyNotFound(key);
-    return *changed->second;
+    return std::string(*changed->second);
   }
-  if (const kv::EncodedKeyValue value = buffer.Find(*id)) return *value;
+  if (const kv::EncodedKeyValue value = buffer.Find(*id)) return std::string(*value);
   const auto segment = std::ranges::partition_point(
       *segments, [&](const Segment& each) { return each.file->last < id->revision; });
   if (segment == segments->end() || id->revision < segment->file->first)
@@ -41,7 +41,7 @@ absl::Status StoreContents::Scan(
   }
   if (more) {
     buffer.ForEach(first, [&](const RecordBuffer::Record& record) {
-      return visit_record(record.key(), *record.value);
+      return visit_record(record.key().view(), *record.value);
     });
   }
   return more ? ScanOver(state_changes, *state, first, last, visit) : absl::OkStatus();

@@ -25,26 +25,27 @@ constexpr size_t kBytesOfACompaction = size_t{64} << 10;
 size_t BytesOf(const BackendBatch& batch) {
   size_t bytes = batch.dead == nullptr ? 0 : kBytesOfACompaction;
   for (const BackendBatch::Op& op : batch.ops) {
-    bytes += kBytesOfAnOp + op.key.size() + (op.value == nullptr ? 0 : op.value->size());
+    bytes += kBytesOfAnOp + op.key.size() + op.value->size();
   }
   return bytes;
 }
 
 // The newest value of each key in [first, last); null: deleted. It points into `batches`.
-using Overlay = std::map<std::string_view, const std::string*>;
+using Overlay = std::map<std::string_view, base::SharedBytes>;
 Overlay OverlayOf(const Batches& batches, std::string_view first, std::string_view last) {
   Overlay newest;
   for (const auto& batch : batches) {
     for (const BackendBatch::Op& op : batch->ops) {
-      if (op.key >= first && op.key < last) newest.insert_or_assign(op.key, op.value.get());
+      const std::string_view key = op.key;
+      if (key >= first && key < last) newest.insert_or_assign(key, op.value);
     }
   }
   return newest;
 }
 
-absl::StatusOr<std::string> ValueOf(const std::string* value, std::string_view key) {
+absl::StatusOr<std::string> ValueOf(const base::SharedBytes& value, std::string_view key) {
   if (value == nullptr) return kv::KeyNotFound(key);
-  return *value;
+  return std::string(*value);
 }
 
 // The backend frozen, and over it what waited at that moment.
@@ -128,11 +129,11 @@ size_t WriteBehind::waiting_bytes() const {
 void WriteBehind::IndexWaiting() const {
   for (; indexed_ < items_.size(); ++indexed_) {
     for (const BackendBatch::Op& op : items_[indexed_].batch->ops) {
-      const auto [at, is_new] = newest_.try_emplace(op.key, &op);
+      const auto [at, is_new] = newest_.try_emplace(std::string_view(op.key), &op);
       if (is_new) continue;
       // The key goes with its batch, and so must be this one's, too.
       newest_.erase(at);
-      newest_.emplace(op.key, &op);
+      newest_.emplace(std::string_view(op.key), &op);
     }
   }
 }
@@ -145,14 +146,14 @@ std::vector<WriteBehind::BatchPtr> WriteBehind::Waiting() const {
 }
 
 absl::StatusOr<std::string> WriteBehind::Get(std::string_view key) const {
-  std::optional<std::shared_ptr<const std::string>> waiting;
+  std::optional<base::SharedBytes> waiting;
   {
     const base::MutexLock lock(mutex_);
     IndexWaiting();
     const auto found = newest_.find(key);
     if (found != newest_.end()) waiting = found->second->value;
   }
-  return waiting ? ValueOf(waiting->get(), key) : backend_->Get(key);
+  return waiting ? ValueOf(*waiting, key) : backend_->Get(key);
 }
 
 absl::Status WriteBehind::Scan(std::string_view first, std::string_view last,
@@ -178,7 +179,7 @@ void WriteBehind::PopFront() {
   if (indexed_ > 0) {
     --indexed_;
     for (const BackendBatch::Op& op : item.batch->ops) {
-      const auto found = newest_.find(op.key);
+      const auto found = newest_.find(std::string_view(op.key));
       if (found != newest_.end() && found->second == &op) newest_.erase(found);
     }
   }

@@ -162,14 +162,14 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
     }
     last_revision_ = loop.revision();
     for (const kv::Event& event : loop.history()) {
-      if (!event.key.starts_with("/registry/pods/")) continue;
+      if (!event.key.view().starts_with("/registry/pods/")) continue;
       kv::KeyValueView pair;
       kv::ParseKeyValue(*event.kv, pair);
       std::string value(pair.value);
       if (encryption_ != nullptr && !value.empty())
         value = encryption_->rules()->For(event.key)->Open(value, event.key)->value;
-      history_.push_back(
-          {event.key, event.revision.main, value.empty() ? Json() : Json::parse(value)});
+      history_.push_back({std::string(event.key), event.revision.main,
+                          value.empty() ? Json() : Json::parse(value)});
     }
     loop.GoBackTo(snapshots_[1]);
   }
@@ -236,9 +236,7 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
     index->RunOn(io_.executor(0));
     if (Below(random, 4) == 0) index->BlockUntil(revision);
     const FindCached find_cached = [&random](std::string_view key, int64_t mod_revision) {
-      return Below(random, 2) == 0
-                 ? nullptr
-                 : std::make_shared<const std::string>(StrCat(key, "@", mod_revision));
+      return Below(random, 2) == 0 ? nullptr : base::SharedBytes(StrCat(key, "@", mod_revision));
     };
     Entries found;
     for (kv::KeyRange rest = query.range;;) {
@@ -251,7 +249,7 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
       EXPECT_LE(page->pairs.size(), wanted);
       auto cached = page->cached.begin();
       for (const kv::EncodedKeyValue& pair : page->pairs)
-        found.push_back(pair == nullptr ? **cached++ : EntryOf(pair));
+        found.push_back(pair == nullptr ? std::string(**cached++) : EntryOf(pair));
       if (!page->next_key || rest.single()) break;
       rest.key = *page->next_key;
     }
@@ -280,7 +278,7 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
         ASSERT_TRUE(bell.Wait(std::chrono::seconds(120))) << "no wake-up";
       }
       batch = subscription->Next(1 + Below(random, 2000));
-      for (const auto& [event, previous, encoded] : batch.events) {
+      for (const auto& [event, previous] : batch.events) {
         through = event->revision.main;
         const char* const type = event->create_revision == through ? "ADDED " : "MODIFIED ";
         const bool deleted = event->type == kv::EventType::kDelete;

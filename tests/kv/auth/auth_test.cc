@@ -158,7 +158,7 @@ TEST_F(AuthTest, TransactionsNeedEveryPartOfBothBranches) {
   Grant("r", auth::kWrite, {"w", "x"});
   const Caller u = User("u");
   const std::string denied = "etcdserver: permission denied";
-  const auto txn = [](std::vector<TxnOp> success, std::vector<TxnOp> failure = {}) {
+  const auto txn = [](TxnOps success, TxnOps failure = {}) {
     return TxnRequest{.success = std::move(success), .failure = std::move(failure)};
   };
   EXPECT_EQ(As(u, txn({PutOf("w", "1")}, {RangeOf({"r", "s"})})), "txn@2 yes{put@2}");
@@ -334,7 +334,7 @@ TEST(KeyIntervals, AnswerLikeAListOfAllKeys) {
     std::vector<const KeyIntervals*> pointers;
     for (const auto& set : sets) pointers.push_back(&set);
     ASSERT_EQ(CoverRange(pointers, asked), expected)
-        << "round " << round << ", " << asked.key << " to " << asked.end;
+        << "round " << round << ", " << asked.key.view() << " to " << asked.end.view();
     if (expected) ++covered;
   }
   EXPECT_GT(covered, 2000);

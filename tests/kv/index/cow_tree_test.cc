@@ -44,7 +44,7 @@ std::string KeyOf(uint32_t number, bool long_keys) {
 }
 
 template <Visiting kWhich>
-void ExpectWalk(const Tree::Node* root, const Model& model, const KeyBounds& bounds) {
+void ExpectWalk(Tree::Root root, const Model& model, const KeyBounds& bounds) {
   std::vector<std::pair<std::string, int>> expected;
   for (const auto& [key, number] : model) {
     const Item item{key, number};
@@ -65,7 +65,7 @@ void ExpectWalk(const Tree::Node* root, const Model& model, const KeyBounds& bou
   }
 }
 
-void ExpectSame(const Tree::Node* root, const Model& model, std::mt19937& random, bool long_keys) {
+void ExpectSame(Tree::Root root, const Model& model, std::mt19937& random, bool long_keys) {
   Tree::CheckInvariants(root);
   ExpectWalk<Visiting::kAll>(root, model, {});
   for (int i = 0; i < 4; ++i) {
@@ -85,7 +85,7 @@ void ExpectSame(const Tree::Node* root, const Model& model, std::mt19937& random
 }
 
 struct OldRoot {
-  const Tree::Node* root;
+  Tree::Root root;
   Model model;
   Pin pin;
 };

@@ -196,7 +196,7 @@ TEST_F(TxnTest, PreflightRefusesTheWholeTxn) {
 
 TEST_F(TxnTest, WhatIsWrongWithAPutIsToldFirst) {
   Fill();
-  const auto refusal = [&](std::vector<TxnOp> ops) {
+  const auto refusal = [&](TxnOps ops) {
     return Do(TxnRequest{.success = std::move(ops)}).result.status();
   };
   RangeRequest future = RangeOf({"a"}, 99);

@@ -7,6 +7,7 @@
 #include <random>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 namespace pintle::kv {
@@ -15,19 +16,26 @@ namespace {
 constexpr size_t kPairBytes = 1000;
 constexpr size_t kBudgetBytes = size_t{32} << 20;
 
-EncodedKeyValue Pair() { return std::make_shared<const std::string>(kPairBytes, 'x'); }
+EncodedKeyValue Pair() { return base::SharedBytes(std::string(kPairBytes, 'x')); }
+
+void Put(ValueCache& cache, Revision revision, EncodedKeyValue pair, Revision outdated = {}) {
+  ValueCache::Written written{revision, std::move(pair), outdated, kPairBytes};
+  cache.Put({&written, 1});
+}
+
+void Erase(ValueCache& cache, Revision revision) {
+  const DeadRecord dead{revision.main, static_cast<uint32_t>(revision.sub), 0, 0};
+  cache.Erase({&dead, 1});
+}
 
 // So many pairs of one key, each in the place of the one before.
 void Rewrite(ValueCache& cache, int64_t times) {
-  for (int64_t main = 1; main <= times; ++main) {
-    if (main > 1) cache.Outdate({main - 1, 0}, kPairBytes);
-    cache.Put({main, 0}, Pair());
-  }
+  for (int64_t main = 1; main <= times; ++main) Put(cache, {main, 0}, Pair(), {main - 1, 0});
 }
 
 TEST(ValueCache, StaysWithinItsBudget) {
   ValueCache cache(kBudgetBytes);
-  for (int64_t main = 1; main <= 100'000; ++main) cache.Put({main, 0}, Pair());
+  for (int64_t main = 1; main <= 100'000; ++main) Put(cache, {main, 0}, Pair());
   EXPECT_LE(cache.bytes(), kBudgetBytes);
   EXPECT_GT(cache.bytes(), kBudgetBytes * 9 / 10);
   EXPECT_NE(cache.Get({100'000, 0}), nullptr);
@@ -46,7 +54,7 @@ TEST(ValueCache, OfOutdatedPairsOnlyTheLastFewStay) {
 TEST(ValueCache, OutdatedPairsDoNotPushOutTheOthers) {
   ValueCache cache(kBudgetBytes);
   const Revision calm{1'000'000, 0};
-  cache.Put(calm, Pair());
+  Put(cache, calm, Pair());
   Rewrite(cache, 100'000);
   EXPECT_NE(cache.Get(calm), nullptr);
 }
@@ -92,11 +100,10 @@ TEST(ValueCache, ThreadsGetOnlyWhatWasStoredAndNotErased) {
     for (int step = 0; step < 20'000; ++step) {
       const size_t index = random() % stored.size();
       const Revision revision{static_cast<int64_t>(index) + 1, thread};
-      const auto value =
-          std::make_shared<const std::string>(std::to_string(index * kThreads + thread));
+      const auto value = base::SharedBytes(std::to_string(index * kThreads + thread));
       const auto action = random() % 8;
-      if (action == 0) cache.Erase(revision);
-      if (action == 1) cache.Put(revision, value);
+      if (action == 0) Erase(cache, revision);
+      if (action == 1) Put(cache, revision, value);
       if (action == 2 || action == 3) cache.Offer(revision, value);
       if (action <= 3) {
         stored[index] = action != 0;

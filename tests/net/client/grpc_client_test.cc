@@ -18,21 +18,21 @@ class GrpcClientTest : public ::testing::Test {
   ~GrpcClientTest() override { Disconnect(); }
 
   void AddMethods(GrpcRouter& router) {
-    router.Unary("/t.T/Hold", [this](std::string, std::shared_ptr<GrpcCall> call) {
+    router.Unary("/t.T/Hold", [this](std::string_view, std::shared_ptr<GrpcCall> call) {
       call->OnClose([this] { ++closed_; });
       held_ = std::move(call);
       ++holding_;
     });
-    router.Unary("/t.T/Fail", [](std::string, std::shared_ptr<GrpcCall> call) {
+    router.Unary("/t.T/Fail", [](std::string_view, std::shared_ptr<GrpcCall> call) {
       call->Finish(absl::Status(absl::StatusCode::kOutOfRange, "etcdserver: \xC3\xBC 100%"));
     });
-    router.Unary("/t.T/Token", [](std::string, std::shared_ptr<GrpcCall> call) {
+    router.Unary("/t.T/Token", [](std::string_view, std::shared_ptr<GrpcCall> call) {
       call->Reply(call->metadata().Has("token") ? std::string(call->metadata().Get("token"))
                                                 : "none");
     });
     // Sends that many messages of 16 KiB, on drain.
-    router.Unary("/t.T/Flood", [](std::string request, std::shared_ptr<GrpcCall> call) {
-      auto left = std::make_shared<int>(std::stoi(request));
+    router.Unary("/t.T/Flood", [](std::string_view request, std::shared_ptr<GrpcCall> call) {
+      auto left = std::make_shared<int>(std::stoi(std::string(request)));
       auto produce = [left, call = call.get()] {
         while (*left > 0 && call->unsent_bytes() < 200000) {
           call->Send(std::string(16384, static_cast<char>('a' + *left % 26)));

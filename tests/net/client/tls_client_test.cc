@@ -27,7 +27,7 @@ class TlsClientTest : public ::testing::Test {
   void Listen(const TlsOptions& options) {
     auto policy = TlsPolicy::Create(options, [](TlsPolicy::Event, std::string_view) {});
     ASSERT_TRUE(policy.ok()) << policy.status();
-    router_.Unary("/t.T/Name", [](std::string, const std::shared_ptr<GrpcCall>& call) {
+    router_.Unary("/t.T/Name", [](std::string_view, const std::shared_ptr<GrpcCall>& call) {
       call->Reply(std::string(call->common_name()));
     });
     server_ = std::make_unique<Server>(threads_, ServerOptions(), &router_, http_);

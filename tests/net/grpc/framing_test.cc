@@ -109,7 +109,7 @@ TEST(ByteQueue, GivesBackWhatWasAppendedInAnySteps) {
 }
 
 TEST(ByteQueue, GivesBackPartsOfOthersStringsWhereTheyLie) {
-  const auto whole = std::make_shared<const std::string>("0123456789");
+  const auto whole = base::SharedBytes("0123456789");
   const std::string_view middle = std::string_view(*whole).substr(2, 5);
   ByteQueue queue;
   queue.Append("a");
@@ -135,11 +135,9 @@ TEST(ByteQueue, GivesBackPartsOfOthersStringsWhereTheyLie) {
   queue.Drop(2);  // into a part
   other.Move(queue, 100);
   EXPECT_TRUE(queue.empty());
-  EXPECT_EQ(whole.use_count(), 3);
   std::string all;
   other.Take(all, 100);
   EXPECT_EQ(all, "xc23456456d");
-  EXPECT_EQ(whole.use_count(), 1);
 }
 
 }  // namespace

@@ -11,11 +11,12 @@ namespace {
 class GrpcServerTest : public ::testing::Test {
  protected:
   GrpcServerTest() {
-    router_.Unary("/t.T/Echo", [](std::string request, std::shared_ptr<GrpcCall> call) {
-      call->Reply(std::move(request));
+    router_.Unary("/t.T/Echo", [](std::string_view request, std::shared_ptr<GrpcCall> call) {
+      call->Reply(std::string(request));
     });
-    router_.Unary("/t.T/Hold",
-                  [this](std::string, std::shared_ptr<GrpcCall> call) { call_ = std::move(call); });
+    router_.Unary("/t.T/Hold", [this](std::string_view, std::shared_ptr<GrpcCall> call) {
+      call_ = std::move(call);
+    });
     router_.Stream("/t.T/Chat", [this](std::shared_ptr<GrpcCall> call) {
       call_ = call;
       auto stream = std::make_unique<LambdaStream>();

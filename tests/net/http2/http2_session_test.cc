@@ -23,10 +23,10 @@ std::string HttpHead(std::string_view method, std::string_view path, std::string
 class Http2SessionTest : public ::testing::Test {
  protected:
   Http2SessionTest() {
-    router_.Unary("/t.T/Echo", [](std::string request, std::shared_ptr<GrpcCall> call) {
-      call->Reply(std::move(request));
+    router_.Unary("/t.T/Echo", [](std::string_view request, std::shared_ptr<GrpcCall> call) {
+      call->Reply(std::string(request));
     });
-    router_.Unary("/t.T/Hold", [this](std::string, std::shared_ptr<GrpcCall> call) {
+    router_.Unary("/t.T/Hold", [this](std::string_view, std::shared_ptr<GrpcCall> call) {
       calls_.push_back(std::move(call));
     });
     options_.max_header_bytes = 4096;

@@ -56,9 +56,9 @@ class BacklogTest : public ::testing::Test {
   };
 
   BacklogTest() {
-    router_.Unary("/t.T/Answer", [this](const std::string& size, CallPtr call) {
+    router_.Unary("/t.T/Answer", [this](std::string_view size, CallPtr call) {
       calls_.push_back(call);
-      Answer(call, std::stoul(size));
+      Answer(call, std::stoul(std::string(size)));
     });
     router_.Stream("/t.T/Chat", [this](CallPtr call) {
       chats_.push_back(std::move(call));

@@ -33,6 +33,35 @@ TEST(EventLoop, RunsPostedWorkInOrderOfEachPoster) {
   EXPECT_FALSE(executor.OnThread());
 }
 
+TEST(EventLoop, RunsTasksInOrderOfEachPoster) {
+  struct Counted final : Executor::Task {
+    Counted(int& its_next, int its_number, BlockingCounter& its_left)
+        : next(its_next), number(its_number), left(its_left) {}
+    void Run() override {
+      EXPECT_EQ(next++, number);
+      left.DecrementCount();
+    }
+    int& next;
+    int number;
+    BlockingCounter& left;
+  };
+  constexpr int kPosters = 4, kEach = 10000;
+  std::vector<int> next(kPosters, 0);
+  BlockingCounter left(kPosters * kEach);
+  IoThreads threads(1);
+  std::vector<std::jthread> posters;
+  posters.reserve(kPosters);
+  for (int& own : next) {
+    posters.emplace_back([&] {
+      for (int i = 0; i < kEach; ++i) {
+        threads.executor(0).PostTask(std::make_unique<Counted>(own, i, left));
+        if (i % 16 == 0) std::this_thread::yield();  // lets the loop fall asleep
+      }
+    });
+  }
+  left.Wait();
+}
+
 TEST(EventLoop, TimersFireInOrderAndCancel) {
   IoThreads threads(1);
   Executor& executor = threads.executor(0);

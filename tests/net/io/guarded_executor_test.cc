@@ -39,7 +39,7 @@ void ThrowFrom(std::string_view place, Request& request, uint16_t other_server) 
 class GuardedRequest : public ::testing::TestWithParam<const char*> {
  protected:
   void AddMethods(GrpcRouter& router) {
-    router.Unary("/t.T/Throw", [this](const std::string& place, const auto& call) {
+    router.Unary("/t.T/Throw", [this](std::string_view place, const auto& call) {
       ThrowFrom(place, *call, other_.port());
     });
     router.Stream("/t.T/ThrowInStream", [this](const std::shared_ptr<GrpcCall>& call) {

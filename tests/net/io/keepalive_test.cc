@@ -17,7 +17,7 @@ using testing::SizeIs;
 class KeepaliveTest : public testing::Test {
  protected:
   KeepaliveTest() {
-    router_.Unary("/t.T/Hold", [this](std::string, std::shared_ptr<GrpcCall> call) {
+    router_.Unary("/t.T/Hold", [this](std::string_view, std::shared_ptr<GrpcCall> call) {
       calls_.push_back(std::move(call));
     });
     options_.keepalive = {.least_between_pings = absl::Seconds(5),

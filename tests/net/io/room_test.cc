@@ -22,13 +22,15 @@ class RoomTest : public ::testing::Test {
   using CallPtr = std::shared_ptr<GrpcCall>;
 
   RoomTest() {
-    router_.Unary("/t.T/Echo", [](std::string request, CallPtr call) { call->Reply(request); });
-    router_.Unary("/t.T/Big", [this](const std::string&, CallPtr call) {
+    router_.Unary("/t.T/Echo", [](std::string_view request, CallPtr call) {
+      call->Reply(std::string(request));
+    });
+    router_.Unary("/t.T/Big", [this](std::string_view, CallPtr call) {
       calls_.push_back(call);
       call->Reply(std::string(kAnswerBytes, 'x'));
     });
     router_.Unary("/t.T/Later",
-                  [this](const std::string&, CallPtr call) { calls_.push_back(std::move(call)); });
+                  [this](std::string_view, CallPtr call) { calls_.push_back(std::move(call)); });
     router_.Stream("/t.T/Chat", [this](CallPtr call) {
       chat_ = call;
       auto stream = std::make_unique<LambdaStream>();

@@ -121,14 +121,14 @@ class UploadingClient {
 class UploadsTest : public ::testing::Test {
  protected:
   UploadsTest() {
-    router_.Unary("/t.T/Put", [this](const std::string&, const std::shared_ptr<GrpcCall>& call) {
+    router_.Unary("/t.T/Put", [this](std::string_view, const std::shared_ptr<GrpcCall>& call) {
       ++served_;
       call->Reply("");
     });
-    router_.Unary("/t.T/Hold", [this](const std::string&, std::shared_ptr<GrpcCall> call) {
+    router_.Unary("/t.T/Hold", [this](std::string_view, std::shared_ptr<GrpcCall> call) {
       held_.push_back(std::move(call));
     });
-    router_.Unary("/t.T/Get", [](const std::string&, const std::shared_ptr<GrpcCall>& call) {
+    router_.Unary("/t.T/Get", [](std::string_view, const std::shared_ptr<GrpcCall>& call) {
       call->Reply(std::string(kUploadBytes, 'v'));
     });
     router_.Stream("/t.T/Chat", [this](const std::shared_ptr<GrpcCall>&) {

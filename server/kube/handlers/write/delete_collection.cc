@@ -73,7 +73,7 @@ class CollectionDeletion : public std::enable_shared_from_this<CollectionDeletio
     return Done{};
   }
 
-  Result<Done> TakeObject(const std::string& encoded) {
+  Result<Done> TakeObject(std::string_view encoded) {
     kv::KeyValueView pair;
     kv::ParseKeyValue(encoded, pair);
     Result<Json> decoded = DecodeStored(call_->resource(), pair);

@@ -20,7 +20,7 @@ kv::EncodedKeyValue OpenPair(const ValueKeys& keys, kv::EncodedKeyValue pair) {
   const std::string_view shown = opened.ok() ? std::string_view(opened->value) : value;
   if (shown == parsed.value) return pair;
   parsed.value = shown;
-  return std::make_shared<const std::string>(kv::EncodeKeyValue(parsed));
+  return kv::ShareKeyValue(parsed);
 }
 
 class OpenView final : public kv::ReadView {
@@ -137,13 +137,13 @@ class OpenHub final : public watch::Hub {
   std::unique_ptr<watch::Subscription> Subscribe(watch::SubscribeOptions options,
                                                  std::function<void()> wake,
                                                  int64_t& revision) override {
-    std::string begin = options.range.key;
+    std::string begin(options.range.key);
     return std::make_unique<OpenSubscription>(
         hub_.Subscribe(std::move(options), std::move(wake), revision), std::move(begin),
         encryption_);
   }
-  void Publish(std::span<const kv::Event> events, int64_t revision) override {
-    hub_.Publish(events, revision);
+  void Publish(std::vector<kv::Event> events, int64_t revision) override {
+    hub_.Publish(std::move(events), revision);
   }
   void Reset(int64_t revision) override { hub_.Reset(revision); }
   Stats stats() const override { return hub_.stats(); }
@@ -158,10 +158,11 @@ class OpenMember final : public replica::LocalMember {
   OpenMember(replica::LocalMember& member, std::shared_ptr<const Encryption> encryption)
       : member_(member), encryption_(std::move(encryption)), hub_(member.hub(), encryption_) {}
 
-  void ProposeFor(kv::auth::Caller caller, replica::RequestKind kind, std::string body,
+  void ProposeFor(const kv::auth::Caller& caller, replica::RequestKind kind, std::string_view body,
                   ProposeDone done) override {
-    if (kind == replica::RequestKind::kTxn) body = Sealed(std::move(body));
-    member_.ProposeFor(std::move(caller), kind, std::move(body), std::move(done));
+    if (kind != replica::RequestKind::kTxn)
+      return member_.ProposeFor(caller, kind, body, std::move(done));
+    member_.ProposeFor(caller, kind, Sealed(std::string(body)), std::move(done));
   }
   void LinearizableRead(ReadDone done) override {
     member_.LinearizableRead([encryption = encryption_, done = std::move(done)](
