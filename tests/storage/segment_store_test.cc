@@ -49,6 +49,21 @@ TEST_F(SegmentStoreTest, ReadsAsTheModelDoes) {
   EXPECT_TRUE(EqualsModel());
 }
 
+TEST_F(SegmentStoreTest, TextIsCompressedAgainSoonAfterValuesThatDoNotShrink) {
+  constexpr size_t kValueBytes = 1000;
+  kv::BackendBatch batch;  // one batch is one segment
+  for (int64_t revision = 2; revision < 3002; ++revision) {
+    std::string value(kValueBytes, 't');
+    if (revision < 1002 || revision % 100 == 0) {
+      for (char& byte : value) byte = static_cast<char>(batches_.Below(256));
+    }
+    batch.Put(kv::RecordKey({revision, 0}, false), value);
+  }
+  ASSERT_TRUE(Apply(batch).ok() && store_->Flush().ok() && Open().ok());
+  EXPECT_TRUE(EqualsModel());
+  EXPECT_LT(SegmentFileBytes(), 1450 * kValueBytes) << "1,020 are random, 1,980 are text";
+}
+
 TEST_F(SegmentStoreTest, ACrashLeavesAPrefixThatIncludesWhatIsDurable) {
   for (uint64_t seed = 0; seed < 20; ++seed) {
     store_.reset();

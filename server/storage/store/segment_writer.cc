@@ -4,6 +4,7 @@
 #include <leveldb/options.h>
 #include <leveldb/table_builder.h>
 
+#include <algorithm>
 #include <optional>
 #include <span>
 #include <string>
@@ -23,6 +24,14 @@ namespace {
 constexpr size_t kTablePieceBytes = size_t{64} << 10;
 // Reading one record verifies and decompresses its whole block.
 constexpr size_t kTableBlockBytes = size_t{4} << 10;
+constexpr int kMaxPlainBlocks = 31;
+
+leveldb::Options TableOptions(bool compress) {
+  leveldb::Options options;
+  options.block_size = kTableBlockBytes;
+  options.compression = compress ? leveldb::kSnappyCompression : leveldb::kNoCompression;
+  return options;
+}
 
 }  // namespace
 
@@ -78,9 +87,8 @@ absl::StatusOr<std::unique_ptr<SegmentWriter>> SegmentWriter::Create(const Segme
 
 SegmentWriter::SegmentWriter(std::unique_ptr<File> file, uint64_t number)
     : output_(std::make_unique<Output>(std::move(file))), info_{.number = number} {
-  leveldb::Options options;
-  options.block_size = kTableBlockBytes;
-  builder_ = std::make_unique<leveldb::TableBuilder>(options, output_.get());
+  builder_ =
+      std::make_unique<leveldb::TableBuilder>(TableOptions(/*compress=*/true), output_.get());
 }
 
 SegmentWriter::~SegmentWriter() {
@@ -94,10 +102,27 @@ bool SegmentWriter::Add(std::string_view key, std::string_view value) {
   info_.last = id->revision;
   info_.record_bytes += key.size() + value.size();
   builder_->Add({key.data(), key.size()}, {value.data(), value.size()});
+  block_record_bytes_ += key.size() + value.size();
+  if (builder_->FileSize() != block_offset_) ChooseCompression();
   return output_->status().ok();
 }
 
+// After each block. The pause doubles, so that a few such values among others cost little space.
+void SegmentWriter::ChooseCompression() {
+  const uint64_t begin = std::exchange(block_offset_, builder_->FileSize());
+  const uint64_t stored = block_offset_ - begin;
+  const bool shrank = 4 * stored <= 3 * std::exchange(block_record_bytes_, 0);
+  if (plain_blocks_left_ > 0) {
+    if (--plain_blocks_left_ > 0) return;
+  } else {
+    plain_blocks_ = shrank ? 0 : std::min(2 * plain_blocks_ + 1, kMaxPlainBlocks);
+    plain_blocks_left_ = plain_blocks_;
+  }
+  builder_->ChangeOptions(TableOptions(plain_blocks_left_ == 0));
+}
+
 absl::StatusOr<SegmentInfo> SegmentWriter::Finish() {
+  builder_->ChangeOptions(TableOptions(/*compress=*/true));       // for the index
   static_cast<void>(std::exchange(builder_, nullptr)->Finish());  // the output has the error
   PINTLE_RETURN_IF_ERROR(output_->Finish(info_));
   base::FaultPoint("store.segment_synced");

@@ -1,5 +1,8 @@
 // SegmentWriter: writes one new segment file with leveldb::TableBuilder.
 //
+// Snappy is most of the cost, and encrypted or compressed values gain nothing from it. After a
+// block that hardly shrinks, up to 31 are stored as they are; any reader takes both.
+//
 // The file is synced by Finish, but its name is not. After an error the caller removes the file.
 // Thread: one. Errors: those of the disk; a failed sync stops the process (fatal.h).
 #pragma once
@@ -36,9 +39,15 @@ class SegmentWriter {
 
   SegmentWriter(std::unique_ptr<File> file, uint64_t number);
 
+  void ChooseCompression();
+
   const std::unique_ptr<Output> output_;
   std::unique_ptr<leveldb::TableBuilder> builder_;  // null once finished
   SegmentInfo info_;
+  uint64_t block_offset_ = 0;        // of the block under way, in the file
+  uint64_t block_record_bytes_ = 0;  // likewise, what it holds
+  int plain_blocks_ = 0;             // after the last block that was compressed
+  int plain_blocks_left_ = 0;
 };
 
 }  // namespace pintle::server::storage
