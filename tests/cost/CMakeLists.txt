@@ -2,10 +2,9 @@
 if(NOT PINTLE_BENCH OR NOT TARGET pintle)
   return()
 endif()
-pintle_program(member_cost SOURCES member_cost.cc DEPS pintle_member absl::strings)
 pintle_program(face_cost SOURCES face_cost.cc DEPS pintle_kube GTest::gmock)
 set(cost_test ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cost_test.py)
-pintle_process_test(cost LABELS cost TIMEOUT 900 COMMAND ${cost_test} --only-counts)
-pintle_process_test(cost_switches LABELS cost COMMAND ${cost_test} --only-switches)
-# Alone: a process that has to wait for a core switches more often.
-set_tests_properties(cost_switches PROPERTIES RUN_SERIAL TRUE)
+pintle_process_test(cost LABELS cost TIMEOUT 900 COMMAND ${cost_test} --only-api)
+pintle_process_test(cost_store LABELS cost TIMEOUT 900 COMMAND ${cost_test} --only-store)
+# Alone: a process that has to wait for a core switches more often, and forms other batches.
+set_tests_properties(cost_store PROPERTIES RUN_SERIAL TRUE)

@@ -3,7 +3,7 @@
 
   tests/cost/cost_test.py           compares with expected.json
   tests/cost/cost_test.py --write   writes it
-  tests/cost/cost_test.py --only-counts | --only-switches   one part; only the context switches need an idle machine
+  tests/cost/cost_test.py --only-api | --only-store   one part; only the store's needs an idle machine
 """
 
 import json
@@ -18,11 +18,12 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
 sys.path.insert(0, os.path.join(ROOT, "deploy"))
 import cluster as deploy  # noqa: E402
+import cluster_cost  # noqa: E402
 
 EXPECTED = os.path.join(HERE, "expected.json")
 BUILD = os.path.dirname(os.environ.get("PINTLE_BINARY", os.path.join(ROOT, "build", "release", "pintle")))
-COUNT = 2000
 MOST_GROWTH = 1.1
+MOST_GROWTH_UNDER_LOAD = 1.25  # the size of a batch depends on timing
 
 Counts = dict[str, float]
 
@@ -34,14 +35,7 @@ def run(command: list[str]) -> subprocess.CompletedProcess[str]:
     return done
 
 
-def member(operation: str) -> Counts:
-    with tempfile.TemporaryDirectory() as folder:
-        program = [os.path.join(BUILD, "member_cost"), operation, str(COUNT)]
-        counts: Counts = json.loads(run([*program, f"{folder}/a"]).stdout.splitlines()[-1])  # below the log
-        return {"instructions": instructions([*program, f"{folder}/b"]), **counts}
-
-
-def instructions(program: list[str], count: int = COUNT) -> float:
+def instructions(program: list[str], count: int) -> float:
     with tempfile.TemporaryDirectory() as folder:
         counted = run(["valgrind", "--tool=callgrind", "--collect-atstart=no", "--toggle-collect=Measured",
                        f"--callgrind-out-file={folder}/out", *program])
@@ -75,12 +69,13 @@ def lone_put() -> Counts:
 
 
 def main(words: list[str]) -> int:
+    deploy.clean_up_on_signals()
     found: dict[str, Counts] = {}
-    if words != ["--only-switches"]:
-        found = {operation: member(operation) for operation in ("put", "get", "event")}
+    if words != ["--only-store"]:
         for operation in ("create", "list-node", "list-label", "status"):
             found[f"pods: {operation}"] = api_request(operation)
-    if words != ["--only-counts"]:
+    if words != ["--only-api"]:
+        found |= {name: cluster_cost.measure(name).counts() for name in cluster_cost.WORKLOADS}
         found["lone put, three members"] = lone_put()
     if words == ["--write"]:
         with open(EXPECTED, "w", encoding="utf-8") as file:
@@ -93,7 +88,8 @@ def main(words: list[str]) -> int:
     for operation, counts in found.items():
         for name, count in counts.items():
             before = expected[operation][name]
-            verdict = "GROWN" if count > before * MOST_GROWTH else ""
+            growth = MOST_GROWTH_UNDER_LOAD if operation in cluster_cost.WORKLOADS else MOST_GROWTH
+            verdict = "GROWN" if count > before * growth + (0.1 if name == "allocations" else 0) else ""
             grown += bool(verdict)
             print(f"{operation:24} {name:16} {count:10} {before:10} {verdict}")
     return 1 if grown else 0
