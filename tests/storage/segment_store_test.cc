@@ -4,12 +4,14 @@
 #include <algorithm>
 #include <atomic>
 #include <mutex>
+#include <random>
 #include <thread>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_format.h"
 #include "base/hash64.h"
 #include "server/storage/fatal.h"
+#include "server/storage/store/compression_guess.h"
 #include "server/storage/store/write_behind.h"
 #include "tests/storage/segment_fixture.h"
 
@@ -49,19 +51,37 @@ TEST_F(SegmentStoreTest, ReadsAsTheModelDoes) {
   EXPECT_TRUE(EqualsModel());
 }
 
-TEST_F(SegmentStoreTest, TextIsCompressedAgainSoonAfterValuesThatDoNotShrink) {
-  constexpr size_t kValueBytes = 1000;
-  kv::BackendBatch batch;  // one batch is one segment
-  for (int64_t revision = 2; revision < 3002; ++revision) {
-    std::string value(kValueBytes, 't');
-    if (revision < 1002 || revision % 100 == 0) {
-      for (char& byte : value) byte = static_cast<char>(batches_.Below(256));
+TEST_F(SegmentStoreTest, TextIsCompressedAmongValuesThatDoNotShrink) {
+  int64_t revision = 1;
+  for (const auto& [random_bytes, text_bytes] :
+       {std::pair<size_t, size_t>(5000, 50'000), {50'000, 5000}, {500, 500}, {200, 1000}}) {
+    const uint64_t before = SegmentFileBytes();
+    const size_t pairs = 1'000'000 / (random_bytes + text_bytes);
+    kv::BackendBatch batch;
+    for (size_t i = 0; i < pairs; ++i) {
+      std::string random(random_bytes, '\0');
+      for (char& byte : random) byte = static_cast<char>(batches_.Below(256));
+      batch.Put(kv::RecordKey({++revision, 0}, false), random);
+      batch.Put(kv::RecordKey({++revision, 0}, false), std::string(text_bytes, 't'));
     }
-    batch.Put(kv::RecordKey({revision, 0}, false), value);
+    ASSERT_TRUE(Apply(batch).ok() && store_->Flush().ok() && Open().ok());
+    EXPECT_TRUE(EqualsModel());
+    EXPECT_LT(SegmentFileBytes() - before, pairs * (random_bytes + text_bytes / 3)) << random_bytes;
   }
-  ASSERT_TRUE(Apply(batch).ok() && store_->Flush().ok() && Open().ok());
-  EXPECT_TRUE(EqualsModel());
-  EXPECT_LT(SegmentFileBytes(), 1450 * kValueBytes) << "1,020 are random, 1,980 are text";
+}
+
+TEST(CompressionGuess, OnlyRandomBytesAreNotWorthIt) {
+  std::mt19937 random(1);
+  const auto worth_it = [&](unsigned first, unsigned count) {
+    std::string record(20'000, '\0');
+    for (char& byte : record) byte = static_cast<char>(first + random() % count);
+    CompressionGuess guess;
+    guess.Add(record);
+    return guess.worth_it();
+  };
+  EXPECT_FALSE(worth_it(0, 256));
+  EXPECT_TRUE(worth_it(' ', 95)) << "any ASCII";
+  EXPECT_TRUE(worth_it(0xd0, 32));
 }
 
 TEST_F(SegmentStoreTest, ACrashLeavesAPrefixThatIncludesWhatIsDurable) {

@@ -4,7 +4,6 @@
 #include <leveldb/options.h>
 #include <leveldb/table_builder.h>
 
-#include <algorithm>
 #include <optional>
 #include <span>
 #include <string>
@@ -24,7 +23,6 @@ namespace {
 constexpr size_t kTablePieceBytes = size_t{64} << 10;
 // Reading one record verifies and decompresses its whole block.
 constexpr size_t kTableBlockBytes = size_t{4} << 10;
-constexpr int kMaxPlainBlocks = 31;
 
 leveldb::Options TableOptions(bool compress) {
   leveldb::Options options;
@@ -101,28 +99,21 @@ bool SegmentWriter::Add(std::string_view key, std::string_view value) {
   if (info_.records++ == 0) info_.first = id->revision;
   info_.last = id->revision;
   info_.record_bytes += key.size() + value.size();
+  guess_.Add(value);
+  SetCompression(guess_.worth_it());  // this record may end the block
+  const uint64_t file_bytes = builder_->FileSize();
   builder_->Add({key.data(), key.size()}, {value.data(), value.size()});
-  block_record_bytes_ += key.size() + value.size();
-  if (builder_->FileSize() != block_offset_) ChooseCompression();
+  if (builder_->FileSize() != file_bytes) guess_.NextBlock();
   return output_->status().ok();
 }
 
-// After each block. The pause doubles, so that a few such values among others cost little space.
-void SegmentWriter::ChooseCompression() {
-  const uint64_t begin = std::exchange(block_offset_, builder_->FileSize());
-  const uint64_t stored = block_offset_ - begin;
-  const bool shrank = 4 * stored <= 3 * std::exchange(block_record_bytes_, 0);
-  if (plain_blocks_left_ > 0) {
-    if (--plain_blocks_left_ > 0) return;
-  } else {
-    plain_blocks_ = shrank ? 0 : std::min(2 * plain_blocks_ + 1, kMaxPlainBlocks);
-    plain_blocks_left_ = plain_blocks_;
-  }
-  builder_->ChangeOptions(TableOptions(plain_blocks_left_ == 0));
+void SegmentWriter::SetCompression(bool compress) {
+  if (std::exchange(compress_, compress) != compress)
+    builder_->ChangeOptions(TableOptions(compress));
 }
 
 absl::StatusOr<SegmentInfo> SegmentWriter::Finish() {
-  builder_->ChangeOptions(TableOptions(/*compress=*/true));       // for the index
+  SetCompression(true);                                           // for the index
   static_cast<void>(std::exchange(builder_, nullptr)->Finish());  // the output has the error
   PINTLE_RETURN_IF_ERROR(output_->Finish(info_));
   base::FaultPoint("store.segment_synced");

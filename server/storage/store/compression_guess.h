@@ -1,0 +1,57 @@
+// CompressionGuess: whether Snappy is worth running on a block, judged by samples of its records.
+//
+// Encrypted or compressed values gain nothing from Snappy, which is most of a segment's CPU time. A
+// block is stored as it is only if nearly all of its samples look like random bytes. Text never
+// does. Random bytes that repeat within one block are misjudged, which costs only space.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+#include <random>
+#include <string_view>
+
+namespace pintle::server::storage {
+
+class CompressionGuess {
+ public:
+  void Add(std::string_view record) {
+    for (; next_ < record.size(); next_ += Gap()) {
+      ++samples_;
+      if (!LooksRandom(record, next_)) ++ordinary_;
+    }
+    next_ -= record.size();
+  }
+  bool worth_it() const { return 8 * ordinary_ >= samples_; }
+  void NextBlock() { samples_ = ordinary_ = 0; }
+
+ private:
+  static constexpr size_t kSampleBytes = 32;
+  static constexpr size_t kMinDistinctBytes = 27;  // 99% of random samples have as many
+  static constexpr size_t kKeyBytes = 128;         // about what precedes the value
+
+  // Irregular, so that values which alternate are all sampled.
+  size_t Gap() { return 512 + random_() % 1024; }
+
+  static bool LooksRandom(std::string_view record, size_t offset) {
+    if (record.size() < kKeyBytes + kSampleBytes) return false;
+    offset = std::clamp(offset, kKeyBytes, record.size() - kSampleBytes);
+    std::array<uint64_t, 4> seen{};
+    for (const char each : record.substr(offset, kSampleBytes)) {
+      const auto byte = static_cast<uint8_t>(each);
+      seen[byte / 64] |= uint64_t{1} << byte % 64;
+    }
+    size_t distinct = 0;
+    for (const uint64_t bits : seen) distinct += static_cast<size_t>(std::popcount(bits));
+    return distinct >= kMinDistinctBytes && (seen[2] | seen[3]) != 0;
+  }
+
+  std::minstd_rand random_;  // a fixed seed: equal records make equal files
+  size_t next_ = 0;          // the next sample's offset from the start of the next record
+  size_t samples_ = 0;
+  size_t ordinary_ = 0;
+};
+
+}  // namespace pintle::server::storage
