@@ -79,6 +79,9 @@ class BackendReader {
   // NOT_FOUND when absent; DATA_LOSS when the stored bytes do not pass their checksum.
   virtual absl::StatusOr<std::string> Get(std::string_view key) const = 0;
 
+  // Starts the disk read that Get(key) would wait for, so that several overlap. A hint.
+  virtual void Prefetch(std::string_view /*key*/) const {}
+
   // Calls `visit` for keys in [first, last) in order until it returns false. `visit` must not
   // change the bytes of the bounds. DATA_LOSS when something on the way was damaged.
   virtual absl::Status Scan(

@@ -88,6 +88,8 @@ class ReadView {
   // The pair written at exactly this revision; null when compacted away. For prev_kv:
   // Event::previous.
   virtual EncodedKeyValue Record(Revision revision) const = 0;
+  // Starts the disk read that Record would wait for, so that several overlap. A hint.
+  virtual void PrefetchRecord(Revision /*revision*/) const {}
 
   // etcd's HashKV of `span`, to be stepped; reads what is stored now and is in this view. Errors:
   // ErrCompacted when a compaction has overtaken the view (ask a newer one).

@@ -84,6 +84,11 @@ EventRef EventWindow::Find(kv::Revision revision) const {
   return it != events_.end() && it->event.revision == revision ? it->Share() : nullptr;
 }
 
+kv::EncodedKeyValue EventWindow::Record(kv::Revision revision) const {
+  const auto it = LowerBound(revision);
+  return it != events_.end() && it->event.revision == revision ? it->event.kv : nullptr;
+}
+
 std::deque<EventWindow::Slot>::const_iterator EventWindow::LowerBound(kv::Revision revision) const {
   return std::ranges::lower_bound(events_, revision, {},
                                   [](const Slot& slot) { return slot.event.revision; });

@@ -59,7 +59,8 @@ class EventWindow {
 
   size_t CountFrom(int64_t from) const;  // the events of revisions >= `from`
 
-  EventRef Find(kv::Revision revision) const;  // null when that change is not here
+  EventRef Find(kv::Revision revision) const;               // null when that change is not here
+  kv::EncodedKeyValue Record(kv::Revision revision) const;  // likewise
 
  private:
   // An event that nobody watches gets no allocation of its own.

@@ -88,14 +88,18 @@ Batch HubSubscription::Next(size_t max_bytes) {
   return NextLive(max_bytes);
 }
 
-std::vector<EventRef> HubSubscription::Fetch() const {
+std::vector<EventRef> HubSubscription::Fetch(size_t max_bytes) const {
+  if (options_.prev_kv) max_bytes /= 2;
+  size_t bytes = 0;
   std::vector<EventRef> events;
   events.reserve(std::min(taken_.size(), kFetch));
   core_->window.With([&](const EventWindow& window) {
     for (const Inbox::Item& item : taken_) {
-      if (events.size() >= kFetch && item.revision != events.back()->revision.main) break;
+      const bool full = events.size() >= kFetch || bytes > max_bytes;
+      if (full && item.revision != events.back()->revision.main) break;
       EventRef event = window.At(item.position);
       if (event == nullptr) break;
+      bytes += event->kv->size();
       events.push_back(std::move(event));
     }
   });
@@ -103,7 +107,7 @@ std::vector<EventRef> HubSubscription::Fetch() const {
 }
 
 Batch HubSubscription::NextLive(size_t max_bytes) {
-  const std::vector<EventRef> events = Fetch();
+  const std::vector<EventRef> events = Fetch(max_bytes);
   if (events.empty()) {  // slower than the window is long
     next_ = taken_.front().revision;
     taken_.clear();
@@ -111,16 +115,10 @@ Batch HubSubscription::NextLive(size_t max_bytes) {
     return NextMissed(max_bytes);
   }
   Batch batch;
-  batch.events.reserve(events.size());
-  size_t bytes = 0;
-  for (const EventRef& event : events) {
-    if (bytes > max_bytes && event->revision.main != batch.revision) break;
-    taken_.pop_front();
-    if (absl::Status given = Deliver(event, kNothingCompacted, batch); !given.ok())
-      return End(std::move(given));
-    batch.revision = event->revision.main;
-    bytes += BytesOf(batch.events.back());
-  }
+  if (absl::Status given = Deliver(events, kNothingCompacted, max_bytes, batch); !given.ok())
+    return End(std::move(given));
+  taken_.erase(taken_.begin(), taken_.begin() + std::ssize(batch.events));
+  batch.revision = batch.events.back().event->revision.main;
   through_ = batch.revision;
   batch.more = !taken_.empty() || !inbox_.Settle();
   return batch;
@@ -141,10 +139,8 @@ Batch HubSubscription::NextMissed(size_t max_bytes) {
   Batch batch;
   batch.revision = missed->revision;
   const int64_t compacted = core_->views()->compact_revision();
-  for (const EventRef& event : missed->events) {
-    if (absl::Status given = Deliver(event, compacted, batch); !given.ok())
-      return End(std::move(given));
-  }
+  if (absl::Status given = Deliver(missed->events, compacted, SIZE_MAX, batch); !given.ok())
+    return End(std::move(given));
   // The store may be at an older position than this subscription, or than its start.
   next_ = std::max(next_, missed->next);
   through_ = std::max(through_, missed->next - 1);
@@ -203,22 +199,53 @@ bool HubSubscription::Wants(const kv::Event& event) const {
 // What was there one revision before the event is readable only above what is compacted. There it
 // has to be: an event without it would say that there was nothing. A key that is deleted and
 // created again in one revision is, as in etcd, a created one.
-absl::Status HubSubscription::Deliver(const EventRef& event, int64_t compacted, Batch& batch) {
-  Delivered delivered{.event = event, .prev_kv = nullptr};
-  const bool created =
-      event->type == kv::EventType::kPut && event->create_revision == event->revision.main;
-  const bool wants_previous =
-      options_.prev_kv || (options_.prev_kv_of_deletes && event->type == kv::EventType::kDelete);
-  const kv::Revision previous = event->previous;
-  if (wants_previous && !created && previous.main != 0 && event->revision.main > compacted) {
-    const EventRef recent =
-        core_->window.With([&](const EventWindow& window) { return window.Find(previous); });
-    delivered.prev_kv = recent != nullptr ? recent->kv : core_->views()->Record(previous);
-    if (delivered.prev_kv == nullptr && event->revision.main > core_->views()->compact_revision())
-      return absl::DataLossError("cannot read the previous value of an event");
+bool HubSubscription::WantsPrevious(const kv::Event& event, int64_t compacted) const {
+  const bool deleted = event.type == kv::EventType::kDelete;
+  if (!options_.prev_kv && !(options_.prev_kv_of_deletes && deleted)) return false;
+  const bool created = !deleted && event.create_revision == event.revision.main;
+  return !created && event.previous.main != 0 && event.revision.main > compacted;
+}
+
+// A store that is larger than memory has most previous pairs on disk. Read one after the other,
+// they would come more slowly than the writes, which read nothing.
+std::vector<kv::EncodedKeyValue> HubSubscription::FindPrevious(std::span<const EventRef> events,
+                                                               int64_t compacted) const {
+  const auto wanted = [&](const EventRef& event) { return WantsPrevious(*event, compacted); };
+  if (std::ranges::none_of(events, wanted)) return {};
+  std::vector<kv::EncodedKeyValue> found(events.size());
+  std::vector<kv::Revision> missing;
+  core_->window.With([&](const EventWindow& window) {
+    for (size_t i = 0; i < events.size(); ++i) {
+      if (!wanted(events[i])) continue;
+      found[i] = window.Record(events[i]->previous);
+      if (found[i] == nullptr) missing.push_back(events[i]->previous);
+    }
+  });
+  if (missing.size() < 2) return found;
+  const auto view = core_->views();
+  for (const kv::Revision revision : missing) view->PrefetchRecord(revision);
+  return found;
+}
+
+absl::Status HubSubscription::Deliver(std::span<const EventRef> events, int64_t compacted,
+                                      size_t max_bytes, Batch& batch) {
+  std::vector<kv::EncodedKeyValue> previous = FindPrevious(events, compacted);
+  batch.events.reserve(events.size());
+  size_t bytes = 0;
+  for (size_t i = 0; i < events.size(); ++i) {
+    const kv::Event& event = *events[i];
+    if (bytes > max_bytes && event.revision.main != events[i - 1]->revision.main) break;
+    Delivered delivered{.event = events[i], .prev_kv = nullptr};
+    if (WantsPrevious(event, compacted)) {
+      delivered.prev_kv =
+          previous[i] != nullptr ? std::move(previous[i]) : core_->views()->Record(event.previous);
+      if (delivered.prev_kv == nullptr && event.revision.main > core_->views()->compact_revision())
+        return absl::DataLossError("cannot read the previous value of an event");
+    }
+    bytes += BytesOf(delivered);
+    batch.events.push_back(std::move(delivered));
   }
-  batch.events.push_back(std::move(delivered));
-  core_->events_delivered.fetch_add(watches_, std::memory_order_relaxed);
+  core_->events_delivered.fetch_add(watches_ * std::ssize(batch.events), std::memory_order_relaxed);
   return absl::OkStatus();
 }
 

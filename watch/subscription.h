@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "watch/catch_up.h"
@@ -42,12 +43,18 @@ class HubSubscription final : public Subscription {
   Batch NextLive(size_t max_bytes);
   Batch NextMissed(size_t max_bytes);
   void BeginCatchUp();
-  // The events of the first items of taken_ that are still in the window.
-  std::vector<EventRef> Fetch() const;
+  // The events of the first items of taken_ that are still in the window: about `max_bytes`.
+  std::vector<EventRef> Fetch(size_t max_bytes) const;
   // Goes live when nothing was missed up to now.
   bool TryGoLive();
   bool Wants(const kv::Event& event) const;
-  absl::Status Deliver(const EventRef& event, int64_t compacted, Batch& batch);
+  bool WantsPrevious(const kv::Event& event, int64_t compacted) const;
+  // For each event, the wanted previous pair if the window has it. Starts reading the others.
+  std::vector<kv::EncodedKeyValue> FindPrevious(std::span<const EventRef> events,
+                                                int64_t compacted) const;
+  // Stops after the revision that exceeds `max_bytes`.
+  absl::Status Deliver(std::span<const EventRef> events, int64_t compacted, size_t max_bytes,
+                       Batch& batch);
 
   const std::shared_ptr<HubCore> core_;
   const SubscribeOptions options_;

@@ -129,6 +129,8 @@ EncodedKeyValue StoreView::Record(Revision revision) const {
   return pair.ok() ? *std::move(pair) : nullptr;
 }
 
+void StoreView::PrefetchRecord(Revision revision) const { shared_->records.Prefetch(revision); }
+
 std::optional<LeaseInfo> StoreView::Lease(LeaseId id) const {
   const auto lease = FindLease(content_.leases, id);
   if (!lease.has_value()) return std::nullopt;

@@ -91,6 +91,7 @@ class StoreView : public ReadView, public std::enable_shared_from_this<StoreView
   ChangeList Changes(const ChangeFilter& filter, int64_t from, size_t limit) const override;
   absl::StatusOr<Event> EventAt(Revision revision) const override;
   EncodedKeyValue Record(Revision revision) const override;
+  void PrefetchRecord(Revision revision) const override;
   absl::StatusOr<std::unique_ptr<KvHash>> StartKvHash(KvHash::Span span) const override;
   std::unique_ptr<ContentHash> StartContentHash() const override;
   // kv/index/index_file.h

@@ -44,6 +44,11 @@ absl::StatusOr<EncodedKeyValue> StoredRecords::Get(Revision revision) const {
   return encoded;
 }
 
+void StoredRecords::Prefetch(Revision revision) const {
+  if (InMemory(revision) == nullptr)
+    backend_.Prefetch(InlineRecordKey(revision, /*tombstone=*/false).view());
+}
+
 void PendingRecords::Written() {
   cache_.Put(pending_);
   pending_.clear();

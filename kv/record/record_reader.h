@@ -40,6 +40,7 @@ class StoredRecords : public RecordReader {
 
   absl::StatusOr<EncodedKeyValue> Get(Revision revision) const override;
   EncodedKeyValue InMemory(Revision revision) const override { return cache_.Get(revision); }
+  void Prefetch(Revision revision) const;
 
  private:
   const Backend& backend_;

@@ -42,6 +42,8 @@ class File {
   virtual absl::Status WriteZeros(uint64_t offset, size_t size);
   // Reads up to `size` bytes into `out`, and says how many: fewer only at the end of the file.
   virtual absl::StatusOr<size_t> ReadAt(uint64_t offset, size_t size, char* out) const = 0;
+  // Has the system start reading these bytes into its cache. A hint.
+  virtual void Prefetch(uint64_t /*offset*/, size_t /*size*/) const {}
   virtual absl::StatusOr<uint64_t> Size() const = 0;
   // Cuts, or makes longer with zeros. FAILED_PRECONDITION on a file opened for reading.
   virtual absl::Status Truncate(uint64_t size) = 0;

@@ -125,6 +125,11 @@ class PosixFile final : public File {
     return have;
   }
 
+  void Prefetch(uint64_t offset, size_t size) const override {
+    posix_fadvise(fd_.get(), static_cast<off_t>(offset), static_cast<off_t>(size),
+                  POSIX_FADV_WILLNEED);
+  }
+
   absl::StatusOr<uint64_t> Size() const override {
     struct stat info {};
     if (fstat(fd_.get(), &info) != 0) return FromErrno("stat", path_);

@@ -169,6 +169,16 @@ absl::StatusOr<std::string> SegmentFiles::Get(const Segment& segment, std::strin
   return at->value().ToString();
 }
 
+void SegmentFiles::Prefetch(const Segment& segment, std::string_view key) const {
+  constexpr size_t kUsualBlockBytes = size_t{8} << 10;  // Get reads the rest of a larger one
+  leveldb::Cache::Handle* const handle = tables_->Lookup(CacheKeyOf(segment.file->number));
+  if (handle == nullptr) return;
+  const auto* const open = static_cast<OpenTable*>(tables_->Value(handle));
+  open->file->Prefetch(open->table->ApproximateOffsetOf({key.data(), key.size()}),
+                       kUsualBlockBytes);
+  tables_->Release(handle);
+}
+
 absl::Status SegmentFiles::Remove(uint64_t number) const {
   tables_->Erase(CacheKeyOf(number));  // an open file keeps its space
   const absl::Status removed = files_.Remove(PathOf(number));

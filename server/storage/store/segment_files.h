@@ -43,6 +43,9 @@ class SegmentFiles {
   absl::StatusOr<std::string> Get(const Segment& segment, std::string_view key,
                                   kv::Revision revision) const;
 
+  // Starts reading the block of `key`, if the table is open.
+  void Prefetch(const Segment& segment, std::string_view key) const;
+
   // Nothing may pin the file.
   absl::Status Remove(uint64_t number) const;
 

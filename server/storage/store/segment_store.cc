@@ -115,6 +115,15 @@ absl::StatusOr<std::string> SegmentStore::Get(std::string_view key) const {
   return on_disk.Get(key);
 }
 
+void SegmentStore::Prefetch(std::string_view key) const {
+  StoreContents on_disk(segment_files_);
+  {
+    const base::MutexLock lock(mutex_);
+    on_disk.segments = contents_.segments;
+  }
+  on_disk.Prefetch(key);
+}
+
 absl::Status SegmentStore::Scan(
     std::string_view first, std::string_view last,
     const std::function<bool(std::string_view, std::string_view)>& visit) const {

@@ -63,6 +63,7 @@ class SegmentStore final : public kv::Backend, public Rewritable {
   kv::Sequence durable_sequence() const override;
 
   absl::StatusOr<std::string> Get(std::string_view key) const override;
+  void Prefetch(std::string_view key) const override;
   absl::Status Scan(
       std::string_view first, std::string_view last,
       const std::function<bool(std::string_view, std::string_view)>& visit) const override;

@@ -8,6 +8,15 @@
 #include "server/storage/store/overlay.h"
 
 namespace pintle::server::storage {
+namespace {
+
+const Segment* SegmentOf(const Segments& segments, kv::Revision revision) {
+  const auto segment = std::ranges::partition_point(
+      segments, [&](const Segment& each) { return each.file->last < revision; });
+  return segment == segments.end() || revision < segment->file->first ? nullptr : &*segment;
+}
+
+}  // namespace
 
 absl::StatusOr<std::string> StoreContents::Get(std::string_view key) const {
   const std::optional<kv::RecordId> id = kv::ParseRecordKey(key);
@@ -18,11 +27,15 @@ absl::StatusOr<std::string> StoreContents::Get(std::string_view key) const {
     return std::string(*changed->second);
   }
   if (const kv::EncodedKeyValue value = buffer.Find(*id)) return std::string(*value);
-  const auto segment = std::ranges::partition_point(
-      *segments, [&](const Segment& each) { return each.file->last < id->revision; });
-  if (segment == segments->end() || id->revision < segment->file->first)
-    return kv::KeyNotFound(key);
+  const Segment* const segment = SegmentOf(*segments, id->revision);
+  if (segment == nullptr) return kv::KeyNotFound(key);
   return files->Get(*segment, key, id->revision);
+}
+
+void StoreContents::Prefetch(std::string_view key) const {
+  const std::optional<kv::RecordId> id = kv::ParseRecordKey(key);
+  const Segment* const segment = id ? SegmentOf(*segments, id->revision) : nullptr;
+  if (segment != nullptr) files->Prefetch(*segment, key);
 }
 
 absl::Status StoreContents::Scan(

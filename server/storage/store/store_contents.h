@@ -22,6 +22,7 @@ struct StoreContents : kv::BackendReader {
   explicit StoreContents(const SegmentFiles& segment_files) : files(&segment_files) {}
 
   absl::StatusOr<std::string> Get(std::string_view key) const override;
+  void Prefetch(std::string_view key) const override;
   absl::Status Scan(
       std::string_view first, std::string_view last,
       const std::function<bool(std::string_view, std::string_view)>& visit) const override;

@@ -52,6 +52,7 @@ class WriteBehind final : public kv::Backend, public Rewritable {
   }
   absl::Status TakeBatch(kv::BackendBatch&& batch) override;
   absl::StatusOr<std::string> Get(std::string_view key) const override;
+  void Prefetch(std::string_view key) const override { backend_->Prefetch(key); }
   absl::Status Scan(
       std::string_view first, std::string_view last,
       const std::function<bool(std::string_view, std::string_view)>& visit) const override;
