@@ -18,12 +18,19 @@ namespace pintle::base {
 
 inline constexpr size_t kShards = 8;
 
+inline constinit thread_local size_t thread_shard = kShards;  // none yet
+
 // Where this thread adds.
 inline size_t ThreadShard() {
   static constinit std::atomic<size_t> threads{0};
-  static constinit thread_local size_t mine = kShards;
-  if (mine == kShards) mine = threads.fetch_add(1, std::memory_order_relaxed) % kShards;
-  return mine;
+  if (thread_shard == kShards) thread_shard = kShards - 1 - threads++ % kShards;
+  return thread_shard;
+}
+
+// The threads that call this share no shard with each other, up to kShards of them.
+inline void TakeOwnShard() {
+  static constinit std::atomic<size_t> threads{0};
+  thread_shard = threads++ % kShards;
 }
 
 template <size_t N>

@@ -203,13 +203,26 @@ bool AppendOp(MessageFields&& fields, TxnOps& ops) {
   return fields.ok();
 }
 
+// For the current field and its repetitions. Growing by doubling would take up to three times the
+// memory, for a request whose length nobody has checked yet.
+template <typename List>
+void ReserveForRest(const MessageFields& fields, List& list) {
+  if (list.size() < list.capacity()) return;
+  size_t count = 1;
+  for (MessageFields rest = fields; rest.Next();) count += rest.tag() == fields.tag() ? 1 : 0;
+  list.reserve(list.size() + count);
+}
+
 bool MergeFields(MessageFields&& fields, TxnRequest& txn) {
   bool ok = true;
   while (ok && fields.Next()) {
     if (fields.tag() == BytesField(1)) {
+      ReserveForRest(fields, txn.compares);
       ok = MergeFields(fields.message(), txn.compares.emplace_back());
     } else if (fields.tag() == BytesField(2) || fields.tag() == BytesField(3)) {
-      ok = AppendOp(fields.message(), fields.tag() == BytesField(2) ? txn.success : txn.failure);
+      TxnOps& ops = fields.tag() == BytesField(2) ? txn.success : txn.failure;
+      ReserveForRest(fields, ops);
+      ok = AppendOp(fields.message(), ops);
     }
   }
   return ok && fields.ok();

@@ -107,7 +107,7 @@ void Connection::RequestFlush() {
 void Connection::OnReady(Events events) {
   if (events.writable && std::exchange(writing_, false)) RequestFlush();
   readable_ = readable_ || events.readable;
-  hung_up_ = hung_up_ || events.hung_up;
+  short_reads_ = short_reads_ || events.short_reads;
   if (MayRead()) Read();
 }
 
@@ -123,7 +123,12 @@ void Connection::StartRead() {
 
 void Connection::Read() {
   std::array<char, EventLoop::kReadBufferBytes>& buffer = loop_.read_buffer();
-  const ssize_t count = ::recv(socket_, buffer.data(), buffer.size(), 0);
+  // The head of a request comes first: if its body must wait, that stays in the kernel.
+  constexpr size_t kFirstReadBytes = 4096;
+  const size_t wanted =
+      streaming_ || session_->has_flow_control() ? buffer.size() : kFirstReadBytes;
+  const ssize_t count = ::recv(socket_, buffer.data(), wanted, 0);
+  streaming_ = std::cmp_equal(count, wanted);
   if (count == 0) {
     end_received_ = true;
     if (lingering_) return CloseNow();
@@ -136,9 +141,7 @@ void Connection::Read() {
     return StartRead();
   }
   const auto received = static_cast<size_t>(count);
-  // A short read has emptied the socket. An end that was reported with the data is not reported
-  // again.
-  readable_ = received == buffer.size() || hung_up_;
+  readable_ = streaming_ || short_reads_;  // else it has emptied the socket
   if (counters_ != nullptr) counters_->received.fetch_add(received, std::memory_order_relaxed);
   if (!lingering_) session_->Receive(std::string_view(buffer.data(), received));
   RequestFlush();

@@ -77,10 +77,11 @@ class Connection final : public SessionHost,
   std::unique_ptr<Session> session_;
   OnClosed on_closed_;
   std::unique_ptr<Executor::Timer> linger_timer_;
-  std::string unwritten_;  // what the kernel refused
-  bool readable_ = false;  // the socket may hold data
-  bool hung_up_ = false;
-  bool writing_ = false;  // waits until the socket is writable
+  std::string unwritten_;     // what the kernel refused
+  bool readable_ = false;     // the socket may hold data
+  bool short_reads_ = false;  // Pollable::Events
+  bool streaming_ = false;    // the last read got all that it asked for
+  bool writing_ = false;      // waits until the socket is writable
   bool flush_requested_ = false;
   bool end_received_ = false;
   bool lingering_ = false;

@@ -13,8 +13,7 @@ IoThreads::IoThreads(int count) : impl_(std::make_unique<Impl>()) {
     impl_->loops.push_back(impl_->own.back().get());
   }
   for (const std::unique_ptr<EventLoop>& loop : impl_->own) {
-    // Shards are handed out in turn: threads that take theirs together get different ones.
-    loop->Post([] { base::ThreadShard(); });
+    loop->Post(base::TakeOwnShard);
     loop->Start();
   }
 }

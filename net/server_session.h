@@ -51,6 +51,7 @@ class ServerSession final : public Session, public Http2Application {
   }
   void Sent(size_t bytes) override { inner_->Sent(bytes); }
   bool WantsRead() const override { return inner_ == nullptr ? !over_ : inner_->WantsRead(); }
+  bool has_flow_control() const override { return inner_ != nullptr && inner_->has_flow_control(); }
   bool done() const override { return inner_ == nullptr ? over_ : inner_->done(); }
   void Shutdown() override;
   void Closed() override;

@@ -83,6 +83,7 @@ class GrpcClientSession final : public Session, private Http2Connection::User {
   void ReceiveEnd() override { failed_ = true; }
   void Produce(std::string& out, size_t limit_bytes) override;
   bool WantsRead() const override { return true; }
+  bool has_flow_control() const override { return true; }
   bool done() const override { return failed_ || connection_.done(); }
   void Shutdown() override;
   void Broken(std::string_view why) override;

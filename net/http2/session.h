@@ -205,6 +205,7 @@ class Http2Session final : public Session, private Http2Connection::User, privat
   void ReceiveEnd() override;
   void Produce(std::string& out, size_t limit_bytes) override;
   bool WantsRead() const override;
+  bool has_flow_control() const override { return true; }
   bool done() const override;
   void Shutdown() override;
   void Closed() override;

@@ -12,7 +12,7 @@
 namespace pintle::net {
 namespace {
 
-constexpr uint32_t kReadEvents = EPOLLIN | EPOLLRDHUP | EPOLLET;
+constexpr uint32_t kReadEvents = EPOLLIN | EPOLLPRI | EPOLLRDHUP | EPOLLET;
 constexpr uint32_t kFailureEvents = EPOLLHUP | EPOLLERR;
 constexpr int kMaxEvents = 128;
 
@@ -75,7 +75,7 @@ void Poller::Dispatch(std::chrono::nanoseconds limit) {
     if (const std::shared_ptr<Pollable> target = slot.target) {
       target->OnReady({.readable = (ready & (EPOLLIN | EPOLLRDHUP | kFailureEvents)) != 0,
                        .writable = (ready & (EPOLLOUT | kFailureEvents)) != 0,
-                       .hung_up = (ready & (EPOLLRDHUP | kFailureEvents)) != 0});
+                       .short_reads = (ready & (EPOLLPRI | EPOLLRDHUP | kFailureEvents)) != 0});
     }
     if (turns % 4 == 0 && std::chrono::steady_clock::now() > until) return;
   }

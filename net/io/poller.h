@@ -20,7 +20,8 @@ class Pollable {
   struct Events {
     bool readable = false;
     bool writable = false;
-    bool hung_up = false;  // the end of the data, or an error, is waiting
+    // The end, an error or an urgent mark is waiting. A read stops there, and no event follows.
+    bool short_reads = false;
   };
 
   virtual ~Pollable() = default;

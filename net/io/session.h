@@ -48,7 +48,9 @@ class Session {
   virtual size_t Show(std::span<std::string_view> /*parts*/) { return 0; }
   virtual void Sent(size_t /*bytes*/) {}
   virtual bool WantsRead() const = 0;  // false: leave the bytes in the kernel (back-pressure)
-  virtual bool done() const = 0;       // once all that was produced is written, close
+  // The protocol limits what the peer may send, so reading all of it costs no unplanned memory.
+  virtual bool has_flow_control() const { return false; }
+  virtual bool done() const = 0;  // once all that was produced is written, close
   // Finish what is under way, then be done. A second call announces that the host closes now.
   virtual void Shutdown() = 0;
   // What carries this session has failed, and can say why: Closed follows.

@@ -39,6 +39,7 @@ class TlsSession final : public Session, public SessionHost {
   }
   void Sent(size_t bytes) override { inner_->Sent(bytes); }
   bool WantsRead() const override { return speaks() ? inner_->WantsRead() : !over_; }
+  bool has_flow_control() const override { return speaks() && inner_->has_flow_control(); }
   bool done() const override;
   void Shutdown() override;
   void Closed() override;
