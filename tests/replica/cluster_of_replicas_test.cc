@@ -76,6 +76,12 @@ TEST(ClusterOfReplicas, WritesWaitForTheLeadersSyncAndThenGoAsOneMessage) {
   EXPECT_THAT(appended(), ::testing::IsEmpty());
   ASSERT_TRUE(member.WriteLog());
   EXPECT_THAT(appended(), ::testing::ElementsAre(5, 5)) << "nor do they wait for the followers";
+
+  member.PassTime(absl::Milliseconds(40));
+  ASSERT_TRUE(member.WriteLog());
+  put();
+  put();
+  EXPECT_THAT(appended(), ::testing::ElementsAre(1, 1, 1, 1)) << "nobody waits for a slow disk";
 }
 
 TEST(ClusterOfReplicas, WritesGoOnWhileTheLeadersDiskHangs) {
@@ -86,6 +92,19 @@ TEST(ClusterOfReplicas, WritesGoOnWhileTheLeadersDiskHangs) {
   for (size_t i = 0; i < 9; ++i) cluster.Put(i % VirtualCluster::kMembers);
   cluster.Run(1);
   for (const auto& write : cluster.writes()) EXPECT_EQ(write.state, State::kAcknowledged);
+}
+
+TEST(ClusterOfReplicas, ReadRoundsOverlapOverSlowLinks) {
+  VirtualCluster cluster(3);
+  const size_t follower = (cluster.RunUntilLeader() + 1) % VirtualCluster::kMembers;
+  cluster.Run(3);
+  VirtualMember& member = cluster.member(follower);
+  cluster.Get(follower);
+  member.PassTime(absl::Milliseconds(30));
+  cluster.Run(1);
+  member.Read([](const auto&) {});
+  member.Read([](const auto&) {});
+  EXPECT_EQ(member.TakeMessages().size(), 2);
 }
 
 TEST(ClusterOfReplicas, ReadsBehindALostRoundDoNotWaitForIt) {

@@ -37,6 +37,20 @@ bool IsOfCluster(RequestKind kind) {
   }
 }
 
+// A put, or a guarded one as Kubernetes sends it.
+bool IsSingleKeyWrite(const kv::Command& command) {
+  const auto* txn = std::get_if<kv::TxnRequest>(&command);
+  if (txn == nullptr) return std::holds_alternative<kv::PutRequest>(command);
+  if (txn->compares.size() != 1 || txn->success.size() != 1 || txn->failure.size() > 1)
+    return false;
+  if (!txn->compares.front().range.single() ||
+      !std::holds_alternative<kv::PutRequest>(txn->success.front()))
+    return false;
+  if (txn->failure.empty()) return true;
+  const auto* get = std::get_if<kv::RangeRequest>(&txn->failure.front());
+  return get != nullptr && get->range.single();
+}
+
 }  // namespace
 
 Applier::Applier(const Dependencies& dependencies, uint32_t feature_level, raft::Index last_index)
@@ -141,7 +155,7 @@ bool Applier::ApplyProposal(std::string_view payload, bool joint, raft::EntryId 
 bool Applier::ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pace pace) {
   const absl::StatusOr<kv::Command> command = DecodeCommand(proposal.kind, proposal.body);
   if (pace == Pace::kQuick && command.ok() && !deps_.store.IsQuick(*command)) return false;
-  timer_.Begin(proposal.kind);
+  timer_.Begin(proposal.kind, command.ok() && IsSingleKeyWrite(*command));
   if (!command.ok()) {
     timer_.Failed();
     AddAnswer(proposal, id, command.status());

@@ -1,7 +1,7 @@
 // ApplyTimer: times entries for etcd_server_apply_duration_seconds.
 //
-// Reading the clock twice would be a tenth of a put. So a run of puts or transactions is timed as a
-// whole, and each counts with the mean. Other entries are timed singly. Thread: apply.
+// Reading the clock twice would be a tenth of a put. So a run of writes to single keys is timed as
+// a whole, and each counts with the mean. Other entries are timed singly. Thread: apply.
 #pragma once
 
 #include <cstdint>
@@ -16,9 +16,9 @@ class ApplyTimer {
  public:
   ApplyTimer(const Clock& clock, MemberCounters& counters) : clock_(clock), counters_(counters) {}
 
-  void Begin(RequestKind kind) {
-    const bool shares = kind == kind_ && (kind == RequestKind::kPut || kind == RequestKind::kTxn);
-    if (!shares || count_ == kMaxRun) Flush();
+  void Begin(RequestKind kind, bool single_key) {
+    if (kind != kind_ || !single_key || !single_keys_ || count_ == kMaxRun) Flush();
+    single_keys_ = single_key;
     if (count_++ == 0) start_ = clock_.Now();
     kind_ = kind;
   }
@@ -43,6 +43,7 @@ class ApplyTimer {
   const Clock& clock_;
   MemberCounters& counters_;
   RequestKind kind_{};
+  bool single_keys_ = false;
   absl::Time start_;
   uint64_t count_ = 0;
   uint64_t failed_ = 0;

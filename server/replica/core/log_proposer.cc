@@ -15,6 +15,8 @@ void LogProposer::ProposeInternal(RequestKind kind, const std::string& body, Pro
 void LogProposer::Submit(const kv::auth::Caller& caller, RequestKind kind, std::string_view body,
                          ProposeDone done) {
   if (deps_.lifecycle.stopping()) return done(ErrStopped());
+  // Before it is encoded: its accepted neighbours would keep its part of the buffer in memory.
+  if (deps_.proposals.IsFullFor(body.size())) return done(ErrTooManyRequests());
   const uint64_t id = deps_.proposals.NewId();
   const Intake result = deps_.proposals.Queue({id, EncodeProposal(id, kind, body, caller)}, done);
   if (result == Intake::kFirst) deps_.loop_mailbox.WakeForProposals();

@@ -51,6 +51,10 @@ class Proposals {
   // False: NewId has not made it.
   bool MayBeOwn(uint64_t id) const { return id - first_id_ < uint64_t{1} << 56; }
 
+  // Queue would now reject that many bytes.
+  bool IsFullFor(size_t bytes) const {
+    return size() >= limit_ || bytes_.load(std::memory_order_relaxed) + bytes > kMostBytes;
+  }
   // `done` is left untouched unless the result is kFirst or kJoined.
   Intake Queue(Proposal proposal, Done& done);
   // Main loop: what was queued now waits until `deadline`, and is appended to `admitted`.

@@ -60,8 +60,7 @@ void Driver::TakeEvents() {
 void Driver::DispatchAll() {
   const ThreadRole::Scope role(kLoopThread);
   do {  // work may make work: a new leader takes what has waited for one
-    // One round at a time, as in etcd: those who come meanwhile share the next.
-    if (std::exchange(reads_wait_, false) && !deps_.reads.round_in_flight()) BeginRound();
+    if (std::exchange(reads_wait_, false) && MayBeginRound()) BeginRound();
     Dispatch(replica_->TakeWork());
   } while (reads_wait_ || replica_->HasWork());
 }
@@ -81,6 +80,7 @@ void Driver::Handle(Event& event) {
       if (driver.deps_.reads.Admit(driver.RequestDeadline())) driver.reads_wait_ = true;
     }
     void operator()(LoopMailbox::LogPersisted& log) const {
+      driver.syncs_.End(log.number.value());
       driver.replica_->Persisted(log.number);
     }
     void operator()(LoopMailbox::EntriesApplied& applied) const {
@@ -250,16 +250,19 @@ absl::Time Driver::RequestDeadline() const {
   return deps_.clock.Now() + deps_.options.request_timeout();
 }
 
-// What a leader appends while its log is being synced could not be written any earlier, so it waits
-// and goes to the followers as one message. Either the leader's disk or a quorum ends the wait: a
-// slow link adds nothing to it, and neither does a slow disk on the leader alone.
+// Requests are held back to form a batch only behind what takes less than this.
+absl::Duration Driver::MaxHold() const { return deps_.options.heartbeat_interval() / 10; }
+
+// What arrives while the leader syncs its log waits, and goes to the followers as one message.
+// Either that sync or a quorum ends the wait, so a slow link adds nothing to it.
 bool Driver::MayStartBatch() {
   if (batch_.empty() && forwarded_.empty()) return false;
   const raft::RawNode& node = replica_->node();
   if (node.soft_state().role != raft::Role::kLeader) return true;
   const raft::Index last = node.last_entry().index;
   batch_behind_ = std::min(batch_behind_.value_or(last), last);
-  return std::max(node.persisted_index(), node.commit_index()) >= *batch_behind_;
+  return std::max(node.persisted_index(), node.commit_index()) >= *batch_behind_ ||
+         !syncs_.IsBelow(MaxHold());
 }
 
 void Driver::StartBatch() {
@@ -290,13 +293,21 @@ void Driver::RetryUnsent() {
   Propose(again);
 }
 
+// Reads that arrive during a round share the next. Over slow links, rounds overlap instead.
+bool Driver::MayBeginRound() const {
+  return !deps_.reads.round_in_flight() || !read_rounds_.IsBelow(MaxHold());
+}
+
 void Driver::BeginRound() {
   const raft::ReadId id(++last_read_id_);
-  if (deps_.reads.Begin(id)) replica_->node().ReadIndex(id);
+  if (!deps_.reads.Begin(id)) return;
+  read_rounds_.Begin(id.value());
+  replica_->node().ReadIndex(id);
 }
 
 void Driver::AnswerConfirmed(std::span<const raft::ReadState> confirmed) {
   for (const raft::ReadState& state : confirmed) {
+    read_rounds_.End(state.id.value());
     std::vector<ReadGate::Done> readers = deps_.reads.Confirmed(state.id, state.read_index);
     // Taken afterwards: apply's view is at least as new as what it has announced.
     const std::shared_ptr<const kv::ReadView> view = deps_.store.view();
@@ -409,6 +420,7 @@ void Driver::Dispatch(Work work) {
   if (!work.send.empty()) deps_.transport.Send(std::move(work.send));
   for (PersistJob& job : work.persist) {
     if (soft_state_.role == raft::Role::kLeader) deps_.lease_expiry.Appended(job.entries);
+    if (!job.entries.empty()) syncs_.Begin(job.number.value());
     deps_.log_mailbox.Persist(std::move(job));
   }
   if (!work.apply.empty()) deps_.apply_worker.Take({apply_epoch_, std::move(work.apply)});

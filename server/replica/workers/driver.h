@@ -42,6 +42,7 @@
 #include "server/replica/workers/apply_worker.h"
 #include "server/replica/workers/housekeeping.h"
 #include "server/replica/workers/membership_duties.h"
+#include "server/replica/workers/recent_delay.h"
 
 namespace pintle::server::replica {
 
@@ -106,12 +107,14 @@ class Driver final : public RaftControl {
   void CampaignIn(absl::Duration time);
   void CampaignWhenDue();
   absl::Time RequestDeadline() const;
+  absl::Duration MaxHold() const;
   bool MayStartBatch();
   void StartBatch();
   void Propose(std::vector<Proposed>& proposals);
   void RetryUnsent();
   bool TakeChange(ChangeWanted& wanted);
   void RetryChanges();
+  bool MayBeginRound() const;
   void BeginRound();
   void AnswerConfirmed(std::span<const raft::ReadState> confirmed);
   void AnswerExpired();
@@ -141,6 +144,8 @@ class Driver final : public RaftControl {
   std::vector<Proposed> unsent_;  // raft would not take them yet (no leader, too much uncommitted)
   std::deque<ChangeWanted> waiting_changes_;  // bounded by Proposals, as unsent_ is
   bool standby_ = deps_.options.standby;
+  RecentDelay syncs_{deps_.clock};
+  RecentDelay read_rounds_{deps_.clock};
   bool reads_wait_ = false;
   uint64_t last_read_id_ = 0;
   std::optional<absl::Time> campaign_at_;  // our leader's process is gone
