@@ -8,6 +8,7 @@
 // its start.
 //
 // FollowerReads (on a follower): reads gather until one request goes to the leader for all of them.
+// If the two are a quorum, the leader responds without a round.
 //
 // Both are bounded by Config::max_pending_reads; what does not fit, or whose role ends, is dropped
 // by name.
