@@ -57,7 +57,7 @@ absl::Status MemoryBackend::Scan(
     for (const auto& [key, value] : piece) {
       if (!visit(key, *value)) return absl::OkStatus();
     }
-    if (!piece.empty()) from = piece.back().first + '\0';
+    if (!piece.empty()) from = KeyAfter(piece.back().first);
   } while (piece.size() == kPiece);
   return absl::OkStatus();
 }

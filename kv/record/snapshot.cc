@@ -58,7 +58,7 @@ absl::Status SnapshotWriter::MakeChunk() {
     return absl::OkStatus();
   }
   chain_ = AppendPart(buffer_, kChunk, body, chain_);
-  from_ = last + '\0';
+  from_ = KeyAfter(last);
   base::FaultPoint("kv.snapshot_chunk_read");
   return absl::OkStatus();
 }

@@ -675,7 +675,7 @@ void Http2Session::AdmitWaiting(std::set<uint32_t>& waiting, size_t answer_bytes
 
 // Each asks again whether it may.
 void Http2Session::GoOnWithStopped() {
-  if (stopped_.empty() || !backlog_.responses.MayStream(unsent_bytes_)) return;
+  if (!backlog_.responses.MayStream(unsent_bytes_)) return;
   for (const uint32_t id : std::exchange(stopped_, {})) {
     const Http2Stream* stream = Find(id);
     if (stream == nullptr || stream->user_ == nullptr) continue;

@@ -51,7 +51,7 @@ class IteratorReader final : public kv::BackendReader {
   absl::StatusOr<std::string> Get(std::string_view key) const override {
     absl::StatusOr<std::string> found = absl::NotFoundError("key not found: " + kv::Printable(key));
     PINTLE_RETURN_IF_ERROR(
-        Scan(key, std::string(key) + '\0', [&found](std::string_view, std::string_view value) {
+        Scan(key, kv::KeyAfter(key), [&found](std::string_view, std::string_view value) {
           found = std::string(value);
           return false;
         }));

@@ -103,7 +103,7 @@ class Pieces : public std::enable_shared_from_this<Pieces> {
     if (!kv::ParseKeyValue(*result.kvs.back(), pair))
       return Fail(absl::DataLossError("invalid key-value pair"));
     // The range goes on behind the last key; a single key never comes here.
-    request_.range.key = std::string(pair.key) + '\0';
+    request_.range.key = kv::KeyAfter(pair.key);
     waiting_ = true;
     GoOn();
   }

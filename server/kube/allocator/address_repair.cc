@@ -63,7 +63,7 @@ class AddressRepair::Run : public std::enable_shared_from_this<Run> {
       kv::KeyValueView pair;
       if (!kv::ParseKeyValue(*encoded, pair)) continue;
       of_services ? AddService(pair) : AddRecord(pair);
-      rest.key = std::string(pair.key) + '\0';
+      rest.key = kv::KeyAfter(pair.key);
     }
     executor_->Post([self = shared_from_this(), &resource, rest, of_services, more = page->more] {
       if (more) return self->ReadPage(resource, rest);

@@ -23,8 +23,6 @@ Result<std::string_view> AddIfSelected(const Matcher& matcher, const kv::Encoded
   return pair.key;
 }
 
-std::string KeyAfter(std::string_view key) { return std::string(key) + '\0'; }
-
 // The index has reached `revision`, so a version that it holds and that is no newer is the one.
 bool AddIfCached(const Candidates::Candidate& candidate, int64_t revision,
                  const FindCached& find_cached, SelectedPage& page) {
@@ -52,7 +50,7 @@ Result<SelectedPage> PageOfScan(const Matcher& matcher, const kv::RangeResult& s
       __builtin_prefetch(pairs[seen + kPrefetchDistance]->data());
     KUBE_ASSIGN_OR_RETURN(last_key, AddIfSelected(matcher, pairs[seen], 0, page));
   }
-  if (scanned.more || seen < pairs.size()) page.next_key = KeyAfter(last_key);
+  if (scanned.more || seen < pairs.size()) page.next_key = kv::KeyAfter(last_key);
   return page;
 }
 
@@ -74,7 +72,8 @@ Result<SelectedPage> PageOfCandidates(const Matcher& matcher, const kv::ReadView
           AddIfSelected(matcher, found->kvs.front(), candidate.matching_revision, page));
     }
     if (page.pairs.size() < wanted && bytes < kMaxPageBytes) continue;
-    if (page.next_key || i + 1 < candidates.sorted.size()) page.next_key = KeyAfter(candidate.key);
+    if (page.next_key || i + 1 < candidates.sorted.size())
+      page.next_key = kv::KeyAfter(candidate.key);
     break;
   }
   return page;

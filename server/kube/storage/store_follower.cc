@@ -57,7 +57,7 @@ bool StoreFollower::TellAll(const kv::ReadView& view) {
       kv::KeyValueView pair;
       if (!kv::ParseKeyValue(*each, pair)) return false;
       Put(pair);
-      request.range.key = std::string(pair.key) + '\0';
+      request.range.key = kv::KeyAfter(pair.key);
     }
     more = page->more;
   }
