@@ -18,47 +18,6 @@ constexpr size_t kMostKnownBytes = 1024;  // of one
 constexpr size_t kMaxCachedFields = 32;
 constexpr size_t kMaxCachedHeadBytes = 4096;  // of one, decoded
 
-// A number at the front (RFC 7541 §5.1), `mask` of whose first byte is its own.
-size_t TakeNumber(std::string_view& block, uint8_t mask) {
-  size_t value = 0;
-  int shift = 0;
-  bool more = true;
-  for (bool first = true; more && !block.empty(); first = false) {
-    const auto byte = static_cast<uint8_t>(block.front());
-    block.remove_prefix(1);
-    if (first) {
-      value = byte & mask;
-      more = value == mask;
-    } else {
-      value += size_t{byte & 0x7fU} << std::min(shift, 32);
-      shift += 7;
-      more = byte >= 0x80;
-    }
-  }
-  return value;
-}
-
-void SkipText(std::string_view& block) {
-  const size_t bytes = TakeNumber(block, 0x7f);
-  block.remove_prefix(std::min(bytes, block.size()));
-}
-
-// Whether a block adds to the table, or changes its size (RFC 7541 §6). It is well-formed.
-bool ChangesTable(std::string_view block) {
-  while (!block.empty()) {
-    const auto first = static_cast<uint8_t>(block.front());
-    if (first >= 0x80) {
-      TakeNumber(block, 0x7f);
-    } else if (first >= 0x20) {
-      return true;
-    } else {
-      if (TakeNumber(block, 0x0f) == 0) SkipText(block);
-      SkipText(block);
-    }
-  }
-  return false;
-}
-
 // Takes the place of the oldest.
 template <typename Known>
 void ReplaceOldest(std::vector<Known>& all, size_t& next, Known known) {
@@ -238,7 +197,7 @@ std::string_view Http2HeaderWriter::Write(std::span<const Http2Field> fields) {
     if (known.fields == fields_) return known.block;
   }
   const std::string_view block = Deflate(fields);
-  if (ChangesTable(block)) {
+  if (HpackDecoder::ChangesTable(block)) {
     known_.clear();
     next_ = 0;
   } else if (fields_.size() <= kMostKnownBytes) {

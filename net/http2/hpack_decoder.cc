@@ -78,6 +78,21 @@ inline HpackResult TakeEncodedText(std::string_view& bytes, EncodedText& text) {
 
 }  // namespace
 
+bool HpackDecoder::ChangesTable(std::string_view block) {
+  while (!block.empty()) {
+    const auto first = static_cast<uint8_t>(block.front());
+    const bool indexed = first >= 0x80;
+    if (!indexed && first >= 0x20) return true;
+    uint64_t index = 0;
+    if (TakeInteger(block, indexed ? 0x7f : 0x0f, index) != Result::kField) return true;
+    if (indexed) continue;
+    EncodedText text;
+    if (index == 0 && TakeEncodedText(block, text) != Result::kField) return true;
+    if (TakeEncodedText(block, text) != Result::kField) return true;
+  }
+  return false;
+}
+
 HpackDecoder::Result HpackDecoder::Next(std::string_view& bytes, Field& field) {
   uint64_t number = 0;
   while (!bytes.empty() && (bytes.front() & 0xe0) == 0x20) {  // §6.3

@@ -43,6 +43,9 @@ class HpackDecoder {
   }
   void EndBlock();
 
+  // Whether a block may add to the table, or change its size (§6).
+  static bool ChangesTable(std::string_view block);
+
  private:
   struct Entry {
     uint64_t position = 0;  // of its name and value, counted over all text that was ever added

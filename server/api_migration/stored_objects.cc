@@ -49,7 +49,7 @@ absl::Status ObjectSurvey::Read(migration::EtcdClient& client) {
     PINTLE_RETURN_IF_ERROR(page.status());
     for (const auto& pair : page->kvs()) Examine(pair.key(), pair.value());
     if (!page->more() || page->kvs().empty()) return absl::OkStatus();
-    request.set_key(page->kvs().rbegin()->key() + '\0');
+    request.set_key(kv::KeyAfter(page->kvs().rbegin()->key()));
     const auto bytes = static_cast<int64_t>(page->ByteSizeLong());
     request.set_limit(std::clamp<int64_t>(request.limit() * kPageBytes / bytes, 1, 1000));
   }

@@ -158,8 +158,7 @@ class EtcdExport::Pass {
             return false;
           }
           bytes += key.size() + value.size();
-          from_.assign(key);
-          from_.push_back('\0');  // the first key behind it
+          from_ = kv::KeyAfter(key);
           status = (this->*visit)(key, value);
           return status.ok();
         }));

@@ -32,13 +32,13 @@ Intake Proposals::Queue(Proposal proposal, Done& done) {
 
 void Proposals::Admit(absl::Time deadline, std::vector<Proposal>& admitted) {
   const base::MutexLock lock(mutex_);
-  queue_.Drain([&, &waiters = waiters_, &arrivals = arrivals_](Queued& queued) {
-    Waiter& waiter = waiters[queued.proposal.id];
+  queue_.Drain([&](Queued& queued) ABSL_NO_THREAD_SAFETY_ANALYSIS {  // runs under the lock
+    Waiter& waiter = waiters_[queued.proposal.id];
     waiter.done = std::move(queued.done);
     waiter.payload = queued.proposal.payload;
     waiter.bytes = waiter.payload->size();
     waiter.deadline = deadline;
-    waiter.arrival = arrivals++;
+    waiter.arrival = arrivals_++;
     admitted.push_back(std::move(queued.proposal));
   });
 }
@@ -59,10 +59,10 @@ bool Proposals::MarkSent(uint64_t id, uint64_t term) {
 
 void Proposals::MarkSent(std::vector<Proposal>& proposals, uint64_t term) {
   const base::MutexLock lock(mutex_);
-  std::erase_if(proposals, [term, &waiters = waiters_](const Proposal& proposal) {
-    const auto it = waiters.find(proposal.id);
-    if (it != waiters.end()) it->second.sent_in_term = term;
-    return it == waiters.end();
+  std::erase_if(proposals, [&](const Proposal& proposal) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    const auto it = waiters_.find(proposal.id);
+    if (it != waiters_.end()) it->second.sent_in_term = term;
+    return it == waiters_.end();
   });
 }
 

@@ -22,9 +22,9 @@ bool ReadGate::Admit(absl::Time deadline) {
   const base::MutexLock lock(mutex_);
   const bool first = waiting_.empty();
   waiting_.reserve(kUsualReaders);
-  queue_.Drain([deadline, &waiting = waiting_](Reader& reader) {
+  queue_.Drain([&](Reader& reader) ABSL_NO_THREAD_SAFETY_ANALYSIS {  // runs under the lock
     reader.deadline = deadline;
-    waiting.push_back(std::move(reader));
+    waiting_.push_back(std::move(reader));
   });
   return first;
 }
@@ -109,7 +109,7 @@ std::vector<ReadGate::Done> ReadGate::TakeExpired(absl::Time now) {
 std::vector<ReadGate::Done> ReadGate::TakeAll() {
   {
     const base::MutexLock lock(mutex_);
-    queue_.Close([&waiting = waiting_](Reader& reader) { waiting.push_back(std::move(reader)); });
+    queue_.Close([waiting = &waiting_](Reader& reader) { waiting->push_back(std::move(reader)); });
   }
   return TakeExpired(absl::InfiniteFuture());
 }

@@ -29,7 +29,7 @@ class CompressionGuess {
 
  private:
   static constexpr size_t kSampleBytes = 32;
-  static constexpr size_t kMinDistinctBytes = 27;  // 99% of random samples have as many
+  static constexpr size_t kMinDistinctBytes = 26;  // 99.9% of random samples have as many
   static constexpr size_t kKeyBytes = 128;         // about what precedes the value
 
   // Irregular, so that values which alternate are all sampled.
@@ -38,14 +38,23 @@ class CompressionGuess {
   static bool LooksRandom(std::string_view record, size_t offset) {
     if (record.size() < kKeyBytes + kSampleBytes) return false;
     offset = std::clamp(offset, kKeyBytes, record.size() - kSampleBytes);
-    std::array<uint64_t, 4> seen{};
-    for (const char each : record.substr(offset, kSampleBytes)) {
-      const auto byte = static_cast<uint8_t>(each);
-      seen[byte / 64] |= uint64_t{1} << byte % 64;
+    std::array<uint8_t, 256> seen{};
+    uint8_t all_bits = 0;
+#pragma GCC unroll 32
+    for (size_t i = 0; i < kSampleBytes; ++i) {
+      const auto byte = static_cast<uint8_t>(record[offset + i]);
+      seen[byte] = 1;
+      all_bits |= byte;
     }
-    size_t distinct = 0;
-    for (const uint64_t bits : seen) distinct += static_cast<size_t>(std::popcount(bits));
-    return distinct >= kMinDistinctBytes && (seen[2] | seen[3]) != 0;
+    return all_bits >= 0x80 && CountOnes(seen) >= kMinDistinctBytes;
+  }
+
+  // Eight bytes at a time. The sum fits into one byte.
+  static size_t CountOnes(const std::array<uint8_t, 256>& bytes) {
+    uint64_t sums = 0;
+#pragma GCC unroll 32
+    for (const uint64_t word : std::bit_cast<std::array<uint64_t, 32>>(bytes)) sums += word;
+    return (sums * 0x0101010101010101) >> 56;
   }
 
   std::minstd_rand random_;  // a fixed seed: equal records make equal files
