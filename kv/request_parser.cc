@@ -204,7 +204,8 @@ bool AppendOp(MessageFields&& fields, TxnOps& ops) {
 }
 
 // For the current field and its repetitions. Growing by doubling would take up to three times the
-// memory, for a request whose length nobody has checked yet.
+// memory, for a request whose length nobody has checked yet. Repeated merges stay linear because
+// InlinedVector::reserve, unlike std::vector's, at least doubles.
 template <typename List>
 void ReserveForRest(const MessageFields& fields, List& list) {
   if (list.size() < list.capacity()) return;

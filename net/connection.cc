@@ -123,7 +123,7 @@ void Connection::StartRead() {
 
 void Connection::Read() {
   std::array<char, EventLoop::kReadBufferBytes>& buffer = loop_.read_buffer();
-  // The head of a request comes first: if its body must wait, that stays in the kernel.
+  // A body that must wait stays in the kernel, if its head is short and there is no TLS.
   constexpr size_t kFirstReadBytes = 4096;
   const size_t wanted =
       streaming_ || session_->has_flow_control() ? buffer.size() : kFirstReadBytes;

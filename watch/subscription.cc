@@ -134,13 +134,19 @@ Batch HubSubscription::NextMissed(size_t max_bytes) {
     BeginCatchUp();
     return {.events = {}, .more = true, .error = {}};
   }
-  auto missed = catch_up_->Read(next_, max_bytes);
+  auto missed = catch_up_->Read(next_, std::min(max_bytes, piece_bytes_));
   if (!missed.ok()) return End(missed.status());
   Batch batch;
   batch.revision = missed->revision;
   const int64_t compacted = core_->views()->compact_revision();
-  if (absl::Status given = Deliver(missed->events, compacted, SIZE_MAX, batch); !given.ok())
+  if (absl::Status given = Deliver(missed->events, compacted, max_bytes, batch); !given.ok())
     return End(std::move(given));
+  if (batch.events.size() < missed->events.size()) {  // previous values have filled the batch
+    missed->next = missed->events[batch.events.size()]->revision.main;
+    piece_bytes_ = 0;
+    for (const Delivered& each : batch.events) piece_bytes_ += MemoryOf(*each.event);
+  }
+  if (piece_bytes_ < max_bytes) piece_bytes_ *= 2;
   // The store may be at an older position than this subscription, or than its start.
   next_ = std::max(next_, missed->next);
   through_ = std::max(through_, missed->next - 1);
@@ -209,7 +215,7 @@ bool HubSubscription::WantsPrevious(const kv::Event& event, int64_t compacted) c
 // A store that is larger than memory has most previous pairs on disk. Read one after the other,
 // they would come more slowly than the writes, which read nothing.
 std::vector<kv::EncodedKeyValue> HubSubscription::FindPrevious(std::span<const EventRef> events,
-                                                               int64_t compacted) const {
+                                                               int64_t compacted) {
   const auto wanted = [&](const EventRef& event) { return WantsPrevious(*event, compacted); };
   if (std::ranges::none_of(events, wanted)) return {};
   std::vector<kv::EncodedKeyValue> found(events.size());
@@ -218,9 +224,11 @@ std::vector<kv::EncodedKeyValue> HubSubscription::FindPrevious(std::span<const E
     for (size_t i = 0; i < events.size(); ++i) {
       if (!wanted(events[i])) continue;
       found[i] = window.Record(events[i]->previous);
-      if (found[i] == nullptr) missing.push_back(events[i]->previous);
+      if (found[i] == nullptr && events[i]->revision.main > prefetched_through_)
+        missing.push_back(events[i]->previous);
     }
   });
+  prefetched_through_ = std::max(prefetched_through_, events.back()->revision.main);
   if (missing.size() < 2) return found;
   const auto view = core_->views();
   for (const kv::Revision revision : missing) view->PrefetchRecord(revision);

@@ -51,7 +51,7 @@ class HubSubscription final : public Subscription {
   bool WantsPrevious(const kv::Event& event, int64_t compacted) const;
   // For each event, the wanted previous pair if the window has it. Starts reading the others.
   std::vector<kv::EncodedKeyValue> FindPrevious(std::span<const EventRef> events,
-                                                int64_t compacted) const;
+                                                int64_t compacted);
   // Stops after the revision that exceeds `max_bytes`.
   absl::Status Deliver(std::span<const EventRef> events, int64_t compacted, size_t max_bytes,
                        Batch& batch);
@@ -69,6 +69,8 @@ class HubSubscription final : public Subscription {
   int64_t next_ = 0;                   // while behind: first revision to look at
   int64_t through_ = 0;                // everything up to here has been delivered or is not wanted
   int64_t start_ = 0;                  // first revision wanted
+  int64_t prefetched_through_ = 0;     // previous values of events up to here are being read
+  size_t piece_bytes_ = SIZE_MAX;      // of events, while behind: about twice what fits a batch
   bool ended_ = false;
   int64_t compacted_ = 0;  // when it ended: the store may be another one when that is read
   absl::Status end_status_;

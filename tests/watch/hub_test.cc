@@ -158,6 +158,29 @@ TEST(HubTest, PrevKvFromWindowFromStoreAndFromTheSameBatch) {
                                          "DELETE a @6 was a=2", "PUT a=3 @7"));
 }
 
+TEST(HubTest, PreviousValuesCountTowardsACatchUpBatch) {
+  for (const size_t window_bytes : {size_t{1}, size_t{64} << 20}) {
+    ApplyLoop loop({.window_bytes = window_bytes});
+    const Watcher other(loop.hub(), {.range = {"other", ""}});
+    for (int i = 0; i < 100; ++i) loop.Put(std::to_string(i), std::string(10'000, 'v'));
+    for (int i = 0; i < 100; ++i) loop.Delete(std::to_string(i));  // 102..201
+    int64_t revision = 0;
+    const auto subscription = loop.hub().Subscribe(
+        {.range = kEverything, .start_revision = 102, .prev_kv = true}, [] {}, revision);
+    int64_t next = 102;
+    for (bool more = true; more;) {
+      const Batch batch = subscription->Next(25'000);
+      EXPECT_LE(batch.events.size(), 3u);
+      for (const Delivered& each : batch.events) {
+        EXPECT_EQ(each.event->revision.main, next++);
+        EXPECT_NE(each.prev_kv, nullptr);
+      }
+      more = batch.more;
+    }
+    EXPECT_EQ(next, 202);
+  }
+}
+
 TEST(HubTest, WhatWasThereBeforeTheCompactRevisionIsNotTold) {
   ApplyLoop loop({.window_bytes = 1});
   for (const char* value : {"0", "1", "2"}) loop.Put("a", value);  // up to revision 4
