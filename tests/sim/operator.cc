@@ -327,7 +327,8 @@ void Operator::LookAround(const List& list) {
 // long enough may know nobody.
 bool Operator::CanAsk(const SimMember& member, const List& list) {
   if (!member.up()) return true;  // it will say
-  const List known = member.member().members();
+  List known = member.member().members();
+  if (known.empty()) known = member.joined_with();
   return known.empty() || std::ranges::any_of(known, [&list](const ClusterMember& each) {
            const ClusterMember* now = FindIn(list, each.id);
            return now != nullptr && std::ranges::find_first_of(now->peer_urls, each.peer_urls) !=

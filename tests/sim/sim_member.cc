@@ -128,6 +128,7 @@ absl::StatusOr<std::optional<server::replica::MemberList>> SimMember::AskMembers
   if (!start_.joins) return std::nullopt;
   const server::replica::JoinAnswers answers = AskPeers();
   if (answers.newest() == nullptr) return absl::UnavailableError("nobody says who is there");
+  joined_with_ = answers.newest()->list.members;
   return answers.newest()->list;
 }
 

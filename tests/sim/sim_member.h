@@ -107,6 +107,8 @@ class SimMember final : private server::replica::MemberHost {
   bool truth_waits() const { return truth_waits_; }
   // It has been started, and its data-dir is there.
   bool has_data();
+  // The members as it was told of them at its first start. Empty: it is a founder.
+  const std::vector<server::replica::ClusterMember>& joined_with() const { return joined_with_; }
   Place place() const { return place_; }
   raft::MemberId id() const { return raft::MemberId(place_ + 1); }
   // Counts boots: an answer of an earlier process means nothing.
@@ -180,6 +182,7 @@ class SimMember final : private server::replica::MemberHost {
   VirtualNetwork& network_;
   const Hooks hooks_;
   Start start_;
+  std::vector<server::replica::ClusterMember> joined_with_;
   SimRandom random_;
   VirtualDisk disk_;
   ChangedValues changed_values_;
