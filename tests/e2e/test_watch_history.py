@@ -25,7 +25,9 @@ class OneIoThread(FaultTest):
 
     def wait_for_writes(self, member, count):
         def revision():
-            done = self.cluster.etcdctl("endpoint", "status", "-w", "json", endpoints=self.cluster.client_url(member))
+            # Under ThreadSanitizer, a member that catches up needs more than etcdctl's five seconds.
+            done = self.cluster.etcdctl("endpoint", "status", "-w", "json", "--command-timeout=25s",
+                                        endpoints=self.cluster.client_url(member))
             return json.loads(done.stdout)[0]["Status"]["header"]["revision"]
         goal = revision() + count
         self.eventually(f"revision {goal}", lambda: self.settle(0.3) or revision() >= goal, 120)
