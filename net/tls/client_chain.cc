@@ -27,7 +27,7 @@ StoreContextPtr ClientCheck(const SSL_CTX* cas, X509* leaf, STACK_OF(X509) * sen
 }
 
 bool VerifyChain(X509_STORE_CTX* check, absl::Time& expiry) {
-  if (check == nullptr || X509_verify_cert(check) != 1) return false;
+  if (check == nullptr || !VerifyAsGo(check, /*is_server=*/false)) return false;
   const STACK_OF(X509)* chain = X509_STORE_CTX_get0_chain(check);
   for (int i = 0; i < sk_X509_num(chain); ++i)
     expiry = std::min(expiry, NotAfterOf(sk_X509_value(chain, i)));

@@ -63,10 +63,10 @@ std::string AddressObjection(X509* certificate, const std::string& address,
 }
 
 // Of the subject, in its order. Empty if one is not text: skipping it would promote another name.
-std::vector<std::string> SubjectParts(const X509* certificate, int kind) {
+std::vector<std::string> SubjectParts(const X509* certificate, const ASN1_OBJECT* kind) {
   std::vector<std::string> parts;
   const X509_NAME* subject = X509_get_subject_name(certificate);
-  for (int at = -1; (at = X509_NAME_get_index_by_NID(subject, kind, at)) >= 0;) {
+  for (int at = -1; (at = X509_NAME_get_index_by_OBJ(subject, kind, at)) >= 0;) {
     const ASN1_STRING* text = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
     unsigned char* utf8 = nullptr;
     const int size = ASN1_STRING_to_UTF8(&utf8, text);
@@ -89,7 +89,24 @@ std::string Sha256Of(const X509* certificate) {
   return hex;
 }
 
+// OpenSSL's purpose also covers the key usage and nsCertType, and does not know the usage "any".
+// Whether an issuer is a CA is a check of its own.
+template <uint32_t kUsage>
+int AllowUsage(int ok, X509_STORE_CTX* check) {
+  if (ok != 0 || X509_STORE_CTX_get_error(check) != X509_V_ERR_INVALID_PURPOSE) return ok;
+  const uint32_t usages = X509_get_extended_key_usage(X509_STORE_CTX_get_current_cert(check));
+  if ((usages & (kUsage | XKU_ANYEKU)) == 0) return 0;
+  X509_STORE_CTX_set_error(check, X509_V_OK);
+  return 1;
+}
+
 }  // namespace
+
+bool VerifyAsGo(X509_STORE_CTX* check, bool is_server) {
+  X509_STORE_CTX_set_verify_cb(check,
+                               is_server ? AllowUsage<XKU_SSL_SERVER> : AllowUsage<XKU_SSL_CLIENT>);
+  return X509_verify_cert(check) == 1;
+}
 
 absl::Time NotAfterOf(const X509* certificate) {
   std::tm parts{};
@@ -98,16 +115,18 @@ absl::Time NotAfterOf(const X509* certificate) {
 }
 
 std::string CommonNameOf(const X509* certificate) {
-  std::vector<std::string> names = SubjectParts(certificate, NID_commonName);
+  std::vector<std::string> names = SubjectParts(certificate, OBJ_nid2obj(NID_commonName));
   return names.empty() ? std::string() : std::move(names.back());
 }
 
 ClientCertificate FactsOf(const X509* certificate) {
+  static const ASN1_OBJECT* const kUserUid = OBJ_txt2obj("1.3.6.1.4.1.57683.2", /*no_name=*/1);
   return {.common_name = CommonNameOf(certificate),
-          .organizations = SubjectParts(certificate, NID_organizationName),
+          .organizations = SubjectParts(certificate, OBJ_nid2obj(NID_organizationName)),
           .sha256 = Sha256Of(certificate),
           .not_after = NotAfterOf(certificate),
-          .refusal = {}};
+          .refusal = {},
+          .uids = SubjectParts(certificate, kUserUid)};
 }
 
 bool IsAddress(const std::string& host) {

@@ -30,4 +30,7 @@ absl::Time NotAfterOf(const X509* certificate);
 ClientCertificate FactsOf(const X509* certificate);  // without a refusal
 bool IsAddress(const std::string& host);
 
+// X509_verify_cert, except that only the extended key usage says what a certificate is for.
+bool VerifyAsGo(X509_STORE_CTX* check, bool is_server);
+
 }  // namespace pintle::net

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "base/line_ends.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "net/io/concat.h"
 #include "net/tls/memory_file.h"
@@ -76,7 +77,16 @@ absl::Status SetCiphers(SSL_CTX* context, const std::vector<std::string>& names)
     }
     if (!known) return Bad(Concat("unexpected TLS cipher suite \"", name, "\""));
   }
-  if (list.empty()) return absl::OkStatus();
+  if (list.empty()) {  // no suite of TLS 1.2 is listed
+    const bool has_1_3 = SSL_CTX_get_max_proto_version(context) != TLS1_2_VERSION;
+    if (has_1_3) SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
+    static std::once_flag warned;
+    std::call_once(warned, [has_1_3] {
+      base::LogWarning("the cipher suites include none that TLS 1.2 can use, so {}",
+                       has_1_3 ? "only TLS 1.3 is used" : "the default suites are used");
+    });
+    list = kDefaultCiphers;
+  }
   if (SSL_CTX_set_cipher_list(context, list.c_str()) != 1) return Bad(TakeTlsError());
   return absl::OkStatus();
 }

@@ -48,7 +48,7 @@ struct TlsVerifier {
     }
     if (!material.options.verify_server) return 1;
     material.TrustSystem(X509_STORE_CTX_get0_store(store), /*dialed=*/true);
-    if (X509_verify_cert(store) != 1) {
+    if (!VerifyAsGo(store, /*is_server=*/true)) {
       refusal = X509_verify_cert_error_string(X509_STORE_CTX_get_error(store));
       return 0;
     }
