@@ -7,6 +7,7 @@ pintle_library(pintle_net
     client/http1_client_session.cc
     client/http_client.cc
     client/http_pool.cc
+    client/proxy_tunnel.cc
     connection.cc
     grpc/grpc_compression.cc
     grpc/grpc_framing.cc

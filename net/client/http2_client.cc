@@ -60,6 +60,7 @@ class Http2Client::ClientSession final : public Session, private Http2Connection
   ClientSession(const std::shared_ptr<Impl>& client, std::string authority)
       : client_(client), authority_(std::move(authority)), http2_(*this, kGoClientOptions) {}
 
+  bool has_flow_control() const override { return true; }
   void Receive(std::string_view bytes) override {
     if (failed_ || client_.expired()) return;
     http2_.Receive(bytes);

@@ -6,6 +6,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "net/client/http1_client_session.h"
+#include "net/client/proxy_tunnel.h"
 #include "net/connection.h"
 #include "net/io/dial.h"
 #include "net/io_threads.h"
@@ -137,11 +138,14 @@ void HttpClient::Impl::Dial(std::shared_ptr<HttpClientCall> call) {
   Link* link = made.get();
   link->call = std::move(call);
   links.emplace(link, std::move(made));
-  link->dialing = net::Dial(loop, host, port, options.connect_timeout,
-                            [this, link](absl::StatusOr<asio::ip::tcp::socket> socket) {
-                              const std::shared_ptr<Impl> self = shared_from_this();
-                              self->OnDialed(link, std::move(socket));
-                            });
+  Dialed done = [this, link](absl::StatusOr<asio::ip::tcp::socket> socket) {
+    const std::shared_ptr<Impl> self = shared_from_this();
+    self->OnDialed(link, std::move(socket));
+  };
+  const absl::Duration timeout = options.connect_timeout;
+  link->dialing = options.proxy.host.empty()
+                      ? net::Dial(loop, host, port, timeout, std::move(done))
+                      : DialThroughProxy(loop, options.proxy, host, port, timeout, std::move(done));
 }
 
 void HttpClient::Impl::OnDialed(Link* link, absl::StatusOr<asio::ip::tcp::socket> socket) {

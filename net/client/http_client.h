@@ -22,12 +22,21 @@
 
 namespace pintle::net {
 
+struct HttpProxy {
+  std::string host{};  // empty: none
+  uint16_t port = 0;
+  std::string authorization{};  // the value of Proxy-Authorization
+
+  bool operator==(const HttpProxy&) const = default;
+};
+
 struct HttpClientOptions {
   absl::Duration connect_timeout = absl::Seconds(5);
   size_t max_body_bytes = size_t{256} << 20;
   int max_connections = 64;
   std::shared_ptr<TlsPolicy> tls;  // null: plain
   std::string server_name{};       // that the certificate must be for; empty: the host
+  HttpProxy proxy{};               // that tunnels the connections
 };
 
 struct HttpClientRequest {

@@ -63,7 +63,8 @@ class HttpPool final : public LoopLocal {
           HttpClientOptions{.connect_timeout = absl::InfiniteDuration(),
                             .max_body_bytes = origin.max_body_bytes,
                             .tls = origin.tls,
-                            .server_name = origin.server_name});
+                            .server_name = origin.server_name,
+                            .proxy = origin.proxy});
     }
     call->handle = call->client->Send(std::move(request),
                                       [this, call](absl::StatusOr<HttpClientResponse> response) {

@@ -29,6 +29,7 @@ struct HttpOrigin {
   std::string server_name{};         // that the certificate must be for; empty: the host
   size_t max_body_bytes = 0;
   bool keep_alive = true;  // false: a new connection for each request
+  HttpProxy proxy{};
 
   bool operator==(const HttpOrigin&) const = default;
 };
