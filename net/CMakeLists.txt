@@ -28,6 +28,7 @@ pintle_library(pintle_net
     io/backlog.cc
     io/budget.cc
     io/byte_queue.cc
+    io/cpu_meter.cc
     io/dial.cc
     io/event_loop.cc
     io/guarded_executor.cc

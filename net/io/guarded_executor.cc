@@ -5,6 +5,7 @@
 #include "absl/strings/escaping.h"
 #include "base/log.h"
 #include "net/io/few_per_second.h"
+#include "net/io/cpu_meter.h"
 
 namespace pintle::net {
 namespace {
@@ -54,6 +55,8 @@ std::unique_ptr<Executor::Timer> GuardedExecutor::After(absl::Duration delay,
 void GuardedExecutor::Invoke(absl::FunctionRef<void()> work) {
   const auto self = shared_from_this();  // unwinding may drop the last other reference
   try {
+    if (meter_ == nullptr) return work();
+    const CpuStep step(*meter_);
     return work();
   } catch (...) {
     ReportException(Describe(), CurrentException());
@@ -67,6 +70,11 @@ void GuardedExecutor::Invoke(absl::FunctionRef<void()> work) {
 void GuardedExecutor::AbortRequest(Executor& executor) {
   const auto request = std::dynamic_pointer_cast<GuardedExecutor>(executor.Share());
   if (request != nullptr) request->Fail();
+}
+
+void GuardedExecutor::MeterRequest(Executor& executor, std::shared_ptr<CpuMeter> meter) {
+  const auto request = std::dynamic_pointer_cast<GuardedExecutor>(executor.Share());
+  if (request != nullptr && request->meter_ == nullptr) request->meter_ = std::move(meter);
 }
 
 void InvokeGuarded(std::string_view name, absl::FunctionRef<void()> work) {

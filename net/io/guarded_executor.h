@@ -17,6 +17,8 @@
 
 namespace pintle::net {
 
+class CpuMeter;
+
 class GuardedExecutor : public Executor, public std::enable_shared_from_this<GuardedExecutor> {
  public:
   explicit GuardedExecutor(Executor& executor) : loop_(executor.loop()) {}
@@ -33,6 +35,8 @@ class GuardedExecutor : public Executor, public std::enable_shared_from_this<Gua
   // Ends the request that `executor` belongs to as an exception would, but without a log line: a
   // response that has started is cut off, so that the client sees an error. On its thread.
   static void AbortRequest(Executor& executor);
+  // The request's later steps are charged to `meter`. On its thread.
+  static void MeterRequest(Executor& executor, std::shared_ptr<CpuMeter> meter);
 
  protected:
   // For the log; any thread.
@@ -47,6 +51,7 @@ class GuardedExecutor : public Executor, public std::enable_shared_from_this<Gua
 
  private:
   Executor& loop_;
+  std::shared_ptr<CpuMeter> meter_;  // may be null
   std::atomic<bool> failed_ = false;
 };
 
