@@ -35,6 +35,7 @@ pintle_library(pintle_net
     io/listen.cc
     io/lookup.cc
     io/poller.cc
+    io/unidentified.cc
     io/upload_queue.cc
     io/uploads.cc
     io_threads.cc

@@ -23,6 +23,7 @@
 #include "net/io/concat.h"
 #include "net/io/dial.h"
 #include "net/io/listen.h"
+#include "net/io/unidentified.h"
 #include "net/io_threads.h"
 #include "net/server_session.h"
 #include "net/tls/tls_session.h"
@@ -38,6 +39,8 @@ struct LoopConnections {
 
   EventLoop& loop;
   absl::flat_hash_set<std::shared_ptr<Connection>> open;
+  const std::shared_ptr<UnidentifiedConnections> unidentified =
+      std::make_shared<UnidentifiedConnections>();
   bool stopping = false;  // new connections are shut down gracefully
   bool closed = false;    // new connections are dropped
 };
@@ -84,7 +87,9 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
              Connection::Socket socket);
   void AcceptQueued(const std::shared_ptr<Listener>& listener, LoopConnections& target);
   void Adopt(LoopConnections& target, Connection::Socket socket, const Listener& listener);
-  std::unique_ptr<Session> MakeSession(SessionHost& host, const Security& security) const;
+  std::unique_ptr<Session> MakeSession(SessionHost& host, const Security& security,
+                                       std::function<void()> on_identified) const;
+  void ShedUnidentified(LoopConnections& target) const;
   // `path`: of a Unix socket, else empty.
   absl::Status Add(Acceptor acceptor, const std::string& path, Security security);
   void Closed() {
@@ -161,13 +166,20 @@ void Server::Impl::Admit(const std::shared_ptr<Listener>& listener, LoopConnecti
   }
 }
 
-std::unique_ptr<Session> Server::Impl::MakeSession(SessionHost& host,
-                                                   const Security& security) const {
-  if (security.tls == nullptr) return std::make_unique<ServerSession>(host, *context);
-  return std::make_unique<TlsSession>(host, security.tls, security.plain,
-                                      [context = context](SessionHost& inside) {
-                                        return std::make_unique<ServerSession>(inside, *context);
-                                      });
+std::unique_ptr<Session> Server::Impl::MakeSession(SessionHost& host, const Security& security,
+                                                   std::function<void()> on_identified) const {
+  auto make = [context = context, on_identified = std::move(on_identified)](SessionHost& inside) {
+    return std::make_unique<ServerSession>(inside, *context, on_identified);
+  };
+  if (security.tls == nullptr) return make(host);
+  return std::make_unique<TlsSession>(host, security.tls, security.plain, std::move(make));
+}
+
+// A few always stay, so that a client has time for its handshake while others use up the rest.
+void Server::Impl::ShedUnidentified(LoopConnections& target) const {
+  const size_t kept =
+      std::max<size_t>(16, static_cast<size_t>(bound->most()) / 16 / connections.size());
+  if (bound->is_scarce() && target.unidentified->size() > kept) target.unidentified->CloseOne();
 }
 
 void Server::Impl::Adopt(LoopConnections& target, Connection::Socket socket,
@@ -178,15 +190,21 @@ void Server::Impl::Adopt(LoopConnections& target, Connection::Socket socket,
   }
   auto connection = std::make_shared<Connection>(target.loop, std::move(socket), bytes);
   target.open.insert(connection);
+  const auto forget = [all = target.unidentified, key = target.unidentified->Add(*connection)] {
+    all->Remove(key);
+  };
   // The connection holds what its session borrows, but not the server: that holds it.
-  connection->Start([&](SessionHost& host) { return MakeSession(host, listener.security); },
-                    [weak = weak_from_this(), context = context, &target, raw = connection.get()] {
-                      const std::shared_ptr<Impl> self = weak.lock();
-                      if (self == nullptr) return;
-                      target.open.erase(raw->shared_from_this());
-                      self->Closed();
-                    });
+  connection->Start(
+      [&](SessionHost& host) { return MakeSession(host, listener.security, forget); },
+      [weak = weak_from_this(), context = context, &target, raw = connection.get(), forget] {
+        forget();
+        const std::shared_ptr<Impl> self = weak.lock();
+        if (self == nullptr) return;
+        target.open.erase(raw->shared_from_this());
+        self->Closed();
+      });
   if (target.stopping) connection->Shutdown();
+  ShedUnidentified(target);
 }
 
 void Server::Impl::OnEveryLoop(const std::function<void(LoopConnections&)>& work) {

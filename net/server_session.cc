@@ -25,6 +25,11 @@ void ServerSession::Receive(std::string_view bytes) {
     return;
   }
   timer_.reset();
+  if (context_.options.find_account) {
+    backlog_.OnAssigned(std::move(on_identified_));
+  } else if (on_identified_) {
+    std::exchange(on_identified_, nullptr)();
+  }
   inner_ = MakeSession(matches);
   inner_->Receive(first_bytes_);
   std::string().swap(first_bytes_);

@@ -5,6 +5,7 @@
 // ten seconds.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -37,10 +38,13 @@ struct ServerContext {
 
 class ServerSession final : public Session, public Http2Application {
  public:
-  // `context` outlives the session.
-  ServerSession(SessionHost& host, const ServerContext& context)
+  // `context` outlives the session. `on_identified` runs when a handler assigns the connection to a
+  // user; on a server without ServerOptions::find_account, when the client has begun to speak HTTP.
+  ServerSession(SessionHost& host, const ServerContext& context,
+                std::function<void()> on_identified = nullptr)
       : host_(host),
         context_(context),
+        on_identified_(std::move(on_identified)),
         backlog_(context.options.account, host, &context.options.find_account) {}
 
   void Receive(std::string_view bytes) override;
@@ -64,6 +68,7 @@ class ServerSession final : public Session, public Http2Application {
 
   SessionHost& host_;
   const ServerContext& context_;
+  std::function<void()> on_identified_;
   Backlog backlog_;
   std::string first_bytes_;  // while they may still become the preface
   std::unique_ptr<Executor::Timer> timer_;

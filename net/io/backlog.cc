@@ -45,6 +45,7 @@ Backlog::Backlog(const std::shared_ptr<Account>& account, SessionHost& host,
 
 void Backlog::AssignTo(const std::shared_ptr<Account>& account) {
   if (std::exchange(is_assigned_, true)) return;
+  if (on_assigned_) std::exchange(on_assigned_, nullptr)();
   responses.MoveTo(account->responses);
   requests.MoveTo(account->requests);
   heads.MoveTo(account->heads);

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <utility>
 
 #include "absl/time/time.h"
 #include "net/io/budget.h"
@@ -85,6 +86,7 @@ class Backlog {
   const std::shared_ptr<Account>& account() const { return connection_.account(); }
   // Only the first call counts: a proxy's connection stays with its first user.
   void AssignTo(const std::shared_ptr<Account>& account);
+  void OnAssigned(std::function<void()> callback) { on_assigned_ = std::move(callback); }
   // So that anonymous uploads cannot crowd out a user's first request.
   void Identify(const HttpRequest& head);
   void End();
@@ -97,6 +99,7 @@ class Backlog {
   const FindAccount* const find_;
   std::shared_ptr<Backlog*> finding_;  // what `find_` may still call back
   bool is_assigned_ = false;
+  std::function<void()> on_assigned_;
   std::unique_ptr<Executor::Timer> timer_;
 
  public:

@@ -30,6 +30,9 @@ class ConnectionBound {
     return false;
   }
   void Give() { --open_; }
+  int most() const { return most_; }
+  // Less than a quarter is left.
+  bool is_scarce() const { return open_ > most_ / 4 * 3; }
 
  private:
   void SayTight(int open) {

@@ -1,5 +1,5 @@
 // FewPerSecond: lets a few events of a second through, so that a stranger who repeats a mistake
-// does not fill the log. Private to net/.
+// does not fill the log.
 //
 // Threads: any.
 #pragma once
