@@ -18,18 +18,41 @@ std::string RandomSecret() {
   return absl::BytesToHexString(bytes);
 }
 
+size_t MemoryOfCredentials(const Credentials& credentials) {
+  constexpr size_t kFixedBytes = 4096, kFieldBytes = 128;  // the first with a certificate
+  size_t bytes = kFixedBytes + credentials.user.size();
+  for (const auto& [name, value] : credentials.headers.fields())
+    bytes += kFieldBytes + name.size() + value.size();
+  return bytes;
+}
+
 }  // namespace
+
+void SignIns::MakeRoom(Table& table, size_t most, size_t bytes) {
+  std::map<std::string, size_t> by_user;
+  for (const auto& [hash, kept] : table) {
+    by_user[kept.credentials.user] += kept.bytes;
+    bytes += kept.bytes;
+  }
+  while (!table.empty() && (table.size() >= most || bytes > kMaxBytes)) {
+    const auto victim = std::ranges::min_element(table, {}, [&](const Table::value_type& entry) {
+      return std::pair(SIZE_MAX - by_user[entry.second.credentials.user], entry.second.end);
+    });
+    by_user[victim->second.credentials.user] -= victim->second.bytes;
+    bytes -= victim->second.bytes;
+    table.erase(victim);
+  }
+}
 
 std::string SignIns::Keep(Table& table, size_t most, Credentials credentials,
                           absl::Duration lifetime) {
   const absl::Time now = now_();
   std::erase_if(table, [now](const auto& entry) { return entry.second.end <= now; });
-  if (table.size() >= most) {
-    table.erase(std::ranges::min_element(
-        table, {}, [](const Table::value_type& entry) { return entry.second.end; }));
-  }
+  const size_t bytes = MemoryOfCredentials(credentials);
+  MakeRoom(table, most, bytes);
   std::string secret = RandomSecret();
-  table[crypto::Sha256(secret)] = {.credentials = std::move(credentials), .end = now + lifetime};
+  table[crypto::Sha256(secret)] = {
+      .credentials = std::move(credentials), .end = now + lifetime, .bytes = bytes};
   return secret;
 }
 

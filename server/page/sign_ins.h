@@ -4,8 +4,8 @@
 // taken away counts at once.
 //
 // Links and cookies are 256 random bits, kept by their hashes only. Nothing outlives the process.
-// Owner: ClusterSignIns. Threads: any. Limits: kMostLinks, kMostBrowsers; beyond them the oldest
-// goes.
+// Owner: ClusterSignIns. Threads: any. Limits: kMostLinks, kMostBrowsers, and kMaxBytes for each;
+// beyond them the user who holds the most loses the oldest.
 #pragma once
 
 #include <cstddef>
@@ -35,6 +35,7 @@ class SignIns {
   static constexpr absl::Duration kLifetime = absl::Hours(8);
   static constexpr size_t kMostLinks = 100;
   static constexpr size_t kMostBrowsers = 1000;
+  static constexpr size_t kMaxBytes = size_t{8} << 20;
 
   explicit SignIns(std::function<absl::Time()> now = absl::Now) : now_(std::move(now)) {}
 
@@ -48,9 +49,11 @@ class SignIns {
   struct Kept {
     Credentials credentials;
     absl::Time end;
+    size_t bytes = 0;
   };
   using Table = std::map<std::string, Kept>;  // by hash
 
+  static void MakeRoom(Table& table, size_t most, size_t bytes);
   std::string Keep(Table& table, size_t most, Credentials credentials, absl::Duration lifetime);
 
   const std::function<absl::Time()> now_;
