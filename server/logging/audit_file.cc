@@ -30,8 +30,11 @@ void AuditFile::Write(const std::string& line) {
   const std::string whole = line + "\n";
   const std::lock_guard lock(mutex_);
   const bool written = file_ == nullptr
-                           ? std::fwrite(whole.data(), 1, whole.size(), stdout) == whole.size()
+                           ? std::fwrite(whole.data(), 1, whole.size(), stdout) == whole.size() &&
+                                 std::fflush(stdout) == 0
                            : file_->Append(whole);
+  ++events;
+  if (!written) ++lost_events;
   if (written && lost_ > 0) {
     Log(spdlog::level::warn, "audit logging has resumed", {{"lost-lines", lost_}});
     lost_ = 0;

@@ -82,9 +82,13 @@ bool RotatingFile::Append(std::string_view line) {
 }
 
 void RotatingFile::Rotate() {
-  const std::string name = BackupName(path_, absl::Now(), ZoneOf(rotation_));
   std::error_code ignored;
-  std::filesystem::rename(path_, path_.parent_path() / name, ignored);
+  std::filesystem::path backup;
+  // A rename would replace the file of a rotation in the same millisecond.
+  for (absl::Time time = absl::Now(); backup.empty() || std::filesystem::exists(backup, ignored);
+       time += absl::Milliseconds(1))
+    backup = path_.parent_path() / BackupName(path_, time, ZoneOf(rotation_));
+  std::filesystem::rename(path_, backup, ignored);
   DropOld();
   Reopen();
 }
