@@ -53,6 +53,7 @@ pintle_sources(pintle_kube
     authorization/policy_rule.cc
     authorization/rbac_authorizer.cc
     authorization/rbac_index.cc
+    authorization/role_rules.cc
     flowcontrol/fair_semaphore.cc
     flowcontrol/flow_controller.cc
     flowcontrol/flow_rules.cc

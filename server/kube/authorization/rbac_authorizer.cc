@@ -69,8 +69,8 @@ Decision RbacAuthorizer::Authorize(const Attributes& wanted) {
   return index_.Authorize(wanted);
 }
 
-PolicyRules RbacAuthorizer::RulesFor(const User& user, std::string_view name_space) {
-  if (user.InGroup(kMastersGroup)) return Everything();
+HeldRules RbacAuthorizer::RulesFor(const User& user, std::string_view name_space) {
+  if (user.InGroup(kMastersGroup)) return {Everything()};
   CatchUp();
   const std::shared_lock lock(mutex_);
   return index_.RulesFor(user, name_space);

@@ -21,7 +21,7 @@ class RbacAuthorizer final : public Authorizer {
   explicit RbacAuthorizer(replica::LocalMember& member);
 
   Decision Authorize(const Attributes& wanted) override;
-  PolicyRules RulesFor(const User& user, std::string_view name_space) override;
+  HeldRules RulesFor(const User& user, std::string_view name_space) override;
   std::shared_ptr<const PolicyRules> RulesOfRole(std::string_view name_space,
                                                  std::string_view role) override;
 

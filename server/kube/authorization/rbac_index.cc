@@ -59,7 +59,7 @@ void RbacIndex::SetRole(const std::string& name_space, const std::string& name, 
     if (role.is_null()) {
       roles_.erase(key);
     } else {
-      roles_[key] = std::make_shared<const PolicyRules>(RulesIn(role));
+      roles_[key] = std::make_shared<const RoleRules>(RulesIn(role));
     }
     return;
   }
@@ -68,7 +68,7 @@ void RbacIndex::SetRole(const std::string& name_space, const std::string& name, 
     cluster_roles_.erase(name);
     return;
   }
-  cluster_roles_[name] = {std::make_shared<const PolicyRules>(RulesIn(role)),
+  cluster_roles_[name] = {std::make_shared<const RoleRules>(RulesIn(role)),
                           At(role, {"metadata", "labels"}),
                           At(role, {"aggregationRule", "clusterRoleSelectors"})};
 }
@@ -94,7 +94,9 @@ void RbacIndex::SetBinding(const std::string& name_space, const std::string& nam
 void RbacIndex::Link(const BindingPtr& binding, const std::string& name, const Json& subjects) {
   const std::string_view kind = binding->is_of_cluster_role ? "ClusterRole" : "Role";
   for (size_t i = 0; i < subjects.size(); ++i) {
-    grants_[binding->subjects[i]].push_back(
+    std::vector<Grant>& grants = grants_[binding->subjects[i]];
+    if (!grants.empty() && grants.back().binding == binding) continue;  // named twice
+    grants.push_back(
         {binding, ReasonOf(subjects[i], binding->name_space, name, kind, binding->role)});
   }
 }
@@ -127,14 +129,14 @@ void RbacIndex::Settle() {
     Seen seen;
     PolicyRules rules;
     Gather(role, seen, rules);
-    role.rules = std::make_shared<const PolicyRules>(std::move(rules));
+    role.rules = std::make_shared<const RoleRules>(std::move(rules));
   }
 }
 
 void RbacIndex::Gather(const ClusterRole& role, Seen& seen, PolicyRules& rules) const {
   if (!seen.insert(&role).second) return;
   if (role.selectors.empty()) {
-    for (const PolicyRule& rule : *role.rules) {
+    for (const PolicyRule& rule : role.rules->rules()) {
       if (std::find(rules.begin(), rules.end(), rule) == rules.end()) rules.push_back(rule);
     }
     return;
@@ -146,8 +148,14 @@ void RbacIndex::Gather(const ClusterRole& role, Seen& seen, PolicyRules& rules) 
   }
 }
 
-RbacIndex::RulesPtr RbacIndex::RulesOfRole(std::string_view name_space,
-                                           std::string_view name) const {
+std::shared_ptr<const PolicyRules> RbacIndex::RulesOfRole(std::string_view name_space,
+                                                          std::string_view name) const {
+  const RulesPtr role = FindRole(name_space, name);
+  if (role == nullptr) return nullptr;
+  return {role, &role->rules()};
+}
+
+RbacIndex::RulesPtr RbacIndex::FindRole(std::string_view name_space, std::string_view name) const {
   if (name_space.empty()) {
     const auto found = cluster_roles_.find(name);
     return found == cluster_roles_.end() ? nullptr : found->second.rules;
@@ -157,8 +165,8 @@ RbacIndex::RulesPtr RbacIndex::RulesOfRole(std::string_view name_space,
 }
 
 RbacIndex::RulesPtr RbacIndex::RulesOf(const Binding& binding) const {
-  if (binding.is_of_cluster_role) return RulesOfRole("", binding.role);
-  return binding.name_space.empty() ? nullptr : RulesOfRole(binding.name_space, binding.role);
+  if (binding.is_of_cluster_role) return FindRole("", binding.role);
+  return binding.name_space.empty() ? nullptr : FindRole(binding.name_space, binding.role);
 }
 
 template <typename Visit>
@@ -186,8 +194,7 @@ Decision RbacIndex::Authorize(const Attributes& wanted) const {
       lost.push_back(StrCat(binding.is_of_cluster_role ? "clusterrole" : "role",
                             ".rbac.authorization.k8s.io ", Quoted(binding.role), " not found"));
     if (rules == nullptr) return true;
-    decision.allowed = std::any_of(rules->begin(), rules->end(),
-                                   [&](const PolicyRule& rule) { return Allows(rule, wanted); });
+    decision.allowed = rules->Allows(wanted);
     if (decision.allowed) decision.reason = grant.reason;
     return !decision.allowed;
   });
@@ -195,16 +202,21 @@ Decision RbacIndex::Authorize(const Attributes& wanted) const {
   return decision;
 }
 
-PolicyRules RbacIndex::RulesFor(const User& user, std::string_view name_space) const {
-  PolicyRules all;
-  absl::flat_hash_set<const Binding*> seen;  // a user may be named, and be in a group that is
+HeldRules RbacIndex::RulesFor(const User& user, std::string_view name_space) const {
+  HeldRules held;
+  absl::flat_hash_set<const RoleRules*> seen;  // a role may be bound many times
   VisitGrants(user, name_space, [&](const Grant& grant) {
-    const RulesPtr rules = RulesOf(*grant.binding);
-    if (rules != nullptr && seen.insert(grant.binding.get()).second)
-      all.insert(all.end(), rules->begin(), rules->end());
+    const RulesPtr role = RulesOf(*grant.binding);
+    if (role == nullptr || !seen.insert(role.get()).second) return true;
+    for (const PolicyRule& rule : role->rules()) {
+      const size_t bytes = held.bytes + MemoryOfRule(rule);
+      if (bytes > HeldRules::kMaxBytes) return held.is_complete = false;
+      held.bytes = bytes;
+      held.rules.push_back(rule);
+    }
     return true;
   });
-  return all;
+  return held;
 }
 
 }  // namespace pintle::server::kube

@@ -15,6 +15,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "server/kube/authorization/attributes.h"
 #include "server/kube/authorization/authorizer.h"
+#include "server/kube/authorization/role_rules.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
@@ -31,13 +32,13 @@ class RbacIndex {
   void Settle();
 
   Decision Authorize(const Attributes& wanted) const;
-  PolicyRules RulesFor(const User& user, std::string_view name_space) const;
+  HeldRules RulesFor(const User& user, std::string_view name_space) const;
   // Null: there is none.
   std::shared_ptr<const PolicyRules> RulesOfRole(std::string_view name_space,
                                                  std::string_view name) const;
 
  private:
-  using RulesPtr = std::shared_ptr<const PolicyRules>;
+  using RulesPtr = std::shared_ptr<const RoleRules>;
   struct ClusterRole {
     RulesPtr rules;  // that count
     Json labels;
@@ -59,6 +60,7 @@ class RbacIndex {
   void Link(const BindingPtr& binding, const std::string& name, const Json& subjects);
   void Unlink(const Binding& binding);
   void Gather(const ClusterRole& role, Seen& seen, PolicyRules& rules) const;
+  RulesPtr FindRole(std::string_view name_space, std::string_view name) const;
   RulesPtr RulesOf(const Binding& binding) const;
   // Calls `visit` with each grant to the user, until it says false.
   template <typename Visit>

@@ -19,7 +19,7 @@ Result<Done> CheckHolds(const PlanContext& context, const std::string& name,
                         const PolicyRules& rules) {
   const User& user = *context.info.user;
   const PolicyRules missing =
-      Missing(context.authorizer->RulesFor(user, context.info.name_space), rules);
+      Missing(context.authorizer->RulesFor(user, context.info.name_space).rules, rules);
   if (missing.empty()) return Done{};
   std::string groups;
   for (const std::string& group : user.groups)

@@ -25,8 +25,9 @@ class ToldAuthenticator final : public Authenticator {
     done(std::make_shared<const User>(std::move(user)));
   }
   void ReviewToken(const std::string& /*token*/, std::vector<std::string> /*audiences*/,
-                   net::Executor& /*executor*/, TokenDone done) override {
-    done(Unauthorized());
+                   const std::string& /*client*/, net::Executor& /*executor*/,
+                   TokenDone done) override {
+    done(InvalidToken());
   }
 };
 
