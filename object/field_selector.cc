@@ -74,9 +74,8 @@ absl::Status UnknownPath(std::span<const FieldLabel> labels, std::string_view pa
 
 }  // namespace
 
-absl::StatusOr<FieldSelector> FieldSelector::Parse(std::span<const FieldLabel> labels,
-                                                   std::string_view text) {
-  FieldSelector selector;
+absl::StatusOr<std::vector<FieldSelector::Term>> FieldSelector::ParseTerms(std::string_view text) {
+  std::vector<Term> terms;
   for (std::string_view piece : SplitTerms(text)) {
     if (piece.empty()) continue;
     TermParts split;
@@ -84,7 +83,16 @@ absl::StatusOr<FieldSelector> FieldSelector::Parse(std::span<const FieldLabel> l
       return absl::InvalidArgumentError(
           StrCat("invalid selector: '", text, "'; can't understand '", piece, "'"));
     PINTLE_ASSIGN_OR_RETURN(std::string value, Unescape(split.right));
-    Term term{std::string(split.left), std::move(value), split.op != "!=", nullptr};
+    terms.push_back({std::string(split.left), std::move(value), split.op != "!=", nullptr});
+  }
+  return terms;
+}
+
+absl::StatusOr<FieldSelector> FieldSelector::Parse(std::span<const FieldLabel> labels,
+                                                   std::string_view text) {
+  FieldSelector selector;
+  PINTLE_ASSIGN_OR_RETURN(selector.terms_, ParseTerms(text));
+  for (Term& term : selector.terms_) {
     const bool known = term.path == "metadata.name" || term.path == "metadata.namespace";
     if (!known) {
       const auto label = std::find_if(labels.begin(), labels.end(), [&](const FieldLabel& each) {
@@ -93,7 +101,6 @@ absl::StatusOr<FieldSelector> FieldSelector::Parse(std::span<const FieldLabel> l
       if (label == labels.end()) return UnknownPath(labels, term.path);
       term.label = &*label;
     }
-    selector.terms_.push_back(std::move(term));
   }
   return selector;
 }

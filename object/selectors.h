@@ -61,6 +61,8 @@ class FieldSelector {
     bool equal = true;
     const FieldLabel* label = nullptr;  // null: metadata.name or metadata.namespace
   };
+  // Of any resource: the paths are not checked, and no term has a label.
+  static absl::StatusOr<std::vector<Term>> ParseTerms(std::string_view text);
   const std::vector<Term>& terms() const { return terms_; }
 
  private:

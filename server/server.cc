@@ -38,7 +38,7 @@
 #include "server/startup/listeners.h"
 #include "server/startup/membership.h"
 #include "server/startup/memory_limits.h"
-#include "server/startup/restart_files.h"
+#include "server/startup/reloader.h"
 #include "server/startup/tls_policies.h"
 
 namespace pintle::server {
@@ -261,8 +261,7 @@ struct Server::Impl {
   net::GrpcRouter router;
   std::unique_ptr<net::Executor::Timer> renewal;    // of certificates; on the first I/O thread
   std::shared_ptr<EncryptionFile> encryption_file;  // null: nothing is encrypted
-  std::unique_ptr<net::Executor::Timer> encryption_timer;     // on the first thread of the API
-  std::unique_ptr<net::Executor::Timer> restart_files_timer;  // likewise
+  Reloader reloader;                                // on the first thread of the API
   std::unique_ptr<net::IoThreads> io;
   std::unique_ptr<net::IoThreads> api_io;
   std::shared_ptr<net::ConnectionBound> connections;  // of clients, and to what they proxy to
@@ -284,8 +283,6 @@ struct Server::Impl {
   void MakePage(const Config& config);
   absl::Status StartListeners(const Config& config);
   void RenewCertificates(const Config& config);
-  void WatchEncryptionFile();
-  void WatchRestartFiles(RestartFiles files);
 };
 
 admin::MetricsSources Server::Impl::Sources(const Config& config) {
@@ -346,6 +343,13 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   etcd_face = std::make_unique<etcd::EtcdFace>(node->member(), std::move(options));
   etcd_face->Register(router);
   if (config.api_listen_urls.empty()) return absl::OkStatus();
+  AddApiFiles(config, kube_face, reloader);
+  if (encryption_file != nullptr && config.api.encryption_provider_config_automatic_reload) {
+    reloader.Add("the encryption configuration", config.api.encryption_provider_config,
+                 [this] { return encryption_file->Reload(); });
+    PINTLE_RETURN_IF_ERROR(
+        encryption_file->Reload());  // it may have changed while the store opened
+  }
   PINTLE_ASSIGN_OR_RETURN(kube::KubeOptions kube_options, KubeOptionsOf(config));
   if (encryption_file != nullptr) kube_options.encryption = encryption_file->encryption();
   kube_options.connections = connections;
@@ -410,25 +414,8 @@ absl::Status Server::Impl::StartListeners(const Config& config) {
   PINTLE_RETURN_IF_ERROR(ListenOn(*api, config.api_listen_urls, tls.api));
   api_tasks = std::make_shared<net::BackgroundExecutor>(api_io->executor(0), "an API server task");
   kube_face->KeepUp(*api_tasks);
-  if (encryption_file != nullptr && config.api.encryption_provider_config_automatic_reload)
-    api_io->executor(0).Post([this] { WatchEncryptionFile(); });
-  if (const RestartFiles files(config.api); !files.empty())
-    api_io->executor(0).Post([this, files] { WatchRestartFiles(files); });
+  reloader.Start(*api_tasks);
   return absl::OkStatus();
-}
-
-void Server::Impl::WatchRestartFiles(RestartFiles files) {
-  files.WarnOfChanges();
-  restart_files_timer =
-      api_io->executor(0).After(absl::Seconds(10), [this, files] { WatchRestartFiles(files); });
-}
-
-void Server::Impl::WatchEncryptionFile() {
-  constexpr absl::Duration kLookAgain = absl::Seconds(2);
-  encryption_timer = api_io->executor(0).After(kLookAgain, [this] {
-    encryption_file->LookAgain();
-    WatchEncryptionFile();
-  });
 }
 
 // Listeners read the files again by themselves.

@@ -52,7 +52,7 @@ struct ApiConfig {
   std::vector<std::string> service_account_key_files;
   std::string service_account_signing_key_file;
   std::string service_account_jwks_uri;
-  absl::Duration service_account_max_token_expiration = absl::ZeroDuration();  // 0: a year
+  absl::Duration service_account_max_token_expiration = absl::ZeroDuration();  // 0: unset
   std::vector<std::string> audiences;
   std::vector<std::string> enabled_admission_plugins;
   std::vector<std::string> disabled_admission_plugins;

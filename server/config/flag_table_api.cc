@@ -267,7 +267,7 @@ std::vector<Flag> TokenFlags() {
        false, Text(Api(&ApiConfig::service_account_jwks_uri))},
       {"api-service-account-max-token-expiration",
        "0s",
-       "Maximum lifetime of a service account token; 0: one year.",
+       "Maximum lifetime of a service account token; 0: none, or one year with generated keys.",
        false,
        GoDuration(Api(&ApiConfig::service_account_max_token_expiration)),
        {},

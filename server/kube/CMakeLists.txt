@@ -69,6 +69,7 @@ pintle_sources(pintle_kube
     handlers/reads.cc
     handlers/recheck.cc
     handlers/remote_apis.cc
+    handlers/request_body.cc
     handlers/watch_stream.cc
     handlers/write/admission_webhooks.cc
     handlers/write/apply.cc
@@ -176,6 +177,8 @@ pintle_sources(pintle_kube
     authentication/bootstrap_tokens.cc
     authentication/claim_expressions.cc
     authentication/front_proxy.cc
+    authentication/id_token_claims.cc
+    authentication/issuer_keys.cc
     authentication/oidc.cc
     authentication/provider_document.cc
     authentication/token_keys.cc
@@ -185,6 +188,7 @@ pintle_sources(pintle_kube
     authorization/impersonation_modes.cc
     authorization/request_authorizer.cc
     authorization/webhook_authorizer.cc
+    controlplane/authentication_objects.cc
     controlplane/availability.cc
     controlplane/bootstrap.cc
     controlplane/compactor.cc
@@ -240,7 +244,9 @@ pintle_sources(pintle_kube
     subresources/proxy.cc
     subresources/scale.cc
     subresources/token_request.cc
+    webhook/call_shares.cc
     webhook/callee.cc
     webhook/callee_client.cc
+    webhook/environment_proxy.cc
     webhook/kubeconfig.cc
     webhook/review_webhook.cc)

@@ -149,6 +149,15 @@ void SendMetrics(FaceContext& face, const Reply& reply) {
   admin::Page page;
   face.metrics->AddTo(page, *face.kinds.registry(), *face.member.view());
   face.flow.AddTo(page);
+  const AuditSink* audit = face.options.audit.get();
+  page.Counter("apiserver_audit_event_total", "Audit events that were sent to the log.",
+               audit == nullptr ? 0 : static_cast<double>(audit->events));
+  page.Counter("apiserver_audit_requests_rejected_total",
+               "Requests that failed because of the audit log.", 0);
+  if (audit != nullptr) {
+    page.Counter("apiserver_audit_error_total", "Audit events that could not be written.",
+                 static_cast<double>(audit->lost_events), {{"plugin", "log"}});
+  }
   page.Gauge("pintle_selector_index_bytes", "Estimated memory of the label and field indexes.",
              static_cast<double>(face.indexes->budget().used_bytes));
   if (face.options.add_process_metrics != nullptr) face.options.add_process_metrics(page);

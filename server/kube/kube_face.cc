@@ -39,6 +39,7 @@
 namespace pintle::server::kube {
 namespace {
 
+constexpr size_t kMaxAuditIdBytes = 256;
 constexpr int kMaxRestarts = 20;  // of one request, because its CRD has changed
 
 // "/api/v1/pods" → {"", "v1", "pods"}; "/apis/apps/v1/deployments/x" → {"apps", "v1", …}.
@@ -198,9 +199,12 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     PINTLE_ASSIGN_OR_RETURN(
         face_.tokens,
         ServiceAccountTokens::Create(options.service_accounts, face_.member, face_.options.now));
-    if (face_.options.authorization == Authorization::kRbac)
-      face_.authorizer = std::make_unique<AuthorizerChain>(face_.options.authorizers, face_.member,
-                                                           *face_.indexes, face_.options.now);
+    if (face_.options.authorization == Authorization::kRbac) {
+      auto chain = std::make_unique<AuthorizerChain>(face_.options.authorizers, face_.member,
+                                                     *face_.indexes, face_.options.now);
+      chain_ = chain.get();
+      face_.authorizer = std::move(chain);
+    }
     if (face_.admission.Has(AdmissionPlugin::kImagePolicyWebhook))
       face_.image_policy =
           std::make_shared<ImagePolicy>(*face_.admission.config().image_policy, face_.options.now);
@@ -221,9 +225,10 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
 
   void ConfigureListener(net::ServerOptions& options) {
     options.account = face_.flow.AccountOf(User::Anonymous());
+    if (face_.authenticator == nullptr) return;
     options.find_account = [this](const net::HttpRequest& head, net::Executor& executor,
                                   auto done) {
-      if (face_.authenticator == nullptr || !member_.Serves(replica::Access::kObjects)) return;
+      if (!member_.Serves(replica::Access::kObjects)) return;
       face_.authenticator->Authenticate(head, executor, [this, done](const Result<UserPtr>& user) {
         if (user.ok() && *user != nullptr) done(face_.flow.AccountOf(**user));
       });
@@ -238,6 +243,21 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     availability_.KeepUp(executor);
     face_.indexes->KeepUp(executor);
   }
+
+  absl::Status ReloadAuthentication(const AuthenticationOptions& options) {
+    const AuthenticationOptions& own = face_.options.authentication;
+    if (face_.authenticator == nullptr || options.anonymous != own.anonymous ||
+        options.anonymous_paths != own.anonymous_paths)
+      return absl::InvalidArgumentError("anonymous access cannot change without a restart");
+    return face_.authenticator->ReplaceIssuers(options.oidc);
+  }
+
+  absl::Status ReloadAuthorizers(const std::vector<AuthorizerOptions>& authorizers) {
+    if (chain_ == nullptr) return absl::InvalidArgumentError("authorization is off");
+    return chain_->Replace(authorizers);
+  }
+
+  void Publish(PublishedCas cas) { bootstrap_.Publish(std::move(cas)); }
 
   void BeginStop() {
     face_.is_stopping = true;
@@ -322,7 +342,7 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     Identify(face_, asked->request, asked->reply, [this, asked](UserPtr requester) {
       if (asked->audit != nullptr) {
         asked->audit->user = requester;
-        NoteReceived(*asked->audit, asked->request, *face_.options.audit);
+        NoteReceived(*asked->audit, *face_.options.audit);
       }
       if (!asked->confirmed && requester->name != User::Anonymous().name)
         asked->reply.exchange->AssignConnection(face_.flow.AccountOf(*requester));
@@ -355,7 +375,8 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
   void BeginAudit(const net::HttpRequest& request, Asked& asked) {
     asked.audit = std::make_shared<AuditRecord>();
     AuditRecord& record = *asked.audit;
-    record.id = RandomUid();
+    record.id = request.headers.Get("audit-id").substr(0, kMaxAuditIdBytes);
+    if (record.id.empty()) record.id = RandomUid();
     record.uri = request.query.empty() ? request.path : StrCat(request.path, "?", request.query);
     record.user_agent = request.headers.Get("user-agent");
     record.source = request.peer;
@@ -496,6 +517,7 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
   const std::unique_ptr<replica::LocalMember> open_member_;  // null: nothing is encrypted
   replica::LocalMember& member_;                             // with plain values
   FaceContext face_;
+  AuthorizerChain* chain_ = nullptr;  // face_.authorizer
   Bootstrap bootstrap_;
   QuotaKeeper quotas_;
   CrdKeeper crds_;
@@ -549,6 +571,16 @@ void KubeFace::Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchang
 net::HttpHandler& KubeFace::local_copy() { return *impl_; }
 
 void KubeFace::KeepUp(net::Executor& executor) { impl_->KeepUp(executor); }
+
+absl::Status KubeFace::ReloadAuthentication(const AuthenticationOptions& options) {
+  return impl_->ReloadAuthentication(options);
+}
+
+absl::Status KubeFace::ReloadAuthorizers(const std::vector<AuthorizerOptions>& authorizers) {
+  return impl_->ReloadAuthorizers(authorizers);
+}
+
+void KubeFace::Publish(PublishedCas cas) { impl_->Publish(std::move(cas)); }
 
 void KubeFace::BeginStop() { impl_->BeginStop(); }
 

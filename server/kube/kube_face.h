@@ -46,6 +46,10 @@ class KubeFace : public net::HttpHandler {
   // Once, when it can be reached: from now on what every cluster has is kept there (bootstrap.h).
   // The executor stops before this is destroyed.
   void KeepUp(net::Executor& executor);
+  // From files that have changed; after KeepUp, on any thread. An error changes nothing.
+  absl::Status ReloadAuthentication(const AuthenticationOptions& options);
+  absl::Status ReloadAuthorizers(const std::vector<AuthorizerOptions>& authorizers);
+  void Publish(PublishedCas cas);
   // /readyz fails and the Service default/kubernetes drops this member, which goes on serving.
   void BeginStop();
   const ResponseTotals& response_totals() const;

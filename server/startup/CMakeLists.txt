@@ -10,7 +10,7 @@ pintle_sources(pintle_server
     listeners.cc
     membership.cc
     notify.cc
-    restart_files.cc
+    reloader.cc
     start_progress.cc
     stored_meta.cc
     tls_policies.cc)

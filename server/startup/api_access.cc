@@ -39,38 +39,6 @@ absl::StatusOr<kube::ReviewWebhookOptions> WebhookOf(const ApiConfig& api, const
                                     .negative_ttl = webhook.negative_ttl};
 }
 
-absl::Status SetAuthentication(const ApiConfig& api, kube::AuthenticationOptions& options) {
-  // As kube-apiserver, which never lets anonymous requests do everything.
-  const bool allows_all = std::ranges::count(api.authorization_modes, "AlwaysAllow") > 0;
-  options.anonymous = api.anonymous_auth && !(api.is_from_kube_apiserver && allows_all);
-  options.bootstrap_tokens = api.enable_bootstrap_token_auth;
-  kube::FrontProxyOptions& proxy = options.front_proxy;
-  proxy.allowed_names = api.requestheader_allowed_names;
-  proxy.allows_users = api.is_from_kube_apiserver;
-  for (const auto& [given, headers] :
-       {std::pair(&api.requestheader_username_headers, &proxy.username_headers),
-        {&api.requestheader_uid_headers, &proxy.uid_headers},
-        {&api.requestheader_group_headers, &proxy.group_headers},
-        {&api.requestheader_extra_headers_prefix, &proxy.extra_header_prefixes}}) {
-    if (!given->empty() || api.is_from_kube_apiserver) *headers = *given;
-  }
-  if (!api.token_webhook.config_file.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(
-        options.token_webhook,
-        WebhookOf(api, "authentication-token-webhook-config-file", api.token_webhook));
-    options.token_webhook->negative_ttl = options.token_webhook->positive_ttl;
-  }
-  if (!api.oidc.issuer_url.empty()) {
-    options.oidc.push_back(api.oidc);
-    if (!api.oidc_signing_algs.empty())
-      options.oidc.back().signing_algorithms = api.oidc_signing_algs;
-  }
-  if (api.authentication_config.empty()) return absl::OkStatus();
-  if (!options.oidc.empty()) return Excludes("authentication-config", "oidc-*");
-  return OfFlag("authentication-config", api.authentication_config,
-                kube::ReadAuthenticationConfig(api.authentication_config, options));
-}
-
 absl::Status SetAuthorization(const Config& config, kube::KubeOptions& options) {
   const ApiConfig& api = config.api;
   std::vector<std::string> modes = api.authorization_modes;
@@ -138,6 +106,38 @@ absl::Status SetAudit(const ApiConfig& api, kube::KubeOptions& options) {
 }
 
 }  // namespace
+
+absl::Status SetAuthentication(const ApiConfig& api, kube::AuthenticationOptions& options) {
+  // As kube-apiserver, which never lets anonymous requests do everything.
+  const bool allows_all = std::ranges::count(api.authorization_modes, "AlwaysAllow") > 0;
+  options.anonymous = api.anonymous_auth && !(api.is_from_kube_apiserver && allows_all);
+  options.bootstrap_tokens = api.enable_bootstrap_token_auth;
+  kube::FrontProxyOptions& proxy = options.front_proxy;
+  proxy.allowed_names = api.requestheader_allowed_names;
+  proxy.allows_users = api.is_from_kube_apiserver;
+  for (const auto& [given, headers] :
+       {std::pair(&api.requestheader_username_headers, &proxy.username_headers),
+        {&api.requestheader_uid_headers, &proxy.uid_headers},
+        {&api.requestheader_group_headers, &proxy.group_headers},
+        {&api.requestheader_extra_headers_prefix, &proxy.extra_header_prefixes}}) {
+    if (!given->empty() || api.is_from_kube_apiserver) *headers = *given;
+  }
+  if (!api.token_webhook.config_file.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(
+        options.token_webhook,
+        WebhookOf(api, "authentication-token-webhook-config-file", api.token_webhook));
+    options.token_webhook->negative_ttl = options.token_webhook->positive_ttl;
+  }
+  if (!api.oidc.issuer_url.empty()) {
+    options.oidc.push_back(api.oidc);
+    if (!api.oidc_signing_algs.empty())
+      options.oidc.back().signing_algorithms = api.oidc_signing_algs;
+  }
+  if (api.authentication_config.empty()) return absl::OkStatus();
+  if (!options.oidc.empty()) return Excludes("authentication-config", "oidc-*");
+  return OfFlag("authentication-config", api.authentication_config,
+                kube::ReadAuthenticationConfig(api.authentication_config, options));
+}
 
 absl::Status SetAccessOptions(const Config& config, kube::KubeOptions& options) {
   options.authentication.enabled = KnowsUsers(config);

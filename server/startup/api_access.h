@@ -9,5 +9,7 @@ namespace pintle::server {
 
 // After the service account options. Errors name the flag and its file.
 absl::Status SetAccessOptions(const Config& config, kube::KubeOptions& options);
+// The part of that which a reload repeats.
+absl::Status SetAuthentication(const ApiConfig& api, kube::AuthenticationOptions& options);
 
 }  // namespace pintle::server

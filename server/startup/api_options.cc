@@ -75,6 +75,8 @@ absl::StatusOr<kube::ServiceAccountOptions> AccountsOf(const Config& config) {
   options.key_set_uri = api.service_account_jwks_uri;
   if (api.service_account_max_token_expiration > absl::ZeroDuration()) {
     options.longest = api.service_account_max_token_expiration;
+  } else if (!api.service_account_signing_key_file.empty()) {
+    options.longest = absl::InfiniteDuration();  // only generated keys are ever dropped
   }
   PINTLE_ASSIGN_OR_RETURN(options.signing_key, ReadKeyFile("api-service-account-signing-key-file",
                                                            api.service_account_signing_key_file));
@@ -138,7 +140,46 @@ void LogKeyRotation(const keyring::Keyring& own) {
       {{"step", own.next ? "start" : "switch"}, {"rotation-id", keyring::RotationId(own)}});
 }
 
+absl::StatusOr<kube::PublishedCas> ReadPublishedCas(const ApiConfig& api) {
+  kube::PublishedCas cas;
+  PINTLE_ASSIGN_OR_RETURN(cas.clients, ReadCaBundle("api-client-ca-file", api.tls.trusted_ca_file));
+  PINTLE_ASSIGN_OR_RETURN(cas.proxies, ReadCaBundle("api-requestheader-client-ca-file",
+                                                    api.requestheader_client_ca_file));
+  return cas;
+}
+
+// A file that is being written, or that the listener rejects, must not reach other servers.
+absl::Status RepublishCas(const ApiConfig& api, kube::KubeFace& face) {
+  PINTLE_ASSIGN_OR_RETURN(kube::PublishedCas cas, ReadPublishedCas(api));
+  for (const std::string& path : {api.tls.trusted_ca_file, api.requestheader_client_ca_file}) {
+    net::TlsOptions bundle;
+    bundle.trusted_ca_file = path;
+    PINTLE_RETURN_IF_ERROR(net::TlsPolicy::Create(std::move(bundle), [](auto, auto) {}).status());
+  }
+  face.Publish(std::move(cas));
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+void AddApiFiles(const Config& config, const std::unique_ptr<kube::KubeFace>& face,
+                 Reloader& reloader) {
+  const ApiConfig& api = config.api;
+  reloader.Add("the authentication configuration", api.authentication_config, [api, &face] {
+    kube::AuthenticationOptions options;
+    if (!api.service_account_issuers.empty())
+      options.service_accounts.issuers = api.service_account_issuers;
+    PINTLE_RETURN_IF_ERROR(SetAuthentication(api, options));
+    return face->ReloadAuthentication(options);
+  });
+  reloader.Add("the authorization configuration", api.authorization_config, [api, &face] {
+    const auto chain = kube::ReadAuthorizationConfig({api.authorization_config, api.host_paths});
+    return chain.ok() ? face->ReloadAuthorizers(*chain) : chain.status();
+  });
+  for (const std::string& path : {api.tls.trusted_ca_file, api.requestheader_client_ca_file})
+    reloader.Add("a CA for extension servers", path,
+                 [api, &face] { return RepublishCas(api, *face); });
+}
 
 absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
   kube::KubeOptions options;
@@ -168,11 +209,7 @@ absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
                           ReadTokenFile(config.api.token_auth_file));
   options.proxy_client_cert_file = config.api.proxy_client_cert_file;
   options.proxy_client_key_file = config.api.proxy_client_key_file;
-  PINTLE_ASSIGN_OR_RETURN(options.client_authorities,
-                          ReadCaBundle("api-client-ca-file", config.api.tls.trusted_ca_file));
-  PINTLE_ASSIGN_OR_RETURN(
-      options.proxy_authorities,
-      ReadCaBundle("api-requestheader-client-ca-file", config.api.requestheader_client_ca_file));
+  PINTLE_ASSIGN_OR_RETURN(options.published_cas, ReadPublishedCas(config.api));
   PINTLE_RETURN_IF_ERROR(SetAccessOptions(config, options));
   return options;
 }

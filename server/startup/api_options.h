@@ -6,6 +6,8 @@
 #include "absl/status/statusor.h"
 #include "server/config/config.h"
 #include "server/kube/handlers/options.h"
+#include "server/kube/kube_face.h"
+#include "server/startup/reloader.h"
 
 namespace pintle::server {
 
@@ -13,5 +15,9 @@ absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config);
 
 // Makes and renews certificates of the keyring; nothing without one.
 absl::Status KeepCertificates(const Config& config);
+
+// The files that kube-apiserver rereads. `face` is set before the reloader starts.
+void AddApiFiles(const Config& config, const std::unique_ptr<kube::KubeFace>& face,
+                 Reloader& reloader);
 
 }  // namespace pintle::server

@@ -48,35 +48,23 @@ void WarnOfReaders(const std::string& path) {
 
 }  // namespace
 
-EncryptionFile::EncryptionFile(std::string path, std::string text, kube::EncryptionRules rules)
-    : path_(std::move(path)),
-      text_(std::move(text)),
-      encryption_(std::make_shared<kube::Encryption>(std::move(rules))) {}
+EncryptionFile::EncryptionFile(std::string path, kube::EncryptionRules rules)
+    : path_(std::move(path)), encryption_(std::make_shared<kube::Encryption>(std::move(rules))) {}
 
 absl::StatusOr<std::shared_ptr<EncryptionFile>> EncryptionFile::Open(const std::string& path) {
   if (path.empty()) return std::shared_ptr<EncryptionFile>();
-  PINTLE_ASSIGN_OR_RETURN(std::string text, ReadConfig(path));
+  PINTLE_ASSIGN_OR_RETURN(const std::string text, ReadConfig(path));
   PINTLE_ASSIGN_OR_RETURN(kube::EncryptionRules rules, ParseConfig(path, text));
   WarnOfReaders(path);
-  return std::shared_ptr<EncryptionFile>(
-      new EncryptionFile(path, std::move(text), std::move(rules)));
+  return std::shared_ptr<EncryptionFile>(new EncryptionFile(path, std::move(rules)));
 }
 
-void EncryptionFile::LookAgain() {
-  absl::StatusOr<std::string> text = ReadConfig(path_);
-  // A file that is gone is told like one that is empty, once.
-  std::string seen = text.ok() ? *text : std::string();
-  if (seen == text_) return;
-  text_ = std::move(seen);
-  absl::StatusOr<kube::EncryptionRules> rules =
-      text.ok() ? ParseConfig(path_, *text) : absl::StatusOr<kube::EncryptionRules>(text.status());
-  if (!rules.ok())
-    return Log(spdlog::level::err,
-               "failed to reload the encryption configuration; keeping the previous one",
-               {{"error", std::string(rules.status().message())}});
-  encryption_->Replace(*std::move(rules));
+absl::Status EncryptionFile::Reload() {
+  PINTLE_ASSIGN_OR_RETURN(const std::string text, ReadConfig(path_));
+  PINTLE_ASSIGN_OR_RETURN(kube::EncryptionRules rules, ParseConfig(path_, text));
+  encryption_->Replace(std::move(rules));
   WarnOfReaders(path_);
-  Log(spdlog::level::info, "reloaded the encryption configuration", {{"file", path_}});
+  return absl::OkStatus();
 }
 
 }  // namespace pintle::server

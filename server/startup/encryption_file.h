@@ -1,8 +1,7 @@
 // EncryptionFile: the file of --api-encryption-provider-config, read at the start and, where that
 // is wanted, whenever it changes.
 //
-// A new text that cannot be used is named in the log, once, and the old one stays in force. Owner:
-// the server. Threads: LookAgain() one at a time.
+// Owner: the server. Threads: Reload() one at a time.
 #pragma once
 
 #include <memory>
@@ -19,13 +18,12 @@ class EncryptionFile {
   static absl::StatusOr<std::shared_ptr<EncryptionFile>> Open(const std::string& path);
 
   std::shared_ptr<const kube::Encryption> encryption() const { return encryption_; }
-  void LookAgain();
+  absl::Status Reload();  // on an error the previous rules stay
 
  private:
-  EncryptionFile(std::string path, std::string text, kube::EncryptionRules rules);
+  EncryptionFile(std::string path, kube::EncryptionRules rules);
 
   const std::string path_;
-  std::string text_;  // that was looked at last
   const std::shared_ptr<kube::Encryption> encryption_;
 };
 

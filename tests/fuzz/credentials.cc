@@ -12,7 +12,7 @@
 #include "net/tls/tls_checks.h"
 #include "server/crypto/public_keys.h"
 #include "server/crypto/signed_token.h"
-#include "server/kube/authentication/oidc.h"
+#include "server/kube/authentication/id_token_claims.h"
 #include "server/kube/authentication/static_tokens.h"
 
 namespace {
@@ -24,13 +24,13 @@ namespace kube = pintle::server::kube;
 const absl::Time kNow = absl::UnixEpoch() + absl::Seconds(1'700'000'000);
 
 void ReadToken(std::string_view text) {
-  static const auto& provider = *new std::unique_ptr<kube::OidcTokens>(*kube::OidcTokens::Create(
-      {.issuer_url = "https://a", .client_id = "k", .groups_claim = "g"}, [] { return kNow; }));
+  const kube::OidcOptions options{.issuer_url = "https://a", .client_id = "k", .groups_claim = "g"};
   const std::optional<crypto::SignedToken> token = crypto::SignedToken::Parse(text);
   if (!token) return;
   PINTLE_CHECK(token->head.is_object() && token->claims.is_object(), "parts that are no objects");
-  (void)provider->Concerns(*token);
-  (void)provider->UserOf(*token);
+  (void)kube::IssuerOf(token->claims);
+  (void)kube::CheckStandardClaims(options, token->claims, kNow);
+  (void)kube::UserOfClaims(options, token->claims);
 }
 
 void ReadKeySet(std::string_view text) {

@@ -158,11 +158,15 @@ absl::Status ReadImagePolicy(const ConfigFile& origin, Json document, AdmissionC
   };
   PINTLE_ASSIGN_OR_RETURN(
       Callee callee, ReadWebhookKubeconfig(origin.Named(StringAt(policy, {"kubeConfigFile"}))));
-  config.image_policy = {.webhook = {.callee = std::move(callee),
-                                     .version = "v1alpha1",
-                                     .positive_ttl = ttl("allowTTL", 300),
-                                     .negative_ttl = ttl("denyTTL", 30)},
-                         .allows_on_failure = At(policy, {"defaultAllow"}) == true};
+  const int64_t retry_delay = IntAt(policy, {"retryBackoff"});
+  config.image_policy = {
+      .webhook = {.callee = std::move(callee),
+                  .version = "v1alpha1",
+                  .positive_ttl = ttl("allowTTL", 300),
+                  .negative_ttl = ttl("denyTTL", 30),
+                  .retry_delay = absl::Milliseconds(
+                      retry_delay == 0 ? 500 : std::clamp<int64_t>(retry_delay, 0, 300'000))},
+      .allows_on_failure = At(policy, {"defaultAllow"}) == true};
   return absl::OkStatus();
 }
 

@@ -28,8 +28,9 @@ cel::AccessDecision DecideFor(const PlanContext& context, const cel::AccessQuest
                     .subresource = question.subresource,
                     .name_space = question.name_space,
                     .name = question.name,
-                    .path = question.path};
-  // Only the node authorizer looks at a selector.
+                    .path = question.path,
+                    .selectors = SelectorsOf(question.field_selector, question.label_selector),
+                    .asked_by = context.info.user};
   if (!question.field_selector.empty() && question.resource == "pods") {
     const absl::StatusOr<FieldSelector> selector =
         FieldSelector::Parse(FindResource("", "v1", "pods")->field_labels, question.field_selector);

@@ -34,8 +34,9 @@ void ImagePolicy::Review(AdmissionRequest& request, net::Executor& executor,
                          absl::AnyInvocable<void(Result<Done>)> done) {
   const Json spec = ImageReviewSpec(request);
   if (spec.is_null()) return done(Done{});
-  webhook_.Ask(
-      spec, executor,
+  const UserPtr& user = request.context.info.user;
+  webhook_->Ask(
+      spec, user == nullptr ? "" : user->name, executor,
       [this, &request, done = std::move(done)](const absl::StatusOr<Json>& status) mutable {
         const auto note = [notes = request.context.audit_notes](std::string_view key,
                                                                 std::string value) {

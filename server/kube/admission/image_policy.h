@@ -14,7 +14,8 @@ namespace pintle::server::kube {
 class ImagePolicy {
  public:
   ImagePolicy(const ImagePolicyConfig& config, std::function<absl::Time()> now)
-      : webhook_(config.webhook, "imagepolicy.k8s.io", "ImageReview", "allowed", std::move(now)),
+      : webhook_(std::make_shared<ReviewWebhook>(config.webhook, "imagepolicy.k8s.io",
+                                                 "ImageReview", "allowed", std::move(now))),
         allows_on_failure_(config.allows_on_failure) {}
 
   // `done` keeps `request` alive, and runs on the executor's thread.
@@ -22,7 +23,7 @@ class ImagePolicy {
               absl::AnyInvocable<void(Result<Done>)> done);
 
  private:
-  ReviewWebhook webhook_;
+  const std::shared_ptr<ReviewWebhook> webhook_;
   const bool allows_on_failure_;
 };
 

@@ -81,6 +81,9 @@ Json AuditedObject(const AuditRule& rule, Json object) {
   if (rule.omits_managed_fields) {
     omit(object);
     ForEach(object, "items", omit);
+    ForEach(object, "rows", [&omit](Json& row) {
+      if (row.contains("object")) omit(row["object"]);
+    });
   }
   return object;
 }
@@ -93,9 +96,8 @@ void AddBodies(const AuditRecord& record, const Json& response, Json& line) {
   }
   if (record.wanted.is_path() || !record.is_allowed) return;
   const AuditRule& rule = *record.rule;
-  if (Json sent = record.body.empty() ? Json() : DecodedBody(record.body_type, record.body);
-      !sent.is_null())
-    line["requestObject"] = AuditedObject(rule, std::move(sent));
+  if (Json sent = ParseBoundedJson(record.request_object); sent.is_structured())
+    line["requestObject"] = std::move(sent);
   if (rule.level == AuditLevel::kRequestResponse && !response.is_null())
     line["responseObject"] = AuditedObject(rule, response);
 }
@@ -220,13 +222,16 @@ class AuditedExchange final : public net::ForwardingExchange {
 
 }  // namespace
 
-void NoteReceived(AuditRecord& record, const net::HttpRequest& request, AuditSink& sink) {
+size_t NoteRequestObject(AuditRecord& record, Json object) {
+  std::string text = Dump(AuditedObject(*record.rule, std::move(object)));
+  const std::lock_guard lock(record.mutex);
+  record.request_object = std::move(text);
+  return record.request_object.size();
+}
+
+void NoteReceived(AuditRecord& record, AuditSink& sink) {
   if (record.policy == nullptr || record.rule != nullptr) return;
   record.rule = &record.policy->RuleFor(record.user.get(), record.wanted);
-  if (record.rule->level >= AuditLevel::kRequest && !record.wanted.is_path()) {
-    record.body_type = request.headers.Get("content-type");
-    record.body = request.body;
-  }
   if (Logs(*record.rule, "RequestReceived"))
     sink.Write(AuditLine(record, "RequestReceived", 0, record.received));
 }

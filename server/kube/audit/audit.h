@@ -7,6 +7,7 @@
 // Source: kubernetes.io/docs/reference/config-api/apiserver-audit.v1
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -25,6 +26,8 @@ class AuditSink {
  public:
   virtual ~AuditSink() = default;
   virtual void Write(const std::string& line) = 0;  // without the line's end
+
+  std::atomic<uint64_t> events = 0, lost_events = 0;  // counted by Write
 };
 
 // What the rules of admission have to say of a request, by their names.
@@ -38,7 +41,8 @@ struct AuditRecord {
   UserPtr impersonated;  // as whom it was done; null: as oneself
   Attributes wanted;     // empty when the request got no further
   AuditNotes notes;
-  // Guards these two: a write on a worker changes them, maybe while its deadline is logged.
+  // Guards these two and request_object: a write on a worker changes them, maybe while its deadline
+  // is logged.
   mutable std::mutex mutex;
   bool relayed = false;  // to a kubelet or a pod: logged when it starts and when it ends
 
@@ -47,11 +51,18 @@ struct AuditRecord {
   const AuditRule* rule = nullptr;           // null: the request is not authenticated yet
   std::vector<std::string> forwarded_for{};  // as the client or a proxy claims
   bool is_allowed = false;
-  std::string body_type{}, body{};  // of the request, if the rule asks for it
+  std::string request_object{};  // as it was decoded, in JSON, if the rule asks for it
 };
 
+inline bool WantsRequestObject(const AuditRecord* record) {
+  return record != nullptr && record->rule != nullptr &&
+         record->rule->level >= AuditLevel::kRequest;
+}
+// For an object, a patch or DeleteOptions that the server has decoded. Returns the bytes it keeps.
+size_t NoteRequestObject(AuditRecord& record, Json object);
+
 // Once the user is known: chooses the policy's rule, and logs the stage RequestReceived.
-void NoteReceived(AuditRecord& record, const net::HttpRequest& request, AuditSink& sink);
+void NoteReceived(AuditRecord& record, AuditSink& sink);
 void NoteAuthorization(AuditRecord& record, bool allowed, const std::string& reason);
 std::vector<std::string> ForwardedFor(const net::Headers& headers);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "object/names.h"
 #include "object/path.h"
@@ -110,9 +111,35 @@ absl::Status CheckMappings(const Json& jwt) {
     PINTLE_RETURN_IF_ERROR(
         Require(HasText(rule, "expression"), "userValidationRules: expression is required"));
   }
-  return Require(!Contains(StringAt(mappings, {"username", "expression"}), "claims.email") ||
-                     Contains(Dump(jwt), "email_verified"),
-                 "an expression must check claims.email_verified if the username is claims.email");
+  return absl::OkStatus();
+}
+
+// Whether the username is an email address whose verification no expression checks.
+bool TrustsAnyEmail(const Json& jwt) {
+  const auto checks = [](const Json& entry) {
+    return SelectsClaim(StringAt(entry, {"expression"}), "email_verified") ||
+           SelectsClaim(StringAt(entry, {"valueExpression"}), "email_verified");
+  };
+  const Json& username = At(jwt, {"claimMappings", "username"});
+  const Json& rules = At(jwt, {"claimValidationRules"});
+  const Json& extra = At(jwt, {"claimMappings", "extra"});
+  return SelectsClaim(StringAt(username, {"expression"}), "email") && !checks(username) &&
+         std::none_of(rules.begin(), rules.end(), checks) &&
+         std::none_of(extra.begin(), extra.end(), checks);
+}
+
+// kube-apiserver rejects all such files. Those that release 1.0 took still start.
+absl::Status RequireVerifiedEmail(const Json& jwt, OidcOptions& options) {
+  constexpr char kRule[] =
+      "an expression must check claims.email_verified if the username is claims.email";
+  PINTLE_RETURN_IF_ERROR(Require(
+      !Contains(StringAt(jwt, {"claimMappings", "username", "expression"}), "claims.email") ||
+          Contains(Dump(jwt), "email_verified"),
+      kRule));
+  base::LogWarning("issuer {}: {}; tokens in which it is not true are rejected", options.issuer_url,
+                   kRule);
+  options.requires_verified_email = true;
+  return absl::OkStatus();
 }
 
 absl::StatusOr<OidcOptions> OptionsOfIssuer(const Json& jwt) {
@@ -151,6 +178,7 @@ absl::StatusOr<OidcOptions> OptionsOfIssuer(const Json& jwt) {
                     .second,
                 "claimValidationRules: a claim is named twice"));
   }
+  if (TrustsAnyEmail(jwt)) PINTLE_RETURN_IF_ERROR(RequireVerifiedEmail(jwt, options));
   PINTLE_ASSIGN_OR_RETURN(options.expressions, ClaimExpressions::Compile(jwt));
   return options;
 }

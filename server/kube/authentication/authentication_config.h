@@ -1,4 +1,4 @@
-// kube-apiserver's AuthenticationConfiguration file. For startup.
+// kube-apiserver's AuthenticationConfiguration file.
 #pragma once
 
 #include <string>

@@ -18,13 +18,21 @@ class ClaimExpressions {
   // `issuer`: an element of the list `jwt`.
   static absl::StatusOr<std::shared_ptr<const ClaimExpressions>> Compile(const Json& issuer);
 
-  // Sets what expressions give of the user. False: a rule does not hold, or an expression failed.
-  bool Apply(const Json& claims, User& user) const;
+  // Sets what expressions give of the user. The error names the rule or expression that failed.
+  absl::Status Apply(const Json& claims, User& user) const;
+
+  struct Expression {
+    cel::ProgramPtr program;  // null: none
+    std::string text{}, message{};
+  };
 
  private:
-  std::vector<cel::ProgramPtr> claim_rules_, user_rules_;
-  cel::ProgramPtr username_, uid_, groups_;  // null: from a claim
-  std::vector<std::pair<std::string, cel::ProgramPtr>> extra_;
+  std::vector<Expression> claim_rules_, user_rules_;
+  Expression username_, uid_, groups_;  // without a program: from a claim
+  std::vector<std::pair<std::string, Expression>> extra_;
 };
+
+// Whether the expression has claims.NAME, claims.?NAME or has(claims.NAME).
+bool SelectsClaim(std::string_view expression, std::string_view name);
 
 }  // namespace pintle::server::kube

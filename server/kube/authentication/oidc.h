@@ -1,82 +1,66 @@
-// OidcTokens: ID tokens of an OpenID Connect provider, and whose they are.
+// OidcTokens: ID tokens of one OpenID Connect provider, and whose they are.
 //
-// The provider's keys are fetched at the start, every hour, every 10 seconds during an outage, and
-// when no known key verifies a token. Such a token waits for the fetch. An outage is logged, and
-// the old keys stay in use. Threads: any; fetching belongs to KeepUp's executor.
-// Source: openid.net/specs/openid-connect-discovery-1_0.html
+// Groups may be a distributed claim (OpenID Connect Core §5.6.2): a second token, fetched from
+// where the first says. Owner: shared with the tokens that wait. Threads: any.
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
-#include <mutex>
 #include <string>
-#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "base/mutex.h"
 #include "net/io/executor.h"
-#include "net/tls/tls_policy.h"
-#include "server/crypto/signed_token.h"
+#include "server/kube/authentication/issuer_keys.h"
 #include "server/kube/authentication/options.h"
-#include "server/kube/meta/status_error.h"
 #include "server/kube/meta/user.h"
 
 namespace pintle::server::kube {
 
-class OidcTokens {
+class OidcTokens : public std::enable_shared_from_this<OidcTokens> {
  public:
-  // As large as a request's headers may be: a token can list thousands of groups.
-  static constexpr size_t kMaxTokenBytes = size_t{1} << 20;
+  // INVALID_ARGUMENT: no client ID, and as IssuerKeys::Create. It shares the keys of `previous` if
+  // they come from the same place, so that a reload interrupts nobody.
+  static absl::StatusOr<std::shared_ptr<OidcTokens>> Create(OidcOptions options,
+                                                            std::function<absl::Time()> now,
+                                                            const OidcTokens* previous = nullptr);
 
-  // INVALID_ARGUMENT: no https URL, no client id, an algorithm that is none, no such file.
-  static absl::StatusOr<std::unique_ptr<OidcTokens>> Create(OidcOptions options,
-                                                            std::function<absl::Time()> now);
-
-  bool Concerns(const crypto::SignedToken& token) const;
-  using Done = absl::AnyInvocable<void(Result<UserPtr>)>;
-  void Verify(std::string token, net::Executor& executor, Done done);
+  const std::string& issuer() const { return options_.issuer_url; }
   void KeepUp(net::Executor& executor);
 
-  // What a token with a good signature says of its user; 401 when it is not for us, or is over.
-  // For tests, too.
-  Result<UserPtr> UserOf(const crypto::SignedToken& token) const;
+  using Verified = absl::AnyInvocable<void(Result<UserPtr>)>;
+  void Verify(const TokenPtr& token, const std::string& client, net::Executor& executor,
+              Verified done);
 
  private:
-  // One of the provider's keys with one of the allowed algorithms.
-  struct Verifier {
-    std::string key_id;
-    std::unique_ptr<crypto::Signatures> signatures;
+  struct Resolved {
+    UserPtr user;
+    absl::Time expires;
   };
-  using Verifiers = std::vector<Verifier>;
-  struct Waiting {
-    std::string token;
-    std::shared_ptr<net::Executor> executor;
-    Done done;
-  };
-  OidcTokens(OidcOptions options, std::function<absl::Time()> now,
-             std::shared_ptr<net::TlsPolicy> tls)
-      : options_(std::move(options)), now_(std::move(now)), tls_(std::move(tls)) {}
+  struct Pending;
 
-  std::shared_ptr<const Verifiers> verifiers();
-  static bool IsSigned(const crypto::SignedToken& token, const Verifiers& verifiers);
-  void Fetch();  // the rest on the keeper's thread
-  absl::Status UseKeySet(const std::string& url, const Json& set);
-  void Finish(const absl::Status& status);
+  OidcTokens(OidcOptions options, std::function<absl::Time()> now, std::shared_ptr<IssuerKeys> keys)
+      : options_(std::move(options)), now_(std::move(now)), keys_(std::move(keys)) {}
+
+  void ReadClaims(const std::shared_ptr<Pending>& pending);
+  void VerifyGroups(const std::shared_ptr<Pending>& pending, const TokenPtr& groups);
+  Result<UserPtr> UserWithGroups(const ParsedToken& token, const ParsedToken& groups);
+  std::shared_ptr<IssuerKeys> KeysOf(const std::string& issuer);  // null: not an https URL
+  UserPtr FindResolved(const ParsedToken& token);
 
   const OidcOptions options_;
   const std::function<absl::Time()> now_;
-  const std::shared_ptr<net::TlsPolicy> tls_;
-  std::unique_ptr<net::Executor::Timer> timer_;
-  absl::Status last_fetch_;
+  const std::shared_ptr<IssuerKeys> keys_;
+  CallShares claim_fetches_{100};
 
-  std::mutex mutex_;  // guards the rest
-  std::shared_ptr<const Verifiers> verifiers_ = std::make_shared<const Verifiers>();
-  std::vector<Waiting> waiting_;
-  size_t waiting_bytes_ = 0;
-  net::Executor* keeper_ = nullptr;
-  bool fetching_ = false;
-  absl::Time fetched_ = absl::InfinitePast();
+  base::Mutex mutex_;
+  net::Executor* keeper_ ABSL_GUARDED_BY(mutex_) = nullptr;
+  std::map<std::string, std::shared_ptr<IssuerKeys>> claim_issuers_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, Resolved> resolved_ ABSL_GUARDED_BY(mutex_);  // by the token's digest
+  size_t resolved_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace pintle::server::kube

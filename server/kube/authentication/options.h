@@ -17,7 +17,7 @@ namespace pintle::server::kube {
 struct ServiceAccountOptions {
   // What tokens say about who made them; the first is for new ones.
   std::vector<std::string> issuers = {"https://kubernetes.default.svc.cluster.local"};
-  std::vector<std::string> audiences{};  // that mean this server; empty: the first issuer
+  std::vector<std::string> audiences{};  // that mean this server; empty: the issuers
   std::string signing_key{};             // PEM; empty: only others issue tokens
   std::vector<std::string> keys{};       // PEM; that tokens are checked with, besides that one
   // Instead of both: the keys are made when they are wanted, renewed, and kept in the store, where
@@ -50,6 +50,7 @@ struct OidcOptions {
   std::string discovery_url{};                 // empty: under the issuer's URL
   std::string ca_bundle{};                     // PEM, instead of ca_file
   std::string uid_claim{};
+  bool requires_verified_email = false;                   // as with the username claim "email"
   std::shared_ptr<const ClaimExpressions> expressions{};  // null: none
 };
 

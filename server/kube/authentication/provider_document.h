@@ -1,4 +1,4 @@
-// Fetches a JSON document from an identity provider, over HTTPS only.
+// Fetches a document from an identity provider, over HTTPS only.
 //
 // Thread: the executor's. Limits: 10 redirects, 1 MiB, and 10 seconds in all.
 #pragma once
@@ -14,9 +14,14 @@
 
 namespace pintle::server::kube {
 
-// The document is an object. An error names the URL that failed.
+// An error names the URL that failed. `token`, unless empty, is sent to the URL's own host alone.
+using TextDone = absl::AnyInvocable<void(absl::StatusOr<std::string>)>;
+void FetchFromProvider(net::Executor& executor, std::shared_ptr<net::TlsPolicy> tls,
+                       std::string url, std::string token, TextDone done);
+
+// The same for a JSON object.
 using DocumentDone = absl::AnyInvocable<void(absl::StatusOr<Json>)>;
 void FetchProviderDocument(net::Executor& executor, std::shared_ptr<net::TlsPolicy> tls,
-                           std::string url, DocumentDone done);
+                           const std::string& url, DocumentDone done);
 
 }  // namespace pintle::server::kube

@@ -10,6 +10,7 @@
 #include "server/kube/authentication/bootstrap_tokens.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/authentication/front_proxy.h"
+#include "server/kube/authentication/id_token_claims.h"
 #include "server/kube/request/websocket.h"
 
 namespace pintle::server::kube {
@@ -42,25 +43,53 @@ absl::StatusOr<std::unique_ptr<RequestAuthenticator>> RequestAuthenticator::Crea
   made->bootstrap_tokens_ = options.bootstrap_tokens;
   made->front_proxy_ = options.front_proxy;
   if (options.token_webhook)
-    made->webhook_ = std::make_unique<ReviewWebhook>(
+    made->webhook_ = std::make_shared<ReviewWebhook>(
         *options.token_webhook, "authentication.k8s.io", "TokenReview", "authenticated", now);
-  for (const OidcOptions& provider : options.oidc) {
-    PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<OidcTokens> tokens_of_others,
-                            OidcTokens::Create(provider, now));
-    made->providers_.push_back(std::move(tokens_of_others));
-  }
+  PINTLE_RETURN_IF_ERROR(made->ReplaceIssuers(options.oidc));
   return made;
 }
 
+absl::Status RequestAuthenticator::ReplaceIssuers(const std::vector<OidcOptions>& issuers) {
+  std::vector<std::shared_ptr<OidcTokens>> providers;
+  for (const OidcOptions& issuer : issuers) {
+    PINTLE_ASSIGN_OR_RETURN(
+        providers.emplace_back(),
+        OidcTokens::Create(issuer, now_, FindProvider(issuer.issuer_url).get()));
+  }
+  const base::MutexLock lock(mutex_);
+  providers_.swap(providers);
+  has_providers_ = !providers_.empty();
+  if (keeper_ == nullptr) return absl::OkStatus();
+  for (const auto& provider : providers_) provider->KeepUp(*keeper_);
+  return absl::OkStatus();
+}
+
+std::shared_ptr<OidcTokens> RequestAuthenticator::FindProvider(const std::string& issuer) {
+  const base::MutexLock lock(mutex_);
+  const auto found = std::ranges::find(providers_, issuer, &OidcTokens::issuer);
+  return found == providers_.end() ? nullptr : *found;
+}
+
 void RequestAuthenticator::KeepUp(net::Executor& executor) {
+  const base::MutexLock lock(mutex_);
+  keeper_ = &executor;
   for (const auto& provider : providers_) provider->KeepUp(executor);
 }
 
 Result<UserPtr> RequestAuthenticator::UserOfCertificate(
     const net::ClientCertificate& certificate) const {
-  if (!certificate.refusal.empty() || now_() > certificate.not_after) return Unauthorized();
+  if (!certificate.refusal.empty() || now_() > certificate.not_after) {
+    return Unauthorized(
+        StrCat("verifying the certificate of ", Quoted(certificate.common_name),
+               " failed: ", certificate.refusal.empty() ? "it has expired" : certificate.refusal));
+  }
   if (certificate.common_name.empty()) return UserPtr();
-  User user{certificate.common_name, {}, certificate.organizations};
+  const std::vector<std::string>& uids = certificate.uids;
+  if (uids.size() > 1 || (uids.size() == 1 && uids.front().empty())) {
+    return Unauthorized(StrCat("the certificate of ", Quoted(certificate.common_name),
+                               " has an empty UID, or several"));
+  }
+  User user{certificate.common_name, uids.empty() ? "" : uids.front(), certificate.organizations};
   user.groups.emplace_back(kAuthenticatedGroup);
   user.extra["authentication.kubernetes.io/credential-id"] = {"X509SHA256=" + certificate.sha256};
   return std::make_shared<const User>(std::move(user));
@@ -68,21 +97,24 @@ Result<UserPtr> RequestAuthenticator::UserOfCertificate(
 
 void RequestAuthenticator::Authenticate(const net::HttpRequest& request, net::Executor& executor,
                                         Done done) {
-  bool refused = request.certificate != nullptr && request.certificate->IsWithdrawn();
-  if (request.certificate != nullptr && !refused) {
+  Result<UserPtr> user = UserPtr();
+  if (request.certificate != nullptr && request.certificate->IsWithdrawn()) {
+    user = Unauthorized(StrCat("the certificate of ", Quoted(request.certificate->common_name),
+                               " is revoked or has expired, or its CA has been removed"));
+  } else if (request.certificate != nullptr) {
     if (UserPtr proxied = UserOfFrontProxy(front_proxy_, request);
         proxied != nullptr && now_() <= request.certificate->not_after)
       return done(std::move(proxied));
-    Result<UserPtr> user = UserOfCertificate(*request.certificate);
+    user = UserOfCertificate(*request.certificate);
     if (user.ok() && *user != nullptr) return done(std::move(user));
-    refused = !user.ok();
   }
   const std::string token = BearerToken(request);
-  if (token.empty()) return done(refused ? Result<UserPtr>(Unauthorized()) : UserPtr());
-  ReviewToken(token, {}, executor, [done = std::move(done)](Result<TokenOwner> owner) mutable {
-    if (!owner.ok()) return done(std::move(owner).error());
-    done(std::move(owner->user));
-  });
+  if (token.empty()) return done(std::move(user));
+  ReviewToken(token, {}, request.peer, executor,
+              [done = std::move(done)](Result<TokenOwner> owner) mutable {
+                if (!owner.ok()) return done(std::move(owner).error());
+                done(std::move(owner->user));
+              });
 }
 
 // These are rare, so each is checked against a linearizable view: a deleted one fails at once.
@@ -96,54 +128,64 @@ void RequestAuthenticator::ReviewBootstrapToken(std::string token,
                 done = std::move(done), view]() mutable {
       if (!view.ok()) return done(FromMember(view.status(), false));
       UserPtr user = BootstrapUser(token, **view, now_());
-      if (user == nullptr) return done(Unauthorized());
+      if (user == nullptr)
+        return done(InvalidToken("the bootstrap token is unknown or has expired"));
       done(TokenOwner{std::move(user), std::move(audiences)});
     });
   });
 }
 
 void RequestAuthenticator::ReviewToken(const std::string& token, std::vector<std::string> audiences,
-                                       net::Executor& executor, TokenDone done) {
+                                       const std::string& client, net::Executor& executor,
+                                       TokenDone done) {
   if (webhook_ == nullptr)
-    return ReviewOwnToken(token, std::move(audiences), executor, std::move(done));
-  ReviewOwnToken(token, audiences, executor,
-                 [this, token, audiences, home = executor.Share(),
+    return ReviewOwnToken(token, std::move(audiences), client, executor, std::move(done));
+  ReviewOwnToken(token, audiences, client, executor,
+                 [this, token, audiences, client, home = executor.Share(),
                   done = std::move(done)](Result<TokenOwner> owner) mutable {
                    if (owner.ok() || owner.error().code != 401) return done(std::move(owner));
-                   AskTokenWebhook(token, std::move(audiences), *home, std::move(done));
+                   AskTokenWebhook(token, std::move(audiences), client, std::move(owner).error(),
+                                   *home, std::move(done));
                  });
 }
 
 void RequestAuthenticator::AskTokenWebhook(const std::string& token,
                                            std::vector<std::string> audiences,
+                                           const std::string& client, StatusError refusal,
                                            net::Executor& executor, TokenDone done) {
   if (audiences.empty()) audiences = accounts_.own_audiences();
   const Json spec = {{"token", token}, {"audiences", audiences}};
-  webhook_->Ask(spec, executor,
-                [this, audiences = std::move(audiences),
-                 done = std::move(done)](const absl::StatusOr<Json>& status) mutable {
-                  if (IsOverload(status.status())) return done(Overloaded());
-                  if (!status.ok() || At(*status, {"authenticated"}) != true)
-                    return done(Unauthorized());
-                  // A webhook that names no audience vouches for this server's.
-                  std::vector<std::string> vouched = StringsOf(At(*status, {"audiences"}));
-                  if (vouched.empty()) vouched = accounts_.own_audiences();
-                  std::erase_if(audiences, [&](const std::string& each) {
-                    return std::ranges::count(vouched, each) == 0;
-                  });
-                  const Json& info = At(*status, {"user"});
-                  User user{StringAt(info, {"username"}), StringAt(info, {"uid"}),
-                            StringsOf(At(info, {"groups"}))};
-                  for (const auto& [key, values] : At(info, {"extra"}).items())
-                    user.extra[key] = StringsOf(values);
-                  if (audiences.empty() || user.name.empty()) return done(Unauthorized());
-                  done(TokenOwner{Authenticated(std::move(user)), std::move(audiences)});
-                });
+  webhook_->Ask(
+      spec, client, executor,
+      [this, audiences = std::move(audiences), refusal = std::move(refusal),
+       done = std::move(done)](const absl::StatusOr<Json>& status) mutable {
+        if (IsOverload(status.status())) return done(Overloaded());
+        if (!status.ok()) return done(InvalidToken("the token webhook failed"));
+        if (At(*status, {"authenticated"}) != true) {
+          const std::string why = StringAt(*status, {"error"});
+          return done(why.empty() ? std::move(refusal) : InvalidToken(why));
+        }
+        // A webhook that names no audience vouches for this server's.
+        std::vector<std::string> vouched = StringsOf(At(*status, {"audiences"}));
+        if (vouched.empty()) vouched = accounts_.own_audiences();
+        std::erase_if(audiences, [&](const std::string& each) {
+          return std::ranges::count(vouched, each) == 0;
+        });
+        const Json& info = At(*status, {"user"});
+        User user{StringAt(info, {"username"}), StringAt(info, {"uid"}),
+                  StringsOf(At(info, {"groups"}))};
+        for (const auto& [key, values] : At(info, {"extra"}).items())
+          user.extra[key] = StringsOf(values);
+        if (audiences.empty() || user.name.empty())
+          return done(InvalidToken("the token webhook named no user, or other audiences"));
+        done(TokenOwner{Authenticated(std::move(user)), std::move(audiences)});
+      });
 }
 
 void RequestAuthenticator::ReviewOwnToken(const std::string& token,
                                           std::vector<std::string> audiences,
-                                          net::Executor& executor, TokenDone done) {
+                                          const std::string& client, net::Executor& executor,
+                                          TokenDone done) {
   const std::vector<std::string> own = accounts_.own_audiences();
   if (audiences.empty()) audiences = own;
   // What is not made for somebody else is for this server.
@@ -155,20 +197,18 @@ void RequestAuthenticator::ReviewOwnToken(const std::string& token,
     return done(TokenOwner{std::move(user), std::move(common)});
   if (bootstrap_tokens_ && LooksLikeBootstrapToken(token) && !common.empty())
     return ReviewBootstrapToken(token, std::move(common), executor, std::move(done));
-  const std::optional<crypto::SignedToken> parsed = crypto::SignedToken::Parse(
-      token, providers_.empty() ? crypto::SignedToken::kMostBytes : OidcTokens::kMaxTokenBytes);
-  if (!parsed) return done(Unauthorized());
-  if (accounts_.Concerns(*parsed))
+  const bool fits = has_providers_ || token.size() <= crypto::SignedToken::kMostBytes;
+  const TokenPtr parsed = fits ? ParsedToken::Parse(token) : nullptr;
+  if (parsed == nullptr) return done(InvalidToken());
+  if (accounts_.Concerns(parsed->token))
     return accounts_.Verify(token, std::move(audiences), executor, std::move(done));
-  for (const auto& provider : providers_) {
-    if (!provider->Concerns(*parsed) || common.empty()) continue;
-    return provider->Verify(token, executor,
-                            [common, done = std::move(done)](Result<UserPtr> user) mutable {
-                              if (!user.ok()) return done(std::move(user).error());
-                              done(TokenOwner{*std::move(user), std::move(common)});
-                            });
-  }
-  done(Unauthorized());
+  const std::shared_ptr<OidcTokens> provider = FindProvider(IssuerOf(parsed->token.claims));
+  if (provider == nullptr || common.empty()) return done(InvalidToken());
+  provider->Verify(parsed, client, executor,
+                   [common, done = std::move(done)](Result<UserPtr> user) mutable {
+                     if (!user.ok()) return done(std::move(user).error());
+                     done(TokenOwner{*std::move(user), std::move(common)});
+                   });
 }
 
 }  // namespace pintle::server::kube

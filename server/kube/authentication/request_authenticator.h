@@ -3,6 +3,7 @@
 // token webhook, in this order.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
@@ -26,8 +27,9 @@ class RequestAuthenticator final : public Authenticator {
 
   void Authenticate(const net::HttpRequest& request, net::Executor& executor, Done done) override;
   void ReviewToken(const std::string& token, std::vector<std::string> audiences,
-                   net::Executor& executor, TokenDone done) override;
+                   const std::string& client, net::Executor& executor, TokenDone done) override;
   void KeepUp(net::Executor& executor) override;
+  absl::Status ReplaceIssuers(const std::vector<OidcOptions>& issuers) override;
 
  private:
   RequestAuthenticator(StaticTokens tokens, ServiceAccountTokens& accounts,
@@ -42,18 +44,25 @@ class RequestAuthenticator final : public Authenticator {
                             net::Executor& executor, TokenDone done);
 
   void ReviewOwnToken(const std::string& token, std::vector<std::string> audiences,
-                      net::Executor& executor, TokenDone done);
+                      const std::string& client, net::Executor& executor, TokenDone done);
+  // `refusal`: why no other authenticator took it.
   void AskTokenWebhook(const std::string& token, std::vector<std::string> audiences,
-                       net::Executor& executor, TokenDone done);
+                       const std::string& client, StatusError refusal, net::Executor& executor,
+                       TokenDone done);
+  std::shared_ptr<OidcTokens> FindProvider(const std::string& issuer);
 
   const StaticTokens static_tokens_;
   ServiceAccountTokens& accounts_;
   replica::LocalMember& member_;
   const std::function<absl::Time()> now_;
   bool bootstrap_tokens_ = false;
-  std::vector<std::unique_ptr<OidcTokens>> providers_;
   FrontProxyOptions front_proxy_;
-  std::unique_ptr<ReviewWebhook> webhook_;  // null: none
+  std::shared_ptr<ReviewWebhook> webhook_;  // null: none
+  std::atomic<bool> has_providers_ = false;
+
+  base::Mutex mutex_;
+  std::vector<std::shared_ptr<OidcTokens>> providers_ ABSL_GUARDED_BY(mutex_);
+  net::Executor* keeper_ ABSL_GUARDED_BY(mutex_) = nullptr;
 };
 
 }  // namespace pintle::server::kube

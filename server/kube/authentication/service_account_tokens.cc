@@ -22,6 +22,8 @@ constexpr absl::Duration kLeeway = absl::Minutes(1);  // for clocks that differ
 constexpr absl::Duration kAfterDeletion = absl::Minutes(1);
 constexpr char kPrivateClaim[] = "kubernetes.io";
 constexpr char kSecretTokenIssuer[] = "kubernetes/serviceaccount";
+constexpr char kNotSigned[] = "no service account key verifies its signature";
+constexpr char kWrongClaims[] = "service account token claims could not be validated";
 constexpr char kSubject[] = "system:serviceaccount:";
 
 struct BoundKind {
@@ -81,7 +83,7 @@ absl::StatusOr<std::unique_ptr<ServiceAccountTokens>> ServiceAccountTokens::Crea
 
 std::vector<std::string> ServiceAccountTokens::own_audiences() const {
   if (!options_.audiences.empty()) return options_.audiences;
-  return {issuer()};
+  return options_.issuers;
 }
 
 bool ServiceAccountTokens::Concerns(const crypto::SignedToken& token) const {
@@ -120,13 +122,15 @@ Result<Authenticator::TokenOwner> ServiceAccountTokens::VerifyNow(
     known = std::make_shared<const Checked>(std::move(checked));
   }
   std::vector<Needed> needed = known->needed;
-  if (!AreThere(needed)) return Unauthorized();
+  KUBE_RETURN_IF_ERROR(CheckNeeded(needed));
   std::vector<std::string> common;
   for (const std::string& audience : audiences) {
     if (std::count(known->audiences.begin(), known->audiences.end(), audience) > 0)
       common.push_back(audience);
   }
-  if (common.empty()) return Unauthorized();
+  if (common.empty())
+    return InvalidToken("the token's audiences are invalid for the target audiences");
+  if (!needed.back().token_digest.empty()) NoteUse(needed.back());
   const bool same =
       std::equal(needed.begin(), needed.end(), known->needed.begin(), known->needed.end(),
                  [](const Needed& a, const Needed& b) { return a.mod_revision == b.mod_revision; });
@@ -139,6 +143,19 @@ Result<Authenticator::TokenOwner> ServiceAccountTokens::VerifyNow(
   return Authenticator::TokenOwner{std::move(user), std::move(common)};
 }
 
+void ServiceAccountTokens::NoteUse(const Needed& secret) {
+  const absl::CivilDay today = absl::ToCivilDay(now_(), absl::UTCTimeZone());
+  // Another member's clock may be ahead.
+  if (secret.last_used == today || secret.last_used == today + 1) return;
+  const std::lock_guard lock(mutex_);
+  if (used_secrets_.size() < kMostRemembered) used_secrets_.insert(secret.key);
+}
+
+std::set<std::string> ServiceAccountTokens::TakeUsedSecrets() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(used_secrets_, {});
+}
+
 void ServiceAccountTokens::Remember(const std::string& digest, Checked checked) {
   const std::lock_guard lock(mutex_);
   if (checked_.size() >= kMostRemembered) checked_.clear();
@@ -149,27 +166,29 @@ void ServiceAccountTokens::Remember(const std::string& digest, Checked checked) 
 Result<ServiceAccountTokens::Checked> ServiceAccountTokens::Check(const std::string& text) const {
   const std::optional<crypto::SignedToken> token = crypto::SignedToken::Parse(text);
   const absl::Time now = now_();
-  if (!token || !token->IsGoodAt(now, kLeeway)) return Unauthorized();
+  if (!token) return InvalidToken();
+  if (!token->IsGoodAt(now, kLeeway))
+    return InvalidToken("service account token has expired, or is not valid yet");
   // An operator may have chosen that issuer for bound tokens, too.
   if (StringAt(token->claims, {"iss"}) == kSecretTokenIssuer &&
       !token->claims.contains(kPrivateClaim))
     return CheckSecretToken(*token, text);
   if (std::ranges::count(options_.issuers, StringAt(token->claims, {"iss"})) == 0)
-    return Unauthorized();
+    return InvalidToken();
   const std::shared_ptr<const TokenKeySet> keys = keys_->Current(now);
   const std::string id = StringAt(token->head, {"kid"});
   const bool is_signed =
       std::any_of(keys->checking.begin(), keys->checking.end(), [&](const crypto::PublicKey& key) {
         return (id.empty() || id == key.id) && token->IsSignedBy(*key.checks);
       });
-  if (!is_signed) return Unauthorized();
+  if (!is_signed) return InvalidToken(kNotSigned);
 
   const Json& own = At(token->claims, {kPrivateClaim});
   const std::string name_space = StringAt(own, {"namespace"});
   const std::string account = StringAt(own, {"serviceaccount", "name"});
   if (name_space.empty() || account.empty() || !At(token->claims, {"exp"}).is_number() ||
       StringAt(token->claims, {"sub"}) != StrCat(kSubject, name_space, ":", account))
-    return Unauthorized();
+    return InvalidToken(kWrongClaims);
   Checked checked;
   checked.user = UserOf(token->claims, name_space);
   checked.audiences = StringsOf(At(token->claims, {"aud"}));
@@ -197,7 +216,7 @@ Result<ServiceAccountTokens::Checked> ServiceAccountTokens::CheckSecretToken(
   };
   if (std::ranges::none_of(secret_token_keys_, has_signed) &&
       std::ranges::none_of(keys_->Current(now_())->checking, has_signed))
-    return Unauthorized();
+    return InvalidToken(kNotSigned);
   const auto claim = [&](const char* name) {
     return StringAt(token.claims, {StrCat("kubernetes.io/serviceaccount/", name)});
   };
@@ -205,7 +224,8 @@ Result<ServiceAccountTokens::Checked> ServiceAccountTokens::CheckSecretToken(
   const std::string account = claim("service-account.name");
   const std::string uid = claim("service-account.uid");
   const std::string subject = StringAt(token.claims, {"sub"});
-  if (uid.empty() || subject != StrCat(kSubject, name_space, ":", account)) return Unauthorized();
+  if (uid.empty() || subject != StrCat(kSubject, name_space, ":", account))
+    return InvalidToken(kWrongClaims);
   const auto key = [&](const char* plural, const std::string& name) {
     return StorageKey(*FindResource("", "v1", plural), {name_space, name});
   };
@@ -219,21 +239,28 @@ Result<ServiceAccountTokens::Checked> ServiceAccountTokens::CheckSecretToken(
           {.key = key("secrets", claim("secret.name")), .token_digest = crypto::Sha256(text)}}};
 }
 
-bool ServiceAccountTokens::AreThere(std::vector<Needed>& needed) const {
+Result<Done> ServiceAccountTokens::CheckNeeded(std::vector<Needed>& needed) const {
   const std::shared_ptr<const kv::ReadView> view = member_.view();
   for (Needed& each : needed) {
     const Result<kv::EncodedKeyValue> pair = ReadPair(*view, each.key);
     kv::KeyValueView parsed;
-    if (!pair.ok() || *pair == nullptr || !kv::ParseKeyValue(**pair, parsed)) return false;
+    const auto invalidated = [&each](const char* how) {
+      return InvalidToken(StrCat("service account token has been invalidated: ", each.key, how));
+    };
+    if (!pair.ok()) return pair.error();
+    if (*pair == nullptr || !kv::ParseKeyValue(**pair, parsed)) return invalidated(" is gone");
     if (parsed.mod_revision == each.mod_revision) continue;
     const Json object = ParseStored(parsed.value);
     if (each.token_digest.empty() ? !IsRight(object, each.uid, now_())
                                   : !HoldsToken(object, each.token_digest))
-      return false;
+      return invalidated(" has been replaced, deleted or marked as invalid");
+    if (!absl::ParseCivilTime(StringAt(object, {"metadata", "labels", kLastUsedLabel}),
+                              &each.last_used))
+      each.last_used = {};
     // One that is going is looked at each time: its minute passes without a write.
     each.mod_revision = IsBeingDeleted(object) ? 0 : parsed.mod_revision;
   }
-  return true;
+  return Done{};
 }
 
 absl::StatusOr<IssuedToken> IssueToken(const TokenKeySet& keys, const std::string& issuer,

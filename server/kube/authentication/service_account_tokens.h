@@ -8,6 +8,7 @@
 
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -33,6 +34,9 @@ class ServiceAccountTokens {
   std::vector<std::string> own_audiences() const;
   TokenKeys& keys() { return *keys_; }
 
+  // The Secrets whose tokens have been used since the last call, and whose label does not say so.
+  std::set<std::string> TakeUsedSecrets();
+
   // Whether it is this one's to judge, by what the token says of its issuer.
   bool Concerns(const crypto::SignedToken& token) const;
   // 401 for one that is not good, or for nobody of `audiences`.
@@ -46,6 +50,7 @@ class ServiceAccountTokens {
     std::string uid;
     int64_t mod_revision = 0;    // at which it was the right one
     std::string token_digest{};  // set: instead of the uid, it is a Secret that holds this token
+    absl::CivilDay last_used{};  // by that Secret's label
   };
   struct Checked {
     UserPtr user;
@@ -66,7 +71,8 @@ class ServiceAccountTokens {
                                               const std::vector<std::string>& audiences);
   Result<Checked> Check(const std::string& token) const;
   Result<Checked> CheckSecretToken(const crypto::SignedToken& token, const std::string& text) const;
-  bool AreThere(std::vector<Needed>& needed) const;
+  Result<Done> CheckNeeded(std::vector<Needed>& needed) const;
+  void NoteUse(const Needed& secret);
   void Remember(const std::string& token, Checked checked);
 
   const ServiceAccountOptions options_;
@@ -76,7 +82,11 @@ class ServiceAccountTokens {
   const std::function<absl::Time()> now_;
   std::mutex mutex_;  // guards the rest
   std::unordered_map<std::string, CheckedPtr> checked_;
+  std::set<std::string> used_secrets_;  // by key
 };
+
+// kube-controller-manager invalidates, and later deletes, generated tokens whose label is old.
+inline constexpr char kLastUsedLabel[] = "kubernetes.io/legacy-token-last-used";
 
 // What a new token is for.
 struct TokenWish {

@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "base/line_ends.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "object/text.h"
 #include "server/crypto/digest.h"
@@ -76,9 +77,11 @@ absl::StatusOr<StaticTokens> StaticTokens::Parse(std::string_view text) {
       return absl::InvalidArgumentError(StrCat("line ", number, ": ", why));
     }
     const bool first =
-        tokens.users_.emplace(crypto::Sha256(fields->front()), std::make_shared<User>(*user))
+        tokens.users_
+            .insert_or_assign(crypto::Sha256(fields->front()), std::make_shared<User>(*user))
             .second;
-    if (!first) return absl::InvalidArgumentError(StrCat("line ", number, ": duplicate token"));
+    if (!first)
+      base::LogWarning("line {} of the token file repeats a token, and replaces it", number);
   }
   return tokens;
 }

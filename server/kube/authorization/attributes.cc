@@ -12,6 +12,7 @@ namespace {
 // read it: no spelling of a selector is decided on as one thing and carried out as another.
 void NarrowBySelector(const RequestInfo& info, Attributes& attributes) {
   const std::string_view text = info.query.Get("fieldSelector");
+  attributes.selectors = SelectorsOf(text, info.query.Get("labelSelector"));
   if (text.empty()) return;
   const absl::StatusOr<FieldSelector> selector =
       FieldSelector::Parse(info.resource->field_labels, text);
@@ -19,6 +20,21 @@ void NarrowBySelector(const RequestInfo& info, Attributes& attributes) {
   if (info.verb != Verb::kDeleteCollection)
     attributes.name = selector->RequiredValue("metadata.name");
   attributes.node = selector->RequiredValue("spec.nodeName");
+}
+
+// The same as the other server will read it.
+void NarrowRemoteBySelector(const QueryParameters& query, Attributes& attributes) {
+  const std::string_view text = query.Get("fieldSelector");
+  attributes.selectors = SelectorsOf(text, query.Get("labelSelector"));
+  const auto terms = FieldSelector::ParseTerms(text);
+  if (!terms.ok() || attributes.verb == "deletecollection") return;
+  std::vector<std::string> names;
+  for (const FieldSelector::Term& term : *terms) {
+    if (term.equal && term.path == "metadata.name") names.push_back(term.value);
+  }
+  if (names.size() == 1 && names[0] != "." && names[0] != ".." &&
+      names[0].find_first_of("/%") == std::string::npos)
+    attributes.name = names[0];
 }
 
 // The method decides: nothing in the path or query turns a write into a read.
@@ -35,6 +51,13 @@ std::string RemoteVerb(const net::HttpRequest& request, bool has_name, bool watc
 }
 
 }  // namespace
+
+std::shared_ptr<const RequestSelectors> SelectorsOf(std::string_view fields,
+                                                    std::string_view labels) {
+  if (fields.empty() && labels.empty()) return nullptr;
+  return std::make_shared<const RequestSelectors>(
+      RequestSelectors{std::string(fields), std::string(labels)});
+}
 
 Attributes AttributesOf(const RequestInfo& info) {
   const Resource& resource = *info.resource;
@@ -79,6 +102,9 @@ Attributes AttributesOfUnknown(UserPtr user, const net::HttpRequest& request,
   if (!proxy_prefix) attributes.subresource = part(2);
   attributes.verb =
       proxy_prefix ? "proxy" : RemoteVerb(request, !attributes.name.empty(), watch_prefix);
+  const std::string& verb = attributes.verb;
+  if (!watch_prefix && (verb == "list" || verb == "watch" || verb == "deletecollection"))
+    NarrowRemoteBySelector(QueryParameters::Parse(request.query), attributes);
   return attributes;
 }
 

@@ -4,6 +4,7 @@
 // text of its path, so that no spelling of a path is decided on as one thing and done as another.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -11,6 +12,16 @@
 #include "server/kube/request/request.h"
 
 namespace pintle::server::kube {
+
+// What a list, a watch or a deletecollection selects. Only webhooks need it parsed.
+struct RequestSelectors {
+  std::string fields{}, labels{};
+  // Instead, from an access review.
+  Json field_requirements{}, label_requirements{};
+};
+// Null if both are empty.
+std::shared_ptr<const RequestSelectors> SelectorsOf(std::string_view fields,
+                                                    std::string_view labels);
 
 struct Attributes {
   UserPtr user;
@@ -26,6 +37,9 @@ struct Attributes {
   std::string path{};  // of what is no resource: "/healthz"
   // It is about the resource named "", and no path: the API's own token audience is one.
   bool has_empty_resource = false;
+  std::shared_ptr<const RequestSelectors> selectors{};
+  // Whose share a call to a webhook takes, if not the user's.
+  UserPtr asked_by{};
 
   bool is_path() const { return resource.empty() && !has_empty_resource; }
 };

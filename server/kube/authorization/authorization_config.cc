@@ -67,9 +67,6 @@ absl::Status CompileMatchConditions(const Json& webhook, AuthorizerOptions& opti
   cel::CompileBudget budget;
   for (const Json& condition : At(webhook, {"matchConditions"})) {
     const std::string text = StringAt(condition, {"expression"});
-    // Reviews carry no selectors, so such a condition would skip the webhook silently.
-    if (Contains(text, ".fieldSelector") || Contains(text, ".labelSelector"))
-      return absl::InvalidArgumentError("a match condition on a selector is not supported");
     PINTLE_ASSIGN_OR_RETURN(cel::ProgramPtr program,
                             cel::Program::Compile(text, environment, budget));
     if (!program->Yields({cel::Kind::kBool}))

@@ -37,6 +37,14 @@ struct PolicyRule {
 };
 using PolicyRules = std::vector<PolicyRule>;
 
+struct HeldRules {
+  static constexpr size_t kMaxBytes = size_t{4} << 20;
+
+  PolicyRules rules;
+  size_t bytes = 0;
+  bool is_complete = true;  // false: the rest did not fit
+};
+
 class Authorizer {
  public:
   virtual ~Authorizer() = default;
@@ -48,7 +56,7 @@ class Authorizer {
     done(Authorize(attributes));
   }
   // Everything that the user may do in that namespace.
-  virtual PolicyRules RulesFor(const User& user, std::string_view name_space) = 0;
+  virtual HeldRules RulesFor(const User& user, std::string_view name_space) = 0;
   // What a Role gives, or with an empty namespace a ClusterRole; null: there is none of that name.
   virtual std::shared_ptr<const PolicyRules> RulesOfRole(std::string_view name_space,
                                                          std::string_view role) = 0;

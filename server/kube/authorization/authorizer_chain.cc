@@ -1,6 +1,7 @@
 #include "server/kube/authorization/authorizer_chain.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "object/text.h"
@@ -23,18 +24,41 @@ Decision Combined(const Decision& so_far, Decision next) {
 AuthorizerChain::AuthorizerChain(const std::vector<AuthorizerOptions>& chain,
                                  replica::LocalMember& member, IndexSet& indexes,
                                  const std::function<absl::Time()>& now)
-    : rbac_(member), nodes_(member, indexes) {
-  for (const AuthorizerOptions& options : chain) {
-    const bool is_webhook = options.type == AuthorizerOptions::Type::kWebhook;
-    links_.push_back(
-        {options.type, is_webhook ? std::make_unique<WebhookAuthorizer>(options, now) : nullptr});
-  }
+    : rbac_(member), nodes_(member, indexes), now_(now) {
+  Use(chain);
 }
 
 AuthorizerChain::~AuthorizerChain() = default;
 
-bool AuthorizerChain::has_webhooks() const {
-  return std::ranges::any_of(links_, [](const Link& link) { return link.webhook != nullptr; });
+void AuthorizerChain::Use(const std::vector<AuthorizerOptions>& chain) {
+  auto links = std::make_shared<Links>();
+  for (const AuthorizerOptions& options : chain) {
+    const bool is_webhook = options.type == AuthorizerOptions::Type::kWebhook;
+    links->push_back(
+        {options.type, is_webhook ? std::make_unique<WebhookAuthorizer>(options, now_) : nullptr});
+  }
+  const base::MutexLock lock(mutex_);
+  has_webhooks_ =
+      std::ranges::any_of(*links, [](const Link& link) { return link.webhook != nullptr; });
+  links_ = std::move(links);
+}
+
+absl::Status AuthorizerChain::Replace(const std::vector<AuthorizerOptions>& chain) {
+  const auto built_in = [](const auto& all) {
+    std::set<AuthorizerOptions::Type> types;
+    for (const auto& each : all) types.insert(each.type);
+    types.erase(AuthorizerOptions::Type::kWebhook);
+    return types;
+  };
+  if (built_in(chain) != built_in(*links()))
+    return absl::InvalidArgumentError("only webhooks can be added or removed without a restart");
+  Use(chain);
+  return absl::OkStatus();
+}
+
+AuthorizerChain::LinksPtr AuthorizerChain::links() const {
+  const base::MutexLock lock(mutex_);
+  return links_;
 }
 
 Decision AuthorizerChain::AuthorizeBy(const Link& link, const Attributes& wanted) {
@@ -56,35 +80,36 @@ Decision AuthorizerChain::AuthorizeBy(const Link& link, const Attributes& wanted
   return {.reason = "Everything is forbidden."};  // as upstream, a later one may still allow it
 }
 
-Decision AuthorizerChain::Walk(const Attributes& wanted, size_t& next, Decision so_far) {
+Decision AuthorizerChain::Walk(const Links& links, const Attributes& wanted, size_t& next,
+                               Decision so_far) {
   if (wanted.user->InGroup(kMastersGroup)) return {.allowed = true};
-  while (next < links_.size() && !so_far.allowed && !so_far.is_denied && !so_far.is_open)
-    so_far = Combined(so_far, AuthorizeBy(links_[next++], wanted));
+  while (next < links.size() && !so_far.allowed && !so_far.is_denied && !so_far.is_open)
+    so_far = Combined(so_far, AuthorizeBy(links[next++], wanted));
   return so_far;
 }
 
 Decision AuthorizerChain::Authorize(const Attributes& wanted) {
   size_t next = 0;
-  return Walk(wanted, next, {});
+  return Walk(*links(), wanted, next, {});
 }
 
 void AuthorizerChain::Ask(const Attributes& wanted, net::Executor& executor, Decided done) {
-  AskFrom(wanted, 0, {}, executor, std::move(done));
+  AskFrom(links(), wanted, 0, {}, executor, std::move(done));
 }
 
-void AuthorizerChain::AskFrom(Attributes wanted, size_t next, Decision so_far,
-                              net::Executor& executor, Decided done) {
-  so_far = Walk(wanted, next, std::move(so_far));
+void AuthorizerChain::AskFrom(const LinksPtr& links, Attributes wanted, size_t next,
+                              Decision so_far, net::Executor& executor, Decided done) {
+  so_far = Walk(*links, wanted, next, std::move(so_far));
   if (!so_far.is_open) return done(std::move(so_far));
-  links_[next - 1].webhook->Ask(wanted, executor,
-                                [this, wanted, next, so_far, home = executor.Share(),
-                                 done = std::move(done)](Decision answer) mutable {
-                                  // The webhook might have denied what a later authorizer allows.
-                                  if (answer.is_overloaded) return done(std::move(answer));
-                                  AskFrom(std::move(wanted), next,
-                                          Combined(so_far, std::move(answer)), *home,
-                                          std::move(done));
-                                });
+  (*links)[next - 1].webhook->Ask(wanted, executor,
+                                  [this, links, wanted, next, so_far, home = executor.Share(),
+                                   done = std::move(done)](Decision answer) mutable {
+                                    // The webhook might have denied what a later authorizer allows.
+                                    if (answer.is_overloaded) return done(std::move(answer));
+                                    AskFrom(links, std::move(wanted), next,
+                                            Combined(so_far, std::move(answer)), *home,
+                                            std::move(done));
+                                  });
 }
 
 }  // namespace pintle::server::kube

@@ -2,10 +2,12 @@
 // of system:masters may do everything before that. Threads: any.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <vector>
 
+#include "base/mutex.h"
 #include "server/kube/authorization/authorization_config.h"
 #include "server/kube/authorization/node_authorizer.h"
 #include "server/kube/authorization/rbac_authorizer.h"
@@ -21,10 +23,13 @@ class AuthorizerChain final : public Authorizer {
                   IndexSet& indexes, const std::function<absl::Time()>& now);
   ~AuthorizerChain() override;
 
+  // From a reloaded configuration. As upstream, only the webhooks and the order may change.
+  absl::Status Replace(const std::vector<AuthorizerOptions>& chain);
+
   Decision Authorize(const Attributes& wanted) override;
-  bool has_webhooks() const override;
+  bool has_webhooks() const override { return has_webhooks_; }
   void Ask(const Attributes& wanted, net::Executor& executor, Decided done) override;
-  PolicyRules RulesFor(const User& user, std::string_view name_space) override {
+  HeldRules RulesFor(const User& user, std::string_view name_space) override {
     return rbac_.RulesFor(user, name_space);
   }
   std::shared_ptr<const PolicyRules> RulesOfRole(std::string_view name_space,
@@ -38,15 +43,23 @@ class AuthorizerChain final : public Authorizer {
     std::unique_ptr<WebhookAuthorizer> webhook;
   };
 
+  using Links = std::vector<Link>;
+  using LinksPtr = std::shared_ptr<const Links>;
+
+  void Use(const std::vector<AuthorizerOptions>& chain);
+  LinksPtr links() const;
   Decision AuthorizeBy(const Link& link, const Attributes& wanted);
   // Goes on from link `next`, which it advances. `so_far`: what the earlier ones have said.
-  Decision Walk(const Attributes& wanted, size_t& next, Decision so_far);
-  void AskFrom(Attributes wanted, size_t next, Decision so_far, net::Executor& executor,
-               Decided done);
+  Decision Walk(const Links& links, const Attributes& wanted, size_t& next, Decision so_far);
+  void AskFrom(const LinksPtr& links, Attributes wanted, size_t next, Decision so_far,
+               net::Executor& executor, Decided done);
 
   RbacAuthorizer rbac_;
   NodeAuthorizer nodes_;
-  std::vector<Link> links_;
+  const std::function<absl::Time()> now_;
+  std::atomic<bool> has_webhooks_ = false;
+  mutable base::Mutex mutex_;
+  LinksPtr links_ ABSL_GUARDED_BY(mutex_);  // a decision keeps those that it began with
 };
 
 }  // namespace pintle::server::kube

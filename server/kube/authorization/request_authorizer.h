@@ -24,7 +24,7 @@ class RequestAuthorizer final : public Authorizer {
   void AskOpenQuestions(net::Executor& executor, Asked done);
 
   Decision Authorize(const Attributes& wanted) override;
-  PolicyRules RulesFor(const User& user, std::string_view name_space) override {
+  HeldRules RulesFor(const User& user, std::string_view name_space) override {
     return authorizer_.RulesFor(user, name_space);
   }
   std::shared_ptr<const PolicyRules> RulesOfRole(std::string_view name_space,

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "object/path.h"
+#include "object/selectors.h"
 #include "server/kube/cel/program/program.h"
 #include "server/kube/resources/other_version.h"
 
@@ -19,6 +20,48 @@ Decision DecisionOfReview(const Json& status) {
 void DropEmptyMembers(Json& object) {
   std::erase_if(object.get_ref<Json::object_t&>(),
                 [](const auto& member) { return member.second.empty() || member.second == ""; });
+}
+
+// A namespace can have any number of service accounts.
+std::string ShareNameOf(const User& user) {
+  const std::optional<AccountName> account = AccountOf(user.name);
+  return account && account->name_space != "kube-system" ? "n" + account->name_space
+                                                         : "u" + user.name;
+}
+
+// Lists reject longer selectors.
+constexpr size_t kMaxReviewedSelectorBytes = size_t{64} << 10;
+
+Json SelectorRequirement(const std::string& key, const char* op, Json values) {
+  return {{"key", key}, {"operator", op}, {"values", std::move(values)}};
+}
+
+// What cannot be parsed or expressed is left out, which only makes the question broader.
+Json FieldRequirements(const RequestSelectors& selectors) {
+  Json all = selectors.field_requirements;
+  if (selectors.fields.size() > kMaxReviewedSelectorBytes) return all;
+  const auto terms = FieldSelector::ParseTerms(selectors.fields);
+  if (!terms.ok()) return all;
+  for (const FieldSelector::Term& term : *terms)
+    all.push_back(
+        SelectorRequirement(term.path, term.equal ? "In" : "NotIn", Json::array({term.value})));
+  return all;
+}
+
+Json LabelRequirements(const RequestSelectors& selectors) {
+  using enum LabelSelector::Operator;
+  Json all = selectors.label_requirements;
+  if (selectors.labels.size() > kMaxReviewedSelectorBytes) return all;
+  const absl::StatusOr<LabelSelector> selector = LabelSelector::Parse(selectors.labels);
+  if (!selector.ok()) return all;
+  for (const LabelSelector::Requirement& each : selector->requirements()) {
+    for (const auto& [op, name] :
+         {std::pair(kIn, "In"), std::pair(kNotIn, "NotIn"), std::pair(kExists, "Exists"),
+          std::pair(kDoesNotExist, "DoesNotExist")}) {
+      if (each.op == op) all.push_back(SelectorRequirement(each.key, name, each.values));
+    }
+  }
+  return all;
 }
 
 }  // namespace
@@ -38,20 +81,27 @@ Json AccessReviewSpecOf(const Attributes& wanted) {
                                                  {"resource", wanted.resource},
                                                  {"subresource", wanted.subresource},
                                                  {"name", wanted.name}};
-  if (!wanted.node.empty())
-    resource["fieldSelector"]["requirements"] = Json::array(
-        {{{"key", "spec.nodeName"}, {"operator", "In"}, {"values", Json::array({wanted.node})}}});
+  if (wanted.selectors == nullptr) return spec;
+  if (Json fields = FieldRequirements(*wanted.selectors); !fields.empty())
+    resource["fieldSelector"]["requirements"] = std::move(fields);
+  if (Json labels = LabelRequirements(*wanted.selectors); !labels.empty())
+    resource["labelSelector"]["requirements"] = std::move(labels);
   return spec;
 }
 
 WebhookAuthorizer::WebhookAuthorizer(const AuthorizerOptions& options,
                                      std::function<absl::Time()> now)
     : options_(options),
-      webhook_(options.webhook, "authorization.k8s.io", "SubjectAccessReview", "allowed",
-               std::move(now)) {}
+      webhook_(std::make_shared<ReviewWebhook>(options.webhook, "authorization.k8s.io",
+                                               "SubjectAccessReview", "allowed", std::move(now))) {}
 
 Json WebhookAuthorizer::InWebhookVersion(Json spec) const {
-  if (spec.contains("resourceAttributes")) DropEmptyMembers(spec["resourceAttributes"]);
+  if (const auto resource = spec.find("resourceAttributes"); resource != spec.end()) {
+    DropEmptyMembers(*resource);
+    for (const char* name : {"fieldSelector", "labelSelector"}) {
+      if (resource->contains(name)) ForEach((*resource)[name], "requirements", DropEmptyMembers);
+    }
+  }
   DropEmptyMembers(spec);
   if (options_.webhook.version == "v1beta1") RenameMember(spec, "groups", "group");
   return spec;
@@ -68,20 +118,21 @@ Decision WebhookAuthorizer::Authorize(const Attributes& wanted) {
     failed = failed || !holds.is_true();
   }
   if (failed) return {.is_denied = options_.denies_on_failure};
-  const std::optional<Json> status = webhook_.Cached(InWebhookVersion(spec));
+  const std::optional<Json> status = webhook_->Cached(InWebhookVersion(spec));
   return status ? DecisionOfReview(*status) : Decision{.is_open = true};
 }
 
 void WebhookAuthorizer::Ask(const Attributes& wanted, net::Executor& executor,
                             Authorizer::Decided done) {
-  webhook_.Ask(InWebhookVersion(AccessReviewSpecOf(wanted)), executor,
-               [this, done = std::move(done)](const absl::StatusOr<Json>& status) mutable {
-                 if (status.ok()) return done(DecisionOfReview(*status));
-                 if (IsOverload(status.status())) return done({.is_overloaded = true});
-                 done({.reason = "the authorization webhook failed",
-                       .is_denied = options_.denies_on_failure,
-                       .has_failed = true});
-               });
+  const User& client = wanted.asked_by != nullptr ? *wanted.asked_by : *wanted.user;
+  webhook_->Ask(InWebhookVersion(AccessReviewSpecOf(wanted)), ShareNameOf(client), executor,
+                [this, done = std::move(done)](const absl::StatusOr<Json>& status) mutable {
+                  if (status.ok()) return done(DecisionOfReview(*status));
+                  if (IsOverload(status.status())) return done({.is_overloaded = true});
+                  done({.reason = "the authorization webhook failed",
+                        .is_denied = options_.denies_on_failure,
+                        .has_failed = true});
+                });
 }
 
 }  // namespace pintle::server::kube

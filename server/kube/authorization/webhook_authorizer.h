@@ -24,7 +24,7 @@ class WebhookAuthorizer {
   Json InWebhookVersion(Json spec) const;
 
   const AuthorizerOptions options_;
-  ReviewWebhook webhook_;
+  const std::shared_ptr<ReviewWebhook> webhook_;
 };
 
 }  // namespace pintle::server::kube

@@ -78,6 +78,15 @@ std::optional<Json> ContainerToJson(const Value& value, Budget& budget) {
 
 }  // namespace
 
+const Type& DynWithEscapedKeys() {
+  static const Type& type = *[] {
+    auto* made = new Type{.is_open = true};
+    made->parameters.emplace_back(TypePtr(), made);  // its elements are the same
+    return made;
+  }();
+  return type;
+}
+
 Value Value::OfJson(const Json& json, const Type* schema) {
   const Kind kind = schema == nullptr ? Kind::kDyn : schema->kind;
   if (!json.is_structured()) return ScalarOfJson(json, kind);
@@ -87,13 +96,15 @@ Value Value::OfJson(const Json& json, const Type* schema) {
   Value view(kind == Kind::kDyn ? natural : kind, 0);
   view.source_ = Source::kJson;
   view.pointer_ = &json;
-  view.schema_ = kind == Kind::kDyn ? nullptr : schema;
+  view.schema_ = kind == Kind::kDyn && (schema == nullptr || !schema->is_open) ? nullptr : schema;
   return view;
 }
 
 std::optional<Value> Value::FindInJson(const Value& key) const {
   if (is(Kind::kMap)) {
-    const auto found = json()->find(key.text());
+    const bool unescapes = schema_ != nullptr && schema_->kind == Kind::kDyn;
+    const std::optional<std::string> name = unescapes ? UnescapeField(key.text()) : std::nullopt;
+    const auto found = json()->find(name ? std::string_view(*name) : key.text());
     if (found == json()->end()) return std::nullopt;
     return OfJson(*found, schema_ == nullptr ? nullptr : &schema_->element());
   }

@@ -9,6 +9,9 @@
 
 namespace pintle::server::kube::cel {
 
+// For Value::OfJson: as dyn, but the keys of maps are looked up as escaped field names.
+const Type& DynWithEscapedKeys();
+
 // Bytes become base64, times and durations strings. Nothing: it has no JSON form, or the budget
 // ran out.
 std::optional<nlohmann::json> ToJson(const Value& value, Budget& budget);

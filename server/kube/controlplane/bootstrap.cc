@@ -6,16 +6,16 @@
 
 #include "base/log.h"
 #include "server/kube/allocator/service_ranges.h"
+#include "server/kube/controlplane/authentication_objects.h"
 #include "server/kube/controlplane/flow_keeper.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/openapi/json_write.h"
 #include "server/kube/registry/server_write.h"
-#include "server/kube/storage/server_leases.h"
 
 namespace pintle::server::kube {
 namespace {
 
 constexpr int kMostRounds = 8;  // three are enough unless others write the same at the same time
+constexpr int kMaxLabelsPerRound = 200;
 
 struct FirstObject {
   const Resource* row;
@@ -44,28 +44,8 @@ Json KubernetesService(const FaceContext& face, const kv::ReadView& view) {
                                     {"targetPort", port.number}}})}}}};
 }
 
-// What another server reads to know whom this one speaks for (aggregation/).
-Json ExtensionAuthentication(const KubeOptions& options) {
-  const FrontProxyOptions& proxy = options.authentication.front_proxy;
-  // With the headers that this server sends.
-  const auto with = [](std::vector<std::string> names, const char* own) {
-    if (std::ranges::count(names, own) == 0) names.insert(names.begin(), own);
-    return Dump(Json(names));
-  };
-  return {
-      {"metadata", {{"name", "extension-apiserver-authentication"}, {"namespace", "kube-system"}}},
-      {"data",
-       {{"client-ca-file", options.client_authorities},
-        {"requestheader-client-ca-file", options.proxy_authorities},
-        {"requestheader-allowed-names", Dump(Json(proxy.allowed_names))},
-        {"requestheader-username-headers", with(proxy.username_headers, "X-Remote-User")},
-        {"requestheader-uid-headers", with(proxy.uid_headers, "X-Remote-Uid")},
-        {"requestheader-group-headers", with(proxy.group_headers, "X-Remote-Group")},
-        {"requestheader-extra-headers-prefix",
-         with(proxy.extra_header_prefixes, "X-Remote-Extra-")}}}};
-}
-
-std::vector<FirstObject> FirstObjects(const FaceContext& face, const kv::ReadView& view) {
+std::vector<FirstObject> FirstObjects(const FaceContext& face, const PublishedCas& cas,
+                                      const kv::ReadView& view) {
   const Resource* namespaces = FindResource("", "v1", "namespaces");
   const Resource* classes = FindResource("scheduling.k8s.io", "v1", "priorityclasses");
   std::vector<FirstObject> objects;
@@ -80,9 +60,8 @@ std::vector<FirstObject> FirstObjects(const FaceContext& face, const kv::ReadVie
        SystemClass("system-node-critical", 2'000'001'000,
                    "For pods that are critical to their node; the highest priority.")});
   objects.push_back({FindResource("", "v1", "services"), "default", KubernetesService(face, view)});
-  if (!face.options.proxy_authorities.empty())
-    objects.push_back({FindResource("", "v1", "configmaps"), "kube-system",
-                       ExtensionAuthentication(face.options)});
+  for (Json& map : AuthenticationConfigMaps(face, cas))
+    objects.push_back({FindResource("", "v1", "configmaps"), "kube-system", std::move(map)});
   for (FirstObject& each : objects) {
     each.object["kind"] = each.row->kind;
     each.object["apiVersion"] = each.row->group_version();
@@ -93,9 +72,10 @@ std::vector<FirstObject> FirstObjects(const FaceContext& face, const kv::ReadVie
 
 // Creates what is absent. What cannot be made is left out: its namespace comes first, or somebody
 // else has its address.
-std::vector<StoreTxn> PlanMissing(const FaceContext& face, const kv::ReadView& view) {
+std::vector<StoreTxn> PlanMissing(const FaceContext& face, const PublishedCas& cas,
+                                  const kv::ReadView& view) {
   std::vector<StoreTxn> txns;
-  for (FirstObject& each : FirstObjects(face, view)) {
+  for (FirstObject& each : FirstObjects(face, cas, view)) {
     const ObjectKey key{each.name_space, Name(each.object)};
     const Result<kv::EncodedKeyValue> there = ReadPair(view, StorageKey(*each.row, key));
     if (!there.ok() || *there != nullptr) continue;
@@ -106,35 +86,20 @@ std::vector<StoreTxn> PlanMissing(const FaceContext& face, const kv::ReadView& v
   return txns;
 }
 
-// Replaces the published CAs, which extension servers would otherwise trust after a rotation.
-StoreTxn PlanChangedCas(const FaceContext& face, const kv::ReadView& view) {
-  // kube-apiserver adds its own CAs, and would again.
-  if (face.options.proxy_authorities.empty() || HasKubeApiServer(view)) return {};
-  const Json wanted = ExtensionAuthentication(face.options);
-  const ServerWrite write(*FindResource("", "v1", "configmaps"), {"kube-system", Name(wanted)},
-                          face.addresses, face.options.now());
-  Result<WritePlan> plan = write.Update(
-      [&wanted](Json object) -> Result<Json> {
-        for (const char* key : {"client-ca-file", "requestheader-client-ca-file"})
-          object["data"][key] = wanted["data"][key];
-        return object;
-      },
-      view);
-  return plan.ok() ? std::move(plan->txn) : StoreTxn();
-}
-
 StoreTxn Joined(std::vector<StoreTxn> txns) {
   StoreTxn joined;
   for (StoreTxn& txn : txns) joined.Add(std::move(txn));
   return joined;
 }
 
+void ProposeAndForget(replica::LocalMember& member, const StoreTxn& txn) {
+  member.Propose(replica::RequestKind::kTxn, EncodeTxn(txn),
+                 [](const absl::StatusOr<replica::Applied>&) {});
+}
+
 // Each on its own, so that a client that keeps writing one object cannot hold up the others.
 StoreTxn ProposeAllButLast(replica::LocalMember& member, std::vector<StoreTxn> txns) {
-  for (size_t i = 0; i + 1 < txns.size(); ++i) {
-    member.Propose(replica::RequestKind::kTxn, EncodeTxn(txns[i]),
-                   [](const absl::StatusOr<replica::Applied>&) {});
-  }
+  for (size_t i = 0; i + 1 < txns.size(); ++i) ProposeAndForget(member, txns[i]);
   return std::move(txns.back());
 }
 
@@ -179,12 +144,41 @@ void Bootstrap::Look() {
   addresses_.Look(keeper);
   face_.address_repair.Look(keeper);
   WarnOfOtherServiceRange(*view);
-  if (!published_cas_ || !Plan(*view).empty())
+  LabelUsedTokens(*view);
+  if (!is_published() || !Plan(*view, cas()).empty())
     Make(keeper, kMostRounds, [](const Result<Done>&) {});
 }
 
+void Bootstrap::Publish(PublishedCas cas) {
+  {
+    const std::lock_guard lock(mutex_);
+    cas_ = std::make_shared<const PublishedCas>(std::move(cas));
+  }
+  LookSoon();
+}
+
+Bootstrap::CasPtr Bootstrap::cas() {
+  const std::lock_guard lock(mutex_);
+  return cas_;
+}
+
+bool Bootstrap::is_published() {
+  const std::lock_guard lock(mutex_);
+  return published_ == cas_;
+}
+
+// A Secret that is left out, or whose write fails, comes again with its token's next use.
+void Bootstrap::LabelUsedTokens(const kv::ReadView& view) {
+  int left = kMaxLabelsPerRound;
+  for (const std::string& key : face_.tokens->TakeUsedSecrets()) {
+    if (left-- == 0) return;
+    const StoreTxn txn = PlanLastUsed(face_, key, view);
+    if (!txn.empty()) ProposeAndForget(face_.member, txn);
+  }
+}
+
 void Bootstrap::WarnOfOtherServiceRange(const kv::ReadView& view) {
-  if (!published_cas_ || std::exchange(compared_ranges_, true)) return;
+  if (!is_published() || std::exchange(compared_ranges_, true)) return;
   const Result<ServiceRanges> stored = ServiceRanges::Read(view, face_.addresses.ranges);
   if (!stored.ok() || stored->defaults == face_.addresses.ranges) return;
   base::LogWarning(
@@ -193,11 +187,11 @@ void Bootstrap::WarnOfOtherServiceRange(const kv::ReadView& view) {
       face_.options.service_cluster_ip_range);
 }
 
-std::vector<StoreTxn> Bootstrap::Plan(const kv::ReadView& view) {
-  std::vector<StoreTxn> txns = PlanMissing(face_, view);
+std::vector<StoreTxn> Bootstrap::Plan(const kv::ReadView& view, const CasPtr& cas) {
+  std::vector<StoreTxn> txns = PlanMissing(face_, *cas, view);
   txns.push_back(PlanDefaultServiceCidr(
       view, face_.addresses.ranges, face_.options.service_range_is_explicit, face_.options.now()));
-  if (!published_cas_) txns.push_back(PlanChangedCas(face_, view));
+  if (!is_published()) txns.push_back(PlanChangedCas(face_, *cas, view));
   txns.push_back(compactor_.PlanMarker(view));
   for (StoreTxn& txn : PlanFlowObjects(face_, view)) txns.push_back(std::move(txn));
   if (face_.authorizer != nullptr) txns.push_back(policy_.Plan(view));
@@ -211,8 +205,12 @@ void Bootstrap::Make(net::Executor& executor, int rounds, Finished next) {
         executor.Post(
             [this, &executor, rounds, next = std::move(next), view = std::move(view)]() mutable {
               if (!view.ok()) return next(FromMember(view.status(), false));
-              std::vector<StoreTxn> txns = Plan(**view);
-              if (txns.empty()) published_cas_ = true;
+              const CasPtr planned = cas();
+              std::vector<StoreTxn> txns = Plan(**view, planned);
+              if (txns.empty()) {
+                const std::lock_guard lock(mutex_);
+                published_ = planned;
+              }
               if (txns.empty() || rounds == 0) return next(Done{});
               const bool contended = rounds <= kMostRounds / 2;
               StoreTxn txn = contended ? ProposeAllButLast(face_.member, std::move(txns))

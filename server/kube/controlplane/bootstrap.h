@@ -11,6 +11,7 @@
 
 #include <atomic>
 #include <memory>
+#include <mutex>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -30,7 +31,8 @@ class Bootstrap {
       : face_(face),
         addresses_(face),
         policy_(face),
-        compactor_(face.member, face.options.compaction) {}
+        compactor_(face.member, face.options.compaction),
+        cas_(std::make_shared<const PublishedCas>(face.options.published_cas)) {}
 
   bool done() const { return done_.load(std::memory_order_acquire); }
   // Calls `next` on the exchange's thread with how it ended; at once when it is done.
@@ -40,14 +42,21 @@ class Bootstrap {
   // For each authorized resource request, before Ensure.
   void NoteApiUse();
   void LookSoon();
+  // After their files have changed.
+  void Publish(PublishedCas cas);
 
   // Once; also starts periodic compaction. The executor stops before this is destroyed.
   void KeepUp(net::Executor& executor);
 
  private:
+  using CasPtr = std::shared_ptr<const PublishedCas>;
+
+  CasPtr cas();
+  bool is_published();
   void Look();
+  void LabelUsedTokens(const kv::ReadView& view);
   void WarnOfOtherServiceRange(const kv::ReadView& view);
-  std::vector<StoreTxn> Plan(const kv::ReadView& view);
+  std::vector<StoreTxn> Plan(const kv::ReadView& view, const CasPtr& cas);
   // Makes what is missing, as often as it takes to make what needs something that was missing too.
   void Make(net::Executor& executor, int rounds, Finished next);
   void Propose(net::Executor& executor, StoreTxn txn, int rounds, Finished next);
@@ -57,8 +66,9 @@ class Bootstrap {
   PolicyKeeper policy_;
   Compactor compactor_;
   std::atomic<bool> done_ = false;
-  // Once per start, or members would overwrite each other throughout a rolling restart.
-  std::atomic<bool> published_cas_ = false;
+  std::mutex mutex_;  // guards the next two
+  // Once per start or change, or members would overwrite each other throughout a rolling restart.
+  CasPtr cas_, published_;
   std::atomic<net::Executor*> keeper_ = nullptr;
   std::unique_ptr<net::Executor::Timer> timer_;  // the keeper's
   bool compared_ranges_ = false;                 // the keeper's

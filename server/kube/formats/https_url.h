@@ -18,4 +18,7 @@ struct HttpsUrl {
   static std::optional<HttpsUrl> Parse(std::string_view text, bool allows_http = false);
 };
 
+// Where a redirect from the http or https URL `base` leads (RFC 3986 §5.2.2).
+std::string ResolveLocation(std::string_view base, std::string_view location);
+
 }  // namespace pintle::server::kube

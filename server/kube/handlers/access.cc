@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/escaping.h"
+#include "base/log.h"
+#include "net/io/few_per_second.h"
 #include "server/kube/selection/index_set.h"
 
 namespace pintle::server::kube {
@@ -13,6 +16,16 @@ bool MayBeAnonymous(const AuthenticationOptions& options, const std::string& pat
          (options.anonymous_paths.empty() || std::ranges::count(options.anonymous_paths, path) > 0);
 }
 
+void RejectCredentials(const Reply& reply, const std::string& peer, const StatusError& error) {
+  constexpr size_t kMaxLoggedCauseBytes = 512;  // it may quote claims
+  static net::FewPerSecond log_lines;
+  if (error.code == 401 && log_lines.Take()) {
+    base::LogWarning("unable to authenticate a request from {}: {}", peer,
+                     absl::Utf8SafeCHexEscape(error.cause.substr(0, kMaxLoggedCauseBytes)));
+  }
+  reply.SendError(error);
+}
+
 }  // namespace
 
 void Identify(FaceContext& face, const net::HttpRequest& request, const Reply& reply,
@@ -21,11 +34,13 @@ void Identify(FaceContext& face, const net::HttpRequest& request, const Reply& r
   if (face.authenticator == nullptr) return next(anonymous);
   face.authenticator->Authenticate(
       request, reply.exchange->executor(),
-      [reply, may_be_anonymous = MayBeAnonymous(face.options.authentication, request.path),
+      [reply, &peer = request.peer,
+       may_be_anonymous = MayBeAnonymous(face.options.authentication, request.path),
        next = std::move(next)](Result<UserPtr> user) mutable {
-        if (!user.ok()) return reply.SendError(user.error());
+        if (!user.ok()) return RejectCredentials(reply, peer, user.error());
         if (*user != nullptr) return next(*std::move(user));
-        if (!may_be_anonymous) return reply.SendError(Unauthorized());
+        if (!may_be_anonymous)
+          return RejectCredentials(reply, peer, Unauthorized("it has no credentials"));
         next(anonymous);
       });
 }

@@ -11,7 +11,7 @@
 
 namespace pintle::server::kube {
 
-// Calls `next` with who asks; else answers 401.
+// Calls `next` with who asks; else answers 401. `next` keeps `request` alive.
 void Identify(FaceContext& face, const net::HttpRequest& request, const Reply& reply,
               absl::AnyInvocable<void(UserPtr)> next);
 

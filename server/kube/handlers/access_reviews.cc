@@ -55,6 +55,15 @@ std::string NodeAskedFor(const Json& resource) {
   return {};
 }
 
+std::shared_ptr<const RequestSelectors> SelectorsOfReview(const Json& resource) {
+  const Json& fields = At(resource, {"fieldSelector"});
+  const Json& labels = At(resource, {"labelSelector"});
+  if (fields.is_null() && labels.is_null()) return nullptr;
+  return std::make_shared<const RequestSelectors>(
+      RequestSelectors{StringAt(fields, {"rawSelector"}), StringAt(labels, {"rawSelector"}),
+                       At(fields, {"requirements"}), At(labels, {"requirements"})});
+}
+
 Attributes WantedBy(UserPtr user, const Json& spec) {
   const Json& resource = At(spec, {"resourceAttributes"});
   if (resource.is_null()) {
@@ -69,7 +78,8 @@ Attributes WantedBy(UserPtr user, const Json& spec) {
           .subresource = StringAt(resource, {"subresource"}),
           .name_space = StringAt(resource, {"namespace"}),
           .name = StringAt(resource, {"name"}),
-          .node = NodeAskedFor(resource)};
+          .node = NodeAskedFor(resource),
+          .selectors = SelectorsOfReview(resource)};
 }
 
 void AnswerAccess(const CallPtr& call, Json review) {
@@ -78,8 +88,11 @@ void AnswerAccess(const CallPtr& call, Json review) {
   const Json& spec = At(review, {"spec"});
   const bool self = call->resource().kind == "SelfSubjectAccessReview";
   Attributes wanted = WantedBy(self ? call->info.user : SubjectOf(spec), spec);
+  wanted.asked_by = call->info.user;
   IsAllowed(call->face, std::move(wanted), call->reply.exchange->executor(),
-            [call, review = std::move(review)](Result<Decision> decision) mutable {
+            [call, review = std::move(review),
+             pause = call->ticket->BeginPause()](Result<Decision> decision) mutable {
+              pause.reset();
               if (!decision.ok()) return call->reply.SendError(decision.error());
               review["status"] = {{"allowed", decision->allowed}};
               if (decision->is_denied) review["status"]["denied"] = true;
@@ -92,18 +105,22 @@ void AnswerAccess(const CallPtr& call, Json review) {
 void AnswerRules(const CallPtr& call, Json review) {
   const std::string name_space = StringAt(review, {"spec", "namespace"});
   if (name_space.empty()) return call->reply.SendError(BadRequest("no namespace on request"));
-  PolicyRules rules = {{.verbs = {"*"}, .groups = {"*"}, .resources = {"*"}},
-                       {.verbs = {"*"}, .paths = {"*"}}};
-  if (call->face.authorizer != nullptr)
-    rules = call->face.authorizer->RulesFor(*call->info.user, name_space);
+  HeldRules held{
+      {{.verbs = {"*"}, .groups = {"*"}, .resources = {"*"}}, {.verbs = {"*"}, .paths = {"*"}}}};
+  Authorizer* authorizer = call->face.authorizer.get();
+  if (authorizer != nullptr) held = authorizer->RulesFor(*call->info.user, name_space);
+  constexpr size_t kCopies = 5;  // the rules, their document and its text
+  if (const Result<Done> charged = call->ticket->Hold(kCopies * held.bytes); !charged.ok())
+    return call->reply.SendError(charged.error());
   Json resources = Json::array();
   Json paths = Json::array();
-  for (const PolicyRule& rule : rules)
+  for (const PolicyRule& rule : held.rules)
     (rule.paths.empty() ? resources : paths).push_back(ToJson(rule));
   review["status"] = {
       {"resourceRules", std::move(resources)},
       {"nonResourceRules", std::move(paths)},
-      {"incomplete", call->face.authorizer != nullptr && call->face.authorizer->has_webhooks()}};
+      {"incomplete", !held.is_complete || (authorizer != nullptr && authorizer->has_webhooks())}};
+  if (!held.is_complete) review["status"]["evaluationError"] = "there are too many rules to list";
   call->reply.Send(201, review);
 }
 

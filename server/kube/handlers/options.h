@@ -40,6 +40,11 @@ struct KubeletOptions {
   std::vector<std::string> address_types = {"InternalIP", "ExternalIP", "Hostname"};
 };
 
+// In PEM, for servers behind APIService objects.
+struct PublishedCas {
+  std::string clients{}, proxies{};
+};
+
 struct KubeOptions {
   // One CIDR, or one of each family. The first address belongs to the Service default/kubernetes.
   std::string service_cluster_ip_range = "10.96.0.0/16";
@@ -77,8 +82,7 @@ struct KubeOptions {
   AdmissionConfig admission{};
   // What this member shows to servers behind APIService objects (aggregation/): two files in PEM.
   std::string proxy_client_cert_file{}, proxy_client_key_file{};
-  // Published for them, in PEM: the CA of that certificate, and that of this API's own users.
-  std::string proxy_authorities{}, client_authorities{};
+  PublishedCas published_cas{};  // at the start
   KubeletOptions kubelet{};
   // Shared with the listeners, so that proxied connections cannot use up the store's file
   // descriptors. Null: no limit.

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/kube/request/object_body.h"
+#include "server/kube/handlers/request_body.h"
 #include "server/kube/request/write_options.h"
 
 namespace pintle::server::kube {
@@ -10,7 +10,7 @@ namespace {
 
 Result<Json> ReadReview(Call& call) {
   KUBE_ASSIGN_OR_RETURN(call.info.options, ParseWriteOptions(call.info, call.request));
-  return DecodeBody(call.info, call.request, call.reply.warnings);
+  return DecodeRequestObject(call);
 }
 
 }  // namespace

@@ -19,20 +19,23 @@ void AnswerTokenReview(const CallPtr& call, Json review) {
   const std::string token = StringAt(review, {"spec", "token"});
   if (token.empty())
     return call->reply.SendError(BadRequest("token is required for TokenReview in authentication"));
-  auto answer = [call, review](Result<Authenticator::TokenOwner> owner) mutable {
+  auto answer = [call, review, pause = call->ticket->BeginPause()](
+                    Result<Authenticator::TokenOwner> owner) mutable {
+    pause.reset();
     // Callers cache a review's result, and an overload says nothing about the token.
     if (!owner.ok() && owner.error().code == 429) return call->reply.SendError(owner.error());
     if (!owner.ok()) {
       review["status"] = {{"authenticated", false}};
-      if (owner.error().code != 401) review["status"]["error"] = owner.error().message;
+      const StatusError& error = owner.error();
+      review["status"]["error"] = error.code == 401 ? error.cause : error.message;
       return call->reply.Send(201, review);
     }
     review["status"] = {{"authenticated", true}, {"user", UserInfoOf(*owner->user)}};
     if (!owner->audiences.empty()) review["status"]["audiences"] = owner->audiences;
     call->reply.Send(201, review);
   };
-  if (call->face.authenticator == nullptr) return answer(Unauthorized());
-  call->face.authenticator->ReviewToken(token, AudiencesOf(review),
+  if (call->face.authenticator == nullptr) return answer(InvalidToken());
+  call->face.authenticator->ReviewToken(token, AudiencesOf(review), call->info.user->name,
                                         call->reply.exchange->executor(), std::move(answer));
 }
 

@@ -84,7 +84,11 @@ Json SuccessStatus(Json details, int code) {
 
 StatusError BadRequest(std::string message) { return Make(400, "BadRequest", std::move(message)); }
 
-StatusError Unauthorized() { return Make(401, "Unauthorized", "Unauthorized"); }
+StatusError Unauthorized(std::string cause) {
+  StatusError error = Make(401, "Unauthorized", "Unauthorized");
+  error.cause = std::move(cause);
+  return error;
+}
 
 StatusError NotFound(const Resource& resource, std::string_view name) {
   StatusError error =

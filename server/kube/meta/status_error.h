@@ -25,12 +25,13 @@ struct StatusError {
   std::string continue_token;     // 410 of a paged list: where to go on
   bool lease_gone = false;        // the write's lease is not known (any more): another may do
   bool unreadable_guard = false;  // see UnreadableGuard
+  std::string cause{};            // of a 401: for the log and a TokenReview, never for the client
 
   Json ToJson() const;
 };
 
 StatusError BadRequest(std::string message);                                                  // 400
-StatusError Unauthorized();                                                                   // 401
+StatusError Unauthorized(std::string cause);                                                  // 401
 StatusError NotFound(const Resource& resource, std::string_view name);                        // 404
 StatusError UnknownResource();                                                                // 404
 StatusError MethodNotAllowed();                                                               // 405

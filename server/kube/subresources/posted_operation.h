@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "server/kube/handlers/request_body.h"
 #include "server/kube/handlers/write/operation.h"
 #include "server/kube/request/object_body.h"
 
@@ -29,7 +30,7 @@ class PostedOperation : public WriteOperation {
 
 template <typename Posted>
 Result<OperationPtr> MakePosted(Call& call) {
-  KUBE_ASSIGN_OR_RETURN(Json body, DecodeBody(call.info, call.request, call.reply.warnings));
+  KUBE_ASSIGN_OR_RETURN(Json body, DecodeRequestObject(call));
   Json place = {{"metadata", {{"namespace", body["metadata"].value("namespace", "")}}}};
   KUBE_RETURN_IF_ERROR(CheckPlace(call.info, place));
   body["metadata"]["namespace"] = call.info.name_space;

@@ -115,9 +115,14 @@ Result<Json> Issue(const Call& call, Json request, const kv::ReadView& view) {
 }
 
 // The member's view is at least as new as the linearizable one that admitted the request.
-void SendToken(const Call& call, Json request) {
+void SendToken(Call& call, Json request) {
+  const int64_t wanted = IntAt(request, {"spec", "expirationSeconds"}, kDefault);
   const Result<Json> response = Issue(call, std::move(request), *call.face.member.view());
   if (!response.ok()) return call.reply.SendError(response.error());
+  if (const int64_t given = IntAt(*response, {"spec", "expirationSeconds"}); given < wanted) {
+    call.reply.warnings.push_back(
+        StrCat("requested expiration of ", wanted, " seconds shortened to ", given, " seconds"));
+  }
   call.reply.Send(201, *response);
 }
 

@@ -15,6 +15,7 @@
 #include "server/kube/request/url_path.h"
 #include "server/kube/storage/read_range.h"
 #include "server/kube/storage/stored_form.h"
+#include "server/kube/webhook/environment_proxy.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -113,12 +114,29 @@ absl::StatusOr<Json> AnswerOf(const std::string& url,
   return answer;
 }
 
+// As client-go's webhooks. A refused connection and a timeout of ours are not.
+bool IsTransient(const absl::StatusOr<net::HttpClientResponse>& response) {
+  if (!response.ok()) {
+    const std::string why(response.status().message());
+    return Contains(why, "connection closed") || Contains(why, "connection reset");
+  }
+  const int status = response->status;
+  if (status == 429 || status == 500 || status == 504) return true;
+  return status > 500 && response->headers.Has("retry-after");
+}
+
+// Only these two repeat a POST.
+std::string RedirectOf(const absl::StatusOr<net::HttpClientResponse>& response) {
+  const bool repeats = response.ok() && (response->status == 307 || response->status == 308);
+  return repeats ? std::string(response->headers.Get("location")) : "";
+}
+
 void PostReview(const Callee& callee, absl::StatusOr<CalleeClient::Destination> to,
                 absl::Duration timeout, const Json& question, net::Executor& executor,
-                std::function<bool(size_t)> may_keep, CalleeClient::Done done) {
-  if (!to.ok()) return done(to.status());
+                std::function<bool(size_t)> may_keep, CalleeClient::ReviewDone done) {
+  if (!to.ok()) return done({to.status()});
   const absl::StatusOr<std::string> target = WebhookTarget(to->path, timeout);
-  if (!target.ok()) return done(target.status());
+  if (!target.ok()) return done({target.status()});
   net::HttpClientRequest request{.method = "POST",
                                  .target = *target,
                                  .body = Dump(question),
@@ -133,7 +151,7 @@ void PostReview(const Callee& callee, absl::StatusOr<CalleeClient::Destination> 
   net::SendPooled(executor, std::move(to->origin), std::move(request),
                   [url = std::move(url), done = std::move(done)](
                       const absl::StatusOr<net::HttpClientResponse>& response) mutable {
-                    done(AnswerOf(url, response));
+                    done({AnswerOf(url, response), IsTransient(response), RedirectOf(response)});
                   });
 }
 
@@ -187,6 +205,7 @@ absl::StatusOr<CalleeClient::Destination> CalleeClient::ResolveUrl(const Callee&
                          .max_body_bytes = kMostAnswerBytes};
   if (url->is_secure) {
     PINTLE_ASSIGN_OR_RETURN(origin.tls, PolicyFor(callee, shows_certificate));
+    origin.proxy = ProxyFromEnvironment(url->host, url->port);
   }
   std::string authority = Contains(url->host, ":") ? StrCat("[", url->host, "]") : url->host;
   if (url->port != 443) StrAppend(&authority, ":", int{url->port});
@@ -208,11 +227,14 @@ void CalleeClient::Ask(const Callee& callee, absl::Duration timeout, const Json&
                        const kv::ReadView& view, net::Executor& executor,
                        std::function<bool(size_t)> may_keep, Done done) {
   PostReview(callee, Resolve(callee, /*shows_certificate=*/false, view), timeout, question,
-             executor, std::move(may_keep), std::move(done));
+             executor, std::move(may_keep),
+             [done = std::move(done)](ReviewResponse response) mutable {
+               done(std::move(response.review));
+             });
 }
 
 void CalleeClient::Ask(const Callee& callee, absl::Duration timeout, const Json& question,
-                       net::Executor& executor, Done done) {
+                       net::Executor& executor, ReviewDone done) {
   PostReview(callee, ResolveUrl(callee, /*shows_certificate=*/false), timeout, question, executor,
              nullptr, std::move(done));
 }

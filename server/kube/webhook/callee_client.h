@@ -47,9 +47,15 @@ class CalleeClient {
   void Ask(const Callee& callee, absl::Duration timeout, const Json& question,
            const kv::ReadView& view, net::Executor& executor, std::function<bool(size_t)> may_keep,
            Done done);
-  // The same for a callee with a URL.
+  // The same for a callee with a URL, and a caller that may try again.
+  struct ReviewResponse {
+    absl::StatusOr<Json> review;
+    bool is_transient = false;  // it has failed in a way that is worth a retry
+    std::string redirect{};     // where to repeat it
+  };
+  using ReviewDone = absl::AnyInvocable<void(ReviewResponse)>;
   void Ask(const Callee& callee, absl::Duration timeout, const Json& question,
-           net::Executor& executor, Done done);
+           net::Executor& executor, ReviewDone done);
 
   // Any request, on a new connection; without a target it goes where the callee is.
   using Answered = absl::AnyInvocable<void(const absl::StatusOr<net::HttpClientResponse>&)>;

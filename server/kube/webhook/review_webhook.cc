@@ -1,20 +1,89 @@
 #include "server/kube/webhook/review_webhook.h"
 
 #include <memory>
+#include <vector>
 
 #include "base/log.h"
 #include "base/status_macros.h"
+#include "net/io/guarded_executor.h"
 #include "object/path.h"
 #include "object/text.h"
+#include "server/kube/meta/random.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/openapi/schema.h"
+#include "server/kube/webhook/waiter.h"
 
 namespace pintle::server::kube {
+
+// One review, with its retries and redirects, on the loop of the request that asked first.
+class ReviewWebhook::SharedCall : public std::enable_shared_from_this<SharedCall> {
+ public:
+  static constexpr int kMaxAttempts = 5, kMaxRedirects = 10;
+
+  SharedCall(std::shared_ptr<ReviewWebhook> webhook, const Json& spec, std::string cache_key,
+             net::Executor& executor, std::shared_ptr<void> share)
+      : key(std::move(cache_key)),
+        webhook_(std::move(webhook)),
+        review_(
+            {{"kind", webhook_->kind_}, {"apiVersion", webhook_->api_version_}, {"spec", spec}}),
+        executor_(std::make_shared<net::BackgroundExecutor>(executor, "a call to a webhook")),
+        share_(std::move(share)),
+        delay_(webhook_->options_.retry_delay) {}
+
+  void Attempt() {
+    ++attempts_;
+    redirects_ = 0;
+    Send(webhook_->options_.callee);
+  }
+
+  const std::string key;
+  std::vector<Waiter<absl::StatusOr<Json>>> waiters;  // under the webhook's mutex
+
+ private:
+  void Send(const Callee& callee) {
+    webhook_->client_.Ask(callee, webhook_->options_.timeout, review_, *executor_,
+                          [self = shared_from_this(), callee](const auto& response) {
+                            self->OnResponse(callee, response);
+                          });
+  }
+
+  void OnResponse(const Callee& callee, const CalleeClient::ReviewResponse& response) {
+    if (!response.redirect.empty() && ++redirects_ <= kMaxRedirects)
+      return Send(Redirected(callee, response.redirect));
+    if (!response.is_transient || attempts_ == kMaxAttempts)
+      return webhook_->Finish(*this, response.review);
+    const absl::Duration jitter = delay_ * static_cast<int64_t>(RandomBelow(200)) / 1000;
+    timer_ = executor_->After(delay_ + jitter, [self = shared_from_this()] { self->Attempt(); });
+    delay_ *= 1.5;
+  }
+
+  // A review that began with TLS keeps it, and a token stays with its host.
+  static Callee Redirected(Callee callee, const std::string& location) {
+    const std::optional<HttpsUrl> from = HttpsUrl::Parse(callee.url, callee.allows_http);
+    callee.url = ResolveLocation(callee.url, location);
+    callee.allows_http = from && !from->is_secure;
+    const std::optional<HttpsUrl> to = HttpsUrl::Parse(callee.url, callee.allows_http);
+    if (!from || !to || from->host != to->host) callee.token.clear();
+    return callee;
+  }
+
+  const std::shared_ptr<ReviewWebhook> webhook_;
+  const Json review_;
+  const std::shared_ptr<net::Executor> executor_;
+  const std::shared_ptr<void> share_;
+  std::unique_ptr<net::Executor::Timer> timer_;
+  absl::Duration delay_;
+  int attempts_ = 0, redirects_ = 0;
+};
 
 std::optional<Json> ReviewWebhook::Cached(const Json& spec) {
   const std::string key = Dump(spec);
   const std::lock_guard lock(mutex_);
+  return Find(key);
+}
+
+std::optional<Json> ReviewWebhook::Find(const std::string& key) const {
   const auto found = cache_.find(key);
   if (found == cache_.end() || found->second.expires <= now_()) return std::nullopt;
   return found->second.status;
@@ -25,7 +94,6 @@ void ReviewWebhook::Remember(const std::string& key, const Json& status) {
       At(status, {verdict_}) == true ? options_.positive_ttl : options_.negative_ttl;
   const size_t bytes = key.size() + Dump(status).size() + sizeof(Entry);
   if (ttl <= absl::ZeroDuration() || bytes > kMaxCachedBytes / 100) return;
-  const std::lock_guard lock(mutex_);
   if ((cached_bytes_ += bytes) > kMaxCachedBytes) {
     cache_.clear();
     cached_bytes_ = bytes;
@@ -34,7 +102,6 @@ void ReviewWebhook::Remember(const std::string& key, const Json& status) {
 }
 
 void ReviewWebhook::LogFailure(const absl::Status& status) {
-  const std::lock_guard lock(mutex_);
   if (now_() - logged_at_ < absl::Seconds(10)) return;
   logged_at_ = now_();
   base::LogError("the {} webhook failed: {}", kind_, std::string(status.message()));
@@ -57,24 +124,46 @@ absl::StatusOr<Json> ReviewWebhook::StatusOf(const Json& review) const {
   return status;
 }
 
-void ReviewWebhook::Ask(const Json& spec, net::Executor& executor, CalleeClient::Done done) {
-  if (std::optional<Json> status = Cached(spec)) return done(*std::move(status));
-  // Released with the callback, which a failed request destroys without calling it.
-  std::shared_ptr<void> call(nullptr, [this](void*) { --calls_; });
-  if (++calls_ > kMaxCallsAtOnce) {
-    const absl::Status overload =
-        absl::ResourceExhaustedError("too many requests are waiting for the webhook");
-    LogFailure(overload);
-    return done(overload);
+void ReviewWebhook::Ask(const Json& spec, const std::string& client, net::Executor& executor,
+                        CalleeClient::Done done) {
+  // Longer than all attempts take. It passes only if the call was lost here, which is no verdict.
+  const absl::Duration patience =
+      (SharedCall::kMaxAttempts + 1) * (options_.timeout + 2 * options_.retry_delay);
+  const absl::Status overload =
+      absl::ResourceExhaustedError("too many requests are waiting for the webhook");
+  std::string key = Dump(spec);
+  std::unique_lock lock(mutex_);
+  if (std::optional<Json> status = Find(key)) {
+    lock.unlock();
+    return done(*std::move(status));
   }
-  client_.Ask(options_.callee, options_.timeout,
-              {{"kind", kind_}, {"apiVersion", api_version_}, {"spec", spec}}, executor,
-              [this, call = std::move(call), key = Dump(spec),
-               done = std::move(done)](const absl::StatusOr<Json>& review) mutable {
-                absl::StatusOr<Json> status = review.ok() ? StatusOf(*review) : review;
-                status.ok() ? Remember(key, *status) : LogFailure(status.status());
-                done(std::move(status));
-              });
+  const auto known = in_flight_.find(key);
+  std::shared_ptr<SharedCall> call = known == in_flight_.end() ? nullptr : known->second.lock();
+  const bool is_first = call == nullptr;
+  if (is_first) {
+    std::shared_ptr<void> share = shares_.Take(client);
+    if (share == nullptr) {
+      LogFailure(overload);
+      lock.unlock();
+      return done(overload);
+    }
+    call = std::make_shared<SharedCall>(shared_from_this(), spec, key, executor, std::move(share));
+    in_flight_[std::move(key)] = call;
+  }
+  call->waiters.emplace_back(executor, patience, overload, std::move(done));
+  if (!is_first) return call.reset();  // under the lock, so that the call ends on its own thread
+  lock.unlock();
+  call->Attempt();
+}
+
+void ReviewWebhook::Finish(SharedCall& call, const absl::StatusOr<Json>& review) {
+  const absl::StatusOr<Json> status = review.ok() ? StatusOf(*review) : review;
+  {
+    const std::lock_guard lock(mutex_);
+    status.ok() ? Remember(call.key, *status) : LogFailure(status.status());
+    in_flight_.erase(call.key);
+  }
+  for (const auto& waiter : call.waiters) waiter.Resume(status);
 }
 
 }  // namespace pintle::server::kube

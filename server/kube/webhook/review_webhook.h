@@ -1,21 +1,22 @@
 // ReviewWebhook: a webhook that answers a review's spec with a status, which is cached. Threads:
-// any; an answer comes on the thread of the executor that is given.
+// any; an answer comes on the thread of the executor that is given. Owner: shared with its calls.
 #pragma once
 
-#include <atomic>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "server/kube/webhook/call_shares.h"
 #include "server/kube/webhook/callee_client.h"
 #include "server/kube/webhook/review_webhook_options.h"
 
 namespace pintle::server::kube {
 
-class ReviewWebhook {
+class ReviewWebhook : public std::enable_shared_from_this<ReviewWebhook> {
  public:
   static constexpr int kMaxCallsAtOnce = 1000;
   static constexpr size_t kMaxCachedBytes = size_t{16} << 20;
@@ -32,15 +33,21 @@ class ReviewWebhook {
   const ReviewWebhookOptions& options() const { return options_; }
   std::optional<Json> Cached(const Json& spec);
   // `done` gets the status; at once if it is cached. A failure is logged, and is not cached.
-  // Calls beyond kMaxCallsAtOnce fail as an overload (IsOverload).
-  void Ask(const Json& spec, net::Executor& executor, CalleeClient::Done done);
+  // Equal reviews in flight share one call, which is retried as upstream does. A call beyond the
+  // share that `client` has of kMaxCallsAtOnce fails as an overload (IsOverload).
+  void Ask(const Json& spec, const std::string& client, net::Executor& executor,
+           CalleeClient::Done done);
 
  private:
+  class SharedCall;
   struct Entry {
     Json status;
     absl::Time expires;
   };
   absl::StatusOr<Json> StatusOf(const Json& review) const;
+  void Finish(SharedCall& call, const absl::StatusOr<Json>& review);
+  // These need the mutex.
+  std::optional<Json> Find(const std::string& key) const;
   void Remember(const std::string& key, const Json& status);
   void LogFailure(const absl::Status& status);
 
@@ -48,10 +55,11 @@ class ReviewWebhook {
   const std::string api_version_, kind_, verdict_;
   const std::function<absl::Time()> now_;
   CalleeClient client_;
-  std::atomic<int> calls_ = 0;
+  CallShares shares_{kMaxCallsAtOnce};
 
   std::mutex mutex_;  // guards the rest
   absl::flat_hash_map<std::string, Entry> cache_;
+  absl::flat_hash_map<std::string, std::weak_ptr<SharedCall>> in_flight_;
   size_t cached_bytes_ = 0;
   absl::Time logged_at_ = absl::InfinitePast();
 };

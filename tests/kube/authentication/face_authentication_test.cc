@@ -6,6 +6,8 @@
 #include "server/crypto/public_keys.h"
 #include "server/crypto/sealed.h"
 #include "server/crypto/signed_token.h"
+#include "server/kube/authentication/claim_expressions.h"
+#include "server/kube/authentication/id_token_claims.h"
 #include "server/kube/authentication/oidc.h"
 #include "server/kube/authentication/static_tokens.h"
 #include "tests/kube/harness.h"
@@ -98,7 +100,7 @@ TEST(StaticTokens, SaysWhichLineIsWrong) {
   EXPECT_TRUE(StaticTokens::Parse("\xef\xbb\xbf# who\r\n\r\na,b,c\r\nd,\"e,f\",g,\"h, i\"\n").ok());
   EXPECT_THAT(why("a,b,c\nd,e\n"), HasSubstr("line 2: expected token,user,uid"));
   EXPECT_THAT(why("a,\"b,c"), HasSubstr("line 1: unterminated quote"));
-  EXPECT_THAT(why("a,b,c\na,d,e"), HasSubstr("line 2: duplicate token"));
+  EXPECT_EQ(StaticTokens::Parse("a,b,c\na,d,e")->Find("a")->name, "d") << "the last one counts";
   EXPECT_THAT(why(",b,c"), HasSubstr("token is empty"));
   EXPECT_THAT(why("a,,c"), HasSubstr("user is empty"));
 }
@@ -356,12 +358,8 @@ TEST_F(AuthenticationTest, AsksAsSomebodyElse) {
 class OidcTest : public ::testing::Test {
  protected:
   std::string Who(const Json& claims) {
-    const auto tokens = OidcTokens::Create(options_, [this] { return now_; });
-    EXPECT_TRUE(tokens.ok()) << tokens.status();
-    const std::string key = crypto::NewRsaKey();
-    const std::string text =
-        *crypto::SignToken(**crypto::Signatures::Make("RS256", key, {}), "", claims);
-    const Result<UserPtr> user = (*tokens)->UserOf(*crypto::SignedToken::Parse(text));
+    if (!CheckStandardClaims(options_, claims, now_).ok()) return "401";
+    const Result<UserPtr> user = UserOfClaims(options_, claims);
     if (!user.ok()) return std::to_string(user.error().code);
     std::string all = (*user)->name;
     for (const std::string& group : (*user)->groups) all += " " + group;
@@ -402,6 +400,44 @@ TEST_F(OidcTest, ATokenMustBeForUsAndInTime) {
   EXPECT_EQ(Who(claims_), "401");
   claims_["hd"] = "b.de";
   EXPECT_NE(Who(claims_), "401");
+}
+
+TEST_F(OidcTest, ClaimsAreReadAsStrictlyAsUpstream) {
+  options_.username_claim = "email";
+  options_.groups_claim = "teams";
+  const auto accepts = [this](const char* name, const Json& value) {
+    Json claims = claims_;
+    claims[name] = value;
+    return Who(claims) != "401";
+  };
+  EXPECT_FALSE(accepts("email_verified", nullptr));
+  EXPECT_FALSE(accepts("teams", {{"a", "b"}}));
+  EXPECT_FALSE(accepts("teams", 1));
+  EXPECT_FALSE(accepts("teams", {"a", 1}));
+  EXPECT_FALSE(accepts("aud", {"kube", 1}));
+  EXPECT_FALSE(accepts("exp", 1'699'999'999));
+  EXPECT_FALSE(accepts("nbf", 1'700'000'061));
+  EXPECT_TRUE(accepts("nbf", 1'700'000'045));
+  EXPECT_TRUE(accepts("exp", "1700000100"));
+  EXPECT_TRUE(accepts("teams", "one"));
+}
+
+TEST_F(OidcTest, ExpressionsHaveEscapedNamesAndDoubles) {
+  claims_["iat"] = 1'700'000'000;
+  claims_["a-b"] = {{"c.d", Json::array({{{"e/f", true}}})}};
+  const auto holds = [this](const char* rule) {
+    options_.expressions = *ClaimExpressions::Compile(
+        {{"claimValidationRules", Json::array({{{"expression", rule}}})}});
+    return Who(claims_) != "401";
+  };
+  EXPECT_FALSE(holds("!has(claims.a__dash__b)"));
+  EXPECT_TRUE(holds("claims.a__dash__b.c__dot__d[0].e__slash__f"));
+  EXPECT_TRUE(holds("claims['a-b']['c.d'][0]['e/f']"));
+  EXPECT_TRUE(holds("claims.exp <= claims.iat + 3600.0"));
+  EXPECT_TRUE(holds("claims.exp <= claims.iat + 3600")) << "as in release 1.0";
+  EXPECT_FALSE(holds("claims.exp <= claims.iat + 10.0"));
+  EXPECT_TRUE(SelectsClaim("claims.?email.orValue('')", "email"));
+  EXPECT_FALSE(SelectsClaim("claims.emails[0] + 'claims.email'", "email"));
 }
 
 TEST_F(OidcTest, OptionsAreChecked) {

@@ -5,6 +5,7 @@
 
 #include "object/path.h"
 #include "object/text.h"
+#include "server/kube/handlers/request_body.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/ownership/merge.h"
 #include "server/kube/registry/owners.h"
@@ -102,6 +103,7 @@ Result<AppliedConfiguration> ReadApplied(Call& call) {
   KUBE_ASSIGN_OR_RETURN(Json document, ParseYaml(call.request.body, &problems));
   if (document.is_structured())
     KUBE_RETURN_IF_ERROR(CheckListedObjects(call.resource(), document, nullptr));
+  AuditRequestObject(call, document);
   KUBE_RETURN_IF_ERROR(CheckDocument(document, options, type));
   AppliedConfiguration applied;
   applied.force = options.force;

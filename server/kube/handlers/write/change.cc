@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "object/text.h"
+#include "server/kube/handlers/request_body.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/openapi/decode.h"
 
@@ -12,8 +13,7 @@ namespace pintle::server::kube {
 Result<Change> Change::Decode(Call& call) {
   Change change;
   if (call.info.verb == Verb::kUpdate) {
-    KUBE_ASSIGN_OR_RETURN(change.document,
-                          DecodeBody(call.info, call.request, call.reply.warnings));
+    KUBE_ASSIGN_OR_RETURN(change.document, DecodeRequestObject(call));
     KUBE_RETURN_IF_ERROR(CheckPlace(call.info, change.document));
     return change;
   }
@@ -36,6 +36,7 @@ Result<Change> Change::Decode(Call& call) {
   if (!parsed.ok())
     return BadRequest(StrCat("error decoding patch: ", std::string(parsed.status().message())));
   change.document = *std::move(parsed);
+  AuditRequestObject(call, change.document);
   return change;
 }
 

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "object/path.h"
+#include "server/kube/handlers/request_body.h"
 #include "server/kube/handlers/write/operation.h"
 #include "server/kube/registry/owners.h"
 #include "server/kube/request/object_body.h"
@@ -10,8 +11,8 @@
 namespace pintle::server::kube {
 namespace {
 
-Result<Json> DecodeNewObject(const Call& call, std::vector<std::string>& warnings) {
-  KUBE_ASSIGN_OR_RETURN(Json object, DecodeBody(call.info, call.request, warnings));
+Result<Json> NewObjectOf(const Call& call, Result<Json> decoded) {
+  KUBE_ASSIGN_OR_RETURN(Json object, std::move(decoded));
   KUBE_RETURN_IF_ERROR(CheckListedObjects(call.resource(), object, nullptr));
   call.resource().set_defaults(object);
   KUBE_RETURN_IF_ERROR(CheckPlace(call.info, object));
@@ -32,7 +33,8 @@ class CreateOperation final : public WriteOperation {
     attempt.object = std::exchange(object_, nullptr);
     if (attempt.object.is_null()) {
       std::vector<std::string> known_warnings;
-      KUBE_ASSIGN_OR_RETURN(attempt.object, DecodeNewObject(call_, known_warnings));
+      KUBE_ASSIGN_OR_RETURN(attempt.object, NewObjectOf(call_, DecodeBody(call_.info, call_.request,
+                                                                          known_warnings)));
     }
     OwnNewObject(attempt.context, attempt.object);
     return Done{};
@@ -59,7 +61,7 @@ class CreateOperation final : public WriteOperation {
 }  // namespace
 
 Result<OperationPtr> MakeCreate(Call& call) {
-  KUBE_ASSIGN_OR_RETURN(Json object, DecodeNewObject(call, call.reply.warnings));
+  KUBE_ASSIGN_OR_RETURN(Json object, NewObjectOf(call, DecodeRequestObject(call)));
   if (call.audit != nullptr) {
     const std::lock_guard lock(call.audit->mutex);
     call.audit->wanted.name = StringAt(object, {"metadata", "name"});

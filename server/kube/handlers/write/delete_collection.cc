@@ -7,6 +7,7 @@
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/handlers/page_reader.h"
 #include "server/kube/handlers/recheck.h"
+#include "server/kube/handlers/request_body.h"
 #include "server/kube/handlers/wait_for_client.h"
 #include "server/kube/handlers/write/pipeline.h"
 #include "server/kube/meta/object_meta.h"
@@ -160,6 +161,7 @@ void HandleDeleteCollection(const CallPtr& call) {
   Result<WriteOptions> options = ParseWriteOptions(call->info, call->request);
   if (!options.ok()) return call->reply.SendError(options.error());
   call->info.options = *std::move(options);
+  if (!call->request.body.empty()) AuditRequestObject(*call, call->info.options.sent);
   Result<ListOptions> list_options = ParseListOptions(call->resource(), call->info.query);
   if (!list_options.ok()) return call->reply.SendError(list_options.error());
   std::make_shared<CollectionDeletion>(call, *std::move(list_options))->Start();

@@ -17,6 +17,7 @@
 #include "server/kube/authorization/request_authorizer.h"
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/recheck.h"
+#include "server/kube/handlers/request_body.h"
 #include "server/kube/handlers/write/admission_webhooks.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/metrics/api_metrics.h"
@@ -515,6 +516,8 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
 Result<OperationPtr> DecodeWrite(Call& call, MakeOperation make) {
   KUBE_ASSIGN_OR_RETURN(call.info.options, ParseWriteOptions(call.info, call.request));
+  if (call.info.verb == Verb::kDelete && !call.request.body.empty())
+    AuditRequestObject(call, call.info.options.sent);
   return make(call);
 }
 
