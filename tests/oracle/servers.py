@@ -21,6 +21,7 @@ JSON = "application/json"
 class Response:
     status: int
     raw: bytes
+    audit_id: str | None = None
 
     @property
     def ok(self):
@@ -44,17 +45,17 @@ class Server:
         self.connection = (http.client.HTTPSConnection("127.0.0.1", port, timeout=60, context=context)
                            if secure else http.client.HTTPConnection("127.0.0.1", port, timeout=60))
 
-    def request(self, method, path, body=None, content_type=JSON, headers=(), token=TOKEN):
+    def request(self, method, path, body=None, content_type=JSON, headers=(), token=TOKEN, agent="oracle"):
         if body is not None and not isinstance(body, bytes):
             body = json.dumps(body).encode()
         try:
             self.connection.putrequest(method, path)
-            for name, value in (("Content-Type", content_type), ("User-Agent", "oracle"), ("Content-Length", len(body or b"")),
+            for name, value in (("Content-Type", content_type), ("User-Agent", agent), ("Content-Length", len(body or b"")),
                                 *([("Authorization", "Bearer " + token)] if token else []), *headers):
                 self.connection.putheader(name, value)
             self.connection.endheaders(body)
             response = self.connection.getresponse()
-            return Response(response.status, response.read())
+            return Response(response.status, response.read(), response.getheader("Audit-Id"))
         except (OSError, http.client.HTTPException):
             self.connection.close()
             raise

@@ -6,6 +6,7 @@ import os
 import signal
 import ssl
 
+import audit_events
 import servers
 from https_server import HttpsServer
 from kube_apiserver import write_token_file
@@ -18,12 +19,6 @@ PLUGINS = ("NodeRestriction,AlwaysPullImages,DenyServiceExternalIPs,EventRateLim
            "PodTolerationRestriction,ExtendedResourceToleration,LimitPodHardAntiAffinityTopology,"
            "OwnerReferencesPermissionEnforcement")
 CONFIG = "apiserver.config.k8s.io/v1"
-AUDIT_POLICY = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitManagedFields": True, "rules": [
-    {"level": "None", "users": ["system:apiserver"]},
-    {"level": "None", "nonResourceURLs": ["/readyz*"]},
-    {"level": "None", "verbs": ["get"], "resources": [{"group": "", "resources": ["serviceaccounts"]}]},
-    {"level": "RequestResponse", "namespaces": ["audited"], "resources": [{"group": "", "resources": ["configmaps"]}]},
-    {"level": "Metadata", "namespaces": ["audited"], "omitStages": ["RequestReceived"]}]}
 # By user, what the authorization webhook allows.
 ALLOWED = {"carl": {("get", "serviceaccounts")}, "creator": {("create", "roles"), ("create", "configmaps")},
            "escalator": {("create", "roles"), ("escalate", "roles"), ("impersonate", "users")}}
@@ -163,7 +158,7 @@ class SharedStore:
             f"--authentication-config={self.authentication_config()}", f"--authorization-config={self.authorization_config()}",
             f"--authentication-token-webhook-config-file={self.webhook('TokenReview', token_status)}",
             f"--enable-admission-plugins={PLUGINS}", f"--admission-control-config-file={self.admission_config()}",
-            f"--audit-policy-file={self.write('audit', AUDIT_POLICY)}", "--default-not-ready-toleration-seconds=30",
+            f"--audit-policy-file={self.write('audit', audit_events.POLICY)}", "--default-not-ready-toleration-seconds=30",
             "--service-cluster-ip-range=10.96.0.0/25,fd00::/120", "--service-node-port-range=20000-20099",
             "--runtime-config=node.k8s.io/v1=false,apps/v1/daemonsets=false", "--disable-admission-plugins=RuntimeClass",
             "--enable-aggregator-routing", "--shutdown-delay-duration=20s", "--profiling=false"]
