@@ -1,25 +1,62 @@
 #!/usr/bin/env python3
-"""For ThreadSanitizer: three members with four I/O threads each, under etcd and Kubernetes traffic and a restart. Fails on any
-report in their logs, and if one kind of traffic did not get through."""
+"""For ThreadSanitizer: three members with four I/O threads each, under etcd and Kubernetes traffic and a restart. The API's
+users authenticate, and contend for few seats. Fails on any report in the members' logs, if one kind of traffic did not get
+through, and if no request waited for a seat."""
 
 import collections
 import concurrent.futures
 import itertools
 import os
+import re
 import subprocess
+import tempfile
 import time
 
 from api_client import BINDINGS, BOXES, CORE, CRDS, box, box_crd, encoded, send
 from harness import ClusterTest, main
 
 SECONDS = int(os.environ.get("PINTLE_SECONDS", "15"))  # before the restart, and again after it
+GLOBAL_DEFAULT = "/apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations/global-default"
 
 
 class MixedTraffic(ClusterTest):
-    extra = ("--io-threads=4", "--election-timeout=3000", "--heartbeat-interval=200", "--snapshot-catchup-entries=50")
+    extra = ("--io-threads=4", "--election-timeout=3000", "--heartbeat-interval=200", "--snapshot-catchup-entries=50",
+             "--api-max-requests-inflight=1", "--api-max-mutating-requests-inflight=1")
 
-    def api(self, n, method, path, body=None):
-        return send(self.cluster.api_url(n % 3), method, path, body)
+    @classmethod
+    def setUpClass(cls):
+        directory = cls.enterClassContext(tempfile.TemporaryDirectory())
+        with open(f"{directory}/tokens", "w", encoding="ascii") as tokens:
+            tokens.write("admin,admin,1,system:masters\njane,jane,2\njoe,joe,3\n")
+        subprocess.run(["openssl", "genrsa", "-out", f"{directory}/key", "2048"], check=True, capture_output=True)
+        cls.extra += (f"--api-token-auth-file={tokens.name}", f"--api-service-account-signing-key-file={directory}/key",
+                      f"--api-service-account-key-file={directory}/key", "--api-service-account-issuer=https://api.example")
+        super().setUpClass()
+
+    def api(self, n, method, path, body=None, token=None, raw=False):
+        headers = {"Authorization": "Bearer " + (token or next(self.tokens))}
+        return send(self.cluster.api_url(n % 3), method, path, body, headers, raw=raw)
+
+    def create(self, path, body):
+        status, created = self.api(0, "POST", path, body, "admin")
+        self.assertEqual(status, 201, created)
+        return created
+
+    def add_users(self):
+        """Unlike system:masters, they are authorized by RBAC and need seats."""
+        self.create(BINDINGS, {"metadata": {"name": "all"}, "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"},
+                               "subjects": [{"kind": "Group", "name": "system:authenticated"}]})
+        # Otherwise their level borrows the idle ones' seats, and nobody waits.
+        one_seat = {"metadata": {"annotations": {"apf.kubernetes.io/autoupdate-spec": "false"}},
+                    "spec": {"limited": {"borrowingLimitPercent": 0}}}
+        self.eventually("the default levels", lambda: self.api(0, "PATCH", GLOBAL_DEFAULT, one_seat, "admin")[0] == 200)
+        self.api(0, "POST", f"{CORE}/serviceaccounts", {"metadata": {"name": "default"}}, "admin")
+        issued = self.create(f"{CORE}/serviceaccounts/default/token", {"spec": {}})
+        self.tokens = itertools.cycle(["jane", "joe", "jane", issued["status"]["token"], "joe"])
+
+    def seconds_in_queues(self):
+        pages = "".join(self.api(i, "GET", "/metrics", token="admin")[1] for i in range(3))
+        return sum(map(float, re.findall(r"^apiserver_flowcontrol_request_wait_duration_seconds_sum\S* (\S+)", pages, re.M)))
 
     def etcd(self, n, method, **body):
         return send(self.cluster.client_url(n % 3), "POST", "/v3/" + method, body)
@@ -64,14 +101,14 @@ class MixedTraffic(ClusterTest):
 
     def watches(self, n):
         selector = "&labelSelector=app%3Da" if n % 2 else ""
-        _, events = send(self.cluster.api_url(n % 3), "GET", f"{CORE}/pods?watch=1&timeoutSeconds=2{selector}", raw=True)
+        _, events = self.api(n, "GET", f"{CORE}/pods?watch=1&timeoutSeconds=2{selector}", raw=True)
         yield "pod event", (200 if '"ADDED"' in events else 0, "")
 
     def test_no_data_race(self):
-        self.eventually("the API", lambda: self.api(0, "GET", "/readyz")[0] == 200, 120)
-        self.assertEqual(self.api(0, "POST", CRDS, box_crd("a"))[0], 201)
-        quota = {"metadata": {"name": "q"}, "spec": {"hard": {"pods": "1000"}}}
-        self.assertEqual(self.api(0, "POST", f"{CORE}/resourcequotas", quota)[0], 201)
+        self.eventually("the API", lambda: self.api(0, "GET", "/readyz", token="admin")[0] == 200, 120)
+        self.add_users()
+        self.create(CRDS, box_crd("a"))
+        self.create(f"{CORE}/resourcequotas", {"metadata": {"name": "q"}, "spec": {"hard": {"pods": "1000"}}})
         for i in range(3):
             watch = self.enterContext(subprocess.Popen(
                 ["etcdctl", "--endpoints", self.cluster.client_url(i), "watch", "--prefix", "key/"],
@@ -102,7 +139,8 @@ class MixedTraffic(ClusterTest):
         succeeded = collections.Counter()
         for future in futures:
             succeeded.update(future.result())
-        print(dict(succeeded))
+        waited = self.seconds_in_queues()
+        print(dict(succeeded), f"{waited:.1f} s in queues")
         self.assertEqual([member.name for member in self.cluster.members if member.pid() is None], [])
         self.cluster.stop()
         for member in self.cluster.members:
@@ -110,6 +148,7 @@ class MixedTraffic(ClusterTest):
             report = log.find("WARNING: ThreadSanitizer")
             self.assertEqual(report, -1, log[report:report + 8000])
         self.assertEqual([name for name, count in succeeded.items() if count == 0], [])
+        self.assertGreater(waited, 0)
 
 
 if __name__ == "__main__":
