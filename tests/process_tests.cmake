@@ -10,6 +10,7 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(pintle_test_seconds
   e2e_nodes=400 install_package=150 oracle=220 oracle_side_by_side=70 oracle_store_1_20=50 oracle_store_1_34=50
   cost=110 e2e_page=90 e2e_etcdctl_commands=80 install_client=70
+  e2e_search_routes=55 e2e_search_other_fields=55 e2e_search_pod_fields=30 e2e_search_crowds=30
   e2e_take_over=60 e2e_faults_storage=60 differential_3_4=60 differential_3_5=60 surface_3_4=50 surface_3_5=50
   e2e_disk_space=50 e2e_watch_history=40 e2e_faults_snapshots=40 e2e_plaintext_removal=40 e2e_many_leases=35
   e2e_faults_behind=35 e2e_hostile=30 e2e_fair=30 e2e_faults_network=30 e2e_faults_process=30 e2e_membership=30 e2e_deployment=30

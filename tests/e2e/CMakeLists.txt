@@ -14,6 +14,9 @@ pintle_program(e2e_load COLD load.cc DEPS pintle_history pintle_bench_load CLI11
 pintle_program(e2e_rewrite_value COLD rewrite_value.cc DEPS pintle_member)
 pintle_program(e2e_watch_load COLD watch_load/main.cc watch_load/watchers.cc watch_load/writer.cc
   DEPS pintle_history pintle_net pintle_proto)
+add_library(e2e_step_counter MODULE step_counter.cc)
+pintle_compile_as_ours(e2e_step_counter)
+set_target_properties(e2e_step_counter PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 # The README's three uses: etcd for an existing cluster, a whole control plane, and envtest.
 set(short
