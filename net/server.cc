@@ -34,13 +34,41 @@ namespace {
 using Acceptor = asio::basic_socket_acceptor<asio::generic::stream_protocol>;
 
 // Connections of one server on one loop; touched on that loop's thread only.
+// The silent ones are closed first.
+struct Strangers {
+  UnidentifiedConnections silent, anonymous;
+};
+
+// One connection's place among them.
+class StrangersPlace {
+ public:
+  StrangersPlace(std::shared_ptr<Strangers> all, SessionHost& connection)
+      : all_(std::move(all)), connection_(connection), silent_(all_->silent.Add(connection)) {}
+
+  void Leave() {
+    has_left_ = true;
+    all_->silent.Remove(silent_);
+    all_->anonymous.Remove(anonymous_);
+  }
+  void Note(ServerSession::Shown shown) {
+    if (has_left_ || shown == ServerSession::Shown::kIdentity) return Leave();
+    all_->silent.Remove(silent_);
+    anonymous_ = all_->anonymous.Add(connection_);
+  }
+
+ private:
+  const std::shared_ptr<Strangers> all_;
+  SessionHost& connection_;
+  UnidentifiedConnections::Key silent_, anonymous_;
+  bool has_left_ = false;
+};
+
 struct LoopConnections {
   explicit LoopConnections(EventLoop& event_loop) : loop(event_loop) {}
 
   EventLoop& loop;
   absl::flat_hash_set<std::shared_ptr<Connection>> open;
-  const std::shared_ptr<UnidentifiedConnections> unidentified =
-      std::make_shared<UnidentifiedConnections>();
+  const std::shared_ptr<Strangers> strangers = std::make_shared<Strangers>();
   bool stopping = false;  // new connections are shut down gracefully
   bool closed = false;    // new connections are dropped
 };
@@ -88,7 +116,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   void AcceptQueued(const std::shared_ptr<Listener>& listener, LoopConnections& target);
   void Adopt(LoopConnections& target, Connection::Socket socket, const Listener& listener);
   std::unique_ptr<Session> MakeSession(SessionHost& host, const Security& security,
-                                       std::function<void()> on_identified) const;
+                                       ServerSession::OnShown on_shown) const;
   void ShedUnidentified(LoopConnections& target) const;
   // `path`: of a Unix socket, else empty.
   absl::Status Add(Acceptor acceptor, const std::string& path, Security security);
@@ -167,9 +195,9 @@ void Server::Impl::Admit(const std::shared_ptr<Listener>& listener, LoopConnecti
 }
 
 std::unique_ptr<Session> Server::Impl::MakeSession(SessionHost& host, const Security& security,
-                                                   std::function<void()> on_identified) const {
-  auto make = [context = context, on_identified = std::move(on_identified)](SessionHost& inside) {
-    return std::make_unique<ServerSession>(inside, *context, on_identified);
+                                                   ServerSession::OnShown on_shown) const {
+  auto make = [context = context, on_shown = std::move(on_shown)](SessionHost& inside) {
+    return std::make_unique<ServerSession>(inside, *context, on_shown);
   };
   if (security.tls == nullptr) return make(host);
   return std::make_unique<TlsSession>(host, security.tls, security.plain, std::move(make));
@@ -179,7 +207,9 @@ std::unique_ptr<Session> Server::Impl::MakeSession(SessionHost& host, const Secu
 void Server::Impl::ShedUnidentified(LoopConnections& target) const {
   const size_t kept =
       std::max<size_t>(16, static_cast<size_t>(bound->most()) / 16 / connections.size());
-  if (bound->is_scarce() && target.unidentified->size() > kept) target.unidentified->CloseOne();
+  auto& [silent, anonymous] = *target.strangers;
+  if (bound->is_scarce() && silent.size() + anonymous.size() > kept)
+    (silent.size() > kept / 2 ? silent : anonymous).CloseOne();
 }
 
 void Server::Impl::Adopt(LoopConnections& target, Connection::Socket socket,
@@ -190,14 +220,14 @@ void Server::Impl::Adopt(LoopConnections& target, Connection::Socket socket,
   }
   auto connection = std::make_shared<Connection>(target.loop, std::move(socket), bytes);
   target.open.insert(connection);
-  const auto forget = [all = target.unidentified, key = target.unidentified->Add(*connection)] {
-    all->Remove(key);
-  };
+  const auto place = std::make_shared<StrangersPlace>(target.strangers, *connection);
   // The connection holds what its session borrows, but not the server: that holds it.
   connection->Start(
-      [&](SessionHost& host) { return MakeSession(host, listener.security, forget); },
-      [weak = weak_from_this(), context = context, &target, raw = connection.get(), forget] {
-        forget();
+      [&](SessionHost& host) {
+        return MakeSession(host, listener.security, [place](auto shown) { place->Note(shown); });
+      },
+      [weak = weak_from_this(), context = context, &target, raw = connection.get(), place] {
+        place->Leave();
         const std::shared_ptr<Impl> self = weak.lock();
         if (self == nullptr) return;
         target.open.erase(raw->shared_from_this());

@@ -25,15 +25,21 @@ void ServerSession::Receive(std::string_view bytes) {
     return;
   }
   timer_.reset();
+  if (on_shown_) on_shown_(Shown::kFirstBytes);
   if (context_.options.find_account) {
-    backlog_.OnAssigned(std::move(on_identified_));
-  } else if (on_identified_) {
-    std::exchange(on_identified_, nullptr)();
+    backlog_.OnAssigned([this] { NoteIdentified(); });
+  } else if (!host_.peer()->common_name.empty() || first_bytes_.starts_with("POST /v3") ||
+             first_bytes_.starts_with("GET /v3")) {  // through the JSON gateway
+    NoteIdentified();
   }
   inner_ = MakeSession(matches);
   inner_->Receive(first_bytes_);
   std::string().swap(first_bytes_);
   if (shutdown_) inner_->Shutdown();
+}
+
+void ServerSession::NoteIdentified() {
+  if (on_shown_) std::exchange(on_shown_, nullptr)(Shown::kIdentity);
 }
 
 void ServerSession::CloseAfter(absl::Duration delay) {
@@ -68,6 +74,8 @@ std::unique_ptr<Session> ServerSession::MakeSession(bool http2) {
 
 std::shared_ptr<Http2StreamUser> ServerSession::OnRequest(Http2Stream& stream, SessionHost& host,
                                                           bool over_limit) {
+  if (on_shown_ && !context_.options.find_account && stream.request().method == "POST")
+    NoteIdentified();
   if (stream.request().grpc) {
     auto call = std::allocate_shared<GrpcServerCall>(base::PoolAllocator<GrpcServerCall>(), stream,
                                                      host, context_.methods,

@@ -38,13 +38,16 @@ struct ServerContext {
 
 class ServerSession final : public Session, public Http2Application {
  public:
-  // `context` outlives the session. `on_identified` runs when a handler assigns the connection to a
-  // user; on a server without ServerOptions::find_account, when the client has begun to speak HTTP.
-  ServerSession(SessionHost& host, const ServerContext& context,
-                std::function<void()> on_identified = nullptr)
+  // How much a client has shown of itself. It is identified when a handler assigns the connection
+  // to a user; without ServerOptions::find_account, by a certificate or by a call of the gRPC API.
+  enum class Shown { kFirstBytes, kIdentity };
+  using OnShown = std::function<void(Shown)>;
+
+  // `context` outlives the session.
+  ServerSession(SessionHost& host, const ServerContext& context, OnShown on_shown = nullptr)
       : host_(host),
         context_(context),
-        on_identified_(std::move(on_identified)),
+        on_shown_(std::move(on_shown)),
         backlog_(context.options.account, host, &context.options.find_account) {}
 
   void Receive(std::string_view bytes) override;
@@ -64,11 +67,12 @@ class ServerSession final : public Session, public Http2Application {
   std::shared_ptr<Http2StreamUser> OnRequest(Http2Stream& stream, SessionHost& host,
                                              bool over_limit) override;
   std::unique_ptr<Session> MakeSession(bool http2);
+  void NoteIdentified();
   void CloseAfter(absl::Duration delay);
 
   SessionHost& host_;
   const ServerContext& context_;
-  std::function<void()> on_identified_;
+  OnShown on_shown_;  // null once it is identified
   Backlog backlog_;
   std::string first_bytes_;  // while they may still become the preface
   std::unique_ptr<Executor::Timer> timer_;

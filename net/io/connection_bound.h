@@ -31,8 +31,8 @@ class ConnectionBound {
   }
   void Give() { --open_; }
   int most() const { return most_; }
-  // Less than a quarter is left.
-  bool is_scarce() const { return open_ > most_ / 4 * 3; }
+  // Beyond OnTight's threshold, so that the warning comes first.
+  bool is_scarce() const { return open_ > int64_t{most_} * 85 / 100; }
 
  private:
   void SayTight(int open) {

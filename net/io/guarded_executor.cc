@@ -4,8 +4,8 @@
 
 #include "absl/strings/escaping.h"
 #include "base/log.h"
-#include "net/io/few_per_second.h"
 #include "net/io/cpu_meter.h"
+#include "net/io/few_per_second.h"
 
 namespace pintle::net {
 namespace {

@@ -34,7 +34,7 @@ struct ClientCertificate {
   std::string refusal;
   bool is_of_proxy_ca = false;  // TlsOptions::proxy_ca_file vouches for it, whatever `refusal` is
   std::shared_ptr<ClientTrust> trust{};  // null: the verdict cannot change
-  std::vector<std::string> uids{};               // the subject's values of Kubernetes' UID attribute
+  std::vector<std::string> uids{};       // the subject's values of Kubernetes' UID attribute
 
   // It was good at the handshake, but its CA has been removed since, or it is revoked or expired.
   bool IsWithdrawn() const {

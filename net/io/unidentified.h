@@ -8,7 +8,7 @@
 #include <map>
 #include <set>
 #include <string>
-#include <utility>
+#include <tuple>
 
 #include "net/io/session.h"
 
@@ -29,8 +29,12 @@ class UnidentifiedConnections {
   void CloseOne();
 
  private:
+  // The count of a host's connections, the age of its oldest, and the host.
+  using Rank = std::tuple<size_t, uint64_t, std::string>;
+  Rank RankOf(const std::string& host) const;
+
   std::map<std::string, std::map<uint64_t, SessionHost*>> by_host_;
-  std::set<std::pair<size_t, std::string>> hosts_by_count_;
+  std::set<Rank> hosts_;
   size_t size_ = 0;
   uint64_t next_number_ = 0;
 };

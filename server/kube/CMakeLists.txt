@@ -67,7 +67,6 @@ pintle_sources(pintle_kube
     handlers/list_options.cc
     handlers/page_reader.cc
     handlers/reads.cc
-    handlers/recheck.cc
     handlers/remote_apis.cc
     handlers/request_body.cc
     handlers/watch_stream.cc
@@ -115,7 +114,6 @@ pintle_sources(pintle_kube
     selection/selected_watch.cc
     selection/selector_values.cc
     storage/encryption/encryption.cc
-    storage/encryption/open_member.cc
     storage/encryption/value_keys.cc
     storage/read_range.cc
     storage/shared_leases.cc
@@ -124,7 +122,6 @@ pintle_sources(pintle_kube
     storage/stored_decoder.cc
     storage/stored_form.cc
     storage/unknown_fields.cc
-    storage/write_plan.cc
     subresources/binding.cc
   COLD
     admission/admission_config.cc
@@ -192,7 +189,6 @@ pintle_sources(pintle_kube
     controlplane/availability.cc
     controlplane/bootstrap.cc
     controlplane/compactor.cc
-    controlplane/crd_keeper.cc
     controlplane/face_addresses.cc
     controlplane/flow_keeper.cc
     controlplane/policy_keeper.cc
@@ -249,4 +245,5 @@ pintle_sources(pintle_kube
     webhook/callee_client.cc
     webhook/environment_proxy.cc
     webhook/kubeconfig.cc
-    webhook/review_webhook.cc)
+    webhook/review_webhook.cc
+    webhook/webhook_token.cc)

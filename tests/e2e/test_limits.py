@@ -46,7 +46,7 @@ class OpenFiles(ClusterTest):
         self.assertTrue(self.put(), "it is said while there is room")
         connections += self.idle(750)
         self.assertIsNotNone(self.cluster.members[0].pid())
-        self.assertEqual(deploy.http_get(self.cluster.client_url(0) + "/health")[0], 0, "there is no room for it")
+        self.assertEqual(deploy.http_get(self.cluster.client_url(0) + "/health")[0], 200, "silent ones make room")
         for connection in connections:
             connection.close()
         self.eventually("room again", self.put)

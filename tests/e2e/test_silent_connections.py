@@ -63,6 +63,11 @@ class SilentConnections(unittest.TestCase):
     def test_connections_that_stay_after_an_anonymous_request(self):
         self.check_beside(lambda: status(self.connect(), "/livez", {}))
 
+    def test_connections_to_the_etcd_port_that_send_one_byte(self):
+        for _ in range(STRANGERS):
+            self.silent(self.api.etcd_port)().sendall(b"G")
+        wait_for("both ports", lambda: self.api.status(CORE) == send(self.api.etcd_url, "GET", "/health")[0] == 200, 5)
+
     def test_connections_that_stay_after_a_401(self):
         self.check_beside(lambda: status(self.connect(), CORE, {"Authorization": "Bearer junk"}))
 
