@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <climits>
 #include <list>
+#include <mutex>
 #include <optional>
 #include <utility>
 
@@ -12,44 +14,81 @@
 namespace pintle::net {
 namespace {
 
+struct PoolDescriptors {
+  static PoolDescriptors& Get() {
+    static auto& all = *new PoolDescriptors;
+    return all;
+  }
+
+  // Null: none is left.
+  std::shared_ptr<void> Take() {
+    const std::lock_guard lock(mutex);
+    const bool is_spare = used_spare < spare;
+    if (!is_spare && (used_shared >= shared->most() / 2 || !shared->Take())) return nullptr;
+    ++(is_spare ? used_spare : used_shared);
+    return {this, [this, bound = is_spare ? nullptr : shared](void*) {
+              const std::lock_guard held(mutex);
+              --(bound == nullptr ? used_spare : used_shared);
+              if (bound != nullptr) bound->Give();
+            }};
+  }
+
+  std::mutex mutex;
+  int spare = INT_MAX / 2, used_spare = 0, used_shared = 0;
+  std::shared_ptr<ConnectionBound> shared = std::make_shared<ConnectionBound>(0);
+};
+
 // Each HttpClient here carries one request at a time, and so stands for one connection.
 class HttpPool final : public LoopLocal {
  public:
   explicit HttpPool(EventLoop& loop) : loop_(loop) {}
 
-  void Send(std::shared_ptr<Executor> caller, HttpOrigin origin, HttpClientRequest request,
-            HttpClient::Done done) {
-    if (active_.size() >= kMaxPooledRequests) {
-      return caller->Post([done = std::move(done)]() mutable {
+  CancelRequest Send(std::shared_ptr<Executor> caller, HttpOrigin origin, HttpClientRequest request,
+                     HttpClient::Done done) {
+    Idle connection = TakeIdle(origin);
+    if (connection.client == nullptr) connection.descriptor = TakeDescriptor();
+    if (active_.size() >= kMaxPooledRequests || connection.descriptor == nullptr) {
+      caller->Post([done = std::move(done)]() mutable {
         done(absl::ResourceExhaustedError("too many outgoing requests in flight"));
       });
+      return [] {};
     }
     const auto call = active_.emplace(active_.end());
     call->caller = std::move(caller);
     call->origin = std::move(origin);
     call->done = std::move(done);
-    call->client = TakeIdle(call->origin);
+    call->descriptor = std::move(connection.descriptor);
+    call->client = std::move(connection.client);
+    call->place = std::make_shared<ActiveIterator>(call);
     if (call->client != nullptr) call->retry = request;
+    CancelRequest cancel = [this, weak = std::weak_ptr(call->place)] {
+      if (const auto place = weak.lock()) active_.erase(*place);
+    };
     Start(call, std::move(request));
+    return cancel;
   }
 
  private:
   using Clock = std::chrono::steady_clock;
 
+  struct Active;
+  using ActiveIterator = std::list<Active>::iterator;
   struct Active {
     std::shared_ptr<Executor> caller;
     HttpOrigin origin;
     HttpClient::Done done;
     Clock::time_point started = Clock::now();
     std::optional<HttpClientRequest> retry;
+    std::shared_ptr<ActiveIterator> place;
+    std::shared_ptr<void> descriptor;
     std::unique_ptr<HttpClient> client;
     // Destroyed before the client, which would otherwise call back.
     std::unique_ptr<HttpClient::Handle> handle;
   };
-  using ActiveIterator = std::list<Active>::iterator;
 
   struct Idle {
     HttpOrigin origin;
+    std::shared_ptr<void> descriptor;
     std::unique_ptr<HttpClient> client;
     std::unique_ptr<Executor::Timer> expiry;
   };
@@ -86,25 +125,35 @@ class HttpPool final : public LoopLocal {
     }
     Active ended = std::move(*call);
     active_.erase(call);
+    ended.place.reset();
     if (response.ok() && ended.origin.keep_alive)
-      KeepIdle(std::move(ended.origin), std::move(ended.client));
+      KeepIdle(
+          {std::move(ended.origin), std::move(ended.descriptor), std::move(ended.client), nullptr});
+    ended.descriptor.reset();
     ended.caller->Invoke([&] { ended.done(std::move(response)); });
   }
 
   // The most recently used one, so that the others can expire.
-  std::unique_ptr<HttpClient> TakeIdle(const HttpOrigin& origin) {
+  Idle TakeIdle(const HttpOrigin& origin) {
     const auto found = std::ranges::find(idle_, origin, &Idle::origin);
-    if (found == idle_.end()) return nullptr;
-    std::unique_ptr<HttpClient> client = std::move(found->client);
+    if (found == idle_.end()) return {};
+    Idle taken = std::move(*found);
     idle_.erase(found);
-    return client;
+    return taken;
   }
 
-  void KeepIdle(HttpOrigin origin, std::unique_ptr<HttpClient> client) {
-    const auto kept = static_cast<size_t>(std::ranges::count(idle_, origin, &Idle::origin));
+  std::shared_ptr<void> TakeDescriptor() {
+    if (std::shared_ptr<void> descriptor = PoolDescriptors::Get().Take()) return descriptor;
+    idle_.clear();
+    return PoolDescriptors::Get().Take();
+  }
+
+  void KeepIdle(Idle connection) {
+    const auto kept =
+        static_cast<size_t>(std::ranges::count(idle_, connection.origin, &Idle::origin));
     if (kept >= kMaxIdleConnectionsPerOrigin) return;
     if (idle_.size() >= kMaxIdleConnections) idle_.pop_back();
-    idle_.push_front({std::move(origin), std::move(client), nullptr});
+    idle_.push_front(std::move(connection));
     idle_.front().expiry =
         loop_.After(kIdleConnectionTimeout, [this, at = idle_.begin()] { idle_.erase(at); });
   }
@@ -116,10 +165,23 @@ class HttpPool final : public LoopLocal {
 
 }  // namespace
 
-void SendPooled(Executor& executor, HttpOrigin origin, HttpClientRequest request,
-                HttpClient::Done done) {
-  LoopOf(executor).Local<HttpPool>().Send(executor.Share(), std::move(origin), std::move(request),
-                                          std::move(done));
+CancelRequest SendPooled(Executor& executor, HttpOrigin origin, HttpClientRequest request,
+                         HttpClient::Done done) {
+  return LoopOf(executor).Local<HttpPool>().Send(executor.Share(), std::move(origin),
+                                                 std::move(request), std::move(done));
+}
+
+void LimitPooledConnections(int spare, std::shared_ptr<ConnectionBound> shared) {
+  PoolDescriptors& all = PoolDescriptors::Get();
+  const std::lock_guard lock(all.mutex);
+  all.spare = std::min(spare, INT_MAX / 2);
+  all.shared = std::move(shared);
+}
+
+int MaxPooledConnections() {
+  PoolDescriptors& all = PoolDescriptors::Get();
+  const std::lock_guard lock(all.mutex);
+  return all.spare + all.shared->most() / 2;
 }
 
 }  // namespace pintle::net

@@ -8,11 +8,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
 #include "absl/time/time.h"
 #include "net/client/http_client.h"
+#include "net/io/connection_bound.h"
 
 namespace pintle::net {
 
@@ -37,7 +39,14 @@ struct HttpOrigin {
 // Call it on the executor's thread; `done` runs there later. The request must be safe to repeat,
 // whatever its method: if a reused connection closes before the first byte of the response, it is
 // sent once more on a new one, within the same timeout.
-void SendPooled(Executor& executor, HttpOrigin origin, HttpClientRequest request,
-                HttpClient::Done done);
+// The result ends the request without a callback; on the same thread, and at any later time.
+using CancelRequest = std::function<void()>;
+CancelRequest SendPooled(Executor& executor, HttpOrigin origin, HttpClientRequest request,
+                         HttpClient::Done done);
+
+// For the whole process, like its file descriptors: the pools may open `spare` connections, and
+// then up to half of `shared`. Before this is called, there is no such limit.
+void LimitPooledConnections(int spare, std::shared_ptr<ConnectionBound> shared);
+int MaxPooledConnections();
 
 }  // namespace pintle::net

@@ -136,12 +136,12 @@ int Http1Session::OnValueComplete() {
 }
 
 int Http1Session::OnHeadersComplete() {
-  if (const int refused = CheckHead(); refused != 0) return refused;
-  phase_ = Phase::kBody;
-  content_length_ = parser_.content_length;
   request_.peer = host_.peer()->address;
   request_.secure = host_.peer()->secure;
   request_.certificate = host_.peer()->certificate;
+  if (const int refused = CheckHead(); refused != 0) return refused;
+  phase_ = Phase::kBody;
+  content_length_ = parser_.content_length;
   if (parser_.content_length > BacklogPart::kShareBytes) backlog_.Identify(request_);
   const bool has_body = parser_.content_length > 0 || (parser_.flags & F_CHUNKED) != 0;
   const std::string_view expect = request_.headers.Get("expect");
