@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <fstream>
 #include <functional>
 #include <optional>
 #include <system_error>
@@ -46,6 +47,15 @@ std::optional<absl::Time> TimeInBackupName(const std::filesystem::path& log,
   return time;
 }
 
+// As after a kill. The next line would be lost with that one.
+bool EndsMidLine(const std::string& path) {
+  std::error_code ignored;
+  if (!std::filesystem::is_regular_file(path, ignored)) return false;
+  std::ifstream file(path, std::ios::binary);
+  char last = '\n';
+  return file.seekg(-1, std::ios::end).get(last) && last != '\n';
+}
+
 }  // namespace
 
 std::unique_ptr<RotatingFile> RotatingFile::Open(const std::string& path, LogRotation rotation) {
@@ -53,6 +63,7 @@ std::unique_ptr<RotatingFile> RotatingFile::Open(const std::string& path, LogRot
   std::filesystem::create_directories(std::filesystem::path(path).parent_path(), ignored);
   std::unique_ptr<RotatingFile> file(new RotatingFile(path, rotation));
   file->Reopen();
+  if (EndsMidLine(path)) file->Append("\n");
   return file->file_ < 0 ? nullptr : std::move(file);
 }
 
