@@ -187,13 +187,18 @@ void RbacIndex::VisitGrants(const User& user, std::string_view name_space, Visit
 Decision RbacIndex::Authorize(const Attributes& wanted) const {
   Decision decision;
   std::vector<std::string> lost;
+  // A role may be bound many times. Most users have few bindings, and need no set.
+  constexpr int kFewBindings = 16;
+  absl::flat_hash_set<const RoleRules*> seen;
+  int visited = 0;
   VisitGrants(*wanted.user, wanted.name_space, [&](const Grant& grant) {
     const Binding& binding = *grant.binding;
     const RulesPtr rules = RulesOf(binding);
     if (rules == nullptr && lost.size() < kMostLostRoles)
       lost.push_back(StrCat(binding.is_of_cluster_role ? "clusterrole" : "role",
                             ".rbac.authorization.k8s.io ", Quoted(binding.role), " not found"));
-    if (rules == nullptr) return true;
+    if (rules == nullptr || (++visited > kFewBindings && !seen.insert(rules.get()).second))
+      return true;
     decision.allowed = rules->Allows(wanted);
     if (decision.allowed) decision.reason = grant.reason;
     return !decision.allowed;

@@ -1,7 +1,6 @@
 #include "server/kube/authorization/role_rules.h"
 
 #include <algorithm>
-#include <array>
 #include <span>
 #include <string>
 #include <string_view>
@@ -24,29 +23,19 @@ uint64_t RulePartHash(RulePart part, std::string_view text) {
   return uint64_t{absl::HashOf(part, text)} & ~uint64_t{kNoRule};
 }
 
-// The rules that cover one part of a request, by its own text or by a wildcard.
-class CoveringRules {
- public:
-  CoveringRules(std::span<const uint64_t> index, std::initializer_list<uint64_t> hashes) {
-    std::ranges::transform(hashes, runs_.begin(), [index](uint64_t hash) {
-      return std::span(std::ranges::lower_bound(index, hash),
-                       std::ranges::upper_bound(index, hash | kNoRule));
-    });
-  }
-
-  uint32_t FirstFrom(uint32_t rule) const {
-    const auto position = [](uint64_t entry) { return static_cast<uint32_t>(entry); };
-    uint32_t first = kNoRule;
-    for (const std::span<const uint64_t> run : runs_) {
-      const auto found = std::ranges::lower_bound(run, rule, {}, position);
-      if (found != run.end()) first = std::min(first, position(*found));
+// Sets `bit` in the marks of the rules that have one of `hashes`. False: there are none.
+bool MarkRules(std::span<const uint64_t> index, std::initializer_list<uint64_t> hashes, uint8_t bit,
+               std::vector<uint8_t>& marks) {
+  bool any = false;
+  for (const uint64_t hash : hashes) {
+    for (auto each = std::ranges::lower_bound(index, hash);
+         each != index.end() && *each <= (hash | kNoRule); ++each) {
+      marks[static_cast<uint32_t>(*each)] |= bit;
+      any = true;
     }
-    return first;
   }
-
- private:
-  std::array<std::span<const uint64_t>, 3> runs_;
-};
+  return any;
+}
 
 }  // namespace
 
@@ -87,18 +76,19 @@ bool RoleRules::Allows(const Attributes& wanted) const {
                                    : StrCat(wanted.resource, "/", wanted.subresource);
   const std::string of_every_resource =
       "*" + resource.substr(std::min(resource.find('/'), resource.size()));
-  const CoveringRules parts[] = {
-      {index_, {RulePartHash(kName, wanted.name), RulePartHash(kEveryName, "")}},
-      {index_,
-       {RulePartHash(kResource, resource), RulePartHash(kResource, "*"),
-        RulePartHash(kResource, of_every_resource)}},
-      {index_, {RulePartHash(kGroup, wanted.group), RulePartHash(kGroup, "*")}},
-      {index_, {RulePartHash(kVerb, wanted.verb), RulePartHash(kVerb, "*")}}};
-  // Each part skips the rules that it does not cover, until all four stop at the same one.
-  for (uint32_t rule = 0; rule != kNoRule;) {
-    const uint32_t from = rule;
-    for (const CoveringRules& part : parts) rule = part.FirstFrom(rule);
-    if (rule == from && kube::Allows(rules_[rule++], wanted)) return true;
+  constexpr uint8_t kAllParts = 15;
+  std::vector<uint8_t> marks(rules_.size());
+  if (!MarkRules(index_,
+                 {RulePartHash(kResource, resource), RulePartHash(kResource, "*"),
+                  RulePartHash(kResource, of_every_resource)},
+                 1, marks) ||
+      !MarkRules(index_, {RulePartHash(kName, wanted.name), RulePartHash(kEveryName, "")}, 2,
+                 marks) ||
+      !MarkRules(index_, {RulePartHash(kVerb, wanted.verb), RulePartHash(kVerb, "*")}, 4, marks) ||
+      !MarkRules(index_, {RulePartHash(kGroup, wanted.group), RulePartHash(kGroup, "*")}, 8, marks))
+    return false;
+  for (size_t i = 0; i < marks.size(); ++i) {
+    if (marks[i] == kAllParts && kube::Allows(rules_[i], wanted)) return true;
   }
   return false;
 }
