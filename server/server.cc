@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
+#include "net/client/http_pool.h"
 #include "net/io/guarded_executor.h"
 #include "net/io/listen.h"
 #include "net/io/upload_queue.h"
@@ -269,6 +270,7 @@ struct Server::Impl {
   std::unique_ptr<page::Overview> overview;  // asks the other members on the first I/O thread
   std::unique_ptr<page::ClientPages> client_pages;
   std::unique_ptr<page::ApiPages> api_pages;
+  bool serves_page_to_anybody = true;
   std::unique_ptr<net::Server> clients;
   std::unique_ptr<net::Server> metrics;
   std::unique_ptr<net::Server> client_http;  // with --listen-client-http-urls
@@ -315,10 +317,13 @@ void Server::Impl::MakePage(const Config& config) {
           .api_responses = kube_face == nullptr ? nullptr : &kube_face->response_totals()},
       io->executor(0));
   client_pages = std::make_unique<page::ClientPages>(*overview, names, *client_access);
-  if (kube_face == nullptr) return;
+  if (kube_face == nullptr || config.api.is_from_kube_apiserver) return;
   api_pages = std::make_unique<page::ApiPages>(
       *overview,
-      page::ApiPages::Options{.knows_users = KnowsUsers(config), .names = names, .tls = tls.api},
+      page::ApiPages::Options{.knows_users = KnowsUsers(config),
+                              .allows_anonymous = serves_page_to_anybody,
+                              .names = names,
+                              .tls = tls.api},
       *kube_face, kube_face->local_copy());
 }
 
@@ -352,6 +357,7 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   }
   PINTLE_ASSIGN_OR_RETURN(kube::KubeOptions kube_options, KubeOptionsOf(config));
   if (encryption_file != nullptr) kube_options.encryption = encryption_file->encryption();
+  serves_page_to_anybody = kube_options.authentication.AllowsAnonymous("/");
   kube_options.connections = connections;
   kube_options.add_process_metrics = admin::AddProcess;
   kube_options.flow.limits = memory.api_clients;
@@ -410,7 +416,9 @@ absl::Status Server::Impl::StartListeners(const Config& config) {
   kube_face->ConfigureListener(options);
   // Its documents take long: raft does not wait for them.
   api_io = std::make_unique<net::IoThreads>(io_threads);
-  api = std::make_unique<net::Server>(*api_io, options, nullptr, *api_pages);
+  api = std::make_unique<net::Server>(
+      *api_io, options, nullptr,
+      api_pages != nullptr ? static_cast<net::HttpHandler&>(*api_pages) : *kube_face);
   PINTLE_RETURN_IF_ERROR(ListenOn(*api, config.api_listen_urls, tls.api));
   api_tasks = std::make_shared<net::BackgroundExecutor>(api_io->executor(0), "an API server task");
   kube_face->KeepUp(*api_tasks);
@@ -476,6 +484,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   impl.encryption_file = std::move(encryption);
   PINTLE_ASSIGN_OR_RETURN(impl.node, replica::ReplicaNode::Start(options));
   impl.connections = BoundConnections(files, memory.connections);
+  net::LimitPooledConnections(files.connections - impl.connections->most(), impl.connections);
   PINTLE_RETURN_IF_ERROR(impl.StartFaces(config));
   if (own.standby != nullptr) PINTLE_RETURN_IF_ERROR(own.standby->TakeOver(impl.node->member()));
   PINTLE_RETURN_IF_ERROR(impl.StartListeners(config));

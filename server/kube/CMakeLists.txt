@@ -35,6 +35,7 @@ pintle_sources(pintle_kube
     admission/announce_rule.cc
     admission/default_tolerations.cc
     admission/first_marks.cc
+    admission/large_rules.cc
     admission/namespace_lifecycle.cc
     admission/node_restriction.cc
     admission/plugins.cc
@@ -54,15 +55,21 @@ pintle_sources(pintle_kube
     authorization/rbac_authorizer.cc
     authorization/rbac_index.cc
     authorization/role_rules.cc
+    flowcontrol/cpu_history.cc
     flowcontrol/fair_semaphore.cc
     flowcontrol/flow_controller.cc
     flowcontrol/flow_rules.cc
+    flowcontrol/last_queue.cc
     flowcontrol/seats.cc
     flowcontrol/ticket.cc
     flowcontrol/user_shares.cc
+    filters.cc
     handlers/access.cc
+    handlers/await.cc
+    handlers/filters/authentication.cc
     handlers/filters/flow_control.cc
     handlers/filters/offload.cc
+    handlers/filters/resolve.cc
     handlers/list.cc
     handlers/list_options.cc
     handlers/page_reader.cc
@@ -114,11 +121,14 @@ pintle_sources(pintle_kube
     selection/selected_watch.cc
     selection/selector_values.cc
     storage/encryption/encryption.cc
+    storage/encryption/sealed.cc
     storage/encryption/value_keys.cc
     storage/read_range.cc
     storage/shared_leases.cc
+    storage/store.cc
     storage/store_follower.cc
     storage/store_txn.cc
+    storage/store_view.cc
     storage/stored_decoder.cc
     storage/stored_form.cc
     storage/unknown_fields.cc
@@ -134,6 +144,7 @@ pintle_sources(pintle_kube
     admission/external_ips.cc
     admission/image_policy.cc
     admission/limit_ranger.cc
+    admission/limited_resources.cc
     admission/matched_version.cc
     admission/node_tokens.cc
     admission/owner_permissions.cc
@@ -169,6 +180,7 @@ pintle_sources(pintle_kube
     apiextensions/definition_status.cc
     apiextensions/name_retry.cc
     audit/audit.cc
+    audit/audit_body.cc
     audit/audit_policy.cc
     authentication/authentication_config.cc
     authentication/bootstrap_tokens.cc
@@ -189,14 +201,17 @@ pintle_sources(pintle_kube
     controlplane/availability.cc
     controlplane/bootstrap.cc
     controlplane/compactor.cc
+    controlplane/control_plane.cc
     controlplane/face_addresses.cc
     controlplane/flow_keeper.cc
     controlplane/policy_keeper.cc
     controlplane/quota_keeper.cc
+    controlplane/task_runner.cc
     handlers/access_reviews.cc
     handlers/aggregation/proxy.cc
     handlers/conversion_webhook.cc
     handlers/filters/impersonation.cc
+    handlers/filters/large_body.cc
     handlers/made_objects.cc
     handlers/node_clients.cc
     handlers/proxy/forwarding.cc

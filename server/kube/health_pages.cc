@@ -9,7 +9,10 @@
 
 #include "object/text.h"
 #include "server/admin/page.h"
+#include "server/kube/controlplane/control_plane.h"
+#include "server/kube/handlers/await.h"
 #include "server/kube/metrics/api_metrics.h"
+#include "server/kube/metrics/measured_exchange.h"
 #include "server/kube/selection/index_set.h"
 
 namespace pintle::server::kube {
@@ -40,23 +43,12 @@ std::vector<HealthCheck> ChecksOf(std::string_view page) {
   return checks;
 }
 
-// A new member gets its vote once it has caught up. An operator who then stops another one needs
-// it.
-bool IsVoter(const replica::LocalMember& member) {
-  const uint64_t id = member.status().member_id;
-  return std::ranges::none_of(member.members(), [id](const replica::ClusterMember& each) {
-    return each.id == id && each.promotes_itself;
-  });
-}
-
 class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
  public:
   // With `single`, `checks` has that one, and a failure is explained.
-  HealthProbe(FaceContext& face, Bootstrap& bootstrap, Reply reply, std::string_view page,
-              std::vector<HealthCheck> checks, bool single, const QueryParameters& query)
-      : face_(face),
-        bootstrap_(bootstrap),
-        reply_(std::move(reply)),
+  HealthProbe(CallPtr call, std::string_view page, std::vector<HealthCheck> checks, bool single,
+              const QueryParameters& query)
+      : call_(std::move(call)),
         page_(page),
         checks_(std::move(checks)),
         single_(single),
@@ -66,13 +58,12 @@ class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
   }
 
   void Start() {
-    const bool awaits_bootstrap = Needs(Condition::kBootstrapped) && !bootstrap_.done();
+    const bool awaits_bootstrap =
+        Needs(Condition::kBootstrapped) && !face_.control_plane->is_bootstrapped();
     if (!Needs(Condition::kQuorum) && !Needs(Condition::kVote) && !awaits_bootstrap)
       return Respond();
-    face_.member.LinearizableRead([self = shared_from_this()](const absl::StatusOr<ViewPtr>& view) {
-      self->reply_.exchange->executor().Post(
-          [self, status = view.status()] { self->OnRead(status); });
-    });
+    AwaitView(call_,
+              [self = shared_from_this()](const auto& view) { self->OnRead(view.status()); });
   }
 
  private:
@@ -86,16 +77,22 @@ class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
   void OnRead(const absl::Status& status) {
     if (!status.ok()) {
       quorum_error_ = vote_error_ = std::string(status.message());
-      if (!bootstrap_.done()) bootstrap_error_ = "not finished";
+      if (!face_.control_plane->is_bootstrapped()) bootstrap_error_ = "not finished";
       return Respond();
     }
-    if (!IsVoter(face_.member)) vote_error_ = "the member is not a voter yet";
+    // An operator who goes on to stop another member needs this one's vote.
+    if (face_.store.awaits_promotion()) vote_error_ = "the member is not a voter yet";
     if (!Needs(Condition::kBootstrapped)) return Respond();
     // Ready means that the first request will find the namespaces in place.
-    bootstrap_.Ensure(reply_.exchange, [self = shared_from_this()](const Result<Done>& made) {
-      if (!made.ok()) self->bootstrap_error_ = made.error().message;
-      self->Respond();
-    });
+    Await<Result<Done>>(
+        call_, Wait::kRead,
+        [this](auto resume) {
+          face_.control_plane->EnsureBootstrapped(call_->executor(), std::move(resume));
+        },
+        [self = shared_from_this()](const Result<Done>& made) {
+          if (!made.ok()) self->bootstrap_error_ = made.error().message;
+          self->Respond();
+        });
   }
 
   // Empty: it holds.
@@ -135,9 +132,9 @@ class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
     reply_.SendBytes(failure.empty() ? 200 : 500, kPlainText, std::move(lines));
   }
 
-  FaceContext& face_;
-  Bootstrap& bootstrap_;
-  const Reply reply_;
+  const CallPtr call_;
+  FaceContext& face_ = call_->face;
+  const Reply& reply_ = call_->reply;
   const std::string page_;
   const std::vector<HealthCheck> checks_;
   const bool single_, verbose_;
@@ -147,7 +144,7 @@ class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
 
 void SendMetrics(FaceContext& face, const Reply& reply) {
   admin::Page page;
-  face.metrics->AddTo(page, *face.kinds.registry(), *face.member.view());
+  face.metrics->AddTo(page, *face.kinds.registry(), face.store.view());
   face.flow.AddTo(page);
   const AuditSink* audit = face.options.audit.get();
   page.Counter("apiserver_audit_event_total", "Audit events that were sent to the log.",
@@ -157,6 +154,12 @@ void SendMetrics(FaceContext& face, const Reply& reply) {
   if (audit != nullptr) {
     page.Counter("apiserver_audit_error_total", "Audit events that could not be written.",
                  static_cast<double>(audit->lost_events), {{"plugin", "log"}});
+    for (const AuditLevel level :
+         {AuditLevel::kMetadata, AuditLevel::kRequest, AuditLevel::kRequestResponse}) {
+      page.Counter("apiserver_audit_level_total", "Requests by their level in the audit policy.",
+                   static_cast<double>(audit->requests_by_level.at(static_cast<size_t>(level))),
+                   {{"level", std::string(AuditLevelName(level))}});
+    }
   }
   page.Gauge("pintle_selector_index_bytes", "Estimated memory of the label and field indexes.",
              static_cast<double>(face.indexes->budget().used_bytes));
@@ -166,11 +169,12 @@ void SendMetrics(FaceContext& face, const Reply& reply) {
 
 }  // namespace
 
-bool HandleHealthPage(FaceContext& face, Bootstrap& bootstrap, const net::HttpRequest& request,
-                      Reply reply, MeasuredExchange& measured) {
+bool HandleHealthPage(const CallPtr& call) {
+  const net::HttpRequest& request = call->request;
+  const Reply& reply = call->reply;
   if (request.method != "GET" || request.path.empty()) return false;
   if (request.path == "/metrics") {
-    SendMetrics(face, reply);
+    SendMetrics(call->face, reply);
     return true;
   }
   const std::string_view path = std::string_view(request.path).substr(1);
@@ -183,13 +187,13 @@ bool HandleHealthPage(FaceContext& face, Bootstrap& bootstrap, const net::HttpRe
       return check.name != path.substr(page.size() + 1);
     });
   } else {
-    measured.LabelPath(request.path);
+    call->measured->LabelPath(request.path);
   }
   if (checks.empty()) {
     reply.SendBytes(404, kPlainText, "404 page not found\n");
     return true;
   }
-  std::make_shared<HealthProbe>(face, bootstrap, std::move(reply), page, std::move(checks), single,
+  std::make_shared<HealthProbe>(call, page, std::move(checks), single,
                                 QueryParameters::Parse(request.query))
       ->Start();
   return true;

@@ -12,73 +12,19 @@
 #include "server/kube/authentication/request_authenticator.h"
 #include "server/kube/authorization/authorizer_chain.h"
 #include "server/kube/authorization/default_policy.h"
-#include "server/kube/authorization/node_authorizer.h"
-#include "server/kube/controlplane/availability.h"
-#include "server/kube/controlplane/bootstrap.h"
-#include "server/kube/controlplane/crd_keeper.h"
-#include "server/kube/controlplane/quota_keeper.h"
-#include "server/kube/handlers/access.h"
-#include "server/kube/handlers/aggregation/proxy.h"
-#include "server/kube/handlers/call.h"
-#include "server/kube/handlers/filters/flow_control.h"
-#include "server/kube/handlers/filters/impersonation.h"
-#include "server/kube/handlers/filters/offload.h"
-#include "server/kube/handlers/recheck.h"
-#include "server/kube/health_pages.h"
-#include "server/kube/meta/random.h"
+#include "server/kube/controlplane/control_plane.h"
+#include "server/kube/filters.h"
+#include "server/kube/handlers/filters/large_body.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/meta_pages.h"
-#include "server/kube/metrics/measured_exchange.h"
+#include "server/kube/metrics/api_metrics.h"
 #include "server/kube/request/runtime_config.h"
-#include "server/kube/request/websocket.h"
-#include "server/kube/routes.h"
 #include "server/kube/selection/index_set.h"
-#include "server/kube/status_pages.h"
-#include "server/kube/storage/encryption/open_member.h"
 
 namespace pintle::server::kube {
 namespace {
 
-constexpr size_t kMaxAuditIdBytes = 256;
-constexpr int kMaxRestarts = 20;  // of one request, because its CRD has changed
-
-// "/api/v1/pods" → {"", "v1", "pods"}; "/apis/apps/v1/deployments/x" → {"apps", "v1", …}.
-struct ApiPath {
-  std::string_view group, version, rest;
-};
-
-bool SplitApiPath(std::string_view path, ApiPath& api) {
-  if (path.starts_with("/apis/")) {
-    path.remove_prefix(6);
-    const size_t slash = path.find('/');
-    if (slash == std::string_view::npos) return false;
-    api.group = path.substr(0, slash);
-    path.remove_prefix(slash + 1);
-  } else if (path.starts_with("/api/")) {
-    path.remove_prefix(5);
-  } else {
-    return false;
-  }
-  const size_t slash = path.find('/');
-  if (slash == std::string_view::npos || (api.group.empty() && path.substr(0, slash) != "v1"))
-    return false;
-  api.version = path.substr(0, slash);
-  api.rest = path.substr(slash + 1);
-  return !api.rest.empty();
-}
-
-bool IsHealthPath(std::string_view path) {
-  const std::string_view page = path.substr(0, path.find('/', 1));
-  return page == "/livez" || page == "/readyz" || page == "/healthz" || page == "/version";
-}
-
-// Whether a CRD or an APIService could make the path exist.
-bool MayBeAdded(std::string_view path) {
-  return path.starts_with("/apis/") || path.starts_with("/openapi/v3/apis/");
-}
-
-absl::StatusOr<ServiceAddresses> AddressesOf(const KubeOptions& options,
-                                             const replica::LocalMember* member) {
+absl::StatusOr<ServiceAddresses> AddressesOf(const KubeOptions& options, const Store* store) {
   constexpr uint32_t kLevelWithoutBitmap = 4;
   PINTLE_ASSIGN_OR_RETURN(std::vector<IpPrefix> ranges,
                           ParseServiceRanges(options.service_cluster_ip_range));
@@ -88,7 +34,7 @@ absl::StatusOr<ServiceAddresses> AddressesOf(const KubeOptions& options,
                                              options.service_node_port_range,
                                              "' is not a port range like 30000-32767"));
   return ServiceAddresses{std::move(ranges), *ports,
-                          [member] { return member->feature_level() < kLevelWithoutBitmap; }};
+                          [store] { return store->feature_level() < kLevelWithoutBitmap; }};
 }
 
 absl::StatusOr<AdmissionPlugins> PluginsOf(const KubeOptions& options) {
@@ -99,98 +45,35 @@ absl::StatusOr<AdmissionPlugins> PluginsOf(const KubeOptions& options) {
 
 }  // namespace
 
-class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
+class KubeFace::Impl final : public net::HttpHandler {
  public:
-  Impl(replica::LocalMember& member, const KubeOptions& options, ServiceAddresses addresses,
+  Impl(std::unique_ptr<Store> store, const KubeOptions& options, ServiceAddresses addresses,
        std::vector<const Resource*> served, AdmissionPlugins admission, NodeClients nodes)
-      : open_member_(options.encryption == nullptr ? nullptr
-                                                   : MakeOpenMember(member, options.encryption)),
-        member_(open_member_ == nullptr ? member : *open_member_),
-        face_{member_,
-              *this,
+      : store_(std::move(store)),
+        face_{*store_,
               options,
               std::move(addresses),
               BuiltInSchema(),
-              SharedLeases(member_),
-              CustomKinds(member_, std::move(served)),
+              SharedLeases(*store_),
+              CustomKinds(*store_, std::move(served)),
               admission,
-              WebhookSet(member_),
+              WebhookSet(*store_),
               CalleeClient(options.proxy_client_cert_file, options.proxy_client_key_file,
                            options.routes_to_endpoints),
-              PolicySet(member_),
-              RemoteApis(member_),
+              PolicySet(*store_),
+              RemoteApis(*store_),
               std::move(nodes),
-              std::make_shared<IndexSet>(member_, options.index_bytes),
-              std::make_shared<ApiMetrics>()},
-        bootstrap_(face_),
-        quotas_(member_, face_.kinds),
-        crds_(member_, face_.kinds),
-        availability_(face_),
-        pages_(face_) {}
-
-  void Receive(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange,
-               bool local_copy) {
-    auto asked = std::make_shared<Asked>();
-    asked->reply.encoding = EncodingOfPages(request);
-    asked->measured =
-        std::make_shared<MeasuredExchange>(std::move(exchange), face_.metrics, request);
-    asked->reply.exchange = asked->measured;
-    if (face_.options.audit != nullptr) BeginAudit(request, *asked);
-    asked->request = std::move(request);
-    if (!HoldBody(*asked)) return asked->reply.SendError(Overloaded());
-    const std::optional<replica::Access> access = AccessOf(asked->request.path, local_copy);
-    if (!access || member_.Serves(*access)) return Authenticate(asked);
-    member_.WhenServing(*access, [this, asked = std::move(asked)](absl::Status status) mutable {
-      AuthenticateOnOwnThread(std::move(asked), std::move(status));
-    });
+              std::make_shared<IndexSet>(*store_, options.index_bytes),
+              std::make_shared<ApiMetrics>()} {
+    face_.control_plane = &control_plane_;
+    face_.pages = &pages_;
   }
+
+  FaceContext& face() { return face_; }
 
   // KubeFace::local_copy.
   void Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange) override {
-    Receive(std::move(request), std::move(exchange), /*local_copy=*/true);
-  }
-
-  void Reauthorize(const CallPtr& call, absl::AnyInvocable<void()> next) override {
-    // Either step may call a webhook.
-    next = [pause = call->ticket->BeginPause(), then = std::move(next)]() mutable {
-      pause.reset();
-      then();
-    };
-    call->authorized = Now();
-    Identify(face_, call->request, call->reply,
-             [this, call, next = std::move(next)](UserPtr requester) mutable {
-               auto authorize = [this, call, next = std::move(next)](UserPtr user) mutable {
-                 Attributes wanted = AttributesOf(call->info);
-                 wanted.user = std::move(user);
-                 Authorize(face_, std::move(wanted), call->reply, std::move(next));
-               };
-               if (!HasImpersonationHeaders(call->request)) return authorize(std::move(requester));
-               Attributes asked = AttributesOf(call->info);
-               asked.user = std::move(requester);
-               Impersonate(face_, call->request, std::move(asked), call->reply,
-                           std::move(authorize));
-             });
-  }
-
-  void Restart(const CallPtr& old) override {
-    Reply reply = old->reply;
-    reply.warnings.clear();
-    if (old->restarts == kMaxRestarts)
-      return reply.SendError(TooManyRequests("The CustomResourceDefinition keeps changing."));
-    RegistryPtr registry = face_.kinds.registry();
-    ApiPath path;
-    SplitApiPath(old->request.path, path);
-    Result<RequestInfo> info =
-        ParseResourceRequest(*registry, path.group, path.version, path.rest, old->request);
-    if (!info.ok()) return reply.SendError(info.error());
-    info->user = old->info.user;
-    const CallPtr call =
-        MakeCall(std::move(registry), old->request, *std::move(info), old->form, std::move(reply));
-    call->restarts = old->restarts + 1;
-    call->ticket = old->ticket;
-    call->audit = old->audit;
-    call->measured = old->measured;
-    Reauthorize(call, [call] { Dispatch(call); });
+    Receive(face_, std::move(request), std::move(exchange), Origin::kOutageView);
   }
 
   // `authenticator`: instead of the one that the options ask for; may be null.
@@ -198,9 +81,9 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     const AuthenticationOptions& options = face_.options.authentication;
     PINTLE_ASSIGN_OR_RETURN(
         face_.tokens,
-        ServiceAccountTokens::Create(options.service_accounts, face_.member, face_.options.now));
+        ServiceAccountTokens::Create(options.service_accounts, face_.store, face_.options.now));
     if (face_.options.authorization == Authorization::kRbac) {
-      auto chain = std::make_unique<AuthorizerChain>(face_.options.authorizers, face_.member,
+      auto chain = std::make_unique<AuthorizerChain>(face_.options.authorizers, face_.store,
                                                      *face_.indexes, face_.options.now);
       chain_ = chain.get();
       face_.authorizer = std::move(chain);
@@ -212,7 +95,7 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     if (face_.authenticator != nullptr || !options.enabled) return absl::OkStatus();
     PINTLE_ASSIGN_OR_RETURN(
         face_.authenticator,
-        RequestAuthenticator::Create(options, *face_.tokens, face_.member, face_.options.now));
+        RequestAuthenticator::Create(options, *face_.tokens, face_.store, face_.options.now));
     return absl::OkStatus();
   }
 
@@ -224,24 +107,30 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
   }
 
   void ConfigureListener(net::ServerOptions& options) {
+    options.answer_large_body = [this](const net::HttpRequest& request, uint64_t /*bytes*/) {
+      AuditLargeBody(request);
+      return AnswerToLargeBody();
+    };
     options.account = face_.flow.AccountOf(User::Anonymous());
     if (face_.authenticator == nullptr) return;
     options.find_account = [this](const net::HttpRequest& head, net::Executor& executor,
                                   auto done) {
-      if (!member_.Serves(replica::Access::kObjects)) return;
-      face_.authenticator->Authenticate(head, executor, [this, done](const Result<UserPtr>& user) {
-        if (user.ok() && *user != nullptr) done(face_.flow.AccountOf(**user));
-      });
+      if (!store_->serves_objects()) return;
+      // No exchange exists yet, whose end would cancel a webhook's call. So these have one share.
+      net::HttpRequest upload = head;
+      upload.peer = "uploads";
+      face_.authenticator->Authenticate(upload, executor,
+                                        [this, done](const Result<UserPtr>& user) {
+                                          if (user.ok() && *user != nullptr)
+                                            done(face_.flow.AccountOf(**user));
+                                        });
     };
   }
 
   void KeepUp(net::Executor& executor) {
-    bootstrap_.KeepUp(executor);
+    background_ = &executor;
+    control_plane_.Start(executor);
     if (face_.authenticator != nullptr) face_.authenticator->KeepUp(executor);
-    if (face_.admission.Has(AdmissionPlugin::kResourceQuota)) quotas_.Start(executor);
-    crds_.Start(executor);
-    availability_.KeepUp(executor);
-    face_.indexes->KeepUp(executor);
   }
 
   absl::Status ReloadAuthentication(const AuthenticationOptions& options) {
@@ -257,273 +146,28 @@ class KubeFace::Impl final : public RequestFilters, public net::HttpHandler {
     return chain_->Replace(authorizers);
   }
 
-  void Publish(PublishedCas cas) { bootstrap_.Publish(std::move(cas)); }
-
-  void BeginStop() {
-    face_.is_stopping = true;
-    bootstrap_.LookSoon();
-  }
-
-  const ResponseTotals& response_totals() const { return face_.metrics->totals(); }
-  uint64_t unreadable_guard_rejections() const { return face_.unreadable_guard_rejections; }
-
  private:
-  // A request until it is a Call, or a page.
-  struct Asked {
-    net::HttpRequest request;
-    Reply reply;
-    std::shared_ptr<MeasuredExchange> measured;
-    std::shared_ptr<AuditRecord> audit;  // null: nobody wants to know
-    bool confirmed = false;              // it has waited for a linearizable read
-    AuthorizationTime authorized;
-    net::Charge body;  // to the connection, until there is a ticket
-    TicketPtr ticket;
-  };
-  using AskedPtr = std::shared_ptr<Asked>;
-
-  // Authentication may have to wait.
-  static bool HoldBody(Asked& asked) {
-    if (asked.request.body.size() <= net::Room::kSmallAnswerBytes) return true;
-    asked.body.MoveTo(asked.reply.exchange->account());
-    return asked.body.TryAdd(asked.request.body.capacity());
-  }
-
-  // False: it has been rejected.
-  bool Admit(const Attributes& wanted, Asked& asked) {
-    asked.body.Set(0);
-    if (asked.audit != nullptr) asked.audit->wanted = wanted;
-    if (asked.ticket == nullptr)
-      asked.ticket = AdmitRequest(face_, wanted, asked.request, asked.reply, asked.measured);
-    if (face_.flow.TakeChange() && bootstrap_.done()) bootstrap_.LookSoon();
-    return asked.ticket != nullptr;
-  }
-
-  // Admits and authorizes a request that does not become a Call, and gives it a seat.
-  void AskAndSeat(Attributes wanted, const AskedPtr& asked, absl::AnyInvocable<void()> next) {
-    if (!Admit(wanted, *asked)) return;
-    Ask(std::move(wanted), *asked, asked->reply, [this, asked, next = std::move(next)]() mutable {
-      TakeSeat(face_, *asked->ticket, asked->reply, asked->measured, std::move(next));
-    });
-  }
-
-  // nullopt: served in every state.
-  std::optional<replica::Access> AccessOf(std::string_view path, bool local_copy) const {
-    using enum replica::Access;
-    if (path.starts_with("/api")) return local_copy ? kLocalCopy : kObjects;
-    if (IsHealthPath(path)) return std::nullopt;
-    if (!local_copy && path != "/metrics") return kObjects;
-    if (face_.authorizer == nullptr) return std::nullopt;
-    return kStatus;
-  }
-
-  AuthorizationTime Now() const { return {face_.options.now(), member_.in_step()}; }
-
-  // From a callback of the member's.
-  void AuthenticateOnOwnThread(AskedPtr asked, absl::Status status) {
-    net::Executor& executor = asked->reply.exchange->executor();
-    executor.Post([this, asked = std::move(asked), status = std::move(status)] {
-      if (!status.ok()) return asked->reply.SendError(FromMember(status, /*was_write=*/false));
-      Authenticate(asked);
-    });
-  }
-
-  // Controllers take a 404 as proof that an object is gone, but this member may just not have the
-  // CRD yet. True: the request starts again after a linearizable read.
-  bool ConfirmNotFound(const AskedPtr& asked) {
-    if (!MayBeAdded(asked->request.path) || std::exchange(asked->confirmed, true)) return false;
-    member_.LinearizableRead([this, asked = asked](const auto& view) mutable {
-      AuthenticateOnOwnThread(std::move(asked), view.status());
-    });
-    return true;
-  }
-
-  void Authenticate(const AskedPtr& asked) {
-    asked->authorized = Now();
-    Identify(face_, asked->request, asked->reply, [this, asked](UserPtr requester) {
-      if (asked->audit != nullptr) {
-        asked->audit->user = requester;
-        NoteReceived(*asked->audit, *face_.options.audit);
-      }
-      if (!asked->confirmed && requester->name != User::Anonymous().name)
-        asked->reply.exchange->AssignConnection(face_.flow.AccountOf(*requester));
-      if (const auto& shown = asked->request.certificate; shown != nullptr && !asked->confirmed)
-        face_.metrics->RecordClientCertificate(shown->not_after - asked->authorized.at);
-      if (!HasImpersonationHeaders(asked->request)) return HandleFor(std::move(requester), asked);
-      Impersonate(face_, asked->request, AttributesOfRequest(requester, asked->request),
-                  asked->reply, [this, asked, requester](UserPtr user) {
-                    if (asked->audit != nullptr && user != requester)
-                      asked->audit->impersonated = user;
-                    HandleFor(std::move(user), asked);
-                  });
-    });
-  }
-
-  // As HandleFor will see them.
-  Attributes AttributesOfRequest(UserPtr user, const net::HttpRequest& request) {
-    ApiPath path;
-    if (!SplitApiPath(request.path, path))
-      return AttributesOfPath(std::move(user), request.method, request.path);
-    const RegistryPtr registry = face_.kinds.registry();
-    Result<RequestInfo> info =
-        ParseResourceRequest(*registry, path.group, path.version, path.rest, request);
-    if (!info.ok() || face_.apis.Find(request.path) != nullptr)
-      return AttributesOfUnknown(std::move(user), request, path.group, path.version, path.rest);
-    info->user = std::move(user);
-    return AttributesOf(*info);
-  }
-
-  void BeginAudit(const net::HttpRequest& request, Asked& asked) {
-    asked.audit = std::make_shared<AuditRecord>();
-    AuditRecord& record = *asked.audit;
-    record.id = request.headers.Get("audit-id").substr(0, kMaxAuditIdBytes);
-    if (record.id.empty()) record.id = RandomUid();
-    record.uri = request.query.empty() ? request.path : StrCat(request.path, "?", request.query);
-    record.user_agent = request.headers.Get("user-agent");
-    record.source = request.peer;
-    record.received = face_.options.now();
-    record.policy = face_.options.audit_policy.get();
-    if (record.policy != nullptr) {
-      record.wanted = AttributesOfRequest(nullptr, request);
-      record.forwarded_for = ForwardedFor(request.headers);
+  void AuditLargeBody(const net::HttpRequest& request) {
+    if (face_.options.audit == nullptr) return;
+    net::HttpRequest head{request.method, request.path, request.query,  request.headers,
+                          /*body=*/{},    request.peer, request.secure, request.certificate};
+    net::Executor* const executor = background_;
+    const auto exchange = executor == nullptr ? nullptr : DetachedExchange(face_, *executor, head);
+    if (exchange == nullptr) {
+      ++face_.options.audit->lost_events;
+      return;
     }
-    asked.reply.exchange = Audited(std::move(asked.reply.exchange), asked.audit,
-                                   face_.options.audit, face_.options.now);
-  }
-
-  // Nobody is refused before the rights are there that every cluster gives.
-  void Ask(Attributes wanted, const Asked& asked, const Reply& reply,
-           absl::AnyInvocable<void()> next) {
-    const bool is_sure = face_.authorizer == nullptr || bootstrap_.done() ||
-                         face_.authorizer->Authorize(wanted).allowed;
-    if (is_sure) return Authorize(face_, std::move(wanted), reply, std::move(next), asked.audit);
-    bootstrap_.Ensure(reply.exchange, [this, wanted = std::move(wanted), reply, audit = asked.audit,
-                                       next = std::move(next)](const Result<Done>&) mutable {
-      Authorize(face_, std::move(wanted), reply, std::move(next), std::move(audit));
+    exchange->executor().Post([this, head = std::move(head), exchange]() mutable {
+      Receive(face_, std::move(head), exchange, Origin::kLargeBody);
     });
   }
 
-  void HandleFor(UserPtr user, const AskedPtr& asked) {
-    if (IsCrossSiteWebSocket(asked->request, face_.authenticator != nullptr))
-      return asked->reply.SendError(
-          {.code = 403,
-           .reason = "Forbidden",
-           .message = "WebSocket connections are only accepted from local origins"});
-    ApiPath path;
-    const bool is_resource = SplitApiPath(asked->request.path, path);
-    if (const std::shared_ptr<const RemoteApi> api = face_.apis.Find(asked->request.path)) {
-      Attributes wanted =
-          is_resource
-              ? AttributesOfUnknown(user, asked->request, path.group, path.version, path.rest)
-              : AttributesOfPath(user, asked->request.method, asked->request.path);
-      const bool streams = IsLongRunning(wanted);
-      return AskAndSeat(
-          std::move(wanted), asked, [this, asked, api, streams, user = std::move(user)] {
-            if (streams) asked->ticket->Leave();
-            availability_.EnsureKnown(
-                api, asked->reply.exchange->executor(),
-                [this, asked, api, user, pause = asked->ticket->BeginPause()] {
-                  PassOn(face_, *api, *user, asked->request, asked->reply, asked->ticket);
-                });
-          });
-    }
-    if (is_resource) return HandleResource(path, std::move(user), asked);
-    Attributes wanted =
-        AttributesOfPath(std::move(user), asked->request.method, asked->request.path);
-    AskAndSeat(std::move(wanted), asked, [this, asked] {
-      if (HandleHealthPage(face_, bootstrap_, asked->request, asked->reply, *asked->measured) ||
-          HandleStatusPage(face_, asked->request, asked->reply))
-        return;
-      if (pages_.Handle(asked->request, asked->reply, asked->ticket) || ConfirmNotFound(asked))
-        return;
-      asked->reply.SendError(UnknownResource());
-    });
-  }
-
-  void HandleResource(const ApiPath& path, UserPtr user, const AskedPtr& asked) {
-    RegistryPtr registry = face_.kinds.registry();
-    const Reply& reply = asked->reply;
-    Result<RequestInfo> info =
-        ParseResourceRequest(*registry, path.group, path.version, path.rest, asked->request);
-    if (!info.ok()) return Refuse(path, std::move(user), asked, info.error());
-    Result<ResponseForm> form = NegotiateForm(asked->request, *info);
-    if (!form.ok()) return reply.SendError(form.error());
-    info->user = std::move(user);
-    Attributes wanted = AttributesOf(*info);
-    asked->reply.encoding = form->encoding;
-    if (!Admit(wanted, *asked)) return;
-    if (asked->audit != nullptr) asked->audit->relayed = IsRelayed(info->handler());
-    const CallPtr call = MakeCall(std::move(registry), std::move(asked->request), *std::move(info),
-                                  *std::move(form), reply);
-    call->authorized = asked->authorized;
-    call->audit = asked->audit;
-    call->measured = asked->measured;
-    call->ticket = asked->ticket;
-    const auto serve = [this, call] {
-      call->measured->Label(call->request, call->info);
-      TakeSeat(face_, *call->ticket, call->reply, call->measured, [this, call] { Serve(call); });
-    };
-    if (!NeedsPodIndex(wanted)) return Ask(std::move(wanted), *asked, call->reply, serve);
-    AfterPodIndex(face_, reply.exchange->executor(),
-                  [this, wanted, asked, call, serve] { Ask(wanted, *asked, call->reply, serve); });
-  }
-
-  // A request for what does not exist, or cannot be done, is authorized like any other first.
-  void Refuse(const ApiPath& path, UserPtr user, const AskedPtr& asked, StatusError error) {
-    if (error.code == 404 && ConfirmNotFound(asked)) return;
-    Attributes wanted =
-        AttributesOfUnknown(std::move(user), asked->request, path.group, path.version, path.rest);
-    AskAndSeat(std::move(wanted), asked,
-               [asked, error = std::move(error)] { asked->reply.SendError(error); });
-  }
-
-  CallPtr MakeCall(RegistryPtr registry, net::HttpRequest request, RequestInfo info,
-                   ResponseForm form, Reply reply) {
-    auto call = std::make_shared<Call>(Call{face_, std::move(registry), std::move(request),
-                                            std::move(info), std::move(form), std::move(reply)});
-    call->reply.pretty = call->form.pretty;
-    call->reply.encoding = call->form.encoding;
-    if (!call->resource().deprecation.empty())
-      call->reply.warnings.push_back(call->resource().deprecation);
-    return call;
-  }
-
-  void Serve(const CallPtr& call) {
-    bootstrap_.NoteApiUse();
-    if (bootstrap_.done() || !member_.Serves(replica::Access::kObjects)) return Run(call);
-    // Until the namespaces are there each request makes them; when that fails, so will the request.
-    bootstrap_.Ensure(call->reply.exchange, [this, call](const Result<Done>&) { Run(call); });
-  }
-
-  void Run(const CallPtr& call) {
-    const WriteCost cost = CostOfWrite(*call);
-    call->ticket->ReserveDocuments(
-        call->reply.exchange->executor(), cost.text_bytes,
-        [this, call, cost](const Result<Done>& reserved) {
-          if (!reserved.ok()) return call->reply.SendError(reserved.error());
-          if (call->measured->is_terminated()) return;
-          AfterWait(call, [this, call, cost] { cost.is_heavy ? Offload(call) : Dispatch(call); });
-        });
-  }
-
-  void Offload(const CallPtr& call) {
-    const std::vector<net::Executor*>& workers = face_.options.workers;
-    if (workers.empty()) return Dispatch(call);
-    std::shared_ptr<net::HttpExchange>& exchange = call->reply.exchange;
-    exchange = OffloadExchange(std::move(exchange), *workers[next_worker_++ % workers.size()],
-                               StrCat(call->request.method, " ", call->request.path));
-    exchange->executor().Post([call] { Dispatch(call); });
-  }
-
-  const std::unique_ptr<replica::LocalMember> open_member_;  // null: nothing is encrypted
-  replica::LocalMember& member_;                             // with plain values
+  std::atomic<net::Executor*> background_ = nullptr;
+  const std::unique_ptr<Store> store_;
   FaceContext face_;
   AuthorizerChain* chain_ = nullptr;  // face_.authorizer
-  Bootstrap bootstrap_;
-  QuotaKeeper quotas_;
-  CrdKeeper crds_;
-  Availability availability_;
-  MetaPages pages_;
-  std::atomic<size_t> next_worker_ = 0;
+  ControlPlane control_plane_{face_};
+  MetaPages pages_{face_};
 };
 
 absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(replica::LocalMember& member,
@@ -534,7 +178,8 @@ absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(replica::LocalMember&
 absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(
     replica::LocalMember& member, KubeOptions options,
     std::unique_ptr<Authenticator> authenticator) {
-  PINTLE_ASSIGN_OR_RETURN(ServiceAddresses addresses, AddressesOf(options, &member));
+  auto store = std::make_unique<Store>(member, options.encryption);
+  PINTLE_ASSIGN_OR_RETURN(ServiceAddresses addresses, AddressesOf(options, store.get()));
   if (options.bookmark_interval <= absl::ZeroDuration() ||
       options.default_watch_timeout <= absl::ZeroDuration())
     return absl::InvalidArgumentError("bookmark interval and watch timeout must be positive");
@@ -548,7 +193,7 @@ absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(
                           ServedResources(options.runtime_config));
   PINTLE_ASSIGN_OR_RETURN(NodeClients nodes, NodeClients::Create(options.kubelet));
   options.flow.knows_users = authenticator != nullptr || options.authentication.enabled;
-  auto impl = std::make_unique<Impl>(member, std::move(options), std::move(addresses),
+  auto impl = std::make_unique<Impl>(std::move(store), std::move(options), std::move(addresses),
                                      std::move(served), admission, std::move(nodes));
   PINTLE_RETURN_IF_ERROR(impl->SetUpAccess(std::move(authenticator)));
   return std::unique_ptr<KubeFace>(new KubeFace(std::move(impl)));
@@ -565,7 +210,7 @@ KubeFace::KubeFace(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 KubeFace::~KubeFace() = default;
 
 void KubeFace::Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange) {
-  impl_->Receive(std::move(request), std::move(exchange), /*local_copy=*/false);
+  Receive(impl_->face(), std::move(request), std::move(exchange), Origin::kClient);
 }
 
 net::HttpHandler& KubeFace::local_copy() { return *impl_; }
@@ -580,16 +225,19 @@ absl::Status KubeFace::ReloadAuthorizers(const std::vector<AuthorizerOptions>& a
   return impl_->ReloadAuthorizers(authorizers);
 }
 
-void KubeFace::Publish(PublishedCas cas) { impl_->Publish(std::move(cas)); }
+void KubeFace::Publish(PublishedCas cas) { impl_->face().control_plane->Publish(std::move(cas)); }
 
-void KubeFace::BeginStop() { impl_->BeginStop(); }
+void KubeFace::BeginStop() {
+  impl_->face().is_stopping = true;
+  impl_->face().control_plane->RunSoon();
+}
 
-const ResponseTotals& KubeFace::response_totals() const { return impl_->response_totals(); }
+const ResponseTotals& KubeFace::response_totals() const { return impl_->face().metrics->totals(); }
 
 void KubeFace::DropQueuedRequests() { impl_->DropQueuedRequests(); }
 
 uint64_t KubeFace::unreadable_guard_rejections() const {
-  return impl_->unreadable_guard_rejections();
+  return impl_->face().unreadable_guard_rejections;
 }
 
 void KubeFace::Preload() {
@@ -597,10 +245,7 @@ void KubeFace::Preload() {
   DefaultPolicy();
 }
 
-void KubeFace::ConfigureListener(net::ServerOptions& options) {
-  options.answer_large_body = [](const net::HttpRequest&, uint64_t) { return AnswerToLargeBody(); };
-  impl_->ConfigureListener(options);
-}
+void KubeFace::ConfigureListener(net::ServerOptions& options) { impl_->ConfigureListener(options); }
 
 net::LargeBodyAnswer KubeFace::AnswerToLargeBody() {
   const StatusError error = TooLargeBody(net::kMostHttpBodyBytes);

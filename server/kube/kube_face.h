@@ -20,7 +20,10 @@
 #include "net/http/http.h"
 #include "net/server.h"
 #include "server/kube/handlers/options.h"
-#include "server/replica/local_member.h"
+
+namespace pintle::server::replica {
+class LocalMember;
+}
 
 namespace pintle::server::kube {
 

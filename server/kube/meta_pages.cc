@@ -37,10 +37,9 @@ Json RootPaths(const ResourceList& resources) {
 
 }  // namespace
 
-bool MetaPages::Handle(const net::HttpRequest& request, const Reply& reply,
-                       const TicketPtr& ticket) {
-  return HandleDiscovery(request, reply) || openapi_.Handle(request, reply, ticket) ||
-         HandleIssuer(request, reply);
+bool MetaPages::Handle(const CallPtr& call) {
+  return HandleDiscovery(call->request, call->reply) || openapi_.Handle(call) ||
+         HandleIssuer(call->request, call->reply);
 }
 
 bool MetaPages::HandleDiscovery(const net::HttpRequest& request, const Reply& reply) {

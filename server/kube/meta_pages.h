@@ -12,7 +12,7 @@ class MetaPages {
   explicit MetaPages(FaceContext& face) : face_(face) {}
 
   // True when the path is one of these pages; the exchange is then answered, now or later.
-  bool Handle(const net::HttpRequest& request, const Reply& reply, const TicketPtr& ticket);
+  bool Handle(const CallPtr& call);
 
  private:
   bool HandleDiscovery(const net::HttpRequest& request, const Reply& reply);

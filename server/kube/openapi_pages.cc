@@ -4,9 +4,9 @@
 #include <memory>
 #include <utility>
 
-#include "net/io/guarded_executor.h"
 #include "object/text.h"
 #include "server/kube/apidocs/operations.h"
+#include "server/kube/handlers/await.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -16,11 +16,10 @@ constexpr std::string_view kV2Protobuf = "application/com.github.proto-openapi.s
 
 struct DocumentRequest {
   RegistryPtr registry;  // owns `body`
-  Reply reply;
-  PausePtr pause;
+  CallPtr call;
   std::string path, hash, known_etags;
   bool as_protobuf = false;
-  const OpenApiDocuments::Body* body = nullptr;  // null: it could not be built
+  const OpenApiDocuments::Body* body = nullptr;
 };
 
 // Empty: `path` is not that of a group version's document.
@@ -29,21 +28,19 @@ std::string_view GroupVersionIn(std::string_view path) {
 }
 
 void SendDocument(const std::shared_ptr<DocumentRequest>& request) {
-  net::HttpExchange& exchange = *request->reply.exchange;
-  if (request->body == nullptr)
-    return request->reply.SendError(InternalError("unexpected exception"));
+  net::HttpExchange& exchange = *request->call->reply.exchange;
   const OpenApiDocuments::Body& body = *request->body;
   if (!request->hash.empty() && request->hash != body.hash) {
-    net::Headers headers = request->reply.MakeHeaders("text/plain; charset=utf-8");
+    net::Headers headers = request->call->reply.MakeHeaders("text/plain; charset=utf-8");
     headers.Add("location", StrCat(request->path, "?hash=", body.hash));
     return exchange.Respond(301, std::move(headers), "");
   }
   const std::string etag = StrCat("\"", body.hash, "\"");
   const bool is_known = Contains(request->known_etags, etag);
   if (!is_known && !exchange.HasRoom(body.bytes.size()))
-    return exchange.OnRoom(body.bytes.size(), [request] { SendDocument(request); });
-  net::Headers headers =
-      request->reply.MakeHeaders(request->as_protobuf ? "application/octet-stream" : kJsonType);
+    return AwaitRoom(request->call, body.bytes.size(), [request] { SendDocument(request); });
+  net::Headers headers = request->call->reply.MakeHeaders(
+      request->as_protobuf ? "application/octet-stream" : kJsonType);
   headers.Add("etag", etag);
   headers.Add("vary", "Accept");
   exchange.Respond(is_known ? 304 : 200, std::move(headers), is_known ? "" : body.bytes);
@@ -61,8 +58,8 @@ const OpenApiDocuments::Body& OpenApiPages::Build(const RegistryPtr& registry,
   return path == kV3Path ? documents.V3Index() : *documents.V3(GroupVersionIn(path));
 }
 
-bool OpenApiPages::Handle(const net::HttpRequest& request, const Reply& reply,
-                          const TicketPtr& ticket) {
+bool OpenApiPages::Handle(const CallPtr& call) {
+  const net::HttpRequest& request = call->request;
   if (request.method != "GET" || !request.path.starts_with("/openapi/")) return false;
   RegistryPtr registry = face_.kinds.registry();
   const std::string_view group_version = GroupVersionIn(request.path);
@@ -73,8 +70,7 @@ bool OpenApiPages::Handle(const net::HttpRequest& request, const Reply& reply,
     return false;
   auto wanted = std::make_shared<DocumentRequest>(DocumentRequest{
       .registry = std::move(registry),
-      .reply = reply,
-      .pause = ticket->BeginPause(),
+      .call = call,
       .path = request.path,
       .hash = group_version.empty()
                   ? ""
@@ -82,15 +78,10 @@ bool OpenApiPages::Handle(const net::HttpRequest& request, const Reply& reply,
       .known_etags = std::string(request.headers.Get("if-none-match")),
       .as_protobuf =
           request.path == kV2Path && Contains(request.headers.Get("accept"), kV2Protobuf)});
-  net::Executor* worker = face_.options.openapi_worker;
-  (worker != nullptr ? *worker : reply.exchange->executor())
-      .Post([this, wanted = std::move(wanted)]() mutable {
-        net::InvokeGuarded("an OpenAPI document", [&] {
-          wanted->body = &Build(wanted->registry, wanted->path, wanted->as_protobuf);
-        });
-        net::Executor& home = wanted->reply.exchange->executor();
-        home.Post([wanted = std::move(wanted)] { SendDocument(wanted); });
-      });
+  AwaitWorker(
+      call, face_.options.openapi_worker,
+      [this, &own = *wanted] { own.body = &Build(own.registry, own.path, own.as_protobuf); },
+      [wanted] { SendDocument(wanted); });
   return true;
 }
 

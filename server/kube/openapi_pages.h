@@ -14,7 +14,7 @@ class OpenApiPages {
   explicit OpenApiPages(FaceContext& face) : face_(face) {}
 
   // True if there is such a document; the exchange then gets it, now or later.
-  bool Handle(const net::HttpRequest& request, const Reply& reply, const TicketPtr& ticket);
+  bool Handle(const CallPtr& call);
 
  private:
   const OpenApiDocuments::Body& Build(const RegistryPtr& registry, const std::string& path,

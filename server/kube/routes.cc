@@ -1,7 +1,15 @@
 #include "server/kube/routes.h"
 
+#include "server/kube/controlplane/control_plane.h"
+#include "server/kube/handlers/aggregation/proxy.h"
+#include "server/kube/handlers/await.h"
+#include "server/kube/handlers/filters/flow_control.h"
+#include "server/kube/handlers/filters/resolve.h"
 #include "server/kube/handlers/reviews.h"
 #include "server/kube/handlers/write/pipeline.h"
+#include "server/kube/health_pages.h"
+#include "server/kube/meta_pages.h"
+#include "server/kube/status_pages.h"
 #include "server/kube/subresources/subresources.h"
 
 namespace pintle::server::kube {
@@ -52,9 +60,31 @@ void DispatchSubresource(const CallPtr& call) {
   HandleWrite(call, route.write);
 }
 
+void DispatchRemote(const CallPtr& call) {
+  if (IsLongRunning(call->attributes)) call->ticket->Leave();
+  Await<Done>(
+      call, Wait::kOutside,
+      [&call](auto resume) {
+        call->face.control_plane->availability().EnsureKnown(
+            call->remote, call->executor(),
+            [resume = std::move(resume)]() mutable { resume(Done{}); });
+      },
+      [call](Done) { PassOn(*call); });
+}
+
+void DispatchPage(const CallPtr& call) {
+  if (HandleHealthPage(call) || HandleStatusPage(call->face, call->request, call->reply) ||
+      call->face.pages->Handle(call) || ConfirmNotFound(call))
+    return;
+  call->reply.SendError(UnknownResource());
+}
+
 }  // namespace
 
 void Dispatch(const CallPtr& call) {
+  if (call->remote != nullptr) return DispatchRemote(call);
+  if (call->refusal) return call->reply.SendError(*call->refusal);
+  if (!call->has_resource()) return DispatchPage(call);
   if (call->resource().is_review) return HandleReview(call);
   if (call->resource().make_all != nullptr) return HandleMade(call);
   if (call->info.handler() != SubresourceHandler::kNone) return DispatchSubresource(call);

@@ -1,4 +1,4 @@
-// Routes: which code serves an authorized request, by its verb and its subresource's handler.
+// Routes: which code serves an authorized request, by its path, its verb and its subresource.
 #pragma once
 
 #include "server/kube/handlers/call.h"

@@ -78,7 +78,8 @@ net::Headers Redirect(std::string_view place) {
 }  // namespace
 
 void ApiPages::Handle(net::HttpRequest request, ExchangePtr exchange) {
-  if (AnswerFile(request, *exchange)) return;
+  if ((options_.allows_anonymous || !options_.knows_users) && AnswerFile(request, *exchange))
+    return;
   const bool uses_session =
       options_.knows_users && request.body.empty() && request.headers.Has("cookie");
   if (!uses_session || !sign_ins_.MayBeTooNew(CookieOf(request)))
@@ -92,7 +93,9 @@ void ApiPages::Handle(net::HttpRequest request, ExchangePtr exchange) {
 
 void ApiPages::Route(net::HttpRequest request, ExchangePtr exchange) {
   const std::string_view path = request.path;
-  if (path == kOverviewPath && request.method == "GET") {
+  if (AsksForFile(request)) {
+    AnswerFileToUser(std::move(request), exchange);
+  } else if (path == kOverviewPath && request.method == "GET") {
     AnswerOverview(std::move(request), exchange);
   } else if (path.starts_with(kSearchPath) && request.method == "GET") {
     Search(std::move(request), exchange);
@@ -159,6 +162,20 @@ void ApiPages::Search(net::HttpRequest request, const ExchangePtr& exchange) {
             }
             SearchNames(overview_.member(), keys, text, exchange);
           }));
+}
+
+void ApiPages::AnswerFileToUser(net::HttpRequest request, const ExchangePtr& exchange) {
+  if (sign_ins_.Find(CookieOf(request))) return (void)AnswerFile(request, *exchange);
+  net::HttpRequest overview = request;
+  overview.path = kOverviewPath;
+  auto respond = [request = std::move(request), exchange](int status, net::Headers headers,
+                                                          std::string body) {
+    const bool is_authenticated = status == 404 || status == 403;
+    if (is_authenticated) return (void)AnswerFile(request, *exchange);
+    exchange->Respond(status, std::move(headers), std::move(body));
+  };
+  local_api_.Handle(std::move(overview),
+                    std::make_shared<Answer>(exchange->executor(), std::move(respond)));
 }
 
 // Whether he may is the API's to say: it has no such page, and says so to nobody but who might read

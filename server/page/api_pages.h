@@ -28,6 +28,7 @@ class ApiPages final : public net::HttpHandler {
  public:
   struct Options {
     bool knows_users = false;             // else everybody may do everything
+    bool allows_anonymous = true;         // else the page's files need a user too
     std::vector<std::string> names;       // page_answers.h
     std::shared_ptr<net::TlsPolicy> tls;  // the API port's; null: it has none
     std::function<absl::Time()> now = absl::Now;
@@ -48,6 +49,7 @@ class ApiPages final : public net::HttpHandler {
   void Route(net::HttpRequest request, ExchangePtr exchange);
   void Pass(net::HttpRequest request, ExchangePtr exchange);
   void ReadForPage(net::HttpRequest request, ExchangePtr exchange);
+  void AnswerFileToUser(net::HttpRequest request, const ExchangePtr& exchange);
   void AnswerOverview(net::HttpRequest request, const ExchangePtr& exchange);
   void Search(net::HttpRequest request, const ExchangePtr& exchange);
   void MakeLink(const net::HttpRequest& request, const ExchangePtr& exchange);

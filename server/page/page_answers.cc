@@ -46,15 +46,26 @@ void AnswerText(net::HttpExchange& exchange, int status, std::string text) {
   exchange.Respond(status, PageHeaders("txt"), std::move(text));
 }
 
-bool AnswerFile(const net::HttpRequest& request, net::HttpExchange& exchange) {
-  if (request.method != "GET") return false;
+namespace {
+
+const PageFile* FileFor(const net::HttpRequest& request) {
+  if (request.method != "GET") return nullptr;
   const auto files = PageFiles();
   const bool page = request.path == "/" &&
                     request.headers.Get("accept").find("text/html") != std::string_view::npos;
   const auto file = page ? files.begin() : std::ranges::find(files, request.path, &PageFile::path);
-  if (file == files.end()) return false;
+  return file == files.end() ? nullptr : &*file;
+}
+
+}  // namespace
+
+bool AsksForFile(const net::HttpRequest& request) { return FileFor(request) != nullptr; }
+
+bool AnswerFile(const net::HttpRequest& request, net::HttpExchange& exchange) {
+  const PageFile* const file = FileFor(request);
+  if (file == nullptr) return false;
   net::Headers headers = PageHeaders(file->kind);
-  if (page) headers.Add("vary", "Accept");
+  if (request.path == "/") headers.Add("vary", "Accept");
   exchange.Respond(200, std::move(headers), std::string(file->text));
   return true;
 }

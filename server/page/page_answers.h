@@ -13,7 +13,8 @@ namespace pintle::server::page {
 
 inline constexpr std::string_view kOverviewPath = "/page/overview";
 
-// True when it asks for the page, at "/" and as HTML, or for a file of it; it is then answered.
+// True when it asks for the page, at "/" and as HTML, or for a file of it. The second responds.
+bool AsksForFile(const net::HttpRequest& request);
 bool AnswerFile(const net::HttpRequest& request, net::HttpExchange& exchange);
 
 // `kind`: "json", "txt", or as files are named.

@@ -141,7 +141,7 @@ void LogKeyRotation(const keyring::Keyring& own) {
 }
 
 absl::StatusOr<kube::PublishedCas> ReadPublishedCas(const ApiConfig& api) {
-  kube::PublishedCas cas;
+  kube::PublishedCas cas{.keeps_others = api.is_from_kube_apiserver};
   PINTLE_ASSIGN_OR_RETURN(cas.clients, ReadCaBundle("api-client-ca-file", api.tls.trusted_ca_file));
   PINTLE_ASSIGN_OR_RETURN(cas.proxies, ReadCaBundle("api-requestheader-client-ca-file",
                                                     api.requestheader_client_ca_file));
@@ -194,6 +194,7 @@ absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
   options.kubelet = KubeletOptionsOf(config.api);
   options.runtime_config = config.api.runtime_config;
   options.request_timeout = config.api.request_timeout;
+  options.flow.meters_cpu = true;
   options.flow.uses_priorities = config.api.enable_priority_and_fairness;
   options.flow.seats = std::min<int64_t>(
       config.api.max_requests_inflight + config.api.max_mutating_requests_inflight, INT32_MAX);

@@ -5,13 +5,15 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "server/kube/request/config_object.h"
 #include "server/logging/logging.h"
 
 namespace pintle::server {
 namespace {
 
-constexpr absl::Duration kReloadInterval = absl::Seconds(2);
+constexpr absl::Duration kReloadInterval = absl::Seconds(2), kRetryInterval = absl::Minutes(1);
+constexpr int64_t kRetriesBeforeError = 3;
 
 // A file that is gone counts as empty. So does a pipe, which can be read only once.
 std::string TextOrEmpty(const std::string& path) {
@@ -36,11 +38,20 @@ void Reloader::Look(net::Executor& executor) {
   timer_ = executor.After(kReloadInterval, [this, &executor] { Look(executor); });
   for (File& file : files_) {
     std::string text = TextOrEmpty(file.path);
-    if (text == file.text) continue;
+    if (text != file.text) {
+      file.failures = 0;
+    } else if (file.failures == 0 || absl::Now() < file.retry_at) {
+      continue;
+    }
     file.text = std::move(text);
-    if (const absl::Status status = file.reload(); status.ok()) {
+    const absl::Status status = file.reload();
+    const bool is_pending = absl::IsUnavailable(status);
+    file.failures = status.ok() ? 0 : file.failures + 1;
+    // A file that it names may have been missing.
+    file.retry_at = is_pending ? absl::Now() : absl::Now() + kRetryInterval;
+    if (status.ok()) {
       Log(spdlog::level::info, absl::StrCat("reloaded ", file.what), {{"file", file.path}});
-    } else {
+    } else if (file.failures == (is_pending ? kRetriesBeforeError : 1)) {
       Log(spdlog::level::err,
           absl::StrCat("failed to reload ", file.what, "; keeping the previous one"),
           {{"error", std::string(status.message())}});

@@ -26,7 +26,9 @@ class Reloader {
   struct File {
     std::string what, path;
     std::function<absl::Status()> reload;
-    std::string text;  // that was seen last
+    std::string text;      // that was seen last
+    int64_t failures = 0;  // in a row, with this text
+    absl::Time retry_at{};
   };
 
   void Look(net::Executor& executor);

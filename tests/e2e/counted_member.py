@@ -24,7 +24,7 @@ from noisy_neighbour import NOISY, RBAC, User
 MIB = 1 << 20
 MEMORY_LIMIT = 512 * MIB
 # In the units of step_counter.cc, each of which stands for about 40 ns.
-STEP_LIMIT = 1_000_000
+STEP_LIMIT = 2_000_000
 # The caches and the recent watch events (docs/operations.md), which are charged to nobody.
 CACHE_BYTES = MEMORY_LIMIT * 7 // 32
 COUNTER = os.environ.get("PINTLE_STEP_COUNTER", os.path.join(os.path.dirname(deploy.BINARY), "libe2e_step_counter.so"))

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Who may ask the Kubernetes API what, with TLS everywhere, as deploy/up starts it: real clients, and bad input of all sorts."""
 
+import concurrent.futures
 import http.client
 import json
 import os
@@ -184,9 +185,11 @@ class Provided(AccessTest):
         asked = self.provider.asked
         self.provider.add_key("third")
         self.provider.keys.remove("third")
-        for _ in range(50):
-            self.assertEqual(self.who(headers=self.bearer("third")), "401")
-        self.assertLess(self.provider.asked - asked, 5, "whoever comes with a bad token does not make us ask each time")
+        tokens = [self.bearer("third") for _ in range(50)]
+        start = time.monotonic()
+        with concurrent.futures.ThreadPoolExecutor(len(tokens)) as pool:
+            self.assertEqual(set(pool.map(lambda token: self.who(headers=token), tokens)), {"401"})
+        self.assertLessEqual(self.provider.asked - asked, 2 * (time.monotonic() - start + 2), "two documents a second at most")
 
 
 if __name__ == "__main__":

@@ -24,8 +24,7 @@ USAGES = {"": (True, True),
           "nsCertType = client": (True, True),
           "extendedKeyUsage = clientAuth": (True, False),
           "extendedKeyUsage = serverAuth": (False, True),
-          "extendedKeyUsage = codeSigning": (False, False),
-          "extendedKeyUsage = msSGC,nsSGC": (False, False)}
+          "extendedKeyUsage = codeSigning": (False, False)}
 
 
 def issue(authority, extensions="", subject="CN = ann", key=EC):

@@ -2,6 +2,7 @@
 """Many reviews at once: equal ones share a call, those beyond a client's share get 429, and other clients are served."""
 
 import json
+import os
 import struct
 import threading
 import unittest
@@ -102,6 +103,16 @@ class ReviewBursts(unittest.TestCase):
         reviewed = {spec["token"] for spec in self.hooks.specs["token"]}
         self.assertLessEqual({token for token, _ in junk.answered_with(401)}, reviewed)
         self.assertEqual(self.api.status(CORE, valid.answered_with(429)[0][0]), 200, "an overload is not cached")
+
+    @pintle_only
+    def test_the_calls_of_clients_that_have_left_are_cancelled(self):
+        def descriptors():
+            return len(os.listdir(f"/proc/{self.api.processes[0].pid()}/fd"))
+        before = descriptors()
+        with Burst(self.api.port, [(f"held-junk-{i}", CORE) for i in range(100)]):
+            wait_for("the calls", lambda: len(self.hooks.specs["token"]) == 100)
+            self.assertGreater(descriptors(), before + 90)
+        wait_for("their end", lambda: descriptors() < before + 10, 10)
 
     @pintle_only
     def test_one_users_access_reviews_spare_others_and_overload_is_no_verdict(self):

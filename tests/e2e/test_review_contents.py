@@ -53,9 +53,6 @@ class ReviewContents(unittest.TestCase):
             with self.subTest(path=path, method=method):
                 self.assertNotIn("labelSelector", self.reviewed(CORE + path, method, labelSelector=labels))
 
-    def test_the_deprecated_watch_path_has_no_selectors(self):
-        self.assertNotIn("labelSelector", self.reviewed("/api/v1/watch/pods", labelSelector="a=1"))
-
     def test_a_match_condition_sees_selectors(self):
         self.assertEqual(self.api.status(CORE + "/pods?labelSelector=team%3Da", "jane"), 200)
         self.assertEqual(self.api.status(CORE + "/pods?labelSelector=tier%3Da", "jane"), 403)

@@ -18,10 +18,12 @@ pintle_test(kube_test
     apiextensions/face_crd_changes_test.cc
     apiextensions/face_custom_test.cc
     audit/face_audit_test.cc
+    audit/audit_body_test.cc
     authentication/face_authentication_test.cc
     cel/cel_test.cc
     controlplane/compactor_test.cc
     controlplane/face_bootstrap_test.cc
+    controlplane/task_runner_test.cc
     custom/custom_values_test.cc
     flowcontrol/fair_semaphore_test.cc
     flowcontrol/flow_control_test.cc
@@ -45,6 +47,7 @@ pintle_test(kube_test
     request/yaml_test.cc
     storage/face_stored_values_test.cc
     storage/encryption_test.cc
+    storage/store_test.cc
     subresources/face_eviction_test.cc
     subresources/pod_changes_test.cc
     subresources/proxy_test.cc
@@ -56,5 +59,8 @@ pintle_test(kube_selection_test
     selection/change_feed_test.cc
     selection/face_selection_test.cc
     selection/projection_test.cc
-  THREADED selection/index_model_test.cc
+  THREADED
+    authorization/role_rules_test.cc
+    flowcontrol/heavy_users_test.cc
+    selection/index_model_test.cc
   DEPS pintle_kube)

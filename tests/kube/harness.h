@@ -181,7 +181,7 @@ class FaceTest : public ::testing::Test {
   }
   // Empty: there is none.
   std::string ValueAt(const std::string& key) {
-    const kv::EncodedKeyValue found = *ReadPair(*member_.view(), key);
+    const kv::EncodedKeyValue found = *ReadPair(StoreView(member_.view(), nullptr), key);
     kv::KeyValueView pair;
     return found != nullptr && kv::ParseKeyValue(*found, pair) ? std::string(pair.value) : "";
   }

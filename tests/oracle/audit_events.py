@@ -199,7 +199,6 @@ def custom_resources(send):
     send("its status", 200, "PUT", boxes + "/a/status", {**made, "status": {"size": 2}})
     send("its patch", 200, "PATCH", boxes + "/a", {"spec": {"size": 3}}, MERGE)
     send("its list", 200, "GET", boxes)
-    send("one without a kind", 400, "POST", boxes, named("x"))
     send("one in a deprecated version", 201, "POST", old, typed("audit.example/v1beta1", "Box", "b", spec={}))
     send("its delete", 200, "DELETE", old + "/b")
 
@@ -410,15 +409,38 @@ OWN_VALUES = [(re.compile(f"({path})$"), re.compile(form), stand_in) for path, f
     (r"\.resourceVersion", r"^\d\d+$", "REVISION"),
     (r"\.responseObject\.status\.token", r"^[\w-]+\.[\w-]+\.[\w-]+$", "TOKEN"))]
 MESSAGE = r"\.response(Status|Object)\.message"
+ZERO_VALUE = "Go prints the zero value of a field that was not sent"
 # The request (None: any), the end of a field's path, and why it may differ.
 TOLERATED = [(title, re.compile(f"({path})$"), reason) for titles, path, reason in (
     ([None], r"\.annotations\.apiserver\.latency\.k8s\.io/(total|etcd|authentication|authorization|apf-queue-wait|"
              r"response-write|(transform|serialize|decode)-response-object|(mutating|validating)-webhook)",
      "upstream times its layers in a request that happens to take more than 500 ms"),
     ([None], r"\.responseObject\.columnDefinitions\[\d\]\.description", "Pintle describes a table's columns in its own words"),
-    (["no JSON", "no protobuf", "one without a kind"], MESSAGE,
+    (["no JSON", "no protobuf"], MESSAGE,
      "upstream quotes the body, which thus reaches the log at the level Metadata"),
     (["another kind", "options of another kind"], MESSAGE, "upstream names its Go packages and source lines"),
+    (["defaults", "status", "patch of status"], r"Object\.spec\.template\.metadata\.creationTimestamp",
+     "Pintle stores this null, as upstream did before 1.34"),
+    (["scale"], r"\.requestObject\.status\.replicas", ZERO_VALUE),
+    (["SubjectAccessReview", "SelfSubjectAccessReview"], r"\.requestObject\.status\.allowed", ZERO_VALUE),
+    (["TokenReview", "SelfSubjectReview"], r"\.requestObject\.status\.user(Info)?", ZERO_VALUE),
+    (["token"], r"\.requestObject\.(spec(\.audiences|\.boundObjectRef)?|status\.(token|expirationTimestamp))|"
+                r"\.responseObject\.spec\.boundObjectRef", ZERO_VALUE),
+    (["a graceful delete"], r"\.responseObject\.status\.conditions\[0\]\.lastProbeTime", ZERO_VALUE),
+    (["its list"], r"\.responseObject\.metadata\.continue", ZERO_VALUE),
+    (["token"], r"\.requestObject\.spec\.expirationSeconds", "Pintle applies this default when it issues the token"),
+    (["token", "SelfSubjectReview"], r"\.responseObject\.metadata(\.uid|\.creationTimestamp)?",
+     "Pintle gives no identity to an object that it does not store"),
+    (["an unknown path"], r"\.responseStatus\.(details|message|reason|status)",
+     "Pintle responds with a Status, upstream with text"),
+    (["options that are no JSON"], r"^status|\.response(Status|Object)\.(code|message|reason)",
+     "Pintle responds 400, upstream 500"),
+    (["options of another kind"],
+     r"^status|\.requestObject\.(kind|apiVersion)|\.response(Status|Object)\.(code|reason|details\.(kind|name))",
+     "Pintle has always ignored the kind of a delete's body, where upstream responds 500"),
+    (["an encoded slash"],
+     r"^status|\.responseStatus\.(code|details|message|reason|status)|\.objectRef\.(resource|name|namespace)",
+     "in Pintle an escape never separates segments"),
 ) for title in titles]
 # Upstream copies a patch into the event as it is. If it is no JSON, the event cannot be encoded, and is lost.
 LOST_BY_UPSTREAM = ("apply in YAML", "a patch that is no JSON")

@@ -83,7 +83,7 @@ LAYERS = {
     "server/kube/admission/": [".", "webhook", "policy"],
     "server/kube/cel/": [".", "library", "program"],
     "server/kube/handlers/": [".", "filters", "proxy", "aggregation", "write"],
-    "server/kube/storage/": [".", "encryption"],
+    "server/kube/storage/": ["encryption", "."],
     "server/kube/resources/": [".", "pod", "core", "apps", "batch", "autoscaling", "networking", "storage", "scheduling",
                                "auth", "structural", "apiserver"],
 }
@@ -120,6 +120,21 @@ BANNED_EVERYWHERE = [
     (re.compile(r"\busing namespace std\b"), "using namespace std"),
     (re.compile(r"\bstd::endl\b"), "std::endl flushes: use '\\n'"),
 ]
+
+
+# In server/kube: a pattern, the only files that may have it, and what others use instead.
+KUBE_CONFINED = [
+    (r"local_member\.h", ("storage/store.cc",), "reach the member through Store (storage/store.h)"),
+    (r"\bkv::ReadView\b", ("storage/store.", "storage/store_view."), "read through StoreView, which decrypts"),
+    (r"\bCheckRewritable\(", ("storage/", "registry/plan_store.cc"), "replace a stored object with AddRewrite"),
+    (r"\bPause\b|\bQueueLast\(", ("flowcontrol/", "handlers/await."), "wait with Await (handlers/await.h)"),
+    (r"\bOnRoom\(", ("handlers/await.cc",), "wait with AwaitRoom (handlers/await.h)"),
+    (r"\bReauthorize\(", ("handlers/await.", "filters.cc"), "Await and Recheck decide when"),
+]
+# Code that serves a request: it changes threads only in Await, or once it has handed the request on.
+KUBE_REQUEST_CODE = re.compile(r"server/kube/(handlers/|subresources/|[^/]*$)")
+KUBE_MAY_POST = ("handlers/await.cc", "handlers/filters/offload.cc", "handlers/proxy/relay.cc", "handlers/watch_stream.cc",
+                 "kube_face.cc")
 
 
 def includes(text):
@@ -283,6 +298,20 @@ def check_words(path, text):
     return out
 
 
+def check_kube_seams(path, text):
+    root = "server/kube/"
+    if not path.startswith(root) or not path.endswith(CODE):
+        return []
+    own, code = path[len(root):], strip_code(text) + "\n".join(includes(text))
+    out = [f"{path}: {found.group()}: {advice}" for pattern, files, advice in KUBE_CONFINED
+           if not own.startswith(files) and (found := re.search(pattern, code))]
+    if KUBE_REQUEST_CODE.match(path) and own not in KUBE_MAY_POST and re.search(r"(\.|->)Post\(", code):
+        out.append(f"{path}: Post: a request waits with Await or Yield (handlers/await.h)")
+    if own.startswith("controlplane/") and "task_runner" not in own and re.search(r"(\.|->)After\(", code):
+        out.append(f"{path}: After: recurring work is a Task (controlplane/control_plane.cc)")
+    return out
+
+
 def check_links(path, text, exists):
     """Relative links in Markdown lead somewhere."""
     if not path.endswith(".md"):
@@ -303,4 +332,5 @@ def check_links(path, text, exists):
     return out
 
 
-RULES = [check_layers, check_inner_layers, check_sizes, check_core_is_pure, check_namespace, check_header, check_words]
+RULES = [check_layers, check_inner_layers, check_sizes, check_core_is_pure, check_namespace, check_header, check_words,
+         check_kube_seams]

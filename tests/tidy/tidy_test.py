@@ -21,6 +21,18 @@ class RulesCanFail(unittest.TestCase):
     def passes(self, rule, path, text):
         self.assertEqual(rule(path, text), [])
 
+    def test_kube_seams(self):
+        for path, text in (("admission/x.cc", '#include "server/replica/local_member.h"'),
+                           ("registry/x.h", "void F(const kv::ReadView& view);"),
+                           ("controlplane/x.cc", "CheckRewritable(stored);"),
+                           ("controlplane/x.cc", "timer_ = executor.After(delay, work);"),
+                           ("handlers/x.cc", "Pause pause(ticket);"),
+                           ("handlers/x.cc", "exchange.OnRoom(0, work);"),
+                           ("subresources/x.cc", "call->executor().Post(work);"),
+                           ("x_pages.cc", "worker->Post(work);")):
+            self.fails(rules.check_kube_seams, "server/kube/" + path, text)
+        self.passes(rules.check_kube_seams, "server/kube/handlers/await.cc", "home.Post(work); Pause pause(ticket);")
+
     def test_layers(self):
         self.fails(rules.check_layers, "raft/x.cc", '#include "kv/store.h"\n')
         self.fails(rules.check_layers, "net/x.cc", '#include "object/path.h"\n')

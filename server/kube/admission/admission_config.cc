@@ -86,6 +86,35 @@ type ImagePolicy
   retryBackoff int64
 )"};
 
+constexpr ConfigType kQuotaConfig = {"File", "", R"(
+type File
+  apiVersion string
+  kind string
+  limitedResources []LimitedResource
+type LimitedResource
+  apiGroup string
+  matchContains []string
+  matchScopes []Scope
+  resource string
+type Scope
+  operator string
+  scopeName string
+  values []string
+)"};
+
+// Upstream has had two names for its kind.
+absl::Status ReadLimitedResources(Json document, AdmissionConfig& config) {
+  PINTLE_ASSIGN_OR_RETURN(const Json file, DecodeConfigObject(std::move(document), kQuotaConfig));
+  for (const Json& each : At(file, {"limitedResources"})) {
+    if (StringAt(each, {"resource"}).empty())
+      return absl::InvalidArgumentError("each of limitedResources must name a resource");
+    config.limited_resources.push_back({StringAt(each, {"apiGroup"}), StringAt(each, {"resource"}),
+                                        StringsOf(At(each, {"matchContains"})),
+                                        At(each, {"matchScopes"})});
+  }
+  return absl::OkStatus();
+}
+
 absl::Status ReadPodSecurity(Json document, AdmissionConfig& config) {
   PINTLE_ASSIGN_OR_RETURN(const Json file,
                           DecodeConfigObject(std::move(document), kPodSecurityConfig));
@@ -179,6 +208,8 @@ absl::Status ReadPluginConfig(const ConfigFile& origin, const Json& plugin,
   }
   if (name == "PodSecurity" && !document.is_null())
     return ReadPodSecurity(std::move(document), config);
+  if (name == "ResourceQuota" && !At(document, {"limitedResources"}).empty())
+    return ReadLimitedResources(std::move(document), config);
   if (name == "EventRateLimit") return ReadEventLimits(std::move(document), config);
   if (name == "PodTolerationRestriction") return ReadTolerations(std::move(document), config);
   if (name == "PodNodeSelector") return ReadNodeSelectors(std::move(document), config);

@@ -32,9 +32,17 @@ struct ImagePolicyConfig {
   bool allows_on_failure = false;
 };
 
+// What matches may be used only in a namespace whose quota covers it.
+struct LimitedResource {
+  std::string group, resource;
+  std::vector<std::string> name_parts;  // matchContains
+  Json scopes;                          // matchScopes
+};
+
 struct AdmissionConfig {
   PodSecurityConfig pod_security{};
   std::vector<EventRateLimit> event_limits{};
+  std::vector<LimitedResource> limited_resources{};
   std::optional<ImagePolicyConfig> image_policy{};
   // PodNodeSelector: "clusterDefaultNodeSelector", and by namespace, the labels that are allowed.
   std::map<std::string, std::string> node_selectors{};

@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "kv/read_view.h"
 #include "server/kube/admission/plan_context.h"
 #include "server/kube/apiextensions/conversions.h"
+#include "server/kube/storage/store_view.h"
 #include "server/kube/storage/stored_form.h"
 #include "server/kube/storage/write_plan.h"
 
@@ -43,7 +43,7 @@ class Reinvocation {
 
 struct AdmissionRequest {
   const PlanContext& context;
-  const kv::ReadView& view;
+  const StoreView& view;
   Operation operation = Operation::kCreate;
   // Of the type that the request carries: a Scale for the scale subresource.
   Json object = nullptr;      // null: a delete

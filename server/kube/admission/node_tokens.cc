@@ -36,7 +36,7 @@ std::string AgainstToken(const std::string& node, const Json& reference, const J
   return {};
 }
 
-Result<Json> ReadExisting(const kv::ReadView& view, const char* group, const char* plural,
+Result<Json> ReadExisting(const StoreView& view, const char* group, const char* plural,
                           const ObjectKey& key) {
   const Resource& resource = *FindResource(group, "v1", plural);
   KUBE_ASSIGN_OR_RETURN(std::optional<Stored> found, ReadObject(view, resource, key));
@@ -52,7 +52,7 @@ std::string DriverOfSource(const Json& sources) {
   return StringAt(sources, {"csi", "driver"});
 }
 
-Result<std::string> DriverOfVolume(const kv::ReadView& view, const Json& pod, const Json& volume) {
+Result<std::string> DriverOfVolume(const StoreView& view, const Json& pod, const Json& volume) {
   const std::string claim_name = At(volume, {"ephemeral"}).is_null()
                                      ? StringAt(volume, {"persistentVolumeClaim", "claimName"})
                                      : StrCat(Name(pod), "-", StringAt(volume, {"name"}));
@@ -66,7 +66,7 @@ Result<std::string> DriverOfVolume(const kv::ReadView& view, const Json& pod, co
   return DriverOfSource(At(bound, {"spec"}));
 }
 
-Result<bool> VolumeHasAudience(const kv::ReadView& view, const Json& pod, const Json& volume,
+Result<bool> VolumeHasAudience(const StoreView& view, const Json& pod, const Json& volume,
                                const std::string& audience) {
   const auto is_for_audience = [&](const Json& token) {
     return !token.is_null() && StringAt(token, {"audience"}) == audience;
@@ -84,7 +84,7 @@ Result<bool> VolumeHasAudience(const kv::ReadView& view, const Json& pod, const 
 
 // The empty audience is that of the API.
 std::string AgainstAudience(const PlanContext& context, const Json& spec, const Json& pod,
-                            const kv::ReadView& view) {
+                            const StoreView& view) {
   const Json& wanted = At(spec, {"audiences"});
   if (wanted.size() > 1) return "node may only request 0 or 1 audiences";
   const std::string audience = wanted.empty() ? "" : wanted[0].get<std::string>();
@@ -110,7 +110,7 @@ std::string AgainstAudience(const PlanContext& context, const Json& spec, const 
 }  // namespace
 
 Result<Done> CheckNodeToken(const PlanContext& context, const std::string& node, const Json& spec,
-                            const kv::ReadView& view) {
+                            const StoreView& view) {
   static const Resource* const pods = FindResource("", "v1", "pods");
   const std::string& account = context.info.name;
   const Json& reference = At(spec, {"boundObjectRef"});

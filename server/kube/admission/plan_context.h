@@ -4,11 +4,11 @@
 #include <optional>
 
 #include "absl/time/time.h"
-#include "kv/read_view.h"
 #include "kv/types.h"
 #include "server/kube/audit/audit.h"
 #include "server/kube/openapi/schema.h"
 #include "server/kube/request/request.h"
+#include "server/kube/storage/store_view.h"
 #include "server/kube/storage/write_plan.h"
 
 namespace pintle::server::kube {
@@ -34,7 +34,7 @@ struct PlanContext {
   // Plans the creation of a further object in the request's namespace, as the server's own write.
   // Set whenever `admission` is.
   Result<WritePlan> (*plan_server_create)(const PlanContext& context, const Resource& resource,
-                                          Json object, const kv::ReadView& view) = nullptr;
+                                          Json object, const StoreView& view) = nullptr;
 };
 
 }  // namespace pintle::server::kube

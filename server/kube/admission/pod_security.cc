@@ -228,6 +228,9 @@ Result<Done> CheckNamespaceSecurity(AdmissionRequest& request, const Json& name_
 Result<Done> CheckPodSecurity(AdmissionRequest& request, const Json& pod) {
   if (!request.is_create() && !HasOtherImages(pod, *request.old)) return Done{};
   KUBE_ASSIGN_OR_RETURN(const SecurityPolicies policies, PoliciesFor(request, At(pod, {"spec"})));
+  if (AuditNotes* notes = request.context.audit_notes;
+      notes != nullptr && ExemptionOf(request, At(pod, {"spec"})) == nullptr)
+    (*notes)[StrCat(kSecurityLabel, "enforce-policy")] = policies.enforce.Text();
   if (!policies.matter()) return Done{};
   const Json& metadata = At(pod, {"metadata"});
   const Json& spec = At(pod, {"spec"});

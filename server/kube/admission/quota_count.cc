@@ -4,7 +4,6 @@
 #include <set>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "object/path.h"
@@ -22,18 +21,18 @@ constexpr int64_t kObjectsAtOnce = 50;
 
 class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
  public:
-  QuotaCount(replica::LocalMember& member, CustomKinds& kinds, net::Executor& executor,
-             ObjectKey quota, absl::AnyInvocable<void()> done)
-      : member_(member),
+  QuotaCount(Store& store, CustomKinds& kinds, net::Executor& executor, ObjectKey quota,
+             absl::AnyInvocable<void()> done)
+      : store_(store),
         custom_kinds_(kinds),
         executor_(executor.Share()),
         key_(std::move(quota)),
         done_(std::move(done)) {}
 
   void Start() {
-    view_ = member_.view();
-    Result<std::optional<Stored>> found = ReadObject(*view_, QuotaResource(), key_);
-    const Result<kv::EncodedKeyValue> recount = ReadPair(*view_, recount_key_);
+    view_ = store_.view();
+    Result<std::optional<Stored>> found = ReadObject(view_, QuotaResource(), key_);
+    const Result<kv::EncodedKeyValue> recount = ReadPair(view_, recount_key_);
     if (!found.ok() || !recount.ok() || ++counts_ > kMostCounts) return done_();
     has_recount_key_ = *recount != nullptr;
     if (!*found) return Commit({});
@@ -76,7 +75,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
     kv::RangeRequest wanted;
     wanted.range = rest_;
     wanted.count_only = true;
-    const absl::StatusOr<kv::RangeResult> found = view_->Range(wanted);
+    const absl::StatusOr<kv::RangeResult> found = view_.Range(wanted);
     if (!found.ok()) return false;
     const Resource& row = *kinds_.back();
     if (!InScope(quota_.object, row, Json())) return true;
@@ -91,10 +90,10 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
     const Resource& row = *kinds_.back();
     kv::RangeRequest wanted;
     wanted.range = rest_;
-    wanted.revision = view_->revision();
+    wanted.revision = view_.revision();
     wanted.limit = kObjectsAtOnce;
     wanted.skip_count = true;
-    const absl::StatusOr<kv::RangeResult> page = view_->Range(wanted);
+    const absl::StatusOr<kv::RangeResult> page = view_.Range(wanted);
     if (!page.ok()) return done_();
     for (const kv::EncodedKeyValue& encoded : page->kvs) {
       kv::KeyValueView pair;
@@ -116,14 +115,11 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
   void Write() {
     const Json status = {{"hard", At(quota_.object, {"spec", "hard"})},
                          {"used", WriteAmounts(used_)}};
-    if (At(quota_.object, {"status"}) == status || !CheckRewritable(quota_).ok()) return Commit({});
-    correcting_ = HasCount(quota_.object);
+    if (At(quota_.object, {"status"}) == status) return Commit({});
+    const bool had_count = HasCount(quota_.object);
     quota_.object["status"] = status;
-    std::string key = StorageKey(QuotaResource(), key_);
     StoreTxn txn;
-    txn.guards.push_back({key, quota_.mod_revision});
-    txn.puts.push_back(
-        {std::move(key), EncodeStored(QuotaResource(), quota_.object), kv::LeaseId()});
+    correcting_ = AddRewrite(QuotaResource(), quota_, quota_.object, txn).ok() && had_count;
     Commit(std::move(txn));
   }
 
@@ -135,17 +131,14 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
 
   // Counts again if a guard fails.
   void Propose(const StoreTxn& txn, bool then_count) {
-    member_.Propose(
-        replica::RequestKind::kTxn, EncodeTxn(txn),
-        [self = shared_from_this(), then_count](const absl::StatusOr<replica::Applied>& applied) {
-          const auto* result =
-              applied.ok() ? std::get_if<kv::TxnResult>(&applied->result) : nullptr;
-          const bool again = result != nullptr && (then_count || !result->succeeded);
-          self->executor_->Post([self, again] { again ? self->Start() : self->done_(); });
-        });
+    store_.Commit(txn, ResumeOn(*executor_, [self = shared_from_this(),
+                                             then_count](const absl::StatusOr<Committed>& outcome) {
+                    const bool again = outcome.ok() && (then_count || !outcome->succeeded);
+                    again ? self->Start() : self->done_();
+                  }));
   }
 
-  replica::LocalMember& member_;
+  Store& store_;
   CustomKinds& custom_kinds_;
   const std::shared_ptr<net::Executor> executor_;
   const ObjectKey key_;
@@ -154,7 +147,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
   bool has_recount_key_ = false;
   bool correcting_ = false;  // the last write was to replace a wrong count
   int counts_ = 0;
-  std::shared_ptr<const kv::ReadView> view_;
+  StoreView view_;
   Stored quota_;
   RegistryPtr registry_;
   std::vector<const Resource*> kinds_;  // still to be counted
@@ -164,9 +157,9 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
 
 }  // namespace
 
-void CountQuota(replica::LocalMember& member, CustomKinds& kinds, net::Executor& executor,
-                ObjectKey quota, absl::AnyInvocable<void()> done) {
-  std::make_shared<QuotaCount>(member, kinds, executor, std::move(quota), std::move(done))->Start();
+void CountQuota(Store& store, CustomKinds& kinds, net::Executor& executor, ObjectKey quota,
+                absl::AnyInvocable<void()> done) {
+  std::make_shared<QuotaCount>(store, kinds, executor, std::move(quota), std::move(done))->Start();
 }
 
 }  // namespace pintle::server::kube

@@ -16,7 +16,7 @@
 namespace pintle::server::kube {
 
 // `done` is also called if it fails. The next writer or the QuotaKeeper then counts again.
-void CountQuota(replica::LocalMember& member, CustomKinds& kinds, net::Executor& executor,
-                ObjectKey quota, absl::AnyInvocable<void()> done);
+void CountQuota(Store& store, CustomKinds& kinds, net::Executor& executor, ObjectKey quota,
+                absl::AnyInvocable<void()> done);
 
 }  // namespace pintle::server::kube

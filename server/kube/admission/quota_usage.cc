@@ -165,13 +165,6 @@ bool PodIsInScope(const std::string& scope, const Json& expression, const Json& 
   return scope == "CrossNamespacePodAffinity" && ReachesOtherNamespaces(pod);
 }
 
-bool IsInOneScope(const Json& expression, const Resource& resource, const Json& object) {
-  const std::string scope = StringAt(expression, {"scopeName"});
-  if (IsCoreKind(resource, "pods")) return PodIsInScope(scope, expression, object);
-  return IsCoreKind(resource, "persistentvolumeclaims") && scope == "VolumeAttributesClass" &&
-         MatchesNames(expression, NameAt(object, "volumeAttributesClassName"));
-}
-
 }  // namespace
 
 bool IsCounted(const Resource& resource) {
@@ -184,7 +177,8 @@ bool CountsObjectsOnly(const Resource& resource) {
 }
 
 bool MayUse(const Resource& resource, std::string_view name) {
-  if (name.starts_with("count/")) return name.substr(6) == resource.qualified();
+  if (name.starts_with("count/"))
+    return name.substr(6).starts_with(resource.plural) && name.substr(6) == resource.qualified();
   if (name.ends_with(kOfDeviceClass)) return IsDeviceClaim(resource);
   if (IsCoreKind(resource, "services")) return name.starts_with("services");
   const bool of_claims = name == "persistentvolumeclaims" || name == "requests.storage" ||
@@ -241,6 +235,13 @@ bool MayChangeUsage(const Resource& resource, const Json& old, const Json& objec
     return true;
   return IntAt(object, {"metadata", "generation"}) > 1 &&
          UsageOf(resource, old) != UsageOf(resource, object);
+}
+
+bool IsInOneScope(const Json& expression, const Resource& resource, const Json& object) {
+  const std::string scope = StringAt(expression, {"scopeName"});
+  if (IsCoreKind(resource, "pods")) return PodIsInScope(scope, expression, object);
+  return IsCoreKind(resource, "persistentvolumeclaims") && scope == "VolumeAttributesClass" &&
+         MatchesNames(expression, NameAt(object, "volumeAttributesClassName"));
 }
 
 bool InScope(const Json& quota, const Resource& resource, const Json& object) {

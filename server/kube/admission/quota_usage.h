@@ -24,6 +24,8 @@ const JsonProjection& UsageProjection(const Resource& resource);
 // Whether an update may change what the object uses, or which quotas count it.
 bool MayChangeUsage(const Resource& resource, const Json& old, const Json& object);
 
+// `expression`: of a scopeSelector.
+bool IsInOneScope(const Json& expression, const Resource& resource, const Json& object);
 // Whether the quota's scopes take in the object.
 bool InScope(const Json& quota, const Resource& resource, const Json& object);
 

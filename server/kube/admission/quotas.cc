@@ -7,6 +7,7 @@
 #include "object/path.h"
 #include "object/quantity.h"
 #include "object/text.h"
+#include "server/kube/admission/limited_resources.h"
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/quota_usage.h"
 #include "server/kube/admission/steps.h"
@@ -110,7 +111,7 @@ Result<bool> ChargeQuota(const Charge& charge, Json& quota) {
 
 // An update of a namespace's content guards the namespace as creates do: a quota that is new must
 // not be missed (announce_rule.cc).
-Result<Done> GuardRules(const PlanContext& context, const kv::ReadView& view, StoreTxn& txn) {
+Result<Done> GuardRules(const PlanContext& context, const StoreView& view, StoreTxn& txn) {
   static const Resource* const namespaces = FindResource("", "v1", "namespaces");
   std::string key = StorageKey(*namespaces, {"", context.info.name_space});
   KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found, ReadPair(view, key));
@@ -121,7 +122,7 @@ Result<Done> GuardRules(const PlanContext& context, const kv::ReadView& view, St
   return Done{};
 }
 
-bool AwaitsCount(const kv::ReadView& view, const Charge& charge, const Json& quota) {
+bool AwaitsCount(const StoreView& view, const Charge& charge, const Json& quota) {
   if (!Counts(quota, charge, charge.next) && !Counts(quota, charge, charge.old)) return false;
   if (!HasCount(quota)) return true;
   const Result<kv::EncodedKeyValue> recount =
@@ -146,7 +147,7 @@ std::string RecountKey(std::string_view name_space, std::string_view name) {
   return StrCat(kRecountPrefix, "/", name_space, "/", name);
 }
 
-Result<Done> ChargeQuotas(const PlanContext& context, const kv::ReadView& view, const Json* old,
+Result<Done> ChargeQuotas(const PlanContext& context, const StoreView& view, const Json* old,
                           const Json* next, StoreTxn& txn, std::string& uncounted) {
   if (context.admission == nullptr || !context.admission->Has(AdmissionPlugin::kResourceQuota) ||
       !IsCounted(*context.info.resource))
@@ -165,6 +166,7 @@ Result<Done> ChargeQuotas(const PlanContext& context, const kv::ReadView& view, 
     return UnreadableGuard(StrCat("a ResourceQuota in namespace ", context.info.name_space),
                            quotas.error().message);
   }
+  if (next != nullptr) KUBE_RETURN_IF_ERROR(CheckLimitedResources(context, *quotas, old, *next));
   const Charge charge{context, old, next};
   for (Stored& each : *quotas) {
     const std::string name = Name(each.object);
@@ -175,18 +177,13 @@ Result<Done> ChargeQuotas(const PlanContext& context, const kv::ReadView& view, 
     }
     KUBE_ASSIGN_OR_RETURN(const bool counts, ChargeQuota(charge, each.object));
     if (!counts) continue;
-    if (Result<Done> rewritable = CheckRewritable(each); !rewritable.ok()) {
-      if (next == nullptr) continue;  // deletion always works
-      return rewritable;
-    }
-    std::string key = StorageKey(row, {context.info.name_space, name});
-    txn.guards.push_back({key, each.mod_revision});
-    txn.puts.push_back({std::move(key), EncodeStored(row, each.object), kv::LeaseId()});
+    Result<Done> added = AddRewrite(row, each, each.object, txn);
+    if (!added.ok() && next != nullptr) return added;  // deletion always works
   }
   return Done{};
 }
 
-bool HasQuotas(const kv::ReadView& view, std::string_view name_space) {
+bool HasQuotas(const StoreView& view, std::string_view name_space) {
   kv::RangeRequest wanted;
   wanted.range = CollectionRange(QuotaResource(), name_space);
   wanted.count_only = true;

@@ -9,15 +9,15 @@
 #include <string>
 #include <string_view>
 
-#include "kv/read_view.h"
 #include "server/kube/admission/plan_context.h"
 #include "server/kube/storage/store_txn.h"
+#include "server/kube/storage/store_view.h"
 
 namespace pintle::server::kube {
 
 // `old` becomes `next`; null: there is none before, or afterwards. Refuses what exceeds a quota.
 // If it fails with `uncounted` set, that quota must be counted first.
-Result<Done> ChargeQuotas(const PlanContext& context, const kv::ReadView& view, const Json* old,
+Result<Done> ChargeQuotas(const PlanContext& context, const StoreView& view, const Json* old,
                           const Json* next, StoreTxn& txn, std::string& uncounted);
 
 const Resource& QuotaResource();
@@ -28,6 +28,6 @@ inline constexpr std::string_view kRecountPrefix = "/registry/pintle/quota-recou
 std::string RecountKey(std::string_view name_space, std::string_view name);
 
 // Whether there is a quota at all: then writes take turns, as all of them write it.
-bool HasQuotas(const kv::ReadView& view, std::string_view name_space);
+bool HasQuotas(const StoreView& view, std::string_view name_space);
 
 }  // namespace pintle::server::kube

@@ -35,7 +35,7 @@ Result<Json> ReadGuarded(AdmissionRequest& request, const Resource& resource,
   return std::move(found->object);
 }
 
-Result<std::vector<Stored>> ReadWithWord(const kv::ReadView& view, const Resource& resource,
+Result<std::vector<Stored>> ReadWithWord(const StoreView& view, const Resource& resource,
                                          kv::KeyRange range, std::string_view word) {
   kv::RangeRequest wanted;
   wanted.range = std::move(range);

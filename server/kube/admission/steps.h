@@ -25,7 +25,7 @@ Result<Done> CheckEphemeralSecrets(AdmissionRequest& request, const Json& pod);
 Result<Done> RestrictNode(AdmissionRequest& request, Json& object);
 // node_tokens.cc
 Result<Done> CheckNodeToken(const PlanContext& context, const std::string& node, const Json& spec,
-                            const kv::ReadView& view);
+                            const StoreView& view);
 // certificate_requests.cc
 Result<Done> CheckApproval(AdmissionRequest& request, const Json& object);
 Result<Done> CheckSigning(AdmissionRequest& request, const Json& object);
@@ -97,7 +97,7 @@ absl::StatusOr<crypto::CertificateRequest> ReadSigningRequest(const Json& object
 // One object, which the write depends on from now on; null: there is none.
 Result<Json> ReadGuarded(AdmissionRequest& request, const Resource& resource, const ObjectKey& key);
 // The objects of a range whose stored text has `word` in it. Others are worth no document.
-Result<std::vector<Stored>> ReadWithWord(const kv::ReadView& view, const Resource& resource,
+Result<std::vector<Stored>> ReadWithWord(const StoreView& view, const Resource& resource,
                                          kv::KeyRange range, std::string_view word);
 // The class that is the default by such an annotation: the newest, as upstream; null: none is.
 Result<Json> FindDefaultClass(AdmissionRequest& request, const Resource& classes,

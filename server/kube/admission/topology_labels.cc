@@ -8,7 +8,7 @@
 namespace pintle::server::kube {
 namespace {
 
-Result<Done> CopyNodeTopology(const kv::ReadView& view, const std::string& node, Json& object) {
+Result<Done> CopyNodeTopology(const StoreView& view, const std::string& node, Json& object) {
   static const Resource& nodes = *FindResource("", "v1", "nodes");
   static const JsonProjection& only_labels = *[] {
     auto* projection = new JsonProjection;

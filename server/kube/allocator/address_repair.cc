@@ -19,7 +19,7 @@ constexpr absl::Duration kRepairInterval = absl::Minutes(1);
 // kube-apiserver takes a port before it writes the Service.
 constexpr absl::Duration kLeakedAfter = absl::Minutes(1);
 
-int64_t CountOf(const kv::ReadView& view, const Resource& resource) {
+int64_t CountOf(const StoreView& view, const Resource& resource) {
   const auto found = view.Range({.range = CollectionRange(resource, ""), .count_only = true});
   return found.ok() ? found->count : -1;
 }
@@ -33,13 +33,12 @@ class AddressRepair::Run : public std::enable_shared_from_this<Run> {
 
   void StartRound() {
     found_ = {};
-    repair_.member_.LinearizableRead([self = shared_from_this()](auto view) {
-      self->executor_->Post([self, view = std::move(view)] {
-        if (!view.ok()) return self->done_(FromMember(view.status(), false));
-        self->view_ = *view;
-        self->ReadPage(ServiceResource(), CollectionRange(ServiceResource(), ""));
-      });
-    });
+    repair_.store_.Read(
+        ResumeOn(*executor_, [self = shared_from_this()](absl::StatusOr<StoreView> view) {
+          if (!view.ok()) return self->done_(FromMember(view.status(), false));
+          self->view_ = *std::move(view);
+          self->ReadPage(ServiceResource(), CollectionRange(ServiceResource(), ""));
+        }));
   }
 
  private:
@@ -56,7 +55,7 @@ class AddressRepair::Run : public std::enable_shared_from_this<Run> {
   };
 
   void ReadPage(const Resource& resource, kv::KeyRange rest) {
-    const auto page = view_->Range({.range = rest, .limit = kRepairPageSize, .skip_count = true});
+    const auto page = view_.Range({.range = rest, .limit = kRepairPageSize, .skip_count = true});
     if (!page.ok()) return done_(FromMember(page.status(), false));
     const bool of_services = &resource == &ServiceResource();
     for (const kv::EncodedKeyValue& encoded : page->kvs) {
@@ -125,7 +124,7 @@ class AddressRepair::Run : public std::enable_shared_from_this<Run> {
     const bool is_needed = repair_.addresses_.needs_legacy_bitmap();
     KUBE_ASSIGN_OR_RETURN(
         LegacyIpBitmap bitmap,
-        LegacyIpBitmap::Load(*view_, repair_.addresses_.ranges.front(), is_needed));
+        LegacyIpBitmap::Load(view_, repair_.addresses_.ranges.front(), is_needed));
     const bool is_converted = txns_.empty() && found_.is_complete;
     StoreTxn& txn = txns_.emplace_back();
     if (is_needed) {
@@ -138,7 +137,7 @@ class AddressRepair::Run : public std::enable_shared_from_this<Run> {
   }
 
   Result<Done> PlanNodePorts() {
-    KUBE_ASSIGN_OR_RETURN(NodePorts ports, NodePorts::Load(*view_, repair_.addresses_.node_ports));
+    KUBE_ASSIGN_OR_RETURN(NodePorts ports, NodePorts::Load(view_, repair_.addresses_.node_ports));
     const absl::Time now = repair_.now_();
     const std::lock_guard lock(repair_.mutex_);
     const std::map<int64_t, absl::Time> before = std::exchange(repair_.unused_since_, {});
@@ -159,7 +158,7 @@ class AddressRepair::Run : public std::enable_shared_from_this<Run> {
     Result<Done> planned = PlanLegacyBitmap();
     if (planned.ok()) planned = PlanNodePorts();
     if (!planned.ok()) return done_(std::move(planned));
-    view_.reset();
+    view_ = {};
     std::erase_if(txns_, [](const StoreTxn& txn) { return txn.empty(); });
     if (txns_.empty()) {
       repair_.repaired_ = true;
@@ -172,23 +171,21 @@ class AddressRepair::Run : public std::enable_shared_from_this<Run> {
 
   void WriteNext() {
     if (txns_.empty()) return StartRound();
-    std::string body = EncodeTxn(txns_.back());
+    const StoreTxn txn = std::move(txns_.back());
     txns_.pop_back();
-    repair_.member_.Propose(
-        replica::RequestKind::kTxn, std::move(body),
-        [self = shared_from_this()](const absl::StatusOr<replica::Applied>& applied) {
-          self->executor_->Post([self, status = applied.status()] {
-            if (!status.ok()) return self->done_(FromMember(status, false));
-            self->WriteNext();
-          });
-        });
+    repair_.store_.Commit(txn,
+                          ResumeOn(*executor_, [self = shared_from_this()](const auto& outcome) {
+                            if (!outcome.ok())
+                              return self->done_(FromMember(outcome.status(), false));
+                            self->WriteNext();
+                          }));
   }
 
   AddressRepair& repair_;
   const std::shared_ptr<net::Executor> executor_;
   Finished done_;
   int rounds_ = 0;
-  std::shared_ptr<const kv::ReadView> view_;
+  StoreView view_;
   Found found_;
   std::vector<StoreTxn> txns_;
 };
@@ -198,16 +195,14 @@ void AddressRepair::Ensure(net::Executor& executor, Finished done) {
   std::make_shared<Run>(*this, executor, std::move(done))->StartRound();
 }
 
-void AddressRepair::Look(net::Executor& executor) {
-  const std::shared_ptr<const kv::ReadView> view = member_.view();
-  const std::pair counts(CountOf(*view, ServiceResource()), CountOf(*view, IpAddressResource()));
+void AddressRepair::RunIfDue(const RoundPtr& round) {
+  const StoreView view = store_.view();
+  const std::pair counts(CountOf(view, ServiceResource()), CountOf(view, IpAddressResource()));
   // A run decodes every Service, so with many of them it rests longer.
   const absl::Duration rest =
       counts == last_counts_ ? kRepairInterval : absl::Milliseconds(2) * counts.first;
-  if (running_ || now_() - last_run_ < rest) return;
-  running_ = true;
-  std::make_shared<Run>(*this, executor, [this, counts](const Result<Done>& outcome) {
-    running_ = false;
+  if (now_() - last_run_ < rest) return;
+  std::make_shared<Run>(*this, round->executor, [this, counts, round](const Result<Done>& outcome) {
     if (!outcome.ok()) return;
     last_run_ = now_();
     last_counts_ = counts;

@@ -15,29 +15,27 @@
 #include "absl/functional/any_invocable.h"
 #include "net/io/executor.h"
 #include "server/kube/allocator/service_addresses.h"
-#include "server/replica/local_member.h"
+#include "server/kube/storage/round.h"
 
 namespace pintle::server::kube {
 
 class AddressRepair {
  public:
   // Both outlive this.
-  AddressRepair(replica::LocalMember& member, const ServiceAddresses& addresses,
-                std::function<absl::Time()> now)
-      : member_(member), addresses_(addresses), now_(std::move(now)) {}
+  AddressRepair(Store& store, const ServiceAddresses& addresses, std::function<absl::Time()> now)
+      : store_(store), addresses_(addresses), now_(std::move(now)) {}
 
   // Nothing may be allocated until one run has found nothing missing. Calls `done` on the
   // executor's thread; at once after the first success.
   using Finished = absl::AnyInvocable<void(Result<Done>)>;
   void Ensure(net::Executor& executor, Finished done);
 
-  // Every few seconds, always on the same executor: starts a run if one is due.
-  void Look(net::Executor& executor);
+  void RunIfDue(const RoundPtr& round);
 
  private:
   class Run;
 
-  replica::LocalMember& member_;
+  Store& store_;
   const ServiceAddresses& addresses_;
   const std::function<absl::Time()> now_;
   std::atomic<bool> repaired_ = false;
@@ -45,8 +43,7 @@ class AddressRepair {
   std::mutex mutex_;
   std::map<int64_t, absl::Time> unused_since_;  // node ports that are taken by no Service
 
-  // Look's.
-  bool running_ = false;
+  // RunIfDue's.
   absl::Time last_run_ = absl::InfinitePast();
   std::pair<int64_t, int64_t> last_counts_;  // of Services and IPAddresses
 };

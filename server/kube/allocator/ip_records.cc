@@ -54,7 +54,7 @@ IpRecord IpRecord::Of(const kv::KeyValueView& pair, absl::Time now) {
   return record;
 }
 
-Result<IpRecord> IpRecord::Read(const kv::ReadView& view, const IpAddress& ip, absl::Time now) {
+Result<IpRecord> IpRecord::Read(const StoreView& view, const IpAddress& ip, absl::Time now) {
   KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found,
                         ReadPair(view, StorageKey(IpAddressResource(), {"", ip.ToString()})));
   kv::KeyValueView pair;
@@ -87,7 +87,7 @@ void DeleteIpRecord(std::string_view ip, int64_t mod_revision, StoreTxn& txn) {
   txn.deletes.push_back(std::move(key));
 }
 
-Result<LegacyIpBitmap> LegacyIpBitmap::Load(const kv::ReadView& view, const IpPrefix& range,
+Result<LegacyIpBitmap> LegacyIpBitmap::Load(const StoreView& view, const IpPrefix& range,
                                             bool is_needed) {
   LegacyIpBitmap bitmap;
   RangeAllocation& stored = bitmap.stored_;

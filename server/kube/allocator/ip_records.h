@@ -28,7 +28,7 @@ struct IpRecord {
   bool is_settled = false;
 
   static IpRecord Of(const kv::KeyValueView& pair, absl::Time now);
-  static Result<IpRecord> Read(const kv::ReadView& view, const IpAddress& ip, absl::Time now);
+  static Result<IpRecord> Read(const StoreView& view, const IpAddress& ip, absl::Time now);
 };
 
 // `replaced`: the revision of the record that is there, or 0.
@@ -40,8 +40,7 @@ class LegacyIpBitmap {
  public:
   // `is_needed`: an old release may run. Then an absent bitmap is made for `range`. Otherwise
   // Pintle's own stays in force until it is removed, and kube-apiserver's is left alone.
-  static Result<LegacyIpBitmap> Load(const kv::ReadView& view, const IpPrefix& range,
-                                     bool is_needed);
+  static Result<LegacyIpBitmap> Load(const StoreView& view, const IpPrefix& range, bool is_needed);
 
   bool IsTaken(const IpAddress& ip) const;
   void Mark(const IpAddress& ip, bool taken);

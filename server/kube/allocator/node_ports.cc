@@ -29,7 +29,7 @@ std::set<int64_t> HeldNodePorts(const Json& service) {
   return ports;
 }
 
-Result<NodePorts> NodePorts::Load(const kv::ReadView& view, PortRange configured) {
+Result<NodePorts> NodePorts::Load(const StoreView& view, PortRange configured) {
   KUBE_ASSIGN_OR_RETURN(RangeAllocation stored,
                         RangeAllocation::Load(view, "/registry/ranges/servicenodeports"));
   const std::optional<PortRange> before = PortRange::Parse(stored.range);

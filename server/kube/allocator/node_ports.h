@@ -28,7 +28,7 @@ std::set<int64_t> HeldNodePorts(const Json& service);
 class NodePorts {
  public:
   // A corrupt bitmap counts as empty.
-  static Result<NodePorts> Load(const kv::ReadView& view, PortRange configured);
+  static Result<NodePorts> Load(const StoreView& view, PortRange configured);
 
   bool was_corrupt() const { return was_corrupt_; }
   const PortRange& covered() const { return covered_; }

@@ -32,7 +32,7 @@ void Bitmap::Clear(uint64_t bit) {
                       : bytes_.find_first_not_of('\0'));
 }
 
-Result<RangeAllocation> RangeAllocation::Load(const kv::ReadView& view, std::string key) {
+Result<RangeAllocation> RangeAllocation::Load(const StoreView& view, std::string key) {
   KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found, ReadPair(view, key));
   RangeAllocation allocation{std::move(key)};
   if (found == nullptr) return allocation;

@@ -9,9 +9,9 @@
 #include <string_view>
 
 #include "absl/functional/function_ref.h"
-#include "kv/read_view.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/storage/store_txn.h"
+#include "server/kube/storage/store_view.h"
 
 namespace pintle::server::kube {
 
@@ -38,7 +38,7 @@ struct RangeAllocation {
   bool is_own = false;       // Pintle wrote it
   bool changed = false;
 
-  static Result<RangeAllocation> Load(const kv::ReadView& view, std::string key);
+  static Result<RangeAllocation> Load(const StoreView& view, std::string key);
 
   bool is_corrupt() const { return mod_revision != 0 && range.empty(); }
   void Mark(uint64_t offset, bool taken);

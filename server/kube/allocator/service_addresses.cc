@@ -30,7 +30,7 @@ StatusError InvalidService(const Json& service, std::string field, const Json& v
 
 // The cluster IPs of one write.
 struct IpChange {
-  const kv::ReadView& view;
+  const StoreView& view;
   const absl::Time now;
   StoreTxn& txn;
   LegacyIpBitmap bitmap;
@@ -132,7 +132,7 @@ struct IpChange {
 
 // The node ports of one write. Most Services have none, so the bitmap is read on demand.
 struct PortChange {
-  const kv::ReadView& view;
+  const StoreView& view;
   const PortRange range;
   std::set<int64_t> held;  // by the Service, before or by now
   std::optional<NodePorts> ports{};
@@ -213,7 +213,7 @@ struct PortChange {
 
 }  // namespace
 
-Result<Done> ServiceAddresses::Allocate(const kv::ReadView& view, Json& service, const Json* old,
+Result<Done> ServiceAddresses::Allocate(const StoreView& view, Json& service, const Json* old,
                                         absl::Time now, StoreTxn& txn) const {
   const Json none;
   const Json& before = old == nullptr ? none : *old;
@@ -229,7 +229,7 @@ Result<Done> ServiceAddresses::Allocate(const kv::ReadView& view, Json& service,
   return ports.Release(HeldNodePorts(service), txn);
 }
 
-Result<Done> ServiceAddresses::Release(const kv::ReadView& view, const Json& old, absl::Time now,
+Result<Done> ServiceAddresses::Release(const StoreView& view, const Json& old, absl::Time now,
                                        StoreTxn& txn) const {
   KUBE_ASSIGN_OR_RETURN(LegacyIpBitmap bitmap,
                         LegacyIpBitmap::Load(view, ranges.front(), needs_legacy_bitmap()));
@@ -238,7 +238,7 @@ Result<Done> ServiceAddresses::Release(const kv::ReadView& view, const Json& old
   return PortChange{view, node_ports, HeldNodePorts(old)}.Release({}, txn);
 }
 
-std::string ServiceAddresses::FirstIp(const kv::ReadView& view) const {
+std::string ServiceAddresses::FirstIp(const StoreView& view) const {
   const Result<ServiceRanges> current = ServiceRanges::Read(view, ranges);
   return AddressAt((current.ok() ? current->defaults : ranges).front(), 0).ToString();
 }

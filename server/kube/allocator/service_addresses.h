@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "kv/read_view.h"
 #include "server/kube/allocator/node_ports.h"
 #include "server/kube/formats/ip_address.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/resources/resource.h"
 #include "server/kube/storage/store_txn.h"
+#include "server/kube/storage/store_view.h"
 
 namespace pintle::server::kube {
 
@@ -28,13 +28,12 @@ struct ServiceAddresses {
 
   // After validation: takes what `service` asks for or lacks, releases what only `old` had, and
   // puts the change into `txn`. `old` null: create. 422 and 500 in upstream's words.
-  Result<Done> Allocate(const kv::ReadView& view, Json& service, const Json* old, absl::Time now,
+  Result<Done> Allocate(const StoreView& view, Json& service, const Json* old, absl::Time now,
                         StoreTxn& txn) const;
-  Result<Done> Release(const kv::ReadView& view, const Json& old, absl::Time now,
-                       StoreTxn& txn) const;
+  Result<Done> Release(const StoreView& view, const Json& old, absl::Time now, StoreTxn& txn) const;
 
   // The address of the Service default/kubernetes.
-  std::string FirstIp(const kv::ReadView& view) const;
+  std::string FirstIp(const StoreView& view) const;
 };
 
 }  // namespace pintle::server::kube

@@ -86,7 +86,7 @@ std::optional<uint64_t> OffsetIn(const IpPrefix& range, const IpAddress& address
   return host - 1;
 }
 
-Result<ServiceRanges> ServiceRanges::Read(const kv::ReadView& view,
+Result<ServiceRanges> ServiceRanges::Read(const StoreView& view,
                                           const std::vector<IpPrefix>& configured) {
   KUBE_ASSIGN_OR_RETURN(std::vector<Stored> stored,
                         ReadRange(view, ServiceCidrs(), CollectionRange(ServiceCidrs(), "")));
@@ -103,27 +103,28 @@ Result<ServiceRanges> ServiceRanges::Read(const kv::ReadView& view,
   return ranges;
 }
 
-StoreTxn PlanDefaultServiceCidr(const kv::ReadView& view, const std::vector<IpPrefix>& configured,
+StoreTxn PlanDefaultServiceCidr(const StoreView& view, const std::vector<IpPrefix>& configured,
                                 bool may_widen, absl::Time now) {
   const Resource& row = ServiceCidrs();
   const Result<std::optional<Stored>> found = ReadObject(view, row, {"", kDefaultCidr});
   if (!found.ok()) return {};
   const std::optional<Stored>& stored = *found;
-  if (stored &&
-      !(may_widen && Widens(configured, RangesOf(stored->object)) && CheckRewritable(*stored).ok()))
-    return {};
+  if (stored && !(may_widen && Widens(configured, RangesOf(stored->object)))) return {};
   Json object = stored ? stored->object
                        : Json{{"kind", row.kind},
                               {"apiVersion", row.group_version()},
                               {"metadata", {{"name", kDefaultCidr}}}};
   Json& cidrs = MakeObject(object, "spec")["cidrs"] = Json::array();
   for (const IpPrefix& range : configured) cidrs.push_back(range.ToString());
-  if (!stored) {
-    PrepareMetaForCreate(row, object, now);
-    SetCondition(object, "Ready", true, "", "Kubernetes default Service CIDR is ready", now);
+  if (stored) {
+    StoreTxn txn;
+    (void)AddRewrite(row, *stored, object, txn);  // or it stays as it is
+    return txn;
   }
+  PrepareMetaForCreate(row, object, now);
+  SetCondition(object, "Ready", true, "", "Kubernetes default Service CIDR is ready", now);
   const std::string key = StorageKey(row, {"", kDefaultCidr});
-  return {.guards = {{key, stored ? stored->mod_revision : 0}},
+  return {.guards = {{key, 0}},
           .puts = {{key, EncodeStored(row, object), kv::LeaseId()}},
           .deletes = {}};
 }

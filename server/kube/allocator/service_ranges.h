@@ -9,10 +9,10 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "kv/read_view.h"
 #include "server/kube/formats/ip_address.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/storage/store_txn.h"
+#include "server/kube/storage/store_view.h"
 
 namespace pintle::server::kube {
 
@@ -29,13 +29,12 @@ struct ServiceRanges {
   std::vector<IpPrefix> usable;    // of every ServiceCIDR that is ready, the default one first
 
   // `configured` stands in while the default ServiceCIDR does not exist.
-  static Result<ServiceRanges> Read(const kv::ReadView& view,
-                                    const std::vector<IpPrefix>& configured);
+  static Result<ServiceRanges> Read(const StoreView& view, const std::vector<IpPrefix>& configured);
 };
 
 // Creates the default ServiceCIDR. With `may_widen`, also widens it or adds a family, if the
 // configured ranges contain the stored ones.
-StoreTxn PlanDefaultServiceCidr(const kv::ReadView& view, const std::vector<IpPrefix>& configured,
+StoreTxn PlanDefaultServiceCidr(const StoreView& view, const std::vector<IpPrefix>& configured,
                                 bool may_widen, absl::Time now);
 
 }  // namespace pintle::server::kube

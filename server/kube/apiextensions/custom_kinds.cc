@@ -25,10 +25,10 @@ std::string_view NameInKey(std::string_view key) { return key.substr(key.rfind('
 
 }  // namespace
 
-CustomKinds::CustomKinds(replica::LocalMember& member, std::vector<const Resource*> built_in)
-    : member_(member),
+CustomKinds::CustomKinds(Store& store, std::vector<const Resource*> built_in)
+    : store_(store),
       built_in_(std::move(built_in)),
-      follower_(member, CollectionRange(DefinitionRow(), ""),
+      follower_(store, CollectionRange(DefinitionRow(), ""),
                 {.forget =
                      [this] {
                        definitions_.clear();
@@ -83,12 +83,12 @@ void CustomKinds::MakeRegistry() {
 }
 
 void CustomKinds::OfferFreedNames() {
-  if (!member_.in_step()) return;  // a name that is free here may have been taken since
+  if (!store_.in_step()) return;  // a name that is free here may have been taken since
   std::vector<std::string> waiting;
   for (const auto& [name, definition] : definitions_) {
     if (definition.waits_for_names && !definition.is_ending) waiting.push_back(name);
   }
-  if (!waiting.empty()) RetryNames(member_, registry_, std::move(waiting));
+  if (!waiting.empty()) RetryNames(store_, registry_, std::move(waiting));
 }
 
 std::vector<std::string> CustomKinds::TerminatingCrds() {
@@ -107,9 +107,9 @@ void CustomKinds::RetryRejectedNames() {
 }
 
 void CustomKinds::AfterWrite(const Resource& resource, const std::string& name) {
-  if (IsDefinitionKind(resource)) CleanUpDefinition(member_, name);
+  if (IsDefinitionKind(resource)) CleanUpDefinition(store_, name);
   if (resource.crd != nullptr && resource.crd->is_terminating)
-    CleanUpDefinition(member_, resource.plural + "." + resource.group);
+    CleanUpDefinition(store_, resource.plural + "." + resource.group);
 }
 
 }  // namespace pintle::server::kube

@@ -16,15 +16,15 @@
 #include <vector>
 
 #include "server/kube/request/registry.h"
+#include "server/kube/storage/store.h"
 #include "server/kube/storage/store_follower.h"
-#include "server/replica/local_member.h"
 
 namespace pintle::server::kube {
 
 class CustomKinds {
  public:
-  // `member` outlives this.
-  CustomKinds(replica::LocalMember& member, std::vector<const Resource*> built_in);
+  // `store` outlives this.
+  CustomKinds(Store& store, std::vector<const Resource*> built_in);
 
   // The kinds as of now: a definition that this member has applied is in it.
   RegistryPtr registry();
@@ -32,7 +32,7 @@ class CustomKinds {
   // After a write went through: a definition may have been deleted, or the last object of one.
   void AfterWrite(const Resource& resource, const std::string& name);
 
-  // For CrdKeeper.
+  // For the background tasks.
   std::vector<std::string> TerminatingCrds();
   void RetryRejectedNames();
 
@@ -48,7 +48,7 @@ class CustomKinds {
     bool waits_for_names = false;
   };
 
-  replica::LocalMember& member_;
+  Store& store_;
   const std::vector<const Resource*> built_in_;  // that are served
   std::mutex mutex_;  // guards what follows; held while definitions are parsed
   std::map<std::string, Definition, std::less<>> definitions_;

@@ -4,7 +4,6 @@
 #include <memory>
 #include <optional>
 #include <utility>
-#include <variant>
 
 #include "net/io/guarded_executor.h"
 #include "object/path.h"
@@ -22,33 +21,33 @@ constexpr size_t kBatch = 50;  // objects of one transaction
 
 class DefinitionCleanup : public std::enable_shared_from_this<DefinitionCleanup> {
  public:
-  DefinitionCleanup(replica::LocalMember& member, std::string name)
-      : member_(member),
+  DefinitionCleanup(Store& store, std::string name, RoundPtr round)
+      : store_(store),
+        round_(std::move(round)),
         row_(*FindResource("apiextensions.k8s.io", "v1", "customresourcedefinitions")),
         name_(std::move(name)) {}
 
   void Continue() {
-    member_.RunInBackground([self = shared_from_this()] {
+    store_.RunInBackground([self = shared_from_this()] {
       net::InvokeGuarded("CRD cleanup", [&self] { self->Step(); });
     });
   }
 
  private:
   void Step() {
-    const std::shared_ptr<const kv::ReadView> view = member_.view();
-    Result<std::optional<Stored>> found = ReadObject(*view, row_, {"", name_});
+    const StoreView view = store_.view();
+    Result<std::optional<Stored>> found = ReadObject(view, row_, {"", name_});
     if (!found.ok() || !*found || !IsBeingDeleted((*found)->object)) return;
     StoreTxn txn;
-    if (!AddObjects(*view, (*found)->object, txn)) AddDefinition(**found, txn);
+    if (!AddObjects(view, (*found)->object, txn)) AddDefinition(**found, txn);
     if (txn.empty()) return;  // what is left has finalizers
-    member_.Propose(replica::RequestKind::kTxn, EncodeTxn(txn),
-                    [self = shared_from_this()](const absl::StatusOr<replica::Applied>& applied) {
-                      if (applied.ok()) self->Continue();
-                    });
+    store_.Commit(txn, [self = shared_from_this()](const absl::StatusOr<Committed>& outcome) {
+      if (outcome.ok()) self->Continue();
+    });
   }
 
   // The first objects that can go, or be told to. False: there are none at all.
-  bool AddObjects(const kv::ReadView& view, const Json& definition, StoreTxn& txn) {
+  bool AddObjects(const StoreView& view, const Json& definition, StoreTxn& txn) {
     Resource objects;
     objects.storage_prefix = StrCat("/registry/", StringAt(definition, {"spec", "group"}), "/",
                                     StringAt(definition, {"spec", "names", "plural"}));
@@ -93,29 +92,26 @@ class DefinitionCleanup : public std::enable_shared_from_this<DefinitionCleanup>
       if (finalizer != std::string(kDefinitionCleanup)) kept.push_back(finalizer);
     }
     if (!kept.empty() && kept == At(object, {"metadata", "finalizers"})) return;  // done before
-    std::string key = StorageKey(row_, {"", name_});
-    txn.guards.push_back({key, stored.mod_revision});
     if (kept.empty()) {
-      txn.deletes.push_back(std::move(key));
-      return;
+      const std::string key = StorageKey(row_, {"", name_});
+      return txn.Add({.guards = {{key, stored.mod_revision}}, .puts = {}, .deletes = {key}});
     }
     object["metadata"]["finalizers"] = std::move(kept);
     SetCondition(object, "Terminating", false, "InstanceDeletionCompleted", "removed all instances",
                  absl::Now());
-    txn.puts.push_back({std::move(key), EncodeStored(object), kv::LeaseId()});
+    (void)AddRewrite(row_, stored, object, txn);  // or it stays as it is
   }
 
-  replica::LocalMember& member_;
+  Store& store_;
+  const RoundPtr round_;
   const Resource& row_;
   const std::string name_;
 };
 
 }  // namespace
 
-std::weak_ptr<const void> CleanUpDefinition(replica::LocalMember& member, std::string name) {
-  const auto cleanup = std::make_shared<DefinitionCleanup>(member, std::move(name));
-  cleanup->Continue();
-  return cleanup;
+void CleanUpDefinition(Store& store, std::string name, RoundPtr round) {
+  std::make_shared<DefinitionCleanup>(store, std::move(name), std::move(round))->Continue();
 }
 
 }  // namespace pintle::server::kube

@@ -6,14 +6,14 @@
 #include <memory>
 #include <string>
 
-#include "server/replica/local_member.h"
+#include "server/kube/storage/round.h"
 
 namespace pintle::server::kube {
 
 // Begins on the member's background thread, and ends when nothing is left, when the rest waits for
-// finalizers of its own, or when the member stops; CrdKeeper begins it again. Does nothing for
-// definitions that are not being deleted. Any thread, also several times at once.
-// The result expires when it has ended.
-std::weak_ptr<const void> CleanUpDefinition(replica::LocalMember& member, std::string name);
+// finalizers of its own, or when the member stops; a background task begins it again. Does nothing
+// for definitions that are not being deleted. Any thread, also several times at once. `round` lasts
+// as long.
+void CleanUpDefinition(Store& store, std::string name, RoundPtr round = nullptr);
 
 }  // namespace pintle::server::kube

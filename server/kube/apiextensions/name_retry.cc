@@ -12,30 +12,25 @@
 namespace pintle::server::kube {
 namespace {
 
-void SettleFirst(replica::LocalMember& member, const Registry& registry,
-                 const std::vector<std::string>& waiting) {
+void SettleFirst(Store& store, const Registry& registry, const std::vector<std::string>& waiting) {
   const Resource& row = *FindResource("apiextensions.k8s.io", "v1", "customresourcedefinitions");
-  const std::shared_ptr<const kv::ReadView> view = member.view();
+  const StoreView view = store.view();
   for (const std::string& name : waiting) {
-    const Result<std::optional<Stored>> found = ReadObject(*view, row, {"", name});
+    const Result<std::optional<Stored>> found = ReadObject(view, row, {"", name});
     if (!found.ok() || !*found) continue;
     Json settled = (*found)->object;
     SettleDefinitionStatus(registry, settled, absl::Now());
     if (!HasCondition(settled, "NamesAccepted") || settled == (*found)->object) continue;
     StoreTxn txn;
-    txn.guards.push_back({StorageKey(row, {"", name}), (*found)->mod_revision});
-    txn.puts.push_back({StorageKey(row, {"", name}), EncodeStored(settled), kv::LeaseId()});
-    return member.Propose(replica::RequestKind::kTxn, EncodeTxn(txn),
-                          [](const absl::StatusOr<replica::Applied>&) {});
+    if (AddRewrite(row, **found, settled, txn).ok()) return store.Commit(txn, nullptr);
   }
 }
 
 }  // namespace
 
-void RetryNames(replica::LocalMember& member, RegistryPtr registry,
-                std::vector<std::string> waiting) {
-  member.RunInBackground([&member, registry = std::move(registry), waiting = std::move(waiting)] {
-    net::InvokeGuarded("CRD names", [&] { SettleFirst(member, *registry, waiting); });
+void RetryNames(Store& store, RegistryPtr registry, std::vector<std::string> waiting) {
+  store.RunInBackground([&store, registry = std::move(registry), waiting = std::move(waiting)] {
+    net::InvokeGuarded("CRD names", [&] { SettleFirst(store, *registry, waiting); });
   });
 }
 

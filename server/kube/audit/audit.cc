@@ -4,22 +4,23 @@
 #include <utility>
 
 #include "net/http/forwarding_exchange.h"
+#include "net/io/budget.h"
 #include "object/path.h"
 #include "object/text.h"
 #include "object/times.h"
+#include "server/kube/audit/audit_body.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/formats/ip_address.h"
+#include "server/kube/meta/random.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
-#include "server/kube/openapi/protobuf_objects.h"
-#include "server/kube/request/media.h"
-#include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
 namespace {
 
-constexpr size_t kMostTextBytes = 4096;     // of each text that a client can choose
-constexpr size_t kMaxPartBytes = 32 << 10;  // of a user, and of all annotations
+constexpr size_t kMostTextBytes = 4096;      // of each text that a client can choose
+constexpr size_t kMaxUserAgentBytes = 1024;  // upstream's
+constexpr size_t kMaxPartBytes = 32 << 10;   // of a user, and of all annotations
 constexpr size_t kMaxResponseBytes = size_t{4} << 20;
 constexpr size_t kMaxForwardedFor = 32;
 
@@ -34,22 +35,29 @@ Json AuditedNotes(const AuditNotes& notes) {
   Json kept = Json::object();
   size_t bytes = 0;
   for (const auto& [key, value] : notes) {
-    bytes += key.size() + value.size();
-    if (bytes > kMaxPartBytes) {
-      kept["audit.k8s.io/truncated"] = "true";
-      break;
-    }
-    kept[key] = value;
+    // A long one leaves room for those after it.
+    const size_t room =
+        bytes + key.size() < kMaxPartBytes ? (kMaxPartBytes - bytes - key.size()) / 2 : 0;
+    if (value.size() > room) kept["audit.k8s.io/truncated"] = "true";
+    if (room == 0) continue;
+    kept[key] = value.substr(0, room);
+    bytes += key.size() + std::min(value.size(), room);
   }
   return kept;
 }
 
-Json ObjectReference(const Attributes& wanted) {
+Json ObjectReference(const AuditRecord& record) {
+  const Attributes& wanted = record.wanted;
   Json reference = Json::object();
   const std::pair<const char*, const std::string*> parts[] = {
-      {"resource", &wanted.resource},    {"apiVersion", &wanted.version},
-      {"namespace", &wanted.name_space}, {"name", &wanted.name},
-      {"apiGroup", &wanted.group},       {"subresource", &wanted.subresource}};
+      {"resource", &wanted.resource},
+      {"apiVersion", &wanted.version},
+      {"namespace", &wanted.name_space},
+      {"name", &wanted.name},
+      {"apiGroup", &wanted.group},
+      {"subresource", &wanted.subresource},
+      {"uid", &record.uid},
+      {"resourceVersion", &record.resource_version}};
   for (const auto& [name, value] : parts) {
     if (!value->empty()) reference[name] = value->substr(0, kMostTextBytes);
   }
@@ -63,47 +71,42 @@ std::string WithoutPort(const std::string& address) {
   return host;
 }
 
-// Null if it is no object or patch.
-Json DecodedBody(std::string_view content_type, std::string_view body) {
-  if (body.starts_with(kProtobufMagic))
-    return DecodeProtobuf(BuiltInSchema(), nullptr, body).value_or(Json());
-  Json decoded = ParseBoundedJson(body);
-  if (decoded.is_structured()) return decoded;
-  if (!Contains(content_type, "yaml")) return nullptr;
-  Result<Json> yaml = ParseYaml(body, nullptr);
-  return yaml.ok() && yaml->is_structured() ? *std::move(yaml) : Json();
+std::string AuditedObject(const AuditRule& rule, std::string json) {
+  return rule.omits_managed_fields ? WithoutManagedFields(json) : std::move(json);
 }
 
-Json AuditedObject(const AuditRule& rule, Json object) {
-  const auto omit = [](Json& each) {
-    if (At(each, {"metadata"}).is_object()) each["metadata"].erase("managedFields");
-  };
-  if (rule.omits_managed_fields) {
-    omit(object);
-    ForEach(object, "items", omit);
-    ForEach(object, "rows", [&omit](Json& row) {
-      if (row.contains("object")) omit(row["object"]);
-    });
+void AddStatus(std::string_view response, Json& line) {
+  const Json status = response.size() <= kMaxPartBytes ? ParseBoundedJson(response) : Json();
+  if (At(status, {"kind"}) != "Status") return;
+  for (const char* name : {"status", "message", "reason", "details"}) {
+    if (status.contains(name)) line["responseStatus"][name] = status[name];
   }
-  return object;
 }
 
-void AddBodies(const AuditRecord& record, const Json& response, Json& line) {
-  if (At(response, {"kind"}) == "Status") {
-    for (const char* name : {"status", "message", "reason", "details"}) {
-      if (response.contains(name)) line["responseStatus"][name] = response[name];
-    }
-  }
-  if (record.wanted.is_path() || !record.is_allowed) return;
-  const AuditRule& rule = *record.rule;
-  if (Json sent = ParseBoundedJson(record.request_object); sent.is_structured())
-    line["requestObject"] = std::move(sent);
-  if (rule.level == AuditLevel::kRequestResponse && !response.is_null())
-    line["responseObject"] = AuditedObject(rule, response);
+// As text, since they may be large. `line` ends with its brace.
+void AddBodies(const AuditRecord& record, std::string response, std::string& line) {
+  line.pop_back();
+  if (!record.request_object.empty())
+    StrAppend(&line, R"(,"requestObject":)", record.request_object);
+  const bool is_page = record.wanted.is_path() && record.is_allowed;
+  if (record.rule->level == AuditLevel::kRequestResponse && !response.empty() && !is_page)
+    StrAppend(&line, R"(,"responseObject":)", AuditedObject(*record.rule, std::move(response)));
+  line += '}';
+}
+
+// The query holds an exec's command. Only what could not run is cut, or anybody could fill the log.
+std::string UriOf(const AuditRecord& record) {
+  const bool is_known = record.user != nullptr && record.user->name != User::Anonymous().name;
+  return is_known || record.is_allowed ? record.uri : record.uri.substr(0, kMostTextBytes);
 }
 
 bool Logs(const AuditRule& rule, std::string_view stage) {
   return rule.level != AuditLevel::kNone && std::ranges::count(rule.omitted_stages, stage) == 0;
+}
+
+void ChooseRule(AuditRecord& record, AuditSink& sink) {
+  record.rule = &record.policy->RuleFor(record.user.get(), record.wanted);
+  ++sink.requests_by_level.at(static_cast<size_t>(record.rule->level));
 }
 
 class AuditedExchange final : public net::ForwardingExchange {
@@ -139,7 +142,11 @@ class AuditedExchange final : public net::ForwardingExchange {
     inner().Start(status, std::move(headers));
   }
   bool Write(std::string chunk) override {
-    if (KeepsChunk(chunk.size())) body_ += chunk;
+    if (KeepsChunk(chunk.size())) {
+      body_ += chunk;
+      if (body_charge_.account() == nullptr) body_charge_.MoveTo(account());
+      body_charge_.Set(body_.capacity());
+    }
     return inner().Write(std::move(chunk));
   }
   bool WritePieces(net::ByteQueue chunk) override {
@@ -169,24 +176,24 @@ class AuditedExchange final : public net::ForwardingExchange {
     return upgraded;
   }
 
-  bool is_long_running() const { return record_->relayed || record_->wanted.verb == "watch"; }
   bool wants_response() const {
     return record_->rule != nullptr && record_->rule->level == AuditLevel::kRequestResponse &&
-           !is_long_running() && !is_truncated_;
+           !record_->is_long_running && !is_truncated_;
   }
 
   bool KeepsChunk(size_t bytes) {
     if (!wants_response()) return false;
     if (body_.size() + bytes <= kMaxResponseBytes) return true;
     is_truncated_ = true;
-    record_->notes["audit.k8s.io/truncated"] = "true";
+    Annotate(record_.get(), "audit.k8s.io/truncated", "true");
     std::string().swap(body_);
+    body_charge_.Set(0);
     return false;
   }
 
   void NoteStart(int status) {
     stream_status_ = status;
-    if (record_->policy == nullptr || is_long_running()) Log("ResponseStarted", status);
+    if (record_->policy == nullptr || record_->is_long_running) Log("ResponseStarted", status);
   }
 
   void Complete(int status, std::string_view body) {
@@ -197,18 +204,19 @@ class AuditedExchange final : public net::ForwardingExchange {
     const bool is_status =
         status >= 400 || (record_->wanted.verb == "delete" && body.size() < kMostTextBytes);
     const bool is_kept = body.data() == body_.data() ? wants_response() : KeepsChunk(body.size());
-    Log(stage, status, is_kept || (is_status && body.size() <= kMaxPartBytes) ? body : "");
+    if (!is_kept && (!is_status || body.size() > kMaxPartBytes)) body = {};
+    if (record_->is_long_running && record_->rule != nullptr && stream_status_ == 0)
+      Log("ResponseStarted", status, body);
+    Log(stage, status, body);
   }
 
   void Log(std::string_view stage, int status, std::string_view body = {}) {
     AuditRecord& record = *record_;
-    if (record.policy != nullptr && record.rule == nullptr)
-      record.rule = &record.policy->RuleFor(nullptr, record.wanted);
+    if (record.policy != nullptr && record.rule == nullptr) ChooseRule(record, *sink_);
     if (record.policy == nullptr ? stage != "Panic" && !IsWorthALine(record, status)
                                  : !Logs(*record.rule, stage))
       return;
-    sink_->Write(AuditLine(record, stage, status, now_(),
-                           body.empty() ? Json() : DecodedBody(body_type_, body)));
+    sink_->Write(AuditLine(record, stage, status, now_(), JsonOfResponse(body_type_, body)));
   }
 
   const std::shared_ptr<AuditRecord> record_;
@@ -217,13 +225,66 @@ class AuditedExchange final : public net::ForwardingExchange {
   bool complete_ = false;
   int stream_status_ = 0;         // 0: the response is no stream
   std::string body_type_, body_;  // of a list that is streamed, if the rule asks for it
+  net::Charge body_charge_;
   bool is_truncated_ = false;
 };
 
+std::vector<std::string> ForwardedFor(const net::Headers& headers) {
+  std::vector<std::string> addresses;
+  const auto parse = [](std::string_view text) {
+    const std::optional<IpAddress> ip = IpAddress::Parse(Trim(text));
+    return ip ? ip->ToString() : "";
+  };
+  for (const std::string_view part :
+       Split(headers.Get("x-forwarded-for").substr(0, kMostTextBytes), ',')) {
+    if (std::string ip = parse(part); !ip.empty() && addresses.size() < kMaxForwardedFor)
+      addresses.push_back(std::move(ip));
+  }
+  if (std::string ip = parse(headers.Get("x-real-ip"));
+      !ip.empty() && std::ranges::count(addresses, ip) == 0)
+    addresses.push_back(std::move(ip));
+  return addresses;
+}
+
 }  // namespace
 
-size_t NoteRequestObject(AuditRecord& record, Json object) {
-  std::string text = Dump(AuditedObject(*record.rule, std::move(object)));
+std::shared_ptr<AuditRecord> BeginAudit(const net::HttpRequest& request, const AuditPolicy* policy,
+                                        absl::Time now) {
+  constexpr size_t kMaxAuditIdBytes = 256;
+  auto record = std::make_shared<AuditRecord>();
+  record->id = request.headers.Get("audit-id").substr(0, kMaxAuditIdBytes);
+  if (record->id.empty()) record->id = RandomUid();
+  record->uri = request.query.empty() ? request.path : StrCat(request.path, "?", request.query);
+  const std::string_view user_agent = request.headers.Get("user-agent");
+  record->user_agent = StrCat(user_agent.substr(0, kMaxUserAgentBytes),
+                              user_agent.size() > kMaxUserAgentBytes ? "...TRUNCATED" : "");
+  record->source = request.peer;
+  record->received = now;
+  record->policy = policy;
+  if (policy != nullptr) record->forwarded_for = ForwardedFor(request.headers);
+  return record;
+}
+
+void NoteObjectMeta(AuditRecord& record, const Json& object) {
+  const std::lock_guard lock(record.mutex);
+  const auto take = [&object](const char* field, std::string& value) {
+    if (value.empty()) value = StringAt(object, {"metadata", field}).substr(0, kMostTextBytes);
+  };
+  take("namespace", record.wanted.name_space);
+  take("name", record.wanted.name);
+  take("uid", record.uid);
+  take("resourceVersion", record.resource_version);
+}
+
+void Annotate(AuditRecord* record, const std::string& key, std::string value) {
+  if (record == nullptr) return;
+  const std::lock_guard lock(record->mutex);
+  record->notes[key] = std::move(value);
+}
+
+size_t NoteRequestObject(AuditRecord& record, BodyKind kind, const Json& object) {
+  std::string text = object.is_structured() ? Dump(object) : "";
+  if (kind == BodyKind::kObject) text = AuditedObject(*record.rule, std::move(text));
   const std::lock_guard lock(record.mutex);
   record.request_object = std::move(text);
   return record.request_object.size();
@@ -231,29 +292,17 @@ size_t NoteRequestObject(AuditRecord& record, Json object) {
 
 void NoteReceived(AuditRecord& record, AuditSink& sink) {
   if (record.policy == nullptr || record.rule != nullptr) return;
-  record.rule = &record.policy->RuleFor(record.user.get(), record.wanted);
+  ChooseRule(record, sink);
   if (Logs(*record.rule, "RequestReceived"))
     sink.Write(AuditLine(record, "RequestReceived", 0, record.received));
 }
 
 void NoteAuthorization(AuditRecord& record, bool allowed, const std::string& reason) {
-  if (record.policy == nullptr) return;
+  const std::lock_guard lock(record.mutex);
   record.is_allowed = allowed;
+  if (record.policy == nullptr) return;
   record.notes["authorization.k8s.io/decision"] = allowed ? "allow" : "forbid";
   record.notes["authorization.k8s.io/reason"] = reason;
-}
-
-std::vector<std::string> ForwardedFor(const net::Headers& headers) {
-  std::vector<std::string> addresses;
-  const std::string all = StrCat(headers.Get("x-forwarded-for").substr(0, kMostTextBytes), ",",
-                                 headers.Get("x-real-ip").substr(0, kMostTextBytes));
-  for (const std::string_view part : Split(all, ',')) {
-    const std::optional<IpAddress> ip = IpAddress::Parse(Trim(part));
-    if (ip && addresses.size() < kMaxForwardedFor &&
-        std::ranges::count(addresses, ip->ToString()) == 0)
-      addresses.push_back(ip->ToString());
-  }
-  return addresses;
 }
 
 bool IsWorthALine(const AuditRecord& record, int status) {
@@ -266,7 +315,7 @@ bool IsWorthALine(const AuditRecord& record, int status) {
 }
 
 std::string AuditLine(const AuditRecord& record, std::string_view stage, int status, absl::Time now,
-                      const Json& response) {
+                      std::string response) {
   const std::lock_guard lock(record.mutex);
   Json sources = record.forwarded_for;
   if (const std::string peer = WithoutPort(record.source);
@@ -278,19 +327,22 @@ std::string AuditLine(const AuditRecord& record, std::string_view stage, int sta
                                                                : record.rule->level)},
                {"auditID", record.id},
                {"stage", stage},
-               {"requestURI", record.uri.substr(0, kMostTextBytes)},
+               {"requestURI", UriOf(record)},
                {"verb", record.wanted.verb},
                {"user", record.user == nullptr ? Json::object() : AuditedUser(*record.user)},
                {"sourceIPs", std::move(sources)},
                {"requestReceivedTimestamp", Rfc3339Micros(record.received)},
                {"stageTimestamp", Rfc3339Micros(now)}};
   if (status != 0) line["responseStatus"] = {{"metadata", Json::object()}, {"code", status}};
-  if (record.rule != nullptr && status != 0) AddBodies(record, response, line);
-  if (!record.user_agent.empty()) line["userAgent"] = record.user_agent.substr(0, kMostTextBytes);
+  const bool has_bodies = record.rule != nullptr && status != 0;
+  if (has_bodies) AddStatus(response, line);
+  if (!record.user_agent.empty()) line["userAgent"] = record.user_agent;
   if (record.impersonated != nullptr) line["impersonatedUser"] = AuditedUser(*record.impersonated);
-  if (!record.wanted.resource.empty()) line["objectRef"] = ObjectReference(record.wanted);
+  if (!record.wanted.resource.empty()) line["objectRef"] = ObjectReference(record);
   if (!record.notes.empty()) line["annotations"] = AuditedNotes(record.notes);
-  return Dump(line);
+  std::string text = Dump(line);
+  if (has_bodies) AddBodies(record, std::move(response), text);
+  return text;
 }
 
 std::shared_ptr<net::HttpExchange> Audited(std::shared_ptr<net::HttpExchange> exchange,

@@ -7,6 +7,7 @@
 // Source: kubernetes.io/docs/reference/config-api/apiserver-audit.v1
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <functional>
 #include <map>
@@ -28,6 +29,7 @@ class AuditSink {
   virtual void Write(const std::string& line) = 0;  // without the line's end
 
   std::atomic<uint64_t> events = 0, lost_events = 0;  // counted by Write
+  std::array<std::atomic<uint64_t>, 4> requests_by_level{};
 };
 
 // What the rules of admission have to say of a request, by their names.
@@ -39,12 +41,14 @@ struct AuditRecord {
   absl::Time received;
   UserPtr user;          // whose credentials were shown; null: they were not good
   UserPtr impersonated;  // as whom it was done; null: as oneself
-  Attributes wanted;     // empty when the request got no further
+  Attributes wanted;
   AuditNotes notes;
-  // Guards these two and request_object: a write on a worker changes them, maybe while its deadline
-  // is logged.
+  std::string uid, resource_version;  // that the request's object names
+  // Guards these, is_allowed and request_object: a write on a worker changes them, maybe while its
+  // deadline is logged.
   mutable std::mutex mutex;
   bool relayed = false;  // to a kubelet or a pod: logged when it starts and when it ends
+  bool is_long_running = false;
 
   // With a policy.
   const AuditPolicy* policy = nullptr;
@@ -54,22 +58,31 @@ struct AuditRecord {
   std::string request_object{};  // as it was decoded, in JSON, if the rule asks for it
 };
 
+// `policy` may be null.
+std::shared_ptr<AuditRecord> BeginAudit(const net::HttpRequest& request, const AuditPolicy* policy,
+                                        absl::Time now);
+
 inline bool WantsRequestObject(const AuditRecord* record) {
   return record != nullptr && record->rule != nullptr &&
          record->rule->level >= AuditLevel::kRequest;
 }
-// For an object, a patch or DeleteOptions that the server has decoded. Returns the bytes it keeps.
-size_t NoteRequestObject(AuditRecord& record, Json object);
+// Of an object that the server has decoded, at any level.
+void NoteObjectMeta(AuditRecord& record, const Json& object);
+// For that object, a patch or DeleteOptions. Returns the bytes that it keeps.
+enum class BodyKind { kObject, kPatch };
+size_t NoteRequestObject(AuditRecord& record, BodyKind kind, const Json& object);
+// `record` may be null.
+void Annotate(AuditRecord* record, const std::string& key, std::string value);
 
 // Once the user is known: chooses the policy's rule, and logs the stage RequestReceived.
 void NoteReceived(AuditRecord& record, AuditSink& sink);
 void NoteAuthorization(AuditRecord& record, bool allowed, const std::string& reason);
-std::vector<std::string> ForwardedFor(const net::Headers& headers);
 
 bool IsWorthALine(const AuditRecord& record, int status);
 // `stage`: "ResponseComplete", or "ResponseStarted" for a stream. `status` 0: there is none yet.
+// `response`: in JSON, or empty.
 std::string AuditLine(const AuditRecord& record, std::string_view stage, int status, absl::Time now,
-                      const Json& response = nullptr);
+                      std::string response = {});
 
 // The same exchange, which writes the line once the answer is under way. `record` is filled in
 // until then.

@@ -136,8 +136,8 @@ absl::Status RequireVerifiedEmail(const Json& jwt, OidcOptions& options) {
       !Contains(StringAt(jwt, {"claimMappings", "username", "expression"}), "claims.email") ||
           Contains(Dump(jwt), "email_verified"),
       kRule));
-  base::LogWarning("issuer {}: {}; tokens in which it is not true are rejected", options.issuer_url,
-                   kRule);
+  base::LogWarning("issuer {}: {}; tokens in which it is present and not true are rejected",
+                   options.issuer_url, kRule);
   options.requires_verified_email = true;
   return absl::OkStatus();
 }

@@ -46,7 +46,8 @@ class Authenticator {
   // Once, when the façade can be reached: fetches what identity providers publish, now and then.
   // The executor stops before this is destroyed.
   virtual void KeepUp(net::Executor& /*executor*/) {}
-  // From a reloaded configuration, after KeepUp. On an error the present ones stay.
+  // From a reloaded configuration, after KeepUp. On an error the present ones stay. UNAVAILABLE:
+  // a new issuer's keys are being fetched, and the call is to be repeated. One thread at a time.
   virtual absl::Status ReplaceIssuers(const std::vector<OidcOptions>& /*issuers*/) {
     return absl::UnimplementedError("this authenticator has no issuers");
   }

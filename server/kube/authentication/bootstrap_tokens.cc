@@ -45,7 +45,7 @@ bool LooksLikeBootstrapToken(std::string_view token) {
          std::ranges::all_of(token.substr(kTokenIdLength + 1), IsLowerAlphanumeric);
 }
 
-UserPtr BootstrapUser(std::string_view token, const kv::ReadView& view, absl::Time now) {
+UserPtr BootstrapUser(std::string_view token, const StoreView& view, absl::Time now) {
   const std::string_view id = token.substr(0, kTokenIdLength);
   const Result<std::optional<Stored>> found = ReadObject(
       view, *FindResource("", "v1", "secrets"), {"kube-system", StrCat("bootstrap-token-", id)});

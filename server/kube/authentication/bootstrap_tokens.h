@@ -5,14 +5,14 @@
 #include <string_view>
 
 #include "absl/time/time.h"
-#include "kv/read_view.h"
 #include "server/kube/meta/user.h"
+#include "server/kube/storage/store_view.h"
 
 namespace pintle::server::kube {
 
 bool LooksLikeBootstrapToken(std::string_view token);
 
 // Null: the token is not valid.
-UserPtr BootstrapUser(std::string_view token, const kv::ReadView& view, absl::Time now);
+UserPtr BootstrapUser(std::string_view token, const StoreView& view, absl::Time now);
 
 }  // namespace pintle::server::kube

@@ -117,7 +117,7 @@ absl::Status MapTexts(const ClaimExpression& expression, const ClaimVariable& cl
                       std::vector<std::string>& texts) {
   if (expression.program == nullptr) return absl::OkStatus();
   PINTLE_ASSIGN_OR_RETURN(const Json value, claims.Evaluate(expression));
-  const auto is_text = [](const Json& each) { return each.is_string() || each.is_null(); };
+  const auto is_text = [](const Json& each) { return each.is_string(); };
   if (value.is_object() || !std::all_of(value.begin(), value.end(), is_text))
     return WrongResultType(expression, "a string or a list of strings");
   for (const Json& each : value) {

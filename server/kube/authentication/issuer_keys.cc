@@ -86,13 +86,6 @@ bool IssuerKeys::IsSigned(const ParsedToken& parsed, const Verifiers& verifiers)
   });
 }
 
-// An unknown key ID, or else this one token: a forged token must not keep a new key out.
-std::string IssuerKeys::MissOf(const ParsedToken& parsed, const Verifiers& verifiers) {
-  const std::string id = StringAt(parsed.token.head, {"kid"});
-  const bool is_unknown = !id.empty() && std::ranges::count(verifiers, id, &Verifier::key_id) == 0;
-  return crypto::Sha256(is_unknown ? id : parsed.text);
-}
-
 void IssuerKeys::CheckSignature(const TokenPtr& token, const std::string& client,
                                 net::Executor& executor, Checked done) {
   const Json& head = token->token.head;
@@ -102,7 +95,7 @@ void IssuerKeys::CheckSignature(const TokenPtr& token, const std::string& client
     return done(InvalidToken("oidc: verify token: unsupported critical header"));
   const std::shared_ptr<const Verifiers> tried = verifiers();
   if (IsSigned(*token, *tried)) return done(Done{});
-  const std::string miss = MissOf(*token, *tried);
+  const std::string miss = crypto::Sha256(token->text);
   std::vector<std::shared_ptr<void>> shares;
   for (size_t bytes = 0; bytes < token->text.size(); bytes += kTokenBytesPerShare) {
     if (shares.emplace_back(waiting_shares_.Take(client)) == nullptr) return done(Overloaded());
@@ -133,7 +126,7 @@ Result<Done> IssuerKeys::CheckAfterFetch(const ParsedToken& parsed, const absl::
   const std::shared_ptr<const Verifiers> keys = verifiers();
   if (IsSigned(parsed, *keys)) return Done{};
   if (absl::IsResourceExhausted(fetched)) return Overloaded();
-  std::string miss = MissOf(parsed, *keys);
+  std::string miss = crypto::Sha256(parsed.text);
   const base::MutexLock lock(mutex_);
   if (misses_.size() >= kMaxKeyMisses) misses_.clear();
   if (fetched.ok()) misses_[std::move(miss)] = absl::Now();

@@ -53,6 +53,7 @@ class IssuerKeys : public std::enable_shared_from_this<IssuerKeys> {
 
   const Source& source() const { return source_; }
   const std::shared_ptr<net::TlsPolicy>& tls() const { return tls_; }
+  bool has_keys() { return !verifiers()->empty(); }
   // Only the first call counts. It fetches until this is destroyed.
   void KeepUp(net::Executor& executor);
 
@@ -75,7 +76,6 @@ class IssuerKeys : public std::enable_shared_from_this<IssuerKeys> {
       : source_(std::move(source)), tls_(std::move(tls)) {}
 
   static bool IsSigned(const ParsedToken& parsed, const Verifiers& verifiers);
-  static std::string MissOf(const ParsedToken& parsed, const Verifiers& verifiers);
   std::shared_ptr<const Verifiers> verifiers();
   Result<Done> CheckAfterFetch(const ParsedToken& parsed, const absl::Status& fetched);
   void FetchWithin(absl::Duration delay) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -98,7 +98,8 @@ class IssuerKeys : public std::enable_shared_from_this<IssuerKeys> {
   // A fetch that began before a token came may lack its key.
   std::vector<FetchWaiter> for_this_fetch_ ABSL_GUARDED_BY(mutex_), for_next_fetch_
       ABSL_GUARDED_BY(mutex_);
-  // What a fetch has not helped, and when.
+  // The tokens that a fetch has not helped, and when. Not their key IDs: a forged token must not
+  // keep a new key out.
   absl::flat_hash_map<std::string, absl::Time> misses_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -23,13 +23,17 @@ StatusError UnresolvedClaim(std::string_view why) {
 
 // Null: the claim is not distributed. As upstream, a source without an endpoint counts as none.
 Result<Json> SourceOfClaim(const Json& claims, const std::string& name) {
-  if (name.empty() || claims.contains(name) || !claims.contains("_claim_names")) return Json();
+  if (name.empty() || !claims.contains("_claim_names")) return Json();
   const Json& names = claims["_claim_names"];
   if ((!names.is_object() && !names.is_null()) || !claims.contains("_claim_sources"))
     return UnresolvedClaim("no claim sources");
-  if (!names.contains(name)) return Json();
+  for (const Json& source : names) {
+    if (!source.is_string() ||
+        !At(claims, {"_claim_sources", source.get<std::string>()}).is_object())
+      return UnresolvedClaim("a source is missing in _claim_sources");
+  }
+  if (claims.contains(name) || !names.contains(name)) return Json();
   const Json& source = At(claims, {"_claim_sources", StringAt(names, {name})});
-  if (!source.is_object()) return UnresolvedClaim("its source is missing in _claim_sources");
   return StringAt(source, {"endpoint"}).empty() ? Json() : source;
 }
 

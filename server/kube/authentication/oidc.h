@@ -29,6 +29,8 @@ class OidcTokens : public std::enable_shared_from_this<OidcTokens> {
                                                             const OidcTokens* previous = nullptr);
 
   const std::string& issuer() const { return options_.issuer_url; }
+  bool has_keys() const { return keys_->has_keys(); }
+  bool SharesKeysWith(const OidcTokens& other) const { return keys_ == other.keys_; }
   void KeepUp(net::Executor& executor);
 
   using Verified = absl::AnyInvocable<void(Result<UserPtr>)>;

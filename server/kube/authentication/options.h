@@ -2,6 +2,7 @@
 // certificates, which are read again when they change.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -66,6 +67,10 @@ struct FrontProxyOptions {
 };
 
 struct AuthenticationOptions {
+  bool AllowsAnonymous(const std::string& path) const {
+    return anonymous && (anonymous_paths.empty() || std::ranges::count(anonymous_paths, path) > 0);
+  }
+
   bool enabled = false;         // false: nobody is asked who they are
   bool anonymous = true;        // who shows nothing is system:anonymous
   std::string static_tokens{};  // lines of token,user,uid,"group1,group2"

@@ -35,11 +35,11 @@ std::string BearerToken(const net::HttpRequest& request) {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<RequestAuthenticator>> RequestAuthenticator::Create(
-    const AuthenticationOptions& options, ServiceAccountTokens& accounts,
-    replica::LocalMember& member, std::function<absl::Time()> now) {
+    const AuthenticationOptions& options, ServiceAccountTokens& accounts, Store& store,
+    std::function<absl::Time()> now) {
   PINTLE_ASSIGN_OR_RETURN(StaticTokens tokens, StaticTokens::Parse(options.static_tokens));
   std::unique_ptr<RequestAuthenticator> made(
-      new RequestAuthenticator(std::move(tokens), accounts, member, now));
+      new RequestAuthenticator(std::move(tokens), accounts, store, now));
   made->bootstrap_tokens_ = options.bootstrap_tokens;
   made->front_proxy_ = options.front_proxy;
   if (options.token_webhook)
@@ -51,16 +51,32 @@ absl::StatusOr<std::unique_ptr<RequestAuthenticator>> RequestAuthenticator::Crea
 
 absl::Status RequestAuthenticator::ReplaceIssuers(const std::vector<OidcOptions>& issuers) {
   std::vector<std::shared_ptr<OidcTokens>> providers;
+  absl::Status waiting;
   for (const OidcOptions& issuer : issuers) {
-    PINTLE_ASSIGN_OR_RETURN(
-        providers.emplace_back(),
-        OidcTokens::Create(issuer, now_, FindProvider(issuer.issuer_url).get()));
+    const std::shared_ptr<OidcTokens> current = FindProvider(issuer.issuer_url);
+    const auto candidate = std::ranges::find(candidates_, issuer.issuer_url, &OidcTokens::issuer);
+    PINTLE_ASSIGN_OR_RETURN(std::shared_ptr<OidcTokens> provider,
+                            OidcTokens::Create(issuer, now_, current.get()));
+    const bool is_known = current != nullptr && provider->SharesKeysWith(*current);
+    if (!is_known && candidate != candidates_.end()) {
+      PINTLE_ASSIGN_OR_RETURN(provider, OidcTokens::Create(issuer, now_, candidate->get()));
+    }
+    if (!is_known && !provider->has_keys())
+      waiting =
+          absl::UnavailableError(StrCat("the keys of ", issuer.issuer_url, " are not fetched yet"));
+    providers.push_back(std::move(provider));
   }
   const base::MutexLock lock(mutex_);
+  if (keeper_ != nullptr) {
+    for (const auto& provider : providers) provider->KeepUp(*keeper_);
+    if (!waiting.ok()) {
+      candidates_ = std::move(providers);
+      return waiting;
+    }
+  }
+  candidates_.clear();
   providers_.swap(providers);
   has_providers_ = !providers_.empty();
-  if (keeper_ == nullptr) return absl::OkStatus();
-  for (const auto& provider : providers_) provider->KeepUp(*keeper_);
   return absl::OkStatus();
 }
 
@@ -121,18 +137,13 @@ void RequestAuthenticator::Authenticate(const net::HttpRequest& request, net::Ex
 void RequestAuthenticator::ReviewBootstrapToken(std::string token,
                                                 std::vector<std::string> audiences,
                                                 net::Executor& executor, TokenDone done) {
-  member_.LinearizableRead([this, home = executor.Share(), token = std::move(token),
-                            audiences = std::move(audiences),
-                            done = std::move(done)](const auto& view) mutable {
-    home->Post([this, token = std::move(token), audiences = std::move(audiences),
-                done = std::move(done), view]() mutable {
-      if (!view.ok()) return done(FromMember(view.status(), false));
-      UserPtr user = BootstrapUser(token, **view, now_());
-      if (user == nullptr)
-        return done(InvalidToken("the bootstrap token is unknown or has expired"));
-      done(TokenOwner{std::move(user), std::move(audiences)});
-    });
-  });
+  store_.Read(ResumeOn(executor, [this, token = std::move(token), audiences = std::move(audiences),
+                                  done = std::move(done)](const auto& view) mutable {
+    if (!view.ok()) return done(FromMember(view.status(), false));
+    UserPtr user = BootstrapUser(token, *view, now_());
+    if (user == nullptr) return done(InvalidToken("the bootstrap token is unknown or has expired"));
+    done(TokenOwner{std::move(user), std::move(audiences)});
+  }));
 }
 
 void RequestAuthenticator::ReviewToken(const std::string& token, std::vector<std::string> audiences,

@@ -20,10 +20,10 @@ namespace pintle::server::kube {
 
 class RequestAuthenticator final : public Authenticator {
  public:
-  // `accounts` and `member` outlive this. INVALID_ARGUMENT: an option that cannot be read.
+  // `accounts` and `store` outlive this. INVALID_ARGUMENT: an option that cannot be read.
   static absl::StatusOr<std::unique_ptr<RequestAuthenticator>> Create(
-      const AuthenticationOptions& options, ServiceAccountTokens& accounts,
-      replica::LocalMember& member, std::function<absl::Time()> now);
+      const AuthenticationOptions& options, ServiceAccountTokens& accounts, Store& store,
+      std::function<absl::Time()> now);
 
   void Authenticate(const net::HttpRequest& request, net::Executor& executor, Done done) override;
   void ReviewToken(const std::string& token, std::vector<std::string> audiences,
@@ -32,11 +32,11 @@ class RequestAuthenticator final : public Authenticator {
   absl::Status ReplaceIssuers(const std::vector<OidcOptions>& issuers) override;
 
  private:
-  RequestAuthenticator(StaticTokens tokens, ServiceAccountTokens& accounts,
-                       replica::LocalMember& member, std::function<absl::Time()> now)
+  RequestAuthenticator(StaticTokens tokens, ServiceAccountTokens& accounts, Store& store,
+                       std::function<absl::Time()> now)
       : static_tokens_(std::move(tokens)),
         accounts_(accounts),
-        member_(member),
+        store_(store),
         now_(std::move(now)) {}
 
   Result<UserPtr> UserOfCertificate(const net::ClientCertificate& certificate) const;
@@ -53,12 +53,13 @@ class RequestAuthenticator final : public Authenticator {
 
   const StaticTokens static_tokens_;
   ServiceAccountTokens& accounts_;
-  replica::LocalMember& member_;
+  Store& store_;
   const std::function<absl::Time()> now_;
   bool bootstrap_tokens_ = false;
   FrontProxyOptions front_proxy_;
   std::shared_ptr<ReviewWebhook> webhook_;  // null: none
   std::atomic<bool> has_providers_ = false;
+  std::vector<std::shared_ptr<OidcTokens>> candidates_;  // ReplaceIssuers's, until they have keys
 
   base::Mutex mutex_;
   std::vector<std::shared_ptr<OidcTokens>> providers_ ABSL_GUARDED_BY(mutex_);

@@ -58,22 +58,19 @@ bool IsRight(const Json& object, const std::string& uid, absl::Time now) {
   return !deleted || now < *deleted + kAfterDeletion;
 }
 
-// kube-controller-manager sets the label on tokens that have long been unused.
 bool HoldsToken(const Json& secret, const std::string& digest) {
-  return !IsBeingDeleted(secret) && crypto::Sha256(SecretValue(secret, "token")) == digest &&
-         StringAt(secret, {"metadata", "labels", "kubernetes.io/legacy-token-invalid-since"})
-             .empty();
+  return !IsBeingDeleted(secret) && crypto::Sha256(SecretValue(secret, "token")) == digest;
 }
 
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<ServiceAccountTokens>> ServiceAccountTokens::Create(
-    ServiceAccountOptions options, replica::LocalMember& member, std::function<absl::Time()> now) {
+    ServiceAccountOptions options, Store& store, std::function<absl::Time()> now) {
   if (options.issuers.empty() || options.issuers.front().empty())
     return absl::InvalidArgumentError("service account tokens require an issuer");
-  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<TokenKeys> keys, TokenKeys::Create(options, member));
+  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<TokenKeys> keys, TokenKeys::Create(options, store));
   std::unique_ptr<ServiceAccountTokens> made(
-      new ServiceAccountTokens(std::move(options), std::move(keys), member, std::move(now)));
+      new ServiceAccountTokens(std::move(options), std::move(keys), store, std::move(now)));
   for (const std::string& pem : made->options_.secret_token_keys) {
     PINTLE_ASSIGN_OR_RETURN(const std::vector<crypto::PublicKey> more, crypto::ReadPublicKeys(pem));
     made->secret_token_keys_.insert(made->secret_token_keys_.end(), more.begin(), more.end());
@@ -97,15 +94,11 @@ void ServiceAccountTokens::Verify(std::string token, std::vector<std::string> au
   Result<Authenticator::TokenOwner> owner = VerifyNow(token, audiences);
   if (owner.ok()) return done(std::move(owner));
   // Account, pod or key may have come through another member a moment ago.
-  member_.LinearizableRead([this, &executor, token = std::move(token),
-                            audiences = std::move(audiences),
-                            done = std::move(done)](const auto& view) mutable {
-    executor.Post([this, token = std::move(token), audiences = std::move(audiences),
-                   done = std::move(done), status = view.status()]() mutable {
-      if (!status.ok()) return done(FromMember(status, false));
-      done(VerifyNow(token, audiences));
-    });
-  });
+  store_.Read(ResumeOn(executor, [this, token = std::move(token), audiences = std::move(audiences),
+                                  done = std::move(done)](const auto& view) mutable {
+    if (!view.ok()) return done(FromMember(view.status(), false));
+    done(VerifyNow(token, audiences));
+  }));
 }
 
 Result<Authenticator::TokenOwner> ServiceAccountTokens::VerifyNow(
@@ -239,10 +232,10 @@ Result<ServiceAccountTokens::Checked> ServiceAccountTokens::CheckSecretToken(
           {.key = key("secrets", claim("secret.name")), .token_digest = crypto::Sha256(text)}}};
 }
 
-Result<Done> ServiceAccountTokens::CheckNeeded(std::vector<Needed>& needed) const {
-  const std::shared_ptr<const kv::ReadView> view = member_.view();
+Result<Done> ServiceAccountTokens::CheckNeeded(std::vector<Needed>& needed) {
+  const StoreView view = store_.view();
   for (Needed& each : needed) {
-    const Result<kv::EncodedKeyValue> pair = ReadPair(*view, each.key);
+    const Result<kv::EncodedKeyValue> pair = ReadPair(view, each.key);
     kv::KeyValueView parsed;
     const auto invalidated = [&each](const char* how) {
       return InvalidToken(StrCat("service account token has been invalidated: ", each.key, how));
@@ -253,10 +246,18 @@ Result<Done> ServiceAccountTokens::CheckNeeded(std::vector<Needed>& needed) cons
     const Json object = ParseStored(parsed.value);
     if (each.token_digest.empty() ? !IsRight(object, each.uid, now_())
                                   : !HoldsToken(object, each.token_digest))
-      return invalidated(" has been replaced, deleted or marked as invalid");
+      return invalidated(" has been replaced or deleted");
     if (!absl::ParseCivilTime(StringAt(object, {"metadata", "labels", kLastUsedLabel}),
                               &each.last_used))
       each.last_used = {};
+    // kube-controller-manager sets the label on tokens that have long been unused, and deletes them
+    // later unless they are tried again.
+    if (!each.token_digest.empty() &&
+        !StringAt(object, {"metadata", "labels", "kubernetes.io/legacy-token-invalid-since"})
+             .empty()) {
+      NoteUse(each);
+      return invalidated(" has been marked as invalid");
+    }
     // One that is going is looked at each time: its minute passes without a write.
     each.mod_revision = IsBeingDeleted(object) ? 0 : parsed.mod_revision;
   }
@@ -278,7 +279,7 @@ absl::StatusOr<IssuedToken> IssueToken(const TokenKeySet& keys, const std::strin
                        {"iat", absl::ToUnixSeconds(now)},
                        {"nbf", absl::ToUnixSeconds(now)},
                        {"exp", absl::ToUnixSeconds(is_extended ? now + wish.extended : token.ends)},
-                       {"jti", RandomUid()},
+                       {"jti", token.id = RandomUid()},
                        {kPrivateClaim, std::move(own)}};
   PINTLE_ASSIGN_OR_RETURN(token.text, crypto::SignToken(*keys.signing, keys.signing_id, claims));
   return token;

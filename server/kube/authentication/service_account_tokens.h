@@ -19,14 +19,14 @@
 #include "server/kube/authentication/authenticator.h"
 #include "server/kube/authentication/options.h"
 #include "server/kube/authentication/token_keys.h"
-#include "server/replica/local_member.h"
+#include "server/kube/storage/store.h"
 
 namespace pintle::server::kube {
 
 class ServiceAccountTokens {
  public:
   static absl::StatusOr<std::unique_ptr<ServiceAccountTokens>> Create(
-      ServiceAccountOptions options, replica::LocalMember& member, std::function<absl::Time()> now);
+      ServiceAccountOptions options, Store& store, std::function<absl::Time()> now);
 
   const ServiceAccountOptions& options() const { return options_; }
   const std::string& issuer() const { return options_.issuers.front(); }
@@ -60,25 +60,22 @@ class ServiceAccountTokens {
   };
   using CheckedPtr = std::shared_ptr<const Checked>;
 
-  ServiceAccountTokens(ServiceAccountOptions options, std::unique_ptr<TokenKeys> keys,
-                       replica::LocalMember& member, std::function<absl::Time()> now)
-      : options_(std::move(options)),
-        keys_(std::move(keys)),
-        member_(member),
-        now_(std::move(now)) {}
+  ServiceAccountTokens(ServiceAccountOptions options, std::unique_ptr<TokenKeys> keys, Store& store,
+                       std::function<absl::Time()> now)
+      : options_(std::move(options)), keys_(std::move(keys)), store_(store), now_(std::move(now)) {}
 
   Result<Authenticator::TokenOwner> VerifyNow(const std::string& token,
                                               const std::vector<std::string>& audiences);
   Result<Checked> Check(const std::string& token) const;
   Result<Checked> CheckSecretToken(const crypto::SignedToken& token, const std::string& text) const;
-  Result<Done> CheckNeeded(std::vector<Needed>& needed) const;
+  Result<Done> CheckNeeded(std::vector<Needed>& needed);
   void NoteUse(const Needed& secret);
   void Remember(const std::string& token, Checked checked);
 
   const ServiceAccountOptions options_;
   const std::unique_ptr<TokenKeys> keys_;
   std::vector<crypto::PublicKey> secret_token_keys_;
-  replica::LocalMember& member_;
+  Store& store_;
   const std::function<absl::Time()> now_;
   std::mutex mutex_;  // guards the rest
   std::unordered_map<std::string, CheckedPtr> checked_;
@@ -100,6 +97,7 @@ struct TokenWish {
 struct IssuedToken {
   std::string text;
   absl::Time ends;
+  std::string id{};
 };
 absl::StatusOr<IssuedToken> IssueToken(const TokenKeySet& keys, const std::string& issuer,
                                        const TokenWish& wish, absl::Time now);

@@ -46,7 +46,7 @@ struct Record {
   std::optional<std::string> text{};
 };
 
-Result<Record> ReadRecordAt(const kv::ReadView& view, const std::string& name,
+Result<Record> ReadRecordAt(const StoreView& view, const std::string& name,
                             const std::string& sealing_key) {
   KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue pair, ReadPair(view, name));
   kv::KeyValueView parsed;
@@ -56,7 +56,7 @@ Result<Record> ReadRecordAt(const kv::ReadView& view, const std::string& name,
 
 // A cluster's first sealing key uses the name that earlier releases know. Later ones get records of
 // their own, so that the holder of an old keyring never learns a new signing key.
-Result<Record> ReadRecord(const kv::ReadView& view, const std::string& sealing_key) {
+Result<Record> ReadRecord(const StoreView& view, const std::string& sealing_key) {
   const std::string id = absl::BytesToHexString(crypto::Sha256(sealing_key).substr(0, 8));
   KUBE_ASSIGN_OR_RETURN(Record own, ReadRecordAt(view, StrCat(kFirstRecord, "-", id), sealing_key));
   if (own.mod_revision != 0) return own;
@@ -89,10 +89,10 @@ const crypto::PublicKey* TokenKeySet::Find(std::string_view id) const {
 }
 
 absl::StatusOr<std::unique_ptr<TokenKeys>> TokenKeys::Create(const ServiceAccountOptions& options,
-                                                             replica::LocalMember& member) {
+                                                             Store& store) {
   const bool from_files = !options.signing_key.empty() || !options.keys.empty();
   std::unique_ptr<TokenKeys> made(new TokenKeys(
-      from_files ? std::vector<std::string>() : options.sealing_keys, options.longest, member));
+      from_files ? std::vector<std::string>() : options.sealing_keys, options.longest, store));
   if (!from_files) return made;
   TokenKeySet keys;
   std::vector<std::string> texts = options.keys;
@@ -109,11 +109,11 @@ absl::StatusOr<std::unique_ptr<TokenKeys>> TokenKeys::Create(const ServiceAccoun
 }
 
 void TokenKeys::Refresh(absl::Time now) {
-  const std::shared_ptr<const kv::ReadView> view = member_.view();
+  const StoreView view = store_.view();
   std::vector<Record> records;
   std::vector<int64_t> mod_revisions;
   for (const std::string& sealing_key : sealing_keys_) {
-    Result<Record> record = ReadRecord(*view, sealing_key);
+    Result<Record> record = ReadRecord(view, sealing_key);
     if (!record.ok()) return;
     mod_revisions.push_back(record->mod_revision);
     records.push_back(*std::move(record));
@@ -149,7 +149,7 @@ bool TokenKeys::WantsRenewal(absl::Time now) {
   return keys_->signing == nullptr || now - newest_ > kSignsFor;
 }
 
-Result<WritePlan> TokenKeys::PlanRenewal(const kv::ReadView& view, absl::Time now) const {
+Result<WritePlan> TokenKeys::PlanRenewal(const StoreView& view, absl::Time now) const {
   const std::string& sealing_key = sealing_keys_.front();
   KUBE_ASSIGN_OR_RETURN(const Record record, ReadRecord(view, sealing_key));
   const std::vector<StoredKey> keys = KeysOf(record);

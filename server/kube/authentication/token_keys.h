@@ -31,27 +31,27 @@ struct TokenKeySet {
 
 class TokenKeys {
  public:
-  // INVALID_ARGUMENT: a key that is none. `member` outlives this.
+  // INVALID_ARGUMENT: a key that is none. `store` outlives this.
   static absl::StatusOr<std::unique_ptr<TokenKeys>> Create(const ServiceAccountOptions& options,
-                                                           replica::LocalMember& member);
+                                                           Store& store);
 
   // As this member has applied them.
   std::shared_ptr<const TokenKeySet> Current(absl::Time now);
+  bool are_generated() const { return !sealing_keys_.empty(); }
   // Whether the store lacks a key, or one that is young enough.
   bool WantsRenewal(absl::Time now);
   // Adds a key to those in the store, and drops what no token can need any more.
-  Result<WritePlan> PlanRenewal(const kv::ReadView& view, absl::Time now) const;
+  Result<WritePlan> PlanRenewal(const StoreView& view, absl::Time now) const;
 
  private:
-  TokenKeys(std::vector<std::string> sealing_keys, absl::Duration longest,
-            replica::LocalMember& member)
-      : sealing_keys_(std::move(sealing_keys)), longest_(longest), member_(member) {}
+  TokenKeys(std::vector<std::string> sealing_keys, absl::Duration longest, Store& store)
+      : sealing_keys_(std::move(sealing_keys)), longest_(longest), store_(store) {}
 
   void Refresh(absl::Time now);  // under the lock
 
   const std::vector<std::string> sealing_keys_;  // empty: the keys are from files
   const absl::Duration longest_;                 // that a token lives
-  replica::LocalMember& member_;
+  Store& store_;
   std::mutex mutex_;  // guards the rest
   std::shared_ptr<const TokenKeySet> keys_ = std::make_shared<const TokenKeySet>();
   std::vector<int64_t> mod_revisions_;  // of the records that `keys_` were read from

@@ -21,10 +21,9 @@ Decision Combined(const Decision& so_far, Decision next) {
 
 }  // namespace
 
-AuthorizerChain::AuthorizerChain(const std::vector<AuthorizerOptions>& chain,
-                                 replica::LocalMember& member, IndexSet& indexes,
-                                 const std::function<absl::Time()>& now)
-    : rbac_(member), nodes_(member, indexes), now_(now) {
+AuthorizerChain::AuthorizerChain(const std::vector<AuthorizerOptions>& chain, Store& store,
+                                 IndexSet& indexes, const std::function<absl::Time()>& now)
+    : rbac_(store), nodes_(store, indexes), now_(now) {
   Use(chain);
 }
 

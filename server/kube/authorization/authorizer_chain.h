@@ -19,8 +19,8 @@ class WebhookAuthorizer;
 class AuthorizerChain final : public Authorizer {
  public:
   // `member` and `indexes` outlive this.
-  AuthorizerChain(const std::vector<AuthorizerOptions>& chain, replica::LocalMember& member,
-                  IndexSet& indexes, const std::function<absl::Time()>& now);
+  AuthorizerChain(const std::vector<AuthorizerOptions>& chain, Store& store, IndexSet& indexes,
+                  const std::function<absl::Time()>& now);
   ~AuthorizerChain() override;
 
   // From a reloaded configuration. As upstream, only the webhooks and the order may change.

@@ -132,7 +132,7 @@ bool NodeAuthorizer::IsSecretOfVolume(const std::string& node, const std::string
 Json NodeAuthorizer::Read(const char* group, const char* plural, const std::string& name_space,
                           const std::string& name) const {
   const Resource& row = *FindResource(group, "v1", plural);
-  const Result<std::optional<Stored>> found = ReadObject(*member_.view(), row, {name_space, name});
+  const Result<std::optional<Stored>> found = ReadObject(store_.view(), row, {name_space, name});
   return found.ok() && *found ? (*found)->object : Json();
 }
 

@@ -20,8 +20,7 @@ bool NeedsPodIndex(const Attributes& wanted);
 class NodeAuthorizer {
  public:
   // Both outlive this.
-  NodeAuthorizer(replica::LocalMember& member, IndexSet& indexes)
-      : member_(member), pods_(member, indexes) {}
+  NodeAuthorizer(Store& store, IndexSet& indexes) : store_(store), pods_(store, indexes) {}
 
   Decision Authorize(const std::string& node, const Attributes& wanted);
 
@@ -33,7 +32,7 @@ class NodeAuthorizer {
   Json Read(const char* group, const char* plural, const std::string& name_space,
             const std::string& name) const;  // null: there is none
 
-  replica::LocalMember& member_;
+  Store& store_;
   NodePods pods_;
 };
 

@@ -121,8 +121,8 @@ std::string NodeOfPod(std::string_view stored) {
 
 std::vector<std::string> UsedBy(const Json& pod) { return UsesOfPod(pod).Collect(); }
 
-std::shared_ptr<const NodePods::Pod> NodePods::Read(const kv::ReadView& view,
-                                                    const std::string& key, int64_t mod_revision) {
+std::shared_ptr<const NodePods::Pod> NodePods::Read(const StoreView& view, const std::string& key,
+                                                    int64_t mod_revision) {
   {
     const std::lock_guard lock(mutex_);
     const auto cached = cache_.find(key);
@@ -152,17 +152,16 @@ bool NodePods::Visit(const std::string& node, absl::FunctionRef<bool(const std::
   kv::KeyRange rest = CollectionRange(ServedPods(), "");
   for (int failures = 0; failures < kMaxAttempts;) {
     const std::shared_ptr<CollectionIndex> index = indexes_.Of(ServedPods());
-    const std::shared_ptr<const kv::ReadView> view = member_.view();
-    index->BlockUntil(view->revision());
+    const StoreView view = store_.view();
+    index->BlockUntil(view.revision());
     std::optional<Candidates> pods =
-        index->Find(on_node, rest, view->revision(), SIZE_MAX).candidates;
+        index->Find(on_node, rest, view.revision(), SIZE_MAX).candidates;
     if (!pods) {
       ++failures;
       continue;
     }
     for (const Candidates::Candidate& candidate : pods->sorted) {
-      const std::shared_ptr<const Pod> pod =
-          Read(*view, candidate.key, candidate.matching_revision);
+      const std::shared_ptr<const Pod> pod = Read(view, candidate.key, candidate.matching_revision);
       if (pod != nullptr && pod->node == node && std::ranges::any_of(pod->used, use)) return true;
     }
     if (!pods->next_key) break;
@@ -174,7 +173,7 @@ bool NodePods::Visit(const std::string& node, absl::FunctionRef<bool(const std::
 bool NodePods::Uses(const std::string& node, std::string_view object) {
   if (constexpr std::string_view kPods = "pods/"; object.starts_with(kPods)) {
     const Result<kv::EncodedKeyValue> found = ReadPair(
-        *member_.view(), StrCat(ServedPods().storage_prefix, "/", object.substr(kPods.size())));
+        store_.view(), StrCat(ServedPods().storage_prefix, "/", object.substr(kPods.size())));
     kv::KeyValueView pair;
     return found.ok() && *found != nullptr && kv::ParseKeyValue(**found, pair) &&
            NodeOfPod(pair.value) == node;

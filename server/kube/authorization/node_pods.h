@@ -12,7 +12,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
 #include "server/kube/resources/resource.h"
-#include "server/replica/local_member.h"
+#include "server/kube/storage/store.h"
 
 namespace pintle::server::kube {
 
@@ -21,7 +21,7 @@ class IndexSet;
 class NodePods {
  public:
   // Both outlive this.
-  NodePods(replica::LocalMember& member, IndexSet& indexes) : member_(member), indexes_(indexes) {}
+  NodePods(Store& store, IndexSet& indexes) : store_(store), indexes_(indexes) {}
 
   // `object`: "secrets/default/a"; or a pod itself: "pods/default/a".
   bool Uses(const std::string& node, std::string_view object);
@@ -38,12 +38,12 @@ class NodePods {
   };
 
   // Null: it does not exist. `mod_revision`: what the view is known to have; 0: unknown.
-  std::shared_ptr<const Pod> Read(const kv::ReadView& view, const std::string& key,
+  std::shared_ptr<const Pod> Read(const StoreView& view, const std::string& key,
                                   int64_t mod_revision);
   // Calls `use` with everything that the node's pods use, until it returns true.
   bool Visit(const std::string& node, absl::FunctionRef<bool(const std::string&)> use);
 
-  replica::LocalMember& member_;
+  Store& store_;
   IndexSet& indexes_;
   std::mutex mutex_;
   absl::flat_hash_map<std::string, std::shared_ptr<const Pod>> cache_;  // by key

@@ -29,15 +29,14 @@ const PolicyRules& Everything() {
 
 }  // namespace
 
-RbacAuthorizer::RbacAuthorizer(replica::LocalMember& member) {
-  Follow(member, "clusterroles", &RbacIndex::SetRole, &RbacIndex::ForgetRoles);
-  Follow(member, "roles", &RbacIndex::SetRole, &RbacIndex::ForgetRoles);
-  Follow(member, "clusterrolebindings", &RbacIndex::SetBinding, &RbacIndex::ForgetBindings);
-  Follow(member, "rolebindings", &RbacIndex::SetBinding, &RbacIndex::ForgetBindings);
+RbacAuthorizer::RbacAuthorizer(Store& store) {
+  Follow(store, "clusterroles", &RbacIndex::SetRole, &RbacIndex::ForgetRoles);
+  Follow(store, "roles", &RbacIndex::SetRole, &RbacIndex::ForgetRoles);
+  Follow(store, "clusterrolebindings", &RbacIndex::SetBinding, &RbacIndex::ForgetBindings);
+  Follow(store, "rolebindings", &RbacIndex::SetBinding, &RbacIndex::ForgetBindings);
 }
 
-void RbacAuthorizer::Follow(replica::LocalMember& member, const char* plural, Set set,
-                            Forget forget) {
+void RbacAuthorizer::Follow(Store& store, const char* plural, Set set, Forget forget) {
   const Resource& row = *FindResource("rbac.authorization.k8s.io", "v1", plural);
   const auto tell = [this, &row, set](std::string_view key, const Json& object) {
     const PlaceInKey place = PlaceOf(row, key);
@@ -48,7 +47,7 @@ void RbacAuthorizer::Follow(replica::LocalMember& member, const char* plural, Se
       .put = [tell](const kv::KeyValueView& pair) { tell(pair.key, ParseStored(pair.value)); },
       .remove = [tell](std::string_view key) { tell(key, nullptr); }};
   followers_.push_back(
-      std::make_unique<StoreFollower>(member, CollectionRange(row, ""), std::move(listener)));
+      std::make_unique<StoreFollower>(store, CollectionRange(row, ""), std::move(listener)));
 }
 
 // Until nobody has news: what is decided by was all there at one moment.

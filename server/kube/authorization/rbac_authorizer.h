@@ -17,8 +17,8 @@ namespace pintle::server::kube {
 
 class RbacAuthorizer final : public Authorizer {
  public:
-  // `member` outlives this.
-  explicit RbacAuthorizer(replica::LocalMember& member);
+  // `store` outlives this.
+  explicit RbacAuthorizer(Store& store);
 
   Decision Authorize(const Attributes& wanted) override;
   HeldRules RulesFor(const User& user, std::string_view name_space) override;
@@ -29,7 +29,7 @@ class RbacAuthorizer final : public Authorizer {
   using Set = void (RbacIndex::*)(const std::string& name_space, const std::string& name,
                                   const Json& object);
   using Forget = void (RbacIndex::*)(bool of_cluster);
-  void Follow(replica::LocalMember& member, const char* plural, Set set, Forget forget);
+  void Follow(Store& store, const char* plural, Set set, Forget forget);
   void CatchUp();
 
   std::shared_mutex mutex_;  // guards the index; held alone while changes are taken in

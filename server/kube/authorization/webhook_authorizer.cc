@@ -29,8 +29,12 @@ std::string ShareNameOf(const User& user) {
                                                          : "u" + user.name;
 }
 
-// Lists reject longer selectors.
-constexpr size_t kMaxReviewedSelectorBytes = size_t{64} << 10;
+// Anybody can send a selector, and a spec is built several times.
+bool IsTooLongToReview(const std::string& selector) {
+  constexpr size_t kMaxBytes = size_t{8} << 10;
+  constexpr int kMaxCommas = 100;
+  return selector.size() > kMaxBytes || std::ranges::count(selector, ',') > kMaxCommas;
+}
 
 Json SelectorRequirement(const std::string& key, const char* op, Json values) {
   return {{"key", key}, {"operator", op}, {"values", std::move(values)}};
@@ -39,7 +43,7 @@ Json SelectorRequirement(const std::string& key, const char* op, Json values) {
 // What cannot be parsed or expressed is left out, which only makes the question broader.
 Json FieldRequirements(const RequestSelectors& selectors) {
   Json all = selectors.field_requirements;
-  if (selectors.fields.size() > kMaxReviewedSelectorBytes) return all;
+  if (IsTooLongToReview(selectors.fields)) return all;
   const auto terms = FieldSelector::ParseTerms(selectors.fields);
   if (!terms.ok()) return all;
   for (const FieldSelector::Term& term : *terms)
@@ -51,7 +55,7 @@ Json FieldRequirements(const RequestSelectors& selectors) {
 Json LabelRequirements(const RequestSelectors& selectors) {
   using enum LabelSelector::Operator;
   Json all = selectors.label_requirements;
-  if (selectors.labels.size() > kMaxReviewedSelectorBytes) return all;
+  if (IsTooLongToReview(selectors.labels)) return all;
   const absl::StatusOr<LabelSelector> selector = LabelSelector::Parse(selectors.labels);
   if (!selector.ok()) return all;
   for (const LabelSelector::Requirement& each : selector->requirements()) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/tls/certificates.h"
+#include "object/text.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
@@ -47,6 +49,18 @@ std::string UnionOfJsonLists(const std::string& published, const std::string& ow
   return Dump(Json(names));
 }
 
+std::string UnionOfBundles(std::string_view published, std::string own, absl::Time now) {
+  constexpr std::string_view kBegin = "-----BEGIN CERTIFICATE-----",
+                             kEnd = "-----END CERTIFICATE-----";
+  for (size_t begin = 0, end = 0; (begin = published.find(kBegin, end)) != std::string_view::npos &&
+                                  (end = published.find(kEnd, begin)) != std::string_view::npos;) {
+    const std::string certificate(published.substr(begin, end + kEnd.size() - begin));
+    if (!Contains(own, certificate) && net::EndOf(certificate + "\n") > now)
+      StrAppend(&own, own.empty() || own.ends_with('\n') ? "" : "\n", certificate, "\n");
+  }
+  return own;
+}
+
 }  // namespace
 
 std::vector<Json> AuthenticationConfigMaps(const FaceContext& face, const PublishedCas& cas) {
@@ -62,8 +76,7 @@ std::vector<Json> AuthenticationConfigMaps(const FaceContext& face, const Publis
   return maps;
 }
 
-StoreTxn PlanChangedCas(const FaceContext& face, const PublishedCas& cas,
-                        const kv::ReadView& view) {
+StoreTxn PlanChangedCas(const FaceContext& face, const PublishedCas& cas, const StoreView& view) {
   const Json wanted = ExtensionAuthenticationData(face.options, cas);
   // kube-apiserver adds its own CAs, and would again.
   if (wanted.empty() || HasKubeApiServer(view)) return {};
@@ -71,11 +84,14 @@ StoreTxn PlanChangedCas(const FaceContext& face, const PublishedCas& cas,
                           {"kube-system", kExtensionAuthentication}, face.addresses,
                           face.options.now());
   Result<WritePlan> plan = write.Update(
-      [&wanted](Json object) -> Result<Json> {
+      [&](Json object) -> Result<Json> {
         for (const auto& [key, value] : wanted.items()) {
           const std::string own = value.get<std::string>();
           const std::string published = StringAt(object, {"data", key});
-          object["data"][key] = key.ends_with("ca-file") ? own : UnionOfJsonLists(published, own);
+          object["data"][key] =
+              !key.ends_with("ca-file")
+                  ? UnionOfJsonLists(published, own)
+                  : UnionOfBundles(cas.keeps_others ? published : "", own, face.options.now());
         }
         return object;
       },
@@ -83,7 +99,7 @@ StoreTxn PlanChangedCas(const FaceContext& face, const PublishedCas& cas,
   return plan.ok() ? std::move(plan->txn) : StoreTxn();
 }
 
-StoreTxn PlanLastUsed(const FaceContext& face, const std::string& key, const kv::ReadView& view) {
+StoreTxn PlanLastUsed(const FaceContext& face, const std::string& key, const StoreView& view) {
   const Resource& secrets = *FindResource("", "v1", "secrets");
   const std::string path = key.substr(secrets.storage_prefix.size() + 1);
   const size_t slash = path.find('/');

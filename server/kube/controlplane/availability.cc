@@ -1,5 +1,6 @@
 #include "server/kube/controlplane/availability.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "object/path.h"
@@ -15,6 +16,7 @@ namespace pintle::server::kube {
 namespace {
 
 constexpr absl::Duration kAnswerWithin = absl::Seconds(4);
+constexpr const char* kAutoManagedLabel = "kube-aggregator.kubernetes.io/automanaged";
 
 const Resource& ApiServiceRowOfTable() {
   static const Resource& row = *FindResource("apiregistration.k8s.io", "v1", "apiservices");
@@ -27,21 +29,33 @@ std::string DiscoveryPath(const RemoteApi& api) {
 
 }  // namespace
 
-void Availability::KeepUp(net::Executor& executor) {
-  keeper_ = &executor;
-  executor.Post([this] { Look(); });
-}
-
-void Availability::Look() {
-  timer_ = keeper_->After(kLookAgain, [this] { Look(); });
-  if (!face_.member.Serves(replica::Access::kObjects)) return;
+void Availability::Run(const RoundPtr& round) {
   for (const std::shared_ptr<const RemoteApi>& api : face_.apis.All()) {
     if (api->is_local) {
       Tell(*api, true, "Local", "Local APIServices are always available");
+      DropIfUnserved(round, *api);
     } else {
-      Ask(api, *keeper_, [] {});
+      Ask(api, round->executor, [round] {});
     }
   }
+}
+
+// kube-apiserver registers the group versions of CRDs like this, and would remove them again.
+void Availability::DropIfUnserved(const RoundPtr& round, const RemoteApi& api) {
+  const auto serves = [&](const Resource* each) {
+    return each->group == api.group && each->version == api.version;
+  };
+  const StoreView view = face_.store.view();  // the registry is at least as new
+  const RegistryPtr registry = face_.kinds.registry();
+  if (std::ranges::any_of(registry->resources(), serves) || HasKubeApiServer(view)) return;
+  const Resource& row = ApiServiceRowOfTable();
+  const Result<std::optional<Stored>> found = ReadObject(view, row, {"", api.name});
+  if (!found.ok() || !*found ||
+      At((*found)->object, {"metadata", "labels", kAutoManagedLabel}) != "true")
+    return;
+  const std::string key = StorageKey(row, {"", api.name});
+  CommitIn(round, face_.store,
+           {.guards = {{key, (*found)->mod_revision}}, .puts = {}, .deletes = {key}});
 }
 
 void Availability::EnsureKnown(const std::shared_ptr<const RemoteApi>& api, net::Executor& executor,
@@ -57,7 +71,7 @@ void Availability::Ask(const std::shared_ptr<const RemoteApi>& api, net::Executo
   request.headers.Add("accept", "application/json");
   AddRemoteUser(self, request.headers);
   face_.callees.Send(
-      api->callee, /*shows_certificate=*/true, std::move(request), *face_.member.view(), executor,
+      api->callee, /*shows_certificate=*/true, std::move(request), face_.store.view(), executor,
       [this, api,
        done = std::move(done)](const absl::StatusOr<net::HttpClientResponse>& response) mutable {
         TakeResponse(*api, response);
@@ -89,18 +103,17 @@ void Availability::Tell(const RemoteApi& api, bool available, const std::string&
   const auto change = [&](const Json& old) -> Result<Json> {
     // kube-apiserver words its reasons differently, and the two would take turns writing them.
     if (!available && !HasCondition(old, "Available") &&
-        !At(old, {"status", "conditions"}).empty() && HasKubeApiServer(*face_.member.view()))
+        !At(old, {"status", "conditions"}).empty() && HasKubeApiServer(face_.store.view()))
       return old;
     Json object = old;
     SetCondition(object, "Available", available, reason, message, now);
     return object;
   };
-  const Result<WritePlan> plan = write.Update(change, *face_.member.view());
+  const Result<WritePlan> plan = write.Update(change, face_.store.view());
   if (!plan.ok() || plan->txn.empty()) return;
   if (!available) face_.metrics->RecordUnavailableApi(api.name, reason);
   // If another one was faster, the next look will tell.
-  face_.member.Propose(replica::RequestKind::kTxn, EncodeTxn(plan->txn),
-                       [](const absl::StatusOr<replica::Applied>&) {});
+  face_.store.Commit(plan->txn, nullptr);
 }
 
 }  // namespace pintle::server::kube

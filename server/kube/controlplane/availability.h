@@ -1,31 +1,29 @@
 // Availability: asks the servers behind APIService objects what they have, again and again, and
 // writes into the objects whether they answer: clients wait for the condition Available.
 //
-// Owner: KubeFace. Thread: the keeper's. Every member looks for itself; what is written already is
+// Threads: any. Every member looks for itself; what is written already is
 // not written again.
 #pragma once
 
 #include <memory>
 
-#include "server/kube/handlers/call.h"
+#include "server/kube/handlers/face_context.h"
 #include "server/kube/handlers/remote_apis.h"
+#include "server/kube/storage/round.h"
 
 namespace pintle::server::kube {
 
 class Availability {
  public:
-  static constexpr absl::Duration kLookAgain = absl::Seconds(5);
-
   explicit Availability(FaceContext& face) : face_(face) {}
-  // Once. The executor stops before this is destroyed.
-  void KeepUp(net::Executor& executor);
+  void Run(const RoundPtr& round);
   // Calls `done` on the executor's thread; first asks the API for its resources, if they are not
   // known. A client that it has served must find it in discovery.
   void EnsureKnown(const std::shared_ptr<const RemoteApi>& api, net::Executor& executor,
                    absl::AnyInvocable<void()> done);
 
  private:
-  void Look();
+  void DropIfUnserved(const RoundPtr& round, const RemoteApi& api);
   void Ask(const std::shared_ptr<const RemoteApi>& api, net::Executor& executor,
            absl::AnyInvocable<void()> done);
   void TakeResponse(const RemoteApi& api, const absl::StatusOr<net::HttpClientResponse>& response);
@@ -33,8 +31,6 @@ class Availability {
             const std::string& message);
 
   FaceContext& face_;
-  net::Executor* keeper_ = nullptr;
-  std::unique_ptr<net::Executor::Timer> timer_;
 };
 
 }  // namespace pintle::server::kube

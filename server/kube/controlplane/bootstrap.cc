@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "server/kube/allocator/service_ranges.h"
 #include "server/kube/controlplane/authentication_objects.h"
+#include "server/kube/controlplane/face_addresses.h"
 #include "server/kube/controlplane/flow_keeper.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/server_write.h"
@@ -28,7 +29,7 @@ Json SystemClass(const char* name, int64_t value, const char* description) {
 }
 
 // Without a selector: where it leads is written by the façades themselves.
-Json KubernetesService(const FaceContext& face, const kv::ReadView& view) {
+Json KubernetesService(const FaceContext& face, const StoreView& view) {
   const ApiPort port = ApiPortOf(face.options);
   return {{"metadata",
            {{"name", "kubernetes"},
@@ -45,7 +46,7 @@ Json KubernetesService(const FaceContext& face, const kv::ReadView& view) {
 }
 
 std::vector<FirstObject> FirstObjects(const FaceContext& face, const PublishedCas& cas,
-                                      const kv::ReadView& view) {
+                                      const StoreView& view) {
   const Resource* namespaces = FindResource("", "v1", "namespaces");
   const Resource* classes = FindResource("scheduling.k8s.io", "v1", "priorityclasses");
   std::vector<FirstObject> objects;
@@ -73,7 +74,7 @@ std::vector<FirstObject> FirstObjects(const FaceContext& face, const PublishedCa
 // Creates what is absent. What cannot be made is left out: its namespace comes first, or somebody
 // else has its address.
 std::vector<StoreTxn> PlanMissing(const FaceContext& face, const PublishedCas& cas,
-                                  const kv::ReadView& view) {
+                                  const StoreView& view) {
   std::vector<StoreTxn> txns;
   for (FirstObject& each : FirstObjects(face, cas, view)) {
     const ObjectKey key{each.name_space, Name(each.object)};
@@ -92,69 +93,32 @@ StoreTxn Joined(std::vector<StoreTxn> txns) {
   return joined;
 }
 
-void ProposeAndForget(replica::LocalMember& member, const StoreTxn& txn) {
-  member.Propose(replica::RequestKind::kTxn, EncodeTxn(txn),
-                 [](const absl::StatusOr<replica::Applied>&) {});
-}
-
 // Each on its own, so that a client that keeps writing one object cannot hold up the others.
-StoreTxn ProposeAllButLast(replica::LocalMember& member, std::vector<StoreTxn> txns) {
-  for (size_t i = 0; i + 1 < txns.size(); ++i) ProposeAndForget(member, txns[i]);
+StoreTxn CommitAllButLast(Store& store, std::vector<StoreTxn> txns) {
+  for (size_t i = 0; i + 1 < txns.size(); ++i) store.Commit(txns[i], nullptr);
   return std::move(txns.back());
 }
 
 }  // namespace
 
-void Bootstrap::Ensure(std::shared_ptr<net::HttpExchange> exchange, Finished next) {
-  if (done()) return next(Done{});
-  net::Executor& executor = exchange->executor();
-  Make(executor, kMostRounds,
-       [this, exchange = std::move(exchange), next = std::move(next)](Result<Done> made) mutable {
-         if (made.ok()) done_.store(true, std::memory_order_release);
-         net::Executor* keeper = keeper_.load(std::memory_order_acquire);
-         if (made.ok() && keeper != nullptr) keeper->Post([this] { Look(); });
-         next(std::move(made));
-       });
+void Bootstrap::Ensure(net::Executor& executor, Finished next) {
+  Make(executor, kMostRounds, [this, next = std::move(next)](Result<Done> made) mutable {
+    if (made.ok()) done_.store(true, std::memory_order_release);
+    next(std::move(made));
+  });
 }
 
-void Bootstrap::NoteApiUse() {
-  if (compactor_.NoteApiUse() && done()) LookSoon();
-}
-
-void Bootstrap::LookSoon() {
-  if (net::Executor* keeper = keeper_.load(std::memory_order_acquire))
-    keeper->Post([this] { Look(); });
-}
-
-void Bootstrap::KeepUp(net::Executor& executor) {
-  keeper_.store(&executor, std::memory_order_release);
-  executor.Post([this] { Look(); });
-  compactor_.Start(executor);
-}
-
-void Bootstrap::Look() {
-  net::Executor& keeper = *keeper_.load(std::memory_order_acquire);
-  timer_ = keeper.After(kLookAgain, [this] { Look(); });
-  if (!face_.member.Serves(replica::Access::kObjects)) return;
-  const std::shared_ptr<const kv::ReadView> view = face_.member.view();
-  const Result<kv::EncodedKeyValue> first =
-      ReadPair(*view, StorageKey(*FindResource("", "v1", "namespaces"), {"", "default"}));
-  const bool in_use = first.ok() && *first != nullptr;
-  if (!in_use) return;
-  addresses_.Look(keeper);
-  face_.address_repair.Look(keeper);
-  WarnOfOtherServiceRange(*view);
-  LabelUsedTokens(*view);
-  if (!is_published() || !Plan(*view, cas()).empty())
-    Make(keeper, kMostRounds, [](const Result<Done>&) {});
+void Bootstrap::Run(const RoundPtr& round) {
+  const StoreView view = face_.store.view();
+  WarnOfOtherServiceRange(view);
+  LabelUsedTokens(round, view);
+  if (!is_published() || !Plan(view, cas()).empty())
+    Make(round->executor, kMostRounds, [round](const Result<Done>&) {});
 }
 
 void Bootstrap::Publish(PublishedCas cas) {
-  {
-    const std::lock_guard lock(mutex_);
-    cas_ = std::make_shared<const PublishedCas>(std::move(cas));
-  }
-  LookSoon();
+  const std::lock_guard lock(mutex_);
+  cas_ = std::make_shared<const PublishedCas>(std::move(cas));
 }
 
 Bootstrap::CasPtr Bootstrap::cas() {
@@ -168,16 +132,15 @@ bool Bootstrap::is_published() {
 }
 
 // A Secret that is left out, or whose write fails, comes again with its token's next use.
-void Bootstrap::LabelUsedTokens(const kv::ReadView& view) {
+void Bootstrap::LabelUsedTokens(const RoundPtr& round, const StoreView& view) {
   int left = kMaxLabelsPerRound;
   for (const std::string& key : face_.tokens->TakeUsedSecrets()) {
     if (left-- == 0) return;
-    const StoreTxn txn = PlanLastUsed(face_, key, view);
-    if (!txn.empty()) ProposeAndForget(face_.member, txn);
+    CommitIn(round, face_.store, PlanLastUsed(face_, key, view));
   }
 }
 
-void Bootstrap::WarnOfOtherServiceRange(const kv::ReadView& view) {
+void Bootstrap::WarnOfOtherServiceRange(const StoreView& view) {
   if (!is_published() || std::exchange(compared_ranges_, true)) return;
   const Result<ServiceRanges> stored = ServiceRanges::Read(view, face_.addresses.ranges);
   if (!stored.ok() || stored->defaults == face_.addresses.ranges) return;
@@ -187,7 +150,7 @@ void Bootstrap::WarnOfOtherServiceRange(const kv::ReadView& view) {
       face_.options.service_cluster_ip_range);
 }
 
-std::vector<StoreTxn> Bootstrap::Plan(const kv::ReadView& view, const CasPtr& cas) {
+std::vector<StoreTxn> Bootstrap::Plan(const StoreView& view, const CasPtr& cas) {
   std::vector<StoreTxn> txns = PlanMissing(face_, *cas, view);
   txns.push_back(PlanDefaultServiceCidr(
       view, face_.addresses.ranges, face_.options.service_range_is_explicit, face_.options.now()));
@@ -200,36 +163,30 @@ std::vector<StoreTxn> Bootstrap::Plan(const kv::ReadView& view, const CasPtr& ca
 }
 
 void Bootstrap::Make(net::Executor& executor, int rounds, Finished next) {
-  face_.member.LinearizableRead(
-      [this, &executor, rounds, next = std::move(next)](absl::StatusOr<ViewPtr> view) mutable {
-        executor.Post(
-            [this, &executor, rounds, next = std::move(next), view = std::move(view)]() mutable {
-              if (!view.ok()) return next(FromMember(view.status(), false));
-              const CasPtr planned = cas();
-              std::vector<StoreTxn> txns = Plan(**view, planned);
-              if (txns.empty()) {
-                const std::lock_guard lock(mutex_);
-                published_ = planned;
-              }
-              if (txns.empty() || rounds == 0) return next(Done{});
-              const bool contended = rounds <= kMostRounds / 2;
-              StoreTxn txn = contended ? ProposeAllButLast(face_.member, std::move(txns))
-                                       : Joined(std::move(txns));
-              Propose(executor, std::move(txn), rounds - 1, std::move(next));
-            });
-      });
+  face_.store.Read(ResumeOn(
+      executor, [this, &executor, rounds, next = std::move(next)](const auto& view) mutable {
+        if (!view.ok()) return next(FromMember(view.status(), false));
+        PlanAndCommit(*view, executor, rounds, std::move(next));
+      }));
 }
 
-void Bootstrap::Propose(net::Executor& executor, StoreTxn txn, int rounds, Finished next) {
-  face_.member.Propose(replica::RequestKind::kTxn, EncodeTxn(txn),
-                       [this, &executor, rounds, next = std::move(next)](
-                           const absl::StatusOr<replica::Applied>& applied) mutable {
-                         executor.Post([this, &executor, rounds, next = std::move(next),
-                                        status = applied.status()]() mutable {
-                           if (!status.ok()) return next(FromMember(status, true));
-                           Make(executor, rounds, std::move(next));
-                         });
-                       });
+void Bootstrap::PlanAndCommit(const StoreView& view, net::Executor& executor, int rounds,
+                              Finished next) {
+  const CasPtr planned = cas();
+  std::vector<StoreTxn> txns = Plan(view, planned);
+  if (txns.empty()) {
+    const std::lock_guard lock(mutex_);
+    published_ = planned;
+  }
+  if (txns.empty() || rounds == 0) return next(Done{});
+  const bool contended = rounds <= kMostRounds / 2;
+  face_.store.Commit(
+      contended ? CommitAllButLast(face_.store, std::move(txns)) : Joined(std::move(txns)),
+      ResumeOn(executor,
+               [this, &executor, rounds, next = std::move(next)](const auto& outcome) mutable {
+                 if (!outcome.ok()) return next(FromMember(outcome.status(), true));
+                 Make(executor, rounds - 1, std::move(next));
+               }));
 }
 
 }  // namespace pintle::server::kube

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <variant>
 
 #include "base/log.h"
 #include "kv/errors.h"
@@ -15,10 +14,9 @@ namespace {
 constexpr char kCompactRevKey[] = "compact_rev_key";
 constexpr char kCompactionMarkerKey[] = "/registry/pintle/compact-by-default";
 constexpr char kDefaultNamespaceKey[] = "/registry/namespaces/default";
-constexpr absl::Duration kCompactorReadRetry = absl::Milliseconds(200);
 
 // 0 if the key is missing or unreadable.
-int64_t ModRevisionOfKey(const kv::ReadView& view, const char* key) {
+int64_t ModRevisionOfKey(const StoreView& view, const char* key) {
   const Result<kv::EncodedKeyValue> found = ReadPair(view, key);
   kv::KeyValueView pair;
   return found.ok() && *found != nullptr && kv::ParseKeyValue(**found, pair) ? pair.mod_revision
@@ -26,7 +24,7 @@ int64_t ModRevisionOfKey(const kv::ReadView& view, const char* key) {
 }
 
 // Whether any key is not an API server's. A failed read counts as one.
-bool HasOtherClientsKeys(const kv::ReadView& view) {
+bool HasOtherClientsKeys(const StoreView& view) {
   const std::string zero(1, '\0');
   const kv::KeyRange others[] = {
       {zero, "/registry/"}, {"/registry0", kCompactRevKey}, {kCompactRevKey + zero, zero}};
@@ -41,7 +39,7 @@ bool HasOtherClientsKeys(const kv::ReadView& view) {
   });
 }
 
-StoreTxn CompactionMarkerIfMissing(const kv::ReadView& view) {
+StoreTxn CompactionMarkerIfMissing(const StoreView& view) {
   StoreTxn txn;
   if (ModRevisionOfKey(view, kCompactionMarkerKey) != 0) return txn;
   txn.guards.push_back({kCompactionMarkerKey, 0});
@@ -56,41 +54,24 @@ void WarnOfFailedCompaction(const absl::Status& status) {
 
 }  // namespace
 
-void Compactor::Start(net::Executor& executor) {
-  executor_ = &executor;
-  Read(&Compactor::InspectAtStart);
+void Compactor::Run(const RoundPtr& round) {
+  if (std::exchange(has_inspected_, true)) {
+    return store_.Read(ResumeIn(round, [this, round](const absl::StatusOr<StoreView>& view) {
+      view.ok() ? Claim(round, *view) : WarnOfFailedCompaction(view.status());
+    }));
+  }
+  // A member that has begun to serve has confirmed its view with a quorum.
+  const StoreView view = store_.view();
+  if (view.revision() <= 1) saw_empty_store_ = true;
+  if (is_on()) MayCompact(view);  // warn now, while the operator watches the upgrade
 }
 
-StoreTxn Compactor::PlanMarker(const kv::ReadView& view) {
+StoreTxn Compactor::PlanMarker(const StoreView& view) {
   if (view.revision() <= 1) saw_empty_store_ = true;
   return saw_empty_store_ && api_used_ ? CompactionMarkerIfMissing(view) : StoreTxn();
 }
 
-void Compactor::Read(Step step) {
-  member_.LinearizableRead([this, step](absl::StatusOr<std::shared_ptr<const kv::ReadView>> view) {
-    executor_->Post([this, step, view = std::move(view)] {
-      if (view.ok()) return (this->*step)(**view);
-      timer_ = executor_->After(kCompactorReadRetry, [this, step] { Read(step); });
-    });
-  });
-}
-
-void Compactor::Propose(replica::RequestKind kind, std::string body,
-                        absl::AnyInvocable<void(const Outcome&)> done) {
-  member_.Propose(kind, std::move(body), [this, done = std::move(done)](Outcome outcome) mutable {
-    executor_->Post(
-        [done = std::move(done), outcome = std::move(outcome)]() mutable { done(outcome); });
-  });
-}
-
-void Compactor::InspectAtStart(const kv::ReadView& view) {
-  if (view.revision() <= 1) saw_empty_store_ = true;
-  if (options_.interval <= absl::ZeroDuration()) return;
-  MayCompact(view);  // warn now, while the operator watches the upgrade
-  ScheduleRound();
-}
-
-bool Compactor::MayCompact(const kv::ReadView& view) const {
+bool Compactor::MayCompact(const StoreView& view) const {
   if (ModRevisionOfKey(view, kDefaultNamespaceKey) == 0) return false;
   if (options_.is_explicit || ModRevisionOfKey(view, kCompactionMarkerKey) != 0 ||
       !HasOtherClientsKeys(view))
@@ -102,34 +83,31 @@ bool Compactor::MayCompact(const kv::ReadView& view) const {
   return false;
 }
 
-void Compactor::ScheduleRound() {
-  timer_ = executor_->After(options_.interval, [this] { Read(&Compactor::RunRound); });
-}
-
-void Compactor::RunRound(const kv::ReadView& view) {
-  if (!MayCompact(view)) return ScheduleRound();
+void Compactor::Claim(const RoundPtr& round, const StoreView& view) {
+  if (!MayCompact(view)) return;
   const int64_t target = std::exchange(revision_, view.revision());
   const int64_t claim = ModRevisionOfKey(view, kCompactRevKey);
-  if (std::exchange(claim_revision_, claim) != claim) return ScheduleRound();
+  if (std::exchange(claim_revision_, claim) != claim) return;
   // Once the default applies, a key that a client adds later must not stop it.
   StoreTxn txn = options_.is_explicit ? StoreTxn() : CompactionMarkerIfMissing(view);
   txn.guards.push_back({kCompactRevKey, claim});
   txn.puts.push_back({kCompactRevKey, StrCat(target), kv::LeaseId()});
-  Propose(replica::RequestKind::kTxn, EncodeTxn(txn),
-          [this, target](const Outcome& outcome) { OnClaimed(target, outcome); });
+  store_.Commit(txn, ResumeIn(round, [this, round, target](const auto& outcome) {
+                  OnClaimed(round, target, outcome);
+                }));
 }
 
-void Compactor::OnClaimed(int64_t target, const Outcome& outcome) {
-  const bool won = outcome.ok() && std::get<kv::TxnResult>(outcome->result).succeeded;
+void Compactor::OnClaimed(const RoundPtr& round, int64_t target,
+                          const absl::StatusOr<Committed>& outcome) {
+  const bool won = outcome.ok() && outcome->succeeded;
   if (won) revision_ = claim_revision_ = outcome->revision;
   // A store over its quota rejects the claim, and only a compaction can make it writable again.
   const bool is_full = outcome.status() == kv::ErrNoSpace();
   if (!outcome.ok() && !is_full) WarnOfFailedCompaction(outcome.status());
-  if ((!won && !is_full) || target == 0) return ScheduleRound();
-  Propose(replica::RequestKind::kCompaction, EncodeCompaction(target), [this](const Outcome& done) {
-    if (!done.ok() && !kv::IsCompacted(done.status())) WarnOfFailedCompaction(done.status());
-    ScheduleRound();
-  });
+  if ((!won && !is_full) || target == 0) return;
+  store_.Compact(target, ResumeIn(round, [](const absl::Status& status) {
+                   if (!status.ok() && !kv::IsCompacted(status)) WarnOfFailedCompaction(status);
+                 }));
 }
 
 }  // namespace pintle::server::kube

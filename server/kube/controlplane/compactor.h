@@ -8,29 +8,24 @@
 // explicit interval, so is a store that may predate this default and holds other clients' keys
 // (docs/kubernetes-api.md); a marker key records that a store is not of that kind.
 //
-// Threads: NoteApiUse and PlanMarker on any; the rest runs on Start's executor, which stops before
-// this is destroyed.
+// Threads: NoteApiUse and PlanMarker on any; the rest on the rounds'.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
-#include <memory>
-#include <string>
 
-#include "absl/functional/any_invocable.h"
-#include "net/io/executor.h"
 #include "server/kube/handlers/options.h"
-#include "server/kube/storage/store_txn.h"
-#include "server/replica/local_member.h"
+#include "server/kube/storage/round.h"
 
 namespace pintle::server::kube {
 
 class Compactor {
  public:
-  Compactor(replica::LocalMember& member, CompactionOptions options)
-      : member_(member), options_(options) {}
+  Compactor(Store& store, CompactionOptions options) : store_(store), options_(options) {}
 
-  void Start(net::Executor& executor);
+  absl::Duration interval() const { return is_on() ? options_.interval : absl::InfiniteDuration(); }
+  // The first round only inspects the store.
+  void Run(const RoundPtr& round);
 
   // Records an authorized resource request; health checks and denied requests also bootstrap the
   // API, but must not cost etcd clients their history. True the first time.
@@ -39,29 +34,20 @@ class Compactor {
   }
 
   // Writes the marker if this member has seen the store empty and the API has been used since.
-  StoreTxn PlanMarker(const kv::ReadView& view);
+  StoreTxn PlanMarker(const StoreView& view);
 
  private:
-  using Step = void (Compactor::*)(const kv::ReadView& view);
-  using Outcome = absl::StatusOr<replica::Applied>;
-
-  // Runs `step` on a linearizable view, retrying until there is one.
-  void Read(Step step);
-  void Propose(replica::RequestKind kind, std::string body,
-               absl::AnyInvocable<void(const Outcome&)> done);
-  void InspectAtStart(const kv::ReadView& view);
+  bool is_on() const { return options_.interval > absl::ZeroDuration(); }
   // Logs a warning if other clients' keys are the obstacle.
-  bool MayCompact(const kv::ReadView& view) const;
-  void ScheduleRound();
-  void RunRound(const kv::ReadView& view);
-  void OnClaimed(int64_t target, const Outcome& outcome);
+  bool MayCompact(const StoreView& view) const;
+  void Claim(const RoundPtr& round, const StoreView& view);
+  void OnClaimed(const RoundPtr& round, int64_t target, const absl::StatusOr<Committed>& outcome);
 
-  replica::LocalMember& member_;
+  Store& store_;
   const CompactionOptions options_;
   std::atomic<bool> saw_empty_store_ = false;
   std::atomic<bool> api_used_ = false;
-  net::Executor* executor_ = nullptr;
-  std::unique_ptr<net::Executor::Timer> timer_;
+  bool has_inspected_ = false;
   // As of the previous round: the store's revision, and the mod_revision of compact_rev_key.
   int64_t revision_ = 0;
   int64_t claim_revision_ = 0;

@@ -9,7 +9,6 @@
 #include "object/path.h"
 #include "object/text.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/random.h"
 #include "server/kube/resources/validation.h"
 #include "server/kube/storage/read_range.h"
 #include "server/kube/storage/server_leases.h"
@@ -71,7 +70,7 @@ std::vector<Json> SlicesOf(const std::map<Json, Json>& by_ports) {
 
 // What of an object is ours to say, over what is stored; nothing when it says so already. Without
 // the checks of a client's write: they refuse addresses of loopback, where a façade may well be.
-Result<Done> SettleObject(const Resource& resource, const Json& wanted, const kv::ReadView& view,
+Result<Done> SettleObject(const Resource& resource, const Json& wanted, const StoreView& view,
                           absl::Time now, StoreTxn& txn) {
   const ObjectKey where{"default", Name(wanted)};
   KUBE_ASSIGN_OR_RETURN(std::optional<Stored> stored, ReadObject(view, resource, where));
@@ -83,19 +82,21 @@ Result<Done> SettleObject(const Resource& resource, const Json& wanted, const kv
   for (const auto& [name, value] : wanted.items()) {
     if (name != "metadata") object[name] = value;
   }
-  if (stored && (object == stored->object || !CheckRewritable(*stored).ok())) return Done{};
-  if (!stored) {
-    PrepareMetaForCreate(resource, object, now);
-  } else if (resource.has_generation) {
-    object["metadata"]["generation"] = IntAt(object, {"metadata", "generation"}) + 1;
+  if (stored) {
+    if (object == stored->object) return Done{};
+    if (resource.has_generation)
+      object["metadata"]["generation"] = IntAt(object, {"metadata", "generation"}) + 1;
+    (void)AddRewrite(resource, *stored, object, txn);  // or it stays as it is
+    return Done{};
   }
+  PrepareMetaForCreate(resource, object, now);
   std::string key = StorageKey(resource, where);
-  txn.guards.push_back({key, stored ? stored->mod_revision : 0});
+  txn.guards.push_back({key, 0});
   txn.puts.push_back({std::move(key), EncodeStored(resource, object), kv::LeaseId()});
   return Done{};
 }
 
-Result<Done> DropOtherSlices(const std::vector<Json>& wanted, const kv::ReadView& view,
+Result<Done> DropOtherSlices(const std::vector<Json>& wanted, const StoreView& view,
                              StoreTxn& txn) {
   KUBE_ASSIGN_OR_RETURN(
       std::vector<Stored> stored,
@@ -117,7 +118,7 @@ Result<Done> DropOtherSlices(const std::vector<Json>& wanted, const kv::ReadView
 
 // Puts this member's announcement if it is not there under this lease. Returns all others.
 Result<std::vector<Json>> Announce(const FaceContext& face, kv::LeaseId lease,
-                                   const kv::ReadView& view, StoreTxn& txn) {
+                                   const StoreView& view, StoreTxn& txn) {
   const std::string own_key = StrCat(kServerLeases, face.options.advertised_address);
   const Json own = Json::array({OwnSubset(face.options)});
   const absl::StatusOr<kv::RangeResult> found = view.Range({.range = ServerLeaseRange()});
@@ -153,8 +154,7 @@ std::set<std::string> IpsOfSubsets(const Subsets& subsets) {
   return ips;
 }
 
-Result<StoreTxn> PlanAddresses(const FaceContext& face, kv::LeaseId lease,
-                               const kv::ReadView& view) {
+Result<StoreTxn> PlanAddresses(const FaceContext& face, kv::LeaseId lease, const StoreView& view) {
   const KubeOptions& options = face.options;
   StoreTxn txn;
   KUBE_ASSIGN_OR_RETURN(std::vector<Json> announced, Announce(face, lease, view, txn));
@@ -196,41 +196,26 @@ ApiPort ApiPortOf(const KubeOptions& options) {
   return port;
 }
 
-void FaceAddresses::Look(net::Executor& executor) {
-  if (busy_ || !face_.options.publishes_endpoint || !IsIpAddress(HostOf(face_.options))) return;
-  busy_ = true;
-  if (lease_.value() == 0) return KeepLease(executor);
-  face_.member.LeaseKeepAlive(lease_, [this, &executor](absl::StatusOr<int64_t> ttl) {
-    executor.Post([this, &executor, ttl = std::move(ttl)] {
-      const bool expired = ttl.ok() && *ttl <= 0;
-      return expired ? KeepLease(executor) : Settle(executor);
-    });
-  });
+void FaceAddresses::Run(const RoundPtr& round) {
+  if (!face_.options.publishes_endpoint || !IsIpAddress(HostOf(face_.options))) return;
+  if (lease_.value() == 0) return GrantLease(round);
+  face_.store.RenewLease(lease_, ResumeIn(round, [this, round](const absl::StatusOr<int64_t>& ttl) {
+                           const bool expired = ttl.ok() && *ttl <= 0;
+                           expired ? GrantLease(round) : Settle(round);
+                         }));
 }
 
-void FaceAddresses::KeepLease(net::Executor& executor) {
-  const kv::LeaseId id(RandomPositive());
-  face_.member.Propose(replica::RequestKind::kLeaseGrant, EncodeLeaseGrant(id, kLeaseSeconds),
-                       [this, &executor, id](const absl::StatusOr<replica::Applied>& applied) {
-                         executor.Post([this, &executor, id, granted = applied.ok()] {
-                           lease_ = granted ? id : kv::LeaseId();
-                           if (granted) return Settle(executor);
-                           busy_ = false;
-                         });
-                       });
+void FaceAddresses::GrantLease(const RoundPtr& round) {
+  face_.store.GrantLease(kLeaseTtl,
+                         ResumeIn(round, [this, round](const absl::StatusOr<kv::LeaseId>& lease) {
+                           lease_ = lease.value_or(kv::LeaseId());
+                           if (lease.ok()) Settle(round);
+                         }));
 }
 
-void FaceAddresses::Settle(net::Executor& executor) {
-  const Result<StoreTxn> txn = PlanAddresses(face_, lease_, *face_.member.view());
-  if (!txn.ok() || txn->empty()) {
-    busy_ = false;
-    return;
-  }
-  // When somebody else came first, the next look sees to it.
-  face_.member.Propose(replica::RequestKind::kTxn, EncodeTxn(*txn),
-                       [this, &executor](const absl::StatusOr<replica::Applied>&) {
-                         executor.Post([this] { busy_ = false; });
-                       });
+void FaceAddresses::Settle(const RoundPtr& round) {
+  const Result<StoreTxn> txn = PlanAddresses(face_, lease_, face_.store.view());
+  if (txn.ok()) CommitIn(round, face_.store, *txn);
 }
 
 }  // namespace pintle::server::kube

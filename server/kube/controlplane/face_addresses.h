@@ -4,13 +4,13 @@
 // As kube-apiserver's lease reconciler: each façade announces itself under /registry/masterleases
 // with a lease that it keeps alive, and whoever looks brings the objects in line with what is
 // announced. At rest nothing is written; a façade that died is gone with its lease. Thread: the
-// executor's that Look is called with, always the same.
+// rounds'.
 #pragma once
 
 #include <string>
 
-#include "net/io/executor.h"
-#include "server/kube/handlers/call.h"
+#include "server/kube/handlers/face_context.h"
+#include "server/kube/storage/round.h"
 
 namespace pintle::server::kube {
 
@@ -24,20 +24,18 @@ ApiPort ApiPortOf(const KubeOptions& options);
 
 class FaceAddresses {
  public:
-  static constexpr int64_t kLeaseSeconds = 15;  // upstream's
+  static constexpr absl::Duration kLeaseTtl = absl::Seconds(15);  // upstream's
 
   explicit FaceAddresses(FaceContext& face) : face_(face) {}
 
-  // One look; does nothing while the last one is under way.
-  void Look(net::Executor& executor);
+  void Run(const RoundPtr& round);
 
  private:
-  void KeepLease(net::Executor& executor);
-  void Settle(net::Executor& executor);
+  void GrantLease(const RoundPtr& round);
+  void Settle(const RoundPtr& round);
 
   FaceContext& face_;
   kv::LeaseId lease_;
-  bool busy_ = false;
 };
 
 }  // namespace pintle::server::kube

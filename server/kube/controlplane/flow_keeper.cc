@@ -20,7 +20,7 @@ constexpr size_t kMaxFlowWrites = 100;  // in one round
 
 class FlowPlanner {
  public:
-  FlowPlanner(const FaceContext& face, const kv::ReadView& view) : face_(face), view_(view) {}
+  FlowPlanner(const FaceContext& face, const StoreView& view) : face_(face), view_(view) {}
 
   std::vector<StoreTxn> Plan() {
     const Resource& schema_row = *FindResource(kFlowControlGroup, "v1", "flowschemas");
@@ -114,13 +114,13 @@ class FlowPlanner {
   }
 
   const FaceContext& face_;
-  const kv::ReadView& view_;
+  const StoreView& view_;
   std::vector<StoreTxn> txns_;
 };
 
 }  // namespace
 
-std::vector<StoreTxn> PlanFlowObjects(const FaceContext& face, const kv::ReadView& view) {
+std::vector<StoreTxn> PlanFlowObjects(const FaceContext& face, const StoreView& view) {
   return HasKubeApiServer(view) ? std::vector<StoreTxn>() : FlowPlanner(face, view).Plan();
 }
 

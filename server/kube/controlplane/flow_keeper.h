@@ -10,6 +10,6 @@
 namespace pintle::server::kube {
 
 // Empty when all is well, or while a kube-apiserver does this work. Any thread.
-std::vector<StoreTxn> PlanFlowObjects(const FaceContext& face, const kv::ReadView& view);
+std::vector<StoreTxn> PlanFlowObjects(const FaceContext& face, const StoreView& view);
 
 }  // namespace pintle::server::kube

@@ -60,7 +60,7 @@ bool LeadsElsewhere(const Json& wanted, const Json& old) {
 }
 
 Result<WritePlan> PlanMending(const FaceContext& face, const PolicyObject& wanted,
-                              const kv::ReadView& view) {
+                              const StoreView& view) {
   const ObjectKey key{wanted.name_space, Name(wanted.object)};
   const ServerWrite write(*wanted.row, key, face.addresses, face.options.now());
   KUBE_ASSIGN_OR_RETURN(const std::optional<Stored> there, ReadObject(view, *wanted.row, key));
@@ -71,13 +71,13 @@ Result<WritePlan> PlanMending(const FaceContext& face, const PolicyObject& wante
 
 }  // namespace
 
-StoreTxn PolicyKeeper::Plan(const kv::ReadView& view) {
+StoreTxn PolicyKeeper::Plan(const StoreView& view) {
   const std::lock_guard lock(mutex_);
   StoreTxn txn = PlanDefaults(view);
   return txn.empty() ? PlanGathered(view) : std::move(txn);
 }
 
-StoreTxn PolicyKeeper::PlanDefaults(const kv::ReadView& view) {
+StoreTxn PolicyKeeper::PlanDefaults(const StoreView& view) {
   const std::vector<PolicyObject>& policy = DefaultPolicy();
   StoreTxn txn;
   well_at_.resize(policy.size());
@@ -105,7 +105,7 @@ StoreTxn PolicyKeeper::PlanDefaults(const kv::ReadView& view) {
   return txn;
 }
 
-PolicyKeeper::State PolicyKeeper::StateOfRoles(const kv::ReadView& view) {
+PolicyKeeper::State PolicyKeeper::StateOfRoles(const StoreView& view) {
   kv::RangeRequest request;
   request.range = CollectionRange(ClusterRoles(), "");
   request.sort_target = kv::SortTarget::kMod;
@@ -118,7 +118,7 @@ PolicyKeeper::State PolicyKeeper::StateOfRoles(const kv::ReadView& view) {
   return {found->count, newest.mod_revision};
 }
 
-StoreTxn PolicyKeeper::PlanGathered(const kv::ReadView& view) {
+StoreTxn PolicyKeeper::PlanGathered(const StoreView& view) {
   StoreTxn txn;
   const State state = StateOfRoles(view);
   if (state == gathered_at_) return txn;

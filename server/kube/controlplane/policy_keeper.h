@@ -9,8 +9,8 @@
 #include <mutex>
 #include <vector>
 
-#include "kv/read_view.h"
 #include "server/kube/storage/store_txn.h"
+#include "server/kube/storage/store_view.h"
 
 namespace pintle::server::kube {
 
@@ -22,11 +22,11 @@ class PolicyKeeper {
 
   // What is to be written; empty when all is well. Some of it may need another look afterwards.
   // Costs little where nothing has changed since the last.
-  StoreTxn Plan(const kv::ReadView& view);
+  StoreTxn Plan(const StoreView& view);
 
  private:
-  StoreTxn PlanDefaults(const kv::ReadView& view);
-  StoreTxn PlanGathered(const kv::ReadView& view);
+  StoreTxn PlanDefaults(const StoreView& view);
+  StoreTxn PlanGathered(const StoreView& view);
 
   // How many ClusterRoles there are, and when one was last written.
   struct State {
@@ -34,7 +34,7 @@ class PolicyKeeper {
     int64_t newest = 0;
     bool operator==(const State&) const = default;
   };
-  static State StateOfRoles(const kv::ReadView& view);
+  static State StateOfRoles(const StoreView& view);
 
   FaceContext& face_;
   std::mutex mutex_;                  // guards what follows

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "net/io/guarded_executor.h"
 #include "server/kube/admission/quota_count.h"
 #include "server/kube/admission/quotas.h"
 
@@ -11,8 +12,7 @@ namespace pintle::server::kube {
 namespace {
 
 // The NAMESPACE/NAME of the keys under `prefix` that were written after a revision.
-std::vector<ObjectKey> QuotasUnder(const kv::ReadView& view, std::string_view prefix,
-                                   int64_t after) {
+std::vector<ObjectKey> QuotasUnder(const StoreView& view, std::string_view prefix, int64_t after) {
   const absl::StatusOr<kv::RangeResult> found =
       view.Range({.range = {std::string(prefix) + "/", std::string(prefix) + "0"},
                   .keys_only = true,
@@ -32,27 +32,20 @@ std::vector<ObjectKey> QuotasUnder(const kv::ReadView& view, std::string_view pr
 
 }  // namespace
 
-void QuotaKeeper::Start(net::Executor& executor) {
-  executor_ = &executor;
-  executor.Post([this] { ScheduleRound(); });
+void QuotaKeeper::Run(const RoundPtr& round) {
+  const auto executor = std::make_shared<net::BackgroundExecutor>(
+      worker_ == nullptr ? round->executor : *worker_, "counting quotas");
+  executor->Post([this, round, executor] { Count(round, *executor); });
 }
 
-void QuotaKeeper::ScheduleRound() {
-  timer_ = executor_->After(kInterval, [this] { RunRound(); });
+void QuotaKeeper::Count(const RoundPtr& round, net::Executor& executor) {
+  const StoreView view = store_.view();
+  const bool recount = rounds_++ % kRoundsPerRecount == 1;  // not while the member starts
+  CountNext(recount ? QuotasUnder(view, QuotaResource().storage_prefix, 0) : Unfinished(view),
+            round, executor);
 }
 
-void QuotaKeeper::RunRound() {
-  ScheduleRound();
-  const auto view = member_.ServedView(replica::Access::kObjects);
-  if (!view.ok() || !round_.expired()) return;
-  const bool recount = rounds_++ % kRoundsPerRecount == 0;
-  const auto round = std::make_shared<const bool>();
-  round_ = round;
-  CountNext(recount ? QuotasUnder(**view, QuotaResource().storage_prefix, 0) : Unfinished(**view),
-            round);
-}
-
-std::vector<ObjectKey> QuotaKeeper::Unfinished(const kv::ReadView& view) {
+std::vector<ObjectKey> QuotaKeeper::Unfinished(const StoreView& view) {
   std::vector<ObjectKey> quotas = QuotasUnder(view, kRecountPrefix, 0);
   for (ObjectKey& key : QuotasUnder(view, QuotaResource().storage_prefix, counted_up_to_)) {
     const Result<std::optional<Stored>> quota = ReadObject(view, QuotaResource(), key);
@@ -62,14 +55,15 @@ std::vector<ObjectKey> QuotaKeeper::Unfinished(const kv::ReadView& view) {
   return quotas;
 }
 
-void QuotaKeeper::CountNext(std::vector<ObjectKey> quotas, std::shared_ptr<const bool> round) {
+void QuotaKeeper::CountNext(std::vector<ObjectKey> quotas, const RoundPtr& round,
+                            net::Executor& executor) {
   if (quotas.empty()) return;
   ObjectKey next = std::move(quotas.back());
   quotas.pop_back();
-  CountQuota(member_, kinds_, *executor_, std::move(next),
-             [this, quotas = std::move(quotas), round = std::move(round)]() mutable {
-               executor_->Post([this, quotas = std::move(quotas), round]() mutable {
-                 CountNext(std::move(quotas), round);
+  CountQuota(store_, kinds_, executor, std::move(next),
+             [this, quotas = std::move(quotas), round, &executor]() mutable {
+               executor.Post([this, quotas = std::move(quotas), round, &executor]() mutable {
+                 CountNext(std::move(quotas), round, executor);
                });
              });
 }

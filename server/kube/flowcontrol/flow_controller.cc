@@ -17,11 +17,11 @@ std::vector<FlowObject> FlowObjectsOf(const KeptObjects<FlowObject>& kept) {
 
 }  // namespace
 
-FlowController::FlowController(replica::LocalMember& member, const Options& options)
+FlowController::FlowController(Store& store, const Options& options)
     : options_(options),
-      shares_(options.limits, options.knows_users),
-      schemas_(member, kFlowControlGroup, "flowschemas", FlowObject::Of),
-      levels_(member, kFlowControlGroup, "prioritylevelconfigurations", FlowObject::Of) {}
+      shares_(options.limits, options.knows_users, options.meters_cpu),
+      schemas_(store, kFlowControlGroup, "flowschemas", FlowObject::Of),
+      levels_(store, kFlowControlGroup, "prioritylevelconfigurations", FlowObject::Of) {}
 
 // An object that cannot be read is left out: its requests fall to the next schema.
 std::shared_ptr<const FlowRules> FlowController::Rules() {
@@ -59,6 +59,9 @@ void FlowController::AddTo(admin::Page& page) {
     page.Gauge("apiserver_flowcontrol_nominal_limit_seats", "A priority level's own seats.",
                static_cast<double>(limits.nominal), {{"priority_level", name}});
   }
+  page.Counter("pintle_api_deferred_steps_total",
+               "Steps of requests that have queued last, because their user uses much CPU time.",
+               static_cast<double>(state_->last.total() + state_->very_last.total()));
   const net::Account& total = shares_.total();
   for (const auto& [kind, budget] : {std::pair("responses", &total.responses),
                                      {"requests", &total.requests},
@@ -73,6 +76,8 @@ void FlowController::AddTo(admin::Page& page) {
 
 void FlowController::DropWaiting() {
   state_->seats.DropWaiting();
+  state_->last.DropWaiting();
+  state_->very_last.DropWaiting();
   shares_.DropWaiting();
 }
 

@@ -21,10 +21,11 @@ class FlowController {
     int64_t seats = 600;          // 0: no limit
     net::Account::Limits limits{};
     bool knows_users = false;  // false: everybody is an administrator
+    bool meters_cpu = false;   // true: heavy users queue last
   };
 
-  // `member` outlives this.
-  FlowController(replica::LocalMember& member, const Options& options);
+  // `store` outlives this.
+  FlowController(Store& store, const Options& options);
 
   TicketPtr Classify(const Attributes& request);
   std::shared_ptr<net::Account> AccountOf(const User& user) {

@@ -8,33 +8,12 @@ namespace pintle::server::kube {
 namespace {
 
 constexpr int64_t kWideSeats = 10;  // upstream's maximum
-constexpr size_t kSmallTextBytes = size_t{64} << 10;
 
 }  // namespace
 
-Pause::Pause(TicketPtr ticket) : ticket_(std::move(ticket)), response_(ticket_->account()) {
-  ticket_->Adjust(1, 0);
-}
+Pause::Pause(Ticket& ticket) : ticket_(ticket) { ticket_.Adjust(1, 0); }
 
-Pause::~Pause() { ticket_->Adjust(-1, 0); }
-
-std::function<bool(size_t)> Pause::CallWebhook() {
-  ticket_->documents_.reset();  // they stay charged
-  return [weak = weak_from_this()](size_t bytes) {
-    const PausePtr self = weak.lock();
-    return self != nullptr && self->MayKeep(bytes);
-  };
-}
-
-bool Pause::MayKeep(size_t bytes) {
-  response_bytes_ += bytes;
-  if (response_bytes_ > kSmallTextBytes) {
-    ran_out_ = !response_.TryAdd(bytes * Ticket::kDocumentFactor);
-  } else {
-    response_.Add(bytes);
-  }
-  return !ran_out_;
-}
+Pause::~Pause() { ticket_.Adjust(-1, 0); }
 
 // Owned by the queue, and used on the exchange's thread.
 struct Ticket::Waiting {
@@ -123,17 +102,19 @@ void Ticket::NoteSeated() {
     family->Record(schema_->metric_labels, 1);
 }
 
+bool Ticket::TryReserveDocuments(size_t text_bytes) {
+  if (has_documents_) return true;
+  if (text_bytes >= kSmallTextBytes) return false;
+  memory_.Add(std::min(text_bytes * kDocumentFactor, share_->max_document_bytes));
+  return true;
+}
+
 void Ticket::ReserveDocuments(net::Executor& executor, size_t text_bytes, Next next) {
   const size_t bytes = std::min(text_bytes * kDocumentFactor, share_->max_document_bytes);
-  if (text_bytes < kSmallTextBytes) {
-    memory_.Add(bytes);
-    return next(Done{});
-  }
   const auto shared = std::make_shared<Next>(std::move(next));
-  auto go = [self = shared_from_this(), pause = BeginPause(), bytes,
-             shared](FairSemaphore::PermitPtr permit) mutable {
-    pause.reset();
+  auto go = [self = shared_from_this(), bytes, shared](FairSemaphore::PermitPtr permit) {
     self->documents_ = std::move(permit);
+    self->has_documents_ = true;
     self->Widen();
     (*shared)(self->Hold(bytes));
   };

@@ -3,10 +3,10 @@
 #pragma once
 
 #include <cstddef>
-#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/time/time.h"
@@ -14,6 +14,7 @@
 #include "net/io/budget.h"
 #include "server/kube/flowcontrol/flow_metrics.h"
 #include "server/kube/flowcontrol/flow_rules.h"
+#include "server/kube/flowcontrol/last_queue.h"
 #include "server/kube/flowcontrol/user_shares.h"
 #include "server/kube/meta/status_error.h"
 
@@ -22,40 +23,30 @@ namespace pintle::server::kube {
 // What tickets share. They may outlive their FlowController.
 struct FlowState {
   Seats seats;
+  LastQueue last, very_last;  // apart, so that only users with long steps sit out their rests
   FlowMetrics metrics;
 };
 
 class Ticket;
 using TicketPtr = std::shared_ptr<Ticket>;
 
-// While one exists, the request waits for something outside the member, and has no seat.
-class Pause : public std::enable_shared_from_this<Pause> {
+// While one exists, the request has no seat. Only for Await (handlers/await.h).
+class Pause {
  public:
-  explicit Pause(TicketPtr ticket);
+  explicit Pause(Ticket& ticket);
   ~Pause();
   Pause(const Pause&) = delete;
   Pause& operator=(const Pause&) = delete;
 
-  // Lets the user's other large writes go ahead. Returns a net::HttpClientRequest::may_keep, which
-  // charges the response.
-  std::function<bool(size_t)> CallWebhook();
-  // Not the other server's fault, so no failurePolicy may ignore it.
-  bool ran_out_of_memory() const { return ran_out_; }
-
  private:
-  bool MayKeep(size_t bytes);
-
-  const TicketPtr ticket_;
-  net::Charge response_;
-  size_t response_bytes_ = 0;
-  bool ran_out_ = false;
+  Ticket& ticket_;
 };
-using PausePtr = std::shared_ptr<Pause>;
 
 class Ticket : public std::enable_shared_from_this<Ticket> {
  public:
   // A document, with its copies, takes about this many times its text.
   static constexpr size_t kDocumentFactor = 10;
+  static constexpr size_t kSmallTextBytes = size_t{64} << 10;
 
   Ticket(std::shared_ptr<FlowState> state, std::shared_ptr<const FlowSchema> schema,
          std::string flow, std::shared_ptr<UserShare> share);
@@ -65,6 +56,16 @@ class Ticket : public std::enable_shared_from_this<Ticket> {
 
   const std::shared_ptr<const FlowSchema>& schema() const { return schema_; }
   const std::shared_ptr<net::Account>& account() const { return share_->account; }
+  // Null: the user never queues last.
+  const std::shared_ptr<CpuHistory>& cpu() const { return share_->cpu; }
+  bool is_heavy() const { return !is_spared_ && cpu() != nullptr && cpu()->IsHeavy(); }
+  bool has_long_steps() const { return is_heavy() && cpu()->HasLongSteps(); }
+  // For an administrator, a health check, or a request that holds what other users wait for.
+  void SpareFromQueueingLast() { is_spared_ = true; }
+  void QueueLast(net::Executor& executor, absl::AnyInvocable<void()> step) {
+    (has_long_steps() ? state_->very_last : state_->last)
+        .Add(executor, cpu().get(), std::move(step));
+  }
 
   // Charges more to the request. 429 if the user is over any of its shares; `bytes` may be 0.
   Result<Done> Hold(size_t bytes);
@@ -74,11 +75,16 @@ class Ticket : public std::enable_shared_from_this<Ticket> {
   // `next` runs now or later, with a seat or with 429, or never if the client leaves first.
   using Next = absl::AnyInvocable<void(Result<Done>)>;
   void TakeSeat(net::HttpExchange& exchange, absl::Duration max_wait, Next next);
-  // Before a write parses `text_bytes`. Large ones wait for the user's others.
+  // Before a write parses `text_bytes`. False: it is large, and waits for the user's others.
+  // A request that restarts keeps what it has.
+  bool TryReserveDocuments(size_t text_bytes);
   void ReserveDocuments(net::Executor& executor, size_t text_bytes, Next next);
+  // Before a webhook is called: the user's other large writes go ahead. The memory stays charged.
+  void LetOthersParse() { documents_.reset(); }
   // For a request that has turned out to be expensive: it counts as many from now on.
   void Widen();
-  PausePtr BeginPause() { return std::make_shared<Pause>(shared_from_this()); }
+  // Another server does the rest. It needs no seat any more, but counts toward its flow's limit.
+  void HandOver() { Adjust(1, 0); }
   // Once only a stream is left of the request.
   void Leave();
 
@@ -100,7 +106,8 @@ class Ticket : public std::enable_shared_from_this<Ticket> {
   net::Charge memory_;
   FairSemaphore::PermitPtr documents_;
   Seats::Claim claim_;
-  bool has_entered_ = false, is_executing_ = false, is_wide_ = false;
+  bool has_entered_ = false, is_executing_ = false, is_wide_ = false, is_spared_ = false,
+       has_documents_ = false;
 };
 
 }  // namespace pintle::server::kube

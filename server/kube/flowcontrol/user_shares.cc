@@ -21,10 +21,11 @@ bool IsControlPlane(const User& user, const std::optional<AccountName>& service_
 
 }  // namespace
 
-UserShares::UserShares(const net::Account::Limits& limits, bool knows_users)
+UserShares::UserShares(const net::Account::Limits& limits, bool knows_users, bool meters_cpu)
     : total_(std::make_shared<net::Account>(limits)),
       tenants_(std::make_shared<net::Account>(total_, kLargeShare)),
-      knows_users_(knows_users) {}
+      knows_users_(knows_users),
+      meters_cpu_(meters_cpu) {}
 
 template <typename Make>
 std::shared_ptr<UserShare> UserShares::Find(const std::string& key, Make make_account) {
@@ -57,11 +58,33 @@ std::shared_ptr<net::Account> UserShares::NewAccount(const User& user) {
   return std::make_shared<net::Account>(std::move(group), kUserShare, max_work);
 }
 
+std::shared_ptr<CpuHistory> UserShares::CpuHistoryOf(const User& user) {
+  const std::optional<AccountName> service_account = AccountOf(user.name);
+  if (!meters_cpu_ || IsControlPlane(user, service_account)) return nullptr;
+  if (cpu_histories_.size() >= sweep_cpu_at_) {
+    absl::erase_if(cpu_histories_, [](const auto& each) {
+      return each.second.use_count() == 1 && each.second->IsIdle();
+    });
+    sweep_cpu_at_ = 2 * cpu_histories_.size() + 64;
+  }
+  const std::string owner =
+      service_account ? "the namespace " + service_account->name_space : "the user " + user.name;
+  std::shared_ptr<CpuHistory>& use = cpu_histories_[owner];
+  if (use == nullptr) use = std::make_shared<CpuHistory>(owner);
+  return use;
+}
+
 std::shared_ptr<UserShare> UserShares::Of(const User& user) {
   const bool is_admin = !knows_users_ || user.InGroup(kMastersGroup);
   const std::string key = (is_admin ? "a" : "u") + user.name;
   const std::lock_guard lock(mutex_);
-  return Find(key, [&] { return is_admin ? total_ : NewAccount(user); });
+  bool is_new = false;
+  std::shared_ptr<UserShare> share = Find(key, [&] {
+    is_new = true;
+    return is_admin ? total_ : NewAccount(user);
+  });
+  if (is_new && !is_admin) share->cpu = CpuHistoryOf(user);
+  return share;
 }
 
 void UserShares::DropWaiting() {

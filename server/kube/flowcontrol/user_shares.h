@@ -8,7 +8,7 @@
 //       each other user
 //       anonymous               with connections that are not authenticated yet
 //
-// Threads: any.
+// The CPU time of tenants is measured too, per user or namespace. Threads: any.
 #pragma once
 
 #include <cstddef>
@@ -18,6 +18,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "net/io/budget.h"
+#include "server/kube/flowcontrol/cpu_history.h"
 #include "server/kube/flowcontrol/fair_semaphore.h"
 #include "server/kube/meta/user.h"
 
@@ -30,14 +31,15 @@ struct UserShare {
   }
 
   const std::shared_ptr<net::Account> account;
-  FairSemaphore documents;          // bytes that the user's large writes work on at once
-  const size_t max_document_bytes;  // charged to one write, so that it fits on a small member too
+  FairSemaphore documents;            // bytes that the user's large writes work on at once
+  const size_t max_document_bytes;    // charged to one write, so that it fits on a small member too
+  std::shared_ptr<CpuHistory> cpu{};  // null: it never queues last
 };
 
 class UserShares {
  public:
   // Without authentication everybody is an administrator.
-  UserShares(const net::Account::Limits& limits, bool knows_users);
+  UserShares(const net::Account::Limits& limits, bool knows_users, bool meters_cpu = false);
 
   std::shared_ptr<UserShare> Of(const User& user);
   const net::Account& total() const { return *total_; }
@@ -46,14 +48,17 @@ class UserShares {
  private:
   // These need the mutex.
   std::shared_ptr<net::Account> NewAccount(const User& user);
+  std::shared_ptr<CpuHistory> CpuHistoryOf(const User& user);
   template <typename Make>
   std::shared_ptr<UserShare> Find(const std::string& key, Make make_account);
 
   const std::shared_ptr<net::Account> total_, tenants_;
-  const bool knows_users_;
+  const bool knows_users_, meters_cpu_;
   std::mutex mutex_;
   absl::flat_hash_map<std::string, std::weak_ptr<UserShare>> shares_;
-  size_t sweep_at_ = 0;
+  // These outlive the shares, or a new connection would start afresh.
+  absl::flat_hash_map<std::string, std::shared_ptr<CpuHistory>> cpu_histories_;
+  size_t sweep_at_ = 0, sweep_cpu_at_ = 0;
 };
 
 }  // namespace pintle::server::kube

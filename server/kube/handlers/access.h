@@ -1,29 +1,22 @@
-// Access: who asks, and whether they may. Both come before anything else of a request is done.
-//
-// A façade without an authenticator and an authorizer serves everybody, and listens on loopback
-// only. Thread: the exchange's.
+// Whether somebody may do something. Without an authorizer everybody may, and the API listens on
+// loopback only. Thread: the call's.
 #pragma once
 
 #include "absl/functional/any_invocable.h"
-#include "net/http/http.h"
 #include "server/kube/authorization/attributes.h"
-#include "server/kube/handlers/call.h"
+#include "server/kube/handlers/await.h"
 
 namespace pintle::server::kube {
 
-// Calls `next` with who asks; else answers 401. `next` keeps `request` alive.
-void Identify(FaceContext& face, const net::HttpRequest& request, const Reply& reply,
-              absl::AnyInvocable<void(UserPtr)> next);
+// By what this member has applied, and without calling a webhook. Only "allowed" is final.
+Decision DecideNow(FaceContext& face, const Attributes& attributes);
 
-// Calls `next` when it is allowed; else answers 403. A refusal rests on a linearizable read: a
-// right may have been given through another member.
-void Authorize(FaceContext& face, Attributes attributes, const Reply& reply,
-               absl::AnyInvocable<void()> next, std::shared_ptr<AuditRecord> audit = nullptr);
-// The same without an answer.
-void IsAllowed(FaceContext& face, Attributes attributes, net::Executor& executor,
-               absl::AnyInvocable<void(Result<Decision>)> done);
+// A denial rests on a linearizable read: a right may have been given through another member.
+// 429: this member lacks the capacity to ask a webhook.
+void AwaitDecision(const CallPtr& call, Wait wait, Attributes attributes,
+                   absl::AnyInvocable<void(Result<Decision>)> next);
 
-// Calls `next` once the node authorizer would not hold up the thread to load the index of pods.
-void AfterPodIndex(FaceContext& face, net::Executor& executor, absl::AnyInvocable<void()> next);
+// The error for a decision that does not allow it.
+StatusError DenialOf(const Attributes& attributes, const Decision& decision);
 
 }  // namespace pintle::server::kube

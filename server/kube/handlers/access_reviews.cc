@@ -89,17 +89,15 @@ void AnswerAccess(const CallPtr& call, Json review) {
   const bool self = call->resource().kind == "SelfSubjectAccessReview";
   Attributes wanted = WantedBy(self ? call->info.user : SubjectOf(spec), spec);
   wanted.asked_by = call->info.user;
-  IsAllowed(call->face, std::move(wanted), call->reply.exchange->executor(),
-            [call, review = std::move(review),
-             pause = call->ticket->BeginPause()](Result<Decision> decision) mutable {
-              pause.reset();
-              if (!decision.ok()) return call->reply.SendError(decision.error());
-              review["status"] = {{"allowed", decision->allowed}};
-              if (decision->is_denied) review["status"]["denied"] = true;
-              if (decision->has_failed) review["status"]["evaluationError"] = decision->reason;
-              if (!decision->reason.empty()) review["status"]["reason"] = decision->reason;
-              call->reply.Send(201, review);
-            });
+  AwaitDecision(call, Wait::kOutside, std::move(wanted),
+                [call, review = std::move(review)](Result<Decision> decision) mutable {
+                  if (!decision.ok()) return call->reply.SendError(decision.error());
+                  review["status"] = {{"allowed", decision->allowed}};
+                  if (decision->is_denied) review["status"]["denied"] = true;
+                  if (decision->has_failed) review["status"]["evaluationError"] = decision->reason;
+                  if (!decision->reason.empty()) review["status"]["reason"] = decision->reason;
+                  call->reply.Send(201, review);
+                });
 }
 
 void AnswerRules(const CallPtr& call, Json review) {

@@ -1,124 +1,89 @@
-// Call: one request of the façade while it is being answered, and what all calls share.
+// Call: one request, from its first byte to its last. The filters (server/kube/filters.cc) fill it
+// in, in the order of its fields, and a handler responds.
 //
-// Owner: whoever continues the work holds the shared_ptr. Thread: the exchange's.
+// Owner: whoever continues the work holds the shared_ptr. Thread: its executor's. It waits with
+// Await (await.h).
 #pragma once
 
-#include <array>
-#include <atomic>
 #include <memory>
-#include <string>
+#include <optional>
+#include <utility>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "kv/record/value_cache.h"
 #include "net/http/http.h"
-#include "object/text.h"
-#include "server/kube/admission/plugins.h"
-#include "server/kube/admission/policy/policy_set.h"
-#include "server/kube/admission/webhook/webhook_set.h"
-#include "server/kube/allocator/address_repair.h"
-#include "server/kube/allocator/service_addresses.h"
-#include "server/kube/apiextensions/converted_objects.h"
-#include "server/kube/apiextensions/custom_kinds.h"
-#include "server/kube/authentication/authenticator.h"
-#include "server/kube/authentication/service_account_tokens.h"
-#include "server/kube/authorization/authorizer.h"
-#include "server/kube/flowcontrol/flow_controller.h"
-#include "server/kube/handlers/node_clients.h"
-#include "server/kube/handlers/options.h"
-#include "server/kube/handlers/remote_apis.h"
-#include "server/kube/handlers/unreconciled.h"
-#include "server/kube/openapi/schema.h"
+#include "server/kube/handlers/face_context.h"
 #include "server/kube/request/media.h"
 #include "server/kube/request/request.h"
 #include "server/kube/response/reply.h"
-#include "server/kube/response/shared_events.h"
-#include "server/kube/storage/shared_leases.h"
-#include "server/kube/storage/stored_form.h"
-#include "server/kube/webhook/callee_client.h"
-#include "server/replica/local_member.h"
 
 namespace pintle::server::kube {
 
-class ApiMetrics;
-class ImagePolicy;
-class IndexSet;
 class MeasuredExchange;
 
-struct Call;
-using CallPtr = std::shared_ptr<Call>;
+// When a request got its last verdicts, and whether the member was in step when it asked for them.
+struct Verdicts {
+  // About what replication takes anyway. Most requests are quicker, and are checked only once.
+  static constexpr absl::Duration kLifetime = absl::Milliseconds(100);
 
-// The steps before a request's handler, for repeating them (recheck.h).
-class RequestFilters {
- public:
-  virtual ~RequestFilters() = default;
-  // Authenticates and authorizes. Calls `next`, or responds with the error.
-  virtual void Reauthorize(const CallPtr& call, absl::AnyInvocable<void()> next) = 0;
-  // Resolves the resource again, and serves the request as a new Call.
-  virtual void Restart(const CallPtr& call) = 0;
-};
+  bool Holds(absl::Time verdict, absl::Time now) const {
+    return in_step && now - verdict < kLifetime;
+  }
 
-struct FaceContext {
-  replica::LocalMember& member;
-  RequestFilters& filters;
-  const KubeOptions options;
-  const ServiceAddresses addresses;
-  const Schema& schema;
-  SharedLeases leases;
-  CustomKinds kinds;
-  AdmissionPlugins admission;
-  WebhookSet webhooks;
-  CalleeClient callees;
-  PolicySet policies;
-  RemoteApis apis;
-  const NodeClients nodes;
-  const std::shared_ptr<IndexSet> indexes;
-  const std::shared_ptr<ApiMetrics> metrics;
-  AddressRepair address_repair{member, addresses, options.now};
-  UpstreamControllers upstream_controllers{};
-  SharedEvents events{};
-  kv::ValueCache messages{options.message_cache_bytes};  // object_messages.h
-  ConvertedObjects converted{messages};
-  FlowController flow{member, options.flow};
-  // Writes that change the same keys would only break each other's guards. Held only while a write
-  // waits for the store.
-  FairSemaphore address_lock{};
-  std::array<FairSemaphore, 64> quota_locks{};  // by the hash of the namespace
-  std::unique_ptr<ServiceAccountTokens> tokens{};
-  std::shared_ptr<ImagePolicy> image_policy{};  // null: the plugin is off
-  const absl::Time started = options.now();
-  std::atomic<bool> is_stopping{false};  // it still serves, but is not ready
-  std::atomic<uint64_t> unreadable_guard_rejections{0};
-  std::atomic<int64_t> unreadable_guard_logged_at{0};  // Unix seconds
-  // Null, both: everybody may do everything (access.h).
-  std::unique_ptr<Authenticator> authenticator{};
-  std::unique_ptr<Authorizer> authorizer{};
-};
-
-// When a request's authentication began, and whether the member was in step then.
-struct AuthorizationTime {
-  absl::Time at;
+  absl::Time authenticated, authorized;
   bool in_step = false;
+};
+
+enum class Origin {
+  kClient,
+  kOutageView,  // KubeFace::local_copy
+  kLargeBody,   // only its head, for the audit log (filters/large_body.h)
+};
+
+// What is checked again after a wait.
+enum class Rechecks {
+  kEverything,     // its CRD, its credentials and its permission
+  kAuthorization,  // it has begun to delete, perhaps its own credentials
+  kNothing,        // it has had its effect, and the client must learn that
 };
 
 struct Call {
   FaceContext& face;
-  RegistryPtr registry;  // keeps the resource of `info`
   net::HttpRequest request;
-  RequestInfo info;
-  ResponseForm form;
-  Reply reply;
-  AuthorizationTime authorized{};
-  int restarts = 0;
-  TicketPtr ticket{};
-  std::shared_ptr<AuditRecord> audit{};  // null: nobody wants to know
+  Origin origin = Origin::kClient;
+  Reply reply{};
   std::shared_ptr<MeasuredExchange> measured{};
+  std::shared_ptr<AuditRecord> audit{};        // null: there is no audit log
+  std::shared_ptr<net::Charge> body_charge{};  // to the connection, until there is a ticket
+
+  // What it is for: a resource, another server's API, what does not exist, or else a page.
+  RegistryPtr registry{};  // keeps the resource of `info`
+  RequestInfo info{};
+  std::shared_ptr<const RemoteApi> remote{};
+  std::optional<StatusError> refusal{};  // sent once it is authorized
+  Attributes attributes{};
+
+  ResponseForm form{};
+  TicketPtr ticket{};
+  Verdicts verdicts{};
+  Rechecks rechecks = Rechecks::kEverything;
+  int restarts = 0;
+  bool is_confirmed = false;         // it has restarted after a linearizable read
+  bool has_documents = false;        // their memory is reserved, and it is on its final thread
+  bool is_ended = false;             // it has failed or restarted: whatever still waits is dropped
   std::shared_ptr<void> presence{};  // UpstreamControllers::NoteWatch
 
+  bool has_resource() const { return info.resource != nullptr; }
   const Resource& resource() const { return *info.resource; }
+  net::Executor& executor() const { return reply.exchange->executor(); }
   absl::Time now() const { return face.options.now(); }
+  // Only the first error is sent.
+  void Fail(const StatusError& error) {
+    if (!std::exchange(is_ended, true)) reply.SendError(error);
+  }
 };
+using CallPtr = std::shared_ptr<Call>;
 
 // --- Reads. Each answers the exchange exactly once, now or later. Writes: write/pipeline.h.
 void HandleGet(CallPtr call);    // reads.cc
@@ -128,8 +93,7 @@ void HandleWatch(CallPtr call);  // watch_stream.cc
 
 // A view for reading, on the call's thread: the newest local one, or one confirmed by a quorum.
 // Reads that were confirmed together each wait for room of their own (net/io/room.h).
-using ViewPtr = std::shared_ptr<const kv::ReadView>;
-using UseView = absl::AnyInvocable<void(absl::StatusOr<ViewPtr>)>;
+using UseView = absl::AnyInvocable<void(absl::StatusOr<StoreView>)>;
 void WithView(const CallPtr& call, bool newest_local, UseView use);  // reads.cc
 
 // The object that the call names, as it is now.

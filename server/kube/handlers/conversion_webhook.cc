@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "object/path.h"
+#include "server/kube/handlers/await.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/resources/apiserver/webhook_client.h"
 
@@ -26,11 +27,17 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
 
   void Start() {
     for (size_t i = 0; i < pairs_.size(); ++i) Begin(i);
-    if (awaited_ > 0) pause_ = call_->ticket->BeginPause();
+    if (awaited_ > 0) {
+      Await<Self>(
+          call_, Wait::kOutside, [this](auto resume) { on_all_told_ = std::move(resume); },
+          [](const Self& self) { self->Advance(); });
+    }
     Advance();
   }
 
  private:
+  using Self = std::shared_ptr<PairConversion>;
+
   const Resource& resource() const { return call_->resource(); }
 
   void Begin(size_t i) {
@@ -45,15 +52,14 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
     if (StringAt(*object, {"apiVersion"}) == resource().group_version()) return Replace(i, *object);
     memory_.Add(pair.value.size());
     duties_[i] = call_->face.converted.Begin(
-        resource(), pair, [self = shared_from_this(), i](kv::EncodedKeyValue result) mutable {
-          net::Executor& home = self->call_->reply.exchange->executor();
-          home.Post(
-              [self = std::move(self), i, result = std::move(result)] { self->OnTold(i, result); });
-        });
+        resource(), pair,
+        ResumeOn(call_->executor(),
+                 [self = shared_from_this(), i](const auto& result) { self->OnTold(i, result); }));
     if (duties_[i] == nullptr) {
       ++awaited_;
     } else {
       unsent_.push_back(i);
+      call_->ticket->SpareFromQueueingLast();
     }
   }
 
@@ -63,7 +69,7 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
     } else {
       pairs_[i] = result;
     }
-    if (--awaited_ == 0) Advance();
+    if (--awaited_ == 0) std::exchange(on_all_told_, nullptr)(shared_from_this());
   }
 
   void Replace(size_t i, const Json& object) {
@@ -109,10 +115,7 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
     CallConversionWebhooks(call_, conversions_, called);
   }
 
-  void Finish(Result<Pairs> outcome) {
-    pause_.reset();
-    std::exchange(next_, nullptr)(std::move(outcome));
-  }
+  void Finish(Result<Pairs> outcome) { std::exchange(next_, nullptr)(std::move(outcome)); }
 
   const CallPtr call_;
   Pairs pairs_;
@@ -122,7 +125,7 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
   bool is_calling_ = false;
   Conversions conversions_;
   net::Charge memory_;
-  PausePtr pause_;
+  absl::AnyInvocable<void(Self)> on_all_told_;
   absl::AnyInvocable<void(Result<Pairs>)> next_;
 };
 
@@ -151,25 +154,20 @@ void CallConversionWebhooks(const CallPtr& call, Conversions& conversions,
     review["kind"] = "ConversionReview";
     review["request"]["desiredAPIVersion"] = batch.api_version;
     review["request"]["objects"] = batch.objects;
-    PausePtr pause = call->ticket->BeginPause();
-    std::function<bool(size_t)> meter = pause->CallWebhook();
-    call->face.callees.Ask(
-        Callee::Of(At(*batch.webhook, {"clientConfig"})), kConversionTimeout, review,
-        *call->face.member.view(), call->reply.exchange->executor(), std::move(meter),
-        [&conversions, round, &batch, question,
-         pause = std::move(pause)](const absl::StatusOr<Json>& response) mutable {
-          Result<Done> added = response.ok()
-                                   ? conversions.AddResponse(batch, question, *response)
-                                   : ConversionFailed(batch.objects.front(),
-                                                      std::string(response.status().message()));
-          if (std::exchange(pause, nullptr)->ran_out_of_memory() || IsOverload(response.status()))
-            added = Overloaded();
-          if (!added.ok()) {
-            conversions.AddFailure(batch, added.error());
-            round->outcome = std::move(added);
-          }
-          if (--round->unanswered == 0) round->next(std::move(round->outcome));
-        });
+    AwaitWebhook(call, Callee::Of(At(*batch.webhook, {"clientConfig"})), kConversionTimeout, review,
+                 call->face.store.view(),
+                 [&conversions, round, &batch, question](const absl::StatusOr<Json>& response) {
+                   Result<Done> added =
+                       response.ok() ? conversions.AddResponse(batch, question, *response)
+                                     : ConversionFailed(batch.objects.front(),
+                                                        std::string(response.status().message()));
+                   if (IsOverload(response.status())) added = Overloaded();
+                   if (!added.ok()) {
+                     conversions.AddFailure(batch, added.error());
+                     round->outcome = std::move(added);
+                   }
+                   if (--round->unanswered == 0) round->next(std::move(round->outcome));
+                 });
   }
 }
 

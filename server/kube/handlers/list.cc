@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "server/kube/handlers/await.h"
 #include "server/kube/handlers/call.h"
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/handlers/page_reader.h"
@@ -41,10 +42,10 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   void Start() {
     exchange().OnClose([gone = gone_] { *gone = true; });
     const std::optional<int64_t> least = options_.least_revision();
-    const bool local = least && *least <= call_->face.member.view()->revision();
-    WithView(call_, local, [self = shared_from_this()](absl::StatusOr<ViewPtr> view) {
+    const bool local = least && *least <= call_->face.store.view().revision();
+    WithView(call_, local, [self = shared_from_this()](absl::StatusOr<StoreView> view) {
       if (!view.ok()) return self->Fail(FromMember(view.status(), false));
-      self->BeginAt(**view);
+      self->BeginAt(*view);
     });
   }
 
@@ -54,7 +55,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
 
   net::HttpExchange& exchange() const { return *call_->reply.exchange; }
 
-  void BeginAt(const kv::ReadView& view) {
+  void BeginAt(const StoreView& view) {
     const Result<int64_t> revision = options_.RevisionIn(view);
     if (!revision.ok()) return Fail(revision.error());
     revision_ = *revision;
@@ -82,22 +83,46 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   }
 
   void TakePage(SelectedPage page) {
-    const size_t before = body_->size();
-    auto cached = page.cached.begin();
-    for (const kv::EncodedKeyValue& encoded : page.pairs) {
+    page_ = std::move(page);
+    size_t bytes = 0;
+    for (const kv::EncodedKeyValue& pair : page_.pairs) bytes += pair == nullptr ? 0 : pair->size();
+    if (bytes < kSliceBytes || call_->ticket->cpu() == nullptr || !NeedsDocuments(call_->form)) {
+      RenderPage();
+      return AfterPage();
+    }
+    kept_.Set(body_->size() + bytes);
+    is_on_worker_ = true;
+    AwaitWorker(
+        call_, nullptr, [this] { RenderPage(); },
+        [self = shared_from_this()] {
+          self->is_on_worker_ = false;
+          if (!*self->gone_) self->AfterPage();
+        });
+  }
+
+  void RenderPage() {
+    size_before_page_ = body_->size();
+    auto cached = page_.cached.begin();
+    for (const kv::EncodedKeyValue& encoded : page_.pairs) {
       if (encoded == nullptr) {
         body_->AddCached(*cached++);
         continue;
       }
       kv::KeyValueView pair;
       kv::ParseKeyValue(*encoded, pair);
-      if (Result<Done> added = body_->Add(encoded, pair); !added.ok()) return Fail(added.error());
+      rendered_ = body_->Add(encoded, pair);
+      if (!rendered_.ok()) return;
     }
+  }
+
+  void AfterPage() {
+    SelectedPage page = std::exchange(page_, {});
+    if (!rendered_.ok()) return Fail(rendered_.error());
     taken_ += std::ssize(page.pairs);
     const bool more = page.next_key.has_value();
     if (more) range_.key = *std::move(page.next_key);
     if (body_->size() >= kSliceBytes) call_->ticket->Widen();
-    const bool small = body_->size() - before < kSliceBytes;
+    const bool small = body_->size() - size_before_page_ < kSliceBytes;
     slice_ = small ? std::min(slice_ * 2, kMostInSlice) : std::max<int64_t>(slice_ / 2, 1);
     GoOn(more, !more || full());
   }
@@ -133,7 +158,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   }
 
   void PostStep() {
-    exchange().executor().Post([self = shared_from_this()] { self->Step(); });
+    Yield(call_, [self = shared_from_this()] { self->Step(); });
   }
 
   void Answer() {
@@ -154,16 +179,17 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
       call_->ticket->Leave();
       return exchange().Finish();
     }
-    exchange().executor().Post([self = shared_from_this()] { self->MakeNextPiece(); });
+    Yield(call_, [self = shared_from_this()] { self->MakeNextPiece(); });
   }
 
   void MakeNextPiece() {
     if (*gone_) return;
-    if (!exchange().WantsMore(kMostUnsent)) {
-      pause_ = call_->ticket->BeginPause();
-      return;
-    }
-    return body_->size() > 0 ? SendPiece() : Step();
+    if (exchange().WantsMore(kMostUnsent)) return body_->size() > 0 ? SendPiece() : Step();
+    Await<Done>(
+        call_, Wait::kClient, [this](auto resume) { on_drain_ = std::move(resume); },
+        [weak = weak_from_this()](Done) {
+          if (const auto self = weak.lock()) self->MakeNextPiece();
+        });
   }
 
   void StartPieces() {
@@ -172,14 +198,14 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
     exchange().OnClose([self = shared_from_this()] { self->End(); });
     exchange().OnDrain([weak = weak_from_this()] {
       const auto self = weak.lock();
-      if (self == nullptr || self->pause_ == nullptr) return;
-      self->pause_.reset();
-      self->MakeNextPiece();
+      if (self != nullptr && self->on_drain_ != nullptr)
+        std::exchange(self->on_drain_, nullptr)(Done{});
     });
   }
 
   void End() {
     *gone_ = true;
+    if (is_on_worker_) return;
     body_->Drop();
     kept_.Set(0);
   }
@@ -214,11 +240,15 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   kv::KeyRange range_;  // what is still to be looked at
   int64_t taken_ = 0;
   int64_t slice_ = kFirstSlice;
-  Json metadata_;  // the list's
+  SelectedPage page_;  // that is being rendered
+  Result<Done> rendered_ = Done{};
+  size_t size_before_page_ = 0;
+  bool is_on_worker_ = false;  // which uses those three and body_
+  Json metadata_;              // the list's
   Way way_ = Way::kKeep;
   size_t measured_ = 0;
-  PausePtr pause_;         // while it waits for the client
-  bool all_seen_ = false;  // what body_ has is the last
+  absl::AnyInvocable<void(Done)> on_drain_;  // while it waits for the client
+  bool all_seen_ = false;                    // what body_ has is the last
   bool started_ = false;
   const std::shared_ptr<bool> gone_ = std::make_shared<bool>(false);  // the client is
 };

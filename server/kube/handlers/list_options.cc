@@ -114,7 +114,7 @@ int64_t ExactRevision(const ListOptions& options) {
 
 // Asked of the newest state where that is what was read: the store keeps a view in mind of which
 // a page was cut, and the next pages are cheap.
-int64_t CountLeft(const kv::ReadView& view, const kv::KeyRange& rest, int64_t revision) {
+int64_t CountLeft(const StoreView& view, const kv::KeyRange& rest, int64_t revision) {
   kv::RangeRequest request;
   request.range = rest;
   request.revision = revision == view.revision() ? 0 : revision;
@@ -179,7 +179,7 @@ kv::KeyRange TakeRange(const RequestInfo& info, Selection& selection) {
   return {StorageKey(resource, {info.name_space, name}), ""};
 }
 
-Result<int64_t> ListOptions::RevisionIn(const kv::ReadView& view) const {
+Result<int64_t> ListOptions::RevisionIn(const StoreView& view) const {
   const int64_t exact = ExactRevision(*this);
   const int64_t asked = std::max(exact, resource_version.value_or(0));
   if (asked > view.revision()) return TooLargeResourceVersion(asked, view.revision());
@@ -201,7 +201,7 @@ Json ListMetadata(const Call& call, const ListOptions& options, int64_t revision
   if (rest == nullptr) return metadata;
   metadata["continue"] = ContinueToken::At(call.resource(), revision, rest->key).Encode();
   if (options.selection.empty())
-    metadata["remainingItemCount"] = CountLeft(*call.face.member.view(), *rest, revision);
+    metadata["remainingItemCount"] = CountLeft(call.face.store.view(), *rest, revision);
   return metadata;
 }
 

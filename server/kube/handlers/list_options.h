@@ -34,7 +34,7 @@ struct ListOptions {
   VersionMatch match = VersionMatch::kUnset;
 
   // The revision to read at, given a view that is recent enough.
-  Result<int64_t> RevisionIn(const kv::ReadView& view) const;
+  Result<int64_t> RevisionIn(const StoreView& view) const;
   // What the continue token leaves of `whole`.
   kv::KeyRange RestOf(const Resource& resource, const kv::KeyRange& whole) const;
   // A view of this revision or a later one will do, without a round to the leader; nullopt: only

@@ -43,6 +43,7 @@ struct KubeletOptions {
 // In PEM, for servers behind APIService objects.
 struct PublishedCas {
   std::string clients{}, proxies{};
+  bool keeps_others = false;  // as kube-apiserver: those that are published stay until they expire
 };
 
 struct KubeOptions {

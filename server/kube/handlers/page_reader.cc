@@ -6,6 +6,7 @@
 
 #include "kv/errors.h"
 #include "object/selectors.h"
+#include "server/kube/handlers/await.h"
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/selection/index_set.h"
 
@@ -23,7 +24,7 @@ PageReader::PageReader(CallPtr call, Selection selection)
 
 int64_t PageReader::ObjectsIn(const kv::KeyRange& range) {
   if (!objects_) {
-    const auto counted = call_->face.member.view()->Range({.range = range, .count_only = true});
+    const auto counted = call_->face.store.view().Range({.range = range, .count_only = true});
     objects_ = counted.ok() ? counted->count : 0;
   }
   return *objects_;
@@ -41,21 +42,21 @@ void PageReader::Read(Request request, Finished done) {
   if (lookup.candidates && call_->resource().converter != nullptr)
     return ReadCandidates(request, *lookup.candidates, std::move(done));
   if (lookup.candidates)
-    return done(PageOfCandidates(matcher_, *call_->face.member.view(), request.revision,
+    return done(PageOfCandidates(matcher_, call_->face.store.view(), request.revision,
                                  *std::move(lookup.candidates), static_cast<size_t>(request.wanted),
                                  request.find_cached));
   if (!lookup.worth_waiting || ObjectsIn(request.range) <= kScannedWhileLoading)
     return Scan(request, std::move(done));
   const int64_t revision = request.revision;
   // Holding the index keeps it from being replaced and destroyed while this request waits.
-  index->NotifyAt(revision, [this, &executor, index, pause = call_->ticket->BeginPause(),
-                             request = std::move(request), done = std::move(done)]() mutable {
-    executor.Post([this, index = std::move(index), pause = std::move(pause),
-                   request = std::move(request), done = std::move(done)]() mutable {
-      pause.reset();
-      Read(std::move(request), std::move(done));
-    });
-  });
+  Await<Done>(
+      call_, Wait::kOutside,
+      [&](auto resume) {
+        index->NotifyAt(revision, [resume = std::move(resume)]() mutable { resume(Done{}); });
+      },
+      [this, index, request = std::move(request), done = std::move(done)](Done) mutable {
+        Read(std::move(request), std::move(done));
+      });
 }
 
 void PageReader::Scan(const Request& request, Finished done) {
@@ -63,27 +64,26 @@ void PageReader::Scan(const Request& request, Finished done) {
       matcher_.matches_all() ? std::min(request.max_read, request.wanted) : request.max_read;
   // Each time the newest view: an old one would be kept for as long as a client does not read.
   absl::StatusOr<kv::RangeResult> scanned =
-      call_->face.member.view()->Range({.range = request.range,
-                                        .limit = limit,
-                                        .revision = request.revision,
-                                        .skip_count = true,
-                                        .max_bytes = kMaxPageBytes});
+      call_->face.store.view().Range({.range = request.range,
+                                      .limit = limit,
+                                      .revision = request.revision,
+                                      .skip_count = true,
+                                      .max_bytes = kMaxPageBytes});
   if (!scanned.ok()) return done(FromMember(scanned.status(), false));
   ConvertAndSelect(*std::move(scanned), request.wanted, std::nullopt, std::move(done));
 }
 
 void PageReader::ReadCandidates(const Request& request, const Candidates& candidates,
                                 Finished done) {
-  const ViewPtr view = call_->face.member.view();
-  if (request.revision < view->compact_revision())
+  const StoreView view = call_->face.store.view().At(request.revision);
+  if (request.revision < view.compact_revision())
     return done(FromMember(kv::ErrCompacted(), false));
   kv::RangeResult found;
   size_t bytes = 0;
   for (const Candidates::Candidate& candidate : candidates.sorted) {
     found.more = bytes >= kMaxPageBytes;
     if (found.more) break;
-    const auto one =
-        view->Range({.range = {std::string(candidate.key), ""}, .revision = request.revision});
+    const auto one = view.Range({.range = {std::string(candidate.key), ""}});
     if (!one.ok()) return done(FromMember(one.status(), false));
     if (one->kvs.empty()) continue;  // created after the revision
     bytes += found.kvs.emplace_back(one->kvs.front())->size();

@@ -1,11 +1,10 @@
 // Get of one object; views for all that reads.
 #include <utility>
 
+#include "server/kube/handlers/await.h"
 #include "server/kube/handlers/call.h"
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/list_options.h"
-#include "server/kube/handlers/recheck.h"
-#include "server/kube/handlers/wait_for_client.h"
 #include "server/kube/response/table.h"
 
 namespace pintle::server::kube {
@@ -23,7 +22,7 @@ void SendPair(const Call& call, const kv::KeyValueView& pair) {
   SendObject(call, 200, *std::move(object));
 }
 
-void AnswerGet(const CallPtr& asked, const kv::ReadView& view, int64_t at_least) {
+void AnswerGet(const CallPtr& asked, const StoreView& view, int64_t at_least) {
   const Call& call = *asked;
   const Resource& resource = call.resource();
   if (at_least > view.revision())
@@ -37,10 +36,8 @@ void AnswerGet(const CallPtr& asked, const kv::ReadView& view, int64_t at_least)
     return call.reply.SendError(InternalError("unreadable key-value pair in the store"));
   if (IsSealed(parsed.value)) return call.reply.SendError(SealedError(parsed, false));
   if (!call.reply.exchange->HasRoom(parsed.value.size()))
-    return WaitForClient(asked, parsed.value.size(), [asked, at_least] {
-      AfterWait(asked,
-                [asked, at_least] { AnswerGet(asked, *asked->face.member.view(), at_least); });
-    });
+    return AwaitRoom(asked, parsed.value.size(),
+                     [asked, at_least] { AnswerGet(asked, asked->face.store.view(), at_least); });
   if (resource.converter == nullptr) return SendPair(call, parsed);
   ConvertPairs(asked, {*pair}, [asked](const Result<Pairs>& converted) {
     if (!converted.ok()) return asked->reply.SendError(converted.error());
@@ -49,41 +46,35 @@ void AnswerGet(const CallPtr& asked, const kv::ReadView& view, int64_t at_least)
   });
 }
 
-void UseAfterWait(const CallPtr& call, ViewPtr view, UseView use) {
-  AfterWait(call,
-            [view = std::move(view), use = std::move(use)]() mutable { use(std::move(view)); });
-}
-
 }  // namespace
 
 void HandleGet(CallPtr call) {
   Result<std::optional<int64_t>> version = ParseResourceVersion(call->info.query);
   if (!version.ok()) return call->reply.SendError(version.error());
   WithView(call, /*newest_local=*/*version == 0,
-           [call, at_least = version->value_or(0)](const absl::StatusOr<ViewPtr>& view) {
+           [call, at_least = version->value_or(0)](const absl::StatusOr<StoreView>& view) {
              if (!view.ok()) return call->reply.SendError(FromMember(view.status(), false));
-             AnswerGet(call, **view, at_least);
+             AnswerGet(call, *view, at_least);
            });
 }
 
 void WithObject(const CallPtr& call, absl::AnyInvocable<void(Result<Json>)> use) {
-  WithView(call, /*newest_local=*/false,
-           [call, use = std::move(use)](const absl::StatusOr<ViewPtr>& view) mutable {
-             if (!view.ok()) return use(FromMember(view.status(), false));
-             const ObjectKey key{call->info.name_space, call->info.name};
-             const Result<kv::EncodedKeyValue> pair =
-                 ReadPair(**view, StorageKey(call->resource(), key));
-             if (!pair.ok()) return use(pair.error());
-             if (*pair == nullptr) return use(NotFound(call->resource(), key.name));
-             ConvertPairs(call, {*pair},
-                          [call, use = std::move(use)](Result<Pairs> converted) mutable {
-                            if (!converted.ok()) return use(std::move(converted).error());
-                            kv::KeyValueView parsed;
-                            if (!kv::ParseKeyValue(*converted->front(), parsed))
-                              return use(InternalError("unreadable key-value pair in the store"));
-                            use(DecodeStored(call->resource(), parsed));
-                          });
-           });
+  WithView(
+      call, /*newest_local=*/false,
+      [call, use = std::move(use)](const absl::StatusOr<StoreView>& view) mutable {
+        if (!view.ok()) return use(FromMember(view.status(), false));
+        const ObjectKey key{call->info.name_space, call->info.name};
+        const Result<kv::EncodedKeyValue> pair = ReadPair(*view, StorageKey(call->resource(), key));
+        if (!pair.ok()) return use(pair.error());
+        if (*pair == nullptr) return use(NotFound(call->resource(), key.name));
+        ConvertPairs(call, {*pair}, [call, use = std::move(use)](Result<Pairs> converted) mutable {
+          if (!converted.ok()) return use(std::move(converted).error());
+          kv::KeyValueView parsed;
+          if (!kv::ParseKeyValue(*converted->front(), parsed))
+            return use(InternalError("unreadable key-value pair in the store"));
+          use(DecodeStored(call->resource(), parsed));
+        });
+      });
 }
 
 void SendObject(const Call& call, int http_status, Json object) {
@@ -92,28 +83,12 @@ void SendObject(const Call& call, int http_status, Json object) {
   call.reply.Send(http_status, *rendered);
 }
 
-void WaitForClient(const CallPtr& call, size_t bytes, absl::AnyInvocable<void()> next) {
-  call->reply.exchange->OnRoom(
-      bytes, [pause = call->ticket->BeginPause(), next = std::move(next)]() mutable {
-        pause.reset();
-        next();
-      });
-}
-
 void WithView(const CallPtr& call, bool newest_local, UseView use) {
-  replica::LocalMember& member = call->face.member;
-  if (newest_local) return use(member.view());
-  member.LinearizableRead([call, use = std::move(use)](absl::StatusOr<ViewPtr> view) mutable {
-    net::HttpExchange& exchange = *call->reply.exchange;
-    exchange.executor().Post(
-        [call, &exchange, use = std::move(use), view = std::move(view)]() mutable {
-          if (!view.ok()) return use(std::move(view));
-          if (exchange.HasRoom(0)) return UseAfterWait(call, *std::move(view), std::move(use));
-          // As good, by then, as the one that was confirmed.
-          WaitForClient(call, 0, [call, use = std::move(use)]() mutable {
-            UseAfterWait(call, call->face.member.view(), std::move(use));
-          });
-        });
+  if (newest_local) return use(call->face.store.view());
+  AwaitView(call, [call, use = std::move(use)](absl::StatusOr<StoreView> view) mutable {
+    if (!view.ok() || call->reply.exchange->HasRoom(0)) return use(std::move(view));
+    // As good, by then, as the one that was confirmed.
+    AwaitRoom(call, 0, [call, use = std::move(use)]() mutable { use(call->face.store.view()); });
   });
 }
 

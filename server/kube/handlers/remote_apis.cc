@@ -23,8 +23,8 @@ std::shared_ptr<const RemoteApi> ApiOf(const Json& object) {
 
 }  // namespace
 
-RemoteApis::RemoteApis(replica::LocalMember& member)
-    : apis_(member, "apiregistration.k8s.io", "apiservices", ApiOf) {}
+RemoteApis::RemoteApis(Store& store)
+    : apis_(store, "apiregistration.k8s.io", "apiservices", ApiOf) {}
 
 std::shared_ptr<const RemoteApi> RemoteApis::Find(std::string_view path) {
   constexpr std::string_view kApis = "/apis/";

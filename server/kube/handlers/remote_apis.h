@@ -29,8 +29,8 @@ class RemoteApis {
   using List = std::vector<std::shared_ptr<const RemoteApi>>;
   using Kinds = std::vector<std::shared_ptr<const Resource>>;
 
-  // `member` outlives this.
-  explicit RemoteApis(replica::LocalMember& member);
+  // `store` outlives this.
+  explicit RemoteApis(Store& store);
 
   // Whose is "/apis/<group>/<version>[/…]"? Null: this server's, or nobody's.
   std::shared_ptr<const RemoteApi> Find(std::string_view path);

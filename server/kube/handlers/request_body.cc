@@ -6,21 +6,38 @@
 
 namespace pintle::server::kube {
 
+namespace {
+
+void AuditBody(const Call& call, BodyKind kind, const Json& body) {
+  call.ticket->Add(NoteRequestObject(*call.audit, kind, body));
+}
+
+}  // namespace
+
 Result<Json> DecodeRequestObject(Call& call) {
   Result<Json> object = DecodeBody(call.info, call.request, call.reply.warnings);
-  if (!object.ok() || !WantsRequestObject(call.audit.get())) return object;
+  if (!object.ok() || call.audit == nullptr) return object;
+  NoteObjectMeta(*call.audit, *object);
+  if (!WantsRequestObject(call.audit.get())) return object;
   const Resource& resource = call.resource();
   Json logged = *object;
   if (BodyTypeOf(call.info).kind == resource.kind &&
       CheckListedObjects(resource, logged, nullptr).ok())
     resource.set_defaults(logged);
-  AuditRequestObject(call, logged);
+  AuditBody(call, BodyKind::kObject, logged);
   return object;
 }
 
-void AuditRequestObject(const Call& call, const Json& object) {
-  if (WantsRequestObject(call.audit.get()))
-    call.ticket->Add(NoteRequestObject(*call.audit, object));
+void AuditPatch(const Call& call, const Json& patch) {
+  if (WantsRequestObject(call.audit.get())) AuditBody(call, BodyKind::kPatch, patch);
+}
+
+void AuditDeleteOptions(const Call& call) {
+  if (call.request.body.empty() || !WantsRequestObject(call.audit.get())) return;
+  Json options = call.info.options.sent;
+  options["kind"] = "DeleteOptions";
+  options["apiVersion"] = "meta.k8s.io/__internal";  // as upstream logs it
+  AuditBody(call, BodyKind::kObject, options);
 }
 
 }  // namespace pintle::server::kube

@@ -8,7 +8,8 @@ namespace pintle::server::kube {
 // As its BodyTypeOf. The audit log gets it with its defaults, as upstream's does.
 Result<Json> DecodeRequestObject(Call& call);
 
-// For a patch, or DeleteOptions.
-void AuditRequestObject(const Call& call, const Json& object);
+void AuditPatch(const Call& call, const Json& patch);
+// If the request has them in its body.
+void AuditDeleteOptions(const Call& call);
 
 }  // namespace pintle::server::kube

@@ -3,6 +3,7 @@
 
 #include "object/path.h"
 #include "server/kube/authentication/claims.h"
+#include "server/kube/handlers/await.h"
 #include "server/kube/handlers/reviews.h"
 
 namespace pintle::server::kube {
@@ -19,9 +20,7 @@ void AnswerTokenReview(const CallPtr& call, Json review) {
   const std::string token = StringAt(review, {"spec", "token"});
   if (token.empty())
     return call->reply.SendError(BadRequest("token is required for TokenReview in authentication"));
-  auto answer = [call, review, pause = call->ticket->BeginPause()](
-                    Result<Authenticator::TokenOwner> owner) mutable {
-    pause.reset();
+  auto answer = [call, review](Result<Authenticator::TokenOwner> owner) mutable {
     // Callers cache a review's result, and an overload says nothing about the token.
     if (!owner.ok() && owner.error().code == 429) return call->reply.SendError(owner.error());
     if (!owner.ok()) {
@@ -35,8 +34,13 @@ void AnswerTokenReview(const CallPtr& call, Json review) {
     call->reply.Send(201, review);
   };
   if (call->face.authenticator == nullptr) return answer(InvalidToken());
-  call->face.authenticator->ReviewToken(token, AudiencesOf(review), call->info.user->name,
-                                        call->reply.exchange->executor(), std::move(answer));
+  Await<Result<Authenticator::TokenOwner>>(
+      call, Wait::kOutside,
+      [&](auto resume) {
+        call->face.authenticator->ReviewToken(token, AudiencesOf(review), call->info.user->name,
+                                              call->executor(), std::move(resume));
+      },
+      std::move(answer));
 }
 
 }  // namespace

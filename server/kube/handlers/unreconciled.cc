@@ -13,7 +13,7 @@ std::shared_ptr<void> UpstreamControllers::NoteWatch(const net::HttpRequest& req
   return {nullptr, [watches = watches_](void*) { --*watches; }};
 }
 
-bool UpstreamControllers::AreRunning(const kv::ReadView& view, absl::Time now) const {
+bool UpstreamControllers::AreRunning(const StoreView& view, absl::Time now) const {
   constexpr absl::Duration kFailover = absl::Minutes(1);
   if (*watches_ > 0) return true;
   const Result<std::optional<Stored>> lease =
@@ -27,7 +27,7 @@ bool UpstreamControllers::AreRunning(const kv::ReadView& view, absl::Time now) c
 }
 
 std::string UnreconciledWarning(const Resource& resource, const UpstreamControllers& upstream,
-                                const kv::ReadView& view, absl::Time now) {
+                                const StoreView& view, absl::Time now) {
   if (resource.unobeyed.empty() || resource.reconciler == Reconciler::kApiServer)
     return resource.unobeyed;
   if (upstream.AreRunning(view, now)) return {};

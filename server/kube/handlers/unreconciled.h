@@ -7,9 +7,9 @@
 #include <memory>
 #include <string>
 
-#include "kv/read_view.h"
 #include "net/http/http.h"
 #include "server/kube/resources/resource.h"
+#include "server/kube/storage/store_view.h"
 
 namespace pintle::server::kube {
 
@@ -19,7 +19,7 @@ class UpstreamControllers {
  public:
   // The watch counts while the result lives.
   std::shared_ptr<void> NoteWatch(const net::HttpRequest& request);
-  bool AreRunning(const kv::ReadView& view, absl::Time now) const;
+  bool AreRunning(const StoreView& view, absl::Time now) const;
 
  private:
   const std::shared_ptr<std::atomic<int>> watches_ = std::make_shared<std::atomic<int>>(0);
@@ -27,6 +27,6 @@ class UpstreamControllers {
 
 // Empty: no warning.
 std::string UnreconciledWarning(const Resource& resource, const UpstreamControllers& upstream,
-                                const kv::ReadView& view, absl::Time now);
+                                const StoreView& view, absl::Time now);
 
 }  // namespace pintle::server::kube

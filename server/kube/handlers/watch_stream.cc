@@ -5,7 +5,7 @@
 
 #include "absl/strings/escaping.h"
 #include "object/text.h"
-#include "server/kube/handlers/recheck.h"
+#include "server/kube/handlers/await.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/metrics/api_metrics.h"
 #include "server/kube/request/websocket.h"
@@ -74,7 +74,7 @@ bool WatchStream::Open() {
   return socket_;
 }
 
-void WatchStream::Start(ViewPtr view) {
+void WatchStream::Start(const std::optional<StoreView>& view) {
   if (!Open()) return;
   net::HttpExchange& exchange = *call_->reply.exchange;
   // Keeps this alive until the client is gone or the answer is finished.
@@ -93,12 +93,12 @@ void WatchStream::Start(ViewPtr view) {
   StartTimers();
   if (const auto& crd = call_->resource().crd)
     definition_changes_ = SubscribeTo({.range = {crd->key, ""}});
-  Begin(std::move(view));
+  Begin(view);
 }
 
-void WatchStream::Begin(ViewPtr view) {
+void WatchStream::Begin(const std::optional<StoreView>& view) {
   const int64_t asked = options_.resource_version.value_or(0);
-  if (view == nullptr) {
+  if (!view) {
     Subscribe(asked + 1);
   } else if (!options_.initial_state) {
     Subscribe(view->revision() + 1);
@@ -141,7 +141,7 @@ void WatchStream::WatchLeader(bool had_leader) {
   leader_timer_ = executor.After(kInterval, [weak = weak_from_this(), had_leader] {
     const auto self = weak.lock();
     if (self == nullptr || self->finished_) return;
-    const bool has_leader = self->call_->face.member.status().leader_id != 0;
+    const bool has_leader = self->call_->face.store.has_leader();
     if (has_leader || had_leader) return self->WatchLeader(has_leader);
     self->SendError(FromMember(absl::UnavailableError("etcdserver: no leader"), false));
   });
@@ -162,7 +162,7 @@ void WatchStream::Subscribe(int64_t from_revision) {
   last_revision_ = from_revision - 1;
   const Matcher& matcher = reader_.matcher();
   if (!matcher.matches_all()) {
-    subscription_ = SubscribeToSelection(call_->face.member, *call_->face.indexes,
+    subscription_ = SubscribeToSelection(call_->face.store, *call_->face.indexes,
                                          call_->reply.exchange->executor(), matcher, range_,
                                          from_revision, Waker());
     return;
@@ -183,7 +183,7 @@ void WatchStream::CheckDefinition() {
   }
   definition_revision_ = std::max(definition_revision_, changed_at);
   // Events are published before the store shows them, and the registry follows the store.
-  const bool is_readable = call_->face.member.view()->revision() >= definition_revision_;
+  const bool is_readable = call_->face.store.view().revision() >= definition_revision_;
   if (!is_readable) return PostPump();
   if (std::exchange(checked_revision_, definition_revision_) == definition_revision_) return;
   const Resource& own = call_->resource();
@@ -194,8 +194,7 @@ void WatchStream::CheckDefinition() {
 }
 
 std::unique_ptr<watch::Subscription> WatchStream::SubscribeTo(watch::SubscribeOptions options) {
-  int64_t revision = 0;
-  return call_->face.member.hub().Subscribe(std::move(options), Waker(), revision);
+  return call_->face.store.Watch(std::move(options), Waker());
 }
 
 std::function<void()> WatchStream::Waker() {
@@ -208,7 +207,7 @@ std::function<void()> WatchStream::Waker() {
 
 void WatchStream::PostPump() {
   if (std::exchange(pump_posted_, true)) return;
-  call_->reply.exchange->executor().Post([weak = weak_from_this()] {
+  Yield(call_, [weak = weak_from_this()] {
     auto self = weak.lock();
     if (self == nullptr) return;
     self->pump_posted_ = false;
@@ -443,15 +442,11 @@ void HandleWatch(CallPtr call) {
   const std::optional<int64_t> least = options->resource_version;
   const bool from_there = !options->initial_state && least.value_or(0) > 0;
   auto stream = std::make_shared<WatchStream>(call, *std::move(options));
-  if (from_there) return stream->Start(nullptr);
-  replica::LocalMember& member = call->face.member;
-  ViewPtr local = member.view();
-  if (least && *least <= local->revision()) return stream->Start(std::move(local));
-  member.LinearizableRead([call, stream](absl::StatusOr<ViewPtr> view) {
-    call->reply.exchange->executor().Post([call, stream, view = std::move(view)]() mutable {
-      if (!view.ok()) return call->reply.SendError(FromMember(view.status(), false));
-      AfterWait(call, [stream, view = *std::move(view)] { stream->Start(view); });
-    });
+  if (from_there) return stream->Start(std::nullopt);
+  const StoreView local = call->face.store.view();
+  if (least && *least <= local.revision()) return stream->Start(local);
+  AwaitView(call, [call, stream](const absl::StatusOr<StoreView>& view) {
+    view.ok() ? stream->Start(*view) : call->Fail(FromMember(view.status(), false));
   });
 }
 

@@ -27,8 +27,8 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
  public:
   WatchStream(CallPtr call, WatchOptions options);
 
-  // `view`: the state that it begins with, or after; null: after a resourceVersion.
-  void Start(ViewPtr view);
+  // `view`: the state that it begins with, or after; nullopt: after a resourceVersion.
+  void Start(const std::optional<StoreView>& view);
 
  private:
   static constexpr size_t kMaxUnsentBytes = 256 << 10;
@@ -37,7 +37,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   static constexpr int64_t kMostInSlice = 500;
 
   bool Open();  // false: refused
-  void Begin(ViewPtr view);
+  void Begin(const std::optional<StoreView>& view);
   void StartTimers();
   void RestartBookmarks();
   void WatchLeader(bool had_leader);

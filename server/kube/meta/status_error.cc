@@ -143,9 +143,7 @@ StatusError TooLargeBody(size_t most_bytes) {
 }
 
 StatusError UnsupportedMediaType(std::string message) {
-  StatusError error = Make(415, "UnsupportedMediaType", std::move(message));
-  error.details = Json::object();
-  return error;
+  return Make(415, "UnsupportedMediaType", std::move(message));
 }
 
 StatusError Forbidden(const Resource& resource, std::string_view name, std::string_view why) {

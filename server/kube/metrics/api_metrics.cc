@@ -32,7 +32,7 @@ void AddBuildInfo(admin::Page& page) {
              std::move(labels));
 }
 
-void AddApiServices(admin::Page& page, const kv::ReadView& view) {
+void AddApiServices(admin::Page& page, const StoreView& view) {
   const Resource& row = *FindResource("apiregistration.k8s.io", "v1", "apiservices");
   const Result<std::vector<Stored>> all = ReadRange(view, row, CollectionRange(row, ""));
   if (!all.ok()) return;
@@ -89,8 +89,7 @@ void ApiMetrics::RecordWatchEvents(const Resource& resource, size_t count) {
                        static_cast<double>(count));
 }
 
-void ApiMetrics::AddTo(admin::Page& page, const Registry& registry,
-                       const kv::ReadView& view) const {
+void ApiMetrics::AddTo(admin::Page& page, const Registry& registry, const StoreView& view) const {
   for (const MetricFamily* family :
        {&requests_, &durations_, &sli_durations_, &terminations_, &certificate_lifetimes_,
         &deprecated_uses_, &unavailable_apis_, &in_flight_, &long_running_, &watch_events_,

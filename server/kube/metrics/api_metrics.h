@@ -5,11 +5,11 @@
 #include <string_view>
 
 #include "absl/time/time.h"
-#include "kv/read_view.h"
 #include "net/http/http.h"
 #include "server/kube/metrics/metric_family.h"
 #include "server/kube/metrics/response_totals.h"
 #include "server/kube/request/request.h"
+#include "server/kube/storage/store_view.h"
 
 namespace pintle::server::kube {
 
@@ -38,7 +38,7 @@ class ApiMetrics {
   void RecordWatchEvents(const Resource& resource, size_t count);
 
   // With the objects that `view` holds of each resource.
-  void AddTo(admin::Page& page, const Registry& registry, const kv::ReadView& view) const;
+  void AddTo(admin::Page& page, const Registry& registry, const StoreView& view) const;
 
  private:
   friend class MeasuredExchange;

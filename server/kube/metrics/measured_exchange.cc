@@ -35,7 +35,9 @@ MeasuredExchange::MeasuredExchange(std::shared_ptr<net::HttpExchange> inner,
 }
 
 // The 500 after an exception is sent underneath this wrapper.
-MeasuredExchange::~MeasuredExchange() { Complete(inner().executor().failed() ? 500 : status_); }
+MeasuredExchange::~MeasuredExchange() {
+  Complete(inner().executor().failed() ? 500 : status_.load());
+}
 
 void MeasuredExchange::Label(const net::HttpRequest& request, const RequestInfo& info) {
   if (metrics_ == nullptr || !labels_.empty()) return;

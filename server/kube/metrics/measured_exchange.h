@@ -1,6 +1,6 @@
 // MeasuredExchange: the one place where a response is counted. Every request is in the totals; as
 // in kube-apiserver, only one that is authorized gets labels and series. Thread: the exchange's;
-// a write on a worker may use is_terminated and AddWebhookTime.
+// a write on a worker may use is_terminated, has_started and AddWebhookTime.
 #pragma once
 
 #include <atomic>
@@ -26,6 +26,7 @@ class MeasuredExchange final : public net::ForwardingExchange {
   // The server gives up on the request: it has waited too long, or too many others wait.
   void NoteTerminated() { is_terminated_ = true; }
   bool is_terminated() const { return is_terminated_; }
+  bool has_started() const { return status_ != 0; }
   // Not held against the server by its service level.
   void AddWebhookTime(absl::Duration time) { webhook_seconds_ += absl::ToDoubleSeconds(time); }
 
@@ -52,7 +53,7 @@ class MeasuredExchange final : public net::ForwardingExchange {
   MetricFamily* gauge_ = nullptr;  // in which it counts while it lasts
   std::string gauge_labels_;
   std::atomic<double> webhook_seconds_ = 0;
-  int status_ = 0;  // of a stream
+  std::atomic<int> status_ = 0;  // of a stream
 };
 
 }  // namespace pintle::server::kube

@@ -44,7 +44,7 @@ void CheckPolicyParams(const PlanContext& context, const Json& policy, const Jso
              StringAt(kind, {"kind"}), ", apiVersion=", StringAt(kind, {"apiVersion"}), ")"));
 }
 
-void CheckBindingParams(const PlanContext& context, const kv::ReadView& view, const Json& binding,
+void CheckBindingParams(const PlanContext& context, const StoreView& view, const Json& binding,
                         const Json* old, FieldErrors& errors) {
   const Json& reference = At(binding, {"spec", "paramRef"});
   if (reference.is_null() ||
@@ -70,8 +70,8 @@ void CheckBindingParams(const PlanContext& context, const kv::ReadView& view, co
 
 }  // namespace
 
-Result<Done> CheckParamAccess(const PlanContext& context, const kv::ReadView& view,
-                              const Json& object, const Json* old) {
+Result<Done> CheckParamAccess(const PlanContext& context, const StoreView& view, const Json& object,
+                              const Json* old) {
   const Resource& resource = *context.info.resource;
   if (resource.group != "admissionregistration.k8s.io" || context.authorizer == nullptr ||
       context.info.user == nullptr || context.info.subresource != nullptr)

@@ -2,14 +2,14 @@
 // them. Any thread.
 #pragma once
 
-#include "kv/read_view.h"
 #include "server/kube/admission/plan_context.h"
+#include "server/kube/storage/store_view.h"
 
 namespace pintle::server::kube {
 
 // 422 for an admission policy or binding that names params which its writer may not read. Other
 // kinds pass. `old`: what it is to replace, or null.
-Result<Done> CheckParamAccess(const PlanContext& context, const kv::ReadView& view,
-                              const Json& object, const Json* old);
+Result<Done> CheckParamAccess(const PlanContext& context, const StoreView& view, const Json& object,
+                              const Json* old);
 
 }  // namespace pintle::server::kube

@@ -111,7 +111,7 @@ int64_t StoredRevision(const WriteAttempt& attempt) {
   return attempt.unreadable ? attempt.unreadable->mod_revision : 0;
 }
 
-Result<Done> PlanPut(WriteAttempt& attempt, const kv::ReadView& newest) {
+Result<Done> PlanPut(WriteAttempt& attempt, const StoreView& newest) {
   const PlanContext& context = attempt.context;
   const Json& object = attempt.plan.object;
   StoreTxn& txn = attempt.plan.txn;
@@ -135,7 +135,7 @@ Result<Done> PlanPut(WriteAttempt& attempt, const kv::ReadView& newest) {
   return Done{};
 }
 
-Result<Done> PlanRemoval(WriteAttempt& attempt, const kv::ReadView& newest) {
+Result<Done> PlanRemoval(WriteAttempt& attempt, const StoreView& newest) {
   const PlanContext& context = attempt.context;
   const RequestInfo& info = context.info;
   StoreTxn& txn = attempt.plan.txn;
@@ -190,7 +190,7 @@ Result<Done> ChooseAddresses(WriteAttempt& attempt, Json& service, const Json* o
                                              unused);
 }
 
-Result<Done> PlanStore(WriteAttempt& attempt, const kv::ReadView& newest) {
+Result<Done> PlanStore(WriteAttempt& attempt, const StoreView& newest) {
   if (attempt.effect == WriteAttempt::Effect::kPut) return PlanPut(attempt, newest);
   if (attempt.effect == WriteAttempt::Effect::kRemove) return PlanRemoval(attempt, newest);
   if (attempt.effect == WriteAttempt::Effect::kNone) attempt.plan.txn = {};

@@ -15,7 +15,6 @@
 #include "server/kube/request/object_body.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/validation.h"
-#include "server/kube/storage/encryption/open_member.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -174,7 +173,7 @@ Result<Done> PrepareUpdate(WriteAttempt& attempt, Json& object, UpdateKind kind)
   const bool unchanged = At(object, {"status"}) == At(old, {"status"}) && object == old &&
                          ownership::SameOwners(owners, old_owners);
   if (!unchanged || attempt.stored_is_outdated ||
-      IsStale(attempt.view, StorageKey(resource, {info.name_space, info.name})))
+      attempt.view.IsStale(StorageKey(resource, {info.name_space, info.name})))
     attempt.effect = finalized ? WriteAttempt::Effect::kRemove : WriteAttempt::Effect::kPut;
   PutOwners(object, unchanged ? Json(old_owners) : std::move(owners));
   PutOwners(stored.object, std::move(old_owners));

@@ -11,7 +11,7 @@ namespace pintle::server::kube {
 
 // One try of a write, on one view.
 struct WriteAttempt : AdmissionRequest {
-  WriteAttempt(const PlanContext& plan_context, const kv::ReadView& read_view)
+  WriteAttempt(const PlanContext& plan_context, const StoreView& read_view)
       : AdmissionRequest{plan_context, read_view} {}
 
   std::optional<Stored> stored;  // the object that the request names
@@ -56,6 +56,6 @@ Result<Done> ChooseAddresses(WriteAttempt& attempt, Json& service, const Json* o
 
 // Adds the effect to plan.txn, with what it changes in quotas and allocated addresses.
 // `newest` is at least as new as the attempt's.
-Result<Done> PlanStore(WriteAttempt& attempt, const kv::ReadView& newest);
+Result<Done> PlanStore(WriteAttempt& attempt, const StoreView& newest);
 
 }  // namespace pintle::server::kube

@@ -19,7 +19,7 @@ ServerWrite::ServerWrite(const Resource& resource, ObjectKey key, const ServiceA
                .addresses = &addresses,
                .now = now} {}
 
-Result<WritePlan> ServerWrite::Create(Json object, const kv::ReadView& view) const {
+Result<WritePlan> ServerWrite::Create(Json object, const StoreView& view) const {
   WriteAttempt attempt(context_, view);
   KUBE_RETURN_IF_ERROR(CheckNamespaceLifecycle(attempt));
   OwnNewObject(context_, object);
@@ -30,7 +30,7 @@ Result<WritePlan> ServerWrite::Create(Json object, const kv::ReadView& view) con
 }
 
 Result<WritePlan> ServerWrite::Update(const std::function<Result<Json>(const Json& old)>& change,
-                                      const kv::ReadView& view) const {
+                                      const StoreView& view) const {
   WriteAttempt attempt(context_, view);
   KUBE_RETURN_IF_ERROR(ReadStored(attempt));
   KUBE_RETURN_IF_ERROR(RequireStored(attempt));
@@ -41,7 +41,7 @@ Result<WritePlan> ServerWrite::Update(const std::function<Result<Json>(const Jso
   return std::move(attempt.plan);
 }
 
-Result<WritePlan> ServerWrite::Remove(const kv::ReadView& view) const {
+Result<WritePlan> ServerWrite::Remove(const StoreView& view) const {
   WriteAttempt attempt(context_, view);
   KUBE_RETURN_IF_ERROR(ReadStored(attempt));
   KUBE_RETURN_IF_ERROR(RequireStored(attempt));
@@ -51,7 +51,7 @@ Result<WritePlan> ServerWrite::Remove(const kv::ReadView& view) const {
 }
 
 Result<WritePlan> PlanServerCreate(const PlanContext& context, const Resource& resource,
-                                   Json object, const kv::ReadView& view) {
+                                   Json object, const StoreView& view) {
   const ServerWrite write(resource, {context.info.name_space, Name(object)}, *context.addresses,
                           context.now);
   return write.Create(std::move(object), view);

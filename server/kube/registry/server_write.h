@@ -20,11 +20,11 @@ class ServerWrite {
   void set_field_manager(std::string manager) { info_.options.field_manager = std::move(manager); }
   void set_subresource(const Subresource* subresource) { info_.subresource = subresource; }
 
-  Result<WritePlan> Create(Json object, const kv::ReadView& view) const;
+  Result<WritePlan> Create(Json object, const StoreView& view) const;
   Result<WritePlan> Update(const std::function<Result<Json>(const Json& old)>& change,
-                           const kv::ReadView& view) const;
+                           const StoreView& view) const;
   // At once, whatever its finalizers are.
-  Result<WritePlan> Remove(const kv::ReadView& view) const;
+  Result<WritePlan> Remove(const StoreView& view) const;
 
  private:
   RequestInfo info_;
@@ -33,6 +33,6 @@ class ServerWrite {
 
 // For PlanContext::plan_server_create.
 Result<WritePlan> PlanServerCreate(const PlanContext& context, const Resource& resource,
-                                   Json object, const kv::ReadView& view);
+                                   Json object, const StoreView& view);
 
 }  // namespace pintle::server::kube

@@ -108,6 +108,11 @@ std::string_view MediaClause::Parameter(std::string_view name) const {
 
 std::vector<MediaClause> ParseAccept(std::string_view accept) {
   std::vector<MediaClause> clauses;
+  constexpr size_t kMaxAcceptBytes = 16 << 10;  // what follows is not offered
+  if (accept.size() > kMaxAcceptBytes) {
+    const size_t comma = accept.rfind(',', kMaxAcceptBytes);
+    accept = accept.substr(0, comma == std::string_view::npos ? kMaxAcceptBytes : comma);
+  }
   for (std::string_view piece : Split(accept, ',')) {
     if (Trim(piece).empty()) continue;
     const std::vector<std::string_view> parts = Split(piece, ';');

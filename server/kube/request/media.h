@@ -34,6 +34,11 @@ struct ResponseForm {
   Encoding encoding = Encoding::kJson;
 };
 
+// Whether each object is parsed to render it, which costs many times as much as copying it.
+inline bool NeedsDocuments(const ResponseForm& form) {
+  return form.transform != Transform::kNone || form.encoding == Encoding::kYaml;
+}
+
 // 406 when no clause can be served.
 Result<ResponseForm> NegotiateForm(const net::HttpRequest& request, const RequestInfo& info);
 

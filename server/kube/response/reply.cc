@@ -13,8 +13,20 @@ net::Headers Reply::MakeHeaders(std::string_view content_type) const {
   net::Headers headers;
   headers.Add("content-type", std::string(content_type));
   headers.Add("cache-control", "no-cache, private");
-  for (const std::string& warning : warnings)
+  // Upstream's limits: clients and proxies reject long headers.
+  constexpr size_t kMaxWarningsBytes = 4096, kShortWarningBytes = 256;
+  size_t total = 0, sent = 0;
+  for (const std::string& warning : warnings) total += warning.size();
+  for (std::string_view warning : warnings) {
+    if (sent >= kMaxWarningsBytes) break;
+    if (total > kMaxWarningsBytes && warning.size() > kShortWarningBytes) {
+      size_t end = kShortWarningBytes;
+      while (end > 0 && (warning[end] & 0xc0) == 0x80) --end;
+      warning = warning.substr(0, end);
+    }
+    sent += warning.size();
     headers.Add("warning", StrCat("299 - ", Quoted(warning)));
+  }
   return headers;
 }
 
@@ -35,6 +47,7 @@ Reply::Body Reply::Encode(std::string json) const {
   if (!pretty) return {kJsonType, std::move(json)};
   std::string text;
   AppendPrettyJson(json, 0, text);
+  text.shrink_to_fit();  // only its size is charged while it waits for the client
   return {kJsonType, std::move(text)};
 }
 

@@ -20,7 +20,7 @@ constexpr int kStepsPerLookup = 3;
 
 // The feed of a large collection starts in the past: after a restart thousands of watches resume
 // from there, and would each read that history for themselves.
-int64_t FirstRevision(const kv::ReadView& view, const kv::KeyRange& collection) {
+int64_t FirstRevision(const StoreView& view, const kv::KeyRange& collection) {
   constexpr int64_t kLargeCollection = 5000;
   constexpr int64_t kMaxReplayed = 60'000;
   const absl::StatusOr<kv::RangeResult> all = view.Range({.range = collection, .count_only = true});
@@ -31,14 +31,14 @@ int64_t FirstRevision(const kv::ReadView& view, const kv::KeyRange& collection) 
 
 }  // namespace
 
-CollectionIndex::CollectionIndex(replica::LocalMember& member, Resource resource,
+CollectionIndex::CollectionIndex(Store& store, Resource resource,
                                  std::shared_ptr<IndexBudget> budget)
-    : member_(member),
+    : store_(store),
       resource_(std::move(resource)),
       reader_(resource_),
       budget_(std::move(budget)),
       unloaded_(CollectionRange(resource_, "")),
-      feed_(std::string(unloaded_.key), FirstRevision(*member.view(), unloaded_)) {}
+      feed_(std::string(unloaded_.key), FirstRevision(store.view(), unloaded_)) {}
 
 CollectionIndex::~CollectionIndex() { budget_->used_bytes -= charged_bytes_; }
 
@@ -96,11 +96,11 @@ bool CollectionIndex::Advance() {
 
 void CollectionIndex::LoadPage() {
   const absl::StatusOr<kv::RangeResult> page =
-      member_.view()->Range({.range = unloaded_,
-                             .limit = kLoadedPerStep,
-                             .revision = feed_.revision(),
-                             .skip_count = true,
-                             .max_bytes = kFollowedBytesPerStep});
+      store_.view().Range({.range = unloaded_,
+                           .limit = kLoadedPerStep,
+                           .revision = feed_.revision(),
+                           .skip_count = true,
+                           .max_bytes = kFollowedBytesPerStep});
   if (!page.ok()) return End(page.status());
   for (const kv::EncodedKeyValue& encoded : page->kvs) {
     kv::KeyValueView pair;
@@ -110,10 +110,9 @@ void CollectionIndex::LoadPage() {
     unloaded_.key = kv::KeyAfter(pair.key);
   }
   if (page->more) return;
-  int64_t store_revision = 0;
-  subscription_ = member_.hub().Subscribe(
+  subscription_ = store_.Watch(
       {.range = CollectionRange(resource_, ""), .start_revision = feed_.revision() + 1},
-      [scheduler = scheduler_] { scheduler->Schedule(scheduler); }, store_revision);
+      [scheduler = scheduler_] { scheduler->Schedule(scheduler); });
 }
 
 bool CollectionIndex::FollowBatch() {
@@ -126,13 +125,13 @@ bool CollectionIndex::FollowBatch() {
   if (!batch.events.empty()) {
     feed_.AdvanceTo(batch.events.back().event->revision.main);
     const bool over_budget = budget_->used_bytes > budget_->max_bytes;
-    feed_.Trim(member_.view()->compact_revision(), over_budget ? 0 : budget_->max_feed_bytes);
+    feed_.Trim(store_.view().compact_revision(), over_budget ? 0 : budget_->max_feed_bytes);
   }
   if (batch.more) return true;
   const int64_t synced = subscription_->synced_revision();
   feed_.AdvanceTo(synced);
   // Either an event has just arrived, or the store is older than the index.
-  return synced < 0 && (!batch.events.empty() || member_.view()->revision() > feed_.revision());
+  return synced < 0 && (!batch.events.empty() || store_.view().revision() > feed_.revision());
 }
 
 void CollectionIndex::Apply(const kv::Event& event) {

@@ -21,7 +21,7 @@
 #include "server/kube/resources/resource.h"
 #include "server/kube/selection/change_feed.h"
 #include "server/kube/selection/object_table.h"
-#include "server/replica/local_member.h"
+#include "server/kube/storage/store.h"
 
 namespace pintle::server::kube {
 
@@ -36,9 +36,8 @@ struct IndexBudget {
 
 class CollectionIndex : public std::enable_shared_from_this<CollectionIndex> {
  public:
-  // `member` outlives this.
-  CollectionIndex(replica::LocalMember& member, Resource resource,
-                  std::shared_ptr<IndexBudget> budget);
+  // `store` outlives this.
+  CollectionIndex(Store& store, Resource resource, std::shared_ptr<IndexBudget> budget);
   ~CollectionIndex();
   CollectionIndex(const CollectionIndex&) = delete;
   CollectionIndex& operator=(const CollectionIndex&) = delete;
@@ -94,7 +93,7 @@ class CollectionIndex : public std::enable_shared_from_this<CollectionIndex> {
   void End(absl::Status status);
   bool HasReached(int64_t revision) const;
 
-  replica::LocalMember& member_;
+  Store& store_;
   const Resource resource_;
   const ValuesReader reader_;
   const std::shared_ptr<IndexBudget> budget_;

@@ -25,16 +25,11 @@ std::shared_ptr<CollectionIndex> IndexSet::Of(const Resource& resource) {
   }
   Entry& entry = entries_[name];
   if (entry.index == known.index || entry.index == nullptr)
-    entry = {std::make_shared<CollectionIndex>(member_, resource, budget_), absl::Now(), true};
+    entry = {std::make_shared<CollectionIndex>(store_, resource, budget_), absl::Now(), true};
   return entry.index;
 }
 
-void IndexSet::KeepUp(net::Executor& executor) {
-  executor.Post([this, &executor] { Sweep(executor); });
-}
-
-void IndexSet::Sweep(net::Executor& executor) {
-  sweep_timer_ = executor.After(kSweepInterval, [this, &executor] { Sweep(executor); });
+void IndexSet::Sweep() {
   std::vector<std::shared_ptr<CollectionIndex>> dropped;  // destroyed after the mutex is released
   const std::lock_guard lock(mutex_);
   for (auto each = entries_.begin(); each != entries_.end();) {

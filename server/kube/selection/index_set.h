@@ -19,17 +19,15 @@ class IndexSet {
   // An index that nobody has used or watched for a whole interval is dropped.
   static constexpr absl::Duration kSweepInterval = absl::Minutes(10);
 
-  // `member` outlives this.
-  explicit IndexSet(replica::LocalMember& member, size_t max_bytes = IndexBudget::kDefaultBytes)
-      : member_(member) {
+  // `store` outlives this.
+  explicit IndexSet(Store& store, size_t max_bytes = IndexBudget::kDefaultBytes) : store_(store) {
     budget_->max_bytes = max_bytes;
   }
 
   // Never null.
   std::shared_ptr<CollectionIndex> Of(const Resource& resource);
 
-  // Once. The executor stops before this is destroyed.
-  void KeepUp(net::Executor& executor);
+  void Sweep();  // every kSweepInterval
   // After all executors have stopped, and before any is destroyed.
   void DropWaiters();
 
@@ -42,11 +40,8 @@ class IndexSet {
     bool used = false;
   };
 
-  void Sweep(net::Executor& executor);
-
-  replica::LocalMember& member_;
+  Store& store_;
   const std::shared_ptr<IndexBudget> budget_ = std::make_shared<IndexBudget>();
-  std::unique_ptr<net::Executor::Timer> sweep_timer_;
   std::mutex mutex_;
   absl::flat_hash_map<std::string, Entry> entries_;
 };

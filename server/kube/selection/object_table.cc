@@ -155,6 +155,7 @@ Candidates ObjectTable::Find(Requirements requirements, const kv::KeyRange& rang
     const Cursor cursor{set->lower_bound(std::string_view(range.key)), set->end()};
     if (cursor.at != cursor.end) cursors.push(cursor);
   }
+  const size_t max_examined = std::max<size_t>(kMaxExamined / (1 + requirements.size() / 4), 1);
   Candidates found;
   for (size_t examined = 0; !cursors.empty(); ++examined) {
     Cursor cursor = cursors.top();
@@ -162,7 +163,7 @@ Candidates ObjectTable::Find(Requirements requirements, const kv::KeyRange& rang
     const Object& object = **cursor.at;
     if (!range.Contains(object.key)) break;
     const bool may_match = object.values == nullptr || object.values->Satisfy(requirements);
-    if (examined == kMaxExamined || (may_match && found.sorted.size() == limit)) {
+    if (examined == max_examined || (may_match && found.sorted.size() == limit)) {
       found.next_key = object.key;
       break;
     }

@@ -54,7 +54,7 @@ Result<SelectedPage> PageOfScan(const Matcher& matcher, const kv::RangeResult& s
   return page;
 }
 
-Result<SelectedPage> PageOfCandidates(const Matcher& matcher, const kv::ReadView& view,
+Result<SelectedPage> PageOfCandidates(const Matcher& matcher, const StoreView& view,
                                       int64_t revision, Candidates candidates, size_t wanted,
                                       const FindCached& find_cached) {
   if (revision < view.compact_revision()) return FromMember(kv::ErrCompacted(), false);

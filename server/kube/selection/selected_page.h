@@ -10,10 +10,10 @@
 #include <string_view>
 #include <vector>
 
-#include "kv/read_view.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/selection/matcher.h"
 #include "server/kube/selection/object_table.h"
+#include "server/kube/storage/store_view.h"
 
 namespace pintle::server::kube {
 
@@ -34,7 +34,7 @@ struct SelectedPage {
 Result<SelectedPage> PageOfScan(const Matcher& matcher, const kv::RangeResult& scanned,
                                 size_t wanted);
 // An object that `find_cached` returns is not read from the store.
-Result<SelectedPage> PageOfCandidates(const Matcher& matcher, const kv::ReadView& view,
+Result<SelectedPage> PageOfCandidates(const Matcher& matcher, const StoreView& view,
                                       int64_t revision, Candidates candidates, size_t wanted,
                                       const FindCached& find_cached);
 

@@ -42,14 +42,14 @@ bool AddNarrowed(const Matcher& matcher, const watch::Delivered& delivered, watc
 
 class SelectedSubscription final : public watch::Subscription {
  public:
-  SelectedSubscription(replica::LocalMember& member, IndexSet& indexes, net::Executor& executor,
+  SelectedSubscription(Store& store, IndexSet& indexes, net::Executor& executor,
                        const Matcher& matcher, FeedWatcher watcher)
-      : member_(member),
+      : store_(store),
         indexes_(indexes),
         loop_(executor.loop()),
         matcher_(matcher),
         watcher_(std::move(watcher)) {
-    const bool compacted = watcher_.next_revision < member.view()->compact_revision();
+    const bool compacted = watcher_.next_revision < store.view().compact_revision();
     if (compacted || !JoinIndex()) FollowStore(watcher_.next_revision);
   }
   ~SelectedSubscription() override { LeaveIndex(); }
@@ -84,10 +84,8 @@ class SelectedSubscription final : public watch::Subscription {
 
   void FollowStore(int64_t revision) {
     watcher_.next_revision = left_at_ = revision;
-    int64_t store_revision = 0;
-    own_ = member_.hub().Subscribe(
-        {.range = watcher_.range, .start_revision = revision, .prev_kv = true}, watcher_.wake,
-        store_revision);
+    own_ = store_.Watch({.range = watcher_.range, .start_revision = revision, .prev_kv = true},
+                        watcher_.wake);
   }
 
   watch::Batch NextFromStore(size_t max_bytes) {
@@ -115,12 +113,12 @@ class SelectedSubscription final : public watch::Subscription {
       }
     }
     if (taken_.empty()) return batch;
-    const std::shared_ptr<const kv::ReadView> view = member_.view();
+    const StoreView view = store_.view();
     for (size_t bytes = 0; !taken_.empty(); taken_.pop_front()) {
       const int64_t revision = taken_.front()->revision.main;
       if (bytes > max_bytes && revision != batch.revision) break;
       batch.revision = revision;
-      if (AddChange(*view, *taken_.front(), batch, bytes)) continue;
+      if (AddChange(view, *taken_.front(), batch, bytes)) continue;
       // The store knows why it cannot be read, and ends the watch in the right way.
       std::erase_if(batch.events,
                     [&](const auto& each) { return each.event->revision.main == revision; });
@@ -134,7 +132,7 @@ class SelectedSubscription final : public watch::Subscription {
   }
 
   // False: a state that it needs cannot be read.
-  bool AddChange(const kv::ReadView& view, const ObjectChange& change, watch::Batch& batch,
+  bool AddChange(const StoreView& view, const ObjectChange& change, watch::Batch& batch,
                  size_t& bytes) const {
     const bool opaque = is_converted() || change.before.is_opaque() || change.after.is_opaque();
     const bool was = change.before.MayMatch(matcher_.requirements());
@@ -164,7 +162,7 @@ class SelectedSubscription final : public watch::Subscription {
     return true;
   }
 
-  replica::LocalMember& member_;
+  Store& store_;
   IndexSet& indexes_;
   net::Executor& loop_;
   const Matcher& matcher_;
@@ -188,11 +186,10 @@ void NarrowToSelection(const Matcher& matcher, watch::Batch& batch) {
 }
 
 std::unique_ptr<watch::Subscription> SubscribeToSelection(
-    replica::LocalMember& member, IndexSet& indexes, net::Executor& executor,
-    const Matcher& matcher, kv::KeyRange range, int64_t start_revision,
-    std::function<void()> wake) {
+    Store& store, IndexSet& indexes, net::Executor& executor, const Matcher& matcher,
+    kv::KeyRange range, int64_t start_revision, std::function<void()> wake) {
   return std::make_unique<SelectedSubscription>(
-      member, indexes, executor, matcher,
+      store, indexes, executor, matcher,
       FeedWatcher{std::move(range), matcher.requirements(), std::move(wake), start_revision});
 }
 

@@ -22,7 +22,7 @@ void NarrowToSelection(const Matcher& matcher, watch::Batch& batch);
 // does not reach, it reads and narrows a subscription of its own until it has caught up.
 // `matcher`, `indexes` and `member` outlive the result; a new index runs on `executor`'s loop.
 std::unique_ptr<watch::Subscription> SubscribeToSelection(
-    replica::LocalMember& member, IndexSet& indexes, net::Executor& executor,
-    const Matcher& matcher, kv::KeyRange range, int64_t start_revision, std::function<void()> wake);
+    Store& store, IndexSet& indexes, net::Executor& executor, const Matcher& matcher,
+    kv::KeyRange range, int64_t start_revision, std::function<void()> wake);
 
 }  // namespace pintle::server::kube

@@ -18,9 +18,9 @@ class KeptObjects {
   using Make = Made (*)(const Json& object);
   using All = std::map<std::string, Made, std::less<>>;
 
-  // `member` outlives this.
-  KeptObjects(replica::LocalMember& member, std::string_view group, const char* plural, Make make)
-      : follower_(member, CollectionRange(*FindResource(group, "v1", plural), ""),
+  // `store` outlives this.
+  KeptObjects(Store& store, std::string_view group, const char* plural, Make make)
+      : follower_(store, CollectionRange(*FindResource(group, "v1", plural), ""),
                   {.forget =
                        [this] {
                          all_.clear();

@@ -4,7 +4,7 @@
 
 namespace pintle::server::kube {
 
-Result<std::vector<Stored>> ReadRange(const kv::ReadView& view, const Resource& resource,
+Result<std::vector<Stored>> ReadRange(const StoreView& view, const Resource& resource,
                                       kv::KeyRange range) {
   kv::RangeRequest request;
   request.range = std::move(range);

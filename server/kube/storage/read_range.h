@@ -5,13 +5,13 @@
 
 #include <vector>
 
-#include "kv/read_view.h"
+#include "server/kube/storage/store_view.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
 
 // Sorted by key.
-Result<std::vector<Stored>> ReadRange(const kv::ReadView& view, const Resource& resource,
+Result<std::vector<Stored>> ReadRange(const StoreView& view, const Resource& resource,
                                       kv::KeyRange range);
 
 }  // namespace pintle::server::kube

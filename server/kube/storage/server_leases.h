@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "kv/read_view.h"
+#include "server/kube/storage/store_view.h"
 
 namespace pintle::server::kube {
 
@@ -11,6 +11,6 @@ inline constexpr std::string_view kServerLeases = "/registry/masterleases/";
 kv::KeyRange ServerLeaseRange();
 
 // Whether a kube-apiserver serves this store too.
-bool HasKubeApiServer(const kv::ReadView& view);
+bool HasKubeApiServer(const StoreView& view);
 
 }  // namespace pintle::server::kube

@@ -3,9 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/kube/meta/random.h"
-#include "server/kube/storage/store_txn.h"
-
 namespace pintle::server::kube {
 
 void SharedLeases::Acquire(absl::Duration ttl, absl::Time now, Acquired done) {
@@ -24,36 +21,26 @@ void SharedLeases::Acquire(absl::Duration ttl, absl::Time now, Acquired done) {
   }
   if (usable.value() != 0) return done(usable);
   if (!grant) return;
-  const kv::LeaseId id(RandomPositive());
-  member_.Propose(replica::RequestKind::kLeaseGrant,
-                  EncodeLeaseGrant(
-                      id, std::max(absl::ToInt64Seconds(absl::Ceil(ttl + window, absl::Seconds(1))),
-                                   member_.min_lease_ttl_seconds())),
-                  [this, ttl, id, until = now + window](absl::StatusOr<replica::Applied> applied) {
-                    Granted(ttl, until, id, applied.status());
-                  });
+  store_.GrantLease(ttl + window,
+                    [this, ttl, until = now + window](const absl::StatusOr<kv::LeaseId>& lease) {
+                      Granted(ttl, until, lease);
+                    });
 }
 
-void SharedLeases::Granted(absl::Duration ttl, absl::Time until, kv::LeaseId id,
-                           const absl::Status& status) {
+void SharedLeases::Granted(absl::Duration ttl, absl::Time until,
+                           const absl::StatusOr<kv::LeaseId>& lease) {
   std::vector<Acquired> waiting;
   {
     const std::lock_guard<std::mutex> lock(mutex_);
     Bucket& bucket = buckets_[ttl];
     bucket.granting = false;
-    if (status.ok()) {
-      bucket.id = id;
+    if (lease.ok()) {
+      bucket.id = *lease;
       bucket.until = until;
     }
     waiting.swap(bucket.waiting);
   }
-  for (Acquired& each : waiting) {
-    if (status.ok()) {
-      each(id);
-    } else {
-      each(status);
-    }
-  }
+  for (Acquired& each : waiting) each(lease);
 }
 
 void SharedLeases::Forget(kv::LeaseId id) {

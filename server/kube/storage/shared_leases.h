@@ -15,14 +15,14 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "kv/types.h"
-#include "server/replica/local_member.h"
+#include "server/kube/storage/store.h"
 
 namespace pintle::server::kube {
 
 class SharedLeases {
  public:
   // The member is stopped before this is destroyed: no callback comes later.
-  explicit SharedLeases(replica::LocalMember& member) : member_(member) {}
+  explicit SharedLeases(Store& store) : store_(store) {}
 
   using Acquired = absl::AnyInvocable<void(absl::StatusOr<kv::LeaseId>)>;
   void Acquire(absl::Duration ttl, absl::Time now, Acquired done);
@@ -38,9 +38,9 @@ class SharedLeases {
     std::vector<Acquired> waiting;
   };
 
-  void Granted(absl::Duration ttl, absl::Time until, kv::LeaseId id, const absl::Status& status);
+  void Granted(absl::Duration ttl, absl::Time until, const absl::StatusOr<kv::LeaseId>& lease);
 
-  replica::LocalMember& member_;
+  Store& store_;
   std::mutex mutex_;  // grants end on the member's thread, requests come on any I/O thread
   std::map<absl::Duration, Bucket> buckets_;
 };

@@ -15,13 +15,13 @@ constexpr int64_t kSealedNanoseconds = 1'000'000'000;
 
 }  // namespace
 
-StoreFollower::StoreFollower(replica::LocalMember& member, kv::KeyRange range, Listener listener)
-    : member_(member), range_(std::move(range)), listener_(std::move(listener)) {}
+StoreFollower::StoreFollower(Store& store, kv::KeyRange range, Listener listener)
+    : store_(store), range_(std::move(range)), listener_(std::move(listener)) {}
 
 bool StoreFollower::CatchUp() {
   if (!has_news()) return true;
   // Before the store can be believed nothing is known.
-  if (!member_.store_usable()) return false;
+  if (!store_.is_usable()) return false;
   has_news_.store(false, std::memory_order_release);
   // A listener that throws has missed changes: the next request reloads instead of trusting it.
   absl::Cleanup reload_later = [this] {
@@ -44,7 +44,7 @@ void StoreFollower::Put(const kv::KeyValueView& pair) {
   listener_.put(pair);
 }
 
-bool StoreFollower::TellAll(const kv::ReadView& view) {
+bool StoreFollower::TellAll(const StoreView& view) {
   listener_.forget();
   sealed_at_.store(0, std::memory_order_relaxed);
   kv::RangeRequest request;
@@ -65,14 +65,13 @@ bool StoreFollower::TellAll(const kv::ReadView& view) {
 }
 
 bool StoreFollower::Load() {
-  const std::shared_ptr<const kv::ReadView> view = member_.view();
-  if (!TellAll(*view)) return false;
+  const StoreView view = store_.view();
+  if (!TellAll(view)) return false;
   watch::SubscribeOptions options;
   options.range = range_;
-  options.start_revision = view->revision() + 1;
-  int64_t revision = 0;
-  subscription_ = member_.hub().Subscribe(
-      std::move(options), [this] { has_news_.store(true, std::memory_order_release); }, revision);
+  options.start_revision = view.revision() + 1;
+  subscription_ = store_.Watch(std::move(options),
+                               [this] { has_news_.store(true, std::memory_order_release); });
   subscription_->StandFor(0);  // no client's watch, so the metrics do not count it
   return true;
 }

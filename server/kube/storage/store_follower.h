@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "kv/types.h"
-#include "server/replica/local_member.h"
+#include "server/kube/storage/store.h"
 #include "watch/hub.h"
 
 namespace pintle::server::kube {
@@ -26,8 +26,8 @@ class StoreFollower {
     std::function<void(std::string_view key)> remove;
   };
 
-  // `member` outlives this.
-  StoreFollower(replica::LocalMember& member, kv::KeyRange range, Listener listener);
+  // `store` outlives this.
+  StoreFollower(Store& store, kv::KeyRange range, Listener listener);
 
   // False: all that this member has applied has been told.
   bool has_news() const { return has_news_.load(std::memory_order_acquire) || WantsSealed(); }
@@ -36,12 +36,12 @@ class StoreFollower {
 
  private:
   bool Load();
-  bool TellAll(const kv::ReadView& view);
+  bool TellAll(const StoreView& view);
   bool TakeEvents();  // false: the subscription has ended
   void Put(const kv::KeyValueView& pair);
   bool WantsSealed() const;
 
-  replica::LocalMember& member_;
+  Store& store_;
   const kv::KeyRange range_;
   const Listener listener_;
   std::atomic<bool> has_news_ = true;

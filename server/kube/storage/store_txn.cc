@@ -29,21 +29,6 @@ std::string EncodeGuard(const StoreTxn::Guard& guard) {
   return out;
 }
 
-// Nothing: the operation is no put.
-std::optional<StoreTxn::Put> DecodePut(std::string_view op) {
-  base::ByteReader operations(op);
-  base::WireField field;
-  if (!base::NextField(operations, field) || field.number != kOpPut) return std::nullopt;
-  base::ByteReader fields(field.bytes);
-  StoreTxn::Put put;
-  while (base::NextField(fields, field)) {
-    if (field.number == kPutKey) put.key = field.bytes;
-    if (field.number == kPutValue) put.value = field.bytes;
-    if (field.number == kPutLease) put.lease = kv::LeaseId(static_cast<int64_t>(field.integer));
-  }
-  return put;
-}
-
 std::string EncodePut(const StoreTxn::Put& put) {
   std::string message;
   message.reserve(put.key.size() + put.value.size() + 32);
@@ -76,26 +61,6 @@ std::string EncodeTxn(const StoreTxn& txn) {
     base::AppendMessageField(out, kTxnSuccess, op);
   }
   return out;
-}
-
-std::string ChangeValues(std::string txn, const ChangeValue& change) {
-  std::string out;
-  size_t copied = 0;
-  base::ByteReader reader(txn);
-  base::WireField field;
-  for (size_t begin = 0; base::NextField(reader, field);
-       begin = txn.size() - reader.rest().size()) {
-    std::optional<StoreTxn::Put> put;
-    if (field.number == kTxnSuccess) put = DecodePut(field.bytes);
-    std::optional<std::string> value = put ? change(*put) : std::nullopt;
-    if (!value) continue;
-    put->value = *std::move(value);
-    out.append(txn, copied, begin - copied);
-    base::AppendMessageField(out, kTxnSuccess, EncodePut(*put));
-    copied = txn.size() - reader.rest().size();
-  }
-  if (copied == 0) return txn;
-  return out.append(txn, copied);
 }
 
 std::string EncodeLeaseGrant(kv::LeaseId id, int64_t ttl_seconds) {

@@ -1,12 +1,9 @@
 // StoreTxn: the shape of every write of the façade, the same that kube-apiserver sends to etcd: "if
-// these keys are as I read them, put and delete these", as bytes for LocalMember::Propose.
+// these keys are as I read them, put and delete these", for Store::Commit.
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "kv/types.h"
@@ -35,9 +32,6 @@ struct StoreTxn {
 
 // etcdserverpb.TxnRequest (proto/etcd/rpc.proto).
 std::string EncodeTxn(const StoreTxn& txn);
-// The same with what `change` makes of the values that are put; those that it has nothing for stay.
-using ChangeValue = std::function<std::optional<std::string>(const StoreTxn::Put& put)>;
-std::string ChangeValues(std::string txn, const ChangeValue& change);
 // etcdserverpb.LeaseGrantRequest.
 std::string EncodeLeaseGrant(kv::LeaseId id, int64_t ttl_seconds);
 // etcdserverpb.CompactionRequest.

@@ -9,9 +9,7 @@ namespace pintle::server::kube {
 namespace {
 
 constexpr std::string_view kMetadataOpen = "\"metadata\":{";
-constexpr std::string_view kSealed = "k8s:enc:";
-constexpr char kReasonFollows = '\n';  // no provider is called so
-constexpr char kConvertedMark = ' ';   // before the JSON
+constexpr char kConvertedMark = ' ';  // before the JSON
 
 std::string StoredApiVersion(const Resource& resource) {
   return resource.stored_api_version.empty() ? resource.group_version()
@@ -91,19 +89,8 @@ void SetResourceVersion(Json& object, int64_t revision) {
   object["metadata"]["resourceVersion"] = StrCat(revision);
 }
 
-bool IsSealed(std::string_view stored) { return stored.starts_with(kSealed); }
-
-std::string SealedBecause(std::string_view reason) {
-  return StrCat(kSealed, std::string_view(&kReasonFollows, 1), reason);
-}
-
 StatusError SealedError(const kv::KeyValueView& pair, bool for_list) {
-  std::string_view why = pair.value.substr(kSealed.size());
-  if (why.starts_with(kReasonFollows)) {
-    why.remove_prefix(1);
-  } else {
-    why = "identity transformer tried to read encrypted data";
-  }
+  const std::string_view why = WhySealed(pair.value);
   if (!for_list) return InternalError(std::string(why));
   return InternalError(StrCat("unable to transform key ", Quoted(pair.key), ": ", why));
 }
@@ -186,7 +173,7 @@ void AppendListItemHead(int64_t revision, std::string& out) {
   StrAppend(&out, "{", kMetadataOpen, "\"resourceVersion\":\"", revision, "\",");
 }
 
-Result<kv::EncodedKeyValue> ReadPair(const kv::ReadView& view, std::string key) {
+Result<kv::EncodedKeyValue> ReadPair(const StoreView& view, std::string key) {
   kv::RangeRequest request;
   request.range.key = std::move(key);
   absl::StatusOr<kv::RangeResult> found = view.Range(request);
@@ -194,7 +181,7 @@ Result<kv::EncodedKeyValue> ReadPair(const kv::ReadView& view, std::string key) 
   return found->kvs.empty() ? kv::EncodedKeyValue() : found->kvs.front();
 }
 
-Result<std::optional<Stored>> ReadObject(const kv::ReadView& view, const Resource& resource,
+Result<std::optional<Stored>> ReadObject(const StoreView& view, const Resource& resource,
                                          const ObjectKey& key) {
   KUBE_ASSIGN_OR_RETURN(kv::EncodedKeyValue pair, ReadPair(view, StorageKey(resource, key)));
   if (pair == nullptr) return std::optional<Stored>();
@@ -213,6 +200,17 @@ Result<Done> CheckRewritable(const Stored& stored) {
   const std::string field = DecodeValue(pair.value)->lost_field;
   if (field.empty()) return Done{};
   return UnknownFieldError(pair.key, field);
+}
+
+Result<Done> AddRewrite(const Resource& resource, const Stored& stored, const Json& changed,
+                        StoreTxn& txn) {
+  KUBE_RETURN_IF_ERROR(CheckRewritable(stored));
+  kv::KeyValueView pair;
+  if (stored.pair == nullptr || !kv::ParseKeyValue(*stored.pair, pair))
+    return InternalError("unreadable key-value pair in the store");
+  txn.guards.push_back({std::string(pair.key), stored.mod_revision});
+  txn.puts.push_back({std::string(pair.key), EncodeStored(resource, changed), kv::LeaseId()});
+  return Done{};
 }
 
 StatusError UnknownFieldError(std::string_view key, std::string_view field) {

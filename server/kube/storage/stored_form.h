@@ -13,12 +13,14 @@
 #include <string>
 #include <string_view>
 
-#include "kv/read_view.h"
 #include "kv/types.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/openapi/json_projection.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/resource.h"
+#include "server/kube/storage/encryption/sealed.h"
+#include "server/kube/storage/store_txn.h"
+#include "server/kube/storage/store_view.h"
 #include "server/kube/storage/stored_decoder.h"
 
 namespace pintle::server::kube {
@@ -39,10 +41,6 @@ std::string EncodeStored(const Resource& resource, const Json& object);
 // What a conversion webhook has made of a value, to stand in for it. DecodeStored adds no defaults
 // to it: only those of the stored version apply to a read.
 std::string EncodeConverted(const Json& object);
-// An encrypted value that was not opened. Readers get none but those that cannot be
-// (encryption/open_member.h), which then say why.
-bool IsSealed(std::string_view stored);
-std::string SealedBecause(std::string_view reason);  // such a value
 // `for_list`: a list has to name the object; otherwise it is known.
 StatusError SealedError(const kv::KeyValueView& pair, bool for_list);
 StatusError UndecodableError(const kv::KeyValueView& pair);
@@ -80,11 +78,14 @@ struct Stored {
 };
 // Fails if `object` lacks a field of the stored protobuf value, so that it must not replace it.
 Result<Done> CheckRewritable(const Stored& stored);
+// Writes `changed` if the store still has `stored`. Adds nothing if CheckRewritable fails.
+Result<Done> AddRewrite(const Resource& resource, const Stored& stored, const Json& changed,
+                        StoreTxn& txn);
 StatusError UnknownFieldError(std::string_view key, std::string_view field);
-Result<std::optional<Stored>> ReadObject(const kv::ReadView& view, const Resource& resource,
+Result<std::optional<Stored>> ReadObject(const StoreView& view, const Resource& resource,
                                          const ObjectKey& key);
 // The raw pair; null when absent.
-Result<kv::EncodedKeyValue> ReadPair(const kv::ReadView& view, std::string key);
+Result<kv::EncodedKeyValue> ReadPair(const StoreView& view, std::string key);
 
 void SetResourceVersion(Json& object, int64_t revision);
 

@@ -2,16 +2,10 @@
 // respond with.
 #pragma once
 
-#include <memory>
-#include <optional>
-#include <string>
-#include <vector>
+#include <cstdint>
 
-#include "absl/functional/any_invocable.h"
-#include "net/http/http.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/storage/store_txn.h"
-#include "server/replica/local_member.h"
 
 namespace pintle::server::kube {
 
@@ -22,9 +16,5 @@ struct WritePlan {
   bool sets_resource_version = true;
   int http_status = 200;
 };
-
-// `done` runs on the exchange's thread. No plan: a guard broke, and the caller must plan again.
-void ProposePlan(replica::LocalMember& member, std::shared_ptr<net::HttpExchange> exchange,
-                 WritePlan plan, absl::AnyInvocable<void(Result<std::optional<WritePlan>>)> done);
 
 }  // namespace pintle::server::kube

@@ -30,7 +30,7 @@ bool HasPodIp(const Json& pod, const std::string& address) {
 class ProxyResolver {
  public:
   ProxyResolver(const RequestInfo& info, ProxyName target, const NodeClients& clients,
-                const kv::ReadView& view)
+                const StoreView& view)
       : info_(info), target_(std::move(target)), clients_(clients), view_(view) {}
 
   Result<net::HttpOrigin> Resolve() const {
@@ -127,13 +127,12 @@ class ProxyResolver {
   const RequestInfo& info_;
   const ProxyName target_;
   const NodeClients& clients_;
-  const kv::ReadView& view_;
+  const StoreView& view_;
 };
 
 }  // namespace
 
-Result<Json> RequireObject(const kv::ReadView& view, std::string_view plural,
-                           const ObjectKey& key) {
+Result<Json> RequireObject(const StoreView& view, std::string_view plural, const ObjectKey& key) {
   const Resource& resource = *FindResource("", "v1", plural);
   KUBE_ASSIGN_OR_RETURN(std::optional<Stored> found, ReadObject(view, resource, key));
   if (!found) return NotFound(resource, key.name);
@@ -156,7 +155,7 @@ Result<std::string> ChooseContainer(const Json& pod, const std::string& requeste
   return BadRequest(StrCat("container ", requested, " is not valid for pod ", Name(pod)));
 }
 
-Result<Json> RealNodeOf(const Json& pod, const kv::ReadView& view, std::string_view failure) {
+Result<Json> RealNodeOf(const Json& pod, const StoreView& view, std::string_view failure) {
   const std::string name = StringAt(pod, {"spec", "nodeName"});
   if (name.empty()) return BadRequest(StrCat("pod ", Name(pod), " does not have a host assigned"));
   KUBE_ASSIGN_OR_RETURN(Json node, RequireObject(view, "nodes", {"", name}));
@@ -184,7 +183,7 @@ bool IsProxyableAddress(std::string_view address) {
 }
 
 Result<net::HttpOrigin> ProxyBackend(const RequestInfo& info, const NodeClients& clients,
-                                     const kv::ReadView& view) {
+                                     const StoreView& view) {
   std::optional<ProxyName> target = ProxyName::Parse(info.name);
   if (!target) return InvalidProxyRequest(info);
   KUBE_ASSIGN_OR_RETURN(net::HttpOrigin backend,

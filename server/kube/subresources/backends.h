@@ -5,22 +5,22 @@
 #include <string>
 #include <string_view>
 
-#include "kv/read_view.h"
 #include "net/client/http_pool.h"
 #include "server/kube/handlers/node_clients.h"
 #include "server/kube/request/request.h"
+#include "server/kube/storage/store_view.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
 
 // Of the core API group; 404 if it is absent.
-Result<Json> RequireObject(const kv::ReadView& view, std::string_view plural, const ObjectKey& key);
+Result<Json> RequireObject(const StoreView& view, std::string_view plural, const ObjectKey& key);
 
 // `requested`, or the pod's only container.
 Result<std::string> ChooseContainer(const Json& pod, const std::string& requested);
 
 // The node that runs `pod`. `failure` begins the error for a simulated one.
-Result<Json> RealNodeOf(const Json& pod, const kv::ReadView& view, std::string_view failure);
+Result<Json> RealNodeOf(const Json& pod, const StoreView& view, std::string_view failure);
 
 // "[scheme:]name[:port]"
 struct ProxyName {
@@ -36,6 +36,6 @@ struct ProxyName {
 bool IsProxyableAddress(std::string_view address);
 
 Result<net::HttpOrigin> ProxyBackend(const RequestInfo& info, const NodeClients& clients,
-                                     const kv::ReadView& view);
+                                     const StoreView& view);
 
 }  // namespace pintle::server::kube

@@ -83,7 +83,6 @@ Result<Done> PlanBinding(WriteAttempt& attempt) {
   if (!At(pod, {"spec", "schedulingGates"}).empty())
     return BindingConflict(pods, name,
                            StrCat("pod ", name, " has non-empty .spec.schedulingGates"));
-  KUBE_RETURN_IF_ERROR(CheckRewritable(*attempt.stored));
   pod["spec"]["nodeName"] = StringAt(binding, {"target", "name"});
   for (const char* map : {"annotations", "labels"}) {
     for (const auto& [entry, value] : At(binding, {"metadata", map}).items())
@@ -91,8 +90,7 @@ Result<Done> PlanBinding(WriteAttempt& attempt) {
   }
   SetScheduled(pod, context.now);
   pod["status"].erase("nominatedNodeName");
-  attempt.plan.txn.guards.push_back({StorageKey(pods, key), attempt.stored->mod_revision});
-  attempt.plan.txn.puts.push_back({StorageKey(pods, key), EncodeStored(pods, pod), kv::LeaseId()});
+  KUBE_RETURN_IF_ERROR(AddRewrite(pods, *attempt.stored, pod, attempt.plan.txn));
   attempt.effect = WriteAttempt::Effect::kPlanned;
   return Done{};
 }

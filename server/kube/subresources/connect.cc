@@ -41,7 +41,7 @@ void Connect(const CallPtr& call, Json options, OpenConnection open) {
                      call->ticket->Leave();
                      if (!admitted.ok()) return call->reply.SendError(admitted.error());
                      const Result<Done> opened =
-                         open(*call, admitted->object, *call->face.member.view());
+                         open(*call, admitted->object, call->face.store.view());
                      if (!opened.ok()) call->reply.SendError(opened.error());
                    });
 }

@@ -7,7 +7,7 @@ namespace pintle::server::kube {
 
 // Gets the options as admission left them, and a view that is at least as new as the request.
 using OpenConnection = Result<Done> (*)(const Call& call, const Json& options,
-                                        const kv::ReadView& view);
+                                        const StoreView& view);
 
 // Sends `options` (PodExecOptions, say) through the write pipeline, then calls `open`, which
 // responds unless it returns an error.

@@ -113,7 +113,7 @@ Result<Done> Pay(Json& budget, const std::string& pod, absl::Time now) {
 
 // The pod's budget, if there is one.
 Result<std::optional<Stored>> BudgetOf(const Json& pod, const std::string& name_space,
-                                       const kv::ReadView& view) {
+                                       const StoreView& view) {
   KUBE_ASSIGN_OR_RETURN(std::vector<Stored> budgets,
                         ReadRange(view, Budgets(), CollectionRange(Budgets(), name_space)));
   std::erase_if(budgets, [&](const Stored& each) {
@@ -140,17 +140,17 @@ bool MayGoUnready(const Json& pod, const Json& budget) {
 }
 
 // What the budget has to do with it, as a part of the transaction.
-Result<Done> AskBudget(const PlanContext& context, const Json& pod, const kv::ReadView& view,
+Result<Done> AskBudget(const PlanContext& context, const Json& pod, const StoreView& view,
                        StoreTxn& txn) {
   const std::string& name_space = context.info.name_space;
   KUBE_ASSIGN_OR_RETURN(std::optional<Stored> budget, BudgetOf(pod, name_space, view));
   if (!budget) return Done{};
-  std::string key = StorageKey(Budgets(), {name_space, Name(budget->object)});
-  txn.guards.push_back({key, budget->mod_revision});
-  if (MayGoUnready(pod, budget->object)) return Done{};
-  KUBE_RETURN_IF_ERROR(CheckRewritable(*budget));
-  KUBE_RETURN_IF_ERROR(Pay(budget->object, context.info.name, context.now));
-  txn.puts.push_back({std::move(key), EncodeStored(Budgets(), budget->object), kv::LeaseId()});
+  if (!MayGoUnready(pod, budget->object)) {
+    KUBE_RETURN_IF_ERROR(Pay(budget->object, context.info.name, context.now));
+    return AddRewrite(Budgets(), *budget, budget->object, txn);
+  }
+  txn.guards.push_back(
+      {StorageKey(Budgets(), {name_space, Name(budget->object)}), budget->mod_revision});
   return Done{};
 }
 

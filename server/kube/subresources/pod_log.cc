@@ -109,7 +109,7 @@ Result<std::string> KubeletLogQuery(const RequestInfo& info) {
   return parameters.empty() ? std::string() : "?" + Join(parameters, "&");
 }
 
-Result<Done> OpenLog(const Call& call, const kv::ReadView& view) {
+Result<Done> OpenLog(const Call& call, const StoreView& view) {
   const RequestInfo& info = call.info;
   KUBE_ASSIGN_OR_RETURN(const std::string query, KubeletLogQuery(info));
   KUBE_ASSIGN_OR_RETURN(const Json pod, RequireObject(view, "pods", {info.name_space, info.name}));
@@ -130,17 +130,17 @@ Result<Done> OpenLog(const Call& call, const kv::ReadView& view) {
   request.timeout = absl::Minutes(1);
   auto policy = std::make_unique<LogPolicy>(
       call, StrCat("https://", kubelet.host, ":", kubelet.port, request.target));
-  Relay(call.face, call.reply, call.ticket, kubelet, std::move(request), std::move(policy));
+  Relay(call, kubelet, std::move(request), std::move(policy));
   return Done{};
 }
 
 }  // namespace
 
 void HandlePodLog(CallPtr call) {  // NOLINT(*-value-param): the route's signature
-  WithView(call, /*newest_local=*/false, [call](const absl::StatusOr<ViewPtr>& view) {
+  WithView(call, /*newest_local=*/false, [call](const absl::StatusOr<StoreView>& view) {
     call->ticket->Leave();
     if (!view.ok()) return call->reply.SendError(FromMember(view.status(), false));
-    const Result<Done> opened = OpenLog(*call, **view);
+    const Result<Done> opened = OpenLog(*call, *view);
     if (!opened.ok()) call->reply.SendError(opened.error());
   });
 }

@@ -83,7 +83,7 @@ Result<std::string> KubeletStreamTarget(const RequestInfo& info, const Json& opt
   return query.empty() ? path : StrCat(path, "?", Join(query, "&"));
 }
 
-Result<Done> OpenPodStream(const Call& call, const Json& options, const kv::ReadView& view) {
+Result<Done> OpenPodStream(const Call& call, const Json& options, const StoreView& view) {
   const RequestInfo& info = call.info;
   KUBE_ASSIGN_OR_RETURN(const Json pod, RequireObject(view, "pods", {info.name_space, info.name}));
   net::HttpClientRequest request = ForwardedRequest(call.request, Cookies::kDrop);
@@ -95,8 +95,7 @@ Result<Done> OpenPodStream(const Call& call, const Json& options, const kv::Read
   KUBE_ASSIGN_OR_RETURN(const net::HttpOrigin kubelet, call.face.nodes.Kubelet(node));
   if (request.upgrade.empty()) return BadRequest("Upgrade request required");
   request.body.clear();  // the kubelet would read a form in it as options that admission never saw
-  Relay(call.face, call.reply, call.ticket, kubelet, std::move(request),
-        std::make_unique<PodStreamPolicy>());
+  Relay(call, kubelet, std::move(request), std::make_unique<PodStreamPolicy>());
   return Done{};
 }
 

@@ -76,7 +76,7 @@ net::HttpClientRequest ProxiedRequest(const net::HttpRequest& from) {
   return request;
 }
 
-Result<Done> OpenProxy(const Call& call, const Json& options, const kv::ReadView& view) {
+Result<Done> OpenProxy(const Call& call, const Json& options, const StoreView& view) {
   const net::HttpRequest& from = call.request;
   KUBE_ASSIGN_OR_RETURN(const net::HttpOrigin backend,
                         ProxyBackend(call.info, call.face.nodes, view));
@@ -96,7 +96,7 @@ Result<Done> OpenProxy(const Call& call, const Json& options, const kv::ReadView
   ProxyBase base{prefix,
                  {backend.host, StrCat(backend.host, ":", backend.port),
                   std::string(from.headers.Get("host"))}};
-  Relay(call.face, call.reply, call.ticket, backend, std::move(request),
+  Relay(call, backend, std::move(request),
         std::make_unique<ApplicationPolicy>(std::move(base), from.method == "HEAD",
                                             IsAwayFromSessions(call)));
   return Done{};

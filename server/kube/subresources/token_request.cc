@@ -7,6 +7,7 @@
 #include "object/text.h"
 #include "object/times.h"
 #include "server/kube/authentication/service_account_tokens.h"
+#include "server/kube/handlers/await.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/subresources/posted_operation.h"
 #include "server/kube/subresources/subresources.h"
@@ -41,7 +42,7 @@ FieldErrors WrongLifetime(const Json& spec) {
 }
 
 // The object without which the token ends, as the token names it.
-Result<Json> BoundClaims(const Call& call, const Json& reference, const kv::ReadView& view) {
+Result<Json> BoundClaims(const Call& call, const Json& reference, const StoreView& view) {
   if (reference.is_null()) return Json();
   const std::string kind = StringAt(reference, {"kind"});
   const std::string name = StringAt(reference, {"name"});
@@ -85,7 +86,7 @@ bool IsExtended(const TokenWish& wish, const ServiceAccountTokens& tokens) {
          });
 }
 
-Result<Json> Issue(const Call& call, Json request, const kv::ReadView& view) {
+Result<Json> Issue(const Call& call, Json request, const StoreView& view) {
   const Json& spec = At(request, {"spec"});
   ServiceAccountTokens& tokens = *call.face.tokens;
   const std::shared_ptr<const TokenKeySet> keys = tokens.keys().Current(call.now());
@@ -101,10 +102,16 @@ Result<Json> Issue(const Call& call, Json request, const kv::ReadView& view) {
   KUBE_ASSIGN_OR_RETURN(wish.bound, BoundClaims(call, At(spec, {"boundObjectRef"}), view));
   wish.lifetime = std::min(absl::Seconds(IntAt(spec, {"expirationSeconds"}, kDefault)),
                            tokens.options().longest);
-  if (IsExtended(wish, tokens))
-    wish.extended = std::min(absl::Hours(24 * 365), tokens.options().longest);
+  if (IsExtended(wish, tokens)) {
+    wish.extended = absl::Hours(24 * 365);
+    // A generated key is dropped once the longest token has expired.
+    if (tokens.keys().are_generated())
+      wish.extended = std::min(wish.extended, tokens.options().longest);
+  }
   const absl::StatusOr<IssuedToken> token = IssueToken(*keys, tokens.issuer(), wish, call.now());
   if (!token.ok()) return InternalError(std::string(token.status().message()));
+  Annotate(call.audit.get(), "authentication.kubernetes.io/issued-credential-id",
+           "JTI=" + token->id);
   request["spec"]["audiences"] = wish.audiences;
   request["spec"]["expirationSeconds"] = absl::ToInt64Seconds(wish.lifetime);
   request["metadata"]["name"] = call.info.name;
@@ -117,7 +124,7 @@ Result<Json> Issue(const Call& call, Json request, const kv::ReadView& view) {
 // The member's view is at least as new as the linearizable one that admitted the request.
 void SendToken(Call& call, Json request) {
   const int64_t wanted = IntAt(request, {"spec", "expirationSeconds"}, kDefault);
-  const Result<Json> response = Issue(call, std::move(request), *call.face.member.view());
+  const Result<Json> response = Issue(call, std::move(request), call.face.store.view());
   if (!response.ok()) return call.reply.SendError(response.error());
   if (const int64_t given = IntAt(*response, {"spec", "expirationSeconds"}); given < wanted) {
     call.reply.warnings.push_back(
@@ -126,19 +133,33 @@ void SendToken(Call& call, Json request) {
   call.reply.Send(201, *response);
 }
 
+void RenewKeysAndSendToken(const CallPtr& call, Json request);
+
 // If another request renews the keys first, the guard breaks and the next plan finds its key.
-void RenewKeysAndSendToken(const CallPtr& call, Json request) {
-  Result<WritePlan> renewal =
-      call->face.tokens->keys().PlanRenewal(*call->face.member.view(), call->now());
+void CommitKeysAndSendToken(const CallPtr& call, const Result<WritePlan>& renewal, Json request) {
   if (!renewal.ok()) return call->reply.SendError(renewal.error());
   if (renewal->txn.empty()) return SendToken(*call, std::move(request));
-  ProposePlan(call->face.member, call->reply.exchange, *std::move(renewal),
-              [call, request = std::move(request)](
-                  const Result<std::optional<WritePlan>>& outcome) mutable {
-                if (!outcome.ok()) return call->reply.SendError(outcome.error());
-                if (!*outcome) return RenewKeysAndSendToken(call, std::move(request));
-                SendToken(*call, std::move(request));
-              });
+  Await<absl::StatusOr<Committed>>(
+      call, Wait::kCommit,
+      [&](auto resume) { call->face.store.Commit(renewal->txn, std::move(resume)); },
+      [call, request = std::move(request)](const absl::StatusOr<Committed>& outcome) mutable {
+        if (!outcome.ok()) return call->Fail(FromMember(outcome.status(), /*was_write=*/true));
+        if (!outcome->succeeded) return RenewKeysAndSendToken(call, std::move(request));
+        SendToken(*call, std::move(request));
+      });
+}
+
+// Generating a key takes up to a second.
+void RenewKeysAndSendToken(const CallPtr& call, Json request) {
+  const auto renewal = std::make_shared<Result<WritePlan>>(WritePlan{});
+  AwaitWorker(
+      call, nullptr,
+      [&face = call->face, &plan = *renewal] {
+        plan = face.tokens->keys().PlanRenewal(face.store.view(), face.options.now());
+      },
+      [call, renewal, request = std::move(request)]() mutable {
+        CommitKeysAndSendToken(call, *renewal, std::move(request));
+      });
 }
 
 class TokenOperation final : public PostedOperation {

@@ -1,7 +1,10 @@
 #include "server/kube/webhook/call_shares.h"
 
+#include <algorithm>
+
 #include "absl/container/flat_hash_map.h"
 #include "base/mutex.h"
+#include "net/client/http_pool.h"
 
 namespace pintle::server::kube {
 
@@ -29,7 +32,8 @@ struct CallShares::Counts {
   absl::flat_hash_map<std::string, int> by_client ABSL_GUARDED_BY(mutex);
 };
 
-CallShares::CallShares(int limit) : counts_(std::make_shared<Counts>(limit)) {}
+CallShares::CallShares(int limit)
+    : counts_(std::make_shared<Counts>(std::clamp(net::MaxPooledConnections() / 4, 1, limit))) {}
 
 std::shared_ptr<void> CallShares::Take(const std::string& client) {
   if (!counts_->Add(client)) return nullptr;

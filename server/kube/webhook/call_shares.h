@@ -11,6 +11,7 @@ namespace pintle::server::kube {
 
 class CallShares {
  public:
+  // The limit is lower in a process with few file descriptors.
   explicit CallShares(int limit);
 
   // The call counts until the result is destroyed, which may outlive this. Null: no call is left.

@@ -11,6 +11,8 @@
 
 namespace pintle::server::kube {
 
+class WebhookToken;
+
 struct Callee {
   std::string url;  // empty: of a Service
   std::string service_namespace, service_name, service_path;
@@ -23,7 +25,7 @@ struct Callee {
   std::string server_name;  // empty: the URL's host
   std::string client_cert_file, client_key_file;
   std::vector<std::shared_ptr<void>> memory_files;  // that those paths may name
-  std::string token;
+  std::shared_ptr<WebhookToken> token;              // may be null
 
   // Of a clientConfig, or of an APIService's spec.
   static Callee Of(const Json& client);

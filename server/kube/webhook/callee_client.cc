@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "net/tls/memory_file.h"
 #include "object/path.h"
@@ -16,6 +17,7 @@
 #include "server/kube/storage/read_range.h"
 #include "server/kube/storage/stored_form.h"
 #include "server/kube/webhook/environment_proxy.h"
+#include "server/kube/webhook/webhook_token.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -23,8 +25,7 @@ namespace {
 constexpr size_t kMaxTlsPolicies = 100;
 
 // One of the Service's ready endpoints, at random.
-absl::Status ChooseEndpoint(const Json& service, const kv::ReadView& view,
-                            net::HttpOrigin& origin) {
+absl::Status ChooseEndpoint(const Json& service, const StoreView& view, net::HttpOrigin& origin) {
   static const Resource& slices = *FindResource("discovery.k8s.io", "v1", "endpointslices");
   const Json& ports = At(service, {"spec", "ports"});
   const auto port = std::find_if(ports.begin(), ports.end(), [&origin](const Json& each) {
@@ -65,7 +66,7 @@ absl::Status ChooseEndpoint(const Json& service, const kv::ReadView& view,
 
 // As upstream: the Service's own address, or the name that it stands for.
 absl::StatusOr<net::HttpOrigin> OriginOfService(const Callee& callee, bool routes_to_endpoints,
-                                                const kv::ReadView& view) {
+                                                const StoreView& view) {
   const std::string name = StrCat(callee.service_name, ".", callee.service_namespace, ".svc");
   const Result<std::optional<Stored>> found = ReadObject(
       view, *FindResource("", "v1", "services"), {callee.service_namespace, callee.service_name});
@@ -121,8 +122,15 @@ bool IsTransient(const absl::StatusOr<net::HttpClientResponse>& response) {
     return Contains(why, "connection closed") || Contains(why, "connection reset");
   }
   const int status = response->status;
-  if (status == 429 || status == 500 || status == 504) return true;
-  return status > 500 && response->headers.Has("retry-after");
+  return status == 429 ||
+         (status >= 500 && (status != 503 || response->headers.Has("retry-after")));
+}
+
+absl::Duration RetryAfterOf(const absl::StatusOr<net::HttpClientResponse>& response) {
+  int64_t seconds = 0;
+  const bool is_given =
+      response.ok() && ParseInteger(response->headers.Get("retry-after"), seconds);
+  return is_given && seconds > 0 ? absl::Seconds(seconds) : absl::ZeroDuration();
 }
 
 // Only these two repeat a POST.
@@ -131,31 +139,47 @@ std::string RedirectOf(const absl::StatusOr<net::HttpClientResponse>& response) 
   return repeats ? std::string(response->headers.Get("location")) : "";
 }
 
-void PostReview(const Callee& callee, absl::StatusOr<CalleeClient::Destination> to,
-                absl::Duration timeout, const Json& question, net::Executor& executor,
-                std::function<bool(size_t)> may_keep, CalleeClient::ReviewDone done) {
-  if (!to.ok()) return done({to.status()});
-  const absl::StatusOr<std::string> target = WebhookTarget(to->path, timeout);
-  if (!target.ok()) return done({target.status()});
+net::CancelRequest PostReview(const Callee& callee, absl::StatusOr<CalleeClient::Destination> to,
+                              absl::Duration timeout, std::string question, net::Executor& executor,
+                              std::function<bool(size_t)> may_keep, CalleeClient::ReviewDone done) {
+  const absl::StatusOr<std::string> target =
+      to.ok() ? WebhookTarget(to->path, timeout) : to.status();
+  if (!target.ok()) {
+    done({target.status()});
+    return [] {};
+  }
   net::HttpClientRequest request{.method = "POST",
                                  .target = *target,
-                                 .body = Dump(question),
+                                 .body = std::move(question),
                                  .timeout = timeout,
                                  .may_keep = std::move(may_keep)};
   request.headers.Add("host", to->authority);
   request.headers.Add("content-type", "application/json");
   request.headers.Add("accept", "application/json");
-  if (!callee.token.empty()) request.headers.Add("authorization", "Bearer " + callee.token);
+  if (const std::string token = callee.token == nullptr ? "" : callee.token->Current();
+      !token.empty())
+    request.headers.Add("authorization", "Bearer " + token);
   std::string url =
       StrCat(to->origin.tls == nullptr ? "http://" : "https://", to->authority, *target);
-  net::SendPooled(executor, std::move(to->origin), std::move(request),
-                  [url = std::move(url), done = std::move(done)](
-                      const absl::StatusOr<net::HttpClientResponse>& response) mutable {
-                    done({AnswerOf(url, response), IsTransient(response), RedirectOf(response)});
-                  });
+  return net::SendPooled(executor, std::move(to->origin), std::move(request),
+                         [url = std::move(url), done = std::move(done)](
+                             const absl::StatusOr<net::HttpClientResponse>& response) mutable {
+                           done({AnswerOf(url, response), IsTransient(response),
+                                 RedirectOf(response), RetryAfterOf(response)});
+                         });
 }
 
 }  // namespace
+
+struct CalleeClient::Review {
+  Callee callee;
+  std::string question;
+  absl::Time deadline;
+  std::shared_ptr<net::Executor> executor;
+  std::function<bool(size_t)> may_keep;
+  Done done;
+  int redirects = 0;
+};
 
 absl::StatusOr<std::shared_ptr<net::TlsPolicy>> CalleeClient::PolicyFor(const Callee& callee,
                                                                         bool shows_certificate) {
@@ -185,7 +209,7 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> CalleeClient::PolicyFor(const Ca
 
 absl::StatusOr<CalleeClient::Destination> CalleeClient::Resolve(const Callee& callee,
                                                                 bool shows_certificate,
-                                                                const kv::ReadView& view) {
+                                                                const StoreView& view) {
   if (!callee.url.empty()) return ResolveUrl(callee, shows_certificate);
   PINTLE_ASSIGN_OR_RETURN(net::HttpOrigin origin,
                           OriginOfService(callee, routes_to_endpoints_, view));
@@ -213,7 +237,7 @@ absl::StatusOr<CalleeClient::Destination> CalleeClient::ResolveUrl(const Callee&
 }
 
 void CalleeClient::Send(const Callee& callee, bool shows_certificate,
-                        net::HttpClientRequest request, const kv::ReadView& view,
+                        net::HttpClientRequest request, const StoreView& view,
                         net::Executor& executor, Answered done) {
   absl::StatusOr<Destination> to = Resolve(callee, shows_certificate, view);
   if (!to.ok()) return done(to.status());
@@ -224,19 +248,39 @@ void CalleeClient::Send(const Callee& callee, bool shows_certificate,
 }
 
 void CalleeClient::Ask(const Callee& callee, absl::Duration timeout, const Json& question,
-                       const kv::ReadView& view, net::Executor& executor,
+                       const StoreView& view, net::Executor& executor,
                        std::function<bool(size_t)> may_keep, Done done) {
-  PostReview(callee, Resolve(callee, /*shows_certificate=*/false, view), timeout, question,
-             executor, std::move(may_keep),
-             [done = std::move(done)](ReviewResponse response) mutable {
-               done(std::move(response.review));
-             });
+  const auto review =
+      std::make_shared<Review>(Review{callee, Dump(question), absl::Now() + timeout,
+                                      executor.Share(), std::move(may_keep), std::move(done)});
+  PostAndFollow(review, Resolve(callee, /*shows_certificate=*/false, view), timeout);
 }
 
-void CalleeClient::Ask(const Callee& callee, absl::Duration timeout, const Json& question,
-                       net::Executor& executor, ReviewDone done) {
-  PostReview(callee, ResolveUrl(callee, /*shows_certificate=*/false), timeout, question, executor,
-             nullptr, std::move(done));
+void CalleeClient::PostAndFollow(const std::shared_ptr<Review>& review,
+                                 const absl::StatusOr<Destination>& to, absl::Duration timeout) {
+  constexpr int kMaxRedirects = 10;
+  const auto follow = [this, review, to](ReviewResponse response) {
+    const absl::Duration left = review->deadline - absl::Now();
+    const std::string& location = response.redirect;
+    if (location.empty() || ++review->redirects > kMaxRedirects || left <= absl::ZeroDuration())
+      return review->done(std::move(response.review));
+    Callee next = review->callee;
+    next.url = ResolveLocation(StrCat("https://", to->authority, to->path), location);
+    absl::StatusOr<Destination> there = ResolveUrl(next, /*shows_certificate=*/false);
+    if (there.ok() &&
+        (there->authority == to->authority || there->authority + ":443" == to->authority))
+      there->origin = to->origin;  // a Service's
+    PostAndFollow(review, there, left);
+  };
+  PostReview(review->callee, to, timeout, review->question, *review->executor, review->may_keep,
+             follow);
+}
+
+net::CancelRequest CalleeClient::Ask(const Callee& callee, absl::Duration timeout,
+                                     const Json& question, net::Executor& executor,
+                                     ReviewDone done) {
+  return PostReview(callee, ResolveUrl(callee, /*shows_certificate=*/false), timeout,
+                    Dump(question), executor, nullptr, std::move(done));
 }
 
 }  // namespace pintle::server::kube

@@ -14,12 +14,12 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "kv/read_view.h"
 #include "net/client/http_client.h"
 #include "net/client/http_pool.h"
 #include "net/io/executor.h"
 #include "net/tls/tls_policy.h"
 #include "server/kube/formats/https_url.h"
+#include "server/kube/storage/store_view.h"
 #include "server/kube/webhook/callee.h"
 
 namespace pintle::server::kube {
@@ -45,22 +45,23 @@ class CalleeClient {
   // `may_keep`: as in net::HttpClientRequest.
   using Done = absl::AnyInvocable<void(absl::StatusOr<Json> answer)>;
   void Ask(const Callee& callee, absl::Duration timeout, const Json& question,
-           const kv::ReadView& view, net::Executor& executor, std::function<bool(size_t)> may_keep,
+           const StoreView& view, net::Executor& executor, std::function<bool(size_t)> may_keep,
            Done done);
   // The same for a callee with a URL, and a caller that may try again.
   struct ReviewResponse {
     absl::StatusOr<Json> review;
     bool is_transient = false;  // it has failed in a way that is worth a retry
     std::string redirect{};     // where to repeat it
+    absl::Duration retry_after{};
   };
   using ReviewDone = absl::AnyInvocable<void(ReviewResponse)>;
-  void Ask(const Callee& callee, absl::Duration timeout, const Json& question,
-           net::Executor& executor, ReviewDone done);
+  net::CancelRequest Ask(const Callee& callee, absl::Duration timeout, const Json& question,
+                         net::Executor& executor, ReviewDone done);
 
   // Any request, on a new connection; without a target it goes where the callee is.
   using Answered = absl::AnyInvocable<void(const absl::StatusOr<net::HttpClientResponse>&)>;
   void Send(const Callee& callee, bool shows_certificate, net::HttpClientRequest request,
-            const kv::ReadView& view, net::Executor& executor, Answered done);
+            const StoreView& view, net::Executor& executor, Answered done);
 
   // For callers that make the connection themselves.
   struct Destination {
@@ -69,9 +70,14 @@ class CalleeClient {
     std::string path;
   };
   absl::StatusOr<Destination> Resolve(const Callee& callee, bool shows_certificate,
-                                      const kv::ReadView& view);
+                                      const StoreView& view);
 
  private:
+  struct Review;
+
+  // Follows redirects until the review's deadline.
+  void PostAndFollow(const std::shared_ptr<Review>& review, const absl::StatusOr<Destination>& to,
+                     absl::Duration timeout);
   absl::StatusOr<Destination> ResolveUrl(const Callee& callee, bool shows_certificate);
   absl::StatusOr<std::shared_ptr<net::TlsPolicy>> PolicyFor(const Callee& callee,
                                                             bool shows_certificate);

@@ -10,6 +10,7 @@
 #include "object/text.h"
 #include "server/kube/formats/https_url.h"
 #include "server/kube/request/config_object.h"
+#include "server/kube/webhook/webhook_token.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -51,13 +52,10 @@ absl::Status ReadKubeconfigUser(const ConfigFile& origin, const Json& user, Call
                           CredentialFile(origin, user, "client-certificate", callee));
   PINTLE_ASSIGN_OR_RETURN(callee.client_key_file,
                           CredentialFile(origin, user, "client-key", callee));
-  callee.token = StringAt(user, {"token"});
-  if (const std::string file = StringAt(user, {"tokenFile"}); !file.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(const std::string text, ReadConfigText(origin.Named(file).path));
-    callee.token = Trim(text);
-  }
-  if (callee.token.find_first_of("\r\n") != std::string::npos)
-    return absl::InvalidArgumentError("the token has a line break");
+  const std::string token_file = StringAt(user, {"tokenFile"});
+  PINTLE_ASSIGN_OR_RETURN(
+      callee.token, WebhookToken::Create(StringAt(user, {"token"}),
+                                         token_file.empty() ? "" : origin.Named(token_file).path));
   net::TlsOptions pair;
   pair.client_cert_file = callee.client_cert_file;
   pair.client_key_file = callee.client_key_file;

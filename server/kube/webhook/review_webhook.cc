@@ -31,6 +31,11 @@ class ReviewWebhook::SharedCall : public std::enable_shared_from_this<SharedCall
         share_(std::move(share)),
         delay_(webhook_->options_.retry_delay) {}
 
+  void Start() {
+    EndIfAbandoned();
+    Attempt();
+  }
+
   void Attempt() {
     ++attempts_;
     redirects_ = 0;
@@ -41,16 +46,37 @@ class ReviewWebhook::SharedCall : public std::enable_shared_from_this<SharedCall
   std::vector<Waiter<absl::StatusOr<Json>>> waiters;  // under the webhook's mutex
 
  private:
+  // Or clients could fill all shares by sending a token and hanging up.
+  void EndIfAbandoned() {
+    constexpr absl::Duration kCheckInterval = absl::Milliseconds(200);
+    check_timer_ = executor_->After(kCheckInterval, [weak = weak_from_this()] {
+      const std::shared_ptr<SharedCall> self = weak.lock();
+      if (self == nullptr) return;
+      if (!self->webhook_->ForgetIfAbandoned(*self)) return self->EndIfAbandoned();
+      self->is_abandoned_ = true;
+      self->timer_.reset();
+      self->cancel_();
+    });
+  }
+
   void Send(const Callee& callee) {
-    webhook_->client_.Ask(callee, webhook_->options_.timeout, review_, *executor_,
-                          [self = shared_from_this(), callee](const auto& response) {
-                            self->OnResponse(callee, response);
-                          });
+    cancel_ = webhook_->client_.Ask(callee, webhook_->options_.timeout, review_, *executor_,
+                                    [self = shared_from_this(), callee](const auto& response) {
+                                      self->OnResponse(callee, response);
+                                    });
   }
 
   void OnResponse(const Callee& callee, const CalleeClient::ReviewResponse& response) {
+    if (is_abandoned_) return;
     if (!response.redirect.empty() && ++redirects_ <= kMaxRedirects)
       return Send(Redirected(callee, response.redirect));
+    // As client-go, beside the attempts.
+    if (response.is_transient && response.retry_after > absl::ZeroDuration() &&
+        (asked_delays_ += response.retry_after) < webhook_->options_.timeout) {
+      timer_ = executor_->After(response.retry_after,
+                                [self = shared_from_this(), callee] { self->Send(callee); });
+      return;
+    }
     if (!response.is_transient || attempts_ == kMaxAttempts)
       return webhook_->Finish(*this, response.review);
     const absl::Duration jitter = delay_ * static_cast<int64_t>(RandomBelow(200)) / 1000;
@@ -64,7 +90,7 @@ class ReviewWebhook::SharedCall : public std::enable_shared_from_this<SharedCall
     callee.url = ResolveLocation(callee.url, location);
     callee.allows_http = from && !from->is_secure;
     const std::optional<HttpsUrl> to = HttpsUrl::Parse(callee.url, callee.allows_http);
-    if (!from || !to || from->host != to->host) callee.token.clear();
+    if (!from || !to || from->host != to->host) callee.token.reset();
     return callee;
   }
 
@@ -72,8 +98,10 @@ class ReviewWebhook::SharedCall : public std::enable_shared_from_this<SharedCall
   const Json review_;
   const std::shared_ptr<net::Executor> executor_;
   const std::shared_ptr<void> share_;
-  std::unique_ptr<net::Executor::Timer> timer_;
-  absl::Duration delay_;
+  std::unique_ptr<net::Executor::Timer> timer_, check_timer_;
+  net::CancelRequest cancel_ = [] {};
+  bool is_abandoned_ = false;
+  absl::Duration delay_, asked_delays_;
   int attempts_ = 0, redirects_ = 0;
 };
 
@@ -94,11 +122,21 @@ void ReviewWebhook::Remember(const std::string& key, const Json& status) {
       At(status, {verdict_}) == true ? options_.positive_ttl : options_.negative_ttl;
   const size_t bytes = key.size() + Dump(status).size() + sizeof(Entry);
   if (ttl <= absl::ZeroDuration() || bytes > kMaxCachedBytes / 100) return;
-  if ((cached_bytes_ += bytes) > kMaxCachedBytes) {
-    cache_.clear();
-    cached_bytes_ = bytes;
+  if (cached_bytes_ + bytes > kMaxCachedBytes) {
+    // Denials go first: anybody can cause them.
+    cached_bytes_ = 0;
+    for (auto each = cache_.begin(); each != cache_.end();) {
+      const Entry& entry = each->second;
+      if (entry.expires > now_() && At(entry.status, {verdict_}) == true &&
+          cached_bytes_ + entry.bytes <= kMaxCachedBytes / 2) {
+        cached_bytes_ += (each++)->second.bytes;
+      } else {
+        cache_.erase(each++);
+      }
+    }
   }
-  cache_[key] = {status, now_() + ttl};
+  cached_bytes_ += bytes;
+  cache_[key] = {status, now_() + ttl, bytes};
 }
 
 void ReviewWebhook::LogFailure(const absl::Status& status) {
@@ -153,7 +191,14 @@ void ReviewWebhook::Ask(const Json& spec, const std::string& client, net::Execut
   call->waiters.emplace_back(executor, patience, overload, std::move(done));
   if (!is_first) return call.reset();  // under the lock, so that the call ends on its own thread
   lock.unlock();
-  call->Attempt();
+  call->Start();
+}
+
+bool ReviewWebhook::ForgetIfAbandoned(SharedCall& call) {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(call.waiters, [](const auto& waiter) { return waiter.has_ended(); });
+  if (call.waiters.empty()) in_flight_.erase(call.key);
+  return call.waiters.empty();
 }
 
 void ReviewWebhook::Finish(SharedCall& call, const absl::StatusOr<Json>& review) {

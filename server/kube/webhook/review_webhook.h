@@ -43,8 +43,10 @@ class ReviewWebhook : public std::enable_shared_from_this<ReviewWebhook> {
   struct Entry {
     Json status;
     absl::Time expires;
+    size_t bytes = 0;
   };
   absl::StatusOr<Json> StatusOf(const Json& review) const;
+  bool ForgetIfAbandoned(SharedCall& call);
   void Finish(SharedCall& call, const absl::StatusOr<Json>& review);
   // These need the mutex.
   std::optional<Json> Find(const std::string& key) const;

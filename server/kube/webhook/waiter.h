@@ -1,7 +1,8 @@
 // Waiter: a request that waits for the result of shared work, which may run on another thread.
 //
 // The request's own event loop holds the callback, so the shared work can be dropped on any thread,
-// at a shutdown too. A waiter that gets no result in time gets `timed_out`.
+// at a shutdown too. A waiter that gets no result in time, or whose client leaves, gets
+// `timed_out`.
 #pragma once
 
 #include <memory>
@@ -9,6 +10,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/time/time.h"
+#include "net/http/http.h"
 #include "net/io/executor.h"
 
 namespace pintle::server::kube {
@@ -21,14 +23,20 @@ class Waiter {
          absl::AnyInvocable<void(Result)> done)
       : loop_(&executor.loop()) {
     const auto state = std::make_shared<State>(State{executor.Share(), std::move(done), nullptr});
-    state->timer = loop_->After(timeout, [state, timed_out = std::move(timed_out)]() mutable {
-      state->End(std::move(timed_out));
-    });
+    state->timer =
+        loop_->After(timeout, [state, timed_out]() mutable { state->End(std::move(timed_out)); });
     state_ = state;
+    // A request's executor is its exchange.
+    if (auto* const exchange = dynamic_cast<net::HttpExchange*>(&executor))
+      exchange->OnClose(
+          [waiter = *this, timed_out = std::move(timed_out)] { waiter.Resume(timed_out); });
   }
+
+  bool has_ended() const { return state_.expired(); }
 
   // Any thread.
   void Resume(Result result) const {
+    if (has_ended()) return;
     loop_->Post([weak = state_, result = std::move(result)]() mutable {
       if (const std::shared_ptr<State> state = weak.lock()) state->End(std::move(result));
     });

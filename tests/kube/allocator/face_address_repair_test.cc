@@ -37,7 +37,8 @@ class AddressTest : public FaceTest {
     PutValue("/registry/services/specs/default/" + name, service.dump());
   }
   bool IsInBitmap(const char* ip) {
-    return LegacyIpBitmap::Load(*member_.view(), *IpPrefix::Parse("10.96.0.0/24"), true)
+    return LegacyIpBitmap::Load(StoreView(member_.view(), nullptr),
+                                *IpPrefix::Parse("10.96.0.0/24"), true)
         ->IsTaken(*IpAddress::Parse(ip));
   }
   void Wait(absl::Duration time) {
@@ -85,8 +86,8 @@ TEST_F(AddressTest, TheBitmapStaysCurrentUntilTheFeatureLevelRises) {
   // A member of the old release creates one Service and deletes another.
   StoreService("old", {{"clusterIP", "10.96.0.60"}});
   PutValue("/registry/services/specs/default/a", "");
-  LegacyIpBitmap bitmap =
-      *LegacyIpBitmap::Load(*member_.view(), *IpPrefix::Parse("10.96.0.0/24"), true);
+  LegacyIpBitmap bitmap = *LegacyIpBitmap::Load(StoreView(member_.view(), nullptr),
+                                                *IpPrefix::Parse("10.96.0.0/24"), true);
   bitmap.Mark(*IpAddress::Parse("10.96.0.60"), true);
   bitmap.Mark(*IpAddress::Parse("10.96.0.50"), false);
   StoreTxn txn;

@@ -11,5 +11,4 @@ pintle_test(kube_authorization_test
     policy_rule_test.cc
     rbac_test.cc
     recheck_test.cc
-    role_rules_test.cc
   DEPS pintle_kube)

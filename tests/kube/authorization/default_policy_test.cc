@@ -5,7 +5,6 @@
 #include <set>
 
 #include "object/text.h"
-#include "server/kube/controlplane/bootstrap.h"
 #include "tests/kube/authorization/rbac_harness.h"
 
 namespace pintle::server::kube::testing {
@@ -17,7 +16,7 @@ using ::testing::HasSubstr;
 class PolicyTest : public RbacTest {
  protected:
   void LookAgain() {
-    for (int i = 0; i < 3; ++i) executor_.Advance(Bootstrap::kLookAgain);
+    for (int i = 0; i < 3; ++i) executor_.Advance(absl::Seconds(5));
   }
   Json Get(const std::string& plural, const std::string& name) {
     return Must(200, "GET", In("", plural) + "/" + name, nullptr, Admin());

@@ -39,6 +39,25 @@ TEST_F(RecheckTest, ASlowReadIsAuthorizedAgain) {
   EXPECT_EQ(RevokedDuring("DELETE", maps, nullptr, absl::Seconds(1)), 403);
 }
 
+TEST_F(RecheckTest, AReviewThatHasWaitedIsAuthorizedAgain) {
+  const char* reviews = "/apis/authorization.k8s.io/v1/subjectaccessreviews";
+  Bind("", "carol-reviews", "ClusterRole", "system:auth-delegator", Subject("User", "carol"));
+  const Json review = {
+      {"spec", {{"user", "nobody"}, {"nonResourceAttributes", {{"path", "/x"}, {"verb", "get"}}}}}};
+  member_.hold_reads = true;
+  const auto exchange = Begin("POST", reviews, review.dump(), As("carol"));
+  executor_.Run();
+  ASSERT_EQ(exchange->status(), 0);
+  now_ += absl::Seconds(1);
+  ASSERT_TRUE(
+      member_.loop
+          .Try(kv::DeleteRangeRequest{.range = {"/registry/clusterrolebindings/carol-reviews", ""}})
+          .ok());
+  member_.CatchUp();
+  executor_.Run();
+  EXPECT_EQ(exchange->status(), 403);
+}
+
 TEST_F(RecheckTest, AMemberThatIsNotInStepConfirmsEvenAQuickRequest) {
   member_.is_in_step = false;
   EXPECT_EQ(RevokedDuring("GET", kMaps, nullptr, absl::ZeroDuration()), 403);

@@ -40,7 +40,7 @@ TEST_F(FaceTest, WhoShowsNothingIsAnonymous) {
   EXPECT_EQ(review["status"]["userInfo"]["groups"], Json::array({"system:unauthenticated"}));
   const Json token = Must(201, "POST", "/apis/authentication.k8s.io/v1/tokenreviews",
                           {{"spec", {{"token", "x"}}}});
-  EXPECT_EQ(token["status"], Json({{"authenticated", false}}));
+  EXPECT_EQ(token["status"], Json({{"authenticated", false}, {"error", "invalid bearer token"}}));
 }
 
 // One spelling, one thing: what is decided on is what is done.

@@ -16,7 +16,7 @@
 #include "object/text.h"
 #include "server/kube/selection/selected_page.h"
 #include "server/kube/selection/selected_watch.h"
-#include "server/kube/storage/encryption/open_member.h"
+#include "server/kube/storage/encryption/encryption.h"
 #include "server/kube/storage/stored_form.h"
 #include "tests/etcd/fakes.h"
 
@@ -107,14 +107,14 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
           "{apiVersion: apiserver.config.k8s.io/v1, kind: EncryptionConfiguration, resources: "
           "[{resources: [pods], providers: [{aesgcm: {keys: [{name: k, secret: "
           "cGludGxlIHRlc3Qga2V5OiBub3QgZm9yIGFueSB1c2U=}]}}]}]}"));
-      open_ = MakeOpenMember(fake_, encryption_);
     }
-    indexes_ = std::make_unique<IndexSet>(member());
+    store_ = std::make_unique<Store>(fake_, encryption_);
+    indexes_ = std::make_unique<IndexSet>(store());
     indexes_->budget().max_bytes = GetParam().max_bytes;
     indexes_->budget().max_feed_bytes = GetParam().max_feed_bytes;
   }
 
-  replica::LocalMember& member() { return open_ == nullptr ? fake_ : *open_; }
+  Store& store() { return *store_; }
 
   kv::PutRequest RandomPut(Rng& random, const std::string& space, const std::string& name) {
     Json labels = {{"app", StrCat("a", Below(random, 3))}, {StrCat("k", Below(random, 50)), "v"}};
@@ -231,7 +231,7 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
     const Query query = Query::Random(random);
     const Matcher matcher(ModelPods(), query.Parse());
     const int64_t revision = std::max<int64_t>(
-        1, member().view()->revision() - int64_t{Below(random, 2)} * Below(random, 30));
+        1, store().view().revision() - int64_t{Below(random, 2)} * Below(random, 30));
     const auto index = indexes_->Of(ModelPods());
     index->RunOn(io_.executor(0));
     if (Below(random, 4) == 0) index->BlockUntil(revision);
@@ -244,7 +244,7 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
       CollectionIndex::Lookup lookup = index->Find(matcher.requirements(), rest, revision, limit);
       if (!lookup.candidates) return;
       Result<SelectedPage> page = PageOfCandidates(
-          matcher, *member().view(), revision, *std::move(lookup.candidates), wanted, find_cached);
+          matcher, store().view(), revision, *std::move(lookup.candidates), wanted, find_cached);
       if (!page.ok()) return;  // compacted, or the store has gone back
       EXPECT_LE(page->pairs.size(), wanted);
       auto cached = page->cached.begin();
@@ -264,11 +264,11 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
     SCOPED_TRACE(query.labels + " " + query.fields);
     const Matcher matcher(ModelPods(), query.Parse());
     const int64_t from =
-        std::clamp<int64_t>(member().view()->revision() + 5 - Below(random, 40), 2, last_revision_);
+        std::clamp<int64_t>(store().view().revision() + 5 - Below(random, 40), 2, last_revision_);
     const int64_t until = std::min(last_revision_, from + Below(random, 150));
     const size_t expected = ExpectedEvents(query, from, until).size();
     Doorbell bell;
-    const auto subscription = SubscribeToSelection(member(), *indexes_, io_.executor(0), matcher,
+    const auto subscription = SubscribeToSelection(store(), *indexes_, io_.executor(0), matcher,
                                                    query.range, from, [&bell] { bell.Ring(); });
     Entries found;
     int64_t through = 0;
@@ -301,7 +301,7 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
 
   etcd::testing::FakeMember fake_;
   std::shared_ptr<Encryption> encryption_;
-  std::unique_ptr<replica::LocalMember> open_;
+  std::unique_ptr<Store> store_;
   std::unique_ptr<IndexSet> indexes_;
   net::IoThreads io_{1};
   std::map<std::string, Json> latest_;

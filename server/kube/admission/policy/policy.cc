@@ -56,7 +56,8 @@ PolicyBinding PolicyBinding::Of(const Json& object) {
           At(spec, {"paramRef"}),
           has("Deny"),
           has("Warn"),
-          has("Audit")};
+          has("Audit"),
+          actions};
 }
 
 }  // namespace pintle::server::kube

@@ -51,6 +51,7 @@ struct PolicyBinding {
   WriteMatcher matcher;
   Json params;  // paramRef; null: none
   bool denies = false, warns = false, audits = false;
+  Json actions{};  // the same, as it is stored
 
   static PolicyBinding Of(const Json& object);
 };

@@ -212,13 +212,13 @@ class PolicyReview {
     if (context_.audit_notes == nullptr) return;
     std::string& note =
         (*context_.audit_notes)["validation.policy.admission.k8s.io/validation_failure"];
-    Json all = note.empty() ? Json::array() : base::ParseJson(note);
-    all.push_back({{"message", why},
-                   {"policy", bound.policy->name},
-                   {"binding", bound.binding->name},
-                   {"expressionIndex", index},
-                   {"validationActions", Json::array({"Audit"})}});
-    if (std::string text = Dump(all); text.size() <= kMostNoteBytes) note = std::move(text);
+    // In upstream's order of keys, for those who match the text.
+    std::string text =
+        StrCat(note.empty() ? "[" : note.substr(0, note.size() - 1) + ",",
+               "{\"message\":", Dump(why), ",\"policy\":", Dump(bound.policy->name),
+               ",\"binding\":", Dump(bound.binding->name), ",\"expressionIndex\":", index,
+               ",\"validationActions\":", Dump(bound.binding->actions), "}]");
+    if (text.size() <= kMostNoteBytes) note = std::move(text);
   }
 
   Result<Done> TakeNotes(const BoundPolicy& bound, ExpressionInput& input) {

@@ -15,10 +15,9 @@ std::shared_ptr<const Made> SharePolicyObject(const Json& object) {
 
 }  // namespace
 
-PolicySet::OneSort::OneSort(replica::LocalMember& member, const char* policies,
-                            const char* bindings)
-    : policies_(member, kAdmissionGroup, policies, SharePolicyObject<AdmissionPolicy>),
-      bindings_(member, kAdmissionGroup, bindings, SharePolicyObject<PolicyBinding>) {}
+PolicySet::OneSort::OneSort(Store& store, const char* policies, const char* bindings)
+    : policies_(store, kAdmissionGroup, policies, SharePolicyObject<AdmissionPolicy>),
+      bindings_(store, kAdmissionGroup, bindings, SharePolicyObject<PolicyBinding>) {}
 
 void PolicySet::OneSort::CatchUp() {
   const bool policies_changed = policies_.CatchUp();
@@ -55,8 +54,8 @@ Result<PolicySet::ListPtr> PolicySet::OneSort::For(const RequestInfo& info) {
   return std::ranges::any_of(*bound, may_match) ? std::move(bound) : nullptr;
 }
 
-PolicySet::PolicySet(replica::LocalMember& member)
-    : validating_(member, "validatingadmissionpolicies", "validatingadmissionpolicybindings"),
-      mutating_(member, "mutatingadmissionpolicies", "mutatingadmissionpolicybindings") {}
+PolicySet::PolicySet(Store& store)
+    : validating_(store, "validatingadmissionpolicies", "validatingadmissionpolicybindings"),
+      mutating_(store, "mutatingadmissionpolicies", "mutatingadmissionpolicybindings") {}
 
 }  // namespace pintle::server::kube

@@ -24,8 +24,8 @@ class PolicySet {
   using List = std::vector<BoundPolicy>;
   using ListPtr = std::shared_ptr<const List>;
 
-  // `member` outlives this.
-  explicit PolicySet(replica::LocalMember& member);
+  // `store` outlives this.
+  explicit PolicySet(Store& store);
 
   // Null: none can match the request. An error: a policy or binding that might is unreadable.
   Result<ListPtr> Validating(const RequestInfo& info) { return validating_.For(info); }
@@ -34,7 +34,7 @@ class PolicySet {
  private:
   class OneSort {
    public:
-    OneSort(replica::LocalMember& member, const char* policies, const char* bindings);
+    OneSort(Store& store, const char* policies, const char* bindings);
     Result<ListPtr> For(const RequestInfo& info);
 
    private:

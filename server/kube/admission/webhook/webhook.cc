@@ -14,6 +14,7 @@ std::vector<Webhook> WebhooksOf(const Json& configuration) {
   for (const Json& each : At(configuration, {"webhooks"})) {
     Webhook hook;
     hook.name = StringAt(each, {"name"});
+    hook.configuration = StringAt(configuration, {"metadata", "name"});
     hook.callee = Callee::Of(At(each, {"clientConfig"}));
     hook.timeout = absl::Seconds(IntAt(each, {"timeoutSeconds"}, 10));
     hook.is_required = StringAt(each, {"failurePolicy"}) != "Ignore";

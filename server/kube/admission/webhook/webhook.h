@@ -15,7 +15,8 @@
 namespace pintle::server::kube {
 
 struct Webhook {
-  std::string name;  // "validate.example.com"
+  std::string name;           // "validate.example.com"
+  std::string configuration;  // its name
   Callee callee;
   absl::Duration timeout;
   bool is_required = true;  // failurePolicy: Fail

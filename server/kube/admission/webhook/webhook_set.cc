@@ -5,8 +5,8 @@
 
 namespace pintle::server::kube {
 
-WebhookSet::OneKind::OneKind(replica::LocalMember& member, const char* plural)
-    : configurations_(member, kAdmissionGroup, plural, WebhooksOf) {}
+WebhookSet::OneKind::OneKind(Store& store, const char* plural)
+    : configurations_(store, kAdmissionGroup, plural, WebhooksOf) {}
 
 Result<WebhookSet::ListPtr> WebhookSet::OneKind::Current() {
   const std::lock_guard lock(mutex_);
@@ -28,8 +28,8 @@ Result<WebhookSet::ListPtr> WebhookSet::OneKind::For(const RequestInfo& info) {
   return std::ranges::any_of(*hooks, may_match) ? std::move(hooks) : nullptr;
 }
 
-WebhookSet::WebhookSet(replica::LocalMember& member)
-    : mutating_(member, "mutatingwebhookconfigurations"),
-      validating_(member, "validatingwebhookconfigurations") {}
+WebhookSet::WebhookSet(Store& store)
+    : mutating_(store, "mutatingwebhookconfigurations"),
+      validating_(store, "validatingwebhookconfigurations") {}
 
 }  // namespace pintle::server::kube

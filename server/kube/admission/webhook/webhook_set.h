@@ -19,8 +19,8 @@ class WebhookSet {
   using List = std::vector<Webhook>;
   using ListPtr = std::shared_ptr<const List>;
 
-  // `member` outlives this.
-  explicit WebhookSet(replica::LocalMember& member);
+  // `store` outlives this.
+  explicit WebhookSet(Store& store);
 
   // Null: none can match the request. An error: a configuration that might match is unreadable.
   Result<ListPtr> Mutating(const RequestInfo& info) { return mutating_.For(info); }
@@ -29,7 +29,7 @@ class WebhookSet {
  private:
   class OneKind {
    public:
-    OneKind(replica::LocalMember& member, const char* plural);
+    OneKind(Store& store, const char* plural);
     Result<ListPtr> For(const RequestInfo& info);
 
    private:

@@ -47,18 +47,19 @@ void AddRemoteUser(const User& user, net::Headers& headers) {
   }
 }
 
-void PassOn(FaceContext& face, const RemoteApi& api, const User& user,
-            const net::HttpRequest& request, const Reply& reply, const TicketPtr& ticket) {
+void PassOn(const Call& call) {
+  const net::HttpRequest& request = call.request;
+  const Reply& reply = call.reply;
   Result<std::string> target = UnambiguousTarget(request);
   if (!target.ok()) return reply.SendError(target.error());
   auto policy = std::make_unique<AggregationPolicy>();
-  const absl::StatusOr<CalleeClient::Destination> to =
-      face.callees.Resolve(api.callee, /*shows_certificate=*/true, *face.member.view());
+  const absl::StatusOr<CalleeClient::Destination> to = call.face.callees.Resolve(
+      call.remote->callee, /*shows_certificate=*/true, call.face.store.view());
   if (!to.ok()) return reply.SendError(policy->Unreachable(std::string(to.status().message())));
   net::HttpClientRequest passed = ForwardedRequest(request, Cookies::kDrop);
   passed.target = *std::move(target);
-  AddRemoteUser(user, passed.headers);
-  Relay(face, reply, ticket, to->origin, std::move(passed), std::move(policy));
+  AddRemoteUser(*call.info.user, passed.headers);
+  Relay(call, to->origin, std::move(passed), std::move(policy));
 }
 
 }  // namespace pintle::server::kube

@@ -11,8 +11,7 @@
 
 namespace pintle::server::kube {
 
-void PassOn(FaceContext& face, const RemoteApi& api, const User& user,
-            const net::HttpRequest& request, const Reply& reply, const TicketPtr& ticket);
+void PassOn(const Call& call);
 
 // The headers that say who asks.
 void AddRemoteUser(const User& user, net::Headers& headers);

@@ -6,6 +6,9 @@
 
 #include "net/http/forwarding_exchange.h"
 #include "net/io/guarded_executor.h"
+#include "server/kube/handlers/access.h"
+#include "server/kube/handlers/await.h"
+#include "server/kube/metrics/measured_exchange.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -75,22 +78,16 @@ class FlowExchange final : public net::ForwardingExchange {
   bool started_ = false, expired_ = false;
 };
 
-// With the handler's state, and the parsed query: a selector's terms and values are separated by
-// commas, which may be escaped.
-size_t BytesOfRequest(const net::HttpRequest& request) {
-  constexpr size_t kFixedBytes = 4096, kTermBytes = 512;
-  const auto terms = static_cast<size_t>(std::ranges::count_if(
-      request.query, [](char c) { return c == ',' || c == '%' || c == '&'; }));
-  size_t bytes = kFixedBytes + request.body.capacity() + request.headers.table_bytes() +
-                 4 * (request.path.size() + request.query.size()) + terms * kTermBytes;
-  for (const auto& [name, value] : request.headers.fields()) bytes += name.size() + value.size();
-  return bytes;
-}
-
 // Or an anonymous flood would take the member out of its load balancer.
 bool IsProbe(const Attributes& request) {
   return request.is_path() && request.verb == "get" &&
          (request.path == "/readyz" || request.path == "/livez" || request.path == "/healthz");
+}
+
+// Bound to cluster-admin, or exempt from flow control.
+bool IsAdministrator(const Call& call) {
+  const Attributes everything{.user = call.info.user, .verb = "*", .group = "*", .resource = "*"};
+  return call.ticket->schema()->level == "exempt" || DecideNow(call.face, everything).allowed;
 }
 
 absl::Duration TimeoutOf(const FaceContext& face, const net::HttpRequest& request) {
@@ -105,6 +102,18 @@ absl::Duration TimeoutOf(const FaceContext& face, const net::HttpRequest& reques
 
 }  // namespace
 
+// With the handler's state, and the parsed query: a selector's terms and values are separated by
+// commas, which may be escaped.
+size_t BytesOfRequest(const net::HttpRequest& request) {
+  constexpr size_t kFixedBytes = 4096, kTermBytes = 512;
+  const auto terms = static_cast<size_t>(std::ranges::count_if(
+      request.query, [](char c) { return c == ',' || c == '%' || c == '&'; }));
+  size_t bytes = kFixedBytes + request.body.capacity() + request.headers.table_bytes() +
+                 4 * (request.path.size() + request.query.size()) + terms * kTermBytes;
+  for (const auto& [name, value] : request.headers.fields()) bytes += name.size() + value.size();
+  return bytes;
+}
+
 bool IsLongRunning(const Attributes& request) {
   static constexpr std::string_view kSubresources[] = {"attach", "exec", "log", "portforward",
                                                        "proxy"};
@@ -112,33 +121,64 @@ bool IsLongRunning(const Attributes& request) {
                                 std::ranges::count(kSubresources, request.subresource) > 0);
 }
 
-TicketPtr AdmitRequest(FaceContext& face, const Attributes& wanted, const net::HttpRequest& request,
-                       Reply& reply, const std::shared_ptr<MeasuredExchange>& measured) {
-  TicketPtr ticket = face.flow.Classify(wanted);
-  const auto exchange = std::make_shared<FlowExchange>(std::move(reply.exchange), ticket->schema());
-  reply.exchange = exchange;
-  if (IsProbe(wanted) && request.body.empty()) {
-    ticket->Add(BytesOfRequest(request));
-  } else if (const Result<Done> held = ticket->Hold(BytesOfRequest(request)); !held.ok()) {
-    reply.SendError(held.error());
-    return nullptr;
-  }
-  if (face.options.request_timeout > absl::ZeroDuration() && !IsLongRunning(wanted))
-    FlowExchange::SetDeadline(exchange, TimeoutOf(face, request), reply.encoding, measured);
-  return ticket;
+void HoldBody(const PassPtr& pass) {
+  Call& call = *pass->call;
+  if (call.request.body.size() <= net::Room::kSmallAnswerBytes || call.restarts > 0)
+    return Continue(pass);
+  call.body_charge = std::make_shared<net::Charge>(call.reply.exchange->account());
+  call.body_charge->TryAdd(call.request.body.capacity()) ? Continue(pass) : call.Fail(Overloaded());
 }
 
-void TakeSeat(const FaceContext& face, Ticket& ticket, const Reply& reply,
-              std::shared_ptr<MeasuredExchange> measured, absl::AnyInvocable<void()> next) {
-  const absl::Duration timeout = face.options.request_timeout;
-  ticket.TakeSeat(*reply.exchange,
-                  (timeout > absl::ZeroDuration() ? timeout : absl::Minutes(1)) / 4,
-                  [reply, measured = std::move(measured),
-                   next = std::move(next)](const Result<Done>& seated) mutable {
-                    if (seated.ok()) return next();
-                    measured->NoteTerminated();
-                    reply.SendError(seated.error());
-                  });
+void Admit(const PassPtr& pass) {
+  Call& call = *pass->call;
+  if (call.ticket != nullptr) return Continue(pass);
+  if (call.body_charge != nullptr) call.body_charge->Set(0);
+  call.ticket = call.face.flow.Classify(call.attributes);
+  const auto exchange =
+      std::make_shared<FlowExchange>(std::move(call.reply.exchange), call.ticket->schema());
+  call.reply.exchange = exchange;
+  const size_t bytes = BytesOfRequest(call.request);
+  if (IsProbe(call.attributes) && call.request.body.empty()) {
+    call.ticket->Add(bytes);
+  } else if (const Result<Done> held = call.ticket->Hold(bytes); !held.ok()) {
+    return call.Fail(held.error());
+  }
+  if (call.face.options.request_timeout > absl::ZeroDuration() && !IsLongRunning(call.attributes)) {
+    FlowExchange::SetDeadline(exchange, TimeoutOf(call.face, call.request), call.reply.encoding,
+                              call.measured);
+  }
+  Continue(pass);
+}
+
+void MeterCpu(const PassPtr& pass) {
+  Call& call = *pass->call;
+  if ((IsProbe(call.attributes) && call.request.body.empty()) ||
+      (call.ticket->is_heavy() && IsAdministrator(call)))
+    call.ticket->SpareFromQueueingLast();
+  const std::shared_ptr<CpuHistory>& cpu = call.ticket->cpu();
+  if (cpu == nullptr) return Continue(pass);
+  if (call.has_documents) return Continue(pass);  // it has restarted, perhaps on a worker
+  net::GuardedExecutor::MeterRequest(call.executor(), cpu);
+  if (call.ticket->is_heavy()) return Yield(pass->call, [pass] { Continue(pass); });
+  const net::CpuStep step(*cpu);
+  Continue(pass);
+}
+
+void TakeSeat(const PassPtr& pass) {
+  Call& call = *pass->call;
+  if (call.has_resource() && !call.has_documents) call.measured->Label(call.request, call.info);
+  const absl::Duration timeout = call.face.options.request_timeout;
+  const absl::Duration max_wait = (timeout > absl::ZeroDuration() ? timeout : absl::Minutes(1)) / 4;
+  Await<Result<Done>>(
+      pass->call, Wait::kSeat,
+      [&](auto resume) {
+        call.ticket->TakeSeat(*call.reply.exchange, max_wait, std::move(resume));
+      },
+      [pass](const Result<Done>& seated) {
+        if (seated.ok()) return Continue(pass);
+        pass->call->measured->NoteTerminated();
+        pass->call->Fail(seated.error());
+      });
 }
 
 }  // namespace pintle::server::kube

@@ -1,24 +1,24 @@
-// The flow control of one request: its memory, its deadline and its seat. Thread: the exchange's.
+// The flow control of one request: its memory, its deadline and its seat. Each filter may
+// respond with 429.
 //
 // A request that is not complete by its deadline gets a 504, or is cut off if its response has
 // begun. A write that is not yet proposed is then dropped; one that is may still take effect.
 #pragma once
 
-#include <memory>
-
-#include "absl/functional/any_invocable.h"
-#include "server/kube/handlers/call.h"
-#include "server/kube/metrics/measured_exchange.h"
+#include "server/kube/handlers/filters/filter.h"
 
 namespace pintle::server::kube {
 
-// Before authorization, as upstream. Wraps reply.exchange. Null: it has responded with 429.
-TicketPtr AdmitRequest(FaceContext& face, const Attributes& wanted, const net::HttpRequest& request,
-                       Reply& reply, const std::shared_ptr<MeasuredExchange>& measured);
+// Charges a large body to its connection, since authentication may have to wait.
+void HoldBody(const PassPtr& pass);
+// Gives the call its ticket and its deadline; before authorization, as upstream.
+void Admit(const PassPtr& pass);
+// Charges the call's CPU time to its user from here on. A heavy user's call queues last.
+void MeterCpu(const PassPtr& pass);
+void TakeSeat(const PassPtr& pass);
 
-// After authorization. Calls `next` with a seat, or responds with 429.
-void TakeSeat(const FaceContext& face, Ticket& ticket, const Reply& reply,
-              std::shared_ptr<MeasuredExchange> measured, absl::AnyInvocable<void()> next);
+// What a request makes the server keep.
+size_t BytesOfRequest(const net::HttpRequest& request);
 
 // Watches, logs, exec sessions and proxied requests: they have no deadline, and keep no seat.
 bool IsLongRunning(const Attributes& request);

@@ -1,6 +1,5 @@
 #include "server/kube/handlers/filters/impersonation.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -12,7 +11,6 @@
 namespace pintle::server::kube {
 namespace {
 
-constexpr std::string_view kImpersonatePrefix = "impersonate-";
 constexpr std::string_view kExtra = "impersonate-extra-";
 constexpr size_t kMaxImpersonationHeaders = 200;  // each is a decision
 
@@ -45,65 +43,58 @@ Result<User> WantedUser(const net::HttpRequest& request) {
 
 // A denial rests on a linearizable read, as in access.h.
 struct Impersonation : std::enable_shared_from_this<Impersonation> {
-  Impersonation(FaceContext& context, Attributes attributes, User user, Reply response,
-                absl::AnyInvocable<void(UserPtr)> then)
-      : face(context),
-        authorizer(*context.authorizer),
-        request(std::move(attributes)),
-        wanted(std::move(user)),
-        reply(std::move(response)),
-        next(std::move(then)) {}
-
-  void Decide() {
-    net::Executor& executor = reply.exchange->executor();
-    Result<User> user = AuthorizeImpersonation(authorizer, request, wanted);
-    if (user.ok()) return next(std::make_shared<const User>(*std::move(user)));
-    if (authorizer.has_open_questions()) {
-      return authorizer.AskOpenQuestions(executor, [self = shared_from_this()](bool is_overloaded) {
-        if (is_overloaded) return self->reply.SendError(Overloaded());
-        self->Decide();
-      });
-    }
-    if (std::exchange(is_confirmed, true)) return reply.SendError(user.error());
-    face.member.LinearizableRead([&executor, self = shared_from_this()](const auto& view) mutable {
-      executor.Post([self = std::move(self), read = view.status()] {
-        if (!read.ok()) return self->reply.SendError(FromMember(read, /*was_write=*/false));
-        self->Decide();
-      });
-    });
+  Impersonation(PassPtr own, User user)
+      : pass(std::move(own)),
+        authorizer(*pass->call->face.authorizer),
+        request(pass->call->attributes),
+        wanted(std::move(user)) {
+    request.user = pass->user;
   }
 
-  FaceContext& face;
+  void Decide() {
+    const CallPtr& call = pass->call;
+    Result<User> user = AuthorizeImpersonation(authorizer, request, wanted);
+    if (user.ok()) {
+      pass->user = std::make_shared<const User>(*std::move(user));
+      return Continue(pass);
+    }
+    if (authorizer.has_open_questions()) {
+      return Await<bool>(
+          call, Wait::kFilter,
+          [&](auto resume) { authorizer.AskOpenQuestions(call->executor(), std::move(resume)); },
+          [self = shared_from_this()](bool is_overloaded) {
+            is_overloaded ? self->pass->call->Fail(Overloaded()) : self->Decide();
+          });
+    }
+    if (std::exchange(is_confirmed, true)) return call->Fail(user.error());
+    const auto again = [self = shared_from_this()](const absl::StatusOr<StoreView>& view) {
+      view.ok() ? self->Decide() : self->pass->call->Fail(FromMember(view.status(), false));
+    };
+    AwaitView(call, again, Wait::kFilter);
+  }
+
+  const PassPtr pass;
   RequestAuthorizer authorizer;
-  const Attributes request;
+  Attributes request;
   const User wanted;
-  const Reply reply;
-  absl::AnyInvocable<void(UserPtr)> next;
   bool is_confirmed = false;
 };
 
 }  // namespace
 
-bool HasImpersonationHeaders(const net::HttpRequest& request) {
-  return std::ranges::any_of(request.headers.fields(), [](const auto& field) {
-    return field.first.starts_with(kImpersonatePrefix);
-  });
-}
-
-void Impersonate(FaceContext& face, const net::HttpRequest& request, Attributes attributes,
-                 const Reply& reply, absl::AnyInvocable<void(UserPtr)> next) {
-  Result<User> wanted = WantedUser(request);
-  if (!wanted.ok()) return reply.SendError(wanted.error());
-  if (wanted->name.empty()) return next(std::move(attributes.user));
-  if (face.authorizer != nullptr)
-    return std::make_shared<Impersonation>(face, std::move(attributes), *std::move(wanted), reply,
-                                           std::move(next))
-        ->Decide();
-  auto user = std::make_shared<const User>(WithImpliedGroups(*std::move(wanted)));
-  Authorize(
-      face,
-      {.user = attributes.user, .verb = "impersonate", .resource = "users", .name = user->name},
-      reply, [user, next = std::move(next)]() mutable { next(user); });
+void Impersonate(const PassPtr& pass) {
+  Call& call = *pass->call;
+  Result<User> wanted = WantedUser(call.request);
+  if (!wanted.ok()) return call.Fail(wanted.error());
+  if (wanted->name.empty()) return Continue(pass);
+  if (call.face.authorizer != nullptr)
+    return std::make_shared<Impersonation>(pass, *std::move(wanted))->Decide();
+  const Attributes asked{
+      .user = pass->user, .verb = "impersonate", .resource = "users", .name = wanted->name};
+  if (const Decision decision = DecideNow(call.face, asked); !decision.allowed)
+    return call.Fail(DenialOf(asked, decision));
+  pass->user = std::make_shared<const User>(WithImpliedGroups(*std::move(wanted)));
+  Continue(pass);
 }
 
 }  // namespace pintle::server::kube

@@ -7,11 +7,15 @@
 
 #include "net/io/guarded_executor.h"
 #include "object/text.h"
+#include "server/kube/admission/quota_usage.h"
+#include "server/kube/handlers/await.h"
+#include "server/kube/metrics/measured_exchange.h"
 
 namespace pintle::server::kube {
 namespace {
 
-constexpr size_t kHeavyBytes = size_t{64} << 10;
+// Nodes and controllers often write objects of between these sizes, but never contrived ones.
+constexpr size_t kHeavyBytes = size_t{64} << 10, kHeavyBytesOfTenant = size_t{16} << 10;
 
 class OffloadedExchange final : public net::HttpExchange, public net::GuardedExecutor {
  public:
@@ -42,9 +46,7 @@ class OffloadedExchange final : public net::HttpExchange, public net::GuardedExe
   void Finish() override {}
   size_t unsent_bytes() const override { return 0; }
   void OnDrain(absl::AnyInvocable<void()> /*callback*/) override {}
-  void OnClose(absl::AnyInvocable<void()> /*callback*/) override {
-    throw std::logic_error("an offloaded request cannot stream");
-  }
+  void OnClose(absl::AnyInvocable<void()> /*callback*/) override {}  // it runs to its end
   net::Executor& executor() override { return *this; }
 
  private:
@@ -66,26 +68,88 @@ bool CanExpand(const net::HttpRequest& request) {
   return Contains(type, "json-patch") || (Contains(type, "yaml") && Contains(request.body, "&"));
 }
 
-}  // namespace
+struct RequestCost {
+  size_t text_bytes = 0;  // of its body or of the stored object, whichever is larger
+  bool is_heavy = false;
+};
 
-WriteCost CostOfWrite(const Call& call) {
+size_t StoredBytes(const Call& call) {
   const RequestInfo& info = call.info;
-  if (IsRelayed(info.handler())) return {};
-  if (info.verb != Verb::kCreate && info.verb != Verb::kUpdate && info.verb != Verb::kPatch &&
-      info.verb != Verb::kDelete)
-    return {};
-  size_t bytes = call.request.body.size();
-  if (!info.name.empty()) {
-    const Result<kv::EncodedKeyValue> stored = ReadPair(
-        *call.face.member.view(), StorageKey(*info.resource, {info.name_space, info.name}));
-    if (stored.ok() && *stored != nullptr) bytes = std::max(bytes, (*stored)->size());
-  }
-  return {.text_bytes = bytes, .is_heavy = bytes >= kHeavyBytes || CanExpand(call.request)};
+  if (info.name.empty()) return 0;
+  const Result<kv::EncodedKeyValue> stored =
+      ReadPair(call.face.store.view(), StorageKey(*info.resource, {info.name_space, info.name}));
+  return stored.ok() && *stored != nullptr ? (*stored)->size() : 0;
 }
 
-std::shared_ptr<net::HttpExchange> OffloadExchange(std::shared_ptr<net::HttpExchange> exchange,
-                                                   net::Executor& worker, std::string description) {
-  return std::make_shared<OffloadedExchange>(std::move(exchange), worker, std::move(description));
+bool ReadsLargeRules(const Call& call) {
+  const RequestInfo& info = call.info;
+  FaceContext& face = call.face;
+  if (info.name_space.empty() || !IsCounted(*info.resource)) return false;
+  if (info.handler() == SubresourceHandler::kEviction && face.large_budgets.AreIn(info.name_space))
+    return true;
+  const bool is_update = info.verb == Verb::kUpdate || info.verb == Verb::kPatch;
+  if (is_update && (info.scope() == UpdateScope::kStatus || CountsObjectsOnly(*info.resource)))
+    return false;
+  return face.large_quotas.AreIn(info.name_space) ||
+         (!CountsObjectsOnly(*info.resource) && face.large_limit_ranges.AreIn(info.name_space));
+}
+
+// Nothing for what streams, or sends the stored bytes.
+RequestCost CostOf(const Call& call) {
+  const RequestInfo& info = call.info;
+  const CpuHistory* const tenant = call.ticket->cpu().get();
+  if (IsRelayed(info.handler()) || info.verb == Verb::kList || info.verb == Verb::kWatch) return {};
+  if (info.verb == Verb::kGet) {
+    if (tenant == nullptr || (!NeedsDocuments(call.form) && info.subresource == nullptr)) return {};
+    const size_t bytes = StoredBytes(call);
+    return {bytes, bytes >= kHeavyBytes};
+  }
+  const size_t bytes = std::max(call.request.body.size(), StoredBytes(call));
+  // On a busy worker, a Service would hold the lock on the addresses for long.
+  const bool is_suspect =
+      call.ticket->has_long_steps() && !ServiceAddresses::Concerns(*info.resource);
+  // The work of these depends on objects that the request does not name.
+  const bool is_unbounded =
+      info.verb == Verb::kDeleteCollection || info.resource->group == "rbac.authorization.k8s.io";
+  return {bytes,
+          bytes >= kHeavyBytes || ReadsLargeRules(call) || CanExpand(call.request) ||
+              (tenant != nullptr && (bytes >= kHeavyBytesOfTenant || is_unbounded || is_suspect))};
+}
+
+void OffloadIf(bool is_heavy, const PassPtr& pass) {
+  Call& call = *pass->call;
+  if (call.measured->is_terminated()) return;
+  call.has_documents = true;
+  net::Executor* const worker = is_heavy ? call.face.NextWorker(call.ticket->is_heavy()) : nullptr;
+  if (worker == nullptr) return Continue(pass);
+  call.reply.exchange = std::make_shared<OffloadedExchange>(
+      std::move(call.reply.exchange), *worker, StrCat(call.request.method, " ", call.request.path));
+  if (const std::shared_ptr<CpuHistory>& cpu = call.ticket->cpu())
+    net::GuardedExecutor::MeterRequest(call.executor(), {cpu, &cpu->worker_meter()});
+  Yield(pass->call, [pass] {
+    if (!pass->call->measured->is_terminated()) Recheck(pass->call, [pass] { Continue(pass); });
+  });
+}
+
+}  // namespace
+
+void ReserveAndOffload(const PassPtr& pass) {
+  Call& call = *pass->call;
+  if (!call.has_resource() || call.has_documents) return Continue(pass);
+  const RequestCost cost = CostOf(call);
+  // A worker cannot wait for the client.
+  if (call.info.verb == Verb::kGet && cost.is_heavy &&
+      !call.reply.exchange->HasRoom(cost.text_bytes))
+    return AwaitRoom(pass->call, cost.text_bytes, [pass] { ReserveAndOffload(pass); });
+  if (call.ticket->TryReserveDocuments(cost.text_bytes)) return OffloadIf(cost.is_heavy, pass);
+  Await<Result<Done>>(
+      pass->call, Wait::kOutside,
+      [&](auto resume) {
+        call.ticket->ReserveDocuments(call.executor(), cost.text_bytes, std::move(resume));
+      },
+      [pass, cost](const Result<Done>& reserved) {
+        reserved.ok() ? OffloadIf(cost.is_heavy, pass) : pass->call->Fail(reserved.error());
+      });
 }
 
 }  // namespace pintle::server::kube

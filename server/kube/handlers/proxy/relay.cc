@@ -30,10 +30,11 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
       : reply_(std::move(reply)),
         policy_(std::move(policy)),
         bound_(std::move(bound)),
-        pause_(ticket->BeginPause()),
+        ticket_(ticket),
         connection_(ticket->account(), &net::Account::connections),
         head_bytes_(ticket->account()),
         collected_bytes_(ticket->account()) {
+    ticket_->HandOver();
     connection_.Set(1);
   }
   ~RelayedRequest() {
@@ -176,7 +177,7 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
   const Reply reply_;
   const std::unique_ptr<RelayPolicy> policy_;
   const std::shared_ptr<net::ConnectionBound> bound_;
-  const PausePtr pause_;  // keeps the ticket
+  const TicketPtr ticket_;
   net::Charge connection_, head_bytes_, collected_bytes_;
   std::unique_ptr<net::HttpClient> client_;
   std::unique_ptr<net::HttpClient::StreamHandle> stream_;
@@ -207,10 +208,11 @@ void RelayPolicy::Respond(const Reply& reply, int status, net::Headers headers, 
   reply.exchange->Respond(status, std::move(headers), std::move(body));
 }
 
-void Relay(const FaceContext& face, const Reply& reply, const TicketPtr& ticket,
-           const net::HttpOrigin& backend, net::HttpClientRequest request,
+void Relay(const Call& call, const net::HttpOrigin& backend, net::HttpClientRequest request,
            std::unique_ptr<RelayPolicy> policy) {
-  if (const Result<Done> held = ticket->Hold(kRelayBytes + request.body.size()); !held.ok())
+  const FaceContext& face = call.face;
+  const Reply& reply = call.reply;
+  if (const Result<Done> held = call.ticket->Hold(kRelayBytes + request.body.size()); !held.ok())
     return reply.SendError(held.error());
   const std::shared_ptr<net::ConnectionBound>& bound = face.options.connections;
   if (bound != nullptr && !bound->Take())
@@ -222,7 +224,7 @@ void Relay(const FaceContext& face, const Reply& reply, const TicketPtr& ticket,
         !IsFrontProxyHeader(face.options.authentication.front_proxy, name))
       request.headers.Add(name, value);
   }
-  std::make_shared<RelayedRequest>(reply, ticket, std::move(policy), bound)
+  std::make_shared<RelayedRequest>(reply, call.ticket, std::move(policy), bound)
       ->Start(backend, std::move(request));
 }
 

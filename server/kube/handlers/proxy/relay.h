@@ -39,8 +39,7 @@ class RelayPolicy {
   virtual void Respond(const Reply& reply, int status, net::Headers headers, std::string body);
 };
 
-void Relay(const FaceContext& face, const Reply& reply, const TicketPtr& ticket,
-           const net::HttpOrigin& backend, net::HttpClientRequest request,
+void Relay(const Call& call, const net::HttpOrigin& backend, net::HttpClientRequest request,
            std::unique_ptr<RelayPolicy> policy);
 
 bool IsRedirect(int status, const net::Headers& headers);

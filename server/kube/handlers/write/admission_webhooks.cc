@@ -8,9 +8,11 @@
 #include <variant>
 #include <vector>
 
+#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/admission/expression_input.h"
 #include "server/kube/admission/webhook/admission_review.h"
+#include "server/kube/handlers/await.h"
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/meta/patch.h"
 #include "server/kube/meta/random.h"
@@ -30,6 +32,7 @@ struct Invocation {
   MatchedVersion matched;
   VersionedObjects objects;
   Json attributes;
+  size_t index = 0;  // for the audit log
 };
 
 Result<std::optional<Invocation>> InvocationOf(const Webhook& hook, AdmissionRequest& request) {
@@ -52,6 +55,23 @@ Result<std::optional<Invocation>> InvocationOf(const Webhook& hook, AdmissionReq
   return std::optional(Invocation{&hook, *matched, std::move(objects), std::move(attributes)});
 }
 
+// A webhook's place in the keys of the audit annotations.
+std::string PlaceOf(const AdmissionRequest& request, bool is_mutating, size_t index) {
+  const bool is_repeated = is_mutating && request.reinvocation.is_second_pass();
+  return StrCat(".webhook.admission.k8s.io/round_", is_repeated ? 1 : 0, "_index_", index);
+}
+
+void NoteAnnotations(const Webhook& hook, const Json& response, AdmissionRequest& request) {
+  constexpr size_t kMaxNotes = 100, kMaxNoteBytes = 4096;
+  AuditNotes* const notes = request.context.audit_notes;
+  if (notes == nullptr) return;
+  for (const auto& [key, value] : At(response, {"response", "auditAnnotations"}).items()) {
+    if (!value.is_string() || key.size() > kMaxNoteBytes || notes->size() >= kMaxNotes) continue;
+    notes->emplace(StrCat(hook.name, "/", key),
+                   value.get_ref<const std::string&>().substr(0, kMaxNoteBytes));
+  }
+}
+
 // The patch that it returned; null: none. A failed call counts as its failurePolicy says.
 Result<Json> PatchIn(const Webhook& hook, bool is_mutating, const absl::StatusOr<Json>& response,
                      const std::string& uid, AdmissionRequest& request, bool& failed) {
@@ -59,6 +79,7 @@ Result<Json> PatchIn(const Webhook& hook, bool is_mutating, const absl::StatusOr
   if (response.ok()) {
     std::variant<Verdict, StatusError, BrokenAnswer> verdict =
         VerdictOf(hook, is_mutating, *response, uid);
+    if (!std::holds_alternative<BrokenAnswer>(verdict)) NoteAnnotations(hook, *response, request);
     if (auto* denial = std::get_if<StatusError>(&verdict)) return std::move(*denial);
     if (auto* allowed = std::get_if<Verdict>(&verdict)) {
       request.warnings.insert(request.warnings.end(), allowed->warnings.begin(),
@@ -73,22 +94,24 @@ Result<Json> PatchIn(const Webhook& hook, bool is_mutating, const absl::StatusOr
 }
 
 // `type` is the metrics' label.
-void Invoke(const Call& call, std::string_view type, const Invocation& invocation,
+void Invoke(const CallPtr& call, std::string_view type, const Invocation& invocation,
             AdmissionRequest& request, absl::AnyInvocable<void(Result<Json> patch)> done) {
   const Webhook& hook = *invocation.hook;
   const std::string uid = RandomUid();
-  PausePtr pause = call.ticket->BeginPause();
-  std::function<bool(size_t)> meter = pause->CallWebhook();
-  call.face.callees.Ask(
-      hook.callee, hook.timeout, ReviewOf(hook, invocation.attributes, invocation.objects, uid),
-      request.view, call.reply.exchange->executor(), std::move(meter),
-      [pause = std::move(pause), &face = call.face, &hook, &request, type, uid, start = call.now(),
-       done = std::move(done)](const absl::StatusOr<Json>& response) mutable {
-        if (std::exchange(pause, nullptr)->ran_out_of_memory() || IsOverload(response.status()))
-          return done(Overloaded());
+  AwaitWebhook(
+      call, hook.callee, hook.timeout,
+      ReviewOf(hook, invocation.attributes, invocation.objects, uid), request.view,
+      [&face = call->face, &hook, &request, type, uid, index = invocation.index,
+       start = call->now(), done = std::move(done)](const absl::StatusOr<Json>& response) mutable {
+        if (IsOverload(response.status())) return done(Overloaded());
         constexpr int kMaxCode = 600;  // a webhook chooses it, and it is a label
         bool failed = false;
         Result<Json> patch = PatchIn(hook, type == "admit", response, uid, request, failed);
+        if (AuditNotes* notes = request.context.audit_notes;
+            notes != nullptr && failed && patch.ok()) {
+          (*notes)[StrCat("failed-open.", type == "admit" ? "mutation" : "validating",
+                          PlaceOf(request, type == "admit", index))] = hook.name;
+        }
         const int verdict = patch.ok() ? 200 : std::min(patch.error().code, kMaxCode);
         face.metrics->RecordWebhookCall({.name = hook.name,
                                          .type = type,
@@ -115,7 +138,9 @@ class MutatingCalls : public std::enable_shared_from_this<MutatingCalls> {
       std::optional<Invocation>& invocation = *found;
       if (!invocation) continue;
       invocation_ = *std::move(invocation);
-      return Invoke(*call_, "admit", invocation_, request_,
+      invocation_.index = next_;
+      NoteMutation(/*mutated=*/false);
+      return Invoke(call_, "admit", invocation_, request_,
                     [self = shared_from_this()](Result<Json> patch) {
                       if (!patch.ok()) return self->done_(std::move(patch).error());
                       self->patch_ = *std::move(patch);
@@ -143,8 +168,29 @@ class MutatingCalls : public std::enable_shared_from_this<MutatingCalls> {
       return BadRequest(
           "attempted to modify the object, which is not supported for this operation");
     KUBE_ASSIGN_OR_RETURN(Json changed, ApplyPatch(PatchType::kJson, object, patch_, nullptr));
+    NotePatch();
     if (changed == object) return Done{};
+    NoteMutation(/*mutated=*/true);
     return AcceptMutation(request_, invocation_.matched, std::move(changed));
+  }
+
+  // `rest`: further members of the annotation's JSON, which has upstream's order of keys.
+  void Note(std::string_view kind, std::string_view rest) {
+    const Webhook& hook = hooks_[next_];
+    (*request_.context.audit_notes)[StrCat(kind, PlaceOf(request_, true, next_))] =
+        StrCat("{\"configuration\":", Dump(hook.configuration), ",\"webhook\":", Dump(hook.name),
+               rest, "}");
+  }
+
+  void NoteMutation(bool mutated) {
+    if (call_->audit != nullptr)
+      Note("mutation", mutated ? ",\"mutated\":true" : ",\"mutated\":false");
+  }
+
+  // It may hold the object's data.
+  void NotePatch() {
+    if (WantsRequestObject(call_->audit.get()))
+      Note("patch", StrCat(",\"patch\":", Dump(patch_), ",\"patchType\":\"JSONPatch\""));
   }
 
   // Conversions are resolved here: repeating the whole phase would call webhooks twice.
@@ -179,8 +225,10 @@ void RunValidatingWebhooks(const CallPtr& call, const WebhookSet::List& hooks,
   for (const Webhook& hook : hooks) {
     Result<std::optional<Invocation>> found = InvocationOf(hook, request);
     if (!found.ok()) return done(std::move(found).error());
-    if (std::optional<Invocation>& invocation = *found)
+    if (std::optional<Invocation>& invocation = *found) {
+      invocation->index = invocations.size();  // upstream counts only those that match
       invocations.push_back(*std::move(invocation));
+    }
   }
   if (invocations.empty()) return done(Done{});
   struct Round {
@@ -190,7 +238,7 @@ void RunValidatingWebhooks(const CallPtr& call, const WebhookSet::List& hooks,
   };
   const auto round = std::make_shared<Round>(Round{invocations.size(), std::move(done)});
   for (const Invocation& invocation : invocations) {
-    Invoke(*call, "validating", invocation, request, [round](Result<Json> patch) {
+    Invoke(call, "validating", invocation, request, [round](Result<Json> patch) {
       if (!patch.ok() && round->outcome.ok()) round->outcome = std::move(patch).error();
       if (--round->unanswered == 0) round->done(std::move(round->outcome));
     });

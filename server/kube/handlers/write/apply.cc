@@ -103,7 +103,7 @@ Result<AppliedConfiguration> ReadApplied(Call& call) {
   KUBE_ASSIGN_OR_RETURN(Json document, ParseYaml(call.request.body, &problems));
   if (document.is_structured())
     KUBE_RETURN_IF_ERROR(CheckListedObjects(call.resource(), document, nullptr));
-  AuditRequestObject(call, document);
+  AuditPatch(call, document);
   KUBE_RETURN_IF_ERROR(CheckDocument(document, options, type));
   AppliedConfiguration applied;
   applied.force = options.force;

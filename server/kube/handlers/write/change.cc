@@ -36,7 +36,7 @@ Result<Change> Change::Decode(Call& call) {
   if (!parsed.ok())
     return BadRequest(StrCat("error decoding patch: ", std::string(parsed.status().message())));
   change.document = *std::move(parsed);
-  AuditRequestObject(call, change.document);
+  AuditPatch(call, change.document);
   return change;
 }
 

@@ -4,11 +4,10 @@
 #include <utility>
 #include <vector>
 
+#include "server/kube/handlers/await.h"
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/handlers/page_reader.h"
-#include "server/kube/handlers/recheck.h"
 #include "server/kube/handlers/request_body.h"
-#include "server/kube/handlers/wait_for_client.h"
 #include "server/kube/handlers/write/pipeline.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/metrics/measured_exchange.h"
@@ -34,11 +33,14 @@ class CollectionDeletion : public std::enable_shared_from_this<CollectionDeletio
         response_memory_(call_->ticket->account()) {}
 
   void Start() {
-    WithView(call_, false, [self = shared_from_this()](const absl::StatusOr<ViewPtr>& view) {
+    WithView(call_, false, [self = shared_from_this()](const absl::StatusOr<StoreView>& view) {
       if (!view.ok()) return self->Fail(FromMember(view.status(), false));
-      const Result<int64_t> revision = self->options_.RevisionIn(**view);
+      const Result<int64_t> revision = self->options_.RevisionIn(*view);
       if (!revision.ok()) return self->Fail(revision.error());
       self->revision_ = *revision;
+      // Deleting roles or bindings may remove the request's own permission halfway.
+      const bool is_rbac = self->call_->resource().group == "rbac.authorization.k8s.io";
+      self->call_->rechecks = is_rbac ? Rechecks::kNothing : Rechecks::kAuthorization;
       self->ReadPage();
     });
   }
@@ -95,39 +97,39 @@ class CollectionDeletion : public std::enable_shared_from_this<CollectionDeletio
   }
 
   void DeleteSome() {
-    while (running_ < kDeletesAtOnce && started_ < names_.size() && !failed_ && !restarts_) {
+    while (running_ < kDeletesAtOnce && started_ < names_.size() && !call_->is_ended &&
+           !restarts_) {
       const auto info = std::make_shared<RequestInfo>(call_->info);
       info->name = names_[started_++];
       ++running_;
-      RunWritePipeline(
-          call_, *info, *delete_, [self = shared_from_this(), info](Result<WritePlan> outcome) {
-            const Result<Done> done =
-                outcome.ok() ? Result<Done>(Done{}) : std::move(outcome).error();
-            self->call_->reply.exchange->executor().Post([self, done] { self->OnDeleted(done); });
-          });
+      RunWritePipeline(call_, *info, *delete_,
+                       [self = shared_from_this(), info](Result<WritePlan> outcome) {
+                         const Result<Done> done =
+                             outcome.ok() ? Result<Done>(Done{}) : std::move(outcome).error();
+                         Yield(self->call_, [self, done] { self->OnDeleted(done); });
+                       });
     }
-    if (running_ > 0 || failed_) return;
-    if (restarts_) return call_->face.filters.Restart(call_);
+    if (running_ > 0 || call_->is_ended) return;
+    if (restarts_) return Restart(call_);
     if (!has_more_ || wanted() == 0) return Finish();
-    call_->reply.exchange->executor().Post([self = shared_from_this()] { self->ReadPage(); });
+    Yield(call_, [self = shared_from_this()] { self->ReadPage(); });
   }
 
   void OnDeleted(const Result<Done>& outcome) {
     --running_;
-    if (!outcome.ok() && !failed_ && CrdHasChanged(*call_)) restarts_ = true;
+    if (!outcome.ok() && !call_->is_ended && CrdHasChanged(*call_)) restarts_ = true;
     // Gone meanwhile is as good as deleted.
     if (!outcome.ok() && outcome.error().code != 404 && !restarts_) Fail(outcome.error());
     DeleteSome();
   }
 
-  void Fail(const StatusError& error) {
-    if (!std::exchange(failed_, true)) call_->reply.SendError(error);
-  }
+  void Fail(const StatusError& error) { call_->Fail(error); }
 
   void Finish() {
+    call_->rechecks = Rechecks::kNothing;
     page_memory_.Set(0);
     if (!call_->reply.exchange->HasRoom(items_.size()))
-      return WaitForClient(call_, items_.size(), [self = shared_from_this()] { self->Finish(); });
+      return AwaitRoom(call_, items_.size(), [self = shared_from_this()] { self->Finish(); });
     const Resource& resource = call_->resource();
     if (is_cut_)
       call_->reply.warnings.push_back(
@@ -151,7 +153,6 @@ class CollectionDeletion : public std::enable_shared_from_this<CollectionDeletio
   std::vector<std::string> names_;  // of the current page
   size_t started_ = 0;
   int running_ = 0;
-  bool failed_ = false;
   bool restarts_ = false;  // with the new CRD, once the running deletes have ended
 };
 
@@ -161,7 +162,7 @@ void HandleDeleteCollection(const CallPtr& call) {
   Result<WriteOptions> options = ParseWriteOptions(call->info, call->request);
   if (!options.ok()) return call->reply.SendError(options.error());
   call->info.options = *std::move(options);
-  if (!call->request.body.empty()) AuditRequestObject(*call, call->info.options.sent);
+  AuditDeleteOptions(*call);
   Result<ListOptions> list_options = ParseListOptions(call->resource(), call->info.query);
   if (!list_options.ok()) return call->reply.SendError(list_options.error());
   std::make_shared<CollectionDeletion>(call, *std::move(list_options))->Start();

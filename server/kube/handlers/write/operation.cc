@@ -19,7 +19,7 @@ void WriteOperation::Respond(const CallPtr& call, WritePlan plan) {
       resource.group == "rbac.authorization.k8s.io" && call->face.authorizer != nullptr;
   if (tells && !obeys && !resource.unobeyed.empty() && call->info.verb != Verb::kDelete) {
     std::string warning = UnreconciledWarning(resource, call->face.upstream_controllers,
-                                              *call->face.member.view(), call->now());
+                                              call->face.store.view(), call->now());
     if (!warning.empty()) call->reply.warnings.push_back(std::move(warning));
   }
   if (plan.object.value("kind", "") == "Status" && plan.object.value("apiVersion", "") == "v1")

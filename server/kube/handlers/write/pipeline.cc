@@ -15,8 +15,8 @@
 #include "server/kube/admission/quota_usage.h"
 #include "server/kube/admission/quotas.h"
 #include "server/kube/authorization/request_authorizer.h"
+#include "server/kube/handlers/await.h"
 #include "server/kube/handlers/conversion_webhook.h"
-#include "server/kube/handlers/recheck.h"
 #include "server/kube/handlers/request_body.h"
 #include "server/kube/handlers/write/admission_webhooks.h"
 #include "server/kube/meta/object_meta.h"
@@ -94,15 +94,20 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
         deletes())
       return Continue(Done{});
     ++leases_;
-    face_.leases.Acquire(ttl, call_->now(), OnOwnThread<kv::LeaseId>([this](kv::LeaseId lease) {
-                           context_.lease = lease;
-                         }));
+    Await<absl::StatusOr<kv::LeaseId>>(
+        call_, Wait::kOutside,
+        [&](auto resume) { face_.leases.Acquire(ttl, call_->now(), std::move(resume)); },
+        [self = shared_from_this()](const absl::StatusOr<kv::LeaseId>& lease) {
+          if (!lease.ok()) return self->Finish(FromMember(lease.status(), /*was_write=*/false));
+          self->context_.lease = *lease;
+          self->Continue(Done{});
+        });
   }
 
   // A delete must also work on a store that is full.
   void AwaitAddressRepair() {
     if (!allocates() || deletes()) return Continue(Done{});
-    face_.address_repair.Ensure(executor(), Continuation());
+    AwaitStep([this](auto resume) { face_.address_repair.Ensure(executor(), std::move(resume)); });
   }
 
   // The member's own view costs no round to the leader, and the guards make a write from it safe.
@@ -118,15 +123,13 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     if (calls_webhooks) Unlock();
     linearizable_ = linearizable_ || info_.options.dry_run ||
                     info_.resource->converter != nullptr || calls_webhooks ||
-                    !call_->authorized.in_step;
-    if (linearizable_)
-      return face_.member.LinearizableRead(
-          OnOwnThread<ViewPtr>([this](ViewPtr view) { NewAttempt(std::move(view)); }));
-    NewAttempt(face_.member.view());
-    Continue(Done{});
+                    !call_->verdicts.in_step;
+    if (!linearizable_) return NewAttempt(face_.store.view());
+    AwaitView(call_, [self = shared_from_this()](absl::StatusOr<StoreView> view) {
+      if (!view.ok()) return self->Finish(FromMember(view.status(), /*was_write=*/false));
+      self->NewAttempt(*std::move(view));
+    });
   }
-
-  void RecheckAfterRead() { Recheck(); }
 
   void ReadObject() { Continue(ReadStored(*attempt_, operation_.LeavesOwnersAsText(info_))); }
 
@@ -162,12 +165,9 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   void ValidateImages() {
     if (face_.image_policy == nullptr) return Continue(Done{});
-    face_.image_policy->Review(*attempt_, executor(),
-                               [self = shared_from_this(),
-                                pause = call_->ticket->BeginPause()](Result<Done> result) mutable {
-                                 pause.reset();
-                                 self->Continue(std::move(result));
-                               });
+    AwaitStep([this](auto resume) {
+      face_.image_policy->Review(*attempt_, executor(), std::move(resume));
+    });
   }
 
   void ValidateByPolicies() {
@@ -195,21 +195,28 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   void LockQuotas() {
     const bool changes_count =
         info_.subresource == nullptr && (info_.verb == Verb::kCreate || deletes());
-    if (!changes_count || !IsCounted(*info_.resource) || !HasQuotas(*view_, info_.name_space))
+    if (!changes_count || !IsCounted(*info_.resource) || !HasQuotas(view_, info_.name_space))
       return Continue(Done{});
     Lock(quota_lock(), quota_permit_);
   }
 
   void RecheckBeforeWrite() {
-    context_.crd_revision = CurrentCrdRevision(*call_).value_or(0);
-    Recheck();
+    Recheck(call_, [self = shared_from_this()] {
+      const std::optional<int64_t> crd_revision = CurrentCrdRevision(*self->call_);
+      // A deletecollection restarts by itself.
+      if (!crd_revision && &self->info_ == &self->call_->info) return Restart(self->call_);
+      if (!crd_revision)
+        return self->Finish(ModifiedConflict(*self->info_.resource, self->info_.name));
+      self->context_.crd_revision = *crd_revision;
+      self->Continue(Done{});
+    });
   }
 
   // Includes the ResourceQuota plug-in, which charges in the same transaction. It reads the newest
   // usage and addresses: others have changed those while this write waited for its locks.
   void PlanTransaction() {
     const bool is_locked = quota_permit_ != nullptr || address_permit_ != nullptr;
-    Result<Done> planned = PlanStore(*attempt_, is_locked ? *face_.member.view() : *view_);
+    Result<Done> planned = PlanStore(*attempt_, is_locked ? face_.store.view() : view_);
     if (!planned.ok() && attempt_->lost_addresses && ++conflicts_ <= kMaxConflicts) return Retry();
     if (!planned.ok() && !attempt_->uncounted_quota.empty()) return WaitForQuotaCount();
     Continue(std::move(planned));
@@ -220,54 +227,49 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     if (plan.txn.empty() && !linearizable_) return Retry();
     // kube-apiserver leaves it to the quota controller to release usage, whose write is dropped.
     if (plan.txn.empty() && is_quota() && info_.scope() == UpdateScope::kStatus &&
-        HasKubeApiServer(*view_))
+        HasKubeApiServer(view_))
       return AfterWrite(std::move(plan));
     if (plan.txn.empty() || info_.options.dry_run) return Finish(std::move(plan));
     if (call_->measured != nullptr && call_->measured->is_terminated())
       return Finish(InternalError("the request has timed out"));  // nobody gets this
     ReleaseDocuments();
-    ProposePlan(face_.member, call_->reply.exchange, std::move(plan),
-                [self = shared_from_this()](Result<std::optional<WritePlan>> outcome) {
-                  self->OnProposed(std::move(outcome));
-                });
+    Await<absl::StatusOr<Committed>>(
+        call_, Wait::kCommit, [&](auto resume) { face_.store.Commit(plan.txn, std::move(resume)); },
+        [self = shared_from_this()](const auto& outcome) { self->OnCommitted(outcome); });
   }
 
   using Step = void (WritePipeline::*)();
   static constexpr Step kSteps[] = {
-      &WritePipeline::AcquireLease,
-      &WritePipeline::AwaitAddressRepair,
-      &WritePipeline::OpenView,
-      &WritePipeline::RecheckAfterRead,
-      &WritePipeline::ReadObject,
-      &WritePipeline::BeginOperation,
-      &WritePipeline::MutateByPlugins,
-      &WritePipeline::MutateByPolicies,
-      &WritePipeline::MutateByWebhooks,
-      &WritePipeline::Reinvoke,
-      &WritePipeline::ValidateObject,
-      &WritePipeline::ValidateByPlugins,
-      &WritePipeline::ValidateImages,
-      &WritePipeline::ValidateByPolicies,
-      &WritePipeline::ValidateByWebhooks,
-      &WritePipeline::PlanOperation,
-      &WritePipeline::LockAddresses,
-      &WritePipeline::LockQuotas,
-      &WritePipeline::RecheckBeforeWrite,
-      &WritePipeline::PlanTransaction,
-      &WritePipeline::Commit,
+      &WritePipeline::AcquireLease,       &WritePipeline::AwaitAddressRepair,
+      &WritePipeline::OpenView,           &WritePipeline::ReadObject,
+      &WritePipeline::BeginOperation,     &WritePipeline::MutateByPlugins,
+      &WritePipeline::MutateByPolicies,   &WritePipeline::MutateByWebhooks,
+      &WritePipeline::Reinvoke,           &WritePipeline::ValidateObject,
+      &WritePipeline::ValidateByPlugins,  &WritePipeline::ValidateImages,
+      &WritePipeline::ValidateByPolicies, &WritePipeline::ValidateByWebhooks,
+      &WritePipeline::PlanOperation,      &WritePipeline::LockAddresses,
+      &WritePipeline::LockQuotas,         &WritePipeline::RecheckBeforeWrite,
+      &WritePipeline::PlanTransaction,    &WritePipeline::Commit,
   };
 
   // --- After the last step
 
-  void OnProposed(Result<std::optional<WritePlan>> outcome) {
-    if (!outcome.ok() && outcome.error().lease_gone && leases_ > 0 && leases_ < kMaxLeases) {
+  void OnCommitted(const absl::StatusOr<Committed>& outcome) {
+    if (!outcome.ok()) {
+      StatusError error = FromMember(outcome.status(), /*was_write=*/true);
+      if (!error.lease_gone || leases_ == 0 || leases_ >= kMaxLeases)
+        return Finish(std::move(error));
       face_.leases.Forget(context_.lease);
       return GoTo(&WritePipeline::AcquireLease);
     }
-    if (!outcome.ok()) return Finish(std::move(outcome).error());
-    if (std::optional<WritePlan>& written = *outcome) return AfterWrite(*std::move(written));
-    if (++conflicts_ <= kMaxConflicts) return Retry();
-    Finish(ModifiedConflict(*info_.resource, info_.name));
+    if (!outcome->succeeded) {
+      if (++conflicts_ <= kMaxConflicts) return Retry();
+      return Finish(ModifiedConflict(*info_.resource, info_.name));
+    }
+    WritePlan& plan = attempt_->plan;
+    plan.revision = outcome->revision;
+    if (plan.sets_resource_version) SetResourceVersion(plan.object, plan.revision);
+    AfterWrite(std::move(plan));
   }
 
   // The response to a quota waits until its usage is counted: from then on it holds.
@@ -275,10 +277,10 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     if (!is_quota() || !plan.txn.deletes.empty()) return Finish(std::move(plan));
     quota_permit_.reset();
     ObjectKey key{info_.name_space, Name(plan.object)};
-    CountQuota(face_.member, face_.kinds, executor(), std::move(key),
-               [self = shared_from_this(), plan = std::move(plan)]() mutable {
-                 self->Finish(std::move(plan));
-               });
+    AwaitQuotaCount(Wait::kCommit, std::move(key),
+                    [self = shared_from_this(), plan = std::move(plan)](Done) mutable {
+                      self->Finish(std::move(plan));
+                    });
   }
 
   // Only the last attempt's warnings and audit annotations count.
@@ -309,11 +311,11 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   void Continue(Result<Done> result) {
     if (authorizer_ != nullptr && authorizer_->has_open_questions()) {
       Unlock();
-      return authorizer_->AskOpenQuestions(
-          executor(),
-          [self = shared_from_this(), pause = call_->ticket->BeginPause()](bool is_overloaded) {
-            if (is_overloaded) return self->Finish(Overloaded());
-            self->Retry();
+      return Await<bool>(
+          call_, Wait::kOutside,
+          [this](auto resume) { authorizer_->AskOpenQuestions(executor(), std::move(resume)); },
+          [self = shared_from_this()](bool is_overloaded) {
+            is_overloaded ? self->Finish(Overloaded()) : self->Retry();
           });
     }
     if (result.ok()) return (this->**++step_)();
@@ -341,8 +343,12 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     GoTo(&WritePipeline::OpenView);
   }
 
-  absl::AnyInvocable<void(Result<Done>)> Continuation() {
-    return [self = shared_from_this()](Result<Done> result) { self->Continue(std::move(result)); };
+  // The next step follows the operation that `start` begins.
+  template <typename Start>
+  void AwaitStep(Start start) {
+    Await<Result<Done>>(
+        call_, Wait::kOutside, std::move(start),
+        [self = shared_from_this()](Result<Done> result) { self->Continue(std::move(result)); });
   }
 
   absl::AnyInvocable<void(Result<Done>)> AfterWebhooks() {
@@ -353,36 +359,14 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     };
   }
 
-  // A callback for the member, which calls it on any thread: `take` gets the value on ours, and the
-  // next step follows.
-  template <typename Value, typename Take>
-  absl::AnyInvocable<void(absl::StatusOr<Value>)> OnOwnThread(Take take) {
-    return [self = shared_from_this(), take](absl::StatusOr<Value> value) mutable {
-      net::Executor& own = self->executor();
-      own.Post([self = std::move(self), take, value = std::move(value)]() mutable {
-        if (!value.ok()) return self->Finish(FromMember(value.status(), /*was_write=*/false));
-        take(*std::move(value));
-        self->Continue(Done{});
-      });
-    };
-  }
-
   // --- What the steps share
 
-  void Recheck() {
-    if (&info_ == &call_->info)
-      return AfterWait(call_, [self = shared_from_this()] { self->Continue(Done{}); });
-    // One object of a deletecollection, which responds and restarts by itself.
-    if (CrdHasChanged(*call_)) return Finish(ModifiedConflict(*info_.resource, info_.name));
-    // Deleting roles or bindings may remove the request's own permission halfway.
-    if (face_.authorizer != nullptr && AuthorizationIsOld(*call_) &&
-        info_.resource->group != "rbac.authorization.k8s.io") {
-      const Attributes wanted = AttributesOf(call_->info);
-      const Decision decision = context_.authorizer->Authorize(wanted);
-      if (!decision.allowed && !(decision.is_open && authorizer_->has_open_questions()))
-        return Finish(ForbiddenTo(wanted, decision.reason));
-    }
-    Continue(Done{});
+  void AwaitQuotaCount(Wait wait, ObjectKey quota, absl::AnyInvocable<void(Done)> next) {
+    const auto count = [&](auto resume) {
+      CountQuota(face_.store, face_.kinds, executor(), std::move(quota),
+                 [resume = std::move(resume)]() mutable { resume(Done{}); });
+    };
+    Await<Done>(call_, wait, count, std::move(next));
   }
 
   // Under the namespace's lock, so that only one write of this member counts.
@@ -390,11 +374,12 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     context_.may_wait_for_quota = ++quota_counts_ < kMaxQuotaCounts;
     address_permit_.reset();
     WhenLocked(quota_lock(), quota_permit_, [self = shared_from_this()] {
-      CountQuota(self->face_.member, self->face_.kinds, self->executor(),
-                 {self->info_.name_space, self->attempt_->uncounted_quota}, [self] {
-                   if (self->allocates()) self->Unlock();  // the address lock is taken first
-                   self->Retry();
-                 });
+      self->AwaitQuotaCount(Wait::kRead, {self->info_.name_space, self->attempt_->uncounted_quota},
+                            [self](Done) {
+                              if (self->allocates())
+                                self->Unlock();  // the address lock is taken first
+                              self->Retry();
+                            });
     });
   }
 
@@ -406,13 +391,16 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   void WhenLocked(FairSemaphore& lock, FairSemaphore::PermitPtr& held,
                   absl::AnyInvocable<void()> next) {
     if (held != nullptr) return next();
-    auto locked = [&held, pause = call_->ticket->BeginPause(),
-                   next = std::move(next)](FairSemaphore::PermitPtr permit) mutable {
-      pause.reset();
-      held = std::move(permit);
-      next();
-    };
-    if (!lock.Acquire(executor(), info_.user->name, 1, std::move(locked))) Finish(Overloaded());
+    call_->ticket->SpareFromQueueingLast();
+    Await<FairSemaphore::PermitPtr>(
+        call_, Wait::kOutside,
+        [&](auto resume) {
+          if (!lock.Acquire(executor(), info_.user->name, 1, resume)) resume(nullptr);
+        },
+        [this, &held, next = std::move(next)](FairSemaphore::PermitPtr permit) mutable {
+          held = std::move(permit);
+          held == nullptr ? Finish(Overloaded()) : next();  // `next` keeps this alive
+        });
   }
 
   void Unlock() {
@@ -440,11 +428,12 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     return Done{};
   }
 
-  void NewAttempt(ViewPtr view) {
+  void NewAttempt(StoreView view) {
     view_ = std::move(view);
     context_.now = call_->now();
     audit_notes_.clear();
-    attempt_ = std::make_unique<WriteAttempt>(context_, *view_);
+    attempt_ = std::make_unique<WriteAttempt>(context_, view_);
+    Continue(Done{});
   }
 
   // For the metrics. A step that is repeated, as for reinvocation, counts once.
@@ -462,7 +451,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   // While the write waits, its view would keep old versions of the index alive, and its documents
   // would leave the CPU's caches. Freed now, their memory is still cached for the next request.
   void ReleaseDocuments() {
-    view_.reset();
+    view_ = {};
     attempt_->old = nullptr;
     if (attempt_->stored) Discard(attempt_->stored->object);
     Json& object = attempt_->plan.object;
@@ -487,7 +476,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   bool deletes() const {
     return info_.verb == Verb::kDelete || info_.verb == Verb::kDeleteCollection;
   }
-  net::Executor& executor() const { return call_->reply.exchange->executor(); }
+  net::Executor& executor() const { return call_->executor(); }
 
   const CallPtr call_;
   FaceContext& face_;
@@ -510,14 +499,13 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   // Of the current attempt. Null lists: none can match.
   WebhookSet::ListPtr mutating_webhooks_, validating_webhooks_;
   PolicySet::ListPtr mutating_policies_, validating_policies_;
-  ViewPtr view_;
+  StoreView view_;
   std::unique_ptr<WriteAttempt> attempt_;
 };
 
 Result<OperationPtr> DecodeWrite(Call& call, MakeOperation make) {
   KUBE_ASSIGN_OR_RETURN(call.info.options, ParseWriteOptions(call.info, call.request));
-  if (call.info.verb == Verb::kDelete && !call.request.body.empty())
-    AuditRequestObject(call, call.info.options.sent);
+  if (call.info.verb == Verb::kDelete) AuditDeleteOptions(call);
   return make(call);
 }
 
@@ -528,7 +516,7 @@ void HandleWrite(const CallPtr& call, MakeOperation make) {
   if (!made.ok() && call->resource().crd == nullptr) return call->reply.SendError(made.error());
   if (!made.ok()) {  // it may be valid by a newer CRD, in which case WithView restarts the request
     return WithView(call, /*newest_local=*/false,
-                    [call, error = made.error()](const absl::StatusOr<ViewPtr>& view) {
+                    [call, error = made.error()](const absl::StatusOr<StoreView>& view) {
                       call->reply.SendError(view.ok() ? error : FromMember(view.status(), false));
                     });
   }

@@ -69,6 +69,7 @@ Resource EndpointsRow() {
   row.storage_prefix = "/registry/services/endpoints";
   row.definition = "io.k8s.api.core.v1.Endpoints";
   row.create_on_update = true;
+  row.deprecation = "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice";
   row.validate = ValidateEndpoints;
   row.columns = {NameColumn(),
                  {"Endpoints", "string", "", "Addresses and ports that are ready.", 0},

@@ -5,7 +5,7 @@
 
 #include "object/text.h"
 #include "server/kube/openapi/protobuf_objects.h"
-#include "server/kube/storage/stored_form.h"
+#include "server/kube/storage/encryption/sealed.h"
 
 namespace pintle::server::kube {
 namespace {

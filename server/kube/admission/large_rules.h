@@ -1,0 +1,35 @@
+// LargeRules: the namespaces whose objects of one kind, such as ResourceQuotas, are so many or so
+// large that even a small write which reads them is expensive. Threads: any.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <map>
+#include <mutex>
+#include <string>
+#include <string_view>
+
+#include "server/kube/storage/store_follower.h"
+
+namespace pintle::server::kube {
+
+class LargeRules {
+ public:
+  // `store` outlives this.
+  LargeRules(Store& store, std::string_view group, std::string_view plural);
+
+  // While there is no such namespace, it takes no lock.
+  bool AreIn(const std::string& name_space);
+
+ private:
+  // 0: it is gone. Needs the mutex.
+  void SetSize(std::string_view key, size_t bytes);
+
+  const kv::KeyRange range_;
+  std::atomic<int> large_namespaces_ = 0;
+  std::mutex mutex_;  // guards the rest, but for has_news
+  std::map<std::string, size_t> by_key_, by_namespace_;
+  StoreFollower follower_;
+};
+
+}  // namespace pintle::server::kube

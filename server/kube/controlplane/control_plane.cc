@@ -1,0 +1,65 @@
+#include "server/kube/controlplane/control_plane.h"
+
+#include <utility>
+
+#include "server/kube/apiextensions/definition_cleanup.h"
+#include "server/kube/selection/index_set.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr absl::Duration kTaskInterval = absl::Seconds(5);
+
+}  // namespace
+
+ControlPlane::ControlPlane(FaceContext& face) : face_(face), runner_(face.store, Tasks()) {}
+
+std::vector<Task> ControlPlane::Tasks() {
+  return {
+      OnceInUse([this](const RoundPtr& round) { bootstrap_.Run(round); }),
+      OnceInUse([this](const RoundPtr& round) { addresses_.Run(round); }),
+      OnceInUse([this](const RoundPtr& round) { face_.address_repair.RunIfDue(round); }),
+      {compactor_.interval(), [this](const RoundPtr& round) { compactor_.Run(round); }},
+      {kTaskInterval, [this](const RoundPtr& round) { availability_.Run(round); }},
+      {kTaskInterval,
+       [this](const RoundPtr& round) {
+         if (face_.admission.Has(AdmissionPlugin::kResourceQuota)) quotas_.Run(round);
+       }},
+      // These two resume what a write of a CRD began, on a member that may have failed since.
+      {kTaskInterval,
+       [this](const RoundPtr& round) {
+         for (std::string& name : face_.kinds.TerminatingCrds())
+           CleanUpDefinition(face_.store, std::move(name), round);
+       }},
+      {kTaskInterval, [this](const RoundPtr&) { face_.kinds.RetryRejectedNames(); }},
+      {IndexSet::kSweepInterval, [this](const RoundPtr&) { face_.indexes->Sweep(); }},
+  };
+}
+
+Task ControlPlane::OnceInUse(std::function<void(const RoundPtr&)> run) {
+  const auto run_if_in_use = [this, run = std::move(run)](const RoundPtr& round) {
+    const Result<kv::EncodedKeyValue> first = ReadPair(
+        face_.store.view(), StorageKey(*FindResource("", "v1", "namespaces"), {"", "default"}));
+    if (first.ok() && *first != nullptr) run(round);
+  };
+  return {.interval = kTaskInterval, .run = run_if_in_use, .runs_on_demand = true};
+}
+
+void ControlPlane::EnsureBootstrapped(net::Executor& executor, Bootstrap::Finished done) {
+  if (bootstrap_.done()) return done(Done{});
+  bootstrap_.Ensure(executor, [this, done = std::move(done)](Result<Done> made) mutable {
+    if (made.ok()) RunSoon();
+    done(std::move(made));
+  });
+}
+
+void ControlPlane::NoteApiUse() {
+  if (compactor_.NoteApiUse() && bootstrap_.done()) RunSoon();
+}
+
+void ControlPlane::Publish(PublishedCas cas) {
+  bootstrap_.Publish(std::move(cas));
+  RunSoon();
+}
+
+}  // namespace pintle::server::kube

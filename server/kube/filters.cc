@@ -1,0 +1,172 @@
+#include "server/kube/filters.h"
+
+#include <utility>
+
+#include "server/kube/authorization/node_authorizer.h"
+#include "server/kube/controlplane/control_plane.h"
+#include "server/kube/handlers/access.h"
+#include "server/kube/handlers/filters/authentication.h"
+#include "server/kube/handlers/filters/flow_control.h"
+#include "server/kube/handlers/filters/impersonation.h"
+#include "server/kube/handlers/filters/large_body.h"
+#include "server/kube/handlers/filters/offload.h"
+#include "server/kube/handlers/filters/resolve.h"
+#include "server/kube/metrics/measured_exchange.h"
+#include "server/kube/routes.h"
+#include "server/kube/selection/index_set.h"
+
+namespace pintle::server::kube {
+namespace {
+
+void AwaitPodIndex(const PassPtr& pass);
+void AwaitDefaultRoles(const PassPtr& pass);
+void Authorize(const PassPtr& pass);
+void AwaitDefaultObjects(const PassPtr& pass);
+void AuthorizeAgain(const PassPtr& pass);
+
+// clang-format off
+constexpr Filter kFilters[] = {
+    Resolve,
+    HoldBody,
+    AwaitServing,
+    Authenticate,
+    NoteRequester,
+    Impersonate,
+    AdoptUser,
+    RejectCrossSiteWebSocket,
+    ConfirmUnknownResource,
+    Negotiate,
+    Admit,
+    MeterCpu,
+    AwaitPodIndex,
+    AwaitDefaultRoles,
+    Authorize,
+    RejectLargeBody,
+    TakeSeat,
+    AwaitDefaultObjects,
+    ReserveAndOffload,
+};
+// clang-format on
+
+// After a wait (Rechecks).
+constexpr Filter kFullRecheck[] = {Authenticate, Impersonate, AuthorizeAgain};
+constexpr Filter kAuthorizationRecheck[] = {AuthorizeAgain};
+
+// The node authorizer would hold up the thread to load it.
+void AwaitPodIndex(const PassPtr& pass) {
+  Call& call = *pass->call;
+  if (call.face.authorizer == nullptr || !NeedsPodIndex(call.attributes)) return Continue(pass);
+  const std::shared_ptr<CollectionIndex> index =
+      call.face.indexes->Of(*FindResource("", "v1", "pods"));
+  index->RunOn(call.executor());
+  if (!index->is_loading()) return Continue(pass);
+  Await<Done>(
+      pass->call, Wait::kFilter,
+      [&](auto resume) {
+        index->NotifyAt(call.face.store.view().revision(),
+                        [resume = std::move(resume)]() mutable { resume(Done{}); });
+      },
+      [pass, index](Done) { Continue(pass); });
+}
+
+// If that fails, so will the request.
+void AwaitBootstrap(const PassPtr& pass, Wait wait) {
+  Call& call = *pass->call;
+  Await<Result<Done>>(
+      pass->call, wait,
+      [&call](auto resume) {
+        call.face.control_plane->EnsureBootstrapped(call.executor(), std::move(resume));
+      },
+      [pass](const Result<Done>&) { Continue(pass); });
+}
+
+// Nobody is denied before the rights exist that every cluster gives.
+void AwaitDefaultRoles(const PassPtr& pass) {
+  FaceContext& face = pass->call->face;
+  const bool is_sure = face.authorizer == nullptr || face.control_plane->is_bootstrapped() ||
+                       DecideNow(face, pass->call->attributes).allowed;
+  is_sure ? Continue(pass) : AwaitBootstrap(pass, Wait::kFilter);
+}
+
+void TakeDecision(const PassPtr& pass, const Result<Decision>& decision) {
+  Call& call = *pass->call;
+  if (!decision.ok()) return call.Fail(decision.error());
+  if (call.audit != nullptr) NoteAuthorization(*call.audit, decision->allowed, decision->reason);
+  if (!decision->allowed) return call.Fail(DenialOf(call.attributes, *decision));
+  call.verdicts.authorized = call.now();
+  call.verdicts.in_step = pass->began_in_step;
+  Continue(pass);
+}
+
+void Authorize(const PassPtr& pass) {
+  Call& call = *pass->call;
+  call.attributes.user = pass->user;
+  if (Decision decision = DecideNow(call.face, call.attributes); decision.allowed)
+    return TakeDecision(pass, std::move(decision));
+  AwaitDecision(pass->call, Wait::kFilter, call.attributes,
+                [pass](const Result<Decision>& decision) { TakeDecision(pass, decision); });
+}
+
+// Not if the wait was for this verdict: a slow webhook would be asked twice.
+void AuthorizeAgain(const PassPtr& pass) {
+  Verdicts& verdicts = pass->call->verdicts;
+  verdicts.authenticated = pass->call->now();
+  verdicts.Holds(verdicts.authorized, verdicts.authenticated) ? Continue(pass) : Authorize(pass);
+}
+
+void AwaitDefaultObjects(const PassPtr& pass) {
+  Call& call = *pass->call;
+  ControlPlane& control_plane = *call.face.control_plane;
+  if (call.face.flow.TakeChange() && control_plane.is_bootstrapped()) control_plane.RunSoon();
+  if (!call.has_resource()) return Continue(pass);
+  if (call.audit != nullptr && !call.has_documents)
+    call.audit->relayed = IsRelayed(call.info.handler());
+  control_plane.NoteApiUse();
+  if (control_plane.is_bootstrapped() || !call.face.store.serves_objects()) return Continue(pass);
+  AwaitBootstrap(pass, Wait::kRead);
+}
+
+void RunFilters(const CallPtr& call) {
+  Continue(std::make_shared<FilterPass>(
+      FilterPass{.call = call, .rest = kFilters, .done = [call = call] { Dispatch(call); }}));
+}
+
+}  // namespace
+
+void Receive(FaceContext& face, net::HttpRequest request,
+             std::shared_ptr<net::HttpExchange> exchange, Origin origin) {
+  const auto call = std::make_shared<Call>(Call{face, std::move(request), origin});
+  call->reply.encoding = EncodingOfPages(call->request);
+  call->reply.exchange = call->measured =
+      std::make_shared<MeasuredExchange>(std::move(exchange), face.metrics, call->request);
+  if (const KubeOptions& options = face.options; options.audit != nullptr) {
+    call->audit = BeginAudit(call->request, options.audit_policy.get(), call->now());
+    call->reply.exchange = Audited(call->measured, call->audit, options.audit, options.now);
+  }
+  if (origin == Origin::kLargeBody) call->reply.exchange = RespondingTooLarge(call->reply.exchange);
+  NormalizePath(call->request);
+  RunFilters(call);
+}
+
+void Reauthorize(const CallPtr& call, absl::AnyInvocable<void()> next) {
+  const bool is_full = call->rechecks == Rechecks::kEverything;
+  Continue(std::make_shared<FilterPass>(
+      FilterPass{.call = call,
+                 .rest = is_full ? std::span<const Filter>(kFullRecheck) : kAuthorizationRecheck,
+                 .done = std::move(next),
+                 .user = call->info.user}));
+}
+
+void Restart(const CallPtr& call) {
+  constexpr int kMaxRestarts = 20;
+  if (call->restarts == kMaxRestarts)
+    return call->Fail(TooManyRequests("The CustomResourceDefinition keeps changing."));
+  const auto again = std::make_shared<Call>(*call);
+  call->is_ended = true;
+  ++again->restarts;
+  again->rechecks = Rechecks::kEverything;
+  again->reply.warnings.clear();
+  RunFilters(again);
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,163 @@
+#include "server/kube/handlers/await.h"
+
+#include <algorithm>
+
+#include "server/kube/metrics/measured_exchange.h"
+#include "server/kube/openapi/json_limits.h"
+#include "server/kube/resources/structural/custom_shape.h"
+
+namespace pintle::server::kube {
+namespace {
+
+bool IsForStore(Wait wait) { return wait == Wait::kRead || wait == Wait::kCommit; }
+bool IsHeavy(const Call& call) { return call.ticket != nullptr && call.ticket->is_heavy(); }
+
+// A call to a webhook, and its response while that arrives.
+struct ResponseCharge {
+  explicit ResponseCharge(const Ticket& ticket) : charge(ticket.account()) {}
+
+  bool MayKeep(size_t more) {
+    bytes += more;
+    if (bytes > Ticket::kSmallTextBytes) {
+      ran_out = !charge.TryAdd(more * Ticket::kDocumentFactor);
+    } else {
+      charge.Add(more);
+    }
+    return !ran_out;
+  }
+
+  net::Charge charge;
+  size_t bytes = 0;
+  bool ran_out = false;
+};
+
+}  // namespace
+
+void Waiting::AfterStart(const std::shared_ptr<Waiting>& self) {
+  if (std::exchange(self->state_, State::kWaiting) == State::kResumedAtOnce) return End(self);
+  if (!IsForStore(self->wait_) && self->wait_ != Wait::kSeat && self->call_->ticket != nullptr)
+    self->pause_.emplace(*self->call_->ticket);
+}
+
+void Waiting::Resume(std::shared_ptr<Waiting> self) {
+  net::Executor& home = self->home_;
+  // The store's callbacks are always posted, so that retries do not nest.
+  if (!IsForStore(self->wait_) && home.OnThread()) {
+    if (self->state_ == State::kStarting) {
+      self->state_ = State::kResumedAtOnce;
+      return;
+    }
+    if (self->wait_ == Wait::kClient) return End(self);
+  }
+  home.Post([self = std::move(self)]() mutable { QueueIfHeavy(std::move(self)); });
+}
+
+// After a commit, only the response is left.
+void Waiting::QueueIfHeavy(std::shared_ptr<Waiting> self) {
+  if (self->wait_ == Wait::kCommit || !IsHeavy(*self->call_)) return End(self);
+  Ticket& ticket = *self->call_->ticket;
+  if (!self->pause_) self->pause_.emplace(ticket);
+  net::Executor& home = self->home_;
+  ticket.QueueLast(home, [self = std::move(self)] { End(self); });
+}
+
+void Waiting::End(const std::shared_ptr<Waiting>& self) {
+  self->pause_.reset();
+  if (self->call_->is_ended) return;
+  if (self->wait_ == Wait::kFilter || self->wait_ == Wait::kCommit) return self->Continue();
+  Recheck(self->call_, [self = self] { self->Continue(); });
+}
+
+void Recheck(const CallPtr& call, absl::AnyInvocable<void()> next) {
+  if (call->is_ended) return;
+  // A stream that has begun can carry no other status.
+  if (call->rechecks == Rechecks::kNothing || call->measured->has_started()) return next();
+  if (call->rechecks == Rechecks::kEverything && CrdHasChanged(*call)) return Restart(call);
+  const Verdicts& verdicts = call->verdicts;
+  if (verdicts.Holds(std::min(verdicts.authenticated, verdicts.authorized), call->now()))
+    return next();
+  Reauthorize(call, std::move(next));
+}
+
+std::optional<int64_t> CurrentCrdRevision(const Call& call) {
+  if (!call.has_resource() || call.resource().crd == nullptr) return 0;
+  const Resource& own = call.resource();
+  const RegistryPtr registry = call.face.kinds.registry();
+  if (registry == call.registry) return own.crd->revision;
+  const Resource* current = registry->Find(own.group, own.version, own.plural);
+  if (current == nullptr || current->crd == nullptr) return std::nullopt;
+  const CustomDefinition& crd = *current->crd;
+  if (crd.identity != own.crd->identity || crd.is_terminating != own.crd->is_terminating)
+    return std::nullopt;
+  return crd.revision;
+}
+
+void AwaitRoom(const CallPtr& call, size_t bytes, absl::AnyInvocable<void()> next) {
+  Await<Done>(
+      call, Wait::kClient,
+      [&](auto resume) {
+        call->reply.exchange->OnRoom(bytes,
+                                     [resume = std::move(resume)]() mutable { resume(Done{}); });
+      },
+      [next = std::move(next)](Done) mutable { next(); });
+}
+
+void AwaitWebhook(const CallPtr& call, const Callee& callee, absl::Duration timeout,
+                  const Json& review, const StoreView& view, CalleeClient::Done next) {
+  call->ticket->LetOthersParse();
+  const auto response = std::make_shared<ResponseCharge>(*call->ticket);
+  constexpr size_t kReviewCopies = 3;  // as text: to send, to repeat and to redirect
+  response->charge.Add(kReviewCopies * MeasureJson(review).bytes);
+  const auto may_keep = [weak = std::weak_ptr(response)](size_t bytes) {
+    const std::shared_ptr<ResponseCharge> alive = weak.lock();
+    return alive != nullptr && alive->MayKeep(bytes);
+  };
+  Await<absl::StatusOr<Json>>(
+      call, Wait::kOutside,
+      [&](auto resume) {
+        call->face.callees.Ask(callee, timeout, review, view, call->executor(), may_keep,
+                               std::move(resume));
+      },
+      [response, next = std::move(next)](absl::StatusOr<Json> received) mutable {
+        // Not the other server's fault, so no failurePolicy may ignore it.
+        if (response->ran_out) received = absl::ResourceExhaustedError("out of memory");
+        next(std::move(received));
+      });
+}
+
+void AwaitWorker(const CallPtr& call, net::Executor* worker, absl::AnyInvocable<void()> work,
+                 absl::AnyInvocable<void()> next) {
+  net::Executor& home = call->executor();
+  if (worker == nullptr) worker = call->face.NextWorker(IsHeavy(*call));
+  if (worker == nullptr) worker = &home;
+  Await<Done>(
+      call, Wait::kOutside,
+      [&](auto resume) {
+        auto step = [&home, cpu = call->ticket->cpu().get(), work = std::move(work),
+                     resume = std::move(resume)]() mutable {
+          home.Invoke([&] {
+            std::optional<net::CpuStep> metered;
+            if (cpu != nullptr) metered.emplace(cpu->worker_meter());
+            work();
+          });
+          resume(Done{});
+        };
+        IsHeavy(*call) ? call->ticket->QueueLast(*worker, std::move(step))
+                       : worker->Post(std::move(step));
+      },
+      [&home, next = std::move(next)](Done) mutable {
+        if (!home.failed()) next();
+      });
+}
+
+void Yield(const CallPtr& call, absl::AnyInvocable<void()> next) {
+  if (!IsHeavy(*call)) return call->executor().Post(std::move(next));
+  auto pause = std::make_unique<Pause>(*call->ticket);
+  call->ticket->QueueLast(call->executor(), [held = std::pair(call, std::move(pause)),
+                                             next = std::move(next)]() mutable {
+    held.second.reset();
+    next();
+  });
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,24 @@
+// The filters that find out what a request is for.
+#pragma once
+
+#include "server/kube/handlers/filters/filter.h"
+
+namespace pintle::server::kube {
+
+// Once, before the filters: "/%68ealthz" is "/healthz".
+void NormalizePath(net::HttpRequest& request);
+
+// The only place that parses the path: sets the call's resource, remote API or refusal, and the
+// attributes that go with it.
+void Resolve(const PassPtr& pass);
+// Holds the request until the member may serve it (docs/decisions/0020-freshness.md).
+void AwaitServing(const PassPtr& pass);
+void ConfirmUnknownResource(const PassPtr& pass);
+// Chooses the response's form; 406 if there is none.
+void Negotiate(const PassPtr& pass);
+
+// Controllers take a 404 as proof that an object is gone, but this member may just not have the
+// CRD yet. True: the request starts again after a linearizable read.
+bool ConfirmNotFound(const CallPtr& call);
+
+}  // namespace pintle::server::kube

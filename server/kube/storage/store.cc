@@ -1,0 +1,144 @@
+#include "server/kube/storage/store.h"
+
+#include <algorithm>
+#include <string>
+#include <variant>
+
+#include "server/kube/meta/random.h"
+#include "server/kube/storage/encryption/encryption.h"
+#include "server/kube/storage/encryption/sealed.h"
+#include "server/replica/local_member.h"
+
+namespace pintle::server::kube {
+namespace {
+
+class DecryptedSubscription final : public watch::Subscription {
+ public:
+  DecryptedSubscription(std::unique_ptr<watch::Subscription> subscription, std::string range_begin,
+                        std::shared_ptr<const Encryption> encryption)
+      : subscription_(std::move(subscription)),
+        range_begin_(std::move(range_begin)),
+        encryption_(std::move(encryption)) {}
+
+  watch::Batch Next(size_t max_bytes) override {
+    watch::Batch batch = subscription_->Next(max_bytes);
+    if (batch.events.empty()) return batch;
+    const Encryption::RulesPtr rules = encryption_->rules();
+    const ValueKeys* const keys = rules->For(range_begin_);
+    if (keys == nullptr) return batch;
+    for (watch::Delivered& each : batch.events) {
+      each.prev_kv = DecryptPair(*keys, std::move(each.prev_kv));
+      if (each.event->type == kv::EventType::kDelete) continue;
+      auto event = std::make_shared<kv::Event>(*each.event);
+      event->kv = DecryptPair(*keys, std::move(event->kv));
+      each.event = std::move(event);
+    }
+    return batch;
+  }
+
+  bool behind() const override { return subscription_->behind(); }
+  int64_t synced_revision() const override { return subscription_->synced_revision(); }
+  void StandFor(int64_t watches) override { subscription_->StandFor(watches); }
+
+ private:
+  const std::unique_ptr<watch::Subscription> subscription_;
+  const std::string range_begin_;
+  const std::shared_ptr<const Encryption> encryption_;
+};
+
+std::string EncodeEncrypted(const StoreTxn& txn, const EncryptionRules& rules) {
+  const auto is_encrypted = [&](const StoreTxn::Put& put) { return rules.For(put.key) != nullptr; };
+  if (std::ranges::none_of(txn.puts, is_encrypted)) return EncodeTxn(txn);
+  StoreTxn encrypted = txn;
+  for (StoreTxn::Put& put : encrypted.puts) {
+    if (const ValueKeys* const keys = rules.For(put.key))
+      put.value = keys->Seal(put.value, put.key);
+  }
+  return EncodeTxn(encrypted);
+}
+
+}  // namespace
+
+StoreView Store::ViewOf(std::shared_ptr<const kv::ReadView> view) const {
+  return {std::move(view), encryption_ == nullptr ? nullptr : encryption_->rules()};
+}
+
+StoreView Store::view() const { return ViewOf(member_.view()); }
+
+void Store::Read(Callback<StoreView> done) {
+  member_.LinearizableRead([this, done = std::move(done)](const auto& view) mutable {
+    if (!view.ok()) return done(view.status());
+    done(ViewOf(*view));
+  });
+}
+
+std::unique_ptr<watch::Subscription> Store::Watch(watch::SubscribeOptions options,
+                                                  std::function<void()> wake) {
+  int64_t revision = 0;
+  if (encryption_ == nullptr)
+    return member_.hub().Subscribe(std::move(options), std::move(wake), revision);
+  std::string begin(options.range.key);
+  return std::make_unique<DecryptedSubscription>(
+      member_.hub().Subscribe(std::move(options), std::move(wake), revision), std::move(begin),
+      encryption_);
+}
+
+void Store::Commit(const StoreTxn& txn, Callback<Committed> done) {
+  member_.Propose(
+      replica::RequestKind::kTxn,
+      encryption_ == nullptr ? EncodeTxn(txn) : EncodeEncrypted(txn, *encryption_->rules()),
+      [done = std::move(done)](const absl::StatusOr<replica::Applied>& applied) mutable {
+        if (done == nullptr) return;
+        if (!applied.ok()) return done(applied.status());
+        const auto* result = std::get_if<kv::TxnResult>(&applied->result);
+        if (result == nullptr)
+          return done(absl::InternalError("unexpected response type for a transaction"));
+        done(Committed{result->succeeded, result->revision});
+      });
+}
+
+void Store::GrantLease(absl::Duration ttl, Callback<kv::LeaseId> done) {
+  const kv::LeaseId id(RandomPositive());
+  const int64_t seconds = std::max(absl::ToInt64Seconds(absl::Ceil(ttl, absl::Seconds(1))),
+                                   member_.min_lease_ttl_seconds());
+  member_.Propose(replica::RequestKind::kLeaseGrant, EncodeLeaseGrant(id, seconds),
+                  [id, done = std::move(done)](const auto& applied) mutable {
+                    if (!applied.ok()) return done(applied.status());
+                    done(id);
+                  });
+}
+
+void Store::RenewLease(kv::LeaseId lease, Callback<int64_t> done) {
+  member_.LeaseKeepAlive(lease, std::move(done));
+}
+
+void Store::Compact(int64_t revision, StatusCallback done) {
+  member_.Propose(
+      replica::RequestKind::kCompaction, EncodeCompaction(revision),
+      [done = std::move(done)](const auto& applied) mutable { done(applied.status()); });
+}
+
+void Store::RunInBackground(std::function<void()> work) {
+  member_.RunInBackground(std::move(work));
+}
+
+bool Store::Serves(replica::Access access) const { return member_.Serves(access); }
+
+void Store::WhenServing(replica::Access access, StatusCallback done) {
+  member_.WhenServing(access, std::move(done));
+}
+
+bool Store::is_usable() const { return member_.store_usable(); }
+bool Store::in_step() const { return member_.in_step(); }
+bool Store::has_leader() const { return member_.has_leader(); }
+bool Store::has_etcd_authentication() const { return member_.auth_enabled(); }
+uint32_t Store::feature_level() const { return member_.feature_level(); }
+
+bool Store::awaits_promotion() const {
+  const uint64_t id = member_.identity().member_id;
+  return std::ranges::any_of(member_.members(), [id](const replica::ClusterMember& each) {
+    return each.id == id && each.promotes_itself;
+  });
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,89 @@
+// Store: the API server's only way to the member. It decrypts what is read and watched, and
+// encrypts what is committed.
+//
+// Threads: any. A callback runs exactly once, on any thread, and must only post: a request waits
+// with Await (handlers/await.h), other code with ResumeOn. Errors are the member's (FromMember).
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "net/io/executor.h"
+#include "server/kube/storage/store_txn.h"
+#include "server/kube/storage/store_view.h"
+#include "server/replica/member_state.h"
+#include "watch/hub.h"
+
+namespace pintle::server::replica {
+class LocalMember;
+}
+
+namespace pintle::server::kube {
+
+class Encryption;
+
+struct Committed {
+  bool succeeded = false;  // false: a guard broke, and nothing was written
+  int64_t revision = 0;
+};
+
+class Store {
+ public:
+  template <typename Value>
+  using Callback = absl::AnyInvocable<void(absl::StatusOr<Value>)>;
+  using StatusCallback = absl::AnyInvocable<void(absl::Status)>;
+
+  // `member` outlives this. `encryption` may be null.
+  Store(replica::LocalMember& member, std::shared_ptr<const Encryption> encryption)
+      : member_(member), encryption_(std::move(encryption)) {}
+
+  // This member's newest view, which may be behind. StoreView::At reads the past.
+  StoreView view() const;
+  // A view with every write that has been acknowledged, by any member.
+  void Read(Callback<StoreView> done);
+  // `wake` must only post.
+  std::unique_ptr<watch::Subscription> Watch(watch::SubscribeOptions options,
+                                             std::function<void()> wake);
+  // After an error it may still take effect. `done` may be null.
+  void Commit(const StoreTxn& txn, Callback<Committed> done);
+
+  // It lasts at least `ttl`.
+  void GrantLease(absl::Duration ttl, Callback<kv::LeaseId> done);
+  // With the seconds that are left; 0: it has expired.
+  void RenewLease(kv::LeaseId lease, Callback<int64_t> done);
+  void Compact(int64_t revision, StatusCallback done);
+  // For reads that no request waits for. Dropped when the member stops first.
+  void RunInBackground(std::function<void()> work);
+
+  // --- The member's state, as in LocalMember
+  bool Serves(replica::Access access) const;
+  bool serves_objects() const { return Serves(replica::Access::kObjects); }
+  void WhenServing(replica::Access access, StatusCallback done);
+  bool is_usable() const;
+  bool in_step() const;
+  bool has_leader() const;
+  bool awaits_promotion() const;
+  bool has_etcd_authentication() const;
+  uint32_t feature_level() const;
+
+ private:
+  StoreView ViewOf(std::shared_ptr<const kv::ReadView> view) const;
+
+  replica::LocalMember& member_;
+  const std::shared_ptr<const Encryption> encryption_;
+};
+
+// A callback for any thread, which passes its value to `next` on the executor's.
+template <typename Next>
+auto ResumeOn(net::Executor& executor, Next next) {
+  return [home = executor.Share(), next = std::move(next)](auto value) mutable {
+    home->Post(
+        [next = std::move(next), value = std::move(value)]() mutable { next(std::move(value)); });
+  };
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,47 @@
+#include "server/kube/storage/store_view.h"
+
+#include "server/kube/storage/encryption/encryption.h"
+#include "server/kube/storage/encryption/sealed.h"
+
+namespace pintle::server::kube {
+
+StoreView StoreView::At(int64_t revision) const {
+  StoreView past = *this;
+  past.past_revision_ = revision;
+  return past;
+}
+
+absl::StatusOr<kv::RangeResult> StoreView::Range(const kv::RangeRequest& request) const {
+  if (request.revision == 0 && past_revision_ != 0) {
+    kv::RangeRequest past = request;
+    past.revision = past_revision_;
+    return Range(past);
+  }
+  absl::StatusOr<kv::RangeResult> found = view_->Range(request);
+  if (rules_ == nullptr || !found.ok() || found->kvs.empty() || request.keys_only) return found;
+  if (const ValueKeys* const keys = rules_->For(request.range.key)) {
+    for (kv::EncodedKeyValue& pair : found->kvs) pair = DecryptPair(*keys, std::move(pair));
+  }
+  return found;
+}
+
+kv::EncodedKeyValue StoreView::Record(kv::Revision revision) const {
+  kv::EncodedKeyValue record = view_->Record(revision);
+  kv::KeyValueView pair;
+  if (rules_ == nullptr || record == nullptr || !kv::ParseKeyValue(*record, pair)) return record;
+  const ValueKeys* const keys = rules_->For(pair.key);
+  return keys == nullptr ? record : DecryptPair(*keys, record);
+}
+
+bool StoreView::IsStale(const std::string& key) const {
+  const ValueKeys* const keys = rules_ == nullptr ? nullptr : rules_->For(key);
+  if (keys == nullptr) return false;
+  const auto found = view_->Range({.range = {key, ""}, .revision = past_revision_});
+  kv::KeyValueView pair;
+  if (!found.ok() || found->kvs.empty() || !kv::ParseKeyValue(*found->kvs.front(), pair))
+    return false;
+  const absl::StatusOr<ValueKeys::Opened> opened = keys->Open(pair.value, pair.key);
+  return opened.ok() && opened->is_stale;
+}
+
+}  // namespace pintle::server::kube

@@ -1,0 +1,44 @@
+// StoreView: the store at one revision, with plain values. stored_form.h decodes them.
+//
+// A value that no key decrypts is read as SealedBecause (encryption/sealed.h): a request that needs
+// that object fails, and all others go on. A cheap, immutable value; any thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "kv/read_view.h"
+
+namespace pintle::server::kube {
+
+class EncryptionRules;
+
+class StoreView {
+ public:
+  StoreView() = default;  // only to be assigned to
+  // `rules` may be null: nothing is encrypted.
+  StoreView(std::shared_ptr<const kv::ReadView> view, std::shared_ptr<const EncryptionRules> rules)
+      : view_(std::move(view)), rules_(std::move(rules)) {}
+
+  int64_t revision() const { return past_revision_ != 0 ? past_revision_ : view_->revision(); }
+  int64_t compact_revision() const { return view_->compact_revision(); }
+  // The store as it was then. Reads fail with ErrCompacted once that is gone.
+  StoreView At(int64_t revision) const;
+
+  // At this view's revision, unless the request names another. May wait for the disk.
+  absl::StatusOr<kv::RangeResult> Range(const kv::RangeRequest& request) const;
+  // The pair that was written at exactly this revision; null if it is compacted.
+  kv::EncodedKeyValue Record(kv::Revision revision) const;
+  // Whether the value is stored in plain text, or under another key than a write would use now.
+  bool IsStale(const std::string& key) const;
+
+ private:
+  std::shared_ptr<const kv::ReadView> view_;
+  std::shared_ptr<const EncryptionRules> rules_;
+  int64_t past_revision_ = 0;
+};
+
+}  // namespace pintle::server::kube
