@@ -134,12 +134,30 @@ absl::Status ReadTime(std::string_view text, bool micros, absl::Time& time) {
 
 }  // namespace
 
+// absl::FormatTime takes several times as long, and every write formats a few.
 std::string Rfc3339Seconds(absl::Time time) {
-  return absl::FormatTime("%E4Y-%m-%dT%H:%M:%SZ", time, absl::UTCTimeZone());
+  const absl::CivilSecond civil = absl::CivilSecond(1970) + absl::ToUnixSeconds(time);
+  if (civil.year() < 0 || civil.year() > 9999)
+    return absl::FormatTime("%E4Y-%m-%dT%H:%M:%SZ", time, absl::UTCTimeZone());
+  std::string text = "0000-00-00T00:00:00Z";
+  const auto put = [&text](size_t end, int64_t value) {
+    for (; value > 0; value /= 10) text[--end] = static_cast<char>('0' + value % 10);
+  };
+  put(4, civil.year());
+  put(7, civil.month());
+  put(10, civil.day());
+  put(13, civil.hour());
+  put(16, civil.minute());
+  put(19, civil.second());
+  return text;
 }
 
 std::string Rfc3339Micros(absl::Time time) {
-  return absl::FormatTime("%E4Y-%m-%dT%H:%M:%E6SZ", time, absl::UTCTimeZone());
+  std::string text = Rfc3339Seconds(time);
+  if (!text.ends_with('Z')) return text;  // it is infinite
+  const absl::Duration fraction = time - absl::FromUnixSeconds(absl::ToUnixSeconds(time));
+  const std::string digits = std::to_string(1'000'000 + absl::ToInt64Microseconds(fraction));
+  return text.insert(text.size() - 1, "." + digits.substr(1));
 }
 
 absl::Status CanonicalTime(std::string& text) {
