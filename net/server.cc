@@ -130,6 +130,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   void OnEveryLoop(const std::function<void(LoopConnections&)>& work);
 
   const std::shared_ptr<ConnectionBound> bound;
+  mutable std::atomic<size_t> next_handshake_worker = 0;
   const std::shared_ptr<const ServerContext> context;
   std::vector<std::unique_ptr<LoopConnections>> connections;
   std::shared_ptr<ByteCounters> bytes = std::make_shared<ByteCounters>();
@@ -200,7 +201,10 @@ std::unique_ptr<Session> Server::Impl::MakeSession(SessionHost& host, const Secu
     return std::make_unique<ServerSession>(inside, *context, on_shown);
   };
   if (security.tls == nullptr) return make(host);
-  return std::make_unique<TlsSession>(host, security.tls, security.plain, std::move(make));
+  const std::vector<Executor*>& workers = context->options.handshake_workers;
+  return std::make_unique<TlsSession>(
+      host, security.tls, security.plain, std::move(make),
+      workers.empty() ? nullptr : workers[next_handshake_worker++ % workers.size()]);
 }
 
 // A few always stay, so that a client has time for its handshake while others use up the rest.

@@ -66,6 +66,9 @@ struct ServerOptions {
   // Large requests wait here for memory. Null: they are read at once, and rejected when the
   // account's budget for requests is full. That budget must be well above the queue's limit.
   std::shared_ptr<UploadQueue> upload_queue;
+  // For TLS handshakes, so that open connections do not wait for them. They stop before the I/O
+  // threads are destroyed. None: the I/O threads do them.
+  std::vector<Executor*> handshake_workers;
   Keepalive keepalive;
   bool reuse_port = false;  // SO_REUSEPORT on listeners
   // A request was refused before anybody saw it, for its head; a few per second at most. Any I/O

@@ -267,6 +267,7 @@ struct Server::Impl {
   std::unique_ptr<net::IoThreads> api_io;
   std::shared_ptr<net::ConnectionBound> connections;  // of clients, and to what they proxy to
   std::unique_ptr<net::IoThreads> api_workers;        // for heavy writes and OpenAPI
+  std::unique_ptr<net::IoThreads> api_handshakes;
   std::unique_ptr<page::Overview> overview;  // asks the other members on the first I/O thread
   std::unique_ptr<page::ClientPages> client_pages;
   std::unique_ptr<page::ApiPages> api_pages;
@@ -415,6 +416,9 @@ absl::Status Server::Impl::StartListeners(const Config& config) {
   if (kube_face == nullptr) return absl::OkStatus();
   kube_face->ConfigureListener(options);
   // Its documents take long: raft does not wait for them.
+  api_handshakes = std::make_unique<net::IoThreads>(io_threads);
+  for (int i = 0; i < io_threads; ++i)
+    options.handshake_workers.push_back(&api_handshakes->executor(i));
   api_io = std::make_unique<net::IoThreads>(io_threads);
   api = std::make_unique<net::Server>(
       *api_io, options, nullptr,
@@ -565,7 +569,7 @@ void Server::Stop() {
   if (impl_->etcd_face != nullptr) impl_->etcd_face->Stop();
   // Answers everybody who still waits (their posts find the I/O threads), then the threads end.
   if (impl_->node != nullptr) impl_->node->Stop();
-  for (auto* threads : {&impl_->api_workers, &impl_->api_io, &impl_->io}) {
+  for (auto* threads : {&impl_->api_handshakes, &impl_->api_workers, &impl_->api_io, &impl_->io}) {
     if (*threads != nullptr) (*threads)->Stop();
   }
   if (impl_->kube_face != nullptr) impl_->kube_face->DropQueuedRequests();

@@ -191,6 +191,16 @@ absl::Status UseAuthorities(SSL_CTX* context, const std::string& ca_file, bool t
   return absl::OkStatus();
 }
 
+// Otherwise OpenSSL looks for our certificate's issuers, and verifies it, in every handshake.
+void BuildChainOnce(SSL_CTX* context) {
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(context, &chain);
+  if (SSL_CTX_get0_certificate(context) == nullptr || chain != nullptr) return;
+  if (SSL_CTX_build_cert_chain(context, SSL_BUILD_CHAIN_FLAG_IGNORE_ERROR) > 0)
+    SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
+  ERR_clear_error();
+}
+
 absl::Status UseProxyCa(TlsMaterial& material) {
   const std::string& path = material.options.proxy_ca_file;
   if (path.empty()) return absl::OkStatus();
@@ -292,6 +302,7 @@ absl::StatusOr<std::shared_ptr<const TlsMaterial>> LoadTlsMaterial(const TlsOpti
       SSL_CTX_set_verify(server, SSL_VERIFY_PEER | wanted, nullptr);
       SSL_CTX_set_cert_verify_callback(server, verify, nullptr);
     }
+    BuildChainOnce(server);
   }
   PINTLE_ASSIGN_OR_RETURN(material->client, NewContext(options, TLS_client_method()));
   SSL_CTX* client = material->client.get();

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <optional>
 #include <utility>
 
 #include "base/check.h"
@@ -22,6 +23,15 @@ constexpr size_t kRecordBytes = size_t{16} << 10;
 // As Go's server says it to who forgot the "s".
 constexpr std::string_view kPlainAnswer =
     "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n";
+
+// As far as the bytes that have come allow. Returns why it has failed.
+std::optional<std::string> AdvanceHandshake(TlsConnection& tls, bool& is_done) {
+  ERR_clear_error();
+  const int result = SSL_do_handshake(tls.ssl());
+  is_done = result == 1;
+  if (is_done || SSL_get_error(tls.ssl(), result) == SSL_ERROR_WANT_READ) return std::nullopt;
+  return tls.refusal().empty() ? TakeTlsError() : tls.refusal();
+}
 
 }  // namespace
 
@@ -68,13 +78,30 @@ struct TlsSession::Wire {
   }
 };
 
+struct TlsSession::Step {
+  void Run() {
+    wire->in = in;
+    std::string* const unsent = std::exchange(wire->out, &out);
+    failure = AdvanceHandshake(*tls, is_done);
+    in.erase(0, in.size() - std::exchange(wire->in, {}).size());
+    wire->out = unsent;
+  }
+
+  std::shared_ptr<Wire> wire;
+  std::shared_ptr<TlsConnection> tls;
+  std::string in, out{};
+  std::optional<std::string> failure{};
+  bool is_done = false;
+};
+
 TlsSession::TlsSession(SessionHost& host, std::shared_ptr<TlsPolicy> policy, bool plain_too,
-                       MakeInner make_inner)
+                       MakeInner make_inner, Executor* worker)
     : host_(host),
       policy_(std::move(policy)),
       plain_too_(plain_too),
       make_inner_(std::move(make_inner)),
       peer_(host.peer()),
+      worker_(worker),
       timer_(host.executor().After(kHandshakeTimeout, [this] { Fail("handshake: i/o timeout"); })) {
 }
 
@@ -109,7 +136,7 @@ void TlsSession::Begin(std::string_view bytes) {
 }
 
 void TlsSession::UseWire() {
-  wire_ = std::make_unique<Wire>();
+  wire_ = std::make_shared<Wire>();
   wire_->out = &unsent_;
   BIO* bio = wire_->NewBio();
   SSL_set_bio(tls_->ssl(), bio, bio);
@@ -120,6 +147,7 @@ void TlsSession::Receive(std::string_view bytes) {
   if (tls_ == nullptr && inner_ == nullptr) Begin(bytes);
   if (over_) return;
   if (plain_only_) return inner_->Receive(bytes);
+  if (!handshaken_ && worker_ != nullptr) return StartStep(bytes);
   wire_->in = bytes;
   if (!handshaken_) Handshake();
   if (handshaken_) ReadPlain();
@@ -127,13 +155,37 @@ void TlsSession::Receive(std::string_view bytes) {
 }
 
 void TlsSession::Handshake() {
-  ERR_clear_error();
-  const int result = SSL_do_handshake(tls_->ssl());
+  bool is_done = false;
+  const std::optional<std::string> failure = AdvanceHandshake(*tls_, is_done);
   host_.RequestFlush();
-  if (result == 1) return OnHandshaken();
-  const int error = SSL_get_error(tls_->ssl(), result);
-  if (error == SSL_ERROR_WANT_READ) return;
-  Fail(tls_->refusal().empty() ? TakeTlsError() : tls_->refusal());
+  if (failure) return Fail(*failure);
+  if (is_done) OnHandshaken();
+}
+
+// A connection has one step at a time, which bounds the worker's queue.
+void TlsSession::StartStep(std::string_view bytes) {
+  early_ += bytes;
+  if (stepping_ != nullptr) return;
+  stepping_ = std::make_shared<TlsSession*>(this);
+  worker_->Post([step = Step{wire_, tls_, std::exchange(early_, {})},
+                 weak = std::weak_ptr(stepping_), &loop = host_.executor().loop()]() mutable {
+    if (weak.expired()) return;
+    step.Run();
+    loop.Post([step = std::move(step), weak = std::move(weak)]() mutable {
+      if (const auto session = weak.lock()) (*session)->EndStep(step);
+    });
+  });
+}
+
+void TlsSession::EndStep(Step& step) {
+  stepping_.reset();
+  if (over_) return;
+  unsent_ += step.out;
+  host_.RequestFlush();
+  if (step.failure) return Fail(*step.failure);
+  if (step.is_done) OnHandshaken();
+  Receive(step.in + std::exchange(early_, {}));
+  if (!over_ && stepping_ == nullptr && std::exchange(ended_early_, false)) ReceiveEnd();
 }
 
 void TlsSession::OnHandshaken() {
@@ -197,6 +249,8 @@ void TlsSession::Fail(std::string_view why) {
 }
 
 void TlsSession::ReceiveEnd() {
+  ended_early_ = stepping_ != nullptr;
+  if (ended_early_) return;
   if (speaks()) return inner_->ReceiveEnd();
   if (tls_ != nullptr) return Fail("handshake: EOF");
   over_ = true;
@@ -247,6 +301,7 @@ void TlsSession::Shutdown() {
 }
 
 void TlsSession::Closed() {
+  stepping_.reset();
   timer_.reset();
   if (inner_ != nullptr) inner_->Closed();
   over_ = true;

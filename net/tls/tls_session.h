@@ -23,9 +23,11 @@ class TlsSession final : public Session, public SessionHost {
  public:
   using MakeInner = absl::AnyInvocable<std::unique_ptr<Session>(SessionHost&)>;
 
-  // The server's end. `plain_too`: who does not begin with TLS is served without it.
+  // The server's end. `plain_too`: who does not begin with TLS is served without it. `worker` does
+  // the handshake's arithmetic, and stops before the connection's loop is destroyed; null: that
+  // loop.
   TlsSession(SessionHost& host, std::shared_ptr<TlsPolicy> policy, bool plain_too,
-             MakeInner make_inner);
+             MakeInner make_inner, Executor* worker = nullptr);
   // The client's, of a policy's NewClient. Why the server is not taken, or does not take us, the
   // inner session is told by Broken.
   TlsSession(SessionHost& host, std::unique_ptr<TlsConnection> dialed, MakeInner make_inner);
@@ -38,7 +40,9 @@ class TlsSession final : public Session, public SessionHost {
     return plain_only_ ? inner_->Show(parts) : 0;
   }
   void Sent(size_t bytes) override { inner_->Sent(bytes); }
-  bool WantsRead() const override { return speaks() ? inner_->WantsRead() : !over_; }
+  bool WantsRead() const override {
+    return speaks() ? inner_->WantsRead() : !over_ && early_.size() < kMaxEarlyBytes;
+  }
   bool has_flow_control() const override { return speaks() && inner_->has_flow_control(); }
   bool done() const override;
   void Shutdown() override;
@@ -51,6 +55,8 @@ class TlsSession final : public Session, public SessionHost {
 
  private:
   struct Wire;  // OpenSSL's reads and writes
+  struct Step;  // of a handshake on the worker
+  static constexpr size_t kMaxEarlyBytes = size_t{16} << 10;
 
   // The inner session is heard.
   bool speaks() const { return handshaken_ || plain_only_; }
@@ -58,6 +64,8 @@ class TlsSession final : public Session, public SessionHost {
   void UseWire();
   void StartInner();
   void Handshake();
+  void StartStep(std::string_view bytes);
+  void EndStep(Step& step);
   void OnHandshaken();
   void WatchCertificate();
   void ReadPlain();
@@ -69,11 +77,16 @@ class TlsSession final : public Session, public SessionHost {
   const bool plain_too_ = false;
   MakeInner make_inner_;
   std::shared_ptr<const PeerIdentity> peer_;
-  std::unique_ptr<Wire> wire_;
-  std::unique_ptr<TlsConnection> tls_;  // null: nothing came yet, or it is plain
+  Executor* const worker_ = nullptr;
+  std::shared_ptr<TlsSession*>
+      stepping_;  // while the worker has the next two; the step holds it weakly
+  std::shared_ptr<Wire> wire_;
+  std::shared_ptr<TlsConnection> tls_;  // null: nothing came yet, or it is plain
   std::unique_ptr<Session> inner_;
   std::unique_ptr<Executor::Timer> timer_;
   std::string unsent_;  // made outside of Produce
+  std::string early_;   // received during a step
+  bool ended_early_ = false;
   bool plain_only_ = false;
   bool handshaken_ = false;
   bool over_ = false;      // failed, or ended before there was an inner session
