@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -34,6 +35,11 @@ struct PolicyRule {
   std::vector<std::string> paths{};      // of what is no resource; "*" at the end is anything
 
   bool operator==(const PolicyRule&) const = default;
+  template <typename Hash>
+  friend Hash AbslHashValue(Hash hash, const PolicyRule& rule) {
+    return Hash::combine(std::move(hash), rule.verbs, rule.groups, rule.resources, rule.names,
+                         rule.paths);
+  }
 };
 using PolicyRules = std::vector<PolicyRule>;
 

@@ -63,14 +63,20 @@ void RbacIndex::SetRole(const std::string& name_space, const std::string& name, 
     }
     return;
   }
-  is_settled_ = false;
   if (role.is_null()) {
+    is_settled_ = false;
     cluster_roles_.erase(name);
     return;
   }
-  cluster_roles_[name] = {std::make_shared<const RoleRules>(RulesIn(role)),
-                          At(role, {"metadata", "labels"}),
-                          At(role, {"aggregationRule", "clusterRoleSelectors"})};
+  ClusterRole& known = cluster_roles_[name];
+  const Json& labels = At(role, {"metadata", "labels"});
+  const Json& selectors = At(role, {"aggregationRule", "clusterRoleSelectors"});
+  PolicyRules rules = selectors.empty() ? RulesIn(role) : PolicyRules();
+  if (known.rules != nullptr && known.labels == labels && known.selectors == selectors &&
+      (!selectors.empty() || known.rules->rules() == rules))
+    return;
+  is_settled_ = false;
+  known = {std::make_shared<const RoleRules>(std::move(rules)), labels, selectors};
 }
 
 void RbacIndex::SetBinding(const std::string& name_space, const std::string& name,
@@ -129,6 +135,8 @@ void RbacIndex::Settle() {
     Seen seen;
     PolicyRules rules;
     Gather(role, seen, rules);
+    absl::flat_hash_set<PolicyRule> distinct;
+    std::erase_if(rules, [&](const PolicyRule& rule) { return !distinct.insert(rule).second; });
     role.rules = std::make_shared<const RoleRules>(std::move(rules));
   }
 }
@@ -136,9 +144,7 @@ void RbacIndex::Settle() {
 void RbacIndex::Gather(const ClusterRole& role, Seen& seen, PolicyRules& rules) const {
   if (!seen.insert(&role).second) return;
   if (role.selectors.empty()) {
-    for (const PolicyRule& rule : role.rules->rules()) {
-      if (std::find(rules.begin(), rules.end(), rule) == rules.end()) rules.push_back(rule);
-    }
+    rules.insert(rules.end(), role.rules->rules().begin(), role.rules->rules().end());
     return;
   }
   for (const Json& selector : role.selectors) {

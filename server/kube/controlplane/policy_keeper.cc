@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/container/flat_hash_set.h"
 #include "object/path.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/default_policy.h"
@@ -69,6 +70,14 @@ Result<WritePlan> PlanMending(const FaceContext& face, const PolicyObject& wante
   return write.Update([&wanted](const Json& old) { return Mended(wanted.object, old); }, view);
 }
 
+// In any order. `distinct` has no rule twice.
+bool AreSameRules(const PolicyRules& distinct, const PolicyRules& others) {
+  if (distinct.size() != others.size()) return false;
+  const absl::flat_hash_set<PolicyRule> set(others.begin(), others.end());
+  return std::ranges::all_of(distinct,
+                             [&set](const PolicyRule& rule) { return set.contains(rule); });
+}
+
 }  // namespace
 
 StoreTxn PolicyKeeper::Plan(const StoreView& view) {
@@ -130,7 +139,7 @@ StoreTxn PolicyKeeper::PlanGathered(const StoreView& view) {
     const std::string name = Name(role.object);
     const std::shared_ptr<const PolicyRules> rules = face_.authorizer->RulesOfRole("", name);
     // The controller manager writes the same rules, in an order of its own.
-    if (rules == nullptr || std::ranges::is_permutation(*rules, RulesIn(role.object))) continue;
+    if (rules == nullptr || AreSameRules(*rules, RulesIn(role.object))) continue;
     ServerWrite write(ClusterRoles(), {"", name}, face_.addresses, face_.options.now());
     write.set_field_manager("clusterrole-aggregation-controller");
     const auto gather = [&rules](const Json& old) -> Result<Json> {
