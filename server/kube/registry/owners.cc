@@ -106,7 +106,7 @@ bool PutFieldSets(const std::vector<std::string_view>& sets, Json& object) {
 
 Result<Json> DecodeWithOwnersAsText(const Resource& resource, const kv::KeyValueView& pair) {
   // A custom resource's sets are fitted to its schema in every write.
-  if (resource.crd != nullptr || StoredCut(resource).Rest(pair.value).empty())
+  if (resource.crd != nullptr || StoredCut(resource).Rest(pair).empty())
     return DecodeStored(resource, pair);
   std::string text(pair.value);
   const PaddedJson padded(text);

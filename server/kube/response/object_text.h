@@ -26,7 +26,7 @@ class ObjectText {
   // What follows AppendListItemHead in the same, where it stands in the pair's value; else nothing.
   std::string_view RestOfItem(const kv::KeyValueView& pair) const {
     const bool has_plain_head = form_.transform == Transform::kNone && resource_.shape == nullptr;
-    return has_plain_head ? cut_.Rest(pair.value) : std::string_view();
+    return has_plain_head ? cut_.Rest(pair) : std::string_view();
   }
   // As it stands in an event: with kind and apiVersion, in a table of its own. `first`: of a watch,
   // which tells the columns once.

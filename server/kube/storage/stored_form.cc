@@ -4,6 +4,7 @@
 
 #include "object/text.h"
 #include "server/kube/openapi/protobuf_objects.h"
+#include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -126,21 +127,25 @@ Result<Json> DecodeStoredPart(const Resource& resource, const kv::KeyValueView& 
 }
 
 StoredCut::StoredCut(const Resource& resource) {
-  const bool is_turned = resource.from_stored != nullptr ||
-                         (resource.converter != nullptr && !resource.stored_api_version.empty());
-  if (!is_turned) prefix_ = StoredPrefix(resource);
+  if (resource.from_stored != nullptr)
+    after_ = resource.crd == nullptr || resource.converter != nullptr ? INT64_MAX
+                                                                      : resource.crd->fresh_after;
+  if (resource.converter != nullptr && !resource.stored_api_version.empty()) after_ = INT64_MAX;
+  if (after_ != INT64_MAX) prefix_ = StoredPrefix(resource);
 }
 
 // An empty metadata is not of our shape: a comma would have to be dropped.
-std::string_view StoredCut::Rest(std::string_view stored) const {
-  if (prefix_.empty() || !stored.starts_with(prefix_) || !stored.ends_with('}')) return {};
+std::string_view StoredCut::Rest(const kv::KeyValueView& pair) const {
+  const std::string_view stored = pair.value;
+  if (pair.mod_revision <= after_ || !stored.starts_with(prefix_) || !stored.ends_with('}'))
+    return {};
   const std::string_view rest = stored.substr(prefix_.size());
   return rest.starts_with('"') ? rest : std::string_view();
 }
 
 Result<Done> AppendObject(const Resource& resource, const kv::KeyValueView& pair,
                           std::string& out) {
-  const std::string_view rest = StoredCut(resource).Rest(pair.value);
+  const std::string_view rest = StoredCut(resource).Rest(pair);
   if (rest.empty()) {
     KUBE_ASSIGN_OR_RETURN(const Json object, DecodeStored(resource, pair));
     AppendJson(object, out);
@@ -154,7 +159,7 @@ Result<Done> AppendObject(const Resource& resource, const kv::KeyValueView& pair
 Result<Done> AppendListItem(const Resource& resource, const kv::KeyValueView& pair,
                             std::string& out) {
   if (resource.shape != nullptr) return AppendObject(resource, pair, out);
-  const std::string_view rest = StoredCut(resource).Rest(pair.value);
+  const std::string_view rest = StoredCut(resource).Rest(pair);
   if (rest.empty()) {
     KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource, pair));
     object.erase("kind");

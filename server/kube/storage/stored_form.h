@@ -64,10 +64,11 @@ class StoredCut {
  public:
   explicit StoredCut(const Resource& resource);
   // What follows metadata's opening brace; empty: this value has to be written anew.
-  std::string_view Rest(std::string_view stored) const;
+  std::string_view Rest(const kv::KeyValueView& pair) const;
 
  private:
-  std::string prefix_;  // up to and with the brace; empty: all have to be
+  int64_t after_ = -1;  // values up to this revision have to be
+  std::string prefix_;  // up to and with the brace
 };
 
 // One object of a view.
