@@ -1,32 +1,33 @@
 #include "server/kube/meta_pages.h"
 
-#include <algorithm>
+#include <set>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "object/text.h"
+#include "server/crypto/digest.h"
 #include "server/kube/request/discovery.h"
 
 namespace pintle::server::kube {
 namespace {
 
-void SendDiscovery(const net::HttpRequest& request, const Reply& reply,
-                   const ResourceList& resources, bool core, const Json& plain) {
-  const std::optional<std::string> version = AggregatedVersion(request.headers.Get("accept"));
-  if (!version) return reply.Send(200, plain);
+void SendAggregated(const net::HttpRequest& request, const Reply& reply, const std::string& version,
+                    const std::string& json, const std::string& etag) {
   net::Headers headers = reply.MakeHeaders(
-      StrCat("application/json;g=apidiscovery.k8s.io;v=", *version, ";as=APIGroupDiscoveryList"));
+      StrCat("application/json;g=apidiscovery.k8s.io;v=", version, ";as=APIGroupDiscoveryList"));
   headers.Add("vary", "Accept");
-  reply.exchange->Respond(200, std::move(headers),
-                          Dump(AggregatedDiscovery(resources, core, *version)));
+  headers.Add("etag", etag);
+  const bool is_known = Contains(request.headers.Get("if-none-match"), etag);
+  reply.exchange->Respond(is_known ? 304 : 200, std::move(headers), is_known ? "" : json);
 }
 
 Json RootPaths(const ResourceList& resources) {
   Json paths = Json::array({"/api", "/api/v1", "/apis"});
+  std::set<std::string> seen;
   for (const Resource* row : resources) {
     for (const std::string& path :
          {StrCat("/apis/", row->group), StrCat("/apis/", row->group, "/", row->version)}) {
-      if (!row->group.empty() && std::find(paths.begin(), paths.end(), path) == paths.end())
-        paths.push_back(path);
+      if (!row->group.empty() && seen.insert(path).second) paths.push_back(path);
     }
   }
   for (const char* path : {"/flagz", "/healthz", "/livez", "/openapi/v2", "/openapi/v3", "/readyz",
@@ -42,6 +43,26 @@ bool MetaPages::Handle(const CallPtr& call) {
          HandleIssuer(call->request, call->reply);
 }
 
+std::shared_ptr<const MetaPages::Document> MetaPages::Cached(const RegistryPtr& registry,
+                                                             const RemoteApis::Kinds& remote,
+                                                             const std::string& name,
+                                                             absl::FunctionRef<Json()> make) {
+  const auto is_current = [&] {
+    return documents_.registry == registry && documents_.remote == remote;
+  };
+  std::unique_lock lock(mutex_);
+  if (const auto known = documents_.by_name.find(name);
+      is_current() && known != documents_.by_name.end())
+    return known->second;
+  lock.unlock();
+  std::string json = Dump(make());
+  std::string etag = StrCat("\"", absl::BytesToHexString(crypto::Sha256(json)), "\"");
+  auto document = std::make_shared<const Document>(Document{std::move(json), std::move(etag)});
+  lock.lock();
+  if (!is_current()) documents_ = {registry, remote, {}};
+  return documents_.by_name[name] = std::move(document);
+}
+
 bool MetaPages::HandleDiscovery(const net::HttpRequest& request, const Reply& reply) {
   if (request.method != "GET") return false;
   std::string_view path = request.path;
@@ -54,14 +75,18 @@ bool MetaPages::HandleDiscovery(const net::HttpRequest& request, const Reply& re
     for (const auto& each : remote) with_remote.push_back(each.get());
   }
   const ResourceList& resources = remote.empty() ? registry->resources() : with_remote;
-  if (path == "/") {
-    reply.Send(200, RootPaths(resources));
+  if (path == "/" || path == "/api" || path == "/apis") {
+    const std::optional<std::string> version =
+        path == "/" ? std::nullopt : AggregatedVersion(request.headers.Get("accept"));
+    const auto document = Cached(registry, remote, StrCat(path, version.value_or("")), [&] {
+      if (version) return AggregatedDiscovery(resources, path == "/api", *version);
+      if (path == "/") return RootPaths(resources);
+      return path == "/api" ? ApiVersions(face_.options.advertised_address) : ApiGroups(resources);
+    });
+    version ? SendAggregated(request, reply, *version, document->json, document->etag)
+            : reply.SendText(200, document->json);
   } else if (path == "/version") {
     reply.Send(200, VersionDocument());
-  } else if (path == "/api") {
-    SendDiscovery(request, reply, resources, true, ApiVersions(face_.options.advertised_address));
-  } else if (path == "/apis") {
-    SendDiscovery(request, reply, resources, false, ApiGroups(resources));
   } else if (path == "/api/v1") {
     reply.Send(200, *ApiResources(resources, "", "v1"));
   } else if (path.starts_with("/apis/")) {

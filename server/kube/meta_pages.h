@@ -1,7 +1,13 @@
 // MetaPages: what the façade answers outside of resources: discovery, version, OpenAPI.
-// Threads: any; the documents are made once.
+// Threads: any; the long documents are made once for each set of resources.
 #pragma once
 
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "absl/functional/function_ref.h"
 #include "server/kube/handlers/call.h"
 #include "server/kube/openapi_pages.h"
 
@@ -15,10 +21,26 @@ class MetaPages {
   bool Handle(const CallPtr& call);
 
  private:
+  struct Document {
+    std::string json, etag;
+  };
+  // The documents that list every group, as of one set of resources.
+  struct Documents {
+    RegistryPtr registry;
+    RemoteApis::Kinds remote;
+    std::map<std::string, std::shared_ptr<const Document>> by_name;
+  };
+
+  // `make` runs without the lock.
+  std::shared_ptr<const Document> Cached(const RegistryPtr& registry,
+                                         const RemoteApis::Kinds& remote, const std::string& name,
+                                         absl::FunctionRef<Json()> make);
   bool HandleDiscovery(const net::HttpRequest& request, const Reply& reply);
   bool HandleIssuer(const net::HttpRequest& request, const Reply& reply);  // authentication/
 
   FaceContext& face_;
+  std::mutex mutex_;
+  Documents documents_;  // under the mutex
   OpenApiPages openapi_{face_};
 };
 

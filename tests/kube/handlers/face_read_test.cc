@@ -465,5 +465,21 @@ TEST_F(FaceTest, HealthAndDocuments) {
   EXPECT_EQ(Do("GET", "/openapi/v3/apis/apps/v1?hash=old")->status(), 301);
 }
 
+TEST_F(FaceTest, AggregatedDiscoveryIsSentAgainOnlyAfterAChange) {
+  HeaderList headers = {
+      {"accept", "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"}};
+  const std::string etag(Do("GET", "/apis", nullptr, headers)->headers().Get("etag"));
+  headers.emplace_back("if-none-match", etag);
+  EXPECT_EQ(Do("GET", "/apis", nullptr, headers)->status(), 304);
+  EXPECT_EQ(Do("GET", "/api", nullptr, headers)->status(), 200);
+  Must(201, "POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", Json::parse(R"({
+      "metadata": {"name": "tins.etag.example"},
+      "spec": {"group": "etag.example", "scope": "Cluster", "names": {"plural": "tins", "kind": "Tin"},
+               "versions": [{"name": "v1", "served": true, "storage": true,
+                             "schema": {"openAPIV3Schema": {"type": "object"}}}]}})"));
+  EXPECT_THAT(Do("GET", "/apis", nullptr, headers)->body(), ::testing::HasSubstr("etag.example"));
+  EXPECT_THAT(Do("GET", "/apis")->body(), ::testing::HasSubstr("etag.example"));
+}
+
 }  // namespace
 }  // namespace pintle::server::kube::testing
