@@ -117,6 +117,7 @@ pintle_sources(pintle_kube
     selection/index_set.cc
     selection/matcher.cc
     selection/object_table.cc
+    selection/selected_objects.cc
     selection/selected_page.cc
     selection/selected_watch.cc
     selection/selector_values.cc

@@ -5,6 +5,7 @@
 
 #include "absl/time/time.h"
 #include "kv/types.h"
+#include "net/io/executor.h"
 #include "server/kube/audit/audit.h"
 #include "server/kube/openapi/schema.h"
 #include "server/kube/request/request.h"
@@ -15,6 +16,7 @@ namespace pintle::server::kube {
 
 class AdmissionPlugins;
 class Authorizer;
+class IndexSet;
 struct ServiceAddresses;
 
 struct PlanContext {
@@ -27,6 +29,8 @@ struct PlanContext {
   Authorizer* authorizer = nullptr;             // null: everything is allowed
   const AdmissionPlugins* admission = nullptr;  // null: none is enabled
   AuditNotes* audit_notes = nullptr;            // null: there is no audit log
+  IndexSet* indexes = nullptr;                  // null: selectors scan
+  net::Executor* executor = nullptr;            // on which an index may load
   int64_t crd_revision = 0;                     // a later one with the same spec; 0: none
   bool may_wait_for_quota = false;              // that has no count yet (quotas.h)
   // EventRateLimit charges a request once, however many attempts it takes.

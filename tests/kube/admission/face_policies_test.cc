@@ -1,4 +1,7 @@
 // Admission policies in CEL: what they refuse, warn about, note and change.
+#include <random>
+#include <set>
+
 #include "tests/kube/harness.h"
 
 namespace pintle::server::kube::testing {
@@ -161,6 +164,32 @@ TEST_F(PoliciesTest, ParametersAreObjects) {
   EXPECT_THAT(Must(422, "POST", kMaps, ConfigMap("m")).value("message", ""),
               HasSubstr("failed to configure binding: no params found for policy binding with "
                         "`Deny` parameterNotFoundAction"));
+}
+
+TEST_F(PoliciesTest, SelectedParametersFollowEveryChange) {
+  constexpr int kCandidates = 40;  // enough for the index
+  std::set<std::string> selected;
+  for (int i = 0; i < kCandidates; ++i) Must(201, "POST", kMaps, ConfigMap(std::to_string(i)));
+  Validate("named",
+           {{"paramKind", {{"apiVersion", "v1"}, {"kind", "ConfigMap"}}},
+            {"validations",
+             Json::array(
+                 {{{"expression", "object.metadata.name != 'probe-' + params.metadata.name"}}})}},
+           {{"paramRef",
+             {{"selector", {{"matchLabels", {{"on", "1"}}}}},
+              {"namespace", "default"},
+              {"parameterNotFoundAction", "Allow"}}}});
+  std::mt19937 random(1);
+  for (int i = 0; i < 200; ++i) {
+    const std::string name = std::to_string(random() % kCandidates);
+    const bool is_on = random() % 2 == 0;
+    Patch(200, std::string(kMaps) + "/" + name, "merge",
+          {{"metadata", {{"labels", {{"on", is_on ? "1" : "0"}}}}}});
+    is_on ? (void)selected.insert(name) : (void)selected.erase(name);
+    for (const std::string& probed : {name, std::to_string(random() % kCandidates)})
+      Must(selected.contains(probed) ? 422 : 201, "POST", std::string(kMaps) + "?dryRun=All",
+           ConfigMap("probe-" + probed));
+  }
 }
 
 TEST_F(PoliciesTest, BindingsNarrowByNamespace) {

@@ -16,7 +16,7 @@
 #include "server/kube/ownership/merge.h"
 #include "server/kube/request/object_body.h"
 #include "server/kube/request/registry.h"
-#include "server/kube/storage/read_range.h"
+#include "server/kube/selection/selected_objects.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -115,12 +115,9 @@ class PolicyReview {
                             ReadObject(request_.view, *kind, {name_space, name}));
       if (found) params.push_back(std::move(found->object));
     } else {
-      KUBE_ASSIGN_OR_RETURN(std::vector<Stored> all,
-                            ReadRange(request_.view, *kind, CollectionRange(*kind, name_space)));
-      for (Stored& each : all) {
-        if (SelectorMatches(At(wanted, {"selector"}), At(each.object, {"metadata", "labels"})))
-          params.push_back(std::move(each.object));
-      }
+      KUBE_ASSIGN_OR_RETURN(params,
+                            ReadSelected(request_.view, *kind, name_space, At(wanted, {"selector"}),
+                                         context_.indexes, context_.executor));
     }
     Result<Done> outcome = Done{};
     for (Json& each : params) {  // all of them, for one call of the conversion webhook
