@@ -59,6 +59,7 @@ pintle_sources(pintle_kube
     flowcontrol/fair_semaphore.cc
     flowcontrol/flow_controller.cc
     flowcontrol/flow_rules.cc
+    flowcontrol/heartbeats.cc
     flowcontrol/last_queue.cc
     flowcontrol/seats.cc
     flowcontrol/ticket.cc

@@ -38,6 +38,7 @@ constexpr Filter kFilters[] = {
     Negotiate,
     Admit,
     MeterCpu,
+    GatherHeartbeats,
     AwaitPodIndex,
     AwaitDefaultRoles,
     Authorize,

@@ -27,6 +27,7 @@ pintle_test(kube_test
     custom/custom_values_test.cc
     flowcontrol/fair_semaphore_test.cc
     flowcontrol/flow_control_test.cc
+    flowcontrol/heartbeats_test.cc
     handlers/face_access_test.cc
     handlers/face_delete_test.cc
     handlers/face_kinds_test.cc

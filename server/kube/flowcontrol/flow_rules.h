@@ -38,6 +38,9 @@ struct FlowSchema {
   int64_t precedence = 0;
   bool by_namespace = false;
   std::vector<Rule> rules;
+
+  // Of its level (heartbeats.h).
+  bool gathers_writes() const { return level == "node-high"; }
 };
 
 class FlowRules {

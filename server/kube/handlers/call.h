@@ -69,6 +69,7 @@ struct Call {
   Verdicts verdicts{};
   Rechecks rechecks = Rechecks::kEverything;
   int restarts = 0;
+  bool is_gathered = false;          // it has waited to share a Raft round
   bool is_confirmed = false;         // it has restarted after a linearizable read
   bool has_documents = false;        // their memory is reserved, and it is on its final thread
   bool is_ended = false;             // it has failed or restarted: whatever still waits is dropped

@@ -21,6 +21,7 @@
 #include "server/kube/authentication/service_account_tokens.h"
 #include "server/kube/authorization/authorizer.h"
 #include "server/kube/flowcontrol/flow_controller.h"
+#include "server/kube/flowcontrol/heartbeats.h"
 #include "server/kube/handlers/node_clients.h"
 #include "server/kube/handlers/options.h"
 #include "server/kube/handlers/remote_apis.h"
@@ -63,6 +64,7 @@ struct FaceContext {
   LargeRules large_quotas{store, "", "resourcequotas"};
   LargeRules large_limit_ranges{store, "", "limitranges"};
   LargeRules large_budgets{store, "policy", "poddisruptionbudgets"};
+  Heartbeats heartbeats{};
   FlowController flow{store, options.flow};
   // Writes that change the same keys would only break each other's guards. Held only while a write
   // waits for the store.

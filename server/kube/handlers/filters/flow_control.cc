@@ -164,6 +164,23 @@ void MeterCpu(const PassPtr& pass) {
   Continue(pass);
 }
 
+void GatherHeartbeats(const PassPtr& pass) {
+  Call& call = *pass->call;
+  const bool is_update = call.info.verb == Verb::kUpdate || call.info.verb == Verb::kPatch;
+  if (!is_update || !call.ticket->schema()->gathers_writes()) return Continue(pass);
+  const absl::Duration delay = call.face.heartbeats.DelayOf(call.info.user->name, call.now());
+  if (delay == absl::ZeroDuration()) return Continue(pass);
+  call.is_gathered = true;
+  const auto timer = std::make_shared<std::unique_ptr<net::Executor::Timer>>();
+  Await<Done>(
+      pass->call, Wait::kFilter,
+      [&](auto resume) {
+        *timer = call.executor().After(delay,
+                                       [resume = std::move(resume)]() mutable { resume(Done{}); });
+      },
+      [pass, timer](Done) { Continue(pass); });
+}
+
 void TakeSeat(const PassPtr& pass) {
   Call& call = *pass->call;
   if (call.has_resource() && !call.has_documents) call.measured->Label(call.request, call.info);

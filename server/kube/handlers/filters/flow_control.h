@@ -15,6 +15,8 @@ void HoldBody(const PassPtr& pass);
 void Admit(const PassPtr& pass);
 // Charges the call's CPU time to its user from here on. A heavy user's call queues last.
 void MeterCpu(const PassPtr& pass);
+// Under load, holds a node's heartbeat for a moment (flowcontrol/heartbeats.h).
+void GatherHeartbeats(const PassPtr& pass);
 void TakeSeat(const PassPtr& pass);
 
 // What a request makes the server keep.

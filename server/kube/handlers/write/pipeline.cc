@@ -79,6 +79,8 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
                  .authorizer = authorizer_ != nullptr ? authorizer_.get() : face_.authorizer.get(),
                  .admission = &face_.admission,
                  .audit_notes = call_->audit == nullptr ? nullptr : &audit_notes_,
+                 .indexes = face_.indexes.get(),
+                 .executor = &executor(),
                  .may_wait_for_quota = !info.options.dry_run,
                  .plan_server_create = PlanServerCreate} {}
 
@@ -233,8 +235,15 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     if (call_->measured != nullptr && call_->measured->is_terminated())
       return Finish(InternalError("the request has timed out"));  // nobody gets this
     ReleaseDocuments();
+    if (!call_->is_gathered) return Propose();
+    // After the others of its batch have been planned, or the first would get a round of its own.
+    Yield(call_, [self = shared_from_this()] { self->Propose(); });
+  }
+
+  void Propose() {
     Await<absl::StatusOr<Committed>>(
-        call_, Wait::kCommit, [&](auto resume) { face_.store.Commit(plan.txn, std::move(resume)); },
+        call_, Wait::kCommit,
+        [&](auto resume) { face_.store.Commit(attempt_->plan.txn, std::move(resume)); },
         [self = shared_from_this()](const auto& outcome) { self->OnCommitted(outcome); });
   }
 
