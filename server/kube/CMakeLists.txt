@@ -122,6 +122,7 @@ pintle_sources(pintle_kube
     selection/selected_page.cc
     selection/selected_watch.cc
     selection/selector_values.cc
+    storage/conforming_values.cc
     storage/encryption/encryption.cc
     storage/encryption/sealed.cc
     storage/encryption/value_keys.cc

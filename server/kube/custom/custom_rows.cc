@@ -183,11 +183,6 @@ std::shared_ptr<const CustomDefinition> ReadDefinition(const Json& object, std::
     crd->shapes[api_version] = shape;
     if (At(version, {"storage"}) == true) crd->storage_api_version = api_version;
   }
-  const bool has_one_schema =
-      std::ranges::all_of(crd->shapes, [&](const auto& each) { return each.second == shape; });
-  // The cleanup's writes are not pruned, and earlier releases stored no default status.
-  if (shape != nullptr && has_one_schema && !crd->is_terminating && !HasDefaultStatus(*shape))
-    crd->fresh_after = revision;
   return crd;
 }
 

@@ -4,7 +4,7 @@
 
 #include "object/text.h"
 #include "server/kube/openapi/protobuf_objects.h"
-#include "server/kube/resources/structural/custom_shape.h"
+#include "server/kube/storage/conforming_values.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -21,6 +21,12 @@ std::string StoredApiVersion(const Resource& resource) {
 std::string StoredPrefix(const Resource& resource) {
   return StrCat("{\"kind\":\"", resource.kind, "\",\"apiVersion\":\"", StoredApiVersion(resource),
                 "\",", kMetadataOpen);
+}
+
+// Its CRD has been edited, so a stored value may need pruning and defaults.
+bool NeedsProof(const Resource& resource) {
+  return resource.crd != nullptr && resource.from_stored != nullptr &&
+         resource.converter == nullptr;
 }
 
 void TurnToVersion(const Resource& resource, Json& object) {
@@ -127,18 +133,17 @@ Result<Json> DecodeStoredPart(const Resource& resource, const kv::KeyValueView& 
 }
 
 StoredCut::StoredCut(const Resource& resource) {
-  if (resource.from_stored != nullptr)
-    after_ = resource.crd == nullptr || resource.converter != nullptr ? INT64_MAX
-                                                                      : resource.crd->fresh_after;
-  if (resource.converter != nullptr && !resource.stored_api_version.empty()) after_ = INT64_MAX;
-  if (after_ != INT64_MAX) prefix_ = StoredPrefix(resource);
+  if (NeedsProof(resource)) proof_for_ = &resource;
+  const bool is_turned = (resource.from_stored != nullptr && proof_for_ == nullptr) ||
+                         (resource.converter != nullptr && !resource.stored_api_version.empty());
+  if (!is_turned) prefix_ = StoredPrefix(resource);
 }
 
 // An empty metadata is not of our shape: a comma would have to be dropped.
 std::string_view StoredCut::Rest(const kv::KeyValueView& pair) const {
   const std::string_view stored = pair.value;
-  if (pair.mod_revision <= after_ || !stored.starts_with(prefix_) || !stored.ends_with('}'))
-    return {};
+  if (prefix_.empty() || !stored.starts_with(prefix_) || !stored.ends_with('}')) return {};
+  if (proof_for_ != nullptr && !IsKnownToConform(*proof_for_, stored)) return {};
   const std::string_view rest = stored.substr(prefix_.size());
   return rest.starts_with('"') ? rest : std::string_view();
 }
@@ -148,6 +153,8 @@ Result<Done> AppendObject(const Resource& resource, const kv::KeyValueView& pair
   const std::string_view rest = StoredCut(resource).Rest(pair);
   if (rest.empty()) {
     KUBE_ASSIGN_OR_RETURN(const Json object, DecodeStored(resource, pair));
+    if (NeedsProof(resource) && EncodeStored(object) == pair.value)
+      NoteConforming(resource, pair.value);
     AppendJson(object, out);
     return Done{};
   }

@@ -62,13 +62,14 @@ void AppendListItemHead(int64_t revision, std::string& out);
 // Where resourceVersion is inserted into stored values of one kind.
 class StoredCut {
  public:
+  // `resource` outlives this.
   explicit StoredCut(const Resource& resource);
   // What follows metadata's opening brace; empty: this value has to be written anew.
   std::string_view Rest(const kv::KeyValueView& pair) const;
 
  private:
-  int64_t after_ = -1;  // values up to this revision have to be
-  std::string prefix_;  // up to and with the brace
+  const Resource* proof_for_ = nullptr;  // only its conforming values are cut
+  std::string prefix_;  // up to and with the brace; empty: all have to be written anew
 };
 
 // One object of a view.

@@ -465,6 +465,35 @@ TEST_F(FaceTest, HealthAndDocuments) {
   EXPECT_EQ(Do("GET", "/openapi/v3/apis/apps/v1?hash=old")->status(), 301);
 }
 
+TEST_F(FaceTest, AValueOfAnEditedCrdIsServedAsStoredOnlyIfItConforms) {
+  const std::string crds = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+  const std::string jars = "/apis/edit.example/v1/jars", key = "/registry/edit.example/jars/j";
+  const auto versions = [](const Json& properties) {
+    return Json::array(
+        {{{"name", "v1"},
+          {"served", true},
+          {"storage", true},
+          {"schema", {{"openAPIV3Schema", {{"type", "object"}, {"properties", properties}}}}}}});
+  };
+  const Json text = {{"type", "string"}};
+  Must(201, "POST", crds,
+       {{"metadata", {{"name", "jars.edit.example"}}},
+        {"spec",
+         {{"group", "edit.example"},
+          {"scope", "Cluster"},
+          {"names", {{"plural", "jars"}, {"kind", "Jar"}}},
+          {"versions", versions({{"a", text}})}}}});
+  Must(201, "POST", jars, {{"metadata", {{"name", "j"}}}, {"a", "1"}});
+  const std::string first = ValueAt(key);
+  for (const std::string& field : std::vector<std::string>{"a", "b", "a"}) {
+    Patch(200, crds + "/jars.edit.example", "merge",
+          {{"spec", {{"versions", versions({{field, text}, {"c", text}})}}}});
+    PutValue(key, first);  // newer than the edit
+    for (int i = 0; i < 2; ++i)
+      EXPECT_EQ(Must(200, "GET", jars)["items"][0].contains("a"), field == "a");
+  }
+}
+
 TEST_F(FaceTest, AggregatedDiscoveryIsSentAgainOnlyAfterAChange) {
   HeaderList headers = {
       {"accept", "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"}};

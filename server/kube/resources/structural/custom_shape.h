@@ -43,9 +43,6 @@ struct CustomDefinition {
   int64_t revision = 0;  // at which the CRD was read
   std::string identity;  // changes with its uid, its spec and its accepted names
   bool is_terminating = false;
-  // An object that was written after this revision needs no Refresh: its write was guarded by the
-  // CRD.
-  int64_t fresh_after = INT64_MAX;
 
   // Null: the CRD has no such version.
   const CustomShape* Find(std::string_view api_version) const;
