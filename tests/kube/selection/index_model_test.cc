@@ -180,7 +180,9 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
       for (const int seen = lists_; lists_ == seen;) std::this_thread::yield();
       const size_t snapshot = applied / 20 + (Below(random, 3) == 0 ? 0 : 2);
       if (Below(random, 60) == 0 && snapshot < snapshots_.size()) {
+        ++replacements_begun_;
         loop.GoBackTo(snapshots_[snapshot]);
+        ++replacements_ended_;
         applied = snapshots_[snapshot].entries;
       }
       loop.Replay(1);
@@ -277,6 +279,7 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
       if (!batch.more) {
         ASSERT_TRUE(bell.Wait(std::chrono::seconds(120))) << "no wake-up";
       }
+      const int replacements = replacements_ended_;
       batch = subscription->Next(1 + Below(random, 2000));
       for (const auto& [event, previous] : batch.events) {
         through = event->revision.main;
@@ -285,7 +288,9 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
         found.push_back(
             StrCat(through, deleted ? "DELETED " : type, EntryOf(deleted ? previous : event->kv)));
       }
-      if (batch.compacted) {
+      // A store that goes back during a read may lack an event's previous value.
+      if (batch.compacted ||
+          (absl::IsDataLoss(batch.error) && replacements_begun_ != replacements)) {
         Entries prefix = ExpectedEvents(query, from, through);
         prefix.resize(std::min(prefix.size(), found.size()));
         EXPECT_EQ(found, prefix);
@@ -299,6 +304,7 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
         << "from " << from << " through " << through;
   }
 
+  std::atomic<int> replacements_begun_ = 0, replacements_ended_ = 0;
   etcd::testing::FakeMember fake_;
   std::shared_ptr<Encryption> encryption_;
   std::unique_ptr<Store> store_;
