@@ -129,6 +129,7 @@ class KubeFace::Impl final : public net::HttpHandler {
 
   void KeepUp(net::Executor& executor) {
     background_ = &executor;
+    face_.indexes->SetHome(executor);
     control_plane_.Start(executor);
     if (face_.authenticator != nullptr) face_.authenticator->KeepUp(executor);
   }

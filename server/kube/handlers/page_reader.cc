@@ -35,7 +35,8 @@ void PageReader::Read(Request request, Finished done) {
     return Scan(request, std::move(done));
   net::Executor& executor = call_->reply.exchange->executor();
   std::shared_ptr<CollectionIndex> index = call_->face.indexes->Of(call_->resource());
-  index->RunOn(executor);
+  index->RunOn(call_->info.verb == Verb::kDeleteCollection ? call_->face.indexes->HomeOr(executor)
+                                                           : executor);
   CollectionIndex::Lookup lookup =
       index->Find(matcher_.requirements(), request.range, request.revision,
                   static_cast<size_t>(std::min(request.max_read, request.wanted)));

@@ -2,6 +2,7 @@
 // that is only used through etcd's API has none. Threads: any.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <memory>
 #include <mutex>
@@ -27,6 +28,13 @@ class IndexSet {
   // Never null.
   std::shared_ptr<CollectionIndex> Of(const Resource& resource);
 
+  // An I/O thread, which stops before this is destroyed.
+  void SetHome(net::Executor& executor) { home_ = &executor; }
+  // For CollectionIndex::RunOn by a request that may be on a worker, where all watches would wait.
+  net::Executor& HomeOr(net::Executor& own) const {
+    return home_.load() == nullptr ? own : *home_.load();
+  }
+
   void Sweep();  // every kSweepInterval
   // After all executors have stopped, and before any is destroyed.
   void DropWaiters();
@@ -42,6 +50,7 @@ class IndexSet {
 
   Store& store_;
   const std::shared_ptr<IndexBudget> budget_ = std::make_shared<IndexBudget>();
+  std::atomic<net::Executor*> home_ = nullptr;
   std::mutex mutex_;
   absl::flat_hash_map<std::string, Entry> entries_;
 };

@@ -41,7 +41,7 @@ std::optional<std::vector<std::string>> CandidateKeys(const StoreView& view,
   const auto all = view.Range({.range = range, .count_only = true});
   if (requirements.empty() || !all.ok() || all->count <= kMaxScannedObjects) return std::nullopt;
   const std::shared_ptr<CollectionIndex> index = indexes.Of(resource);
-  index->RunOn(executor);
+  index->RunOn(indexes.HomeOr(executor));
   for (std::vector<std::string> keys;;) {
     std::optional<Candidates> found =
         index->Find(requirements, range, view.revision(), ObjectTable::kMaxExamined).candidates;
