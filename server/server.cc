@@ -415,10 +415,10 @@ absl::Status Server::Impl::StartListeners(const Config& config) {
   PINTLE_RETURN_IF_ERROR(ListenOn(*metrics, config.listen_metrics_urls, tls.clients));
   if (kube_face == nullptr) return absl::OkStatus();
   kube_face->ConfigureListener(options);
-  // Its documents take long: raft does not wait for them.
   api_handshakes = std::make_unique<net::IoThreads>(io_threads);
   for (int i = 0; i < io_threads; ++i)
     options.handshake_workers.push_back(&api_handshakes->executor(i));
+  // Its documents take long: raft does not wait for them.
   api_io = std::make_unique<net::IoThreads>(io_threads);
   api = std::make_unique<net::Server>(
       *api_io, options, nullptr,

@@ -195,10 +195,21 @@ absl::Status UseAuthorities(SSL_CTX* context, const std::string& ca_file, bool t
 void BuildChainOnce(SSL_CTX* context) {
   STACK_OF(X509)* chain = nullptr;
   SSL_CTX_get0_chain_certs(context, &chain);
-  if (SSL_CTX_get0_certificate(context) == nullptr || chain != nullptr) return;
-  if (SSL_CTX_build_cert_chain(context, SSL_BUILD_CHAIN_FLAG_IGNORE_ERROR) > 0)
-    SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
+  const X509* own = SSL_CTX_get0_certificate(context);
+  if (own == nullptr || chain != nullptr) return;
+  const bool is_built = SSL_CTX_build_cert_chain(context, SSL_BUILD_CHAIN_FLAG_IGNORE_ERROR) > 0;
   ERR_clear_error();
+  if (!is_built) return;
+  SSL_CTX_get0_chain_certs(context, &chain);
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    // The CA file may hold a renewed copy, which must take over when this one expires.
+    const X509* issuer = sk_X509_value(chain, i);
+    if (ASN1_TIME_compare(X509_get0_notAfter(issuer), X509_get0_notAfter(own)) < 0) {
+      SSL_CTX_clear_chain_certs(context);
+      return;
+    }
+  }
+  SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
 }
 
 absl::Status UseProxyCa(TlsMaterial& material) {

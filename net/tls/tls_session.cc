@@ -162,7 +162,7 @@ void TlsSession::Handshake() {
   if (is_done) OnHandshaken();
 }
 
-// A connection has one step at a time, which bounds the worker's queue.
+// A connection has one step at a time. The worker skips those of connections that have ended.
 void TlsSession::StartStep(std::string_view bytes) {
   early_ += bytes;
   if (stepping_ != nullptr) return;
@@ -239,6 +239,7 @@ void TlsSession::ReadPlain() {
 void TlsSession::Fail(std::string_view why) {
   if (over_) return;
   over_ = true;
+  stepping_.reset();
   timer_.reset();
   if (policy_ != nullptr) {
     policy_->NoteRefused(peer_->address, why);

@@ -4,13 +4,41 @@
 import datetime
 import http.client
 import os
+import socket
 import ssl
 import tempfile
+import time
 import unittest
 from pathlib import Path
 
+from api_server import ApiServer
 from harness import deploy, main, wait_for
 from tls_cluster import Authority
+
+
+def sign_briefly(middle, root):
+    """Replaces the certificate of an intermediate CA with one that expires in a few seconds, at the returned time."""
+    with open(root.path("ca.cnf"), "a", encoding="ascii") as config:
+        config.write("policy = p\nrand_serial = yes\nnew_certs_dir = .\n[p]\ncommonName = supplied\n")
+    end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=6)
+    root.openssl("ca", "-batch", "-notext", "-config", "ca.cnf", "-cert", "ca.pem", "-keyfile", "ca.key", "-in",
+                 middle.path("ca.csr"), "-extfile", middle.path("ca.ext"), "-enddate", end.strftime("%y%m%d%H%M%SZ"),
+                 "-out", middle.ca)
+    return end.timestamp()
+
+
+class OwnChain(unittest.TestCase):
+    def test_a_renewed_intermediate_ca_takes_over(self):
+        server = self.enterContext(ApiServer())
+        root, middle = Authority(server.directory, "root"), server.users
+        middle.sign_by(root)
+        renewed = Path(middle.ca).read_text()
+        end = sign_briefly(middle, root)
+        server.start("--client-ca-file=" + server.write("bundle", Path(middle.ca).read_text() + renewed))
+        time.sleep(max(0, end + 1 - time.time()))
+        context = ssl.create_default_context(cafile=root.ca)
+        with context.wrap_socket(socket.create_connection(("127.0.0.1", server.port), 20), server_hostname="127.0.0.1") as tls:
+            self.assertTrue(tls.getpeercert())
 
 
 class WithdrawnCertificates(unittest.TestCase):
@@ -85,12 +113,7 @@ class WithdrawnCertificates(unittest.TestCase):
     def test_an_expired_intermediate_ca_ends_requests(self):
         middle = Authority(self.directory, "middle")
         middle.sign_by(self.new)
-        with open(self.new.path("ca.cnf"), "a", encoding="ascii") as config:
-            config.write("policy = p\nrand_serial = yes\nnew_certs_dir = .\n[p]\ncommonName = supplied\n")
-        end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=6)
-        self.new.openssl("ca", "-batch", "-notext", "-config", "ca.cnf", "-cert", "ca.pem", "-keyfile", "ca.key", "-in",
-                         middle.path("ca.csr"), "-extfile", middle.path("ca.ext"), "-enddate", end.strftime("%y%m%d%H%M%SZ"),
-                         "-out", middle.ca)
+        sign_briefly(middle, self.new)
         connection = self.connect(middle, Path(middle.ca).read_text())
         session = self.sign_in(connection)
         self.assertEqual((self.status(connection), session()), (200, 200))
