@@ -170,7 +170,9 @@ void GatherHeartbeats(const PassPtr& pass) {
   if (!is_update || !call.ticket->schema()->gathers_writes()) return Continue(pass);
   const absl::Duration delay = call.face.heartbeats.DelayOf(call.info.user->name, call.now());
   if (delay == absl::ZeroDuration()) return Continue(pass);
-  call.is_gathered = true;
+  // A metered user may have to queue last, which must not happen between its last check and its
+  // commit.
+  call.is_gathered = call.ticket->cpu() == nullptr;
   const auto timer = std::make_shared<std::unique_ptr<net::Executor::Timer>>();
   Await<Done>(
       pass->call, Wait::kFilter,
