@@ -153,8 +153,9 @@ Result<Done> AppendObject(const Resource& resource, const kv::KeyValueView& pair
   const std::string_view rest = StoredCut(resource).Rest(pair);
   if (rest.empty()) {
     KUBE_ASSIGN_OR_RETURN(const Json object, DecodeStored(resource, pair));
-    if (NeedsProof(resource) && EncodeStored(object) == pair.value)
-      NoteConforming(resource, pair.value);
+    const bool may_conform = NeedsProof(resource) && resource.stored_api_version.empty() &&
+                             pair.value.starts_with(StoredPrefix(resource));
+    if (may_conform && EncodeStored(object) == pair.value) NoteConforming(resource, pair.value);
     AppendJson(object, out);
     return Done{};
   }
