@@ -33,15 +33,13 @@ struct TermParts {
 };
 
 bool SplitTerm(std::string_view term, TermParts& split) {
-  for (size_t i = 0; i < term.size(); ++i) {
-    for (std::string_view op : {"!=", "==", "="}) {
-      if (term.substr(i).starts_with(op)) {
-        split = {term.substr(0, i), op, term.substr(i + op.size())};
-        return true;
-      }
-    }
-  }
-  return false;
+  const size_t equals = term.find('=');
+  if (equals == std::string_view::npos) return false;
+  const bool is_negated = equals > 0 && term[equals - 1] == '!';
+  const size_t begin = is_negated ? equals - 1 : equals;
+  const size_t size = is_negated || term.substr(equals).starts_with("==") ? 2 : 1;
+  split = {term.substr(0, begin), term.substr(begin, size), term.substr(begin + size)};
+  return true;
 }
 
 absl::StatusOr<std::string> Unescape(std::string_view text) {

@@ -37,10 +37,16 @@ Json HeadOf(const Resource& resource, const ResponseForm& form) {
     table.erase("metadata");
     return table;
   }
-  if (IsMetadata(form.transform))
-    return {{"kind", "PartialObjectMetadataList"},
-            {"apiVersion", StrCat("meta.k8s.io/", form.meta_version)}};
-  return {{"kind", resource.ListKind()}, {"apiVersion", resource.group_version()}};
+  // Not an initializer list, which builds an array for each member first.
+  Json head;
+  if (IsMetadata(form.transform)) {
+    head["kind"] = "PartialObjectMetadataList";
+    head["apiVersion"] = StrCat("meta.k8s.io/", form.meta_version);
+  } else {
+    head["kind"] = resource.ListKind();
+    head["apiVersion"] = resource.group_version();
+  }
+  return head;
 }
 
 std::string_view ItemsName(const ResponseForm& form) {
