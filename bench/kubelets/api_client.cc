@@ -61,7 +61,9 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> MakeIdentity(const net::Certifie
 
 ApiClient::ApiClient(net::Executor& executor, const std::vector<net::Endpoint>& servers, int number,
                      const std::shared_ptr<net::TlsPolicy>& identity, std::string_view user_agent)
-    : http2_(executor, InFailoverOrder(servers, number, identity)), user_agent_(user_agent) {}
+    : http2_(executor, InFailoverOrder(servers, number, identity)),
+      first_server_(static_cast<size_t>(number) % servers.size()),
+      user_agent_(user_agent) {}
 
 void ApiClient::Call(std::string_view method, std::string target, std::string body, Done done) {
   auto owned = std::make_unique<Response>();

@@ -35,8 +35,12 @@ class ApiClient {
   // For a response that is read as it arrives.
   void Stream(net::Http2ClientRequest request);
 
+  // The index of the server that it uses until that fails.
+  size_t first_server() const { return first_server_; }
+
  private:
   net::Http2Client http2_;
+  size_t first_server_;
   std::string_view user_agent_;
 };
 

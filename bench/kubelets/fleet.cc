@@ -24,6 +24,9 @@ std::string PodPath(const PodId& pod) { return absl::StrCat(PodsPath(pod), "/", 
 
 Fleet::Fleet(net::Executor& executor, FleetOptions options)
     : executor_(executor), options_(std::move(options)) {
+  for (size_t i = 0; i < options_.servers.size(); ++i) {
+    writes_by_server_.push_back(absl::StrCat("write-", i));
+  }
   for (int i = 0; i < pods(); ++i) {
     pods_.push_back({.id = {.app = i / kReplicas, .serial = next_serial_++, .node = i % nodes()}});
   }
@@ -61,12 +64,13 @@ void Fleet::Write(std::string_view operation, absl::Time due, ApiClient& client,
                   std::string_view method, std::string target, std::string body, Written written) {
   ++in_flight_;
   client.Call(method, std::move(target), std::move(body),
-              [this, operation, due,
+              [this, operation, due, server = client.first_server(),
                written = std::move(written)](const absl::StatusOr<std::string_view>& object) {
                 --in_flight_;
                 const absl::Duration latency = absl::Now() - due;
                 tally_.Record(operation, latency, object.status());
                 tally_.Record("write", latency, object.status());
+                tally_.Record(writes_by_server_[server], latency, object.status());
                 written(object.ok() ? ResourceVersionOf(*object) : 0);
               });
 }

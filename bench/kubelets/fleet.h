@@ -90,6 +90,7 @@ class Fleet {
 
   net::Executor& executor_;
   const FleetOptions options_;
+  std::vector<std::string> writes_by_server_;  // names in the tally, by a client's first server
   Tally tally_;
   std::vector<Node> nodes_;
   std::vector<Pod> pods_;

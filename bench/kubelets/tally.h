@@ -14,7 +14,7 @@ namespace pintle::bench {
 
 class Tally {
  public:
-  // A failed request counts as an error, and its latency counts too. Names are literals.
+  // A failed request counts as an error, and its latency counts too. Names outlive the tally.
   void Record(std::string_view operation, absl::Duration latency, const absl::Status& status);
   void Add(std::string_view counter, int64_t amount = 1) { counters_[counter] += amount; }
   void Set(std::string_view counter, int64_t value) { counters_[counter] = value; }

@@ -25,6 +25,7 @@ class Fleet(unittest.TestCase):
         self.assertIn("| events | 80 |", steady)
         self.assertIn("| broken watches | 4 |", failover)
         self.assertIn("| missed events | 0 |", failover)
+        self.assertRegex(failover, r"stayed connected, on the slower member \| [0-9.,]*[1-9]")
 
 
 if __name__ == "__main__":
