@@ -17,6 +17,7 @@ sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
 sys.path.insert(0, os.path.join(ROOT, "deploy"))
+import api_cost  # noqa: E402
 import cluster as deploy  # noqa: E402
 import cluster_cost  # noqa: E402
 
@@ -74,6 +75,7 @@ def main(words: list[str]) -> int:
     if words != ["--only-store"]:
         for operation in ("create", "list-node", "list-label", "status"):
             found[f"pods: {operation}"] = api_request(operation)
+        found |= {f"fleet: {name}": {"instructions": counts["instructions"]} for name, counts in api_cost.measure().items()}
     if words != ["--only-api"]:
         found |= {name: cluster_cost.measure(name).counts() for name in cluster_cost.WORKLOADS}
         found["lone put, three members"] = lone_put()
@@ -88,7 +90,8 @@ def main(words: list[str]) -> int:
     for operation, counts in found.items():
         for name, count in counts.items():
             before = expected[operation][name]
-            growth = MOST_GROWTH_UNDER_LOAD if operation in cluster_cost.WORKLOADS else MOST_GROWTH
+            depends_on_timing = operation in cluster_cost.WORKLOADS or operation.startswith("fleet")
+            growth = MOST_GROWTH_UNDER_LOAD if depends_on_timing else MOST_GROWTH
             verdict = "GROWN" if count > before * growth + (0.1 if name == "allocations" else 0) else ""
             grown += bool(verdict)
             print(f"{operation:24} {name:16} {count:10} {before:10} {verdict}")
