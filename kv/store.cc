@@ -101,6 +101,7 @@ class ReloadableStore final : public Store {
     auth_enabled_.store(view->auth().enabled(), std::memory_order_relaxed);
     size_bytes_.store(content_->size_bytes(), std::memory_order_relaxed);
     newest_.Write([&](auto& newest) { std::swap(newest, view); });  // the old one goes outside
+    content_->FenceOlderViews();
   }
 
   const StoreOptions options_;

@@ -210,6 +210,9 @@ void StoreImpl::Publish() {
     dropped.insert(dropped.end(), views.paged.begin(), keep);
     views.paged.erase(views.paged.begin(), keep);
   });
+}
+
+void StoreImpl::FenceOlderViews() { 
   shared_->compact_revision = state_.compact_revision;
 }
 

@@ -46,6 +46,9 @@ class StoreImpl {
   void BeginHashChain() { ended_.hash = 1; }
   absl::Status Write(Sequence sequence, uint64_t term);
   void Publish();
+  // Makes older views fail below the newest one's compact revision. Call it once readers get that
+  // view: they ask it what has been compacted. Records are deleted only afterwards.
+  void FenceOlderViews();
   absl::StatusOr<bool> CompactSlice();
   uint64_t compacted_records() const { return compaction_.deleted_records(); }
   bool compacted() const { return compaction_.FinishedUpTo(state_.compact_revision); }
