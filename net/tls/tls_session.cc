@@ -24,6 +24,11 @@ constexpr size_t kRecordBytes = size_t{16} << 10;
 constexpr std::string_view kPlainAnswer =
     "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n";
 
+// Looking costs a fraction of clearing, which frees every slot of the queue.
+void ClearTlsErrors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
+}
+
 // As far as the bytes that have come allow. Returns why it has failed.
 std::optional<std::string> AdvanceHandshake(TlsConnection& tls, bool& is_done) {
   ERR_clear_error();
@@ -217,7 +222,7 @@ void TlsSession::StartInner() {
 void TlsSession::ReadPlain() {
   std::array<char, kRecordBytes> plain;  // NOLINT(*-member-init): written before it is read
   while (!over_) {
-    ERR_clear_error();
+    ClearTlsErrors();
     const int count = SSL_read(tls_->ssl(), plain.data(), static_cast<int>(plain.size()));
     if (count > 0) {
       inner_->Receive(std::string_view(plain.data(), static_cast<size_t>(count)));
@@ -271,7 +276,7 @@ void TlsSession::WritePlain(std::string& out, size_t limit_bytes) {
   plain.clear();
   inner_->Produce(plain, limit_bytes - out.size());
   wire_->out = &out;
-  ERR_clear_error();
+  ClearTlsErrors();
   if (!plain.empty() && SSL_write(tls_->ssl(), plain.data(), static_cast<int>(plain.size())) <= 0) {
     over_ = true;
   } else if (plain.empty() && inner_->done()) {

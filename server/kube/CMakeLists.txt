@@ -1,4 +1,5 @@
 # The façade: kinds (resources), their shapes (openapi) and documents (apidocs), and the machinery over both.
+add_subdirectory(document)
 add_subdirectory(formats)
 add_subdirectory(openapi)
 add_subdirectory(cel)
