@@ -103,6 +103,19 @@ class TimeReader {
   std::string error_;
 };
 
+// As nearly all times in objects are: valid, in UTC and without a fraction. Leap days are left out.
+bool IsPlainUtcTime(std::string_view text) {
+  constexpr std::string_view kLowest = "1000-00-00T00:00:00Z", kHighest = "9999-19-39T29:59:59Z";
+  constexpr int kDays[] = {0, 31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
+  if (text.size() != kLowest.size()) return false;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] < kLowest[i] || text[i] > kHighest[i]) return false;
+  }
+  const auto number = [text](size_t at) { return (text[at] - '0') * 10 + (text[at + 1] - '0'); };
+  const int month = number(5), day = number(8);
+  return month <= 12 && day >= 1 && day <= kDays[month] && number(11) <= 23;
+}
+
 absl::Status ReadTime(std::string_view text, bool micros, absl::Time& time) {
   if (text.size() > 64) return absl::InvalidArgumentError("time text is too long");
   TimeReader reader(text, micros ? kMicrosLayout : kSecondsLayout);
@@ -161,6 +174,7 @@ std::string Rfc3339Micros(absl::Time time) {
 }
 
 absl::Status CanonicalTime(std::string& text) {
+  if (IsPlainUtcTime(text)) return absl::OkStatus();
   absl::Time time;
   absl::Status status = ReadTime(text, false, time);
   if (status.ok()) text = Rfc3339Seconds(time);

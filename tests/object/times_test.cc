@@ -4,6 +4,8 @@
 
 #include <random>
 
+#include "absl/strings/str_format.h"
+
 namespace pintle {
 namespace {
 
@@ -19,6 +21,22 @@ TEST(Times, AreFormattedAsAbseilFormatsThem) {
               absl::FormatTime("%E4Y-%m-%dT%H:%M:%SZ", time, absl::UTCTimeZone()));
     ASSERT_EQ(Rfc3339Micros(time),
               absl::FormatTime("%E4Y-%m-%dT%H:%M:%E6SZ", time, absl::UTCTimeZone()));
+  }
+}
+
+TEST(Times, UtcTimesAreJudgedAsThoseWithAnOffset) {
+  for (const char* year : {"0001", "2023", "2024"}) {
+    for (int month = 0; month <= 13; ++month) {
+      for (int day = 0; day <= 32; ++day) {
+        for (const char* clock : {"00:00:00", "23:59:59", "24:00:00", "00:60:00", "00:00:60"}) {
+          const std::string text = absl::StrFormat("%s-%02d-%02dT%s", year, month, day, clock);
+          std::string utc = text + "Z", offset = text + "+00:00";
+          const bool is_valid = CanonicalTime(offset).ok();
+          ASSERT_EQ(CanonicalTime(utc).ok(), is_valid) << text;
+          EXPECT_TRUE(!is_valid || utc == offset) << text;
+        }
+      }
+    }
   }
 }
 
