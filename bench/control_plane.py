@@ -2,6 +2,7 @@
 
 import contextlib
 import ctypes
+import glob
 import os
 import re
 import resource
@@ -64,6 +65,15 @@ def pid_of(process: deploy.Process) -> int:
 def cpu_seconds(pid: int) -> float:
     """Reads the process's CPU clock (clock_getcpuclockid), which is finer than the ticks in /proc."""
     return time.clock_gettime(~pid << 3 | 2)
+
+
+def context_switches(pid: int) -> int:
+    """Of the threads that are alive, with preemptions."""
+    total = 0
+    for path in glob.glob(f"/proc/{pid}/task/*/status"):
+        with contextlib.suppress(OSError), open(path, encoding="utf-8") as file:
+            total += sum(int(line.split()[1]) for line in file if "ctxt_switches" in line)
+    return total
 
 
 def megabytes(pid: int, field: str = "VmRSS") -> float:

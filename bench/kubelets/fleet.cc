@@ -132,8 +132,8 @@ void Fleet::CreateAndStart(Pod& pod, absl::Time due, Done done) {
     pod.busy = false;
     done();
   };
-  Write("pod-create", due, NextController(), "POST", PodsPath(pod.id), PodObject(pod.id),
-        [this, &pod, started](int64_t version) {
+  Write("pod-create", due, NextController(), "POST", PodsPath(pod.id),
+        PodObject(pod.id, variables_), [this, &pod, started](int64_t version) {
           if (version == 0) return started(0);
           ExpectEvent(pod.id.node, version);
           Write("pod-status", absl::Now(), *NodeAt(pod.id.node).client, "PATCH",
@@ -226,7 +226,7 @@ void Fleet::ReplacePod(absl::Time due, Done done) {
 // Its app is one that no list selects.
 void Fleet::CreateUnscheduledPod(absl::Time due, Done done) {
   const PodId pod{.app = pods() / kReplicas, .serial = next_serial_++};
-  Write("pod-create", due, NextController(), "POST", PodsPath(pod), PodObject(pod),
+  Write("pod-create", due, NextController(), "POST", PodsPath(pod), PodObject(pod, variables_),
         [this, done = std::move(done)](int64_t version) {
           ExpectEvent(-1, version);
           done();

@@ -26,6 +26,7 @@ struct FleetOptions {
   std::string directory;  // for the clients' certificates
   int nodes = 100;
   int pods_per_node = 30;
+  int extra_variables = 0;  // in each pod
   int informers = 3;
 };
 
@@ -90,6 +91,7 @@ class Fleet {
 
   net::Executor& executor_;
   const FleetOptions options_;
+  const std::string variables_ = ExtraVariables(options_.extra_variables);
   std::vector<std::string> writes_by_server_;  // names in the tally, by a client's first server
   Tally tally_;
   std::vector<Node> nodes_;

@@ -82,6 +82,8 @@ int FleetMain(int argc, char** argv) {
       ->check(CLI::ExistingDirectory);
   app.add_option("--nodes", options.nodes)->check(CLI::Range(1, 99'999));
   app.add_option("--pods-per-node", options.pods_per_node)->check(CLI::Range(1, 1000));
+  app.add_option("--extra-variables", options.extra_variables, "in each pod")
+      ->check(CLI::Range(0, 1000));
   app.add_option("--informers", options.informers, "on all pods")->check(CLI::Range(0, 100));
   app.add_option("--lease-period", load.lease_period_seconds)->check(CLI::Range(0.1, 3600.0));
   app.add_option("--node-status-period", load.node_status_period_seconds)

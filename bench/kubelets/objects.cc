@@ -156,9 +156,19 @@ std::string LeaseObject(int node, int64_t resource_version) {
               Field(1, metadata) + Field(2, Field(1, name) + Number(2, 40) + Field(4, now)));
 }
 
+std::string ExtraVariables(int count) {
+  std::string out;
+  for (int i = 0; i < count; ++i) {
+    out += Pair(7, absl::StrCat("EXTRA_", i),
+                absl::StrCat(Digest(3 * i), " ", Digest(3 * i + 1), " ", Digest(3 * i + 2)));
+  }
+  return out;
+}
+
 // Admission adds the service account token's volume and the default tolerations.
-std::string PodObject(const PodId& pod) {
-  static const std::string container = Field(2, WebContainer());
+std::string PodObject(const PodId& pod, std::string_view variables) {
+  static const std::string web = WebContainer();
+  const std::string container = Field(2, absl::StrCat(web, std::string(variables)));
   const std::string app = AppName(pod.app);
   const std::string replica_set = absl::StrCat(app, "-", kTemplateHash);
   const std::string metadata =

@@ -28,7 +28,9 @@ std::string NamedObject(std::string_view kind, std::string_view name);
 std::string NodeObject(int node);
 // `resource_version` 0: for a create.
 std::string LeaseObject(int node, int64_t resource_version);
-std::string PodObject(const PodId& pod);
+std::string PodObject(const PodId& pod, std::string_view variables);
+// More of a container's environment, for PodObject.
+std::string ExtraVariables(int count);
 
 // A different `sequence` gives a different object, so that no patch is a no-op.
 std::string NodeStatusPatch(int64_t sequence);
