@@ -2,10 +2,12 @@
 """What the requests of bench/fleet cost a real member, with TLS, authorization, protobuf and Raft: README.md."""
 
 import argparse
+import contextlib
 import json
 import os
 import shutil
 import sys
+from collections.abc import Callable, Iterator
 
 sys.dont_write_bytecode = True
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -17,40 +19,68 @@ from callgrind import Profile  # noqa: E402
 from cluster_cost import CALLGRIND, PATIENT, control  # noqa: E402
 from control_plane import ControlPlane, sandbox  # noqa: E402
 from generator import start_generator  # noqa: E402
+from json_writes import JsonClient  # noqa: E402
 
-# With so few nodes the generator sends one request at a time, so that no two share a Raft round.
-FLEET = ["--nodes=16", "--pods-per-node=30", "--informers=1"]
+NODES = 16  # so few that the generator sends one request at a time, and no two share a Raft round
+FLEET = [f"--nodes={NODES}", "--pods-per-node=30", "--informers=1"]
 OPERATIONS = ("list-node", "lease", "node-status", "pod-status", "pod-create")
 REQUESTS = 100
+# Periodic tasks cost the same whatever the load, which callgrind slows down fifty times.
+WITHOUT_TASKS = ["--toggle-collect=pintle::server::kube::TaskRunner::Run(pintle::server::kube::TaskRunner::Entry&)",
+                 "--collect-atstart=yes"]
+
+
+class Meter:
+    """Counts per request, by operation."""
+
+    def __init__(self, plane: ControlPlane, output: str, keep: str | None) -> None:
+        self.plane, self.output, self.keep = plane, output, keep
+        self.dumps = 0
+        self.counts: dict[str, dict[str, float]] = {}
+
+    @contextlib.contextmanager
+    def counting(self, operation: str, requests: int) -> Iterator[None]:
+        control(self.plane.cluster, "zero")
+        yield
+        control(self.plane.cluster, "dump")
+        self.dumps += 1
+        profile = Profile()
+        profile.read(f"{self.output}.{self.dumps}")
+        if not profile.instructions or not profile.allocations:
+            raise deploy.ClusterError("callgrind has counted nothing")
+        self.counts[operation] = {"instructions": round(profile.instructions.total() / requests),
+                                  "allocations": round(profile.allocations.total() / requests)}
+        if self.keep is not None:
+            shutil.copy(f"{self.output}.{self.dumps}", os.path.join(self.keep, operation))
+
+    def calls(self, operation: str, send: Callable[[int], None], numbers: range) -> None:
+        with self.counting(operation, len(numbers)):
+            for number in numbers:
+                send(number)
 
 
 def measure(keep: str | None = None) -> dict[str, dict[str, float]]:
-    """Counts per request, by operation."""
-    counts: dict[str, dict[str, float]] = {}
     with sandbox() as directory:
         plane = ControlPlane(directory, 1, PATIENT)
+        meter = Meter(plane, os.path.join(directory, "callgrind"), keep)
         member, = plane.processes
-        output = os.path.join(directory, "callgrind")
-        member.arguments = [*CALLGRIND, f"--callgrind-out-file={output}", *member.arguments]
+        member.arguments = [*CALLGRIND, *WITHOUT_TASKS, f"--callgrind-out-file={meter.output}", *member.arguments]
         with plane.running(), start_generator(plane, FLEET) as generator:
             generator.load()
-            generator.run_cleanly("add watches")
+            client = JsonClient(plane)
+            client.prepare()
             control(plane.cluster, "instrumentation", "on")
-            for dump, operation in enumerate(OPERATIONS, 1):
-                generator.run_cleanly(f"burst {operation} 60 16")  # what only a node's first request does
-                control(plane.cluster, "zero")
-                phase = generator.run_cleanly(f"burst {operation} 60 {REQUESTS}")
-                control(plane.cluster, "dump")
-                profile = Profile()
-                profile.read(f"{output}.{dump}")
-                if not profile.instructions or not profile.allocations:
-                    raise deploy.ClusterError("callgrind has counted nothing")
-                requests = phase.operation(operation)["count"]
-                counts[operation] = {"instructions": round(profile.instructions.total() / requests),
-                                     "allocations": round(profile.allocations.total() / requests)}
-                if keep is not None:
-                    shutil.copy(f"{output}.{dump}", os.path.join(keep, operation))
-    return counts
+            meter.calls("first-list-node", client.list_node, range(NODES))
+            for operation, send in (("custom-status", client.patch_custom_status), ("apply", client.apply)):
+                send(0)
+                meter.calls(operation, send, range(1, REQUESTS + 1))
+            generator.run_cleanly("add watches")
+            for operation in OPERATIONS:
+                generator.run_cleanly(f"burst {operation} 60 {NODES}")  # what only a node's first request does
+                with meter.counting(operation, REQUESTS):
+                    if generator.run_cleanly(f"burst {operation} 60 {REQUESTS}").operation(operation)["count"] != REQUESTS:
+                        raise deploy.ClusterError(f"{operation}: the requests took too long")
+    return meter.counts
 
 
 def main() -> None:
