@@ -3,7 +3,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/bounded_json.h"
-#include "object/path.h"
+#include "object/json_selectors.h"
 
 namespace pintle::client {
 namespace {
@@ -24,11 +24,11 @@ std::string_view Namespace(const Json& object) { return Str(object, "metadata.na
 std::string_view Uid(const Json& object) { return Str(object, "metadata.uid"); }
 
 std::string_view Label(const Json& object, std::string_view key) {
-  return Str(object::At(object, {"metadata", "labels", key}), "");
+  return Str(MemberOf(At(object, "metadata.labels"), key), "");
 }
 
 std::string_view Annotation(const Json& object, std::string_view key) {
-  return Str(object::At(object, {"metadata", "annotations", key}), "");
+  return Str(MemberOf(At(object, "metadata.annotations"), key), "");
 }
 
 uint64_t ResourceVersion(const Json& object) {

@@ -1,11 +1,9 @@
 pintle_library(pintle_object
   SOURCES
+    dotted_path.cc
     durations.cc
-    field_selector.cc
     json_selectors.cc
-    label_selector.cc
     names.cc
-    path.cc
     quantity.cc
     text.cc
     times.cc

@@ -212,9 +212,7 @@ void StoreImpl::Publish() {
   });
 }
 
-void StoreImpl::FenceOlderViews() { 
-  shared_->compact_revision = state_.compact_revision;
-}
+void StoreImpl::FenceOlderViews() { shared_->compact_revision = state_.compact_revision; }
 
 absl::StatusOr<bool> StoreImpl::CompactSlice() {
   PINTLE_RETURN_IF_ERROR(state_.failure);

@@ -7,12 +7,12 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "base/bounded_json.h"
-#include "object/path.h"
 #include "object/release.h"
 #include "server/api_migration/api_server.h"
 #include "server/api_migration/stored_objects.h"
+#include "server/kube/document/path.h"
 #include "server/kube/kube_face.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/startup/api_options.h"
 #include "server/startup/encryption_file.h"
 #include "server/startup/tls_policies.h"
@@ -37,7 +37,7 @@ class Report {
   void Release(const ApiServer& server) {
     const absl::StatusOr<net::HttpClientResponse> response = server.Get("/version");
     const std::string version =
-        response.ok() ? StringAt(base::ParseJson(response->body), {"gitVersion"}) : "";
+        response.ok() ? StringAt(kube::ParseJsonText(response->body), {"gitVersion"}) : "";
     const std::vector<std::string> parts = absl::StrSplit(version, '.');
     const std::string supported = absl::StrCat("1.", kOldestMinor, " to 1.", kKubernetesMinor);
     int minor = 0;

@@ -6,11 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "base/bounded_json.h"
 #include "base/status_macros.h"
 #include "net/tls/memory_file.h"
-#include "object/path.h"
 #include "server/keyring/api_session.h"
+#include "server/kube/document/path.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/request/media.h"
 #include "server/kube/request/yaml_text.h"
@@ -18,6 +18,8 @@
 
 namespace pintle::server::api_migration {
 namespace {
+
+using kube::Json;
 
 absl::StatusOr<Json> SendToConfigMap(keyring::ApiSession& session, const char* method,
                                      std::string body) {
@@ -27,7 +29,7 @@ absl::StatusOr<Json> SendToConfigMap(keyring::ApiSession& session, const char* m
   request.headers.Add("content-type", "application/json");
   request.body = std::move(body);
   PINTLE_ASSIGN_OR_RETURN(const net::HttpClientResponse response, session.Send(std::move(request)));
-  Json object = base::ParseJson(response.body);
+  Json object = kube::ParseJsonText(response.body);
   if (response.status == 200) return object;
   return absl::UnavailableError(absl::StrCat(response.status, " ", StringAt(object, {"message"})));
 }

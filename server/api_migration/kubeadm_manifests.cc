@@ -6,8 +6,8 @@
 #include "absl/strings/match.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
-#include "object/path.h"
 #include "object/times.h"
+#include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
 #include "server/kube/request/yaml_text.h"
 #include "server/migration/service.h"
@@ -15,6 +15,8 @@
 
 namespace pintle::server::api_migration {
 namespace {
+
+using kube::Json;
 
 constexpr char kActiveManifest[] = "/etc/kubernetes/manifests/kube-apiserver.yaml";
 constexpr char kSavedManifest[] = "/etc/kubernetes/kube-apiserver.yaml";

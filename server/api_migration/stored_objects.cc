@@ -7,10 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "kv/types.h"
-#include "object/path.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/backup/etcd_schema.h"
 #include "server/backup/etcd_snapshot.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/schema.h"
 #include "server/kube/resources/resource.h"
 #include "server/kube/storage/older_releases.h"
@@ -19,6 +19,8 @@
 
 namespace pintle::server::api_migration {
 namespace {
+
+using kube::Json;
 
 using migration::Finding;
 

@@ -9,16 +9,18 @@
 #include "absl/strings/str_replace.h"
 #include "base/line_ends.h"
 #include "base/status_macros.h"
-#include "object/path.h"
 #include "object/text.h"
 #include "server/config/default_host.h"
 #include "server/kube/authentication/claims.h"
+#include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
 #include "server/kube/request/media.h"
 #include "server/kube/request/yaml_text.h"
 
 namespace pintle::server {
 namespace {
+
+using kube::Json;
 
 using Arguments = std::vector<std::string>;
 

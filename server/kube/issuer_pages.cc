@@ -2,6 +2,7 @@
 // (OpenID Connect discovery).
 #include "object/text.h"
 #include "server/kube/authentication/service_account_tokens.h"
+#include "server/kube/document/plain_json.h"
 #include "server/kube/meta_pages.h"
 
 namespace pintle::server::kube {
@@ -12,7 +13,8 @@ bool MetaPages::HandleIssuer(const net::HttpRequest& request, const Reply& reply
   const std::shared_ptr<const TokenKeySet> keys = face_.tokens->keys().Current(face_.options.now());
   if (keys->checking.empty()) return false;
   if (!about) {
-    reply.SendBytes(200, "application/jwk-set+json", Dump(crypto::KeySetOf(keys->checking)));
+    reply.SendBytes(200, "application/jwk-set+json",
+                    Dump(CopyJsonAs<Json>(crypto::KeySetOf(keys->checking))));
     return true;
   }
   std::string uri = face_.tokens->options().key_set_uri;

@@ -6,7 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
 #include "server/kube/request/yaml_text.h"
 #include "server/migration/service.h"
@@ -16,6 +16,8 @@
 
 namespace pintle::server::migration {
 namespace {
+
+using kube::Json;
 
 // The kubelet rejects a pod whose host ports another pod declares, so probes need numbers.
 void RemovePorts(Json& container) {

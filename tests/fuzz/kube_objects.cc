@@ -34,7 +34,6 @@ using google::protobuf::FieldDescriptor;
 using google::protobuf::FieldDescriptorProto;
 using google::protobuf::Message;
 using google::protobuf::Reflection;
-using Json = nlohmann::json;
 
 // ---- descriptors ----
 

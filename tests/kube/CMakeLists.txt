@@ -25,6 +25,7 @@ pintle_test(kube_test
     controlplane/face_bootstrap_test.cc
     controlplane/task_runner_test.cc
     custom/custom_values_test.cc
+    document/selectors_test.cc
     flowcontrol/fair_semaphore_test.cc
     flowcontrol/flow_control_test.cc
     flowcontrol/heartbeats_test.cc
@@ -62,6 +63,8 @@ pintle_test(kube_selection_test
     selection/projection_test.cc
   THREADED
     authorization/role_rules_test.cc
+    document/frozen_test.cc
     flowcontrol/heavy_users_test.cc
+    handlers/face_frozen_test.cc
     selection/index_model_test.cc
   DEPS pintle_kube)

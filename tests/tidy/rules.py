@@ -35,7 +35,7 @@ MAY_INCLUDE = [
     # Pure functions of objects: no store and no network.
     ("server/kube/resources/auth/", ["base/", "object/", "server/kube/", "server/crypto/certificate_request.h"]),
     *((f"server/kube/{pure}/", ["base/", "object/", "server/kube/"])
-      for pure in ("formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership")),
+      for pure in ("document", "formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership")),
     ("server/kube/", ["base/", "object/", "kv/", "watch/", "proto/", "net/", "server/crypto/", "server/replica/", "server/kube/",
                       "server/admin/page.h"]),
     ("server/admin/", ["base/", "kv/", "watch/", "net/", "server/replica/", "server/admin/",
@@ -47,7 +47,7 @@ MAY_INCLUDE = [
     ("server/envtest/", ["base/", "net/tls/certificates.h", "server/config/", "server/envtest/", "server/etcd/version.h",
                          "client/controllers/controller_choice.h"]),
     # kube-apiserver's flags and manifest are parsed by the API server's own parsers.
-    ("server/config/", ["base/", "object/", "net/", "server/config/", "server/keyring/", "server/kube/request/",
+    ("server/config/", ["base/", "object/", "net/", "server/config/", "server/keyring/", "server/kube/document/", "server/kube/request/",
                         "server/kube/authentication/options.h", "server/kube/authentication/claims.h",
                         "server/kube/audit/audit_policy.h", "server/kube/authorization/authorization_config.h"]),
     ("server/logging/", ["base/", "net/", "server/config/", "server/logging/", "server/kube/audit/audit.h"]),
@@ -55,7 +55,7 @@ MAY_INCLUDE = [
                          "server/conversion/", "server/keyring/", "server/kube/", "server/replica/", "server/storage/",
                          "server/takeover/", "server/migration/", "server/crypto/public_keys.h", "server/backup/progress.h"]),
     ("server/migration/", ["base/", "object/", "raft/", "proto/", "net/", "server/backup/", "server/config/",
-                           "server/kube/request/", "server/migration/", "server/replica/", "server/storage/",
+                           "server/kube/document/", "server/kube/request/", "server/migration/", "server/replica/", "server/storage/",
                            "server/takeover/"]),
     ("server/commands/", ["base/", "object/", "net/", "server/", "client/"]),
     ("server/", ["base/", "object/", "kv/", "watch/", "raft/", "proto/", "net/", "server/"]),
@@ -76,7 +76,7 @@ LAYERS = {
     "server/replica/": [".", "codec", "membership", "peers", "core", "cluster", "store", "recovery", "space", "integrity",
                         "snapshots", "requests", "leases", "apply", "workers", "member"],
     # After k8s.io/apiserver.
-    "server/kube/": ["formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership", "meta",
+    "server/kube/": ["document", "formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership", "meta",
                      "request", "storage", "selection", "response", "metrics", "allocator", "apiextensions", "webhook",
                      "authentication", "authorization", "flowcontrol", "audit", "admission", "registry", "handlers",
                      "subresources", "controlplane", "."],
@@ -149,10 +149,12 @@ def check_layers(path, text):
         return []
     roots = tuple(dict.fromkeys(p.split("/")[0] + "/" for p, _ in MAY_INCLUDE))
     out = []
-    if path.startswith("server/kube/") and "/json_write." not in path and re.search(r"(\.|->)dump\(", text):
+    is_codec = re.match(r"server/kube/(document/(json|frozen_text)|openapi/json_(write|limits))\.", path)
+    if path.startswith("server/kube/") and not is_codec and re.search(r"(\.|->)dump\(", text):
         out.append(f"{path}: dump() throws on invalid UTF-8: use Dump (server/kube/openapi/json_write.h)")
-    if path.startswith(("server/", "client/", "object/")) and re.search(r'[Jj]son::parse\((?!R?")', text):
-        out.append(f"{path}: json::parse has no depth limit: use base::ParseJson (base/bounded_json.h)")
+    if path.startswith(("server/", "client/", "object/")) and not is_codec and re.search(r'[Jj]son::parse\((?!R?")', text):
+        out.append(f"{path}: json::parse has no depth limit: use base::ParseJson (base/bounded_json.h), "
+                   "or ParseJsonText in the API server")
     for inc in includes(text):
         if inc.startswith(roots) and not any(inc.startswith(a) for a in allowed):
             out.append(f"{path}: may not include {inc} (see the include rules in ARCHITECTURE.md)")

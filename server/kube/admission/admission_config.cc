@@ -6,9 +6,9 @@
 
 #include "base/log.h"
 #include "base/status_macros.h"
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/authentication/claims.h"
+#include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
 #include "server/kube/webhook/kubeconfig.h"
 

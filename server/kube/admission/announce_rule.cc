@@ -3,8 +3,8 @@
 // once more, and nobody has to guard that there is no rule.
 #include <string>
 
-#include "object/path.h"
 #include "server/kube/admission/steps.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/authorizer.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {

@@ -1,7 +1,7 @@
 // PersistentVolumeClaimResize: a claim grows only if it is bound and its class allows expansion.
-#include "object/path.h"
 #include "object/quantity.h"
 #include "server/kube/admission/steps.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

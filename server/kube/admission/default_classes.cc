@@ -1,6 +1,6 @@
 // DefaultStorageClass and DefaultIngressClass: the class of claims and ingresses that name none.
-#include "object/path.h"
 #include "server/kube/admission/steps.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 
 namespace pintle::server::kube {

@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "object/path.h"
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/steps.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 

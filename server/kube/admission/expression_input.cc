@@ -3,9 +3,9 @@
 #include <memory>
 #include <utility>
 
-#include "object/selectors.h"
 #include "object/text.h"
 #include "server/kube/authorization/authorizer.h"
+#include "server/kube/document/selectors.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -1,8 +1,8 @@
 // DenyServiceExternalIPs: a Service cannot take over other hosts' traffic (CVE-2020-8554).
 #include <algorithm>
 
-#include "object/path.h"
 #include "server/kube/admission/steps.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 

@@ -2,8 +2,8 @@
 // takes off: volumes and claims stay while they are used, nodes get no pods before they are ready.
 #include <algorithm>
 
-#include "object/path.h"
 #include "server/kube/admission/steps.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

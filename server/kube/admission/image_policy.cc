@@ -2,9 +2,9 @@
 
 #include <string>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/admission/steps.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "absl/strings/str_format.h"
-#include "object/path.h"
 #include "object/quantity.h"
 #include "object/text.h"
 #include "server/kube/admission/amounts.h"
 #include "server/kube/admission/steps.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/storage/read_range.h"
 

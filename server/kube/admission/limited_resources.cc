@@ -4,10 +4,10 @@
 #include <set>
 #include <string>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/quota_usage.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 
 namespace pintle::server::kube {

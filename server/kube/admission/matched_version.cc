@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
@@ -27,13 +27,6 @@ Result<Done> ConvertVersion(AdmissionRequest& request, const Resource& from, con
   if (to.from_stored != nullptr) to.from_stored(object);
   object["apiVersion"] = api_version;
   return Done{};
-}
-
-// managedFields may be kept as text (WrittenJson), in whole or in parts.
-Json WithParsedOwners(Json object) {
-  if (const Json& owners = At(object, {"metadata", "managedFields"}); !owners.is_null())
-    object["metadata"]["managedFields"] = ParseBoundedJson(Dump(owners));
-  return object;
 }
 
 }  // namespace
@@ -68,8 +61,7 @@ ExpectedType TypeIn(const RequestInfo& info, const MatchedVersion& matched) {
 Result<VersionedObjects> ObjectsIn(AdmissionRequest& request, const MatchedVersion& matched) {
   const RequestInfo& info = request.context.info;
   const std::string api_version = TypeIn(info, matched).group_version();
-  VersionedObjects objects{WithParsedOwners(request.object),
-                           request.old == nullptr ? Json() : WithParsedOwners(*request.old)};
+  VersionedObjects objects{request.object, request.old == nullptr ? Json() : *request.old};
   Result<Done> outcome = Done{};
   for (Json* each : {&objects.object, &objects.old}) {  // both, for one call of the webhook
     if (each->is_null()) continue;

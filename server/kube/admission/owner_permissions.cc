@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <string>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/authorizer.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

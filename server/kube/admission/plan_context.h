@@ -10,6 +10,7 @@
 #include "server/kube/openapi/schema.h"
 #include "server/kube/request/request.h"
 #include "server/kube/storage/store_view.h"
+#include "server/kube/storage/stored_decoder.h"
 #include "server/kube/storage/write_plan.h"
 
 namespace pintle::server::kube {
@@ -39,6 +40,7 @@ struct PlanContext {
   // Set whenever `admission` is.
   Result<WritePlan> (*plan_server_create)(const PlanContext& context, const Resource& resource,
                                           Json object, const StoreView& view) = nullptr;
+  Parsing parsing = Parsing::kWhole;  // of the stored object
 };
 
 }  // namespace pintle::server::kube

@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/node_pods.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/openapi/schema.h"

@@ -4,9 +4,9 @@
 #include <string>
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/admission/steps.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/typed_equal.h"

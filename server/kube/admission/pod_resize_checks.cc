@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/admission/amounts.h"
 #include "server/kube/admission/steps.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -9,11 +9,11 @@
 #include <utility>
 #include <vector>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/pod_standards.h"
 #include "server/kube/admission/steps.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/resources/field_error.h"
 

@@ -4,10 +4,10 @@
 #include <string>
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/steps.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/resources/pod/pod_spec.h"

@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "object/path.h"
 #include "object/quantity.h"
 #include "server/kube/admission/quota_usage.h"
 #include "server/kube/admission/quotas.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/storage/store_txn.h"
 

@@ -6,9 +6,9 @@
 #include <set>
 #include <vector>
 
-#include "object/path.h"
 #include "object/quantity.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/resource_names.h"
 
@@ -230,7 +230,8 @@ const JsonProjection& UsageProjection(const Resource& resource) {
 bool MayChangeUsage(const Resource& resource, const Json& old, const Json& object) {
   if (CountsObjectsOnly(resource)) return false;
   if (!IsCoreKind(resource, "pods")) return At(old, {"spec"}) != At(object, {"spec"});
-  if (HasEnded(old) != HasEnded(object) ||
+  if (HasEnded(old) != HasEnded(object)) return true;
+  if (At(old, {"spec"}) != At(object, {"spec"}) &&
       At(old, {"spec", "activeDeadlineSeconds"}) != At(object, {"spec", "activeDeadlineSeconds"}))
     return true;
   return IntAt(object, {"metadata", "generation"}) > 1 &&

@@ -4,13 +4,13 @@
 #include <utility>
 #include <vector>
 
-#include "object/path.h"
 #include "object/quantity.h"
 #include "object/text.h"
 #include "server/kube/admission/limited_resources.h"
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/quota_usage.h"
 #include "server/kube/admission/steps.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/storage/read_range.h"
 

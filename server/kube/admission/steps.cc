@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 
 namespace pintle::server::kube {

@@ -2,8 +2,8 @@
 // downward API. As upstream, nothing guards the node: its labels may change a moment later anyway.
 #include <string>
 
-#include "object/path.h"
 #include "server/kube/admission/steps.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 

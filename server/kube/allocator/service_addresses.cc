@@ -6,11 +6,11 @@
 #include <set>
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/allocator/ip_records.h"
 #include "server/kube/allocator/service_families.h"
 #include "server/kube/allocator/service_ranges.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/resources/field_error.h"
 

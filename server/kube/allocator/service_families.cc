@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string>
 
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/resources/field_error.h"
 

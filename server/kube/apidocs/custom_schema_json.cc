@@ -1,9 +1,9 @@
 // Custom resources in the OpenAPI documents: their own schema, with what every object has.
 #include <utility>
 
-#include "base/bounded_json.h"
-#include "object/path.h"
 #include "server/kube/apidocs/schema_json.h"
+#include "server/kube/document/path.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {
@@ -70,7 +70,7 @@ void DescribeEmbeddedResources(Json& schema, Dialect dialect) {
 }  // namespace
 
 void AddCustomSchemas(const Resource& resource, Dialect dialect, Json& schemas) {
-  Json object = base::ParseJson(resource.shape->open_api());
+  Json object = ParseJsonText(resource.shape->open_api());
   if (!object.is_object()) object = {{"type", "object"}};
   if (dialect == Dialect::kSwagger2 && KeepsUnknownFields(object)) {
     object = {{"type", "object"}};  // with any properties, clients would reject all others

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <nlohmann/json.hpp>
 #include <set>
 #include <utility>
 
 #include "server/kube/apidocs/operations.h"
 #include "server/kube/apidocs/protobuf_document.h"
 #include "server/kube/apidocs/schema_json.h"
+#include "server/kube/document/json.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/structural/custom_shape.h"
 

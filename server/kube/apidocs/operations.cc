@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "object/json.h"
+#include "server/kube/document/json.h"
 
 namespace pintle::server::kube {
 namespace {

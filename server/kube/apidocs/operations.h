@@ -1,10 +1,10 @@
 // The paths of the OpenAPI documents: which requests each row of the table answers.
 #pragma once
 
-#include <nlohmann/json.hpp>
 #include <string>
 
 #include "server/kube/apidocs/schema_json.h"
+#include "server/kube/document/json.h"
 #include "server/kube/openapi/schema.h"
 #include "server/kube/resources/resource.h"
 
@@ -14,7 +14,6 @@ namespace pintle::server::kube {
 std::string GroupVersionPath(const Resource& resource);
 
 // Adds the row's paths, subresources included, to `paths`.
-void AddResourcePaths(const Resource& resource, const Schema& schema, Dialect dialect,
-                      nlohmann::json& paths);
+void AddResourcePaths(const Resource& resource, const Schema& schema, Dialect dialect, Json& paths);
 
 }  // namespace pintle::server::kube

@@ -3,7 +3,7 @@
 #include <string_view>
 
 #include "base/byte_codec.h"
-#include "object/json.h"
+#include "server/kube/document/json.h"
 #include "server/kube/openapi/json_write.h"
 
 namespace pintle::server::kube {

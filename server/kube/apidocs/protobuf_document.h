@@ -3,11 +3,12 @@
 // Source of the field numbers: gnostic, openapiv2/OpenAPIv2.proto (package openapi.v2).
 #pragma once
 
-#include <nlohmann/json.hpp>
 #include <string>
+
+#include "server/kube/document/json.h"
 
 namespace pintle::server::kube {
 
-std::string EncodeSwagger(const nlohmann::json& document);
+std::string EncodeSwagger(const Json& document);
 
 }  // namespace pintle::server::kube

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "object/json.h"
+#include "server/kube/document/json.h"
 #include "server/kube/openapi/field_rules.h"
 
 namespace pintle::server::kube {

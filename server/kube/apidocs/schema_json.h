@@ -1,11 +1,11 @@
 // Definitions as JSON Schema, in the two dialects that clients read.
 #pragma once
 
-#include <nlohmann/json.hpp>
 #include <set>
 #include <string>
 #include <string_view>
 
+#include "server/kube/document/json.h"
 #include "server/kube/openapi/schema.h"
 #include "server/kube/resources/resource.h"
 
@@ -17,21 +17,20 @@ enum class Dialect { kSwagger2, kOpenApi3 };
 inline constexpr std::string_view kPatchDefinition = "io.k8s.apimachinery.pkg.apis.meta.v1.Patch";
 
 // {"$ref":"#/definitions/<name>"}, or components/schemas in OpenAPI 3.
-nlohmann::json SchemaReference(std::string_view definition, Dialect dialect);
+Json SchemaReference(std::string_view definition, Dialect dialect);
 
 // `group_versions` are those served, as [{group,version}…]: DeleteOptions and WatchEvent belong to
 // all of them.
-nlohmann::json DefinitionSchema(const Definition& definition, Dialect dialect,
-                                const nlohmann::json& group_versions);
+Json DefinitionSchema(const Definition& definition, Dialect dialect, const Json& group_versions);
 
 inline constexpr std::string_view kObjectMeta = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 inline constexpr std::string_view kListMeta = "io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta";
 
 // Adds the schemas of a custom resource and of its lists, by their names.
-void AddCustomSchemas(const Resource& resource, Dialect dialect, nlohmann::json& schemas);
+void AddCustomSchemas(const Resource& resource, Dialect dialect, Json& schemas);
 
 // Times, quantities and the like, which are strings with a name of their own: name → schema.
-nlohmann::json ScalarSchemas();
+Json ScalarSchemas();
 
 // Adds to `names` what the definition refers to, itself included.
 void CollectReferences(const Definition& definition, std::set<std::string>& names);

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <functional>
 
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/structural/custom_shape.h"

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "net/io/guarded_executor.h"
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/apiextensions/definition_status.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/storage/store_txn.h"

@@ -7,8 +7,8 @@
 
 #include "absl/strings/escaping.h"
 #include "net/tls/certificates.h"
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/resources/structural/schema_validation.h"

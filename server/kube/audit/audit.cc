@@ -5,11 +5,11 @@
 
 #include "net/http/forwarding_exchange.h"
 #include "net/io/budget.h"
-#include "object/path.h"
 #include "object/text.h"
 #include "object/times.h"
 #include "server/kube/audit/audit_body.h"
 #include "server/kube/authentication/claims.h"
+#include "server/kube/document/path.h"
 #include "server/kube/formats/ip_address.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/openapi/json_limits.h"

@@ -6,10 +6,10 @@
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "object/names.h"
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/authentication/claim_expressions.h"
 #include "server/kube/authentication/claims.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/request/config_object.h"
 

@@ -6,10 +6,10 @@
 #include <set>
 #include <string>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/crypto/digest.h"
 #include "server/kube/authentication/claims.h"
+#include "server/kube/document/path.h"
 #include "server/kube/formats/times.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/storage/stored_form.h"

@@ -7,10 +7,10 @@
 
 #include "base/log.h"
 #include "base/status_macros.h"
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/cel/json_values.h"
 #include "server/kube/cel/parser.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "object/json.h"
 #include "server/kube/cel/program/program.h"
+#include "server/kube/document/json.h"
 #include "server/kube/meta/user.h"
 
 namespace pintle::server::kube {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/user.h"
 #include "server/kube/resources/resource.h"
 

@@ -7,12 +7,12 @@
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "net/tls/memory_file.h"
-#include "object/path.h"
 #include "object/text.h"
 #include "server/crypto/digest.h"
 #include "server/crypto/public_keys.h"
 #include "server/kube/authentication/authenticator.h"
 #include "server/kube/authentication/provider_document.h"
+#include "server/kube/document/path.h"
 #include "server/kube/formats/https_url.h"
 
 namespace pintle::server::kube {
@@ -43,7 +43,7 @@ StatusError BadSignature(const absl::Status& fetched) {
 
 TokenPtr ParsedToken::Parse(std::string text) {
   const auto parsed = std::make_shared<ParsedToken>(ParsedToken{std::move(text)});
-  std::optional<crypto::SignedToken> token = crypto::SignedToken::Parse(parsed->text, kMaxBytes);
+  std::optional<Jwt> token = Jwt::Parse(parsed->text, kMaxBytes);
   if (!token) return nullptr;
   parsed->token = *std::move(token);
   return parsed;
@@ -177,7 +177,7 @@ void IssuerKeys::Fetch(net::Executor& keeper, uint64_t round) {
 // As upstream, the flag alone decides on the algorithms: a key's own "alg" does not narrow them.
 absl::Status IssuerKeys::UseKeySet(const std::string& url, const Json& set) {
   auto verifiers = std::make_shared<Verifiers>();
-  for (const crypto::PublicKey& key : crypto::ParseKeySet(set)) {
+  for (const crypto::PublicKey& key : crypto::ParseKeySet(CopyJsonAs<nlohmann::json>(set))) {
     for (const std::string& algorithm : source_.algorithms) {
       auto signatures = crypto::Signatures::Make(algorithm, {}, key.pem);
       if (signatures.ok()) verifiers->push_back({key.id, *std::move(signatures)});

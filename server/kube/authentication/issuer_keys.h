@@ -18,7 +18,7 @@
 #include "base/mutex.h"
 #include "net/io/executor.h"
 #include "net/tls/tls_policy.h"
-#include "server/crypto/signed_token.h"
+#include "server/kube/authentication/jwt.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/webhook/call_shares.h"
 #include "server/kube/webhook/waiter.h"
@@ -33,7 +33,7 @@ struct ParsedToken {
   static std::shared_ptr<const ParsedToken> Parse(std::string text);
 
   std::string text;
-  crypto::SignedToken token{};
+  Jwt token{};
 };
 using TokenPtr = std::shared_ptr<const ParsedToken>;
 

@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "base/status_macros.h"
-#include "object/path.h"
 #include "object/text.h"
 #include "object/times.h"
 #include "server/crypto/digest.h"
 #include "server/kube/authentication/claims.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/storage/stored_form.h"
@@ -83,7 +83,7 @@ std::vector<std::string> ServiceAccountTokens::own_audiences() const {
   return options_.issuers;
 }
 
-bool ServiceAccountTokens::Concerns(const crypto::SignedToken& token) const {
+bool ServiceAccountTokens::Concerns(const Jwt& token) const {
   const std::string issuer = StringAt(token.claims, {"iss"});
   return issuer == kSecretTokenIssuer ||
          std::count(options_.issuers.begin(), options_.issuers.end(), issuer) > 0;
@@ -157,7 +157,7 @@ void ServiceAccountTokens::Remember(const std::string& digest, Checked checked) 
 
 // All but whether what it needs is there.
 Result<ServiceAccountTokens::Checked> ServiceAccountTokens::Check(const std::string& text) const {
-  const std::optional<crypto::SignedToken> token = crypto::SignedToken::Parse(text);
+  const std::optional<Jwt> token = Jwt::Parse(text);
   const absl::Time now = now_();
   if (!token) return InvalidToken();
   if (!token->IsGoodAt(now, kLeeway))
@@ -203,7 +203,7 @@ Result<ServiceAccountTokens::Checked> ServiceAccountTokens::Check(const std::str
 
 // Such a token has no expiry and no audience. It is valid while its Secret holds it.
 Result<ServiceAccountTokens::Checked> ServiceAccountTokens::CheckSecretToken(
-    const crypto::SignedToken& token, const std::string& text) const {
+    const Jwt& token, const std::string& text) const {
   const auto has_signed = [&](const crypto::PublicKey& key) {
     return token.IsSignedBy(*key.checks);
   };
@@ -281,7 +281,8 @@ absl::StatusOr<IssuedToken> IssueToken(const TokenKeySet& keys, const std::strin
                        {"exp", absl::ToUnixSeconds(is_extended ? now + wish.extended : token.ends)},
                        {"jti", token.id = RandomUid()},
                        {kPrivateClaim, std::move(own)}};
-  PINTLE_ASSIGN_OR_RETURN(token.text, crypto::SignToken(*keys.signing, keys.signing_id, claims));
+  PINTLE_ASSIGN_OR_RETURN(token.text, crypto::SignToken(*keys.signing, keys.signing_id,
+                                                        CopyJsonAs<nlohmann::json>(claims)));
   return token;
 }
 

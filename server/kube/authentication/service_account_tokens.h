@@ -15,8 +15,8 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "server/crypto/signed_token.h"
 #include "server/kube/authentication/authenticator.h"
+#include "server/kube/authentication/jwt.h"
 #include "server/kube/authentication/options.h"
 #include "server/kube/authentication/token_keys.h"
 #include "server/kube/storage/store.h"
@@ -38,7 +38,7 @@ class ServiceAccountTokens {
   std::set<std::string> TakeUsedSecrets();
 
   // Whether it is this one's to judge, by what the token says of its issuer.
-  bool Concerns(const crypto::SignedToken& token) const;
+  bool Concerns(const Jwt& token) const;
   // 401 for one that is not good, or for nobody of `audiences`.
   void Verify(std::string token, std::vector<std::string> audiences, net::Executor& executor,
               Authenticator::TokenDone done);
@@ -67,7 +67,7 @@ class ServiceAccountTokens {
   Result<Authenticator::TokenOwner> VerifyNow(const std::string& token,
                                               const std::vector<std::string>& audiences);
   Result<Checked> Check(const std::string& token) const;
-  Result<Checked> CheckSecretToken(const crypto::SignedToken& token, const std::string& text) const;
+  Result<Checked> CheckSecretToken(const Jwt& token, const std::string& text) const;
   Result<Done> CheckNeeded(std::vector<Needed>& needed);
   void NoteUse(const Needed& secret);
   void Remember(const std::string& token, Checked checked);

@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "base/bounded_json.h"
 #include "base/status_macros.h"
-#include "object/path.h"
 #include "object/text.h"
 #include "server/crypto/digest.h"
 #include "server/crypto/sealed.h"
+#include "server/kube/document/path.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/storage/stored_form.h"
 
@@ -74,7 +74,7 @@ struct StoredKey {
 std::vector<StoredKey> KeysOf(const Record& record) {
   std::vector<StoredKey> keys;
   if (!record.text) return keys;
-  const Json parsed = base::ParseJson(*record.text);
+  const Json parsed = ParseJsonText(*record.text);
   for (const Json& key : At(parsed, {"keys"}))
     keys.push_back({absl::FromUnixSeconds(IntAt(key, {"made"})), StringAt(key, {"key"})});
   return keys;

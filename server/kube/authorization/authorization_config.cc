@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "base/status_macros.h"
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/cel/program/program.h"
+#include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
 #include "server/kube/webhook/kubeconfig.h"
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "object/path.h"
-#include "object/selectors.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
+#include "server/kube/document/selectors.h"
 #include "server/kube/openapi/json_scan.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/selection/index_set.h"

@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/status_error.h"
 
 namespace pintle::server::kube {

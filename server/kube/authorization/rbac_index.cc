@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "object/json_selectors.h"
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/authorization/policy_rule.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/status_error.h"
 
 namespace pintle::server::kube {

@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "object/path.h"
-#include "object/selectors.h"
 #include "server/kube/cel/program/program.h"
+#include "server/kube/document/path.h"
+#include "server/kube/document/selectors.h"
 #include "server/kube/resources/other_version.h"
 
 namespace pintle::server::kube {
@@ -18,8 +18,8 @@ Decision DecisionOfReview(const Json& status) {
 }
 
 void DropEmptyMembers(Json& object) {
-  std::erase_if(object.get_ref<Json::object_t&>(),
-                [](const auto& member) { return member.second.empty() || member.second == ""; });
+  erase_if(object.get_ref<Json::object_t&>(),
+           [](const auto& member) { return member.second.empty() || member.second == ""; });
 }
 
 // A namespace can have any number of service accounts.

@@ -6,9 +6,9 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
-#include "object/json.h"
 #include "object/text.h"
 #include "server/kube/cel/value_text.h"
+#include "server/kube/document/json.h"
 #include "server/kube/formats/times.h"
 #include "server/kube/openapi/json_limits.h"
 

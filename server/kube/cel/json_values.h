@@ -1,11 +1,11 @@
 // Values as JSON. The other direction is Value::OfJson. Pure; any thread.
 #pragma once
 
-#include <nlohmann/json.hpp>
 #include <optional>
 
 #include "server/kube/cel/budget.h"
 #include "server/kube/cel/value.h"
+#include "server/kube/document/json.h"
 
 namespace pintle::server::kube::cel {
 
@@ -14,6 +14,6 @@ const Type& DynWithEscapedKeys();
 
 // Bytes become base64, times and durations strings. Nothing: it has no JSON form, or the budget
 // ran out.
-std::optional<nlohmann::json> ToJson(const Value& value, Budget& budget);
+std::optional<Json> ToJson(const Value& value, Budget& budget);
 
 }  // namespace pintle::server::kube::cel

@@ -1,9 +1,9 @@
 #include "server/kube/cel/value.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "server/kube/cel/comparison.h"
+#include "server/kube/document/json.h"
 
 namespace pintle::server::kube::cel {
 
@@ -88,8 +88,8 @@ bool Value::OpaqueEquals(const Value& other) const {
   return type_name() == other.type_name() && box().Equals(other.box());
 }
 
-const nlohmann::json* Value::json() const {
-  return source_ == Source::kJson ? static_cast<const nlohmann::json*>(pointer_) : nullptr;
+const Json* Value::json() const {
+  return source_ == Source::kJson ? static_cast<const Json*>(pointer_) : nullptr;
 }
 
 size_t Value::size() const {

@@ -7,7 +7,6 @@
 #include <bit>
 #include <cstdint>
 #include <memory>
-#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,6 +16,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "server/kube/cel/type.h"
+#include "server/kube/document/json.h"
 
 namespace pintle::server::kube::cel {
 
@@ -56,7 +56,7 @@ class Value {
   static Value None() { return {Kind::kOptional, 0}; }
   static Value OfLazyFields(LazyFields& fields);
   // `schema` null: by its JSON type. An error if the two disagree. (json_values.cc)
-  static Value OfJson(const nlohmann::json& json, const Type* schema);
+  static Value OfJson(const Json& json, const Type* schema);
   // T has operator== and a static kTypeName.
   template <typename T>
   static Value Opaque(T content) {
@@ -95,7 +95,7 @@ class Value {
   void ForEach(absl::FunctionRef<bool(const Value& key, const Value& value)> visit) const;
   const Type* schema() const { return schema_; }
   // The document that it reads; null if it was built.
-  const nlohmann::json* json() const;
+  const Json* json() const;
 
  private:
   enum class Source : uint8_t { kBuilt, kJson, kLazy };

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/resources/validation.h"
 #include "server/kube/storage/read_range.h"

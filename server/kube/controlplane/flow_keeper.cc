@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "object/path.h"
 #include "object/times.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/server_write.h"
 #include "server/kube/resources/apiserver/flow_defaults.h"

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
-#include "object/path.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/default_policy.h"
 #include "server/kube/authorization/policy_rule.h"
+#include "server/kube/document/path.h"
 #include "server/kube/handlers/call.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/server_write.h"

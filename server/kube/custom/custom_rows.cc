@@ -10,9 +10,9 @@
 #include <tuple>
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/custom/json_path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/row_parts.h"

@@ -5,9 +5,9 @@
 #include <tuple>
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/authentication/claims.h"
+#include "server/kube/document/path.h"
 #include "server/kube/metrics/metric_family.h"
 #include "server/kube/resources/apiserver/flow_defaults.h"
 

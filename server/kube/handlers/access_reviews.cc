@@ -1,10 +1,10 @@
 // Who may do what, asked by POST: the same answer as the request itself would get.
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/authorization/policy_rule.h"
+#include "server/kube/document/path.h"
 #include "server/kube/handlers/access.h"
 #include "server/kube/handlers/reviews.h"
 

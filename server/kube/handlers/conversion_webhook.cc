@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/handlers/await.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/resources/apiserver/webhook_client.h"

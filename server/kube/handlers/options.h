@@ -16,6 +16,7 @@
 #include "server/kube/authentication/options.h"
 #include "server/kube/authorization/authorization_config.h"
 #include "server/kube/flowcontrol/flow_controller.h"
+#include "server/kube/storage/stored_decoder.h"
 
 namespace pintle::server::admin {
 class Page;
@@ -94,6 +95,7 @@ struct KubeOptions {
   std::vector<net::Executor*> workers{};
   net::Executor* openapi_worker = nullptr;  // likewise, for building OpenAPI documents
   std::function<void(admin::Page&)> add_process_metrics{};  // to /metrics; may be empty
+  Parsing parsing = Parsing::kLazy;  // of the object that a write changes; tests compare the two
   // The wall clock: creationTimestamp, ages, expiry. Replaced in tests.
   std::function<absl::Time()> now = absl::Now;
 };

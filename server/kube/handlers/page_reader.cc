@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "kv/errors.h"
-#include "object/selectors.h"
+#include "server/kube/document/selectors.h"
 #include "server/kube/handlers/await.h"
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/selection/index_set.h"

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/authentication/claims.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

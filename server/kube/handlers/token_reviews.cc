@@ -1,8 +1,8 @@
 // Who asks, and whose a token is, asked by POST.
 #include <utility>
 
-#include "object/path.h"
 #include "server/kube/authentication/claims.h"
+#include "server/kube/document/path.h"
 #include "server/kube/handlers/await.h"
 #include "server/kube/handlers/reviews.h"
 

@@ -339,13 +339,12 @@ void WatchStream::SendEvent(const watch::Delivered& delivered) {
   if (event.type == kv::EventType::kPut) {
     if (!kv::ParseKeyValue(*event.kv, pair)) return;
     if (IsSealed(pair.value)) return SendError(SealedError(pair, true));
-    return SendObject(event.revision, event.create_revision == revision ? "ADDED" : "MODIFIED",
-                      pair);
+    return SendObject(event, event.create_revision == revision ? "ADDED" : "MODIFIED", pair);
   }
   if (delivered.prev_kv != nullptr && kv::ParseKeyValue(*delivered.prev_kv, pair) &&
       !IsSealed(pair.value)) {
     pair.mod_revision = revision;
-    return SendObject(event.revision, "DELETED", pair);
+    return SendObject(event, "DELETED", pair);
   }
   // The last state is compacted away, so the client has to list again.
   SendExpired(revision);
@@ -403,14 +402,22 @@ void WatchStream::SendUnshared(std::string_view type, const kv::KeyValueView& pa
   Send(std::move(frame));
 }
 
-void WatchStream::SendObject(kv::Revision revision, std::string_view type,
+void WatchStream::SendObject(const kv::Event& event, std::string_view type,
                              const kv::KeyValueView& pair) {
   const bool first = std::exchange(first_frame_, false);
   const bool apart = first && call_->form.transform == Transform::kTable;
   if (apart) return SendUnshared(type, pair, first);
-  const std::shared_ptr<SharedEvent> shared = call_->face.events.Find(revision, pair.value.size());
+  const std::shared_ptr<SharedEvent> shared =
+      call_->face.events.Find(event.revision, pair.value.size());
   const std::shared_ptr<const std::string> frame =
-      shared->frames.Get(StrCat(form_name_, type), [&] { return MakeFrame(type, pair, false); });
+      shared->frames.Get(StrCat(form_name_, type), [&] {
+        if (call_->form.encoding != Encoding::kProtobuf || event.type != kv::EventType::kPut)
+          return MakeFrame(type, pair, false);
+        const Result<std::string> envelope =
+            ObjectMessages(call_->resource(), call_->form, call_->face.messages)
+                .EnvelopeOf(pair, event.previous.main);
+        return envelope.ok() ? ProtobufEventFrame(type, *envelope) : std::string();
+      });
   if (frame->empty()) return SendError(UndecodableError(pair));
   if (socket_) return Send(*frame);
   unsent_ += *frame;

@@ -61,7 +61,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void SendExpired(int64_t compact_revision);
   // `pair` as the event's object; its mod_revision is what the client is told.
   void SendUnshared(std::string_view type, const kv::KeyValueView& pair, bool first);
-  void SendObject(kv::Revision revision, std::string_view type, const kv::KeyValueView& pair);
+  void SendObject(const kv::Event& event, std::string_view type, const kv::KeyValueView& pair);
   std::string MakeFrame(std::string_view type, const kv::KeyValueView& pair, bool first) const;
   void Send(std::string frame);
   void Flush();

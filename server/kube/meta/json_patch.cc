@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/strings/str_replace.h"
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/patch.h"
 #include "server/kube/openapi/json_limits.h"
 

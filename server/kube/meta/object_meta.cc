@@ -4,9 +4,9 @@
 #include <set>
 #include <vector>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "object/times.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/typed_equal.h"

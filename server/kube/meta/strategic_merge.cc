@@ -1,12 +1,14 @@
 // The rules, in apimachinery's order (strategicpatch.mergeMap): $patch, $retainKeys,
 // $setElementOrder/<list>, $deleteFromPrimitiveList/<list>, then field by field.
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/patch.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_write.h"
@@ -26,6 +28,8 @@ StatusError Unfit(std::string_view detail) {
                      {{FieldError::Type::kInvalid, "patch", StrCat("Invalid value: ", detail)}});
 }
 
+class ListIndex;
+
 class Merger {
  public:
   Result<Json> MergeMap(Json original, Json patch, const Definition* definition, int depth);
@@ -38,11 +42,11 @@ class Merger {
   Result<Done> DeletionLists(Json& original, Json& patch);
   Result<Done> MergeField(Json& original, const std::string& name, Json value,
                           const Definition* definition, int depth);
-  Result<Json> MergeList(const Json& original, Json patch, const MergeRule& rule, int depth);
-  Result<Json> MergeListUnordered(const Json& original, const Json& patch, const MergeRule& rule,
-                                  int depth, Json& ordinary_patch);
-  Result<Json> SpecialItems(Json original, const Json& patch, const MergeRule& rule,
-                            Json& ordinary_patch, bool& replaced);
+  Result<Json> MergeList(Json original, Json patch, const MergeRule& rule, int depth);
+  Result<Json> MergeListUnordered(Json original, Json patch, const MergeRule& rule, int depth,
+                                  std::optional<ListIndex>& patch_index);
+  Result<Json> SpecialItems(Json original, Json patch, const MergeRule& rule, Json& ordinary_patch,
+                            bool& replaced);
 
   size_t merged_bytes_ = 0;
 };
@@ -92,8 +96,9 @@ class ListIndex {
  private:
   std::string KeyOf(const Json& item) const {
     if (merge_key_.empty()) return Dump(item);
-    const auto key = item.find(merge_key_);
-    return key == item.end() ? "" : Dump(*key);
+    std::string key;
+    AppendJsonMember(item, merge_key_, key);
+    return key;
   }
 
   const std::string merge_key_;
@@ -106,18 +111,15 @@ void EraseListed(Json& list, const ListIndex& unwanted) {
                 [&](const Json& item) { return unwanted.Find(item) >= 0; });
 }
 
-// The patch's items in the order of `patch_order`, the server's own in the order they had, woven
+// The patch's items in the order of `patch_index`, the server's own in the order they had, woven
 // together by where the server had both.
-Json InOrder(const Json& merged, const Json& patch_order, const Json& server_order,
-             const MergeRule& rule) {
+Json InOrder(Json merged, const ListIndex& patch_index, const ListIndex& server_index) {
   struct Placed {
-    const Json* item;
+    Json* item;
     int in_patch, in_server;
   };
-  const ListIndex patch_index(patch_order, rule.merge_key);
-  const ListIndex server_index(server_order, rule.merge_key);
   std::vector<Placed> listed, others;
-  for (const Json& item : merged) {
+  for (Json& item : merged) {
     const Placed placed{&item, patch_index.Find(item), server_index.Find(item)};
     (placed.in_patch >= 0 ? listed : others).push_back(placed);
   }
@@ -132,7 +134,7 @@ Json InOrder(const Json& merged, const Json& patch_order, const Json& server_ord
       const int listed_at = listed[j].in_server;
       take_other = other_at >= 0 && listed_at >= 0 && other_at < listed_at;
     }
-    out.push_back(take_other ? *others[i++].item : *listed[j++].item);
+    out.push_back(std::move(take_other ? *others[i++].item : *listed[j++].item));
   }
   return out;
 }
@@ -189,18 +191,18 @@ Result<Done> Merger::OrderedLists(Json& original, Json& patch, const Definition*
   }
   for (const std::string& directive : directives) {
     const std::string field = directive.substr(kSetElementOrder.size());
-    const Json order = patch[directive];
+    const Json order = std::move(patch[directive]);
     patch.erase(directive);
     const MergeRule rule = FindMergeRule(definition, field);
-    const Json server = original.value(field, Json());
-    const Json changes = patch.value(field, Json());
+    const Json& server = At(original, {field});
+    const Json& changes = At(patch, {field});
     if (!order.is_array() || !(changes.is_array() || changes.is_null()) ||
         !(server.is_array() || server.is_null()))
       return Unfit(StrCat(Dump(order), ": invalid $setElementOrder for ", field));
     if (!rule.merge_list) continue;  // an atomic list: the patch's value stands for itself
     KUBE_RETURN_IF_ERROR(CheckMergeKeys(order, rule));
     const ListIndex order_index(order, rule.merge_key);
-    for (const Json& item : changes.is_array() ? changes : Json::array()) {
+    for (const Json& item : changes) {
       const bool deletion = item.is_object() && item.value("$patch", Json()) == "delete";
       if (!deletion && order_index.Find(item) < 0)
         return Unfit(StrCat(Dump(order), ": the order in patch list doesn't match the ", directive,
@@ -209,12 +211,13 @@ Result<Done> Merger::OrderedLists(Json& original, Json& patch, const Definition*
     // A null for the list deletes it; that is a matter of the field itself.
     if (patch.contains(field) && changes.is_null()) continue;
     if (server.is_null() && changes.is_null()) continue;
-    const Json old = server.is_array() ? server : Json::array();
-    Json ordinary;
-    KUBE_ASSIGN_OR_RETURN(
-        Json merged, MergeListUnordered(old, changes.is_array() ? changes : Json::array(), rule,
-                                        depth, ordinary));
-    original[field] = InOrder(merged, order, old, rule);
+    const ListIndex server_index(server, rule.merge_key);
+    Json& list = original[field];
+    if (list.is_null()) list = Json::array();
+    std::optional<ListIndex> unused;
+    KUBE_ASSIGN_OR_RETURN(Json merged, MergeListUnordered(std::move(list), std::move(patch[field]),
+                                                          rule, depth, unused));
+    list = InOrder(std::move(merged), order_index, server_index);
     patch.erase(field);
   }
   return Done{};
@@ -253,28 +256,33 @@ Result<Done> Merger::MergeField(Json& original, const std::string& name, Json va
     KUBE_ASSIGN_OR_RETURN(*old,
                           MergeMap(std::move(*old), std::move(value), rule.element, depth + 1));
   } else if (value.is_array() && rule.merge_list) {
-    KUBE_ASSIGN_OR_RETURN(*old, MergeList(*old, std::move(value), rule, depth));
+    KUBE_ASSIGN_OR_RETURN(*old, MergeList(std::move(*old), std::move(value), rule, depth));
   } else {
     *old = value.is_array() ? WithoutDirectives(value) : std::move(value);
   }
   return Done{};
 }
 
-Result<Json> Merger::MergeList(const Json& original, Json patch, const MergeRule& rule, int depth) {
-  Json ordinary;
-  KUBE_ASSIGN_OR_RETURN(Json merged, MergeListUnordered(original, patch, rule, depth, ordinary));
-  return InOrder(merged, ordinary, original, rule);
+Result<Json> Merger::MergeList(Json original, Json patch, const MergeRule& rule, int depth) {
+  const ListIndex server_index(original, rule.merge_key);
+  std::optional<ListIndex> patch_index;
+  KUBE_ASSIGN_OR_RETURN(Json merged, MergeListUnordered(std::move(original), std::move(patch), rule,
+                                                        depth, patch_index));
+  return InOrder(std::move(merged), *patch_index, server_index);
 }
 
-// `ordinary_patch` (out): the patch's items that are no directives.
-Result<Json> Merger::MergeListUnordered(const Json& original, const Json& patch,
-                                        const MergeRule& rule, int depth, Json& ordinary_patch) {
+// `patch_index` (out): of the patch's items that are no directives.
+Result<Json> Merger::MergeListUnordered(Json original, Json patch, const MergeRule& rule, int depth,
+                                        std::optional<ListIndex>& patch_index) {
   bool replaced = false;
-  KUBE_ASSIGN_OR_RETURN(Json merged, SpecialItems(original, patch, rule, ordinary_patch, replaced));
+  Json ordinary_patch;
+  KUBE_ASSIGN_OR_RETURN(Json merged, SpecialItems(std::move(original), std::move(patch), rule,
+                                                  ordinary_patch, replaced));
+  patch_index.emplace(ordinary_patch, rule.merge_key);
   if (replaced) return merged;
   KUBE_RETURN_IF_ERROR(CheckMergeKeys(ordinary_patch, rule));
   ListIndex index(merged, rule.merge_key);
-  for (const Json& item : ordinary_patch) {
+  for (Json& item : ordinary_patch) {
     const int at = index.Find(item);
     if (at < 0) {
       merged.push_back(WithoutDirectives(item));
@@ -284,36 +292,38 @@ Result<Json> Merger::MergeListUnordered(const Json& original, const Json& patch,
       merged_bytes_ += MeasureJson(target).bytes;
       if (merged_bytes_ > kMaxMergedBytes)
         return PatchTooLarge("the patch merges into the same list items too often");
-      KUBE_ASSIGN_OR_RETURN(target, MergeMap(std::move(target), item, rule.element, depth + 1));
+      KUBE_ASSIGN_OR_RETURN(target,
+                            MergeMap(std::move(target), std::move(item), rule.element, depth + 1));
     }
   }
   return merged;
 }
 
-Result<Json> Merger::SpecialItems(Json original, const Json& patch, const MergeRule& rule,
+Result<Json> Merger::SpecialItems(Json original, Json patch, const MergeRule& rule,
                                   Json& ordinary_patch, bool& replaced) {
   ordinary_patch = Json::array();
   ListIndex deleted(Json::array(), rule.merge_key);
-  for (const Json& item : patch) {
+  bool deletes = false;
+  for (Json& item : patch) {
     const auto directive = item.is_object() ? item.find(kPatch) : item.end();
     if (!item.is_object() || directive == item.end()) {
-      ordinary_patch.push_back(item);
+      ordinary_patch.push_back(std::move(item));
     } else if (*directive == "replace") {
       replaced = true;
     } else if (*directive == "delete") {
       if (rule.merge_key.empty() || !item.contains(rule.merge_key))
         return Unfit(StrCat(Dump(item), ": does not contain declared merge key: ", rule.merge_key));
       deleted.Append(item);
+      deletes = true;
     } else if (*directive == "merge") {
-      Json plain = item;
-      plain.erase(kPatch);
-      ordinary_patch.push_back(std::move(plain));
+      item.erase(directive);
+      ordinary_patch.push_back(std::move(item));
     } else {
       return Unfit(StrCat(Dump(*directive), ": Unknown patch type found: ", Dump(*directive)));
     }
   }
   if (replaced) return WithoutDirectives(ordinary_patch);
-  EraseListed(original, deleted);
+  if (deletes) EraseListed(original, deleted);
   return original;
 }
 

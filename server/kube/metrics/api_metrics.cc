@@ -3,9 +3,9 @@
 #include <set>
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/admin/page.h"
+#include "server/kube/document/path.h"
 #include "server/kube/request/discovery.h"
 #include "server/kube/storage/read_range.h"
 #include "server/kube/storage/stored_form.h"

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "base/status_macros.h"
-#include "object/json.h"
 #include "object/quantity.h"
 #include "object/times.h"
+#include "server/kube/document/json.h"
 #include "server/kube/openapi/base64.h"
 #include "server/kube/openapi/json_write.h"
 
@@ -72,8 +72,12 @@ class Decoder {
   explicit Decoder(StrictProblems* problems) : problems_(problems) {}
 
   absl::Status Object(const Definition& definition, Json& object);
+  // Whether decoding would succeed and change nothing.
+  bool Leaves(const Definition& definition, FrozenValue object);
 
  private:
+  bool LeavesMember(const Definition& owner, const Field& field, FrozenValue value);
+  bool LeavesElement(const Definition& owner, const Field& field, FrozenValue value);
   absl::Status Member(const Definition& owner, const Field& field, Json& value);
   absl::Status Element(const Definition& owner, const Field& field, Json& value);
   absl::Status Integer(const Definition& owner, const Field& field, const Json& value);
@@ -132,6 +136,8 @@ absl::Status Decoder::Mismatch(const Definition& owner, const Field&, const Json
 
 absl::Status Decoder::Object(const Definition& definition, Json& object) {
   auto& members = object.get_ref<Json::object_t&>();
+  if (const auto frozen = members.frozen(); frozen && Leaves(definition, *frozen))
+    return absl::OkStatus();
   for (auto it = members.begin(); it != members.end();) {
     auto& [name, value] = *it;
     const Field* field = definition.FindField(name);
@@ -161,6 +167,8 @@ absl::Status Decoder::Member(const Definition& owner, const Field& field, Json& 
     }
     case FieldShape::kMap: {
       if (!value.is_object()) return Mismatch(owner, field, value, GoType(field));
+      if (const auto frozen = FrozenOf(value); frozen && LeavesMember(owner, field, *frozen))
+        return absl::OkStatus();
       for (auto it = value.begin(); it != value.end(); ++it) {
         const Step step(step_, Step::Kind::kKey, it.key());
         PINTLE_RETURN_IF_ERROR(Element(owner, field, *it));
@@ -287,7 +295,50 @@ absl::Status Decoder::Scalar(const Definition& owner, const Field& field, Json& 
   }
 }
 
+bool Decoder::Leaves(const Definition& definition, FrozenValue object) {
+  if (definition.either || !object.is_object()) return false;
+  return object.Holds(&definition, [&] {
+    std::string buffer;
+    for (const FrozenValue member : object) {
+      const Field* const field = definition.FindField(member.name(buffer));
+      if (field == nullptr || member.is_null() || !LeavesMember(definition, *field, member))
+        return false;
+      // No zero or empty value is longer than this.
+      if (member.text().size() <= std::string_view("false").size() &&
+          CountsAsAbsent(*field, JsonOf(member)))
+        return false;
+    }
+    return true;
+  });
+}
+
+bool Decoder::LeavesMember(const Definition& owner, const Field& field, FrozenValue value) {
+  if (field.shape == FieldShape::kSingle) return LeavesElement(owner, field, value);
+  if (field.shape == FieldShape::kList ? !value.is_array() : !value.is_object()) return false;
+  for (const FrozenValue element : value) {
+    if (!LeavesElement(owner, field, element)) return false;
+  }
+  return true;
+}
+
+bool Decoder::LeavesElement(const Definition& owner, const Field& field, FrozenValue value) {
+  if (field.kind == FieldKind::kRaw) return true;
+  if (field.kind == FieldKind::kString) return value.is_string();
+  if (field.kind == FieldKind::kObject) return Leaves(*field.definition, value);
+  Json decoded = JsonOf(value);
+  if (!Scalar(owner, field, decoded).ok()) return false;
+  // Only strings are made canonical; a number can become one.
+  std::string buffer;
+  return !decoded.is_string() ||
+         (value.is_string() && decoded.get_ref<const std::string&>() == value.string(buffer));
+}
+
 }  // namespace
+
+bool IsDecodedText(const Definition& definition, const Json& object) {
+  const std::optional<FrozenValue> frozen = FrozenOf(object);
+  return frozen && Decoder(nullptr).Leaves(definition, *frozen);
+}
 
 bool CountsAsAbsent(const Field& field, const Json& value) {
   // An empty managedFields clears the list.

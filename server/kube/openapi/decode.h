@@ -8,13 +8,13 @@
 // came. Threads: any; works in place; recursion is bounded by the depth limit.
 #pragma once
 
-#include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "server/kube/document/json.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/schema.h"
 
@@ -38,14 +38,16 @@ struct StrictProblems {
 
 // Text to JSON. Duplicate keys are reported (the last one wins, as in Go); depth is limited. An
 // error's message is the detail for a 400 (`invalid character …`).
-absl::StatusOr<nlohmann::json> ParseJsonBody(std::string_view text, StrictProblems* problems);
+absl::StatusOr<Json> ParseJsonBody(std::string_view text, StrictProblems* problems);
 
 // Is a member with this value no more than one that is missing? The same for both forms of objects.
-bool CountsAsAbsent(const Field& field, const nlohmann::json& value);
+bool CountsAsAbsent(const Field& field, const Json& value);
 
 // The object at large is of type `definition`. The error is InvalidArgument; its message is what
 // follows `Deployment in version "v1" cannot be handled as a Deployment: ` in the 400.
-absl::Status DecodeObject(const Definition& definition, nlohmann::json& object,
-                          StrictProblems* problems);
+absl::Status DecodeObject(const Definition& definition, Json& object, StrictProblems* problems);
+
+// True if `object` is frozen and DecodeObject would leave it as it is.
+bool IsDecodedText(const Definition& definition, const Json& object);
 
 }  // namespace pintle::server::kube

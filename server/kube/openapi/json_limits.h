@@ -3,8 +3,10 @@
 #pragma once
 
 #include <cstddef>
-#include <nlohmann/json.hpp>
 #include <string_view>
+
+#include "base/bounded_json.h"
+#include "server/kube/document/json.h"
 
 namespace pintle::server::kube {
 
@@ -17,10 +19,13 @@ struct JsonSize {
 };
 
 // Safe on any document: it stops descending one level beyond `max_depth`.
-JsonSize MeasureJson(const nlohmann::json& value, int max_depth = kMaxJsonDepth);
+JsonSize MeasureJson(const Json& value, int max_depth = kMaxJsonDepth);
+
+// A discarded value if the text is invalid or too deep.
+Json ParseJsonText(std::string_view text, int max_depth = base::kDefaultMaxJsonDepth);
 
 // For JSON that is not a request body: annotations, and responses of other servers. Returns a
 // discarded value if the text is invalid or much deeper than an object may be.
-nlohmann::json ParseBoundedJson(std::string_view text);
+Json ParseBoundedJson(std::string_view text);
 
 }  // namespace pintle::server::kube

@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "object/json.h"
+#include "server/kube/document/json.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_repair.h"
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <cstring>
 
-#include "object/json.h"
+#include "server/kube/document/json.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -56,10 +56,6 @@ class JsonWriter {
         return Number(value.get_ref<const uint64_t&>());
       case Json::value_t::boolean:
         return Put(value.get<bool>() ? std::string_view("true") : "false");
-      case Json::value_t::binary: {
-        const Json::binary_t& text = value.get_binary();
-        return Put({reinterpret_cast<const char*>(text.data()), text.size()});
-      }
       default:
         Put(value.dump());
     }
@@ -95,6 +91,7 @@ class JsonWriter {
   }
 
   void Members(const Json::object_t& object) {
+    if (const std::optional<FrozenValue> frozen = object.frozen()) return Put(frozen->text());
     char before = '{';
     for (const auto& [name, value] : object) {
       Put(before);
@@ -157,15 +154,21 @@ void AppendJsonString(std::string_view text, std::string& out) {
   out += '"';
 }
 
+bool AppendJsonMember(const Json& object, std::string_view name, std::string& out) {
+  if (const std::optional<FrozenValue> frozen = FrozenOf(object)) {
+    const std::optional<FrozenValue> member = frozen->Find(name);
+    if (member) out += member->text();
+    return member.has_value();
+  }
+  const auto member = object.find(name);
+  if (member != object.end()) AppendJson(*member, out);
+  return member != object.end();
+}
+
 std::string Dump(const Json& value) {
   std::string text;
   AppendJson(value, text);
   return text;
-}
-
-Json WrittenJson(std::string_view text) {
-  const auto* const bytes = reinterpret_cast<const uint8_t*>(text.data());
-  return Json::binary(std::vector<uint8_t>(bytes, bytes + text.size()));
 }
 
 }  // namespace pintle::server::kube

@@ -4,20 +4,20 @@
 // and nearly all strings of objects are plain, and copied whole. Pure; any thread.
 #pragma once
 
-#include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
 
+#include "server/kube/document/json.h"
+
 namespace pintle::server::kube {
 
-void AppendJson(const nlohmann::json& value, std::string& out);
+void AppendJson(const Json& value, std::string& out);
 void AppendJsonString(std::string_view text, std::string& out);  // with its quotation marks
 
-// The whole as a text of its own.
-std::string Dump(const nlohmann::json& value);
+// Appends object[name], and thaws nothing. False: there is no such member.
+bool AppendJsonMember(const Json& object, std::string_view name, std::string& out);
 
-// A value that is there as text already, for a part that is only written: AppendJson puts it where
-// the value stands. (JSON has no binary values; that is how nlohmann keeps it.)
-nlohmann::json WrittenJson(std::string_view text);
+// The whole as a text of its own.
+std::string Dump(const Json& value);
 
 }  // namespace pintle::server::kube

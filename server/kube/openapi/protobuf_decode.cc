@@ -5,8 +5,8 @@
 #include "absl/time/time.h"
 #include "base/byte_codec.h"
 #include "base/status_macros.h"
-#include "object/json.h"
 #include "object/times.h"
+#include "server/kube/document/json.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/protobuf_objects.h"
 

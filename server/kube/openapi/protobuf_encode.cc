@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/byte_codec.h"
+#include "server/kube/document/json.h"
 #include "server/kube/openapi/json_scan.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/openapi/protobuf_objects.h"
@@ -53,7 +54,7 @@ absl::StatusOr<std::string> EncodeProtobuf(const Schema& schema, std::string& js
   return ProtobufEnvelope(api_version, kind, *message);
 }
 
-absl::StatusOr<std::string> EncodeProtobuf(const Schema& schema, const nlohmann::json& object) {
+absl::StatusOr<std::string> EncodeProtobuf(const Schema& schema, const Json& object) {
   std::string text = Dump(object);
   return EncodeProtobuf(schema, text);
 }

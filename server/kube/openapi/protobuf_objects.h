@@ -9,11 +9,11 @@
 #pragma once
 
 #include <functional>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "server/kube/document/json.h"
 #include "server/kube/openapi/schema.h"
 
 namespace pintle::server::kube {
@@ -29,13 +29,13 @@ using OnUnknownNumber = std::function<void(const UnknownNumber&)>;
 
 // `expected`: the kind where the envelope names none that the schema knows; may be null. The error
 // is a sentence for the client.
-absl::StatusOr<nlohmann::json> DecodeProtobuf(const Schema& schema, const Definition* expected,
-                                              std::string_view envelope,
-                                              const OnUnknownNumber& on_unknown = nullptr);
+absl::StatusOr<Json> DecodeProtobuf(const Schema& schema, const Definition* expected,
+                                    std::string_view envelope,
+                                    const OnUnknownNumber& on_unknown = nullptr);
 
 // Of an object with apiVersion and kind, or the text of one; the text is the same afterwards.
 // NOT_FOUND: it has no such form (FindProtobufKind).
-absl::StatusOr<std::string> EncodeProtobuf(const Schema& schema, const nlohmann::json& object);
+absl::StatusOr<std::string> EncodeProtobuf(const Schema& schema, const Json& object);
 absl::StatusOr<std::string> EncodeProtobuf(const Schema& schema, std::string& json);
 
 // What the transcoder takes for objects of that kind. Null: they have no such form, as Table and

@@ -12,12 +12,12 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "server/kube/document/json.h"
 
 namespace pintle::server::kube {
 
@@ -67,7 +67,7 @@ struct Field {
   std::vector<std::string> list_map_keys;  // list_type "map"
   std::string map_type;                    // "", "atomic" or "granular"
   // What an absent one is set to, or counts as: {} where the object is always there; null: nothing.
-  nlohmann::json default_value;
+  Json default_value;
   std::shared_ptr<const FieldRules> rules{};  // null: none
   FieldNumber number;
   bool keeps_zero = false;  // in protobuf: a zero that is there was meant

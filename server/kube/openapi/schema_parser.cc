@@ -5,9 +5,9 @@
 #include <set>
 #include <utility>
 
-#include "base/bounded_json.h"
 #include "base/status_macros.h"
 #include "server/kube/openapi/field_rules.h"
+#include "server/kube/openapi/json_limits.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -95,7 +95,7 @@ absl::Status ParseAttribute(std::string_view word, Field& field) {
   } else if (name == "map") {
     field.map_type = value;
   } else if (name == "default") {
-    field.default_value = base::ParseJson(value);
+    field.default_value = ParseJsonText(value);
     if (field.default_value.is_discarded()) field.default_value = value;
   } else if (name == "pb") {
     return ParseFieldNumber(value, field);

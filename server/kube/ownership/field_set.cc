@@ -1,66 +1,40 @@
 #include "server/kube/ownership/field_set.h"
 
-#include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_limits.h"
-#include "server/kube/openapi/json_scan.h"
 #include "server/kube/openapi/json_write.h"
 
 namespace pintle::server::kube::ownership {
 namespace {
 
-constexpr const char* kSelf = ".";
+constexpr std::string_view kSelf = ".";
 
 size_t ChildrenOf(const FieldSet& node) { return node.size() - node.count(kSelf); }
 
-std::string UnescapedElement(std::string_view quoted) {
-  const std::string_view inner = quoted.substr(1, quoted.size() - 2);
-  if (inner.find('\\') == std::string_view::npos) return std::string(inner);
-  absl::StatusOr<Json> parsed = ParseJsonBody(quoted, nullptr);
-  return parsed.ok() ? std::move(parsed->get_ref<std::string&>()) : std::string(inner);
-}
-
-// One level of a node that is text.
-FieldSet Opened(const FieldSet& node) {
-  std::string text = Dump(node);
-  const PaddedJson padded(text);
-  FieldSet opened = Json::object();
-  for (const char* at = padded.begin(); *at != '}';) {
-    const char* const child = FindJsonStringEnd(at + 2) + 2;
-    const char* const next = SkipFieldSet(child, padded.end());
-    opened[UnescapedElement({at + 1, child - 1})] = FieldSetAsText({child, next});
-    at = next;
-  }
-  return opened;
-}
-
-void Open(FieldSet& node) {
-  if (node.is_binary()) node = Opened(node);
+void EraseSelf(FieldSet& node) {
+  if (const auto self = node.find(kSelf); self != node.end()) node.erase(self);
 }
 
 // Writes down whether the node's own path is in the set. False: nothing is left of the node.
 bool SettleNode(FieldSet& node, bool member) {
   if (ChildrenOf(node) == 0) {
-    node.erase(kSelf);
+    EraseSelf(node);
     return member;
   }
   if (member) {
     node[kSelf] = Json::object();
   } else {
-    node.erase(kSelf);
+    EraseSelf(node);
   }
   return true;
 }
 
 void AddNode(FieldSet& node, const FieldSet& more) {
-  if (more.is_binary()) return AddNode(node, Opened(more));
-  Open(node);
   const bool member = IsMember(node) || IsMember(more);
   Add(node, more);
   SettleNode(node, member);
 }
 
 bool RemoveNode(FieldSet& node, const FieldSet& gone) {
-  Open(node);
   const bool member = IsMember(node) && !IsMember(gone);
   Remove(node, gone);
   return SettleNode(node, member);
@@ -92,8 +66,23 @@ bool IsElement(std::string_view element) {
   }
 }
 
+bool IsTree(FrozenValue node) {
+  for (const FrozenValue child : node) {
+    if (!child.is_object()) return false;
+    const std::string_view element =
+        child.escaped_name();  // IsElement reads no character that is ever escaped
+    if (element != kSelf && (!IsElement(element) || (child.has_parts() && !IsTree(child))))
+      return false;
+  }
+  return true;
+}
+
 bool IsTree(const Json& json, int depth) {
   if (!json.is_object() || depth > kMaxJsonDepth) return false;
+  if (const auto frozen = FrozenOf(json); frozen && depth + frozen->depth() <= kMaxJsonDepth) {
+    static const char kIsTree = 0;
+    return frozen->Holds(&kIsTree, [&] { return IsTree(*frozen); });
+  }
   for (const auto& [element, child] : json.items()) {
     if (element == kSelf ? !child.is_object() : !IsElement(element) || !IsTree(child, depth + 1))
       return false;
@@ -106,8 +95,6 @@ bool IsTree(const Json& json, int depth) {
 bool IsMember(const FieldSet& node) { return node.empty() || node.contains(kSelf); }
 
 void Add(FieldSet& set, const FieldSet& more) {
-  if (more.is_binary()) return Add(set, Opened(more));
-  Open(set);
   for (const auto& [element, child] : more.items()) {
     if (element == kSelf) continue;
     const auto found = set.find(element);
@@ -120,7 +107,6 @@ void Add(FieldSet& set, const FieldSet& more) {
 }
 
 void Remove(FieldSet& set, const FieldSet& gone) {
-  if (!gone.empty()) Open(set);
   for (const auto& [element, child] : gone.items()) {
     if (element == kSelf) continue;
     const auto found = set.find(element);
@@ -171,30 +157,6 @@ void ForEachPath(const FieldSet& set, const std::function<void(const std::string
   VisitBelow(set, "", visit);
 }
 
-bool IsFieldSet(const Json& json) { return json.is_binary() || IsTree(json, 0); }
-
-const char* SkipFieldSet(const char* at, const char* end) {
-  constexpr int kMaxDepth = kMaxJsonDepth / 2;  // the parser judges what is near its limit
-  if (*at++ != '{') return nullptr;
-  for (int depth = 1; depth > 0;) {
-    if (*at == '}') {
-      ++at;
-      if (--depth > 0 && *at == ',' && *++at != '"') return nullptr;
-      if (depth > 0 && at[-1] == '}' && *at != '}') return nullptr;
-      continue;
-    }
-    if (at >= end || *at != '"' || ++depth > kMaxDepth) return nullptr;
-    const std::string_view element(at + 1, FindJsonStringEnd(at + 1));
-    at += element.size() + 2;
-    if (at >= end || at[0] != ':' || at[1] != '{' || (element != kSelf && !IsElement(element)))
-      return nullptr;
-    at += 2;
-  }
-  return at;
-}
-
-FieldSet FieldSetAsText(std::string_view text) {
-  return text == "{}" ? Json::object() : WrittenJson(text);
-}
+bool IsFieldSet(const Json& json) { return IsTree(json, 0); }
 
 }  // namespace pintle::server::kube::ownership

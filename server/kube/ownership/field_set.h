@@ -6,8 +6,6 @@
 // its top is `{}`. Since that is what is stored and answered, nothing is encoded or decoded, and
 // entries that a write does not touch are only looked at where it changed something.
 //
-// A node that is not empty may be left as text (WrittenJson). Add and Remove parse such a node one
-// level at a time, as far as they need to; the other functions want a set without any.
 // Pure functions; any thread. Depth is that of objects (openapi/decode.h).
 // Source: structured-merge-diff v4, fieldpath.Set.
 #pragma once
@@ -38,10 +36,5 @@ std::string ElementText(std::string_view element);  // `f:data` → `.data`
 
 // False for what is no such tree.
 bool IsFieldSet(const Json& json);
-
-// The end of the set that begins at `at`, in a PaddedJson. Null: it is not a set in compact form.
-const char* SkipFieldSet(const char* at, const char* end);
-// `text` is what SkipFieldSet has passed.
-FieldSet FieldSetAsText(std::string_view text);
 
 }  // namespace pintle::server::kube::ownership

@@ -201,7 +201,7 @@ class Comparison {
       const auto& [was, is] = item;
       if (was.size() > 1 || is.size() > 1) {
         Duplicates(was, is, type.Item(), element, nodes);
-      } else {
+      } else if (was.empty() || is.empty() || *was[0] != *is[0]) {
         Child({was.empty() ? nullptr : was[0], is.empty() ? nullptr : is[0]}, type.Item(), element,
               nodes);
       }

@@ -5,7 +5,7 @@
 #include <tuple>
 #include <utility>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/ownership/merge.h"
@@ -280,9 +280,7 @@ bool SameOwners(const Json& left, const Json& right) {
   for (size_t i = 0; i < left.size(); ++i) {
     for (const char* name :
          {"manager", "operation", "apiVersion", "subresource", "fieldsType", "fieldsV1"}) {
-      const Json &a = At(left[i], {name}), &b = At(right[i], {name});
-      // Sets may be text in different places.
-      if (a != b && ParseBoundedJson(Dump(a)) != ParseBoundedJson(Dump(b))) return false;
+      if (At(left[i], {name}) != At(right[i], {name})) return false;
     }
   }
   return true;

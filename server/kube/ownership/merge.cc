@@ -209,6 +209,18 @@ FieldSet Minus(FieldSet set, const FieldSet& gone) {
   return set;
 }
 
+// Whether CollapseAtomic would change the set.
+bool EntersAtomic(FrozenValue set, const ValueType& type) {
+  std::string buffer;
+  for (const FrozenValue child : set) {
+    if (!child.has_parts()) continue;
+    const ValueType below = type.Below(child.name(buffer));
+    if (below.field == nullptr) continue;
+    if (below.StructureOf(nullptr) == Structure::kLeaf || EntersAtomic(child, below)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 std::vector<std::string> ProblemsOf(const Json& applied, const Definition* definition) {
@@ -262,6 +274,10 @@ void Prune(Json& object, const std::string& api_version, const VersionedSet& las
 }
 
 void CollapseAtomic(FieldSet& set, const ValueType& type) {
+  if (const std::optional<FrozenValue> frozen = FrozenOf(set)) {
+    if (!EntersAtomic(*frozen, type)) return;
+    ThawAll(set);  // or each level would look again
+  }
   for (auto child = set.begin(); child != set.end(); ++child) {
     if (child.key() == "." || child->empty()) continue;
     const ValueType below = type.Below(child.key());

@@ -31,13 +31,12 @@ std::optional<std::string> KeyedElement(const ValueType& list, const Json& item,
   std::sort(keys.begin(), keys.end(), [](const auto* a, const auto* b) { return *a < *b; });
   std::string element = "k:{";
   for (const std::string* key : keys) {
-    const auto found = item.find(*key);
-    const Field* field = list.definition == nullptr ? nullptr : list.definition->FindField(*key);
-    const Json absent = found == item.end() ? DefaultKey(field) : Json();
-    const Json& value = found == item.end() ? absent : *found;
-    if (value.is_null() && found == item.end()) continue;
-    element.append(element.size() > 3 ? ",\"" : "\"").append(*key).append("\":");
-    AppendJson(value, element);
+    const size_t before = element.size();
+    element.append(before > 3 ? ",\"" : "\"").append(*key).append("\":");
+    if (AppendJsonMember(item, *key, element)) continue;
+    const Json absent =
+        DefaultKey(list.definition == nullptr ? nullptr : list.definition->FindField(*key));
+    absent.is_null() ? element.resize(before) : AppendJson(absent, element);
   }
   if (element.size() > 3) return std::move(element += '}');
   return Refuse(problem, "associative list with keys has an element that omits all key fields " +
@@ -72,7 +71,7 @@ Structure ValueType::DeclaredStructure() const {
   return Structure::kMembers;
 }
 
-ValueType ValueType::Member(const std::string& name) const {
+ValueType ValueType::Member(std::string_view name) const {
   if (field != nullptr && !element && field->shape == FieldShape::kMap) return Item();
   const Field* member = definition == nullptr ? nullptr : definition->FindField(name);
   if (member == nullptr) return {};
@@ -85,12 +84,12 @@ ValueType ValueType::Item() const {
   return {definition, field, true};
 }
 
-bool ValueType::Names(const std::string& name) const {
+bool ValueType::Names(std::string_view name) const {
   if (field != nullptr && !element && field->shape == FieldShape::kMap) return false;
   return definition != nullptr && definition->FindField(name) != nullptr;
 }
 
-ValueType ValueType::Below(const std::string& path_element) const {
+ValueType ValueType::Below(std::string_view path_element) const {
   return path_element.starts_with("f:") ? Member(path_element.substr(2)) : Item();
 }
 

@@ -8,6 +8,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "server/kube/openapi/schema.h"
@@ -28,13 +29,13 @@ struct ValueType {
 
   // `value` decides where there is no schema.
   Structure StructureOf(const Json& value) const;
-  ValueType Member(const std::string& name) const;
+  ValueType Member(std::string_view name) const;
   ValueType Item() const;
   // True for what the schema names: such a member exists with its object, an entry of a map is
   // somebody's.
-  bool Names(const std::string& name) const;
+  bool Names(std::string_view name) const;
   // The type below a path element of a set.
-  ValueType Below(const std::string& element) const;
+  ValueType Below(std::string_view element) const;
 
  private:
   Structure DeclaredStructure() const;

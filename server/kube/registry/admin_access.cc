@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/storage/stored_form.h"
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/authorization/authorizer.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/typed_equal.h"
 

@@ -3,10 +3,10 @@
 #include <memory>
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/authorization/authorizer.h"
 #include "server/kube/authorization/policy_rule.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/resources/typed_equal.h"
 

@@ -1,17 +1,13 @@
 #include "server/kube/registry/owners.h"
 
-#include <cstring>
 #include <optional>
 #include <utility>
-#include <vector>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "object/times.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/openapi/decode.h"
-#include "server/kube/openapi/json_scan.h"
-#include "server/kube/openapi/json_write.h"
 #include "server/kube/ownership/creator.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/structural/custom_shape.h"
@@ -73,52 +69,7 @@ ownership::FieldSet OutOfReach(const PlanContext& context, UpdateScope scope) {
   return fields;
 }
 
-// The text with each field set replaced by its index in `sets`. Nothing: one is not compact.
-std::optional<std::string> WithoutFieldSets(const PaddedJson& text,
-                                            std::vector<std::string_view>& sets) {
-  constexpr std::string_view kName = R"("fieldsV1":)";
-  std::string rest;
-  rest.reserve(static_cast<size_t>(text.end() - text.begin()));
-  for (const char* at = text.begin();;) {
-    const void* const name =
-        memmem(at, static_cast<size_t>(text.end() - at), kName.data(), kName.size());
-    if (name == nullptr) return std::move(rest.append(at, text.end()));
-    const char* const set = static_cast<const char*>(name) + kName.size();
-    StrAppend(&rest, std::string_view(at, set), sets.size());
-    at = ownership::SkipFieldSet(set, text.end());
-    if (at == nullptr) return std::nullopt;
-    sets.emplace_back(set, at);
-  }
-}
-
-// False: the sets were not exactly those of the object's own managedFields.
-bool PutFieldSets(const std::vector<std::string_view>& sets, Json& object) {
-  Json& owners = object["metadata"]["managedFields"];
-  if (!owners.is_array() || owners.size() != sets.size()) return false;
-  for (size_t i = 0; i < sets.size(); ++i) {
-    if (At(owners[i], {"fieldsV1"}) != i) return false;
-    owners[i]["fieldsV1"] = ownership::FieldSetAsText(sets[i]);
-  }
-  return true;
-}
-
 }  // namespace
-
-Result<Json> DecodeWithOwnersAsText(const Resource& resource, const kv::KeyValueView& pair) {
-  // A custom resource's sets are fitted to its schema in every write.
-  if (resource.crd != nullptr || StoredCut(resource).Rest(pair).empty())
-    return DecodeStored(resource, pair);
-  std::string text(pair.value);
-  const PaddedJson padded(text);
-  std::vector<std::string_view> sets;
-  if (const auto rest = WithoutFieldSets(padded, sets); rest && !sets.empty()) {
-    kv::KeyValueView shorter = pair;
-    shorter.value = *rest;
-    Result<Json> object = DecodeStored(resource, shorter);
-    if (object.ok() && PutFieldSets(sets, *object)) return object;
-  }
-  return DecodeStored(resource, pair);
-}
 
 OwnedWrite::OwnedWrite(AdmissionRequest& request) {
   const PlanContext& context = request.context;
@@ -153,7 +104,9 @@ void OwnNewObject(const PlanContext& context, Json& object) {
       object,
       {context.info.options.field_manager, context.info.resource->group_version(),
        Rfc3339Seconds(context.now), context.definition, !context.info.resource->has_status});
-  if (!owners.empty()) object["metadata"]["managedFields"] = WrittenJson(owners);
+  if (owners.empty()) return;
+  std::optional<Json> frozen = ParseFrozen(owners, kMaxJsonDepth);
+  PutOwners(object, frozen ? *std::move(frozen) : ParseJsonText(owners));
 }
 
 Result<Done> RecordOwners(WriteAttempt& attempt, Json& object) {
@@ -186,16 +139,16 @@ Result<Done> RecordOwners(WriteAttempt& attempt, Json& object) {
 void ValidateSentOwners(const Json& sent, FieldErrors& errors) {
   if (ownership::ClearsOwners(sent)) return;
   for (size_t i = 0; i < sent.size(); ++i) {
-    const std::string at = Indexed("metadata.managedFields", i);
+    const auto at = [i](const char* name) { return Indexed("metadata.managedFields", i) + name; };
     const std::string operation = StringAt(sent[i], {"operation"});
     const std::string type = StringAt(sent[i], {"fieldsType"});
     if (operation != "Apply" && operation != "Update")
-      AddInvalid(errors, at + ".operation", operation, "must be `Apply` or `Update`");
+      AddInvalid(errors, at(".operation"), operation, "must be `Apply` or `Update`");
     if (!type.empty() && type != "FieldsV1")
-      AddInvalid(errors, at + ".fieldsType", type, "must be `FieldsV1`");
-    ValidateFieldManager(StringAt(sent[i], {"manager"}), at + ".manager", errors);
+      AddInvalid(errors, at(".fieldsType"), type, "must be `FieldsV1`");
+    ValidateFieldManager(StringAt(sent[i], {"manager"}), at(".manager"), errors);
     if (StringAt(sent[i], {"subresource"}).size() > kMaxSubresource)
-      AddTooLong(errors, at + ".subresource", kMaxSubresource);
+      AddTooLong(errors, at(".subresource"), kMaxSubresource);
   }
 }
 

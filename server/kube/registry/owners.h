@@ -29,10 +29,6 @@ class OwnedWrite {
 // in what it decides (addresses, ids): that is nobody's.
 void OwnNewObject(const PlanContext& context, Json& object);
 
-// As DecodeStored, but the field sets of a built-in object's managedFields stay text: they are half
-// of its nodes, and an update looks at few of them (ownership/field_set.h).
-Result<Json> DecodeWithOwnersAsText(const Resource& resource, const kv::KeyValueView& pair);
-
 // Sets the managedFields of `object`, which is to replace attempt.stored. It comes before
 // admission, whose changes are nobody's. Managers that the client sent count, and [{}] clears the
 // list.

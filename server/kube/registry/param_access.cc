@@ -3,9 +3,9 @@
 #include <optional>
 #include <string>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/authorization/authorizer.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/storage/stored_form.h"

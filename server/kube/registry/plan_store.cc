@@ -3,10 +3,10 @@
 #include <string>
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/admission/quotas.h"
 #include "server/kube/allocator/service_addresses.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/registry/owners.h"
@@ -50,8 +50,8 @@ Result<std::string> Encode(WriteAttempt& attempt) {
   return value;
 }
 
-bool IsOutdated(const CustomDefinition& crd, std::string_view value) {
-  const Json stored = ParseStored(value);
+bool IsOutdated(const CustomDefinition& crd, std::string_view value, Parsing parsing) {
+  const Json stored = ParseStored(value, parsing);
   if (StringAt(stored, {"apiVersion"}) != crd.storage_api_version) return true;
   Json refreshed = stored;
   crd.Refresh(refreshed);
@@ -150,7 +150,7 @@ Result<Done> PlanRemoval(WriteAttempt& attempt, const StoreView& newest) {
 
 }  // namespace
 
-Result<Done> ReadStored(WriteAttempt& attempt, bool owners_as_text) {
+Result<Done> ReadStored(WriteAttempt& attempt) {
   const RequestInfo& info = attempt.context.info;
   if (info.name.empty()) return Done{};
   const Resource& resource = *info.resource;
@@ -160,7 +160,8 @@ Result<Done> ReadStored(WriteAttempt& attempt, bool owners_as_text) {
   kv::KeyValueView pair;
   if (!kv::ParseKeyValue(*found, pair))
     return InternalError("unreadable key-value pair in the store");
-  Result<Json> object = (owners_as_text ? DecodeWithOwnersAsText : DecodeStored)(resource, pair);
+  const Parsing parsing = attempt.context.parsing;
+  Result<Json> object = DecodeStored(resource, pair, parsing);
   if (!object.ok()) {
     const bool deletes = info.verb == Verb::kDelete || info.verb == Verb::kDeleteCollection;
     if (!IsAdmissionRule(resource) && (!deletes || IsSealed(pair.value)))
@@ -169,7 +170,7 @@ Result<Done> ReadStored(WriteAttempt& attempt, bool owners_as_text) {
     return Done{};
   }
   attempt.stored_is_outdated = resource.crd != nullptr && resource.from_stored != nullptr &&
-                               IsOutdated(*resource.crd, pair.value);
+                               IsOutdated(*resource.crd, pair.value, parsing);
   // A value that was put through the etcd port may lack it; the key decides.
   if (resource.namespaced) (*object)["metadata"]["namespace"] = info.name_space;
   KUBE_RETURN_IF_ERROR(attempt.conversions.Convert(resource, *object, resource.group_version()));

@@ -1,10 +1,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/allocator/service_addresses.h"
 #include "server/kube/apiextensions/definition_status.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/admin_access.h"
 #include "server/kube/registry/claim_access.h"
@@ -72,7 +72,7 @@ void KeepOutsideScope(const RequestInfo& info, absl::Time now, Json& object, con
   const auto is_fixed = [open](const std::string& name) {
     return name != open && name != "metadata";
   };
-  std::erase_if(object.get_ref<Json::object_t&>(), [&](const auto& member) {
+  erase_if(object.get_ref<Json::object_t&>(), [&](const auto& member) {
     return is_fixed(member.first) && !old.contains(member.first);
   });
   for (const auto& [name, value] : old.get_ref<const Json::object_t&>()) {
@@ -102,7 +102,8 @@ void DropOldComplaints(const Resource& resource, const Json& old, FieldErrors& e
 FieldErrors NewErrorsOf(const RequestInfo& info, const Json& object, const Json& old,
                         FieldErrors errors) {
   const Resource& resource = *info.resource;
-  ValidateObjectMeta(object, resource, errors);
+  if (At(object, {"metadata"}) != At(old, {"metadata"}))
+    ValidateObjectMeta(object, resource, errors);
   if (resource.shape == nullptr && info.scope() != UpdateScope::kPart)
     resource.validate(object, &old, errors);
   if (info.subresource != nullptr && info.subresource->validate != nullptr)

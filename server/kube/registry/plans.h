@@ -35,8 +35,9 @@ struct WriteAttempt : AdmissionRequest {
   bool has_addresses = false, lost_addresses = false;
 };
 
-// Fills in `stored` or `unreadable`, in the version of the request. `owners_as_text`: see owners.h.
-Result<Done> ReadStored(WriteAttempt& attempt, bool owners_as_text = false);
+// Fills in `stored` or `unreadable`, in the version of the request. Its objects are frozen
+// (document/members.h), so that a write parses only what it looks at.
+Result<Done> ReadStored(WriteAttempt& attempt);
 // 404, or why the object is unreadable.
 Result<Done> RequireStored(const WriteAttempt& attempt);
 

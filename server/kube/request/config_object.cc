@@ -9,8 +9,8 @@
 
 #include "base/log.h"
 #include "base/status_macros.h"
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/request/media.h"
 

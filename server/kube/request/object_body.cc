@@ -1,7 +1,7 @@
 #include "server/kube/request/object_body.h"
 
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/structural/custom_shape.h"
@@ -74,15 +74,17 @@ Result<Done> DecodeCustom(const ExpectedType& type, Json& body, StrictProblems& 
   return Done{};
 }
 
-size_t CountListedObjects(const Json& value) {
+// Unless `is_exact`, it may count too many.
+size_t CountListedObjects(const Json& value, bool is_exact) {
+  if (const auto frozen = FrozenOf(value); frozen && !is_exact) return frozen->values();
   size_t count = 0;
   if (const auto* members = value.get_ptr<const Json::object_t*>()) {
     for (const auto& [name, each] : *members) {
-      if (each.is_structured()) count += CountListedObjects(each);
+      if (each.is_structured()) count += CountListedObjects(each, is_exact);
     }
   } else if (const auto* items = value.get_ptr<const Json::array_t*>()) {
     for (const Json& each : *items) {
-      if (each.is_structured()) count += CountListedObjects(each) + 1;
+      if (each.is_structured()) count += CountListedObjects(each, is_exact) + 1;
     }
   }
   return count;
@@ -148,8 +150,10 @@ Result<Json> DecodeBody(const RequestInfo& info, const net::HttpRequest& request
 
 Result<Done> CheckListedObjects(const Resource& resource, const Json& object, const Json* old) {
   if (resource.shape != nullptr) return Done{};  // its defaults have a limit of their own
-  const size_t count = CountListedObjects(object);
-  if (count <= kMaxListedObjects || (old != nullptr && count <= CountListedObjects(*old)))
+  if (CountListedObjects(object, /*is_exact=*/false) <= kMaxListedObjects) return Done{};
+  const size_t count = CountListedObjects(object, /*is_exact=*/true);
+  if (count <= kMaxListedObjects ||
+      (old != nullptr && count <= CountListedObjects(*old, /*is_exact=*/true)))
     return Done{};
   StatusError error = TooLargeBody(0);
   error.message = StrCat("Request entity too large: the lists of this ", resource.kind, " hold ",

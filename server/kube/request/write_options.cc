@@ -1,8 +1,8 @@
 #include "server/kube/request/write_options.h"
 
 #include "absl/strings/str_format.h"
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/schema.h"
 #include "server/kube/request/media.h"

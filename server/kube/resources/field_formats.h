@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "object/json.h"
+#include "server/kube/document/json.h"
 #include "server/kube/resources/error_list.h"
 
 namespace pintle::server::kube {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "object/json.h"
+#include "server/kube/document/json.h"
 #include "server/kube/resources/error_list.h"
 
 namespace pintle::server::kube {

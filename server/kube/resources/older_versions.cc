@@ -1,7 +1,7 @@
 // Versions that clients of Kubernetes 1.20 to 1.24 still ask for.
 #include <string>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/other_version.h"
 #include "server/kube/resources/typed_equal.h"

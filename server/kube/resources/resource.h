@@ -4,22 +4,21 @@
 // server/kube's machinery (request → verb → store → answer) is the same for every kind and reads
 // everything that is particular about one from this struct. Functions are pure: object in, changes
 // or field errors out; they see no store, no clock but what is passed in. Owner: the table lives
-// for the whole process, immutable. Threads: any. Objects are nlohmann::json in the versioned
+// for the whole process, immutable. Threads: any. Objects are Json in the versioned
 // external form ("apps/v1" etc.), with kind and apiVersion set.
 #pragma once
 
 #include <functional>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/time/time.h"
-#include "object/field_label.h"
-#include "object/json.h"
 #include "object/names.h"
+#include "server/kube/document/field_label.h"
+#include "server/kube/document/json.h"
 #include "server/kube/resources/error_list.h"
 
 namespace pintle::server::kube {
@@ -80,9 +79,8 @@ struct Subresource {
   std::vector<const char*> fixed_metadata{};  // fields of the metadata that are outside the scope
   // Rules beyond the scope; may be empty. `keep` restores or sets what the client may not choose
   // there, `validate` rejects what may not be said there.
-  std::function<void(nlohmann::json& object, const nlohmann::json& old, absl::Time now)> keep{};
-  std::function<void(const nlohmann::json& object, const nlohmann::json& old, FieldErrors& errors)>
-      validate{};
+  std::function<void(Json& object, const Json& old, absl::Time now)> keep{};
+  std::function<void(const Json& object, const Json& old, FieldErrors& errors)> validate{};
 };
 
 // Who acts on objects of a kind in an upstream cluster.
@@ -149,6 +147,8 @@ struct Resource {
 
   // Fills in what the user left out. Called on create, update and patch, after decoding.
   std::function<void(Json& object)> set_defaults = [](Json&) {};
+  // In its place for a write of the status that leaves the spec alone; may be null.
+  std::function<void(Json& object)> set_status_defaults;
   // After set_defaults, for an object that an older kube-apiserver stored; may be null.
   std::function<void(Json& object)> default_on_read;
   // Create only: drops or sets what a client may not choose (initial status, spec.finalizers of a

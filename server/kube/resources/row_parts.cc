@@ -4,8 +4,8 @@
 
 #include "absl/strings/ascii.h"
 #include "object/durations.h"
-#include "object/path.h"
 #include "object/times.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/rule_plan.h"
 #include "server/kube/resources/validation.h"
@@ -26,11 +26,38 @@ bool AdvanceToMember(Iterator& member, Iterator end, const std::string& name) {
   return false;
 }
 
-void ApplyDefaults(const RulePlan& plan, Json& object) {
+// Whether ApplyDefaults would change nothing.
+bool HasAllDefaults(const RulePlan& plan, FrozenValue object) {
+  if (!object.is_object()) return true;
+  std::string buffer;
+  FrozenValue member = object.begin();
+  for (const RulePlan::Default& step : plan.defaults) {
+    const std::string_view name = step.field->name;
+    while (member != object.end() && MemberName::Less(member.name(buffer), name)) ++member;
+    if (member == object.end() || member.name(buffer) != name || member.is_null()) {
+      if (step.value.is_null()) continue;
+      return false;
+    }
+    if (step.below == nullptr) continue;
+    if (step.field->shape == FieldShape::kSingle) {
+      if (!HasAllDefaults(*step.below, member)) return false;
+      continue;
+    }
+    for (const FrozenValue item : member) {
+      if (!HasAllDefaults(*step.below, item)) return false;
+    }
+  }
+  return true;
+}
+
+// `only`: one of its members, or empty.
+void ApplyDefaults(const RulePlan& plan, Json& object, std::string_view only = {}) {
   if (!object.is_object()) return;
   auto& members = object.get_ref<Json::object_t&>();
+  if (const auto frozen = members.frozen(); frozen && HasAllDefaults(plan, *frozen)) return;
   auto member = members.begin();
   for (const RulePlan::Default& step : plan.defaults) {
+    if (!only.empty() && step.field->name != only) continue;
     if (!AdvanceToMember(member, members.end(), step.field->name)) {
       if (step.value.is_null()) continue;
       member = members.emplace_hint(member, step.field->name, step.value);
@@ -177,6 +204,12 @@ Resource WithFieldRules(Resource row) {
     RuleWalker(errors).CheckObject(*plan, object, old, nullptr);
     own(object, old, errors);
   };
+  if (row.set_status_defaults != nullptr) {
+    row.set_status_defaults = [plan, own = std::move(row.set_status_defaults)](Json& object) {
+      ApplyDefaults(*plan, object, "status");
+      own(object);
+    };
+  }
   for (Subresource& part : row.subresources) {
     if (part.scope != UpdateScope::kPart) continue;
     part.validate = [plan, own = std::move(part.validate)](const Json& object, const Json& old,

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/check.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/schema.h"
 
 namespace pintle::server::kube {

@@ -7,8 +7,8 @@
 
 #include "absl/strings/ascii.h"
 #include "object/names.h"
-#include "object/path.h"
 #include "object/quantity.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/typed_equal.h"
 

@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/bounded_json.h"
 #include "base/byte_codec.h"
 #include "object/text.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_scan.h"
 #include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/openapi/transcoder.h"
@@ -133,7 +133,7 @@ class YamlList final : public ListBody {
     if (std::exchange(empty_, false)) StrAppend(&text_, ItemsName(form_), ":\n");
     std::string item;
     KUBE_RETURN_IF_ERROR(object_text_.AppendItem(pair, item));
-    Json parsed = base::ParseJson(item);
+    Json parsed = ParseJsonText(item);
     text_ += parsed.is_discarded() ? StrCat("- ", item, "\n")  // as Reply::Encode
                                    : WriteYaml(Json::array({std::move(parsed)}));
     return Done{};

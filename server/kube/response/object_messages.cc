@@ -10,6 +10,7 @@
 namespace pintle::server::kube {
 namespace {
 
+constexpr size_t kSpareBytes = 128;  // for resourceVersion and the transcoder's padding
 // Of two keys that were written at one revision.
 constexpr uint64_t kKeyBits = (uint64_t{1} << 48) - 1;
 
@@ -33,20 +34,31 @@ kv::EncodedKeyValue ObjectMessages::Cached(std::string_view key, int64_t mod_rev
   return kept_.Get(PlaceOf(key, mod_revision));
 }
 
-Result<kv::EncodedKeyValue> ObjectMessages::Of(const kv::KeyValueView& pair) {
+Result<kv::EncodedKeyValue> ObjectMessages::Of(const kv::KeyValueView& pair,
+                                               std::optional<int64_t> replaced) {
   const kv::Revision place = PlaceOf(pair.key, pair.mod_revision);
   if (kv::EncodedKeyValue known = kept_.Get(place)) return known;
   json_.clear();
+  json_.reserve(pair.value.size() + kSpareBytes);
   KUBE_RETURN_IF_ERROR(text_.AppendItem(pair, json_));
   const std::optional<std::string_view> message = transcoder_.Message(*definition_, json_);
   if (!message) return UndecodableError(pair);
   auto made = base::SharedBytes(*message);
-  kept_.Offer(place, made);
+  if (!replaced) {
+    kept_.Offer(place, made);
+  } else {
+    kv::ValueCache::Written written{.revision = place,
+                                    .pair = made,
+                                    .outdated = PlaceOf(pair.key, *replaced),
+                                    .outdated_bytes = made->size()};
+    kept_.Put({&written, 1});
+  }
   return kv::EncodedKeyValue(std::move(made));
 }
 
-Result<std::string> ObjectMessages::EnvelopeOf(const kv::KeyValueView& pair) {
-  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue message, Of(pair));
+Result<std::string> ObjectMessages::EnvelopeOf(const kv::KeyValueView& pair,
+                                               std::optional<int64_t> replaced) {
+  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue message, Of(pair, replaced));
   return ProtobufEnvelope(api_version_, kind_, *message);
 }
 

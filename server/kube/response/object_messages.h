@@ -1,12 +1,12 @@
-// ObjectMessages: stored objects as protobuf messages, whole or their metadata, for one list or
-// watch.
+// ObjectMessages: stored objects as protobuf messages, whole or their metadata.
 //
-// What was made is kept, by key and revision, for whoever asks next: a list asks twice, as its
-// length stands in front, and a hundred informers that start together ask for the same. Owner: the
-// list or the watch; `kept` is FaceContext's and bounds the bytes. Thread: the exchange's.
+// What was made is kept, by key and revision, for whoever asks next: a write's response, its events
+// and later lists all carry the same message, and a list asks twice, as its length stands in front.
+// Owner: one request; `kept` is FaceContext's and bounds the bytes. Thread: the exchange's.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -26,11 +26,15 @@ class ObjectMessages {
   ObjectMessages(const Resource& resource, const ResponseForm& form, kv::ValueCache& kept);
 
   // `pair` is as it was written: its mod_revision belongs to this very value. Never null.
-  Result<kv::EncodedKeyValue> Of(const kv::KeyValueView& pair);
+  // `replaced`: for a version that has just been written, the revision whose message is no longer
+  // wanted, or 0 if the object is new.
+  Result<kv::EncodedKeyValue> Of(const kv::KeyValueView& pair,
+                                 std::optional<int64_t> replaced = std::nullopt);
   // Null if that version is not in the cache.
   kv::EncodedKeyValue Cached(std::string_view key, int64_t mod_revision) const;
   // As Of, in its envelope.
-  Result<std::string> EnvelopeOf(const kv::KeyValueView& pair);
+  Result<std::string> EnvelopeOf(const kv::KeyValueView& pair,
+                                 std::optional<int64_t> replaced = std::nullopt);
 
  private:
   kv::Revision PlaceOf(std::string_view key, int64_t mod_revision) const;

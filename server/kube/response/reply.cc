@@ -1,7 +1,7 @@
 #include "server/kube/response/reply.h"
 
-#include "base/bounded_json.h"
 #include "object/text.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_scan.h"
 #include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/request/yaml_text.h"
@@ -36,7 +36,7 @@ void Reply::SendBytes(int status, std::string_view content_type, std::string bod
 
 Reply::Body Reply::Encode(std::string json) const {
   if (encoding == Encoding::kYaml) {
-    const Json document = base::ParseJson(json);
+    const Json document = ParseJsonText(json);
     // JSON is YAML, too: an object that was stored too deeply nested is sent as it is.
     return {kYamlType, document.is_discarded() ? std::move(json) : WriteYaml(document)};
   }

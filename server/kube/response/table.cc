@@ -1,7 +1,7 @@
 #include "server/kube/response/table.h"
 
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

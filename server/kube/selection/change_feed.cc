@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/hash/hash.h"
-#include "object/selectors.h"
+#include "server/kube/document/selectors.h"
 
 namespace pintle::server::kube {
 namespace {

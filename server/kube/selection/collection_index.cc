@@ -6,8 +6,8 @@
 #include "absl/cleanup/cleanup.h"
 #include "kv/errors.h"
 #include "net/io/guarded_executor.h"
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
@@ -147,7 +147,8 @@ void CollectionIndex::Apply(const kv::Event& event) {
 }
 
 ValuesPtr CollectionIndex::ValuesOf(const kv::KeyValueView& pair) const {
-  return budget_->used_bytes > budget_->max_bytes ? nullptr : reader_.Read(pair);
+  return budget_->used_bytes > budget_->max_bytes ? nullptr
+                                                  : reader_.Read(pair, table_.ValuesAt(pair.key));
 }
 
 void CollectionIndex::End(absl::Status status) {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "kv/types.h"
-#include "object/selectors.h"
+#include "server/kube/document/selectors.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/openapi/json_projection.h"
 #include "server/kube/resources/resource.h"

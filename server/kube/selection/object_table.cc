@@ -4,14 +4,14 @@
 #include <queue>
 #include <utility>
 
-#include "object/selectors.h"
+#include "server/kube/document/selectors.h"
 
 namespace pintle::server::kube {
 namespace {
 
 // Overheads of the containers and the allocator.
 constexpr size_t kObjectBytes = 120;
-constexpr size_t kValuesBytes = 64;
+constexpr size_t kValuesBytes = 72;
 constexpr size_t kPostingBytes = 12;
 constexpr size_t kPostedValueBytes = 112;
 
@@ -49,6 +49,11 @@ ObjectState ObjectTable::Put(std::string_view key, int64_t mod_revision, ValuesP
   if (values == nullptr) opaque_.insert(&object);
   SetValues(object, values);
   return before;
+}
+
+ValuesPtr ObjectTable::ValuesAt(std::string_view key) const {
+  const auto found = objects_.find(key);
+  return found == objects_.end() ? nullptr : found->second->values;
 }
 
 ObjectState ObjectTable::Remove(std::string_view key) {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "object/json_selectors.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/storage/read_range.h"
 
 namespace pintle::server::kube {

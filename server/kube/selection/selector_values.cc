@@ -5,8 +5,9 @@
 #include <cstring>
 #include <utility>
 
-#include "object/path.h"
+#include "absl/hash/hash.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
@@ -87,14 +88,20 @@ ValuesReader::ValuesReader(const Resource& resource) : resource_(resource) {
   }
 }
 
-ValuesPtr ValuesReader::Read(const kv::KeyValueView& pair) const {
-  const Result<Json> object = DecodeStoredPart(resource_, pair, projection_);
+ValuesPtr ValuesReader::Read(const kv::KeyValueView& pair, const ValuesPtr& before) const {
+  const std::optional<std::string> part = ProjectStored(resource_, pair.value, projection_);
+  const uint64_t hash = part ? absl::HashOf(*part) | 1 : 0;
+  if (part && before != nullptr && before->source_hash_ == hash) return before;
+  kv::KeyValueView projected = pair;
+  if (part) projected.value = *part;
+  const Result<Json> object = DecodeStored(resource_, projected);
   if (!object.ok()) return nullptr;
   // A conversion webhook may change labels and fields.
   if (resource_.converter != nullptr &&
       StringAt(*object, {"apiVersion"}) != resource_.group_version())
     return nullptr;
   SelectorValues values;
+  values.source_hash_ = hash;
   bool fits = true;
   const auto add = [&](std::string_view key, std::string_view value) {
     fits = fits && values.bytes() + key.size() + value.size() <= kMaxBytes;

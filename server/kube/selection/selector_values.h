@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
@@ -12,7 +13,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "kv/types.h"
-#include "object/selectors.h"
+#include "server/kube/document/selectors.h"
 #include "server/kube/openapi/json_projection.h"
 #include "server/kube/resources/resource.h"
 
@@ -32,10 +33,13 @@ class SelectorValues {
   void ForEach(absl::FunctionRef<void(std::string_view key, std::string_view value)> visit) const;
   size_t bytes() const { return packed_.size(); }
 
-  friend bool operator==(const SelectorValues&, const SelectorValues&) = default;
+  bool operator==(const SelectorValues& other) const { return packed_ == other.packed_; }
 
  private:
+  friend class ValuesReader;
+
   std::string packed_;
+  uint64_t source_hash_ = 0;  // of the text that they were read from; 0: of a whole object
 };
 
 // Null stands for an opaque object: it cannot be decoded, needs a conversion webhook, or has values
@@ -51,7 +55,9 @@ class ValuesReader {
   // `resource` outlives this.
   explicit ValuesReader(const Resource& resource);
 
-  ValuesPtr Read(const kv::KeyValueView& pair) const;
+  // `before`: of the previous version, or null. It is the result if the text that selectors read
+  // has not changed.
+  ValuesPtr Read(const kv::KeyValueView& pair, const ValuesPtr& before = nullptr) const;
 
  private:
   const Resource& resource_;

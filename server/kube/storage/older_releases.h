@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "object/json.h"
+#include "server/kube/document/json.h"
 
 namespace pintle::server::kube {
 

@@ -7,8 +7,8 @@
 #include "absl/container/flat_hash_map.h"
 #include "base/byte_codec.h"
 #include "base/status_macros.h"
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/resources/resource.h"
@@ -108,6 +108,13 @@ absl::StatusOr<DecodedValue> DecodeEnvelope(std::string_view envelope) {
   return value;
 }
 
+absl::StatusOr<Json> ParseStoredJson(std::string_view stored, Parsing parsing) {
+  if (parsing == Parsing::kLazy) {
+    if (std::optional<Json> frozen = ParseFrozen(stored, kMaxJsonDepth)) return *std::move(frozen);
+  }
+  return ParseJsonBody(stored, nullptr);
+}
+
 // Anything can be put through the etcd port. An object with a field of the wrong type is served as
 // it is, since defaults assume the right ones.
 void NormalizeForeignJson(const Resource& row, Json& object) {
@@ -135,9 +142,9 @@ std::string FieldsOf(std::string_view message, std::initializer_list<uint32_t> n
 
 }  // namespace
 
-absl::StatusOr<DecodedValue> DecodeValue(std::string_view stored) {
+absl::StatusOr<DecodedValue> DecodeValue(std::string_view stored, Parsing parsing) {
   if (stored.starts_with(kProtobufMagic)) return DecodeEnvelope(stored);
-  PINTLE_ASSIGN_OR_RETURN(Json object, ParseJsonBody(stored, nullptr));
+  PINTLE_ASSIGN_OR_RETURN(Json object, ParseStoredJson(stored, parsing));
   if (!object.is_object()) return absl::InvalidArgumentError("not an object");
   const std::string_view api_version = TextOf(object, "apiVersion");
   const Resource* row =
@@ -149,8 +156,8 @@ absl::StatusOr<DecodedValue> DecodeValue(std::string_view stored) {
   return DecodedValue{std::move(object)};
 }
 
-Json ParseStored(std::string_view stored) {
-  absl::StatusOr<DecodedValue> value = DecodeValue(stored);
+Json ParseStored(std::string_view stored, Parsing parsing) {
+  absl::StatusOr<DecodedValue> value = DecodeValue(stored, parsing);
   return value.ok() ? std::move(value->object) : Json();
 }
 

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "object/json.h"
+#include "server/kube/document/json.h"
 
 namespace pintle::server::kube {
 
@@ -17,6 +17,10 @@ inline bool IsOwnValue(std::string_view stored) {
   return stored.starts_with(R"({"kind":")") && stored.ends_with('}');
 }
 
+// kLazy leaves objects frozen where it can (document/members.h). The result is the same, but keeps
+// several times the value's size in memory, and is slower to read in full.
+enum class Parsing { kWhole, kLazy };
+
 struct DecodedValue {
   Json object;
   // A protobuf field that `object` lacks because the schema does: "number 43 of PodSpec". Unknown
@@ -24,9 +28,10 @@ struct DecodedValue {
   std::string lost_field{};
 };
 // Fails for what is no object, and for a built-in kind in a version that is not known.
-absl::StatusOr<DecodedValue> DecodeValue(std::string_view stored);
+absl::StatusOr<DecodedValue> DecodeValue(std::string_view stored,
+                                         Parsing parsing = Parsing::kWhole);
 // The object; null if that fails.
-Json ParseStored(std::string_view stored);
+Json ParseStored(std::string_view stored, Parsing parsing = Parsing::kWhole);
 
 // A protobuf value with the generation, finalizers and deletion fields of `object`, and every other
 // byte as it was.

@@ -106,8 +106,8 @@ StatusError UndecodableError(const kv::KeyValueView& pair) {
   return InternalError(StrCat("unable to decode the value of ", pair.key));
 }
 
-Result<Json> DecodeStored(const Resource& resource, const kv::KeyValueView& pair) {
-  absl::StatusOr<DecodedValue> value = DecodeValue(pair.value);
+Result<Json> DecodeStored(const Resource& resource, const kv::KeyValueView& pair, Parsing parsing) {
+  absl::StatusOr<DecodedValue> value = DecodeValue(pair.value, parsing);
   if (!value.ok() && IsSealed(pair.value)) return SealedError(pair, false);
   if (!value.ok()) {
     StatusError error = UndecodableError(pair);
@@ -123,10 +123,15 @@ Result<Json> DecodeStored(const Resource& resource, const kv::KeyValueView& pair
   return std::move(object);
 }
 
+std::optional<std::string> ProjectStored(const Resource& resource, std::string_view value,
+                                         const JsonProjection& projection) {
+  if (resource.shape == nullptr && !IsOwnValue(value)) return std::nullopt;
+  return projection.Apply(value);
+}
+
 Result<Json> DecodeStoredPart(const Resource& resource, const kv::KeyValueView& pair,
                               const JsonProjection& projection) {
-  if (resource.shape == nullptr && !IsOwnValue(pair.value)) return DecodeStored(resource, pair);
-  const std::optional<std::string> part = projection.Apply(pair.value);
+  const std::optional<std::string> part = ProjectStored(resource, pair.value, projection);
   kv::KeyValueView projected = pair;
   if (part) projected.value = *part;
   return DecodeStored(resource, projected);

@@ -45,10 +45,14 @@ std::string EncodeConverted(const Json& object);
 StatusError SealedError(const kv::KeyValueView& pair, bool for_list);
 StatusError UndecodableError(const kv::KeyValueView& pair);
 // With metadata.resourceVersion set to the pair's revision. 500 when the bytes are no JSON object.
-Result<Json> DecodeStored(const Resource& resource, const kv::KeyValueView& pair);
+Result<Json> DecodeStored(const Resource& resource, const kv::KeyValueView& pair,
+                          Parsing parsing = Parsing::kWhole);
 // The same, but only the projection's paths are sure to be there.
 Result<Json> DecodeStoredPart(const Resource& resource, const kv::KeyValueView& pair,
                               const JsonProjection& projection);
+// The text that it decodes. Nothing: the whole value.
+std::optional<std::string> ProjectStored(const Resource& resource, std::string_view value,
+                                         const JsonProjection& projection);
 
 // Wire forms. The pair's revision becomes metadata.resourceVersion. A value that begins in our own
 // form is not parsed; others fail as in DecodeStored.

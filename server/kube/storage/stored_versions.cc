@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "base/check.h"
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/definition_texts.h"
 #include "server/kube/resources/other_version.h"
 

@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-#include "object/json.h"
+#include "server/kube/document/json.h"
 #include "server/kube/openapi/schema.h"
 
 namespace pintle::server::kube {

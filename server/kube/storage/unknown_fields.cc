@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "object/text.h"
+#include "server/kube/openapi/decode.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -50,7 +51,7 @@ bool FindInValue(const Field& field, const Json& value, std::string& path) {
 }
 
 bool FindInObject(const Definition& definition, const Json& object, std::string& path) {
-  if (!object.is_object()) return false;
+  if (!object.is_object() || IsDecodedText(definition, object)) return false;
   if (definition.either) {
     const Field* as_object = definition.FindField("object");
     return as_object != nullptr && FindInValue(*as_object, object, path);

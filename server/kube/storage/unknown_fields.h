@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "object/json.h"
+#include "server/kube/document/json.h"
 #include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/openapi/schema.h"
 

@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/formats/ip_address.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/random.h"

@@ -2,9 +2,9 @@
 // second is refused.
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "object/times.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/validation.h"

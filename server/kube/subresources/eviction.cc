@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "object/json_selectors.h"
-#include "object/path.h"
 #include "object/text.h"
 #include "object/times.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/storage/read_range.h"
 #include "server/kube/subresources/posted_operation.h"

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "object/path.h"
 #include "object/text.h"
 #include "object/times.h"
+#include "server/kube/document/path.h"
 #include "server/kube/formats/times.h"
 #include "server/kube/handlers/proxy/relay.h"
 #include "server/kube/request/websocket.h"

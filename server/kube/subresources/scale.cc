@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/handlers/write/change.h"
 #include "server/kube/meta/object_meta.h"

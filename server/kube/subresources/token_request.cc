@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "object/times.h"
 #include "server/kube/authentication/service_account_tokens.h"
+#include "server/kube/document/path.h"
 #include "server/kube/handlers/await.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/subresources/posted_operation.h"

@@ -1,7 +1,7 @@
 #include "server/kube/webhook/callee.h"
 
 #include "absl/strings/escaping.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 

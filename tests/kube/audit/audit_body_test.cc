@@ -5,7 +5,7 @@
 #include <array>
 #include <random>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/json_write.h"
 
 namespace pintle::server::kube {

@@ -10,6 +10,7 @@
 #include "server/kube/authentication/id_token_claims.h"
 #include "server/kube/authentication/oidc.h"
 #include "server/kube/authentication/static_tokens.h"
+#include "server/kube/document/plain_json.h"
 #include "tests/kube/harness.h"
 
 namespace pintle::server::kube::testing {
@@ -169,7 +170,8 @@ TEST_F(AuthenticationTest, ATokenInASecretIsValidWhileItIsThere) {
       {claim + "service-account.uid",
        Must(200, "GET", std::string(kDefault) + "serviceaccounts/ci")["metadata"]["uid"]}};
   const auto sign = [](const std::string& pem, const Json& what) {
-    return *crypto::SignToken(**crypto::Signatures::Make("RS256", pem, {}), "", what);
+    return *crypto::SignToken(**crypto::Signatures::Make("RS256", pem, {}), "",
+                              CopyJsonAs<nlohmann::json>(what));
   };
   const std::string token = sign(key, claims);
   const std::string secret = std::string(kDefault) + "secrets/s";

@@ -1,8 +1,5 @@
 // metadata.managedFields and server-side apply through the whole façade.
-#include <random>
 
-#include "server/kube/openapi/json_scan.h"
-#include "server/kube/ownership/field_set.h"
 #include "server/kube/storage/stored_form.h"
 #include "tests/kube/harness.h"
 
@@ -45,53 +42,6 @@ class OwnersTest : public FaceTest {
         {"kind", "ConfigMap"}, {"apiVersion", "v1"}, {"metadata", {{"name", "a"}}}, {"data", data}};
   }
 };
-
-TEST(SkipFieldSet, PassesOnlyCompactSets) {
-  const auto passes = [](std::string text) {
-    const PaddedJson padded(text);
-    return ownership::SkipFieldSet(padded.begin(), padded.end()) == padded.end();
-  };
-  const std::string set = R"({"f:a":{".":{},"k:{\"name\":\"}\"}":{"f:b":{}}},"v:1":{}})";
-  EXPECT_TRUE(passes(set));
-  EXPECT_TRUE(passes("{}"));
-  for (size_t i = 0; i < set.size(); ++i) EXPECT_FALSE(passes(set.substr(0, i))) << i;
-  for (const char* bad : {R"({"a":{}})", R"({"f:a":1})", R"({"f:a": {}})", R"({"f:a":{},})",
-                          R"({"f:a":{}"f:b":{}})", R"({,"f:a":{}})", "[]", "null"})
-    EXPECT_FALSE(passes(bad)) << bad;
-}
-
-// A patch that names managedFields has them parsed, and null changes nothing.
-TEST_F(OwnersTest, SetsThatStayTextGiveTheSameAsParsedOnes) {
-  std::mt19937 random(3);
-  const auto any = [&random](const char* prefix, int count) {
-    return prefix + std::to_string(random() % count);
-  };
-  for (const char* name : {"text", "parsed"}) Must(201, "POST", kPods, Pod(name));
-  const auto patch_of = [&](const char* name, const std::string& rest, const Json& patch) {
-    Json pod = Patch(200, std::string(kPods) + "/" + name + rest, "strategic-merge", patch);
-    return std::pair(Owners(pod), Version(pod));
-  };
-  std::string versions[2];
-  for (int i = 0; i < 500; ++i) {
-    now_ += absl::Seconds(random() % 3);
-    const Json value = random() % 4 == 0 ? Json() : Json(any("v", 2));
-    Json patch = {
-        {"metadata", {{random() % 2 == 0 ? "labels" : "annotations", {{any("k", 5), value}}}}}};
-    const bool of_status = random() % 2 == 0;
-    if (of_status) {
-      Json condition = {{"type", any("T", 4)}, {"status", "True"}, {"message", value}};
-      if (random() % 5 == 0) condition = {{"type", any("T", 4)}, {"$patch", "delete"}};
-      patch = {{"status", {{"conditions", Json::array({condition})}}}};
-    }
-    const std::string rest = (of_status ? "/status" : "") + any("?fieldManager=m", 14);
-    const auto text = patch_of("text", rest, patch);
-    patch["metadata"]["managedFields"] = nullptr;
-    const auto parsed = patch_of("parsed", rest, patch);
-    ASSERT_EQ(text.first, parsed.first) << i;
-    const bool text_is_written = std::exchange(versions[0], text.second) != text.second;
-    ASSERT_EQ(text_is_written, std::exchange(versions[1], parsed.second) != parsed.second) << i;
-  }
-}
 
 TEST_F(OwnersTest, FieldSetsElsewhereInAnObjectAreKept) {
   const Json data = {{"fieldsV1", {{"f:a", Json::object()}}}};

@@ -6,10 +6,10 @@
 #include <limits>
 #include <string>
 
+#include "server/kube/document/json.h"
+
 namespace pintle::server::kube {
 namespace {
-
-using Json = nlohmann::json;
 
 std::string Expected(const Json& value) {
   return value.dump(-1, ' ', false, Json::error_handler_t::replace);

@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "server/kube/document/json.h"
 #include "server/kube/openapi/json_scan.h"
 #include "server/kube/openapi/message_table.h"
 #include "server/kube/openapi/protobuf_objects.h"
@@ -14,7 +15,6 @@ namespace pintle::server::kube {
 namespace {
 
 using std::string_literals::operator""s;
-using Json = nlohmann::json;
 
 const Definition& Kind(std::string_view api_version, std::string_view kind) {
   return *BuiltInSchema().FindByKind(api_version, kind);

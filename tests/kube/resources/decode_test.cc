@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "server/kube/document/json.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
@@ -66,7 +67,7 @@ TEST(DecodeObject, SaysWhatIsWrongAsGoDoes) {
        "parsing time \"2024-13-02T03:04:05Z\": month out of range"},
   };
   for (const auto& test : kCases) {
-    nlohmann::json object = nlohmann::json::parse(test.text);
+    Json object = Json::parse(test.text);
     const absl::Status status = DecodeObject(Find(test.kind), object, nullptr);
     ASSERT_FALSE(status.ok()) << test.text;
     EXPECT_EQ(std::string(status.message()), test.message) << test.text;
@@ -96,15 +97,15 @@ TEST(DecodeObject, MakesValuesCanonical) {
        R"({"spec":{"strategy":{"rollingUpdate":{"maxSurge":1,"maxUnavailable":"5%"}}}})"},
   };
   for (const auto& test : kCases) {
-    nlohmann::json object = nlohmann::json::parse(test.given);
+    Json object = Json::parse(test.given);
     const absl::Status status = DecodeObject(Find(test.kind), object, nullptr);
     ASSERT_TRUE(status.ok()) << std::string(status.message());
-    EXPECT_EQ(object, nlohmann::json::parse(test.kept)) << object.dump();
+    EXPECT_EQ(object, Json::parse(test.kept)) << object.dump();
   }
 }
 
 TEST(DecodeObject, CutsOutAndReportsUnknownFields) {
-  nlohmann::json object = nlohmann::json::parse(R"({
+  Json object = Json::parse(R"({
     "kind": "Pod", "bogus": 1, "metadata": {"name": "a", "labels": {"free": "x"}},
     "spec": {"containers": [{"name": "c"}, {"name": "d", "imgae": "x", "Name": "case"}]}})");
   StrictProblems problems;
@@ -112,7 +113,7 @@ TEST(DecodeObject, CutsOutAndReportsUnknownFields) {
   EXPECT_EQ(problems.StrictError(),
             "strict decoding error: unknown field \"bogus\", unknown field "
             "\"spec.containers[1].Name\", unknown field \"spec.containers[1].imgae\"");
-  EXPECT_EQ(object, nlohmann::json::parse(R"({
+  EXPECT_EQ(object, Json::parse(R"({
     "kind": "Pod", "metadata": {"name": "a", "labels": {"free": "x"}},
     "spec": {"containers": [{"name": "c"}, {"name": "d"}]}})"));
 }

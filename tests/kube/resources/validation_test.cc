@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "object/json_selectors.h"
-#include "object/selectors.h"
+#include "server/kube/document/selectors.h"
 #include "tests/kube/resources/kinds.h"
 
 namespace pintle::server::kube {

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "object/selectors.h"
 #include "object/text.h"
+#include "server/kube/document/selectors.h"
 
 namespace pintle::server::kube {
 namespace {

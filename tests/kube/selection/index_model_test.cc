@@ -12,8 +12,8 @@
 #include <thread>
 
 #include "net/server.h"
-#include "object/selectors.h"
 #include "object/text.h"
+#include "server/kube/document/selectors.h"
 #include "server/kube/selection/selected_page.h"
 #include "server/kube/selection/selected_watch.h"
 #include "server/kube/storage/encryption/encryption.h"

@@ -2,9 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "object/selectors.h"
 #include "object/text.h"
 #include "server/kube/admission/quota_usage.h"
+#include "server/kube/document/selectors.h"
 #include "server/kube/openapi/schema.h"
 #include "server/kube/selection/matcher.h"
 #include "server/kube/storage/stored_form.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 

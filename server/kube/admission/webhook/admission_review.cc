@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/authentication/claims.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/json_limits.h"
 
 namespace pintle::server::kube {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/apiserver/webhook_client.h"
 
 namespace pintle::server::kube {

@@ -8,6 +8,7 @@
 #include "object/text.h"
 #include "server/kube/cel/comparison.h"
 #include "server/kube/cel/json_values.h"
+#include "server/kube/document/json.h"
 
 namespace pintle::server::kube::cel {
 namespace {
@@ -19,7 +20,7 @@ Value FieldOr(const Value& message, std::string_view name, Value otherwise) {
 }
 
 // Inside google.protobuf.Value every number is a double.
-Value AsProtobufJson(const nlohmann::json& json) {
+Value AsProtobufJson(const Json& json) {
   if (json.is_number()) return Value::Double(json.get<double>());
   if (json.is_string()) return Value::String(json.get<std::string>());
   if (!json.is_structured()) return Value::OfJson(json, nullptr);
@@ -72,7 +73,7 @@ Value UnboxJson(const Value& given, const Message& message, Budget& budget) {
     content = name.text() == "null_value" ? Value() : value;
     return true;
   });
-  const std::optional<nlohmann::json> json = ToJson(content, budget);
+  const std::optional<Json> json = ToJson(content, budget);
   return json ? AsProtobufJson(*json) : Value::Error("unsupported conversion to JSON");
 }
 

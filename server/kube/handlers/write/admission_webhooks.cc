@@ -8,10 +8,10 @@
 #include <variant>
 #include <vector>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/admission/expression_input.h"
 #include "server/kube/admission/webhook/admission_review.h"
+#include "server/kube/document/path.h"
 #include "server/kube/handlers/await.h"
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/meta/patch.h"

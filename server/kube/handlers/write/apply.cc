@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/handlers/request_body.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/ownership/merge.h"

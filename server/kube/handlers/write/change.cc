@@ -1,6 +1,5 @@
 #include "server/kube/handlers/write/change.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "object/text.h"
@@ -38,19 +37,6 @@ Result<Change> Change::Decode(Call& call) {
   change.document = *std::move(parsed);
   AuditPatch(call, change.document);
   return change;
-}
-
-bool Change::IgnoresManagedFields() const {
-  if (kind != UpdateKind::kPatch || patch_type == PatchType::kJson || !document.is_object())
-    return false;
-  const auto leaves_them = [](const Json& patch) {
-    return patch.is_object() &&
-           std::ranges::none_of(patch.get_ref<const Json::object_t&>(), [](const auto& member) {
-             return member.first == "managedFields" || member.first.starts_with('$');
-           });
-  };
-  const auto metadata = document.find("metadata");
-  return leaves_them(document) && (metadata == document.end() || leaves_them(*metadata));
 }
 
 Result<Json> Change::Of(const RequestInfo& info, const Json& old,

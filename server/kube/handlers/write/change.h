@@ -18,8 +18,6 @@ struct Change {
   // BodyTypeOf, without defaults.
   Result<Json> Of(const RequestInfo& info, const Json& old,
                   std::vector<std::string>& warnings) const;
-  // True for a patch that neither reads nor changes the object's managedFields.
-  bool IgnoresManagedFields() const;
 
   UpdateKind kind = UpdateKind::kPut;
   PatchType patch_type = PatchType::kMerge;

@@ -2,7 +2,7 @@
 #include <utility>
 #include <vector>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/handlers/request_body.h"
 #include "server/kube/handlers/write/operation.h"
 #include "server/kube/registry/owners.h"

@@ -1,5 +1,5 @@
 // Delete of one object.
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/handlers/write/operation.h"
 
 namespace pintle::server::kube {

@@ -4,6 +4,9 @@
 #include <utility>
 #include <vector>
 
+#include "server/kube/openapi/protobuf_objects.h"
+#include "server/kube/response/object_messages.h"
+
 namespace pintle::server::kube {
 
 // The object is the last thing that a plan puts.
@@ -26,10 +29,21 @@ void WriteOperation::Respond(const CallPtr& call, WritePlan plan) {
     return call->reply.Send(plan.http_status, plan.object);
   if (plan.revision == 0 || !RespondsWithStoredValue(*call, plan))
     return SendObject(*call, plan.http_status, std::move(plan.object));
-  std::string text;
   const auto& put = plan.txn.puts.back();
-  const Result<Done> made = AppendObject(
-      resource, {.key = put.key, .value = put.value, .mod_revision = plan.revision}, text);
+  const kv::KeyValueView pair{.key = put.key, .value = put.value, .mod_revision = plan.revision};
+  if (call->reply.encoding == Encoding::kProtobuf &&
+      FindProtobufKind(BuiltInSchema(), resource.group_version(), resource.kind) != nullptr) {
+    int64_t replaced = 0;
+    for (const auto& guard : plan.txn.guards) {
+      if (guard.key == put.key) replaced = guard.mod_revision;
+    }
+    Result<std::string> envelope =
+        ObjectMessages(resource, call->form, call->face.messages).EnvelopeOf(pair, replaced);
+    if (envelope.ok())
+      return call->reply.SendBytes(plan.http_status, kProtobufType, *std::move(envelope));
+  }
+  std::string text;
+  const Result<Done> made = AppendObject(resource, pair, text);
   if (!made.ok()) return call->reply.SendError(made.error());
   call->reply.SendText(plan.http_status, std::move(text));
 }

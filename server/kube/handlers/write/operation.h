@@ -16,8 +16,6 @@ class WriteOperation {
  public:
   virtual ~WriteOperation() = default;
 
-  // True: only RecordOwners looks into the stored object's managedFields.
-  virtual bool LeavesOwnersAsText(const RequestInfo& /*info*/) const { return false; }
   // Sets what admission is to see: attempt.operation, object and old.
   virtual Result<Done> Begin(WriteAttempt& attempt) = 0;
   // After mutating admission: validates attempt.object.

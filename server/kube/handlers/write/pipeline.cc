@@ -45,19 +45,6 @@ void ReportUnreadableGuard(FaceContext& face, const StatusError& error) {
   base::LogError("rejecting writes: {}", error.message);
 }
 
-// Leaves it empty. nlohmann's destructor would first move every value to a stack on the heap, as a
-// guard against depths that no object here has.
-void Discard(Json& value) {
-  if (value.is_object()) {
-    for (auto& [name, member] : value.get_ref<Json::object_t&>()) Discard(member);
-  } else if (value.is_array()) {
-    for (Json& item : value.get_ref<Json::array_t&>()) Discard(item);
-  } else {
-    return;
-  }
-  value.clear();
-}
-
 // An attempt computes a transaction from one view of the store, guarded by the revisions of what it
 // has read. When a guard breaks, the next attempt starts from OpenView.
 class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
@@ -82,7 +69,8 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
                  .indexes = face_.indexes.get(),
                  .executor = &executor(),
                  .may_wait_for_quota = !info.options.dry_run,
-                 .plan_server_create = PlanServerCreate} {}
+                 .plan_server_create = PlanServerCreate,
+                 .parsing = face_.options.parsing} {}
 
   void Start() { GoTo(&WritePipeline::AcquireLease); }
 
@@ -133,7 +121,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     });
   }
 
-  void ReadObject() { Continue(ReadStored(*attempt_, operation_.LeavesOwnersAsText(info_))); }
+  void ReadObject() { Continue(ReadStored(*attempt_)); }
 
   void BeginOperation() { Continue(operation_.Begin(*attempt_)); }
 
@@ -462,11 +450,11 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   void ReleaseDocuments() {
     view_ = {};
     attempt_->old = nullptr;
-    if (attempt_->stored) Discard(attempt_->stored->object);
+    if (attempt_->stored) attempt_->stored->object.clear();
     Json& object = attempt_->plan.object;
     if (operation_.RespondNeedsObject(*call_, attempt_->plan)) return;
     std::string name = Name(object);
-    Discard(object);
+    object.clear();
     object["metadata"]["name"] = std::move(name);
   }
 

@@ -2,8 +2,8 @@
 #include <string>
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/handlers/write/change.h"
 #include "server/kube/handlers/write/operation.h"
 #include "server/kube/meta/object_meta.h"
@@ -16,12 +16,6 @@ namespace {
 class UpdateOperation final : public WriteOperation {
  public:
   explicit UpdateOperation(Change change) : change_(std::move(change)) {}
-
-  bool LeavesOwnersAsText(const RequestInfo& info) const override {
-    if (change_.kind != UpdateKind::kPut) return change_.IgnoresManagedFields();
-    return info.subresource != nullptr ||
-           At(change_.document, {"metadata", "managedFields"}).is_null();
-  }
 
   Result<Done> Begin(WriteAttempt& attempt) override {
     if (!attempt.stored && MayCreate(attempt)) return BeginCreate(attempt);
@@ -75,14 +69,13 @@ class UpdateOperation final : public WriteOperation {
       KUBE_ASSIGN_OR_RETURN(attempt.object, ApplyTo(change_.applied, attempt, old));
       return CheckPlace(info, attempt.object);
     }
-    // They are half of a pod, and RecordOwners takes them from the stored object anyway.
-    const bool sets_aside = attempt.stored && change_.IgnoresManagedFields();
-    Json owners = sets_aside ? TakeOwners(attempt.stored->object) : Json();
-    Result<Json> changed = change_.Of(info, old, attempt.warnings);
-    if (sets_aside) PutOwners(attempt.stored->object, std::move(owners));
-    KUBE_ASSIGN_OR_RETURN(attempt.object, std::move(changed));
+    KUBE_ASSIGN_OR_RETURN(attempt.object, change_.Of(info, old, attempt.warnings));
     KUBE_RETURN_IF_ERROR(CheckListedObjects(*info.resource, attempt.object, &old));
-    info.resource->set_defaults(attempt.object);
+    const Resource& resource = *info.resource;
+    const bool is_of_status = resource.set_status_defaults != nullptr &&
+                              info.scope() == UpdateScope::kStatus &&
+                              At(attempt.object, {"spec"}) == At(old, {"spec"});
+    (is_of_status ? resource.set_status_defaults : resource.set_defaults)(attempt.object);
     return attempt.is_create() ? Done{} : RecordOwners(attempt, attempt.object);
   }
 

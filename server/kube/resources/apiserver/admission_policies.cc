@@ -6,7 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "object/names.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/apiserver/admission_rules.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"

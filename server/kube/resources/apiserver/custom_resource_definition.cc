@@ -4,8 +4,8 @@
 
 #include "absl/strings/ascii.h"
 #include "object/names.h"
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/formats/url.h"
 #include "server/kube/resources/apiserver/webhook_client.h"
 #include "server/kube/resources/field_error.h"

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "object/names.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/apiserver/flow_defaults.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "object/json.h"
+#include "server/kube/document/json.h"
 
 namespace pintle::server::kube {
 

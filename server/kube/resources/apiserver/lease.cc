@@ -1,4 +1,4 @@
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
 

@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_split.h"
 #include "object/names.h"
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/formats/url.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/validation.h"

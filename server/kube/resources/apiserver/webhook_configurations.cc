@@ -3,7 +3,7 @@
 
 #include "absl/strings/str_join.h"
 #include "object/names.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/apiserver/admission_rules.h"
 #include "server/kube/resources/apiserver/webhook_client.h"
 #include "server/kube/resources/field_error.h"

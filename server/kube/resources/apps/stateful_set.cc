@@ -1,6 +1,6 @@
 #include <map>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/apps/stored_template.h"
 #include "server/kube/resources/apps/workload.h"
 #include "server/kube/resources/field_error.h"

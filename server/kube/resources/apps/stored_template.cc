@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/rule_walker.h"
 

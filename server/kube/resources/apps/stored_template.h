@@ -2,7 +2,7 @@
 // templates, so a default that appears in one would replace its pods. Pure; any thread.
 #pragma once
 
-#include "object/json.h"
+#include "server/kube/document/json.h"
 
 namespace pintle::server::kube {
 

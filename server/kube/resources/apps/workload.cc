@@ -3,7 +3,7 @@
 #include <absl/strings/numbers.h>
 
 #include "object/json_selectors.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_spec.h"

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <utility>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/kinds.h"

@@ -1,7 +1,7 @@
 #include <string>
 #include <string_view>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/autoscaling/metrics.h"
 #include "server/kube/resources/field_error.h"

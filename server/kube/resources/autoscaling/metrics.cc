@@ -3,7 +3,7 @@
 #include <string_view>
 
 #include "object/names.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/row_parts.h"

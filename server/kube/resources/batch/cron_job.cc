@@ -6,7 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/apps/workload.h"
 #include "server/kube/resources/batch/cron_schedule.h"
 #include "server/kube/resources/batch/job_spec.h"

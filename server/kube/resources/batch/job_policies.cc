@@ -6,7 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "object/names.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/batch/job_spec.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/validation.h"

@@ -1,6 +1,6 @@
 #include "server/kube/resources/batch/job_spec.h"
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_spec.h"
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <string>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/batch/job_spec.h"
 #include "server/kube/resources/field_error.h"
 

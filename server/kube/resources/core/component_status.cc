@@ -1,6 +1,6 @@
 #include <string>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
 

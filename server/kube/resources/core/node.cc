@@ -1,7 +1,7 @@
 #include <set>
 
 #include "object/names.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"

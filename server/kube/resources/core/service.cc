@@ -1,5 +1,5 @@
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/core/service_network.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"

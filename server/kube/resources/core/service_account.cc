@@ -1,4 +1,4 @@
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
 
@@ -7,8 +7,7 @@ namespace {
 
 void KeepSecretNames(Json& account) {
   ForEach(account, "secrets", [](Json& secret) {
-    std::erase_if(secret.get_ref<Json::object_t&>(),
-                  [](auto& each) { return each.first != "name"; });
+    erase_if(secret.get_ref<Json::object_t&>(), [](auto& each) { return each.first != "name"; });
   });
 }
 

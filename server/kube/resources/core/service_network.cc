@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

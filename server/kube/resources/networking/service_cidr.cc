@@ -6,7 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "object/names.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"

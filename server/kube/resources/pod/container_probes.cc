@@ -2,7 +2,7 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_parts.h"
 

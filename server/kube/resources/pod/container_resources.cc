@@ -1,7 +1,7 @@
 #include <string>
 
-#include "object/path.h"
 #include "object/quantity.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/resource_names.h"

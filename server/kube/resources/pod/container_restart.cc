@@ -1,7 +1,7 @@
 // What becomes of one container of a pod when it ends.
 #include <string>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_parts.h"
 

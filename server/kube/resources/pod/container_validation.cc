@@ -4,7 +4,7 @@
 
 #include "absl/strings/ascii.h"
 #include "object/names.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/typed_equal.h"

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/typed_equal.h"

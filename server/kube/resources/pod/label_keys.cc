@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_spec.h"
 

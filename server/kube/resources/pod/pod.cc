@@ -1,5 +1,5 @@
-#include "object/path.h"
 #include "object/times.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_addresses.h"
@@ -12,11 +12,13 @@ namespace {
 
 constexpr const char* kAppArmorAnnotation = "container.apparmor.security.beta.kubernetes.io/";
 
+void SetPodStatusDefaults(Json& object) { SyncPodIps(MakeObject(object, "status")); }
+
 void SetPodDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
   SetPodSpecDefaults(spec);
   SetPodOnlyDefaults(spec);
-  SyncPodIps(MakeObject(object, "status"));
+  SetPodStatusDefaults(object);
 }
 
 // Null: the annotation names none.
@@ -162,6 +164,7 @@ Resource PodRow() {
   row.has_generation = true;
   row.graceful_deletion = true;
   row.set_defaults = SetPodDefaults;
+  row.set_status_defaults = SetPodStatusDefaults;
   row.prepare_for_create = PreparePodForCreate;
   row.validate = ValidatePod;
   row.columns = PodColumns();

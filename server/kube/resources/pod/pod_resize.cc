@@ -3,8 +3,8 @@
 #include <string>
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/typed_equal.h"

@@ -3,8 +3,8 @@
 #include <map>
 #include <string>
 
-#include "object/path.h"
 #include "object/quantity.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/pod_spec.h"

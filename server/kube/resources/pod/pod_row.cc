@@ -5,8 +5,8 @@
 #include <string>
 
 #include "object/durations.h"
-#include "object/path.h"
 #include "object/times.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/row_parts.h"
 
 namespace pintle::server::kube {

@@ -1,7 +1,7 @@
 #include <string_view>
 
-#include "object/path.h"
 #include "object/quantity.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/pod_spec.h"
 

@@ -5,7 +5,7 @@
 
 #include "object/json_selectors.h"
 #include "object/names.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/pod_spec.h"

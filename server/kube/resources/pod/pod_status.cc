@@ -2,7 +2,7 @@
 #include <set>
 #include <string>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/validation.h"

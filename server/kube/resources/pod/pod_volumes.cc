@@ -2,8 +2,8 @@
 #include <string>
 
 #include "object/names.h"
-#include "object/path.h"
 #include "object/quantity.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/file_paths.h"
 #include "server/kube/resources/pod/pod_parts.h"

@@ -3,7 +3,7 @@
 #include <set>
 #include <string>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/file_paths.h"
 #include "server/kube/resources/pod/pod_parts.h"

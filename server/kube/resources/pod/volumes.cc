@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "object/names.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 
 namespace pintle::server::kube {

@@ -1,6 +1,6 @@
 #include "server/kube/resources/scheduling/devices.h"
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 
 namespace pintle::server::kube {

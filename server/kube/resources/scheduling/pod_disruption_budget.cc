@@ -1,6 +1,6 @@
 #include <string>
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"

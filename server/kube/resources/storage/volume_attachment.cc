@@ -1,7 +1,7 @@
 #include <string>
 
 #include "object/names.h"
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/volumes.h"

@@ -1,6 +1,6 @@
 #include "server/kube/resources/structural/custom_shape.h"
 
-#include "object/path.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/structural/merge_definition.h"
 #include "server/kube/resources/structural/rules.h"

@@ -4,8 +4,8 @@
 #include <map>
 
 #include "object/names.h"
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
@@ -31,8 +31,10 @@ void ForEachPart(const StructuralSchema& schema, const Json& value, const Correl
   }
 }
 
-void FindDuplicates(const StructuralSchema& schema, const Json& value, const std::string& path,
-                    FieldErrors& errors) {
+// Not in the parts that are as they were.
+void FindDuplicates(const StructuralSchema& schema, const Json& value,
+                    const Correlation& correlation, const std::string& path, FieldErrors& errors) {
+  if (correlation.old() != nullptr && *correlation.old() == value) return;
   if (value.is_array() && schema.list_type != StructuralSchema::ListType::kAtomic) {
     const bool is_set = schema.list_type == StructuralSchema::ListType::kSet;
     std::map<std::string, int> seen;
@@ -43,9 +45,9 @@ void FindDuplicates(const StructuralSchema& schema, const Json& value, const std
             {FieldError::Type::kDuplicate, Indexed(path, i), "Duplicate value: " + identity});
     }
   }
-  ForEachPart(schema, value, {}, path,
-              [&](auto& part, auto& inner, auto&& /*correlation*/, auto&& at) {
-                FindDuplicates(part, inner, at, errors);
+  ForEachPart(schema, value, correlation, path,
+              [&](auto& part, auto& inner, auto&& inner_correlation, auto&& at) {
+                FindDuplicates(part, inner, inner_correlation, at, errors);
               });
 }
 
@@ -85,10 +87,10 @@ bool DiffersOnlyInMetadata(const Json& object, const Json& old) {
 void ValidateEmbeddedResources(const StructuralSchema& schema, const Json& value,
                                const Correlation& correlation, const std::string& path,
                                FieldErrors& errors) {
+  if (!schema.has_untyped_fields) return;
   // Earlier releases stored them unchecked.
-  const bool is_old =
-      correlation.old() != nullptr && schema.embedded_resource && *correlation.old() == value;
-  if (schema.embedded_resource && value.is_object() && !path.empty() && !is_old)
+  if (correlation.old() != nullptr && *correlation.old() == value) return;
+  if (schema.embedded_resource && value.is_object() && !path.empty())
     ValidateEmbedded(value, path, errors);
   ForEachPart(schema, value, correlation, path,
               [&](auto& part, auto& inner, auto&& inner_correlation, auto&& at) {
@@ -115,8 +117,8 @@ void ValidateCustomObject(const CustomShape& shape, const Json& object, const Js
   }
   ValidateEmbeddedResources(schema, object, correlation, "", found);
   FieldErrors duplicates, old_duplicates;
-  FindDuplicates(schema, object, "", duplicates);
-  if (old != nullptr && !duplicates.empty()) FindDuplicates(schema, *old, "", old_duplicates);
+  FindDuplicates(schema, object, correlation, "", duplicates);
+  if (old != nullptr && !duplicates.empty()) FindDuplicates(schema, *old, {}, "", old_duplicates);
   if (old_duplicates.empty()) found.Append(duplicates);
   errors.Append(found);
   if (!schema.has_expressions) return;

@@ -1,8 +1,8 @@
 // x-kubernetes-validations: each rule sees the value that it stands at, and the one before.
 #include <string>
 
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/structural/field_path.h"
 #include "server/kube/resources/structural/object_validation.h"

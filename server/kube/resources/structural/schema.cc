@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "object/path.h"
 #include "object/text.h"
 #include "server/kube/cel/library/regex.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -140,10 +140,15 @@ StructuralSchemaPtr ParseStructuralSchema(const Json& schema, cel::CompileBudget
     parsed->default_value = std::make_unique<const Json>(value);
   parsed->value_rules = ParseRules(schema, budget);
   parsed->has_expressions = !parsed->rules().expressions.empty();
+  parsed->has_defaults = parsed->default_value != nullptr;
+  parsed->has_untyped_fields =
+      parsed->keeps_unknown_fields || parsed->any_additional || parsed->embedded_resource;
   const auto parse_part = [&](const Json& part) -> StructuralSchemaPtr {
     if (!part.is_object()) return nullptr;
     StructuralSchemaPtr child = ParseStructuralSchema(part, budget);
     parsed->has_expressions = parsed->has_expressions || child->has_expressions;
+    parsed->has_defaults = parsed->has_defaults || child->has_defaults;
+    parsed->has_untyped_fields = parsed->has_untyped_fields || child->has_untyped_fields;
     return child;
   };
   for (const auto& [name, property] : At(schema, {"properties"}).items()) {  // sorted already

@@ -57,7 +57,10 @@ struct StructuralSchema {
   bool int_or_string = false;
   bool embedded_resource = false;
   bool keeps_unknown_fields = false;
-  bool has_expressions = false;          // here or below
+  // These three: here or below.
+  bool has_expressions = false;
+  bool has_defaults = false;
+  bool has_untyped_fields = false;       // it keeps fields that have no schema
   std::optional<bool> any_additional{};  // additionalProperties, where it is a boolean
 
   std::vector<std::pair<std::string, StructuralSchemaPtr>> properties;  // sorted by name

@@ -8,8 +8,8 @@
 #include <initializer_list>
 #include <set>
 
-#include "object/path.h"
 #include "server/kube/cel/library/regex.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/structural/rule_checks.h"
 #include "server/kube/resources/validation.h"

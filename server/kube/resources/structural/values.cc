@@ -4,8 +4,8 @@
 #include <limits>
 #include <utility>
 
-#include "object/path.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_limits.h"
 
@@ -28,12 +28,71 @@ const Definition& EmbeddedMetadata() {
   return metadata;
 }
 
+bool IsCanonicalScalar(FrozenValue value) {
+  if (value.is_string()) return true;
+  Json scalar = JsonOf(value);
+  const Json::value_t type = scalar.type();
+  CanonicalizeNumber(scalar);
+  return scalar.type() == type;
+}
+
+// Whether Pruner::Visit would change and report nothing.
+bool IsPruned(const StructuralSchema* schema, bool keeps, FrozenValue value) {
+  if (!value.is_structured()) return IsCanonicalScalar(value);
+  keeps = keeps || (schema != nullptr && schema->keeps_unknown_fields);
+  const StructuralSchema* const items = schema == nullptr ? nullptr : schema->items.get();
+  const bool keeps_others = keeps || (schema != nullptr && schema->any_additional);
+  std::string buffer;
+  for (const FrozenValue part : value) {
+    if (value.is_array()) {
+      if (!IsPruned(items, keeps, part)) return false;
+      continue;
+    }
+    if (schema != nullptr && schema->embedded_resource && IsResourceField(part.name(buffer))) {
+      const bool is_decoded = part.name(buffer) == "metadata"
+                                  ? IsDecodedText(EmbeddedMetadata(), JsonOf(part)) &&
+                                        !Contains(part.text(), R"("managedFields":[])")
+                                  : part.is_string();
+      if (!is_decoded) return false;
+      continue;
+    }
+    const StructuralSchema* const member =
+        schema == nullptr ? nullptr : schema->FindMember(part.name(buffer));
+    if (member == nullptr ? !keeps_others : part.is_null() && !member->nullable) return false;
+    if (!IsPruned(member, member == nullptr, part)) return false;
+  }
+  return true;
+}
+
+// Whether FillDefaults would add nothing.
+bool HasCustomDefaults(const StructuralSchema& schema, FrozenValue value) {
+  if (!schema.has_defaults) return true;
+  if (value.is_null()) return schema.nullable || schema.default_value == nullptr;
+  auto missing = std::ranges::count_if(schema.properties, [&](const auto& property) {
+    return value.is_object() && property.second->default_value != nullptr;
+  });
+  std::string buffer;
+  for (const FrozenValue part : value) {
+    const StructuralSchema* const below =
+        value.is_array() ? schema.items.get() : schema.FindMember(part.name(buffer));
+    if (below == nullptr) continue;
+    if (!HasCustomDefaults(*below, part)) return false;
+    if (value.is_object() && below != schema.additional.get() && below->default_value != nullptr)
+      --missing;
+  }
+  return missing == 0;
+}
+
 class Pruner {
  public:
   explicit Pruner(Nulls nulls) : nulls_(nulls) {}
 
   // `schema` null: none. `keeps`: fields without a schema stay.
   void Visit(const StructuralSchema* schema, bool keeps, Json& value) {
+    if (const std::optional<FrozenValue> frozen = FrozenOf(value)) {
+      if (IsPruned(schema, keeps, *frozen)) return;
+      ThawAll(value);  // or each level would look again
+    }
     keeps = keeps || (schema != nullptr && schema->keeps_unknown_fields);
     if (value.is_object()) return VisitMembers(schema, keeps, /*is_root=*/false, value);
     if (!value.is_array()) return CanonicalizeNumber(value);
@@ -112,6 +171,10 @@ class Pruner {
 
 void FillDefaults(const StructuralSchema& schema, Json& value, size_t& added_bytes) {
   if (added_bytes > kMaxCustomObjectBytes) return;
+  if (const std::optional<FrozenValue> frozen = FrozenOf(value)) {
+    if (HasCustomDefaults(schema, *frozen)) return;
+    ThawAll(value);
+  }
   if (value.is_null() && !schema.nullable && schema.default_value != nullptr) {
     added_bytes += MeasureJson(*schema.default_value).bytes;
     value = *schema.default_value;

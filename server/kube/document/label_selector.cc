@@ -1,12 +1,12 @@
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "base/status_macros.h"
 #include "object/names.h"
-#include "object/selectors.h"
 #include "object/text.h"
+#include "server/kube/document/json.h"
+#include "server/kube/document/selectors.h"
 
-namespace pintle::inline object {
+namespace pintle::server::kube {
 namespace {
 
 using Operator = LabelSelector::Operator;
@@ -291,4 +291,4 @@ bool LabelSelector::Matches(const Json& labels) const {
   });
 }
 
-}  // namespace pintle::inline object
+}  // namespace pintle::server::kube

@@ -1,10 +1,10 @@
-#include "object/selectors.h"
+#include "server/kube/document/selectors.h"
 
 #include <gtest/gtest.h>
 
-#include <nlohmann/json.hpp>
+#include "server/kube/document/json.h"
 
-namespace pintle {
+namespace pintle::server::kube {
 namespace {
 
 bool Matches(const char* selector, const Json& labels) {
@@ -107,4 +107,4 @@ TEST(FieldSelector, RefusesUnknownPaths) {
 }
 
 }  // namespace
-}  // namespace pintle
+}  // namespace pintle::server::kube

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "object/json.h"
+#include "server/kube/document/json.h"
 
-namespace pintle::inline object {
+namespace pintle::server::kube {
 
 struct FieldLabel {
   std::string path;  // "spec.nodeName"
@@ -16,4 +16,4 @@ struct FieldLabel {
   std::vector<std::string> reads{};
 };
 
-}  // namespace pintle::inline object
+}  // namespace pintle::server::kube

@@ -4,13 +4,15 @@
 #include <concepts>
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 
-#include "object/json.h"
+#include "absl/time/time.h"
+#include "server/kube/document/json.h"
 
-namespace pintle::inline object {
+namespace pintle::server::kube {
 
 // The value at a chain of member names, or null. Never throws; whatever is not an object has no
 // members.
@@ -36,5 +38,7 @@ void ForEach(std::same_as<Json> auto& object, const char* name, Visit visit) {
 bool HasCondition(const Json& object, std::string_view type);
 // One string field of every element of a list.
 std::set<std::string> ValuesOf(const Json& list, std::string_view field);
+// Nothing: it is no RFC 3339 time.
+std::optional<absl::Time> TimeOf(const Json& timestamp);
 
-}  // namespace pintle::inline object
+}  // namespace pintle::server::kube

@@ -1,12 +1,12 @@
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "base/status_macros.h"
-#include "object/path.h"
-#include "object/selectors.h"
 #include "object/text.h"
+#include "server/kube/document/json.h"
+#include "server/kube/document/path.h"
+#include "server/kube/document/selectors.h"
 
-namespace pintle::inline object {
+namespace pintle::server::kube {
 namespace {
 
 // At commas that no backslash stands before.
@@ -135,4 +135,4 @@ bool Selection::Matches(const Json& object) const {
          (fields.empty() || fields.Matches(object));
 }
 
-}  // namespace pintle::inline object
+}  // namespace pintle::server::kube

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "object/field_label.h"
-#include "object/json.h"
+#include "server/kube/document/field_label.h"
+#include "server/kube/document/json.h"
 
-namespace pintle::inline object {
+namespace pintle::server::kube {
 
 class LabelSelector {
  public:
@@ -78,4 +78,4 @@ struct Selection {
   bool Matches(const Json& object) const;
 };
 
-}  // namespace pintle::inline object
+}  // namespace pintle::server::kube
