@@ -11,8 +11,8 @@
 #include "net/tls/openssl_pointer.h"
 #include "net/tls/tls_checks.h"
 #include "server/crypto/public_keys.h"
-#include "server/crypto/signed_token.h"
 #include "server/kube/authentication/id_token_claims.h"
+#include "server/kube/authentication/jwt.h"
 #include "server/kube/authentication/static_tokens.h"
 
 namespace {
@@ -25,7 +25,7 @@ const absl::Time kNow = absl::UnixEpoch() + absl::Seconds(1'700'000'000);
 
 void ReadToken(std::string_view text) {
   const kube::OidcOptions options{.issuer_url = "https://a", .client_id = "k", .groups_claim = "g"};
-  const std::optional<crypto::SignedToken> token = crypto::SignedToken::Parse(text);
+  const std::optional<kube::Jwt> token = kube::Jwt::Parse(text);
   if (!token) return;
   PINTLE_CHECK(token->head.is_object() && token->claims.is_object(), "parts that are no objects");
   (void)kube::IssuerOf(token->claims);
