@@ -1,14 +1,11 @@
 """The requests of api_cost.py that the fleet does not send: a controller's and kubectl's, over HTTP/1.1."""
 
-import http.client
 import json
-import ssl
 import time
-import urllib.parse
 from typing import Any
 
-import cluster as deploy
-from control_plane import ControlPlane, run
+from api_connection import ApiConnection
+from control_plane import ControlPlane
 
 PROTOBUF = "application/vnd.kubernetes.protobuf"
 WIDGETS = "/apis/example.com/v1/namespaces/default/widgets"
@@ -34,30 +31,10 @@ WIDGET_CRD = {"metadata": {"name": "widgets.example.com"}, "spec": {
             status=record(observed={"type": "integer"}, conditions=keyed_list("type", status=STRING, message=STRING)))}}]}}
 
 
-class JsonClient:
-    """An administrator on one connection."""
-
+class JsonClient(ApiConnection):
     def __init__(self, plane: ControlPlane) -> None:
-        identity = f"{plane.directory}/admin.pem"
-        run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-            "-subj", "/CN=admin/O=system:masters", "-keyout", identity + ".key", "-out", identity,
-            "-CA", f"{plane.client_ca}.crt", "-CAkey", f"{plane.client_ca}.key",
-            "-addext", "basicConstraints=CA:FALSE", "-addext", "extendedKeyUsage=clientAuth")
-        context = ssl.create_default_context()
-        context.check_hostname = False
-        context.verify_mode = ssl.CERT_NONE
-        context.load_cert_chain(identity, identity + ".key")
-        self.connection = http.client.HTTPSConnection(urllib.parse.urlsplit(plane.urls[0]).netloc, context=context, timeout=120)
+        super().__init__(plane, 0, "admin", "system:masters")
         self.template: dict[str, Any] = {}
-
-    def send(self, method: str, target: str, body: Any = None, content: str = "json", accept: str = "application/json") -> bytes:
-        self.connection.request(method, target, None if body is None else json.dumps(body, separators=(",", ":")).encode(),
-                                {"Content-Type": "application/" + content, "Accept": accept})
-        response = self.connection.getresponse()
-        text = response.read()
-        if response.status >= 300:
-            raise deploy.ClusterError(f"{method} {target}: {response.status} {text[:300]!r}")
-        return text
 
     def prepare(self) -> None:
         """After the fleet has been loaded."""
