@@ -100,7 +100,8 @@ class ServerWithParsing : public FaceTest {
     return ValueAt(key);
   }
 
-  Json Outcome(const FrozenWrite& write) {
+  // A forged value can make a rule throw, which a real server turns into a 500.
+  Json Outcome(const FrozenWrite& write) try {
     now_ += absl::Seconds(1);
     const int64_t revision = member_.view()->revision();
     const auto exchange =
@@ -109,6 +110,8 @@ class ServerWithParsing : public FaceTest {
             {"body", exchange->json()},
             {"warning", exchange->headers().Get("warning")},
             {"revisions", member_.view()->revision() - revision}};
+  } catch (const Json::exception& error) {
+    return {{"exception", error.what()}, {"revisions", 0}};
   }
 
   using FaceTest::Patch;
