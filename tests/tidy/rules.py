@@ -149,7 +149,7 @@ def check_layers(path, text):
         return []
     roots = tuple(dict.fromkeys(p.split("/")[0] + "/" for p, _ in MAY_INCLUDE))
     out = []
-    is_codec = re.match(r"server/kube/(document/(json|frozen_text)|openapi/json_(write|limits))\.", path)
+    is_codec = re.match(r"server/kube/(document/frozen_text|openapi/json_(write|limits))\.", path)
     if path.startswith("server/kube/") and not is_codec and re.search(r"(\.|->)dump\(", text):
         out.append(f"{path}: dump() throws on invalid UTF-8: use Dump (server/kube/openapi/json_write.h)")
     if path.startswith(("server/", "client/", "object/")) and not is_codec and re.search(r'[Jj]son::parse\((?!R?")', text):

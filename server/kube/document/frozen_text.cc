@@ -52,12 +52,13 @@ const char* ScanFrozenWord(const char* at, std::string_view word) {
 
 const char* ScanFrozenNumber(const char* at) {
   constexpr ptrdiff_t kSafeDigits = 18;
-  const char* end = at;
+  const char* const digits = *at == '-' ? at + 1 : at;
+  const char* end = digits;
   while (*end >= '0' && *end <= '9') ++end;
-  const bool is_whole = end > at && *end != '.' && *end != 'e' && *end != 'E';
-  if (is_whole && end - at <= kSafeDigits && (*at != '0' || end == at + 1)) return end;
+  const bool is_whole = end > digits && *end != '.' && *end != 'e' && *end != 'E';
+  if (is_whole && end - digits <= kSafeDigits && (*digits != '0' || end == at + 1)) return end;
   const std::string_view text(at, std::strspn(at, "0123456789+-.eE"));
-  const Json number = Json::parse(text, nullptr, /*allow_exceptions=*/false);
+  const Json number = NumberOfText(text);
   return number.is_number() && number.dump() == text ? at + text.size() : nullptr;
 }
 

@@ -7,10 +7,10 @@
 namespace pintle::server::kube {
 namespace {
 
-Json NumberOfText(std::string_view text) {
-  uint64_t whole = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), whole);
-  return end == text.end() && error == std::errc() ? Json(whole) : Json::parse(text);
+template <typename Number>
+bool ReadsAs(std::string_view text, Number& number) {
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+  return end == text.end() && error == std::errc();
 }
 
 bool EqualsFrozen(const Json& value, FrozenValue other);
@@ -132,6 +132,18 @@ Json JsonOf(FrozenValue value) {
   const std::string_view text = value.text();
   if (text[0] == 't' || text[0] == 'f') return text[0] == 't';
   return NumberOfText(text);
+}
+
+Json NumberOfText(std::string_view text) {
+  if (uint64_t number = 0; ReadsAs(text, number)) return number;
+  if (int64_t number = 0; ReadsAs(text, number)) return number;
+  if (double number = 0; ReadsAs(text, number)) return number;
+  return nullptr;
+}
+
+bool IsSameFrozen(const Json& left, const Json& right) {
+  const std::optional<FrozenValue> one = FrozenOf(left), other = FrozenOf(right);
+  return one && other && *one == *other;
 }
 
 std::optional<Json> ParseFrozen(std::string_view text, int max_depth) {

@@ -42,7 +42,11 @@ std::optional<Json> ParseFrozen(std::string_view text, int max_depth);
 // here first whether it has anything to do.
 inline std::optional<FrozenValue> FrozenOf(const Json& value);
 
-Json JsonOf(FrozenValue value);  // an object is frozen
+// Whether both are the same piece of one text, which takes no time. Then they are equal.
+bool IsSameFrozen(const Json& left, const Json& right);
+
+Json NumberOfText(std::string_view text);  // null: it is none
+Json JsonOf(FrozenValue value);            // an object is frozen
 void ThawAll(const Json& value);
 
 }  // namespace pintle::server::kube

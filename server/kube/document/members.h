@@ -1,6 +1,6 @@
 // Members: the members of a JSON object, as nlohmann's ObjectType. It is a std::map, or else still
 // *frozen*: a part of a FrozenText. The first access thaws one level, whose objects are frozen in
-// turn. Copying, comparing, counting and destroying a frozen object parse nothing.
+// turn. Copying, comparing and destroying a frozen object parse nothing.
 //
 // nlohmann reads through non-const iterators too, so reading thaws just as writing does. Thawing
 // takes a lock, and so several threads may read one document, as they may any other.
@@ -65,10 +65,7 @@ class Members {
   }
 
   bool empty() const { return !is_frozen() && map_.empty(); }
-  size_type size() const {
-    const std::optional<FrozenValue> object = frozen();
-    return object ? object->size() : map_.size();
-  }
+  size_type size() const { return map().size(); }
   size_type max_size() const { return map_.max_size(); }
   void clear() {
     is_frozen_.store(false, std::memory_order_relaxed);

@@ -192,6 +192,19 @@ TEST_F(CrdChangeTest, OnlyUnchangedValuesAreExcused) {
     Change(422, patch);
 }
 
+TEST_F(CrdChangeTest, AListWhoseKeysNowRepeatIsExcusedWhileItIsUnchanged) {
+  Json properties = Json::parse(R"({"note":{"type":"string"},"l":{"type":"array","items":{
+    "type":"object","required":["k"],"properties":{"k":{"type":"string"},"v":{"type":"integer"}}}}})");
+  Define(Crd(properties.dump()));
+  ASSERT_EQ(ApplyBox(R"({"l":[{"k":"a","v":1},{"k":"a","v":9}]})")->status(), 201);
+  properties["l"].update(
+      {{"x-kubernetes-list-type", "map"}, {"x-kubernetes-list-map-keys", {"k"}}});
+  properties["l"]["items"]["properties"]["v"]["maximum"] = 5;
+  Define(Crd(properties.dump()));
+  Change(200, R"({"spec":{"note":"a"}})");
+  Change(422, R"({"spec":{"l":[{"k":"a","v":1},{"k":"a","v":8}]}})");
+}
+
 TEST_F(CrdChangeTest, AStoredRuleThatDoesNotCompileRejectsOnlyChangesToItsValues) {
   Define(Crd(R"({"size":{"type":"integer"},"note":{"type":"string"}})"));
   ApplyBox(R"({"size":1})");

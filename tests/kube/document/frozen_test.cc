@@ -71,6 +71,9 @@ TEST(FrozenTest, OnlyWhatIsReadIsThawed) {
   EXPECT_EQ(StringAt(frozen, {"spec", "node"}), "n");
   EXPECT_FALSE(FrozenOf(frozen["spec"]));
   EXPECT_TRUE(FrozenOf(frozen["spec"]["volumes"][0]));
+  // CEL may ask in a loop, and counting the text's members takes as long as there are members.
+  EXPECT_EQ(frozen["spec"]["volumes"][0].size(), 1);
+  EXPECT_FALSE(FrozenOf(frozen["spec"]["volumes"][0]));
 }
 
 TEST(FrozenTest, ThreadsReadOneDocument) {

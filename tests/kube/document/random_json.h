@@ -22,7 +22,8 @@ class RandomJson {
   }
 
   Json Value(int depth) {
-    static const Json kScalars = Json::parse(R"([null, true, false, 0, 1, 1.0, -7, 0.5, 1e30,
+    static const Json kScalars = Json::parse(
+        R"([null, true, false, 0, 1, 1.0, -7, 0.5, 1e30, -0.0, 5e-324, -9223372036854775808,
         4294967296, 18446744073709551615, "", "a", "True", "1000m", "0.1", "tab\t\"é\"",
         "2024-01-01T01:00:00+01:00", "2024-01-01T00:00:00Z", "QQ=="])");
     if (depth == 0 || Below(3) == 0) return kScalars[Below(kScalars.size())];

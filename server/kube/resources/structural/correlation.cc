@@ -7,7 +7,7 @@ Correlation Correlation::Member(std::string_view name) const {
   const StructuralSchema* schema = schema_->FindMember(name);
   const auto value = value_->find(name), old = old_->find(name);
   if (schema == nullptr || value == value_->end() || old == old_->end()) return {};
-  return {*schema, *value, &*old, /*is_part=*/true};
+  return {*schema, *value, &*old};
 }
 
 Correlation Correlation::Item(size_t index) const {
@@ -20,8 +20,7 @@ Correlation Correlation::Item(size_t index) const {
   }
   const Json& item = (*value_)[index];
   const auto old = old_items_->find(KeysOfItem(*schema_, item));
-  return {*schema_->items, item, old == old_items_->end() ? nullptr : old->second,
-          /*is_part=*/true};
+  return {*schema_->items, item, old == old_items_->end() ? nullptr : old->second};
 }
 
 bool Correlation::IsUnchanged() const {
@@ -33,12 +32,14 @@ bool Correlation::Compare() const {
   const bool has_keys =
       value_->is_array() && schema_->list_type == StructuralSchema::ListType::kMap;
   if (!has_keys && !value_->is_object()) return *value_ == *old_;
-  // This thaws nothing. A whole object has metadata, which has no schema.
-  if (is_part_ && !schema_->has_untyped_fields && *value_ == *old_) return true;
+  if (!schema_->has_untyped_fields && IsSameFrozen(*value_, *old_)) return true;
   if (value_->type() != old_->type() || value_->size() != old_->size()) return false;
   size_t index = 0;
   for (auto it = value_->begin(); it != value_->end(); ++it) {
-    if (!(has_keys ? Item(index++) : Member(it.key())).IsUnchanged()) return false;
+    if ((has_keys ? Item(index++) : Member(it.key())).IsUnchanged()) continue;
+    // Items with the same key, stored under an earlier schema, cannot be told apart.
+    const bool has_duplicates = old_items_ && old_items_->size() < old_->size();
+    return has_duplicates && !schema_->has_untyped_fields && *value_ == *old_;
   }
   return true;
 }

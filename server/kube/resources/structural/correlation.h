@@ -14,9 +14,8 @@ namespace pintle::server::kube {
 class Correlation {
  public:
   Correlation() = default;  // there is no old value
-  Correlation(const StructuralSchema& schema, const Json& value, const Json* old,
-              bool is_part = false)
-      : schema_(&schema), value_(&value), old_(old), is_part_(is_part) {}
+  Correlation(const StructuralSchema& schema, const Json& value, const Json* old)
+      : schema_(&schema), value_(&value), old_(old) {}
 
   const Json* old() const { return old_; }
   Correlation Member(std::string_view name) const;
@@ -31,7 +30,6 @@ class Correlation {
   const StructuralSchema* schema_ = nullptr;
   const Json* value_ = nullptr;
   const Json* old_ = nullptr;
-  bool is_part_ = false;
   mutable std::optional<std::map<Json, const Json*>> old_items_;
   mutable std::optional<bool> unchanged_;
 };

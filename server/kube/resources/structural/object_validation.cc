@@ -31,10 +31,10 @@ void ForEachPart(const StructuralSchema& schema, const Json& value, const Correl
   }
 }
 
-// Not in the parts that are as they were.
+// It may leave out the parts that are as they were.
 void FindDuplicates(const StructuralSchema& schema, const Json& value,
                     const Correlation& correlation, const std::string& path, FieldErrors& errors) {
-  if (correlation.old() != nullptr && *correlation.old() == value) return;
+  if (correlation.old() != nullptr && IsSameFrozen(*correlation.old(), value)) return;
   if (value.is_array() && schema.list_type != StructuralSchema::ListType::kAtomic) {
     const bool is_set = schema.list_type == StructuralSchema::ListType::kSet;
     std::map<std::string, int> seen;
@@ -88,8 +88,11 @@ void ValidateEmbeddedResources(const StructuralSchema& schema, const Json& value
                                const Correlation& correlation, const std::string& path,
                                FieldErrors& errors) {
   if (!schema.has_untyped_fields) return;
-  // Earlier releases stored them unchecked.
-  if (correlation.old() != nullptr && *correlation.old() == value) return;
+  // Earlier releases stored them unchecked. Comparing at every level would take depth times size.
+  const bool is_compared = schema.embedded_resource || value.is_array();
+  if (const Json* old = correlation.old();
+      old != nullptr && (is_compared ? *old == value : IsSameFrozen(*old, value)))
+    return;
   if (schema.embedded_resource && value.is_object() && !path.empty())
     ValidateEmbedded(value, path, errors);
   ForEachPart(schema, value, correlation, path,
