@@ -119,10 +119,16 @@ absl::StatusOr<const MemberReport*> FindReplaced(const Settings& settings, const
   const MemberReport* own = survey.FindByUrls(self.urls());
   const MemberReport* old = survey.FindByName(name, settings.config);
   if (old == nullptr) {
-    // An earlier run or a recovery may have removed it.
+    // An earlier run or a recovery may have removed it. The cluster keeps only the IDs of removed
+    // members, but a name is mistyped if there are none, or if a member is down that is not just
+    // joining.
     const auto& listed = settings.config.initial_cluster;
-    if (own != nullptr || std::ranges::count(listed, name, &InitialMember::name) > 0)
-      return nullptr;
+    const bool was_replaced =
+        own != nullptr && !survey.list.removed.empty() &&
+        std::ranges::all_of(survey.members, [own](const MemberReport& each) {
+          return each.responds || (&each == own && (!own->has_started() || !own->votes()));
+        });
+    if (was_replaced || std::ranges::count(listed, name, &InitialMember::name) > 0) return nullptr;
     return Obstacle(
         absl::StrCat("the cluster has no member named ", name),
         "`pintle status` lists the members. If it was removed already, use `pintle member add`.");
@@ -247,6 +253,9 @@ absl::StatusOr<Plan> PlanJoin(const Settings& settings, const Connector& connect
   const MemberReport* own = survey.FindByUrls(self.urls());
   const bool has_data = own != old && HoldsDataOf(IdentityOf(settings.config), survey, own);
   if (has_data && old == nullptr && !JoinProgress(survey, self.urls())) {
+    if (!request.replaced.empty() &&
+        survey.FindByName(request.replaced, settings.config) == nullptr)
+      plan.notes.push_back(absl::StrCat("The cluster has no member named ", request.replaced, "."));
     plan.notes.push_back(name + " is a running member; nothing to do.");
     if (request.replaced == name)
       plan.notes.emplace_back("To rebuild its data from the others, stop it first.");

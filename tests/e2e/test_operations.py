@@ -101,6 +101,7 @@ class Operations(unittest.TestCase):
         m3.process.stop(signal.SIGKILL)
         wait_for("a leader", lambda: any(each["state"] == "leader" for each in m1.status()["members"]))
         self.assertIn("pintle member replace m3", m1.pintle("status", status=1))
+        self.assertIn("no member named m33", m2.pintle("member", "replace", "m33", ROOT_USER, status=1))
         self.assertIn("already the member m2", m2.pintle("member", "replace", "m3", ROOT_USER, status=1))
         for arguments, error in ((["m3", "m4=127.0.0.1", ROOT_USER], "cannot reach"),
                                  (["m3", new], "--user root"), (["m7", new, ROOT_USER], "no member named m7"),
@@ -118,6 +119,10 @@ class Operations(unittest.TestCase):
         m4.process.start()
         m1.wait_for_members("m1", "m2", "m4")
         self.assertIn("nothing to do", m4.pintle("member", "replace", "m3", new))
+        m4.process.stop()
+        self.assertIn("no member named m44", m4.pintle("member", "replace", "m44", ROOT_USER, status=1))
+        m4.process.start()
+        m1.wait_for_members("m1", "m2", "m4")
         self.assertEqual(m4.value(), "first")
         self.assertEqual(m4.listed()["m4"], [m4.machine.address, "api.example.com"])
         self.assertIn("# kept\n", m4.config.read_text())
