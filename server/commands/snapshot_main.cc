@@ -91,9 +91,11 @@ absl::Status SaveFrom(const backup::SaveOptions& options, bool dry_run) {
     std::printf("Dry run: would save %s\n", description.c_str());
     return absl::OkStatus();
   }
+  const std::optional<std::string> stale = operations::WhyBackupMayBeStale(options);
   PINTLE_RETURN_IF_ERROR(
       backup::Save(*storage::MakePosixFileSystem(), options, TerminalProgress()));
   std::printf("Snapshot saved at %s\n", options.path.c_str());
+  if (stale) std::fprintf(stderr, "pintle: warning: %s\n", stale->c_str());
   return absl::OkStatus();
 }
 

@@ -46,6 +46,8 @@ absl::StatusOr<bool> TakeRecoveryRequest(const Config& config);
 std::string LocalClientUrl(const Config& config);
 // Checks the member and the directory, and describes the backup that would be saved.
 absl::StatusOr<std::string> CheckSave(const backup::SaveOptions& options);
+// Nothing: the member has all that was acknowledged before this call.
+std::optional<std::string> WhyBackupMayBeStale(const backup::SaveOptions& options);
 
 struct RestoreRequest {
   std::string file;

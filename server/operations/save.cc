@@ -21,6 +21,18 @@ std::string LocalClientUrl(const Config& config) {
   return config.advertise_client_urls.front();
 }
 
+// A member that was cut off a moment ago still names a leader, but cannot confirm a read.
+std::optional<std::string> WhyBackupMayBeStale(const backup::SaveOptions& options) {
+  migration::EtcdClient client({options.member, options.credentials});
+  etcdserverpb::RangeRequest request;
+  request.set_key(std::string(1, '\0'));
+  request.set_count_only(true);
+  const absl::Status read = client.Call<etcdserverpb::RangeResponse>("KV/Range", request).status();
+  if (read.ok()) return std::nullopt;
+  return absl::StrCat("the member could not confirm with a leader that it is up to date (",
+                      read.message(), "), so the backup may lack acknowledged writes");
+}
+
 absl::StatusOr<std::string> CheckSave(const backup::SaveOptions& options) {
   const std::string directory = storage::ParentOf(options.path);
   if (access(directory.c_str(), W_OK) != 0) return absl::ErrnoToStatus(errno, directory);
