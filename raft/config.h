@@ -17,6 +17,9 @@ struct Config {
   // election_ticks steps down.
   uint32_t election_ticks = 10;
   uint32_t heartbeat_ticks = 1;
+  // Adds election_ticks to that time, so that others come first. A member that refuses a candidate
+  // for its shorter log does not wait any longer.
+  bool campaigns_late = false;
   // False: a sole voter, too, waits for a timeout or for Campaign.
   bool sole_voter_campaigns_at_start = true;
 

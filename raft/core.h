@@ -100,7 +100,8 @@ struct Core {
 
   // In [election_ticks, 2 * election_ticks).
   uint32_t RandomElectionTimeout() {
-    return config.election_ticks + static_cast<uint32_t>(random.Next() % config.election_ticks);
+    return (config.campaigns_late ? 2 : 1) * config.election_ticks +
+           static_cast<uint32_t>(random.Next() % config.election_ticks);
   }
 
   // `term` is what the message speaks of, nearly always our own. No term is told to anybody before

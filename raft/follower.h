@@ -26,6 +26,8 @@ class Follower {
   bool InLease(const Core& core) const;
   // A voter that has just promised its vote gives the candidate time.
   void VoteGranted() { elapsed_ticks_ = 0; }
+  // Campaigns at the next tick, unless a leader is heard first.
+  void Hurry() { elapsed_ticks_ = timeout_ticks_; }
   // A message of this term's leader.
   void Follow(Core& core, MemberId leader);
   // `peer`'s process is gone. If it leads, nothing holds us back from electing another, until it is

@@ -263,6 +263,10 @@ bool Raft::MayVoteFor(const Message& message, const RequestVote& request) const 
 void Raft::HandleRequestVote(const Message& message, const RequestVote& request) {
   const bool granted = MayVoteFor(message, request);
   const RequestVoteResponse response = Answer(request.pre_vote, granted);
+  if (auto* follower = std::get_if<Follower>(&role_); follower != nullptr &&
+                                                      core_.config.campaigns_late && !InLease() &&
+                                                      !core_.log.IsUpToDate(request.last_entry))
+    follower->Hurry();
   if (request.pre_vote) {
     // A grant speaks of the term asked about; a refusal tells ours.
     core_.SendInTerm(granted ? message.term : core_.term(), message.from, response,

@@ -137,6 +137,7 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(const Config& config,
   member.client_urls = config.advertise_client_urls;
   member.data_dir = config.data_dir;
   member.wal_dir = config.wal_dir;
+  member.avoid_leadership = config.avoid_leadership;
   member.strict_reconfig_check = config.strict_reconfig_check;
   member.max_learners = config.max_learners;
   member.force_new_cluster = config.force_new_cluster;

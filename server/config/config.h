@@ -55,6 +55,7 @@ struct Config {
   std::string initial_cluster_state = "new";
   std::string initial_cluster_token = "etcd-cluster";
   bool strict_reconfig_check = true;
+  bool avoid_leadership = false;
   int64_t max_learners = 1;
   bool unsafe_no_fsync = false;
   bool enable_pprof = false;

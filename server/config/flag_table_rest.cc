@@ -231,6 +231,9 @@ std::vector<Flag> OwnFlags() {
        "Memory that caches and clients' buffers are sized for; 0: the cgroup's limit, or the "
        "machine's memory.",
        false, Number(&Config::memory_limit_bytes, 0, int64_t{1} << 50)},
+      {"avoid-leadership", "false",
+       "Lead only while no other voter is in sync. For a small or distant member.", true,
+       Truth(&Config::avoid_leadership)},
       {"keyring", "",
        "This member's keyring file from 'pintle certs'. It replaces the flags for URLs, members "
        "and TLS.",

@@ -82,4 +82,5 @@ pintle_sources(pintle_member
     workers/membership_duties.cc
     workers/peer_dispatcher.cc
     workers/snapshot_worker.cc
-    workers/store_writer.cc)
+    workers/store_writer.cc
+    workers/succession.cc)

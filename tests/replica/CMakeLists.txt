@@ -3,7 +3,8 @@ pintle_test(replica_test
     force_alone_test.cc greeting_test.cc
     integrity_test.cc joining_test.cc kv_hashes_test.cc lease_asker_test.cc leases_test.cc lessor_test.cc lifecycle_test.cc membership_test.cc
     room_watch_test.cc simple_tokens_test.cc snapshot_transfer_test.cc
-    store_repair_test.cc virtual_cluster.cc virtual_member.cc waiting_test.cc ../base/fault_point_counts.cc index_keeper_test.cc
+    store_repair_test.cc
+    succession_test.cc virtual_cluster.cc virtual_member.cc waiting_test.cc ../base/fault_point_counts.cc index_keeper_test.cc
     defragmenter_test.cc
   THREADED background_writer_test.cc intake_queue_test.cc peer_transport_test.cc replica_node_test.cc
   DEPS pintle_member pintle_asio absl::strings)

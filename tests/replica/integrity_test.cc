@@ -202,6 +202,7 @@ class IntegrityTest : public ::testing::Test, public Integrity::Host {
   Integrity integrity_{kOne, absl::Seconds(30), peer_space_, *this};
 
   std::vector<raft::MemberId> Voters() const override { return kVoters; }
+  bool AvoidsLeadership() const override { return false; }
   std::vector<kv::Alarm> Alarms() const override { return alarms_; }
   bool DiskIsFull() const override { return short_of_room_; }
   bool QuotaKeepsAlarm() const override { return keeps_alarm_; }

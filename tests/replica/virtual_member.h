@@ -122,6 +122,7 @@ class VirtualMember {
   void Start();  // also after a Crash
   // From the next start on: --force-new-cluster.
   void ForceAlone(bool on = true) { force_alone_ = on; }
+  void AvoidLeadership() { avoids_leadership_ = true; }  // likewise
   absl::Status TryStart();
   void Crash();
   bool running() const { return member_ != nullptr; }
@@ -191,6 +192,7 @@ class VirtualMember {
   bool room_ = true;
   bool crashing_ = false;
   bool force_alone_ = false;
+  bool avoids_leadership_ = false;
   std::unique_ptr<Member> member_;
 };
 

@@ -92,6 +92,7 @@ Settings Draw(uint64_t seed, size_t members) {
   settings.manages_space = settings.full_disk_every != absl::InfiniteDuration() &&
                            !settings.keeps_whole_log && random.Below(2) == 0;
   settings.store_segment_bytes = OneOf(random, std::array<size_t, 3>{4096, 16384, 65536});
+  if (random.Below(4) == 0) settings.avoid_leadership = random.Below(256);
   return settings;
 }
 
@@ -138,7 +139,9 @@ std::string Settings::Describe() const {
       every("rot", rot_every), every("change-value", change_value_every),
       damages() ? " damage" : "", every("full-disk", full_disk_every),
       every("transfer", transfer_every), every("members change", change_every),
-      compacts ? " compacts" : "", manages_space ? " manages-space" : "");
+      compacts ? " compacts" : "", manages_space ? " manages-space" : "",
+      avoid_leadership != 0 ? absl::StrCat(" avoid-leadership=0x", absl::Hex(avoid_leadership))
+                            : "");
 }
 
 }  // namespace pintle::sim

@@ -68,8 +68,11 @@ struct Settings {
   // Members watch free space, and trim and bound their logs, at tiny thresholds.
   bool manages_space = false;
 
+  uint64_t avoid_leadership = 0;  // a bit for each place
+
   static std::map<DiskDamage, double> NoDamage();
   bool damages() const;
+  bool AvoidsLeadership(size_t place) const { return (avoid_leadership >> place % 8 & 1) != 0; }
 
   // One line for a person.
   std::string Describe() const;

@@ -107,6 +107,7 @@ MemberOptions SimMember::Options() {
   // Some begin with an older version, and are updated when they start again.
   const bool older = !start_.joins && incarnation_ == 1 && (settings_.seed >> place_ & 1) == 1;
   options.feature_level = older ? 0 : server::replica::kFeatureLevel;
+  options.avoid_leadership = settings_.AvoidsLeadership(place_);
   options.data_dir = kDataDir;
   options.lease_checkpoint_interval = absl::Seconds(1);  // shorter than every lease lives
   options.wal.first_segment_bytes = settings_.first_segment_bytes;

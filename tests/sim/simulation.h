@@ -94,6 +94,7 @@ class Simulation {
   bool HaveAppliedAll();
   bool CanBeRead();
   bool AreStoresRight();
+  bool IsLedByWhoIsWilling();
   std::string WhatIsMissing();
   void CheckAgreement();
   void CheckMembers();

@@ -70,12 +70,24 @@ bool Simulation::AreStoresRight() {
       members_, [](const SimMember* member) { return member->changed_values().any(); });
 }
 
+bool Simulation::IsLedByWhoIsWilling() {
+  return std::ranges::none_of(members_, [this](SimMember* member) {
+    if (!member->up() || !member->member().status().is_leader) return false;
+    const auto avoids = [this](raft::MemberId id) {
+      return settings_.AvoidsLeadership(id.value() - 1);
+    };
+    const raft::RawNode& node = member->member().replica().node();
+    return settings_.AvoidsLeadership(member->place()) &&
+           !std::ranges::all_of(node.conf_state().voters, avoids);
+  });
+}
+
 bool Simulation::IsLive() {
   const auto answered =
       std::ranges::count_if(members_, [this](SimMember* member) { return IsAnswered(*member); });
   return static_cast<size_t>(answered) == members_.size() && operator_->settled() &&
          watchers_->AreSynced() && lease_users_->AllGone() && HaveAppliedAll() &&
-         AreStoresRight() &&
+         AreStoresRight() && IsLedByWhoIsWilling() &&
          std::ranges::all_of(members_,
                              [this](SimMember* member) {
                                return member->member().view()->revision() ==
@@ -88,7 +100,8 @@ std::string Simulation::WhatIsMissing() {
   std::string text = absl::StrCat("the truth is at revision ", history_.last_revision(),
                                   watchers_->AreSynced() ? "" : ", a watcher is behind",
                                   lease_users_->AllGone() ? "" : ", a lease is still there",
-                                  operator_->settled() ? "" : ", the members are not in order");
+                                  operator_->settled() ? "" : ", the members are not in order",
+                                  IsLedByWhoIsWilling() ? "" : ", the leader avoids leadership");
   for (SimMember* member : members_) {
     absl::StrAppend(&text, "; member ", member->place(), member->up() ? "" : " is down");
     if (!IsAnswered(*member)) absl::StrAppend(&text, " does not answer");

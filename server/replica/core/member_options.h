@@ -54,6 +54,7 @@ struct MemberOptions {
   std::string wal_dir;  // where the log lies; empty: in the data-dir (log_place.h)
   uint32_t feature_level = kFeatureLevel;  // the highest that this member knows
   bool strict_reconfig_check = true;
+  bool avoid_leadership = false;  // workers/succession.h
   int64_t max_learners = 1;
   // The others are lost for good: this member goes on alone, with what it has. They must never be
   // started again with their data. Once: a flag that is still there at the next start does nothing.

@@ -12,9 +12,11 @@ constexpr char kVersion = 1;
 constexpr char kShortOfRoom = 1;
 constexpr char kKeepsAlarm = 2;
 constexpr char kCheckNoticeTag = 'c';
-// Release 1.0.0 drops a report with an unknown flag, but accepts this and never looks at it.
+// Release 1.0.0 drops a report with an unknown flag, but accepts these and never looks at them.
 constexpr Checkpoint kNotLeveldbMark{Checkpoint::Kind::kContent, raft::Index(0),
                                      Checkpoint::kNoWitness};
+constexpr Checkpoint kAvoidsLeadershipMark{Checkpoint::Kind::kChain, raft::Index(0),
+                                           Checkpoint::kNoWitness};
 
 bool HasContentHash(const MemberReport& report) {
   return std::ranges::count(report.checkpoints, Checkpoint::Kind::kContent, &Checkpoint::kind) > 0;
@@ -41,6 +43,7 @@ std::string EncodeReport(const MemberReport& report) {
   out.push_back(static_cast<char>((report.short_of_room ? kShortOfRoom : 0) |
                                   (report.keeps_alarm ? kKeepsAlarm : 0)));
   std::vector<Checkpoint> checkpoints = report.checkpoints;
+  if (report.avoids_leadership) checkpoints.push_back(kAvoidsLeadershipMark);
   if (HasContentHash(report) && !report.from_leveldb) checkpoints.push_back(kNotLeveldbMark);
   out.push_back(static_cast<char>(checkpoints.size()));
   for (const Checkpoint& checkpoint : checkpoints) {
@@ -69,6 +72,7 @@ bool DecodeReport(std::string_view body, MemberReport& report) {
   for (Checkpoint& checkpoint : report.checkpoints) {
     if (!TakeCheckpoint(reader, checkpoint)) return false;
   }
+  report.avoids_leadership = std::erase(report.checkpoints, kAvoidsLeadershipMark) > 0;
   const bool is_marked = std::erase(report.checkpoints, kNotLeveldbMark) > 0;
   report.from_leveldb = HasContentHash(report) && !is_marked;
   return reader.empty();

@@ -37,10 +37,11 @@ struct MemberReport {
   raft::MemberId from;
   bool short_of_room = false;
   bool keeps_alarm = false;  // its NOSPACE alarm, if there is one, is still due (quota.h)
-  std::vector<Checkpoint> checkpoints;  // the newest
+  std::vector<Checkpoint> checkpoints{};  // the newest
   // Its content hashes are of a LevelDB store, in which compacted records can come back. Otherwise
   // a mark follows them, which takes the place of one checkpoint.
   bool from_leveldb = false;
+  bool avoids_leadership = false;  // also a mark
 };
 std::string EncodeReport(const MemberReport& report);
 // False: not what EncodeReport makes; also a report of another version, which says nothing to us.

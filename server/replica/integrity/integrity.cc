@@ -75,7 +75,7 @@ void Integrity::Heard(std::string_view body) {
 std::vector<Checkpoint> Integrity::CheckpointsToReport() const {
   std::vector<Checkpoint> all =
       votes_.Newest(self_, Checkpoint::Kind::kContent, MemberReport::kMaxContentHashes);
-  const size_t room = MemberReport::kMostCheckpoints - all.size() - 1;  // the mark takes one
+  const size_t room = MemberReport::kMostCheckpoints - all.size() - 2;  // the marks take two
   const std::vector<Checkpoint> chain = votes_.Newest(self_, Checkpoint::Kind::kChain, room);
   all.insert(all.end(), chain.begin(), chain.end());
   return all;
@@ -94,12 +94,15 @@ void Integrity::AnnounceCheck(absl::Time now) {
 }
 
 void Integrity::NoteRoom(raft::MemberId member, const MemberReport& report) {
-  room_changed_ |= peer_space_.Record(member, report.short_of_room, report.keeps_alarm);
+  room_changed_ |= peer_space_.Record(member, report.short_of_room, report.keeps_alarm,
+                                      report.avoids_leadership);
 }
 
 void Integrity::Tick(absl::Time now, bool is_leader) {
-  MemberReport report{
-      .from = self_, .short_of_room = host_.DiskIsFull(), .keeps_alarm = host_.QuotaKeepsAlarm()};
+  MemberReport report{.from = self_,
+                      .short_of_room = host_.DiskIsFull(),
+                      .keeps_alarm = host_.QuotaKeepsAlarm(),
+                      .avoids_leadership = host_.AvoidsLeadership()};
   {
     const std::lock_guard lock(mutex_);
     if (now_ == absl::InfinitePast()) next_check_ = now + check_interval_;

@@ -55,6 +55,7 @@ class Integrity {
     virtual std::vector<kv::Alarm> Alarms() const = 0;
     virtual bool DiskIsFull() const = 0;
     virtual bool QuotaKeepsAlarm() const = 0;
+    virtual bool AvoidsLeadership() const = 0;
     virtual std::optional<ContentCheck::Progress> CheckProgress() const = 0;
     // To every other member; it may be lost.
     virtual void Broadcast(const std::string& report) = 0;

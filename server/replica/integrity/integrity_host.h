@@ -42,6 +42,7 @@ class IntegrityHost final : public Integrity::Host {
   std::vector<kv::Alarm> Alarms() const override;
   bool DiskIsFull() const override;
   bool QuotaKeepsAlarm() const override;
+  bool AvoidsLeadership() const override { return deps_.options.avoid_leadership; }
   std::optional<ContentCheck::Progress> CheckProgress() const override;
   void Broadcast(const std::string& report) override;
   void ReportCorruption(const absl::Status& why) override;

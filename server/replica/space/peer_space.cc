@@ -11,11 +11,15 @@ void PeerSpace::Tick(absl::Time now) {
   first_tick_ = std::min(first_tick_, now);
 }
 
-bool PeerSpace::Record(raft::MemberId member, bool short_of_room, bool keeps_alarm) {
+bool PeerSpace::Record(raft::MemberId member, bool short_of_room, bool keeps_alarm,
+                       bool avoids_leadership) {
   const base::MutexLock lock(mutex_);
   Report& report = reports_[member];
   const bool changed = report.short_of_room != short_of_room;
-  report = {.at = now_, .short_of_room = short_of_room, .keeps_alarm = keeps_alarm};
+  report = {.at = now_,
+            .short_of_room = short_of_room,
+            .keeps_alarm = keeps_alarm,
+            .avoids_leadership = avoids_leadership};
   return changed;
 }
 
@@ -30,6 +34,18 @@ bool PeerSpace::IsFull(raft::MemberId member) const {
   const base::MutexLock lock(mutex_);
   const auto report = reports_.find(member);
   return report != reports_.end() && report->second.short_of_room;
+}
+
+bool PeerSpace::AvoidsLeadership(raft::MemberId member) const {
+  const base::MutexLock lock(mutex_);
+  const auto report = reports_.find(member);
+  return report != reports_.end() && report->second.avoids_leadership;
+}
+
+bool PeerSpace::IsWillingToLead(raft::MemberId member) const {
+  const base::MutexLock lock(mutex_);
+  const auto report = reports_.find(member);
+  return report != reports_.end() && !report->second.avoids_leadership;
 }
 
 bool PeerSpace::QuorumHasSpace(std::span<const raft::MemberId> voters,

@@ -8,7 +8,6 @@
 #include "absl/strings/str_format.h"
 #include "base/fault_point.h"
 #include "base/log.h"
-#include "raft/membership.h"
 #include "raft/quorum.h"
 #include "server/replica/core/thread_role.h"
 #include "server/replica/errors.h"
@@ -146,8 +145,7 @@ void Driver::TakeGone(raft::MemberId peer) {
   replica_->node().LeaderGone(peer);
   if (!replica_->node().leader_gone() || campaign_at_) return;
   base::FaultPoint("member.leader_gone");
-  early_campaigns_left_ = kEarlyCampaigns;
-  CampaignIn(absl::ZeroDuration());
+  CampaignEarly();
 }
 
 void Driver::TakeLink(raft::MemberId peer) {
@@ -160,8 +158,13 @@ void Driver::TakeLink(raft::MemberId peer) {
   const raft::Quorum quorum(replica_->node().conf_state());
   if (quorum.Votes(is_linked) != raft::VoteResult::kWon) return;
   base::FaultPoint("member.quorum_connected");
+  CampaignEarly();
+}
+
+void Driver::CampaignEarly() {
+  const MemberOptions& options = deps_.options;
   early_campaigns_left_ = kEarlyCampaigns;
-  CampaignIn(absl::ZeroDuration());
+  CampaignIn(options.avoid_leadership ? options.election_timeout() : absl::ZeroDuration());
 }
 
 void Driver::CampaignIn(absl::Duration time) {
@@ -213,30 +216,15 @@ void Driver::RetryChanges() {
 raft::TransferOutcome Driver::Transfer(raft::MemberId target) {
   raft::RawNode& node = replica_->node();
   if (node.soft_state().role != raft::Role::kLeader) return raft::TransferOutcome::kNotLeader;
-  const auto is_full = [this](raft::MemberId peer) { return deps_.peer_space.IsFull(peer); };
-  if (is_full(target)) return raft::TransferOutcome::kNoTarget;
-  if (target == raft::kNoMember && std::ranges::any_of(node.conf_state().voters, is_full)) {
-    target = SuccessorWithSpace();
-  }
+  if (deps_.peer_space.IsFull(target)) return raft::TransferOutcome::kNoTarget;
+  if (target == raft::kNoMember && succession_.MustChoose(node.conf_state()))
+    target = succession_.Successor(node.GetStatus());
   return node.TransferLeadership(target);
-}
-
-raft::MemberId Driver::SuccessorWithSpace() const {
-  const raft::Status status = replica_->node().GetStatus();
-  raft::PeerStatus best;
-  for (const raft::PeerStatus& peer : status.peers) {
-    const bool in_sync = peer.state == raft::ProgressState::kReplicate && peer.recently_active &&
-                         !peer.store_needs_snapshot && !peer.behind_log;
-    if (!in_sync || !raft::IsVoter(status.conf_state, peer.id) || deps_.peer_space.IsFull(peer.id))
-      continue;
-    if (peer.match_index > best.match_index) best = peer;
-  }
-  return best.id;
 }
 
 bool Driver::TransferToMemberWithSpace() {
   kLoopThread.Check();
-  const raft::MemberId successor = SuccessorWithSpace();
+  const raft::MemberId successor = succession_.Successor(replica_->node().GetStatus());
   return successor != raft::kNoMember && Transfer(successor) == raft::TransferOutcome::kStarted;
 }
 
@@ -343,6 +331,7 @@ void Driver::Tick() {
   RetryChanges();
   BeginRound();  // for those whose round was dropped, or who wait behind one that was lost
   LeaveIfStoreIsBehind();
+  LeaveIfAvoidingLeadership();
   DropOldEntries();
   deps_.housekeeping.Tick(*replica_, *this);
 }
@@ -353,6 +342,14 @@ void Driver::LeaveIfStoreIsBehind() {
   if (state.role != raft::Role::kLeader || state.handing_over) return;
   if (!replica_->node().store_behind_log()) return;
   [[maybe_unused]] const raft::TransferOutcome outcome = Transfer(raft::kNoMember);
+}
+
+void Driver::LeaveIfAvoidingLeadership() {
+  const raft::MemberId successor = succession_.Tick(deps_.clock.Now(), replica_->node());
+  if (successor == raft::kNoMember || Transfer(successor) != raft::TransferOutcome::kStarted)
+    return;
+  base::LogInfo("transferring leadership to {:x}, because of --avoid-leadership",
+                successor.value());
 }
 
 void Driver::DropOldEntries() {

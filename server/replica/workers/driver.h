@@ -43,6 +43,7 @@
 #include "server/replica/workers/housekeeping.h"
 #include "server/replica/workers/membership_duties.h"
 #include "server/replica/workers/recent_delay.h"
+#include "server/replica/workers/succession.h"
 
 namespace pintle::server::replica {
 
@@ -98,12 +99,12 @@ class Driver final : public RaftControl {
   void Handle(Event& event);
   void Take(raft::Message& message);
   bool Throttles(const raft::Message& message);
-  raft::MemberId SuccessorWithSpace() const;
   raft::TransferOutcome Transfer(raft::MemberId target);
   void TakeUnreachable(raft::MemberId peer);
   void TakeGone(raft::MemberId peer);
   void TakeLink(raft::MemberId peer);
   void Activate();
+  void CampaignEarly();
   void CampaignIn(absl::Duration time);
   void CampaignWhenDue();
   absl::Time RequestDeadline() const;
@@ -120,6 +121,7 @@ class Driver final : public RaftControl {
   void AnswerExpired();
   absl::Status WhyExpired(absl::Time now) const;
   void LeaveIfStoreIsBehind();
+  void LeaveIfAvoidingLeadership();
   void DropOldEntries();
   void DropLogBefore(raft::Index first_kept);
   raft::Index DurableIndex() const;
@@ -144,6 +146,7 @@ class Driver final : public RaftControl {
   std::vector<Proposed> unsent_;  // raft would not take them yet (no leader, too much uncommitted)
   std::deque<ChangeWanted> waiting_changes_;  // bounded by Proposals, as unsent_ is
   bool standby_ = deps_.options.standby;
+  Succession succession_{deps_.options, deps_.peer_space};
   RecentDelay syncs_{deps_.clock};
   RecentDelay read_rounds_{deps_.clock};
   bool reads_wait_ = false;
