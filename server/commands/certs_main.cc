@@ -16,9 +16,11 @@
 #include "net/tls/private_file.h"
 #include "server/commands/exit_status.h"
 #include "server/commands/parse_tool.h"
+#include "server/config/keyring_config.h"
 #include "server/keyring/api_session.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/member_addresses.h"
+#include "server/keyring/member_certificates.h"
 #include "server/keyring/rotation.h"
 
 namespace pintle::server::commands {
@@ -42,6 +44,10 @@ constexpr char kAboutCerts[] =
     "pair that signs CertificateSigningRequests (docs/workloads.md):\n"
     "\n"
     "  pintle certs --keyring m1.keyring --upstream-controllers --out /etc/kubernetes\n"
+    "\n"
+    "To write the files for a small third member, which gets no keyring (docs/two-machines.md):\n"
+    "\n"
+    "  pintle certs --keyring m3.keyring --small-member --out m3\n"
     "\n"
     "To lock out a lost machine, rotate the CAs and keys in three steps, each followed by a\n"
     "rolling restart with the new keyrings (docs/keys.md):\n"
@@ -85,6 +91,7 @@ struct Arguments {
   std::vector<std::string> removed;
   std::string etcd_client;
   bool upstream_controllers = false;
+  bool small_member = false;
   std::string user;
   std::vector<std::string> groups;
   int64_t days = 365;
@@ -110,6 +117,15 @@ absl::Status MakeFolder(const std::string& folder) {
   std::filesystem::create_directories(folder, error);
   if (!error) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(folder, ": ", error.message()));
+}
+
+// All or none: a key must not end up beside another keyring's certificate.
+absl::Status WriteAllNew(const std::string& directory,
+                         const std::map<std::string, std::string>& files) {
+  PINTLE_RETURN_IF_ERROR(MakeFolder(directory));
+  for (const auto& [path, text] : files) PINTLE_RETURN_IF_ERROR(CheckAbsent(path));
+  for (const auto& [path, text] : files) PINTLE_RETURN_IF_ERROR(WriteNew(path, text));
+  return absl::OkStatus();
 }
 
 void InheritSharedHosts(const keyring::Members& before, keyring::Members& after) {
@@ -258,11 +274,21 @@ absl::Status MakeUpstreamControllerFiles(Arguments arguments) {
     PINTLE_ASSIGN_OR_RETURN(files[absl::StrCat(directory, program, ".kubeconfig")],
                             MakeKubeconfig(keyring, arguments));
   }
-  PINTLE_RETURN_IF_ERROR(MakeFolder(arguments.folder));
-  // All or none: a key must not end up beside another keyring's certificate.
-  for (const auto& [path, text] : files) PINTLE_RETURN_IF_ERROR(CheckAbsent(path));
-  for (const auto& [path, text] : files) PINTLE_RETURN_IF_ERROR(WriteNew(path, text));
-  return absl::OkStatus();
+  return WriteAllNew(arguments.folder, files);
+}
+
+absl::Status MakeSmallMemberFiles(const Arguments& arguments) {
+  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring, keyring::ReadKeyring(arguments.keyring));
+  PINTLE_ASSIGN_OR_RETURN(
+      const net::CertifiedKey made,
+      keyring::MakeMemberCertificate(keyring, absl::Hours(24 * arguments.days), absl::Now()));
+  const std::string directory = arguments.folder + "/";
+  return WriteAllNew(
+      arguments.folder,
+      {{directory + "member.crt", made.certificate},
+       {directory + "member.key", made.key},
+       {directory + "member-ca.crt", keyring.Bundle(&keyring::Secrets::etcd_authority)},
+       {directory + "pintle.yaml", SmallMemberConfig(keyring, "/etc/pintle/member")}});
 }
 
 absl::Status PrintPageLink(Arguments arguments) {
@@ -329,8 +355,14 @@ int CertsMain(int argc, char** argv) {
       ->needs("--keyring")
       ->excludes("--user", "--etcd-client", "--rotate", "--upstream-controllers")
       ->type_name("NAME");
+  app.add_flag("--small-member", arguments.small_member,
+               "Write the files with which the keyring's member runs without it")
+      ->needs("--keyring")
+      ->excludes("member", "--user", "--group", "--etcd-client", "--rotate", "--remove",
+                 "--upstream-controllers");
   app.get_formatter()->column_width(42);
   if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
+  if (arguments.small_member) return Finish(MakeSmallMemberFiles(arguments));
   if (arguments.upstream_controllers) return Finish(MakeUpstreamControllerFiles(arguments));
   const bool client = !arguments.etcd_client.empty() || !arguments.user.empty();
   if (client && !arguments.members.empty()) {

@@ -5,6 +5,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "base/status_macros.h"
 #include "server/config/flag_setters.h"
 #include "server/keyring/keyring.h"
@@ -62,6 +64,37 @@ absl::Status ApplyKeyring(Config& config, const keyring::Keyring* contents) {
     config.initial_cluster_token = keyring.cluster_token;
   }
   return absl::OkStatus();
+}
+
+std::string SmallMemberConfig(const keyring::Keyring& keyring, const std::string& stem) {
+  std::string text;
+  const auto add = [&text](const char* key, const std::string& value) {
+    absl::StrAppend(&text, key, ": '", absl::StrReplaceAll(value, {{"'", "''"}}), "'\n");
+  };
+  const auto add_tls = [&](const char* key) {
+    absl::StrAppend(&text, key, ":\n  client-cert-auth: true\n");
+    add("  cert-file", stem + ".crt");
+    add("  key-file", stem + ".key");
+    add("  trusted-ca-file", stem + "-ca.crt");
+  };
+  std::vector<std::string> members;
+  for (const auto& [name, hosts] : keyring.members)
+    members.push_back(absl::StrCat(name, "=", PeerUrlOf(hosts.front())));
+  add("name", keyring.member);
+  add("data-dir", "/var/lib/pintle");
+  text += "avoid-leadership: true\n";
+  add("listen-client-urls", UrlOf("0.0.0.0", kClientPort));
+  add("advertise-client-urls", UrlOf(keyring.hosts().front(), kClientPort));
+  add("listen-peer-urls", UrlOf("0.0.0.0", kPeerPort));
+  add("initial-advertise-peer-urls", PeerUrlOf(keyring.hosts().front()));
+  add("initial-cluster", absl::StrJoin(members, ","));
+  add("initial-cluster-token", keyring.cluster_token);
+  add_tls("client-transport-security");
+  add_tls("peer-transport-security");
+  // As in UseKeyringCertificates.
+  absl::StrAppend(&text, "  allowed-cn: [", keyring::kMemberCommonName,
+                  "]\n  skip-client-san-verification: true\n");
+  return text;
 }
 
 void UseKeyringCertificates(Config& config) {

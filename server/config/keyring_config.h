@@ -13,5 +13,8 @@ absl::Status ApplyKeyring(Config& config, const keyring::Keyring* contents);
 std::string PeerUrlOf(const std::string& host);
 // Names the files that the member will make of it. Once the data-dir is known.
 void UseKeyringCertificates(Config& config);
+// A configuration file that joins the keyring's member to its cluster without the keyring: it has
+// no API and avoids leadership. `stem`: of its .crt, .key and -ca.crt files, on its machine.
+std::string SmallMemberConfig(const keyring::Keyring& keyring, const std::string& stem);
 
 }  // namespace pintle::server

@@ -57,7 +57,22 @@ absl::Status KeepPair(const std::string& folder, const Pair& pair, const Keyring
   return net::WritePrivately(above, bundle);  // last: it says that the rest is there
 }
 
+std::vector<std::string> HostsWithLoopback(const Keyring& keyring) {
+  std::vector<std::string> hosts = keyring.hosts();
+  for (const char* own : {"localhost", "127.0.0.1", "::1"}) hosts.emplace_back(own);
+  return hosts;
+}
+
 }  // namespace
+
+absl::StatusOr<net::CertifiedKey> MakeMemberCertificate(const Keyring& keyring,
+                                                        absl::Duration lifetime, absl::Time now) {
+  return net::MakeCertificate({.common_name = kMemberCommonName,
+                               .hosts = HostsWithLoopback(keyring),
+                               .not_before = now - kMadeBefore,
+                               .not_after = now + lifetime},
+                              &keyring.current.etcd_authority);
+}
 
 std::string CertificateFolder(const std::string& data_dir) {
   return data_dir + "/fixtures/keyring";
@@ -72,8 +87,7 @@ absl::Status KeepMemberCertificates(const Keyring& keyring, const std::string& f
   std::error_code error;
   std::filesystem::create_directories(folder, error);
   if (error) return absl::FailedPreconditionError(absl::StrCat(folder, ": ", error.message()));
-  std::vector<std::string> hosts = keyring.hosts();
-  for (const char* own : {"localhost", "127.0.0.1", "::1"}) hosts.emplace_back(own);
+  std::vector<std::string> hosts = HostsWithLoopback(keyring);
   PINTLE_RETURN_IF_ERROR(
       KeepPair(folder, {"etcd", kMemberCommonName, hosts}, keyring, &Secrets::etcd_authority, now));
   for (const char* name : {"kubernetes", "kubernetes.default", "kubernetes.default.svc",

@@ -24,5 +24,8 @@ bool IsMemberCertificate(const std::string& path);
 // `service_address`: under which pods reach the API. Errors: one line for the operator.
 absl::Status KeepMemberCertificates(const Keyring& keyring, const std::string& folder,
                                     const std::string& service_address, absl::Time now);
+// What etcd.crt and etcd.key hold, for a member that has no keyring to make them.
+absl::StatusOr<net::CertifiedKey> MakeMemberCertificate(const Keyring& keyring,
+                                                        absl::Duration lifetime, absl::Time now);
 
 }  // namespace pintle::server::keyring
