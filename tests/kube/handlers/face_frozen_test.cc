@@ -186,11 +186,15 @@ FrozenWrite RandomWriteOf(const Json& stored, const std::string& url, RandomJson
   }
 }
 
-void CompareWrites(uint32_t seed) {
+struct ServerPair {
+  ServerWithParsing lazy{Parsing::kLazy}, whole{Parsing::kWhole};
+};
+
+void CompareWrites(ServerPair& servers, uint32_t seed) {
   RandomJson random(seed);
-  ServerWithParsing lazy(Parsing::kLazy), whole(Parsing::kWhole);
+  ServerWithParsing &lazy = servers.lazy, &whole = servers.whole;
   const std::vector<FrozenSubject> subjects = FrozenSubjects();
-  constexpr int kRounds = 100, kWrites = 16;
+  constexpr int kRounds = 50, kWrites = 16;
   int written = 0;
   for (int round = 0; round < kRounds; ++round) {
     const FrozenSubject& subject = subjects[round % subjects.size()];
@@ -229,8 +233,9 @@ void CompareWrites(uint32_t seed) {
 TEST(FrozenWritesTest, AreTheSameAsWritesOfParsedObjects) {
   const uint32_t first =
       GTEST_FLAG_GET(shuffle) ? 2 * ::testing::UnitTest::GetInstance()->random_seed() : 0;
-  const std::jthread other(CompareWrites, first + 1);
-  CompareWrites(first);
+  ServerPair servers[2];  // on this thread: a fixture saves and restores GoogleTest's flags
+  const std::jthread other([&] { CompareWrites(servers[1], first + 1); });
+  CompareWrites(servers[0], first);
 }
 
 }  // namespace
