@@ -128,6 +128,9 @@ class Informer(threading.Thread):
     def follow(self, stream: Iterable[bytes]) -> None:
         for line in stream:
             event = json.loads(line)
+            if event["type"] == "ERROR" and event["object"]["code"] == 503:  # a member without a leader
+                self.api.next += 1
+                return
             if event["type"] == "ERROR":
                 self.problems.append(str(event))
                 self.stopped = True
@@ -158,10 +161,15 @@ class Kubectl(threading.Thread):
 
 
 def check_all_seen(writer: Writer, informer: Informer) -> str:
-    """Nothing acknowledged is lost, and no event; a line about it."""
+    """Waits for the informer and stops it. Nothing acknowledged is lost, and no event; a line about it."""
+    deadline = time.monotonic() + 30
+    while len(informer.seen) < len(writer.made) and not informer.stopped and time.monotonic() < deadline:
+        time.sleep(0.1)
+    informer.stopped = True
     assert not informer.problems, informer.problems
     assert len(set(informer.seen)) == len(informer.seen), "an event came twice"
-    assert set(writer.made) <= set(informer.seen), "the watcher missed events"
+    missed = sorted(set(writer.made) - set(informer.seen))
+    assert not missed, f"at version {informer.version}, the watcher has missed {len(missed)} events, such as {missed[:5]}"
     _, answer = writer.api.ask("GET", MAPS + "?labelSelector=by%3Dwriter")
     there = {item["metadata"]["name"] for item in answer["items"]}
     assert set(writer.made) <= there, "acknowledged, and lost"

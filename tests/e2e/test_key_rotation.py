@@ -9,7 +9,7 @@ import shutil
 import ssl
 import subprocess
 
-from harness import deploy, main, wait_for
+from harness import deploy, main
 from keyring_machines import KeyringMachines
 from machine_clients import Informer, SecureApi, Writer, check_all_seen
 from machines import can_make_them, enter
@@ -102,8 +102,6 @@ class KeyRotation(KeyringMachines):
 
         self.writer.stopped = True
         self.writer.join(30)
-        wait_for("the informer to have seen it all", lambda: len(informer.seen) >= len(self.writer.made), 30)
-        informer.stopped = True
         print(check_all_seen(self.writer, informer))
 
     def test_mistakes_are_reported(self):

@@ -7,7 +7,7 @@ import shutil
 import signal
 import time
 
-from harness import main, wait_for
+from harness import main
 from keyring_machines import KeyringMachines
 from machine_clients import Informer, SecureApi, Writer, check_all_seen
 from machines import can_make_them, enter
@@ -37,8 +37,6 @@ class ThreeMachines(KeyringMachines):
         self.lose_another()
         self.writer.stopped = True
         self.writer.join(30)
-        wait_for("the informer to have seen it all", lambda: len(self.informer.seen) >= len(self.writer.made), 30)
-        self.informer.stopped = True
         print(check_all_seen(self.writer, self.informer))
 
     def lose_another(self) -> None:

@@ -131,18 +131,21 @@ void WatchStream::StartTimers() {
     self->Finish();
   });
   if (options_.bookmarks) RestartBookmarks();
-  WatchLeader(/*had_leader=*/true);
+  WatchLeader(std::nullopt);
 }
 
 // A member that is cut off gets no events, and its clients' caches must not go stale silently.
-void WatchStream::WatchLeader(bool had_leader) {
+// `lost_at`: the number of leader changes at the previous look, if there was no leader then.
+void WatchStream::WatchLeader(std::optional<int64_t> lost_at) {
   constexpr absl::Duration kInterval = absl::Seconds(5);  // longer than an election
   net::Executor& executor = call_->reply.exchange->executor();
-  leader_timer_ = executor.After(kInterval, [weak = weak_from_this(), had_leader] {
+  leader_timer_ = executor.After(kInterval, [weak = weak_from_this(), lost_at] {
     const auto self = weak.lock();
     if (self == nullptr || self->finished_) return;
-    const bool has_leader = self->call_->face.store.has_leader();
-    if (has_leader || had_leader) return self->WatchLeader(has_leader);
+    const Store& store = self->call_->face.store;
+    if (store.has_leader()) return self->WatchLeader(std::nullopt);
+    const int64_t changes = store.leader_changes();
+    if (changes != lost_at) return self->WatchLeader(changes);
     self->SendError(FromMember(absl::UnavailableError("etcdserver: no leader"), false));
   });
 }

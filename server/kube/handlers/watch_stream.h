@@ -40,7 +40,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void Begin(const std::optional<StoreView>& view);
   void StartTimers();
   void RestartBookmarks();
-  void WatchLeader(bool had_leader);
+  void WatchLeader(std::optional<int64_t> lost_at);
   void Subscribe(int64_t from_revision);
   std::unique_ptr<watch::Subscription> SubscribeTo(watch::SubscribeOptions options);
   std::function<void()> Waker();

@@ -131,6 +131,7 @@ void Store::WhenServing(replica::Access access, StatusCallback done) {
 bool Store::is_usable() const { return member_.store_usable(); }
 bool Store::in_step() const { return member_.in_step(); }
 bool Store::has_leader() const { return member_.has_leader(); }
+int64_t Store::leader_changes() const { return member_.status().leader_changes; }
 bool Store::has_etcd_authentication() const { return member_.auth_enabled(); }
 uint32_t Store::feature_level() const { return member_.feature_level(); }
 

@@ -66,6 +66,7 @@ class Store {
   bool is_usable() const;
   bool in_step() const;
   bool has_leader() const;
+  int64_t leader_changes() const;
   bool awaits_promotion() const;
   bool has_etcd_authentication() const;
   uint32_t feature_level() const;

@@ -329,6 +329,16 @@ TEST_F(FaceWatchTest, OutlastsAnElectionButNotALostLeader) {
   EXPECT_EQ(watch->TakeFrames().at(0)["object"]["code"], 503);
 }
 
+TEST_F(FaceWatchTest, OutlastsElectionsThatCoincideWithItsChecks) {
+  const auto watch = Do("GET", std::string(kMaps) + "?watch=true");
+  member_.facts.leader_id = 0;
+  for (int election = 0; election < 3; ++election) {
+    executor_.Advance(absl::Seconds(5));
+    ++member_.facts.leader_changes;
+  }
+  EXPECT_FALSE(watch->finished());
+}
+
 TEST_F(FaceWatchTest, ListsInEveryForm) {
   Must(201, "POST", kMaps, ConfigMap("a", {{"k", "v"}}));
   const Json plain = Must(200, "GET", kMaps);
