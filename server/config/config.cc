@@ -227,21 +227,22 @@ absl::Status CheckTls(const Config& config) {
   return absl::OkStatus();
 }
 
-absl::Status CheckLog(const Config& config) {
+absl::Status CheckLog(Config& config) {
   if (config.logger == "capnslog") {
-    return Contradiction("--logger=capnslog is removed in v3.5");
+    config.warnings.emplace_back("--logger=capnslog is obsolete: the log has zap's format");
+    config.logger = "zap";
   }
   if (config.logger != "zap")
     return Contradiction("unknown logger option \"" + config.logger + "\"");
-  bool file = false;
+  int files = 0;
   for (const std::string& output : config.log_outputs) {
     if (output == "default" && config.log_outputs.size() > 1) {
       return Contradiction("multi logoutput for \"default\" is not supported yet");
     }
-    file = file || (output != "default" && output != "stderr" && output != "stdout" &&
-                    output != kJournalOutput);
+    if (output != "default" && output != "stderr" && output != "stdout" && output != kJournalOutput)
+      ++files;
   }
-  if (config.enable_log_rotation && (!file || config.log_outputs.size() != 1)) {
+  if (config.enable_log_rotation && files != 1) {
     return Contradiction(
         "--log-outputs requires a single file path when --log-rotate-config-json is defined");
   }
@@ -451,9 +452,6 @@ void PrintHelp(std::ostream& out) {
   out << "\n"
          "Accepted but ignored:\n";
   PrintFlags(out, FlagStanding::kNoEffect);
-  out << "\n"
-         "Not supported (only the default value is accepted):\n";
-  PrintFlags(out, FlagStanding::kNotBuilt);
   out << "\nObsolete:\n";
   PrintFlags(out, FlagStanding::kObsolete);
 }

@@ -1,6 +1,7 @@
 #include "server/config/config_file.h"
 
 #include <cerrno>
+#include <cmath>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/advice.h"
@@ -76,7 +78,12 @@ std::string FileValue(const Flag& flag, const YAML::Node& node) {
     return on ? "true" : "false";
   }
   std::string value = Flatten(node);
-  const bool digits = !value.empty() && value.find_first_not_of("0123456789") == std::string::npos;
+  // Templates write large numbers as 8e9.
+  double number = 0;
+  if (ParseGoNumber(flag.fallback).ok() && !ParseGoNumber(value).ok() &&
+      absl::SimpleAtod(value, &number) && std::abs(number) < 9e18 && number == std::trunc(number))
+    value = absl::StrCat(static_cast<int64_t>(number));
+  const bool digits = !value.empty() && value.find_first_not_of("-0123456789") == std::string::npos;
   return flag.duration && digits ? value + "ns" : value;
 }
 
@@ -110,7 +117,8 @@ absl::Status ApplyKey(Config& config, std::string_view name, const YamlEntry& en
     config.warnings.push_back(std::move(warning));
     return absl::OkStatus();
   }
-  if (node.IsNull()) return absl::OkStatus();
+  const bool has_default = name == "initial-cluster-state" && node.Scalar().empty();
+  if (node.IsNull() || (node.IsScalar() && has_default)) return absl::OkStatus();
   if (node.IsMap())
     return absl::InvalidArgumentError(absl::StrCat(line, spelled, ": expected a value, not a map"));
   return WithPrefix(line, SetFlag(config, *flag, FileValue(*flag, node), spelled));

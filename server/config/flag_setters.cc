@@ -52,6 +52,16 @@ FlagSetter Number(FlagField<int64_t> field, int64_t least, int64_t most) {
   };
 }
 
+FlagSetter AtMost(int64_t Config::*field, int64_t most, std::string_view flag) {
+  return [=](Config& config, std::string_view value) -> absl::Status {
+    PINTLE_RETURN_IF_ERROR(Number(field, 0, INT64_MAX)(config, value));
+    if (config.*field <= most) return absl::OkStatus();
+    config.*field = most;
+    config.warnings.push_back(absl::StrCat("--", std::string(flag), " is limited to ", most));
+    return absl::OkStatus();
+  };
+}
+
 FlagSetter Truth(FlagField<bool> field) {
   return [field = std::move(field)](Config& config, std::string_view value) -> absl::Status {
     PINTLE_ASSIGN_OR_RETURN(field(config), ParseGoTruth(value));
@@ -117,6 +127,10 @@ std::vector<std::string> SplitList(std::string_view value) {
 }
 
 absl::StatusOr<Url> ParseUrl(std::string_view text) {
+  for (const std::string scheme : {"unix", "unixs"}) {
+    if (text.starts_with(scheme + ":/") && !text.starts_with(scheme + "://"))
+      return ParseUrl(absl::StrCat(scheme, "://", std::string(text.substr(scheme.size() + 1))));
+  }
   const auto scheme_end = text.find("://");
   Url url{.text = std::string(text)};
   if (scheme_end != std::string_view::npos) {

@@ -26,6 +26,8 @@ FlagField<T> FieldOf(T Config::*field) {
 
 FlagSetter Text(FlagField<std::string> field);
 FlagSetter Number(FlagField<int64_t> field, int64_t least, int64_t most);
+// For a flag that etcd takes any value of: one above `most` counts as that, with a warning.
+FlagSetter AtMost(int64_t Config::*field, int64_t most, std::string_view flag);
 FlagSetter Truth(FlagField<bool> field);
 FlagSetter GoDuration(FlagField<absl::Duration> field);
 FlagSetter OneOf(FlagField<std::string> field, std::vector<std::string> choices);

@@ -35,6 +35,13 @@ absl::Status SetInitialCluster(Config& config, std::string_view value) {
   return absl::OkStatus();
 }
 
+absl::Status SetMaxRequestBytes(Config& config, std::string_view value) {
+  PINTLE_RETURN_IF_ERROR(
+      AtMost(&Config::max_request_bytes, int64_t{64} << 20, "max-request-bytes")(config, value));
+  if (config.max_request_bytes == 0) config.max_request_bytes = Config().max_request_bytes;
+  return absl::OkStatus();
+}
+
 absl::Status SetCors(Config& config, std::string_view value) {
   const std::vector<std::string> origins = SplitList(value);
   for (const std::string& origin : origins) {
@@ -132,9 +139,9 @@ std::vector<Flag> MemberFlags() {
        "intervals.",
        false, Number(&Config::election_timeout_ms, 0, kAny)},
       {"max-request-bytes", "1572864", "Maximum size of a client request, in bytes.", false,
-       Number(&Config::max_request_bytes, 1, int64_t{64} << 20)},
+       SetMaxRequestBytes},
       {"max-txn-ops", "128", "Maximum number of operations in a transaction.", false,
-       Number(&Config::max_txn_ops, 0, 100000)},
+       AtMost(&Config::max_txn_ops, 100000, "max-txn-ops")},
       {"snapshot-catchup-entries",
        "5000",
        "Number of log entries kept for lagging followers; more are kept, within a size limit, "
@@ -180,7 +187,7 @@ std::vector<Flag> ClusterFlags() {
        "1",
        "Maximum number of learners in the cluster. The leader's value applies.",
        false,
-       Number(&Config::max_learners, 0, kAny),
+       Number(&Config::max_learners, -kAny, kAny),
        {"experimental-max-learners"}},
       {"unsafe-no-fsync", "false",
        "Disable fsync, for tests only. A power failure can lose acknowledged writes.", true,
@@ -248,11 +255,11 @@ std::vector<Flag> SecurityFlags() {
        "Auth token type: 'simple', or 'jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=10m'.",
        false, Text(&Config::auth_token)},
       {"auth-token-ttl", "300", "Idle lifetime of a simple token, in seconds.", false,
-       Number(&Config::auth_token_ttl_seconds, 0, kAny)},
+       AtMost(&Config::auth_token_ttl_seconds, kAny, "auth-token-ttl")},
       {"bcrypt-cost", "10", "bcrypt cost for password hashing, 4 to 31; any other value means 10.",
        false, Number(&Config::bcrypt_cost, 0, kAny)},
       {"self-signed-cert-validity", "1", "Validity of self-signed certificates, in years.", false,
-       Number(&Config::self_signed_cert_validity, 0, 100)},
+       AtMost(&Config::self_signed_cert_validity, 100, "self-signed-cert-validity")},
       {"cipher-suites", "", "TLS 1.2 ciphers, by Go name.", false, List(&Config::cipher_suites)},
       {"tls-min-version", "TLS1.2", "Minimum version: TLS1.2 or TLS1.3.", false,
        Text(&Config::tls_min_version)},
@@ -313,7 +320,7 @@ absl::Status SetLogLevel(Config& config, std::string_view value) {
   const std::string level = absl::AsciiStrToLower({value.data(), value.size()});
   static const FlagSetter& set = *new FlagSetter(
       OneOf(&Config::log_level, {"debug", "info", "warn", "error", "dpanic", "panic", "fatal"}));
-  return set(config, level.empty() ? "info" : level);
+  return set(config, level.empty() ? "info" : level == "warning" ? "warn" : level);
 }
 
 absl::Status SetLogFormat(Config& config, std::string_view value) {
@@ -325,6 +332,9 @@ absl::Status SetLogFormat(Config& config, std::string_view value) {
 absl::Status SetLogOutputs(Config& config, std::string_view value) {
   std::vector<std::string>& outputs = config.log_outputs;
   outputs = SplitList(value);
+  for (std::string& output : outputs) {
+    if (output.starts_with("file:///")) output.erase(0, std::string_view("file://").size());
+  }
   std::sort(outputs.begin(), outputs.end());
   outputs.erase(std::unique(outputs.begin(), outputs.end()), outputs.end());
   return absl::OkStatus();
@@ -376,6 +386,7 @@ absl::Status SetRetention(Config& config, std::string_view value) {
 }
 
 absl::Status SetCompactionMode(Config& config, std::string_view value) {
+  if (value.empty()) return absl::OkStatus();
   if (value != "periodic" && value != "revision") {
     return absl::FailedPreconditionError(
         absl::StrCat("unknown auto-compaction-mode \"", std::string(value), "\""));
@@ -386,11 +397,17 @@ absl::Status SetCompactionMode(Config& config, std::string_view value) {
 }
 
 absl::Status SetBatchLimit(Config& config, std::string_view value) {
-  static const FlagSetter& set =
-      *new FlagSetter(Number(&Config::compaction_batch_limit, 0, 1000000));
-  PINTLE_RETURN_IF_ERROR(set(config, value));
+  PINTLE_ASSIGN_OR_RETURN(const int64_t number, ParseGoNumber(value));
+  PINTLE_RETURN_IF_ERROR(AtMost(&Config::compaction_batch_limit, 1000000, "compaction-batch-limit")(
+      config, number < 0 ? "0" : value));
   if (config.compaction_batch_limit == 0) config.compaction_batch_limit = 1000;  // as etcd
   return absl::OkStatus();
+}
+
+absl::Status SetQuota(Config& config, std::string_view value) {
+  PINTLE_ASSIGN_OR_RETURN(config.quota_backend_bytes, ParseGoNumber(value));
+  if (config.quota_backend_bytes < 0) return absl::OkStatus();
+  return AtMost(&Config::quota_backend_bytes, kAny, "quota-backend-bytes")(config, value);
 }
 
 std::vector<Flag> UpkeepFlags() {
@@ -398,7 +415,7 @@ std::vector<Flag> UpkeepFlags() {
       {"quota-backend-bytes", "0",
        "Store size in bytes above which the NOSPACE alarm is raised and only deletes and "
        "compactions are accepted; 0: 2147483648, negative: no limit.",
-       false, Number(&Config::quota_backend_bytes, -kAny, kAny)},
+       false, SetQuota},
       {"auto-compaction-mode", "periodic",
        "Auto-compaction mode, which sets the unit of the retention: periodic or revision.", false,
        SetCompactionMode},

@@ -1,5 +1,4 @@
-// The rows of Pintle's own flags, and of those that etcd has and that do nothing here, or that
-// promise what does not exist.
+// The rows of Pintle's own flags, and of those that etcd has and that do nothing here.
 #include <algorithm>
 #include <initializer_list>
 #include <string>
@@ -44,17 +43,6 @@ Flag WithoutEffect(std::string_view name, std::string_view fallback, std::string
           .standing = FlagStanding::kNoEffect};
 }
 
-Flag NotBuilt(std::string_view name, std::string_view fallback, std::string_view instead,
-              bool boolean = false, std::vector<std::string_view> older = {}) {
-  return {.name = name,
-          .fallback = fallback,
-          .help = instead,
-          .boolean = boolean,
-          .set = ShapeOf(fallback, boolean),
-          .older = std::move(older),
-          .standing = FlagStanding::kNotBuilt};
-}
-
 Flag Obsolete(std::string_view name, std::string_view fallback, FlagSetter shape) {
   return {.name = name,
           .fallback = fallback,
@@ -71,7 +59,7 @@ Flag Ignored(std::string_view name) {
 
 FlagSetter OneOfThese(std::vector<std::string> choices) {
   return [choices = std::move(choices)](Config&, std::string_view value) -> absl::Status {
-    if (std::ranges::count(choices, value) > 0) return absl::OkStatus();
+    if (value.empty() || std::ranges::count(choices, value) > 0) return absl::OkStatus();
     return absl::InvalidArgumentError("invalid value");
   };
 }
@@ -145,20 +133,21 @@ std::vector<Flag> RowsWithoutEffect() {
   };
 }
 
-std::vector<Flag> RowsNotBuilt() {
-  constexpr std::string_view kTracing = "remove the flag";
+std::vector<Flag> UnimplementedRows() {
+  constexpr std::string_view kTracing = "tracing is unimplemented";
   std::vector<Flag> rows = {
-      NotBuilt("memory-mlock", "false", "remove the flag", true, {"experimental-memory-mlock"}),
-      NotBuilt("enable-distributed-tracing", "false", kTracing, true,
-               {"experimental-enable-distributed-tracing"}),
-      NotBuilt("distributed-tracing-address", "localhost:4317", kTracing, false,
-               {"experimental-distributed-tracing-address"}),
-      NotBuilt("distributed-tracing-service-name", "etcd", kTracing, false,
-               {"experimental-distributed-tracing-service-name"}),
-      NotBuilt("distributed-tracing-instance-id", "", kTracing, false,
-               {"experimental-distributed-tracing-instance-id"}),
-      NotBuilt("distributed-tracing-sampling-rate", "0", kTracing, false,
-               {"experimental-distributed-tracing-sampling-rate"}),
+      WithoutEffect("memory-mlock", "false", "it is unimplemented; disable swap instead", true,
+                    {"experimental-memory-mlock"}),
+      WithoutEffect("enable-distributed-tracing", "false", kTracing, true,
+                    {"experimental-enable-distributed-tracing"}),
+      WithoutEffect("distributed-tracing-address", "localhost:4317", kTracing, false,
+                    {"experimental-distributed-tracing-address"}),
+      WithoutEffect("distributed-tracing-service-name", "etcd", kTracing, false,
+                    {"experimental-distributed-tracing-service-name"}),
+      WithoutEffect("distributed-tracing-instance-id", "", kTracing, false,
+                    {"experimental-distributed-tracing-instance-id"}),
+      WithoutEffect("distributed-tracing-sampling-rate", "0", kTracing, false,
+                    {"experimental-distributed-tracing-sampling-rate"}),
   };
   return rows;
 }
@@ -187,11 +176,13 @@ std::vector<Flag> ObsoleteRows() {
       Obsolete("proxy", "off", OneOfThese({"off", "readonly", "on"})),
       Obsolete("discovery-fallback", "proxy", OneOfThese({"exit", "proxy"})),
       Obsolete("v2-deprecation", "not-yet",
-               OneOfThese({"not-yet", "write-only", "write-only-drop-data", "gone"})),
+               OneOfThese({"not-yet", "write-only", "write-only-skip-check", "write-only-drop-data",
+                           "gone"})),
   };
   for (const auto& [name, fallback] : std::initializer_list<std::pair<const char*, const char*>>{
            {"enable-v2", "false"},
            {"debug", "false"},
+           {"next-cluster-version-compatible", "false"},
            {"experimental-enable-v2v3", ""},
            {"proxy-failure-wait", "5000"},
            {"proxy-refresh-interval", "30000"},
@@ -246,7 +237,7 @@ std::vector<Flag> OwnFlags() {
 std::vector<Flag> OtherFlags() {
   std::vector<Flag> rows = RowsWithoutEffect();
   Add(rows, DiscoveryRows());
-  Add(rows, RowsNotBuilt());
+  Add(rows, UnimplementedRows());
   Add(rows, ObsoleteRows());
   return rows;
 }

@@ -120,10 +120,6 @@ absl::Status SetFlag(Config& config, const Flag& flag, std::string_view value,
     case FlagStanding::kObsolete:
       config.warnings.push_back(absl::StrCat(where, " is obsolete and is ignored"));
       return absl::OkStatus();
-    case FlagStanding::kNotBuilt:
-      if (IsDefault(flag, value)) return absl::OkStatus();
-      return absl::UnimplementedError(
-          absl::StrCat(where, " is unimplemented: ", std::string(flag.help)));
   }
   return absl::OkStatus();
 }

@@ -20,12 +20,11 @@ enum class FlagStanding {
   kBuilt,
   kNoEffect,  // accepted; a value other than the default is worth a warning
   kObsolete,  // accepted with a warning, as etcd's own releases do
-  kNotBuilt,  // promises something that is not there: only the default is accepted
 };
 
 struct Flag {
   std::string_view name;      // without dashes
-  std::string_view fallback;  // default, for --help; of those that are not built: what is accepted
+  std::string_view fallback;  // default, for --help
   std::string_view help;
   bool boolean = false;
   FlagSetter set;  // of those that are not kBuilt: checks only; null: takes everything
@@ -60,6 +59,6 @@ std::vector<Flag> LoggingFlags();
 std::vector<Flag> UpkeepFlags();
 std::vector<Flag> ApiFlags();
 std::vector<Flag> OwnFlags();
-std::vector<Flag> OtherFlags();  // without effect, obsolete, or not built
+std::vector<Flag> OtherFlags();  // without effect, or obsolete
 
 }  // namespace pintle::server

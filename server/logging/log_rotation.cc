@@ -8,8 +8,10 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "base/bounded_json.h"
+#include "base/log.h"
 
 namespace pintle::server {
 namespace {
@@ -41,7 +43,8 @@ absl::StatusOr<LogRotation> ParseLogRotation(const std::string& json) {
   };
   const nlohmann::json parsed = base::ParseJson(json);
   if (!parsed.is_object()) return bad("not a JSON object");
-  for (const auto& [key, value] : parsed.items()) {
+  for (const auto& [name, value] : parsed.items()) {
+    const std::string key = absl::AsciiStrToLower(name);
     const bool number = value.is_number_integer() && value.get<int64_t>() >= 0;
     if (key == "maxsize" && number) {
       rotation.max_megabytes = std::clamp<int64_t>(value.get<int64_t>(), 0, 1 << 20);
@@ -51,12 +54,10 @@ absl::StatusOr<LogRotation> ParseLogRotation(const std::string& json) {
       rotation.max_backups = value.get<int64_t>();
     } else if (key == "localtime" && value.is_boolean()) {
       rotation.local_time = value.get<bool>();
-    } else if (key == "compress" && value.is_boolean()) {
-      if (value.get<bool>()) {
-        return absl::UnimplementedError("log rotation config: compress is unimplemented");
-      }
-    } else {
-      return bad(absl::StrCat("\"", key, "\" is unknown, or its value has the wrong type"));
+    } else if (key == "maxsize" || key == "maxage" || key == "maxbackups" || key == "localtime") {
+      return bad(absl::StrCat("the value of \"", name, "\" has the wrong type"));
+    } else if (key != "compress" || value != false) {
+      base::LogWarning("log rotation config: \"{}\" is unimplemented, and is ignored", name);
     }
   }
   if (rotation.max_megabytes == 0) rotation.max_megabytes = 100;  // as lumberjack

@@ -189,6 +189,8 @@ absl::StatusOr<spdlog::sink_ptr> MakeSink(const Config& config, const std::strin
 
 }  // namespace
 
+void QuietenLog() { spdlog::set_level(spdlog::level::err); }
+
 void OpenEarlyLog(LogReader reader) {
   auto logger =
       std::make_shared<spdlog::logger>("pintle", std::make_shared<spdlog::sinks::stderr_sink_mt>());

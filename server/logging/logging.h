@@ -26,6 +26,8 @@ namespace pintle::server {
 // ours and no member: readable when stderr is a terminal.
 enum class LogReader : uint8_t { kMachine, kPerson };
 void OpenEarlyLog(LogReader reader = LogReader::kMachine);
+// For a command that runs a member of its own: only errors are logged from now on.
+void QuietenLog();
 // Error: a log file that cannot be opened, or a --log-rotation-config-json that cannot be read.
 absl::Status OpenLog(const Config& config);
 

@@ -150,7 +150,12 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForClients(const Config& config)
         absl::StrCat("TLS key/cert (--cert-file, --key-file) must be provided for client url ",
                      first->text, " with HTTPS scheme"));
   }
-  return MakePolicy(std::move(options), "client", "--cert-file, --key-file and --trusted-ca-file");
+  absl::StatusOr<std::shared_ptr<net::TlsPolicy>> policy =
+      MakePolicy(std::move(options), "client", "--cert-file, --key-file and --trusted-ca-file");
+  if (policy.ok() || AnyTls(urls)) return policy;
+  Log(spdlog::level::warn, "ignoring TLS files that no URL needs",
+      {{"error", std::string(policy.status().message())}});
+  return nullptr;
 }
 
 absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForPeers(const Config& config) {

@@ -145,12 +145,10 @@ TEST_F(LogTest, RotationKeepsTheNewestFilesOfALogWithoutAnExtension) {
 }
 
 TEST_F(LogTest, BadRotationIsRefused) {
-  for (const char* bad :
-       {"x", "[]", R"({"maxsize": "1"})", R"({"size": 1})", R"({"maxage": -1})"}) {
+  for (const char* bad : {"x", "[]", R"({"maxsize": "1"})", R"({"maxage": -1})"}) {
     EXPECT_EQ(ParseLogRotation(bad).status().code(), absl::StatusCode::kInvalidArgument) << bad;
   }
-  EXPECT_EQ(ParseLogRotation(R"({"compress": true})").status().code(),
-            absl::StatusCode::kUnimplemented);
+  EXPECT_EQ(ParseLogRotation(R"({"MaxSize": 7, "compress": true, "size": 1})")->max_megabytes, 7);
   EXPECT_EQ(ParseLogRotation(R"({"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false,
                                  "compress": false})")
                 ->max_megabytes,

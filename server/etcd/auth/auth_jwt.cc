@@ -96,17 +96,18 @@ class SignedTokens final : public Jwt {
 absl::StatusOr<std::shared_ptr<const Jwt>> Jwt::FromFlag(std::string_view flag) {
   const std::string_view type = flag.substr(0, flag.find(','));
   PINTLE_ASSIGN_OR_RETURN(const Options options, ParseOptions(std::string(flag)));
-  if (type == "simple") return std::shared_ptr<const Jwt>();
+  if (type == "simple" || flag.empty()) return std::shared_ptr<const Jwt>();
   if (type != "jwt") return BadFlag("must be simple, or jwt with its options");
   const auto method = options.find("sign-method");
   if (method == options.end()) return BadFlag("sign-method is missing");
   absl::Duration time_to_live = kDefaultTtl;
   const auto ttl = options.find("ttl");
   if (ttl != options.end() && !ttl->second.empty() &&
-      (!absl::ParseDuration(ttl->second, &time_to_live) || time_to_live <= absl::ZeroDuration() ||
+      (!absl::ParseDuration(ttl->second, &time_to_live) || time_to_live < absl::ZeroDuration() ||
        time_to_live == absl::InfiniteDuration())) {
     return BadFlag(absl::StrCat("ttl ", ttl->second, " is not a valid duration"));
   }
+  if (time_to_live == absl::ZeroDuration()) time_to_live = kDefaultTtl;
   PINTLE_ASSIGN_OR_RETURN(const std::string private_key, FileOf(options, "priv-key"));
   PINTLE_ASSIGN_OR_RETURN(const std::string public_key, FileOf(options, "pub-key"));
   auto signatures = crypto::Signatures::Make(method->second, private_key, public_key);
