@@ -41,6 +41,7 @@ pintle_library(pintle_net
     io_threads.cc
     server.cc
     server_session.cc
+    tls/blocking_handshake.cc
     tls/certificates.cc
     tls/client_chain.cc
     tls/memory_file.cc
