@@ -43,7 +43,14 @@ struct Caller {
     kNobody = 1,   // a client that has not said who it is
     kUser = 2,
   };
+  // Checks that an entry from etcd's log is spared, because that etcd did not make them.
+  enum Unchecked : uint8_t {
+    kNestedTxns = 1,
+    kTxnPutOptions = 2,  // prev_kv and the lease of a put in a transaction
+    kRevoker = 4,        // that whoever revokes a lease is a user
+  };
   Origin origin = Origin::kNobody;
+  uint8_t unchecked = 0;
   std::string user{};          // kUser
   uint64_t auth_revision = 0;  // kUser: of the state that the name was found good with
 

@@ -35,9 +35,9 @@
 #include "server/kube/kube_face.h"
 #include "server/kube/request/build_commit.h"
 #include "server/logging/logging.h"
-#include "server/operations/procedures.h"
 #include "server/server.h"
 #include "server/startup/notify.h"
+#include "server/tools/procedures/procedures.h"
 
 namespace pintle::server {
 namespace {
@@ -151,7 +151,7 @@ int Serve(const Config& given, const envtest::ServeHooks& hooks) {
   if (!config.report_version.empty()) etcd::ReportedVersion() = config.report_version;
   for (const auto& warning : config.warnings) Log(spdlog::level::warn, warning);
   sigset_t signals = BlockEndSignals();
-  const absl::StatusOr<bool> recover = operations::TakeRecoveryRequest(config);
+  const absl::StatusOr<bool> recover = tools::TakeRecoveryRequest(config);
   if (!recover.ok()) return Fail("failed to start", recover.status());
   config.force_new_cluster = config.force_new_cluster || *recover;
   End end;
@@ -267,7 +267,7 @@ int Main(int argc, char** argv) {
   if (argc > 1 && argv[1][0] != '-' && argv[1][0] != '\0') return RunCommand(argc - 1, argv + 1);
   OpenEarlyLog();
   const absl::StatusOr<Invocation> invocation = ParseCommandLine(
-      std::vector<std::string>(argv + 1, argv + argc), operations::ProcessEnvironment());
+      std::vector<std::string>(argv + 1, argv + argc), tools::ProcessEnvironment());
   if (!invocation.ok()) return FailBeforeStart(invocation.status());
   switch (invocation->kind) {
     case Invocation::Kind::kHelp:

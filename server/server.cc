@@ -108,11 +108,16 @@ absl::StatusOr<replica::AutoCompactor::Options> AutoCompactionOf(const Config& c
     }
     return options;
   }
-  if (by_revision) {
-    return absl::FailedPreconditionError(absl::StrCat("--auto-compaction-retention=", retention,
-                                                      ": revision mode requires an integer"));
+  PINTLE_ASSIGN_OR_RETURN(const absl::Duration period, ParseGoDuration(retention));
+  if (!by_revision) {
+    options.period = period;
+    return options;
   }
-  PINTLE_ASSIGN_OR_RETURN(options.period, ParseGoDuration(retention));
+  options.revisions = absl::ToInt64Nanoseconds(period);
+  Log(spdlog::level::warn,
+      "--auto-compaction-retention is a duration in revision mode; as in etcd, it counts as "
+      "nanoseconds, so nothing is compacted",
+      {{"revisions", options.revisions}});
   return options;
 }
 
@@ -458,7 +463,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   PINTLE_ASSIGN_OR_RETURN(TlsPolicies tls, MakeTlsPolicies(config));
   PINTLE_ASSIGN_OR_RETURN(std::shared_ptr<EncryptionFile> encryption,
                           EncryptionFile::Open(config.api.encryption_provider_config));
-  PINTLE_ASSIGN_OR_RETURN(const OwnFiles own, WithOwnFiles(config, wait));
+  PINTLE_ASSIGN_OR_RETURN(const OwnFiles own, WithOwnFiles(config, tls, wait));
   PINTLE_ASSIGN_OR_RETURN(
       replica::ReplicaOptions options,
       ReplicaOptionsOf(own.config, files, tls.peers, std::move(must_stop), wait));
@@ -518,7 +523,7 @@ bool Server::Impl::Published() const {
   const uint64_t self = member.status().member_id;
   const std::vector<replica::ClusterMember> members = member.members();
   const auto own = std::ranges::find(members, self, &replica::ClusterMember::id);
-  return own != members.end() && !own->name.empty();
+  return own != members.end() && own->data_dir != storage::DataDirId{};
 }
 
 bool Server::Ready() const {

@@ -31,7 +31,7 @@ class Rights {
   }
 
   absl::Status May(const std::shared_ptr<TxnRequest>& nested) const {
-    return nested == nullptr ? absl::OkStatus() : May(*nested);
+    return nested == nullptr || Skips(Caller::kNestedTxns) ? absl::OkStatus() : May(*nested);
   }
 
   absl::Status May(const TxnRequest& request) const {
@@ -39,9 +39,7 @@ class Rights {
       PINTLE_RETURN_IF_ERROR(state_.CheckRead(caller_, compare.range));
     }
     for (const auto* branch : {&request.success, &request.failure}) {
-      for (const TxnOp& op : *branch) {
-        PINTLE_RETURN_IF_ERROR(std::visit([&](const auto& part) { return May(part); }, op));
-      }
+      for (const TxnOp& op : *branch) PINTLE_RETURN_IF_ERROR(MayInTxn(op));
     }
     return absl::OkStatus();
   }
@@ -50,7 +48,7 @@ class Rights {
   // Whose it is shows in the keys that are hung on it.
   absl::Status May(const LeaseGrantRequest&) const { return state_.CheckUser(caller_); }
   absl::Status May(const LeaseRevokeRequest& request) const {
-    PINTLE_RETURN_IF_ERROR(state_.CheckUser(caller_));
+    if (!Skips(Caller::kRevoker)) PINTLE_RETURN_IF_ERROR(state_.CheckUser(caller_));
     return MayUseLease(request.id);
   }
   absl::Status May(const LeaseCheckpointRequest&) const { return state_.CheckRoot(caller_); }
@@ -75,6 +73,15 @@ class Rights {
   }
 
  private:
+  bool Skips(Caller::Unchecked check) const { return (caller_.unchecked & check) != 0; }
+
+  absl::Status MayInTxn(const TxnOp& op) const {
+    const auto* put = std::get_if<PutRequest>(&op);
+    if (put != nullptr && Skips(Caller::kTxnPutOptions))
+      return state_.CheckWrite(caller_, {put->key, ""});
+    return std::visit([&](const auto& part) { return May(part); }, op);
+  }
+
   const AuthState& state_;
   const Caller& caller_;
   const KeysOfLease keys_of_;

@@ -55,6 +55,16 @@ void KvHash::AddDeleted(int64_t compacted, std::vector<RecordDigest> deleted) {
   std::ranges::sort(deleted_, std::greater(), &RecordDigest::revision);
 }
 
+void KvHash::AddEmptyRecords(const std::vector<int64_t>& revisions) {
+  if (revisions.empty()) return;
+  std::vector<RecordDigest> records;
+  for (const int64_t main : revisions) {
+    if (main > span_.compact_revision || main == revisions.back())
+      records.push_back(DigestOfRecord({main, 0}, /*tombstone=*/false, "", ""));
+  }
+  AddDeleted(span_.revision, std::move(records));
+}
+
 bool KvHash::Counts(Revision revision, std::string_view key) const {
   if (revision.main > span_.compact_revision) return true;
   const KeyEntry* const entry = KeyTree::Find(parts_.keys, key);

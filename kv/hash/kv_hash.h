@@ -56,6 +56,10 @@ class KvHash {
   // records that count although the compactions up to that one delete them, in any order.
   void AddDeleted(int64_t compacted, std::vector<RecordDigest> deleted);
 
+  // Before the first step, instead: the revisions, ascending, of the empty records that etcd's
+  // restores leave with --bump-revision. To etcd they are the versions of a key without a name.
+  void AddEmptyRecords(const std::vector<int64_t>& revisions);
+
   absl::Status Step(size_t max_bytes);
   bool done() const { return done_; }
   // Once it is done.

@@ -9,7 +9,5 @@ pintle_sources(pintle_etcd
     sha256.cc
     store_filler.cc
   COLD
-    credentials.cc
     guard_file.cc
-    save.cc
     status_text.cc)

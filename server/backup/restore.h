@@ -48,6 +48,7 @@ struct Restored {
   int64_t leases = 0;
   int64_t users = 0;
   int64_t roles = 0;
+  std::vector<int64_t> empty_records;  // their revisions; they are left out
 };
 
 absl::StatusOr<Restored> Restore(storage::FileSystem& files, const EtcdSnapshot& snapshot,

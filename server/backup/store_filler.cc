@@ -82,7 +82,12 @@ class StoreFiller {
     const std::string where = absl::StrCat("the record at revision ", id->revision.main);
     restored_.revision = std::max(restored_.revision, id->revision.main);
     // What a restore with --bump-revision leaves to say the revision.
-    if (value.empty() && !id->tombstone) return absl::OkStatus();
+    if (value.empty() && !id->tombstone) {
+      constexpr size_t kMaxNoted = 1000;
+      if (restored_.empty_records.size() < kMaxNoted)
+        restored_.empty_records.push_back(id->revision.main);
+      return absl::OkStatus();
+    }
     kv::KeyValueView pair;
     if (!kv::ParseKeyValue(value, pair) || pair.key.empty())
       return Damaged(where + " cannot be read");

@@ -10,7 +10,5 @@ pintle_sources(pintle_server
     migrate_main.cc
     operator_options.cc
     rollback_main.cc
-    running_member.cc
     snapshot_main.cc
-    status_main.cc
-    terminal_progress.cc)
+    status_main.cc)

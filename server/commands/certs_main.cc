@@ -17,11 +17,11 @@
 #include "server/commands/exit_status.h"
 #include "server/commands/parse_tool.h"
 #include "server/config/keyring_config.h"
-#include "server/keyring/api_session.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/member_addresses.h"
 #include "server/keyring/member_certificates.h"
 #include "server/keyring/rotation.h"
+#include "server/tools/client/connector.h"
 
 namespace pintle::server::commands {
 namespace {
@@ -169,17 +169,12 @@ absl::Status MakeKeyringFiles(const Arguments& arguments) {
   PINTLE_ASSIGN_OR_RETURN(const auto members, keyring::ParseMembers(arguments.members));
   PINTLE_ASSIGN_OR_RETURN(const std::vector<keyring::Keyring> keyrings,
                           KeyringsFor(arguments, members));
-  PINTLE_RETURN_IF_ERROR(MakeFolder(arguments.folder));
-  const auto path = [&](const keyring::Keyring& keyring) {
-    return absl::StrCat(arguments.folder, "/", keyring.member, ".keyring");
-  };
   // All or none: files of two runs hold different secrets, and must not end up side by side.
+  std::map<std::string, std::string> files;
   for (const keyring::Keyring& keyring : keyrings)
-    PINTLE_RETURN_IF_ERROR(CheckAbsent(path(keyring)));
-  for (const keyring::Keyring& keyring : keyrings) {
-    PINTLE_RETURN_IF_ERROR(WriteNew(path(keyring), keyring::ToText(keyring)));
-  }
-  return absl::OkStatus();
+    files[absl::StrCat(arguments.folder, "/", keyring.member, ".keyring")] =
+        keyring::ToText(keyring);
+  return WriteAllNew(arguments.folder, files);
 }
 
 absl::Status MakeClientFiles(const Arguments& arguments) {
@@ -300,8 +295,9 @@ absl::Status PrintPageLink(Arguments arguments) {
                               : arguments.servers.front();
   // No longer than the browser is signed in.
   PINTLE_ASSIGN_OR_RETURN(
-      const std::unique_ptr<keyring::ApiSession> api,
-      keyring::ApiSession::Open(keyring, url, arguments.user, arguments.groups, absl::Hours(8)));
+      const tools::Connector connector,
+      tools::Connector::ForApi(keyring, arguments.user, arguments.groups, absl::Hours(8)));
+  PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<tools::Client> api, connector.Connect(url));
   PINTLE_ASSIGN_OR_RETURN(const net::HttpClientResponse answer,
                           api->Send({.method = "POST", .target = "/page/links"}));
   if (answer.status != 200) {

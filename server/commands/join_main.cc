@@ -18,8 +18,9 @@
 #include "base/status_macros.h"
 #include "server/commands/exit_status.h"
 #include "server/commands/parse_tool.h"
-#include "server/keyring/api_session.h"
 #include "server/keyring/join_objects.h"
+#include "server/keyring/member_addresses.h"
+#include "server/tools/client/connector.h"
 
 namespace pintle::server::commands {
 namespace {
@@ -96,7 +97,7 @@ absl::Status Rejected(const std::string& path, const net::HttpClientResponse& re
 }
 
 // By convention the tenth address of the service range, whose first is the API's.
-absl::StatusOr<std::string> DefaultClusterDns(keyring::ApiSession& api) {
+absl::StatusOr<std::string> DefaultClusterDns(tools::Client& api) {
   const std::string path = "/api/v1/namespaces/default/services/kubernetes";
   PINTLE_ASSIGN_OR_RETURN(const net::HttpClientResponse response, api.Send({.target = path}));
   const nlohmann::json service = base::ParseJson(response.body);
@@ -112,7 +113,7 @@ absl::StatusOr<std::string> DefaultClusterDns(keyring::ApiSession& api) {
 }
 
 // False: it existed, and was left alone.
-absl::StatusOr<bool> WriteJoinObject(keyring::ApiSession& api, const keyring::JoinObject& wanted) {
+absl::StatusOr<bool> WriteJoinObject(tools::Client& api, const keyring::JoinObject& wanted) {
   const auto send = [&](const char* method, const std::string& path, const char* type) {
     net::HttpClientRequest request{
         .method = method, .target = path + "?fieldManager=pintle", .body = wanted.object.dump()};
@@ -134,9 +135,11 @@ absl::StatusOr<bool> WriteJoinObject(keyring::ApiSession& api, const keyring::Jo
 absl::Status PrintJoinCommand(const JoinArguments& arguments) {
   PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring, keyring::ReadKeyring(arguments.keyring));
   PINTLE_ASSIGN_OR_RETURN(keyring::JoinSettings settings, SettingsOf(arguments, keyring));
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<keyring::ApiSession> api,
-                          keyring::ApiSession::Open(keyring, settings.server, "kubernetes-admin",
-                                                    {"system:masters"}, absl::Hours(1)));
+  PINTLE_ASSIGN_OR_RETURN(
+      const tools::Connector connector,
+      tools::Connector::ForApi(keyring, "kubernetes-admin", {"system:masters"}, absl::Hours(1)));
+  PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<tools::Client> api,
+                          connector.Connect(settings.server));
   if (settings.cluster_dns.empty()) {
     PINTLE_ASSIGN_OR_RETURN(settings.cluster_dns, DefaultClusterDns(*api));
   }

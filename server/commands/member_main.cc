@@ -10,8 +10,8 @@
 #include "server/commands/exit_status.h"
 #include "server/commands/operator_options.h"
 #include "server/keyring/member_addresses.h"
-#include "server/operations/data_files.h"
-#include "server/operations/procedures.h"
+#include "server/tools/host/data_files.h"
+#include "server/tools/procedures/procedures.h"
 
 namespace pintle::server::commands {
 namespace {
@@ -37,7 +37,7 @@ struct MemberCommand {
 CLI::App* AddProcedure(CLI::App& app, MemberCommand& command, const std::string& name,
                        const std::string& about) {
   CLI::App* verb = app.add_subcommand(name, about);
-  AddDryRunOption(*verb, command.options);
+  AddPlanOptions(*verb, command.options);
   AddConfigOption(*verb, command.options);
   AddTlsOptions(*verb, command.options);
   return verb;
@@ -57,31 +57,35 @@ absl::Status RunJoin(const MemberCommand& command) {
   if (command.old_member.find('=') != std::string::npos)
     return absl::InvalidArgumentError(
         "name the lost member first: pintle member replace OLD NAME=ADDRESS");
-  operations::JoinRequest request{.replaced = command.old_member,
-                                  .check_address = !command.skip_address_check};
+  tools::JoinRequest request{.replaced = command.old_member,
+                             .check_address = !command.skip_address_check};
   if (!command.new_member.empty()) {
     PINTLE_ASSIGN_OR_RETURN(const keyring::Members members,
                             keyring::ParseMembers({command.new_member}));
     request.name = members.begin()->first;
     request.hosts = members.begin()->second;
   }
-  return RunProcedure(command.options, [&request](const auto& settings, const auto& connector) {
-    return operations::PlanJoin(settings, connector, request);
-  });
+  tools::MemberHints hints = command.options.member;
+  hints.may_be_stopped = true;
+  return RunProcedure(tools::FindInstallation(hints), command.options,
+                      [&request](const auto& installation, const auto& connector) {
+                        return tools::PlanJoin(installation, connector, request);
+                      });
 }
 
 absl::StatusOr<Config> PrepareUnattendedStart(std::vector<std::string> flags) {
   std::signal(SIGPIPE, SIG_IGN);
-  PINTLE_ASSIGN_OR_RETURN(operations::Settings settings,
-                          operations::LoadSettings({.member_flags = std::move(flags)}));
-  const operations::ClientFlags client{.tls = {.ca_file = VariableOrEmpty("ETCDCTL_CACERT"),
-                                               .cert_file = VariableOrEmpty("ETCDCTL_CERT"),
-                                               .key_file = VariableOrEmpty("ETCDCTL_KEY")},
-                                       .user = VariableOrEmpty("ETCDCTL_USER"),
-                                       .password = VariableOrEmpty("ETCDCTL_PASSWORD")};
-  PINTLE_ASSIGN_OR_RETURN(const operations::Connector connector,
-                          operations::Connector::Create(settings, client));
-  return operations::RejoinIfLost(std::move(settings), connector);
+  PINTLE_ASSIGN_OR_RETURN(
+      tools::Installation installation,
+      tools::FindInstallation({.member_flags = std::move(flags), .may_be_stopped = true}));
+  const tools::ClientFlags client{.tls = {.ca_file = VariableOrEmpty("ETCDCTL_CACERT"),
+                                          .cert_file = VariableOrEmpty("ETCDCTL_CERT"),
+                                          .key_file = VariableOrEmpty("ETCDCTL_KEY")},
+                                  .user = VariableOrEmpty("ETCDCTL_USER"),
+                                  .password = VariableOrEmpty("ETCDCTL_PASSWORD")};
+  PINTLE_ASSIGN_OR_RETURN(const tools::Connector connector,
+                          tools::Connector::ForMember(installation, client));
+  return tools::RejoinIfLost(std::move(installation), connector);
 }
 
 }  // namespace
@@ -93,7 +97,7 @@ int MemberMain(int argc, char** argv, const std::function<int(const Config&)>& s
   if (is(1, "run") && !is(2, "--help") && !is(2, "-h")) {
     const absl::StatusOr<Config> config = PrepareUnattendedStart({argv + 2, argv + argc});
     if (!config.ok()) return Finish(config.status());
-    const auto lock = operations::LockFormatGuard(*config);
+    const auto lock = tools::LockFormatGuard(*config);
     return lock.ok() ? serve(*config) : Finish(lock.status());
   }
   CLI::App app(kAboutMember, "pintle member");
@@ -121,12 +125,15 @@ int MemberMain(int argc, char** argv, const std::function<int(const Config&)>& s
   if (const std::optional<int> ended = ParseTool(app, TakeMemberFlags(argc, argv, options), argv))
     return *ended;
 
-  if (sync->parsed()) return Finish(RunProcedure(options, operations::PlanSync));
-  if (recover->parsed()) return Finish(RunProcedure(options, operations::PlanRecover));
+  const auto run = [&options](const Planner& planner) {
+    return Finish(RunProcedure(tools::FindInstallation(options.member), options, planner));
+  };
+  if (sync->parsed()) return run(tools::PlanSync);
+  if (recover->parsed()) return run(tools::PlanRecover);
   if (!remove->parsed()) return Finish(RunJoin(command));
-  return Finish(RunProcedure(options, [&command](const auto& settings, const auto& connector) {
-    return operations::PlanRemove(settings, connector, command.old_member);
-  }));
+  return run([&command](const auto& installation, const auto& connector) {
+    return tools::PlanRemove(installation, connector, command.old_member);
+  });
 }
 
 }  // namespace pintle::server::commands

@@ -15,7 +15,7 @@ int TakeMemberFlags(int argc, char** argv, OperatorOptions& options) {
   // Without a flag after it, "--" only ends the options.
   if (separator == end || separator + 1 == end || !std::string_view(separator[1]).starts_with("--"))
     return argc;
-  options.source.member_flags.assign(separator + 1, end);
+  options.member.member_flags.assign(separator + 1, end);
   return static_cast<int>(separator - argv);
 }
 
@@ -32,18 +32,22 @@ CLI::Validator NotEmpty() {
 }
 
 void AddConfigOption(CLI::App& app, OperatorOptions& options) {
-  app.add_option("--config-file", options.source.config_file,
-                 "The member's configuration (default: that of pintle.service)")
+  app.add_option("--config-file", options.member.config_file,
+                 "The member's configuration (default: that of this machine's member)")
       ->check(NotEmpty());
+  app.add_option("--unit", options.member.supervisor,
+                 "The systemd unit, or the path of the static pod, that runs the member")
+      ->check(NotEmpty())
+      ->excludes("--config-file");
   app.footer("For a member that is configured with flags, append them after `--`.");
   app.get_formatter()->column_width(42);
 }
 
 void AddKeyringOption(CLI::App& app, OperatorOptions& options) {
-  app.add_option("--keyring", options.source.keyring,
+  app.add_option("--keyring", options.member.keyring,
                  "A member's keyring, instead of its configuration")
       ->check(NotEmpty())
-      ->excludes("--config-file");
+      ->excludes("--config-file", "--unit");
 }
 
 void AddTlsOptions(CLI::App& app, OperatorOptions& options) {
@@ -67,19 +71,32 @@ void AddLoginOptions(CLI::App& app, OperatorOptions& options) {
       ->envname("ETCDCTL_PASSWORD");
 }
 
-void AddDryRunOption(CLI::App& app, OperatorOptions& options) {
-  app.add_flag("--dry-run", options.dry_run,
-               "Run the checks and print the steps, but change nothing");
+void AddEndpointOptions(CLI::App& app, OperatorOptions& options) {
+  app.add_option("--endpoint", options.endpoint,
+                 "This member's client URL (default: one that it advertises or listens on)");
+  AddTlsOptions(app, options);
+  AddLoginOptions(app, options);
 }
 
-absl::Status RunProcedure(const OperatorOptions& options, const Planner& planner) {
+void AddPlanOptions(CLI::App& app, OperatorOptions& options) {
+  app.add_flag("--dry-run", options.run.dry_run,
+               "Run the checks and print the steps, but change nothing");
+  app.add_flag("-y,--yes", options.run.confirmed, "Do not ask for confirmation on a terminal");
+}
+
+absl::StatusOr<tools::Installation> FindRunningMember(const std::string& data_dir) {
+  PINTLE_ASSIGN_OR_RETURN(tools::MemberProcess process, tools::MemberProcess::Find(data_dir));
+  return tools::InstallationOf(std::move(process));
+}
+
+absl::Status RunProcedure(const absl::StatusOr<tools::Installation>& installation,
+                          const OperatorOptions& options, const Planner& planner) {
   std::signal(SIGPIPE, SIG_IGN);
-  PINTLE_ASSIGN_OR_RETURN(const operations::Settings settings,
-                          operations::LoadSettings(options.source));
-  PINTLE_ASSIGN_OR_RETURN(const operations::Connector connector,
-                          operations::Connector::Create(settings, options.client));
-  PINTLE_ASSIGN_OR_RETURN(const operations::Plan plan, planner(settings, connector));
-  return operations::Execute(plan, options.dry_run);
+  PINTLE_RETURN_IF_ERROR(installation.status());
+  PINTLE_ASSIGN_OR_RETURN(const tools::Connector connector,
+                          tools::Connector::ForMember(*installation, options.client));
+  PINTLE_ASSIGN_OR_RETURN(const tools::Plan plan, planner(*installation, connector));
+  return tools::Execute(plan, options.run);
 }
 
 }  // namespace pintle::server::commands

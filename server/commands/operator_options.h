@@ -1,5 +1,4 @@
-// The flags that `pintle status`, `pintle member` and `pintle snapshot` share: where the member's
-// settings are, and etcdctl's credentials.
+// The flags that the operator's commands share: which member is meant, and etcdctl's credentials.
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -7,16 +6,17 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "server/operations/connector.h"
-#include "server/operations/plan.h"
-#include "server/operations/settings.h"
+#include "server/tools/client/connector.h"
+#include "server/tools/host/installation.h"
+#include "server/tools/plan.h"
 
 namespace pintle::server::commands {
 
 struct OperatorOptions {
-  operations::SettingsSource source;
-  operations::ClientFlags client;
-  bool dry_run = false;
+  tools::MemberHints member;
+  tools::ClientFlags client;
+  std::string endpoint;
+  tools::RunOptions run;
 };
 
 // Takes what follows "--" as the member's flags, and returns the number of arguments before it.
@@ -32,10 +32,15 @@ void AddConfigOption(CLI::App& app, OperatorOptions& options);
 void AddKeyringOption(CLI::App& app, OperatorOptions& options);
 void AddTlsOptions(CLI::App& app, OperatorOptions& options);
 void AddLoginOptions(CLI::App& app, OperatorOptions& options);
-void AddDryRunOption(CLI::App& app, OperatorOptions& options);
+// With the two above, for a command that connects to the running member alone.
+void AddEndpointOptions(CLI::App& app, OperatorOptions& options);
+void AddPlanOptions(CLI::App& app, OperatorOptions& options);
 
-using Planner = std::function<absl::StatusOr<operations::Plan>(const operations::Settings&,
-                                                               const operations::Connector&)>;
-absl::Status RunProcedure(const OperatorOptions& options, const Planner& planner);
+using Planner =
+    std::function<absl::StatusOr<tools::Plan>(const tools::Installation&, const tools::Connector&)>;
+// etcd or Pintle. `data_dir` chooses among several; it may be empty.
+absl::StatusOr<tools::Installation> FindRunningMember(const std::string& data_dir);
+absl::Status RunProcedure(const absl::StatusOr<tools::Installation>& installation,
+                          const OperatorOptions& options, const Planner& planner);
 
 }  // namespace pintle::server::commands

@@ -11,13 +11,12 @@
 #include "base/status_macros.h"
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/restore.h"
-#include "server/backup/save.h"
 #include "server/backup/status_text.h"
 #include "server/commands/exit_status.h"
 #include "server/commands/operator_options.h"
-#include "server/commands/terminal_progress.h"
 #include "server/config/config.h"
-#include "server/operations/procedures.h"
+#include "server/tools/procedures/procedures.h"
+#include "server/tools/terminal.h"
 
 namespace pintle::server::commands {
 namespace {
@@ -52,8 +51,9 @@ struct SnapshotArguments {
   uint64_t memory_map_size = 0;
 };
 
-bool NamesSettings(const operations::SettingsSource& source) {
-  return !source.config_file.empty() || !source.keyring.empty() || !source.member_flags.empty();
+bool NamesMember(const tools::MemberHints& hints) {
+  return !hints.config_file.empty() || !hints.keyring.empty() || !hints.member_flags.empty() ||
+         !hints.supervisor.empty();
 }
 
 std::vector<std::string> EndpointsOfEnvironment() {
@@ -67,13 +67,11 @@ absl::Status NotOneEndpoint(const std::vector<std::string>& endpoints) {
 }
 
 // nullopt: connect as etcdctl does, with the flags alone.
-absl::StatusOr<std::optional<operations::Settings>> SettingsForSave(
+absl::StatusOr<std::optional<tools::Installation>> InstallationForSave(
     const OperatorOptions& options, const std::vector<std::string>& endpoints) {
-  operations::SettingsSource source = options.source;
-  if (NamesSettings(source)) return operations::LoadSettings(source);
+  if (NamesMember(options.member)) return tools::FindInstallation(options.member);
   if (endpoints.size() == 1 || (endpoints.empty() && options.client.tls.any())) return std::nullopt;
-  source.from_running_member = true;
-  absl::StatusOr<operations::Settings> local = operations::LoadSettings(source);
+  absl::StatusOr<tools::Installation> local = tools::FindInstallation(options.member);
   if (endpoints.size() > 1) {
     // A list in the environment is meant for etcdctl's other commands.
     if (!local.ok()) return NotOneEndpoint(endpoints);
@@ -85,50 +83,25 @@ absl::StatusOr<std::optional<operations::Settings>> SettingsForSave(
   return *std::move(local);
 }
 
-absl::Status SaveFrom(const backup::SaveOptions& options, bool dry_run) {
-  if (dry_run) {
-    PINTLE_ASSIGN_OR_RETURN(const std::string description, operations::CheckSave(options));
-    std::printf("Dry run: would save %s\n", description.c_str());
-    return absl::OkStatus();
-  }
-  const std::optional<std::string> stale = operations::WhyBackupMayBeStale(options);
-  PINTLE_RETURN_IF_ERROR(
-      backup::Save(*storage::MakePosixFileSystem(), options, TerminalProgress()));
-  std::printf("Snapshot saved at %s\n", options.path.c_str());
-  if (stale) std::fprintf(stderr, "pintle: warning: %s\n", stale->c_str());
-  return absl::OkStatus();
-}
-
 absl::Status RunSave(const SnapshotArguments& arguments) {
-  const operations::ClientFlags& flags = arguments.options.client;
+  const tools::ClientFlags& flags = arguments.options.client;
   if (arguments.endpoints.size() > 1) return NotOneEndpoint(arguments.endpoints);
   const std::vector<std::string> endpoints =
       arguments.endpoints.empty() ? EndpointsOfEnvironment() : arguments.endpoints;
-  PINTLE_ASSIGN_OR_RETURN(const std::optional<operations::Settings> settings,
-                          SettingsForSave(arguments.options, endpoints));
-  if (settings) {
-    PINTLE_ASSIGN_OR_RETURN(const operations::Connector connector,
-                            operations::Connector::Create(*settings, flags));
-    PINTLE_ASSIGN_OR_RETURN(
-        const net::Endpoint member,
-        connector.ClientEndpoint(endpoints.size() == 1
-                                     ? endpoints.front()
-                                     : operations::LocalClientUrl(settings->config)));
-    return SaveFrom(
-        {.member = member, .path = arguments.file, .credentials = connector.credentials()},
-        arguments.options.dry_run);
-  }
-  PINTLE_ASSIGN_OR_RETURN(
-      const std::vector<net::Endpoint> parsed,
-      net::ParseEndpoints(endpoints.empty() ? kDefaultEndpoint : endpoints.front(), flags.tls));
-  backup::SaveOptions options{.member = parsed.front(), .path = arguments.file};
-  PINTLE_ASSIGN_OR_RETURN(options.credentials, backup::CredentialsOf(flags.user, flags.password));
-  return SaveFrom(options, arguments.options.dry_run);
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<tools::Installation> installation,
+                          InstallationForSave(arguments.options, endpoints));
+  PINTLE_ASSIGN_OR_RETURN(const tools::Connector connector,
+                          installation ? tools::Connector::ForMember(*installation, flags)
+                                       : tools::Connector::ForFlags(flags));
+  std::string url = installation ? tools::LocalClientUrl(installation->config) : kDefaultEndpoint;
+  if (endpoints.size() == 1) url = endpoints.front();
+  PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<tools::Client> client, connector.Connect(url));
+  return tools::SaveBackup(*client, arguments.file, arguments.options.run.dry_run);
 }
 
 absl::Status RunStatus(const SnapshotArguments& arguments) {
   const auto files = storage::MakePosixFileSystem();
-  const backup::Progress progress = TerminalProgress();
+  const backup::Progress progress = tools::TerminalProgress();
   PINTLE_ASSIGN_OR_RETURN(
       const std::unique_ptr<backup::EtcdSnapshot> snapshot,
       backup::EtcdSnapshot::Open(*files, arguments.file, backup::HashCheck::kIfPresent, progress));
@@ -156,15 +129,14 @@ absl::StatusOr<Config> ConfigOf(const SnapshotArguments& arguments) {
 }
 
 absl::Status RestoreIntoDirectory(const SnapshotArguments& arguments,
-                                  const operations::RestoreRequest& request) {
+                                  const tools::RestoreRequest& request) {
   PINTLE_ASSIGN_OR_RETURN(Config config, ConfigOf(arguments));
   config.wal_dir = arguments.wal_dir;
   const auto files = storage::MakePosixFileSystem();
-  PINTLE_ASSIGN_OR_RETURN(const auto snapshot, operations::OpenBackup(*files, request));
+  PINTLE_ASSIGN_OR_RETURN(const auto snapshot, tools::OpenBackup(*files, request));
   PINTLE_ASSIGN_OR_RETURN(
       const backup::Restored restored,
-      backup::Restore(*files, *snapshot,
-                      operations::RestoreOptionsFor(config, request.bump_revision),
+      backup::Restore(*files, *snapshot, tools::RestoreOptionsFor(config, request.bump_revision),
                       request.progress));
   std::printf(
       "restored %s into %s: revision %ld, %ld records, %ld leases, %ld users, %ld roles\n"
@@ -182,15 +154,18 @@ absl::Status RunRestore(const SnapshotArguments& arguments) {
   if ((arguments.bump_revision > 0) != arguments.mark_compacted) {
     return absl::InvalidArgumentError("--mark-compacted required if --bump-revision > 0");
   }
-  operations::RestoreRequest request{.file = arguments.file,
-                                     .skip_hash_check = arguments.skip_hash_check,
-                                     .bump_revision = arguments.bump_revision,
-                                     .progress = TerminalProgress()};
+  tools::RestoreRequest request{.file = arguments.file,
+                                .skip_hash_check = arguments.skip_hash_check,
+                                .bump_revision = arguments.bump_revision,
+                                .progress = tools::TerminalProgress()};
   if (!arguments.data_dir.empty()) return RestoreIntoDirectory(arguments, request);
   if (request.bump_revision == 0 && !arguments.keep_revisions) request.bump_revision = kDefaultBump;
-  return RunProcedure(arguments.options, [&request](const auto& settings, const auto& connector) {
-    return operations::PlanRestore(settings, connector, request);
-  });
+  tools::MemberHints hints = arguments.options.member;
+  hints.may_be_stopped = true;
+  return RunProcedure(tools::FindInstallation(hints), arguments.options,
+                      [&request](const auto& installation, const auto& connector) {
+                        return tools::PlanRestore(installation, connector, request);
+                      });
 }
 
 void AddFile(CLI::App& verb, SnapshotArguments& arguments) {
@@ -203,7 +178,8 @@ void AddSaveOptions(CLI::App& verb, SnapshotArguments& arguments) {
                   "Endpoint of the member, as host:port or a URL (default: ETCDCTL_ENDPOINTS if it "
                   "names one, or this machine's member)")
       ->delimiter(',');
-  AddDryRunOption(verb, arguments.options);
+  verb.add_flag("--dry-run", arguments.options.run.dry_run,
+                "Check the member and the directory, but save nothing");
   AddConfigOption(verb, arguments.options);
   AddKeyringOption(verb, arguments.options);
   AddTlsOptions(verb, arguments.options);
@@ -211,13 +187,13 @@ void AddSaveOptions(CLI::App& verb, SnapshotArguments& arguments) {
 }
 
 void AddRestoreOptions(CLI::App& verb, SnapshotArguments& arguments) {
-  AddDryRunOption(verb, arguments.options);
+  AddPlanOptions(verb, arguments.options);
   AddConfigOption(verb, arguments.options);
   verb.add_option(
           "--data-dir", arguments.data_dir,
           "Restore into this new directory, as etcdutl does, and ignore the member's configuration")
       ->check(NotEmpty())
-      ->excludes("--dry-run", "--config-file");
+      ->excludes("--dry-run", "--config-file", "--unit");
   verb.add_option("--name", arguments.name, "Human-readable name for this member")
       ->capture_default_str();
   verb.add_option("--initial-cluster", arguments.initial_cluster,

@@ -10,23 +10,23 @@
 #include "base/status_macros.h"
 #include "server/commands/exit_status.h"
 #include "server/commands/operator_options.h"
-#include "server/operations/status_output.h"
+#include "server/tools/procedures/status_output.h"
 
 namespace pintle::server::commands {
 namespace {
 
-absl::StatusOr<operations::StatusReport> GatherStatus(const OperatorOptions& options) {
-  PINTLE_ASSIGN_OR_RETURN(const operations::Settings settings,
-                          operations::LoadSettings(options.source));
-  PINTLE_ASSIGN_OR_RETURN(const operations::Connector connector,
-                          operations::Connector::Create(settings, options.client));
-  const absl::StatusOr<operations::Survey> survey =
-      operations::SurveyOwnCluster(settings, connector);
-  operations::StatusReport report{.survey = survey.value_or(operations::Survey()),
-                                  .machine = operations::ExamineMachine(settings)};
-  report.findings = operations::Diagnose(report.survey, report.machine, absl::Now());
+absl::StatusOr<tools::StatusReport> GatherStatus(const OperatorOptions& options) {
+  PINTLE_ASSIGN_OR_RETURN(const tools::Installation installation,
+                          tools::FindInstallation(options.member));
+  PINTLE_ASSIGN_OR_RETURN(const tools::Connector connector,
+                          tools::Connector::ForMember(installation, options.client));
+  const absl::StatusOr<tools::Survey> survey = tools::SurveyOwnCluster(installation, connector);
+  tools::StatusReport report{.survey = survey.value_or(tools::Survey()),
+                             .machine = tools::ExamineMachine(installation)};
+  report.findings = tools::Diagnose(report.survey, report.machine, absl::Now());
   if (!survey.ok()) {
-    report.findings.insert(report.findings.begin(), {true, std::string(survey.status().message()),
+    report.findings.insert(report.findings.begin(), {health::Finding::Level::kProblem, "cluster",
+                                                     std::string(survey.status().message()),
                                                      base::AdviceOf(survey.status())});
   }
   return report;
@@ -41,7 +41,7 @@ int StatusMain(int argc, char** argv) {
       "certificates, and what to do about each finding. It needs no quorum and no etcd password.\n"
       "Exit status: 0 healthy or only warnings, 1 a problem or failure, 2 usage error.",
       "pintle status");
-  OperatorOptions options{.source = {.from_running_member = true}};
+  OperatorOptions options;
   bool json = false;
   app.add_flag("--json", json, "Print JSON");
   AddConfigOption(app, options);
@@ -50,10 +50,10 @@ int StatusMain(int argc, char** argv) {
   if (const std::optional<int> ended = ParseTool(app, TakeMemberFlags(argc, argv, options), argv))
     return *ended;
   std::signal(SIGPIPE, SIG_IGN);
-  const absl::StatusOr<operations::StatusReport> report = GatherStatus(options);
+  const absl::StatusOr<tools::StatusReport> report = GatherStatus(options);
   if (!report.ok()) return Finish(report.status());
-  std::cout << (json ? operations::StatusJson(*report) : operations::StatusTable(*report));
-  return std::ranges::any_of(report->findings, &operations::Finding::is_problem) ? 1 : 0;
+  std::cout << (json ? tools::StatusJson(*report) : tools::StatusTable(*report));
+  return health::HasProblem(report->findings) ? 1 : 0;
 }
 
 }  // namespace pintle::server::commands

@@ -41,6 +41,11 @@ absl::StatusOr<Members> ParseMembers(const std::vector<std::string>& texts) {
   return members;
 }
 
+std::string DefaultApiUrl(const std::string& host) {
+  const bool v6 = host.find(':') != std::string::npos;
+  return absl::StrCat("https://", v6 ? "[" : "", host, v6 ? "]" : "", ":6443");
+}
+
 std::vector<std::string> WithSharedHosts(std::vector<std::string> hosts, const Members& members) {
   if (members.size() < 2) return hosts;
   for (const std::string& host : members.begin()->second) {

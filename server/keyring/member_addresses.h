@@ -12,6 +12,9 @@ namespace pintle::server::keyring {
 // Each text is "NAME=HOST[,HOST]". INVALID_ARGUMENT also for a host with a port.
 absl::StatusOr<Members> ParseMembers(const std::vector<std::string>& texts);
 
+// Where a member at `host` serves the API by default.
+std::string DefaultApiUrl(const std::string& host);
+
 // `hosts`, followed by the further addresses that all of at least two `members` have, such as a
 // load balancer's.
 std::vector<std::string> WithSharedHosts(std::vector<std::string> hosts, const Members& members);

@@ -6,21 +6,16 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "server/logging/logging.h"
-#include "server/migration/directory.h"
 #include "server/replica/leases/min_lease_ttl.h"
 #include "server/startup/start_progress.h"
 #include "server/storage/file_system.h"
+#include "server/takeover/live_files.h"
 #include "server/takeover/origin.h"
 #include "server/takeover/rollback.h"
 #include "server/takeover/take_over.h"
 
 namespace pintle::server {
 namespace {
-
-storage::DataDirId NewDataDirId() {
-  std::random_device random;
-  return {.high = uint64_t{random()} << 32 | random(), .low = uint64_t{random()} << 32 | random()};
-}
 
 Config BesideEtcd(Config config) {
   const takeover::Place place = takeover::Beside({config.data_dir, config.wal_dir});
@@ -52,31 +47,45 @@ absl::Status TakeOverFrom(storage::FileSystem& files, const takeover::Place& etc
 
 }  // namespace
 
-absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const Wait& wait) {
-  const auto files = storage::MakePosixFileSystem();
+storage::DataDirId NewDataDirId() {
+  std::random_device random;
+  return {.high = uint64_t{random()} << 32 | random(), .low = uint64_t{random()} << 32 | random()};
+}
+
+takeover::Standby::Options StandbyOptionsOf(const Config& config, const TlsPolicies& tls) {
   const takeover::Place etcd{config.data_dir, config.wal_dir};
-  const takeover::EtcdSettings settings{
-      .max_learners = config.max_learners,
-      .min_lease_ttl_seconds =
-          replica::MinLeaseTtlSeconds(config.election_timeout_ms, config.heartbeat_interval_ms)};
+  return {.etcd = etcd,
+          .target = etcd,
+          .new_id = NewDataDirId(),
+          .settings = {.max_learners = config.max_learners,
+                       .min_lease_ttl_seconds = replica::MinLeaseTtlSeconds(
+                           config.election_timeout_ms, config.heartbeat_interval_ms)},
+          .tls = {.peers = tls.peers, .clients = tls.clients}};
+}
+
+absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const TlsPolicies& tls,
+                                      const Wait& wait) {
+  const auto files = storage::MakePosixFileSystem();
+  takeover::Standby::Options options = StandbyOptionsOf(config, tls);
+  options.wait = wait;
+  const takeover::Place& etcd = options.etcd;
   PINTLE_RETURN_IF_ERROR(takeover::CheckNoPendingRollback(*files, etcd.data_dir));
-  PINTLE_ASSIGN_OR_RETURN(
-      std::unique_ptr<migration::Standby> standby,
-      migration::Standby::Prepare(
-          {.etcd = etcd, .new_id = NewDataDirId(), .settings = settings, .wait = wait}));
+  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<takeover::Standby> standby,
+                          takeover::Standby::Prepare(options));
   if (standby != nullptr)
     return OwnFiles{BesideEtcd(config), takeover::Guard(etcd, raft::Index()), std::move(standby)};
   const takeover::Found found = takeover::Look(*files, etcd);
   // Look cannot see into a directory that belongs to another user, so test the directory itself.
   if (!files->Exists(takeover::Beside(etcd).data_dir) &&
-      !files->Exists(etcd.data_dir + migration::kDirectory))
+      !files->Exists(etcd.data_dir + takeover::kDirectory))
     PINTLE_RETURN_IF_ERROR(takeover::RemoveMigratedGuard(*files, etcd.data_dir));
   if (found == takeover::Found::kNothingOfEtcd) {
     PINTLE_RETURN_IF_ERROR(takeover::SetAsideEmptyEtcdData(*files, etcd.data_dir));
     return OwnFiles{config, takeover::Guard(etcd, std::nullopt)};
   }
   if (found == takeover::Found::kEtcd) {
-    const absl::Status converted = TakeOverFrom(*files, etcd, settings, wait);
+    options.settings.version = takeover::NotedVersion(*files, etcd.data_dir);
+    const absl::Status converted = TakeOverFrom(*files, etcd, options.settings, wait);
     // The remedy is to run etcd once more, which a live migration's fence would prevent.
     if (absl::IsFailedPrecondition(converted))
       PINTLE_RETURN_IF_ERROR(takeover::RemoveMigratedGuard(*files, etcd.data_dir));

@@ -10,9 +10,10 @@
 
 #include "absl/status/statusor.h"
 #include "server/config/config.h"
-#include "server/migration/standby.h"
 #include "server/startup/membership.h"
+#include "server/startup/tls_policies.h"
 #include "server/takeover/guard.h"
+#include "server/takeover/standby.h"
 
 namespace pintle::server {
 
@@ -20,8 +21,13 @@ struct OwnFiles {
   Config config;  // with the directories that hold the member's own files
   takeover::Guard guard;
   // In a live migration: the files are only a copy until this has taken over, and need no guard.
-  std::shared_ptr<migration::Standby> standby{};
+  std::shared_ptr<takeover::Standby> standby{};
 };
-absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const Wait& wait);
+absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const TlsPolicies& tls,
+                                      const Wait& wait);
+
+// All but `wait`.
+takeover::Standby::Options StandbyOptionsOf(const Config& config, const TlsPolicies& tls);
+storage::DataDirId NewDataDirId();
 
 }  // namespace pintle::server

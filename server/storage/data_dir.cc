@@ -66,6 +66,9 @@ absl::Status RefuseForeign(FileSystem& files, const std::string& path, const Log
   for (const auto& name : names) {
     if (IsIgnoredEntry(name) || name == "fixtures") continue;  // the latter: --auto-tls
     if (name == "member" && IsNewMember(files, member)) continue;
+    // What stays of a migration from etcd when the member's data is replaced.
+    if (name == "proxy" && !files.Exists(path + "/proxy/")) continue;
+    if (name == "pintle" && files.List(path + "/pintle").value_or(names).empty()) continue;
     if (log.IsWithin(absl::StrCat(path, "/", name))) continue;
     return absl::FailedPreconditionError(
         absl::StrCat("--data-dir=", path, " contains files that do not belong to Pintle (", name,

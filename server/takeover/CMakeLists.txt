@@ -6,10 +6,20 @@ pintle_sources(pintle_etcd
     export_member.cc
     take_over.cc
   COLD
+    control_socket.cc
     etcd_members.cc
+    etcd_rules.cc
+    etcd_snap.cc
+    etcd_tail.cc
     etcd_writer.cc
     guard.cc
     layout.cc
+    live_files.cc
+    log_feeder.cc
     origin.cc
+    rehearsal.cc
     replayed_member.cc
-    rollback.cc)
+    rollback.cc
+    standby.cc
+    standby_proofs.cc
+    v2_keys.cc)

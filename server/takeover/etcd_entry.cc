@@ -128,8 +128,32 @@ kv::auth::Caller CallerOf(const Request& request, Meaning meaning) {
   return kv::auth::Caller::User(request.user, request.auth_revision);
 }
 
+// A client's own field of that number stays in what etcd logs, so the last word is always ours.
+std::string WithUnchecked(std::string_view body, uint8_t unchecked) {
+  std::string noted(body);
+  base::AppendVarint(noted, uint64_t{replica::kUncheckedField} << 3);
+  base::AppendVarint(noted, unchecked);
+  return noted;
+}
+
+std::string BodyOf(const Request& request, const EtcdSettings& settings) {
+  switch (static_cast<RequestKind>(request.field)) {
+    case RequestKind::kLeaseGrant:
+      return WithMinTtl(request.body, settings.min_lease_ttl_seconds);
+    case RequestKind::kLeaseRevoke:
+      return WithUnchecked(request.body, kv::auth::Caller::kRevoker);
+    case RequestKind::kTxn:
+      return WithUnchecked(request.body,
+                           settings.version ? TxnChecksMissingIn(*settings.version) : 0);
+    default:
+      return std::string(request.body);
+  }
+}
+
+}  // namespace
+
 // The advice is separate because it applies to a stopped etcd only. A live migration omits it.
-absl::Status Refused(const raft::EntryId& id, std::string_view what) {
+absl::Status RefusedEntry(const raft::EntryId& id, std::string_view what) {
   return base::WithAdvice(
       absl::FailedPreconditionError(absl::StrCat("etcd's WAL has ", std::string(what), " at entry ",
                                                  id.index.value(),
@@ -137,31 +161,36 @@ absl::Status Refused(const raft::EntryId& id, std::string_view what) {
       "start this member's etcd again, write any key (etcdctl put), stop it, and restart Pintle");
 }
 
-}  // namespace
-
 absl::StatusOr<raft::Entry> Translated(const raft::EntryId& id, EtcdEntryType type,
                                        std::string_view data, const EtcdSettings& settings) {
-  if (type != EtcdEntryType::kNormal) return Refused(id, "a membership change");
+  if (type != EtcdEntryType::kNormal) return RefusedEntry(id, "a membership change");
   if (data.empty()) return raft::Entry{.id = id, .kind = raft::EntryKind::kNoOp};
   const Request request = Parse(data);
   const Meaning meaning = MeaningOf(request.field);
   if (meaning == Meaning::kNothing) return raft::Entry{.id = id};
   if (meaning == Meaning::kUnknown)
-    return Refused(id, absl::StrCat("a request of unknown kind ", request.field));
-  if (HasPlainPassword(request)) return Refused(id, "a password change");
-  const auto kind = static_cast<RequestKind>(request.field);
-  const bool is_grant = kind == RequestKind::kLeaseGrant;
-  const std::string grant =
-      is_grant ? WithMinTtl(request.body, settings.min_lease_ttl_seconds) : "";
+    return RefusedEntry(id, absl::StrCat("a request of unknown kind ", request.field));
+  if (HasPlainPassword(request)) return RefusedEntry(id, "a password change");
   return raft::Entry{
       .id = id,
-      .payload = replica::EncodeProposal(0, kind, is_grant ? std::string_view(grant) : request.body,
-                                         CallerOf(request, meaning))};
+      .payload = replica::EncodeProposal(0, static_cast<RequestKind>(request.field),
+                                         BodyOf(request, settings), CallerOf(request, meaning))};
 }
 
 bool KeepsContent(EtcdEntryType type, std::string_view data) {
   return type != EtcdEntryType::kNormal || data.empty() ||
          MeaningOf(Parse(data).field) == Meaning::kNothing;
+}
+
+std::optional<int64_t> LeaseGrantedIn(std::string_view data) {
+  const Request request = Parse(data);
+  if (request.field != static_cast<uint32_t>(RequestKind::kLeaseGrant)) return std::nullopt;
+  std::optional<int64_t> id;
+  base::ByteReader reader(request.body);
+  for (base::WireField field; base::NextField(reader, field);) {
+    if (field.number == 2) id = static_cast<int64_t>(field.integer);
+  }
+  return id;
 }
 
 std::vector<Login> LoginsIn(raft::Index index, std::string_view data) {

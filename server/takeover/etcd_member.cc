@@ -29,6 +29,7 @@ std::string SnapFolder(const std::string& data_dir) { return data_dir + "/member
 struct Noted {
   uint64_t index = 0;
   uint64_t term = 0;
+  EtcdVersion cluster_version;  // without a patch release
 };
 
 absl::StatusOr<Noted> NotedIn(const backup::EtcdSnapshot& database) {
@@ -38,6 +39,11 @@ absl::StatusOr<Noted> NotedIn(const backup::EtcdSnapshot& database) {
         const std::optional<uint64_t> number = backup::ParseBigEndian64(value);
         if (key == backup::kConsistentIndexName) noted.index = number.value_or(0);
         if (key == backup::kTermName) noted.term = number.value_or(0);
+        return absl::OkStatus();
+      }));
+  PINTLE_RETURN_IF_ERROR(database.database().ForEach(
+      backup::kClusterBucket, [&noted](std::string_view key, std::string_view value) {
+        if (key == "clusterVersion") noted.cluster_version = EtcdVersion::Parse(std::string(value));
         return absl::OkStatus();
       }));
   return noted;
@@ -64,8 +70,9 @@ class Opener {
                                          const backup::StoppableProgress& progress) {
     PINTLE_RETURN_IF_ERROR(Lock(wal_folder));
     PINTLE_ASSIGN_OR_RETURN(member_.wal, EtcdWal::Read(files_, wal_folder, progress));
+    PINTLE_ASSIGN_OR_RETURN(noted_, OpenDatabaseAt(SnapFolder(data_dir_) + "/db"));
     PINTLE_RETURN_IF_ERROR(LoadMembers());
-    PINTLE_RETURN_IF_ERROR(OpenDatabase());
+    PINTLE_RETURN_IF_ERROR(OpenReceivedDatabase());
     return Finish();
   }
 
@@ -86,13 +93,26 @@ class Opener {
   absl::Status LoadMembers() {
     PINTLE_ASSIGN_OR_RETURN(members_,
                             EtcdMembers::Load(files_, SnapFolder(data_dir_), wal().snapshots()));
-    if (wal().first() > members_.as_of().index + 1 && wal().last() >= wal().first())
-      return Contradiction("the WAL starts after the newest snapshot");
-    return absl::OkStatus();
+    const bool has_gap =
+        wal().first() > members_.as_of().index + 1 && wal().last() >= wal().first();
+    if (noted_.cluster_version >= EtcdVersion{3, 6} &&
+        (has_gap || members_.as_of() < NewestSnap())) {
+      members_ = EtcdMembers::OfDatabase({raft::Term(noted_.term), raft::Index(noted_.index)});
+      return absl::OkStatus();
+    }
+    return has_gap ? Contradiction("the WAL starts after the newest snapshot") : absl::OkStatus();
+  }
+
+  raft::EntryId NewestSnap() const {
+    const std::vector<raft::EntryId> snapshots = wal().snapshots();
+    return snapshots.empty() ? raft::EntryId() : snapshots.back();
   }
 
   absl::StatusOr<EtcdMember> Finish() {
-    PINTLE_RETURN_IF_ERROR(NoteAcceptedMembers());
+    // Every release since then makes the same checks.
+    if (!member_.settings.version && noted_.cluster_version >= EtcdVersion{3, 7})
+      member_.settings.version = noted_.cluster_version;
+    PINTLE_RETURN_IF_ERROR(NoteStoredMembers());
     PINTLE_RETURN_IF_ERROR(FindPosition());
     if (wal().hard_state().commit_index > std::max(wal().last(), member_.position.index))
       return Contradiction("the WAL ends before its commit index");
@@ -144,27 +164,29 @@ class Opener {
 
   // The leader's database waits under another name until etcd starts again, if it ended while it
   // was about to use it.
-  absl::Status OpenDatabase() {
-    const uint64_t snapshot = members_.as_of().index.value();
-    PINTLE_ASSIGN_OR_RETURN(noted_, OpenDatabaseAt(SnapFolder(data_dir_) + "/db"));
+  absl::Status OpenReceivedDatabase() {
+    const uint64_t snapshot =
+        (members_.is_of_database() ? NewestSnap() : members_.as_of()).index.value();
     if (noted_.index >= snapshot) return absl::OkStatus();
     const std::string received =
         absl::StrCat(SnapFolder(data_dir_), "/", absl::Hex(snapshot, absl::kZeroPad16), ".snap.db");
     if (files_.Exists(received)) {
       PINTLE_ASSIGN_OR_RETURN(noted_, OpenDatabaseAt(received));
     }
-    if (noted_.index >= snapshot) return absl::OkStatus();
+    if (noted_.index >= snapshot) return LoadMembers();
     return Contradiction("the database is older than the snapshot");
   }
 
-  absl::Status NoteAcceptedMembers() {
-    const auto note = [this](std::string_view id, std::string_view) {
-      members_.NoteAccepted(id);
-      return absl::OkStatus();
-    };
+  absl::Status NoteStoredMembers() {
     const backup::BoltReader& database = member_.database->database();
-    PINTLE_RETURN_IF_ERROR(database.ForEach(backup::kMembersBucket, note));
-    return database.ForEach(backup::kMembersRemovedBucket, note);
+    PINTLE_RETURN_IF_ERROR(database.ForEach(backup::kMembersBucket, [this](auto id, auto json) {
+      members_.NoteStored(id, json);
+      return absl::OkStatus();
+    }));
+    return database.ForEach(backup::kMembersRemovedBucket, [this](auto id, auto) {
+      members_.NoteRemoved(id);
+      return absl::OkStatus();
+    });
   }
 
   std::optional<raft::EntryId> IdAt(raft::Index index) const {
@@ -211,7 +233,9 @@ class Opener {
 
   // Back over what can be said in our log, and is applied already.
   absl::Status FindBase() {
-    const raft::Index first = std::max(members_.as_of().index + 1, wal().first());
+    const raft::Index first = members_.is_of_database()
+                                  ? wal().first()
+                                  : std::max(members_.as_of().index + 1, wal().first());
     const raft::Index position = member_.position.index;
     member_.base = member_.position;
     uint64_t bytes = 0;
@@ -220,7 +244,8 @@ class Opener {
       bytes += entry.bytes;
       if (position - index >= kMostKept || bytes > kMostKeptBytes) break;
       PINTLE_ASSIGN_OR_RETURN(const std::string data, wal().DataOf(index));
-      if (!Translated(*IdAt(index), entry.type, data).ok()) break;
+      const absl::StatusOr<raft::Entry> translated = Translated(*IdAt(index), entry.type, data);
+      if (!translated.ok() || (!member_.settings.version && MayDependOnRelease(*translated))) break;
       const std::optional<raft::EntryId> before = IdAt(index - 1);
       if (!before) break;
       member_.base = *before;

@@ -9,8 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/bounded_json.h"
 #include "base/byte_codec.h"
-#include "base/crc32c.h"
-#include "base/status_macros.h"
+#include "server/takeover/etcd_snap.h"
 
 namespace pintle::server::takeover {
 namespace {
@@ -59,55 +58,23 @@ absl::StatusOr<EtcdMembers> EtcdMembers::Load(storage::FileSystem& files, const 
   // A file that was written and never noted is of no consequence, nor is one that is damaged while
   // there is an older one.
   for (auto id = noted.rbegin(); id != noted.rend(); ++id) {
-    const std::string path =
-        absl::StrCat(folder, "/", absl::Hex(id->term.value(), absl::kZeroPad16), "-",
-                     absl::Hex(id->index.value(), absl::kZeroPad16), ".snap");
-    const absl::StatusOr<std::string> file = files.ReadWhole(path);
+    const std::optional<EtcdSnap> snap = ReadEtcdSnap(files, folder, *id);
+    if (!snap) continue;
     EtcdMembers members;
-    if (file.ok() && members.Parse(*file).ok() && members.as_of_ == *id) return members;
+    members.as_of_ = *id;
+    for (const raft::MemberId voter : snap->conf_state.voters) members.members_[voter.value()] = {};
+    for (const raft::MemberId learner : snap->conf_state.learners)
+      members.members_[learner.value()].is_learner = true;
+    if (members.ParseStore(snap->v2_store).ok()) return members;
   }
   return EtcdMembers();
 }
 
-absl::Status EtcdMembers::Parse(std::string_view file) {
-  base::ByteReader reader(file);
-  base::WireField field;
-  uint32_t checksum = 0;
-  std::string_view data;
-  while (base::NextField(reader, field)) {
-    if (field.number == 1) checksum = static_cast<uint32_t>(field.integer);
-    if (field.number == 2) data = field.bytes;
-  }
-  if (!reader.ok() || base::Crc32c(data) != checksum) return Unreadable("snapshot");
-  base::ByteReader snapshot(data);
-  std::string_view store;
-  std::string_view metadata;
-  while (base::NextField(snapshot, field)) {
-    if (field.number == 1) store = field.bytes;
-    if (field.number == 2) metadata = field.bytes;
-  }
-  if (!snapshot.ok()) return Unreadable("snapshot");
-  PINTLE_RETURN_IF_ERROR(ParseMetadata(metadata));
-  return ParseStore(store);
-}
-
-absl::Status EtcdMembers::ParseMetadata(std::string_view metadata) {
-  base::ByteReader reader(metadata);
-  base::WireField field;
-  std::string_view conf;
-  while (base::NextField(reader, field)) {
-    if (field.number == 1) conf = field.bytes;
-    if (field.number == 2) as_of_.index = raft::Index(field.integer);
-    if (field.number == 3) as_of_.term = raft::Term(field.integer);
-  }
-  base::ByteReader ids(conf);
-  while (base::NextField(ids, field)) {
-    if (field.number > 4) continue;
-    // Voters and learners; etcd has no joint configurations.
-    if (field.number > 2 || field.wire_type != 0) return Unreadable("configuration");
-    members_[field.integer].is_learner = field.number == 2;
-  }
-  return reader.ok() && ids.ok() ? absl::OkStatus() : Unreadable("snapshot");
+EtcdMembers EtcdMembers::OfDatabase(raft::EntryId as_of) {
+  EtcdMembers members;
+  members.as_of_ = as_of;
+  members.is_of_database_ = true;
+  return members;
 }
 
 // Where the members are: /0/members/<id>/raftAttributes.
@@ -141,15 +108,31 @@ bool EtcdMembers::Uses(const std::vector<std::string>& peer_urls, uint64_t but_f
   });
 }
 
-void EtcdMembers::NoteAccepted(std::string_view id) {
-  if (const std::optional<uint64_t> number = MemberIdIn(std::string(id))) accepted_.insert(*number);
+void EtcdMembers::NoteStored(std::string_view id, std::string_view json) {
+  const std::optional<uint64_t> number = MemberIdIn(std::string(id));
+  if (!number) return;
+  const Json member = ParseJson(json);
+  const Json& name = Child(member, "name");
+  stored_[*number] = {.name = name.is_string() ? name.get<std::string>() : "",
+                      .client_urls = Texts(Child(member, "clientURLs"))};
+  if (is_of_database_)
+    members_[*number] = {Texts(Child(member, "peerURLs")), IsTrue(Child(member, "isLearner"))};
+}
+
+void EtcdMembers::NoteRemoved(std::string_view id) {
+  const std::optional<uint64_t> number = MemberIdIn(std::string(id));
+  if (!number) return;
+  stored_.try_emplace(*number);
+  if (!is_of_database_) return;
+  members_.erase(*number);
+  removed_.insert(*number);
 }
 
 void EtcdMembers::Add(uint64_t id, const Member& member, int64_t max_learners) {
   if (members_.contains(id) || Uses(member.peer_urls, id)) return;
   const auto learners =
       std::ranges::count_if(members_, [](const auto& other) { return other.second.is_learner; });
-  const bool accepted = !member.is_learner || learners < max_learners || accepted_.contains(id);
+  const bool accepted = !member.is_learner || learners < max_learners || stored_.contains(id);
   (accepted ? members_ : over_limit_).emplace(id, member);
 }
 
@@ -204,7 +187,12 @@ raft::ConfState EtcdMembers::conf_state() const {
 std::vector<replica::ClusterMember> EtcdMembers::list() const {
   std::vector<replica::ClusterMember> list;
   for (const auto& [id, member] : members_) {
-    list.push_back({.id = id, .peer_urls = member.peer_urls, .is_learner = member.is_learner});
+    const auto stored = stored_.find(id);
+    replica::ClusterMember& added =
+        list.emplace_back(stored == stored_.end() ? replica::ClusterMember() : stored->second);
+    added.id = id;
+    added.peer_urls = member.peer_urls;
+    added.is_learner = member.is_learner;
   }
   return list;
 }

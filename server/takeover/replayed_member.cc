@@ -1,53 +1,30 @@
 #include "server/takeover/replayed_member.h"
 
-#include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "base/status_macros.h"
 #include "server/conversion/leveldb_store.h"
 #include "server/replica/member/replica_node.h"
 #include "server/storage/overlay_file_system.h"
+#include "server/takeover/isolation.h"
 
 namespace pintle::server::takeover {
 
-// A world without peers, in which nothing reaches the disk.
-class ReplayedMember::Isolation final : public replica::MemberHost, public replica::PeerTransport {
- public:
-  explicit Isolation(storage::FileSystem& files) : files_(files) {}
+// Nothing reaches the disk.
+struct ReplayedMember::Isolation {
+  explicit Isolation(storage::FileSystem& below) : files(below) {}
 
   replica::MemberEnvironment environment() {
-    return {.files = files_, .clock = clock_, .random = random_, .transport = *this, .host = *this};
+    return {.files = files, .clock = clock, .random = random, .transport = peers, .host = host};
   }
 
-  // A converted store would have to fit in memory.
-  absl::Status UpgradeStore(storage::DataDir&) override { return absl::OkStatus(); }
-  absl::StatusOr<std::unique_ptr<kv::Backend>> OpenBackend(const std::string& folder) override {
-    return conversion::OpenAnyStore(files_, folder);
-  }
-  absl::StatusOr<std::optional<replica::MemberList>> AskMembers() override { return std::nullopt; }
-  std::optional<replica::PeerPage> PeerPageAt(const replica::LocalMember&,
-                                              std::string_view) override {
-    return std::nullopt;
-  }
-  void MustStop(replica::Refusal, const std::string&) override {}
-  void AlarmChanged(const kv::AlarmRequest&) override {}
-  void CompactionFinished(int64_t, absl::Duration) override {}
-
-  absl::Status Start(replica::PeerSelf, replica::PeerHandler&) override { return absl::OkStatus(); }
-  void SetPeers(replica::PeerSet) override {}
-  void Stop() override {}
-  void Send(std::vector<raft::Message>) override {}
-  void Ask(raft::MemberId, replica::PeerQuestion, absl::Duration, AskDone done) override {
-    done(absl::UnavailableError("the member is stopped"));
-  }
-  Stats stats() const override { return {}; }
-
- private:
-  storage::OverlayFileSystem files_;
-  replica::SteadyClock clock_;
-  replica::SystemRandom random_;
+  storage::OverlayFileSystem files;
+  replica::SteadyClock clock;
+  replica::SystemRandom random;
+  NoPeers peers;
+  IsolatedHost host{
+      [this](const std::string& folder) { return conversion::OpenAnyStore(files, folder); }};
 };
 
 ReplayedMember::ReplayedMember(storage::FileSystem& files)

@@ -24,7 +24,7 @@ class ReplayedMember {
   const replica::Member& member() const { return *member_; }
 
  private:
-  class Isolation;
+  struct Isolation;
 
   explicit ReplayedMember(storage::FileSystem& files);
 

@@ -87,12 +87,16 @@ absl::StatusOr<backup::Restored> MakeDataDir(storage::FileSystem& files, const P
   PINTLE_ASSIGN_OR_RETURN(
       const std::unique_ptr<storage::SegmentStore> backend,
       storage::SegmentStore::Open({.directory = dir->store_folder(), .files = &files}));
-  return backup::FillStore(*backend, *member.database,
-                           {.position = member.position,
-                            .conf_state = member.conf_state,
-                            .members = member.members,
-                            .goes_on = true},
-                           progress);
+  PINTLE_ASSIGN_OR_RETURN(backup::Restored restored,
+                          backup::FillStore(*backend, *member.database,
+                                            {.position = member.position,
+                                             .conf_state = member.conf_state,
+                                             .members = member.members,
+                                             .goes_on = true},
+                                            progress));
+  if (!member.settings.version)
+    PINTLE_RETURN_IF_ERROR(CheckReleaseDoesNotMatter(*backend, *member.wal, member.position.index));
+  return restored;
 }
 
 // Of an attempt that was cut short, or failed.

@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "server/keyring/member_addresses.h"
-#include "server/operations/findings.h"
-#include "server/operations/keyring_update.h"
-#include "server/operations/settings_files.h"
-#include "server/operations/status_output.h"
+#include "server/tools/host/settings_files.h"
+#include "server/tools/procedures/findings.h"
+#include "server/tools/procedures/keyring_update.h"
+#include "server/tools/procedures/status_output.h"
 
-namespace pintle::server::operations {
+namespace pintle::server::tools {
 namespace {
 
 using testing::ElementsAre;
@@ -49,7 +49,7 @@ MemberMetrics& MetricsOf(Survey& survey, size_t index) {
 std::string FindingsText(const Survey& survey, const MachineReport& machine = {}) {
   std::string text;
   for (const Finding& each : Diagnose(survey, machine, absl::UnixEpoch()))
-    text += (each.is_problem ? "problem: " : "warning: ") + each.what + " " + each.advice + "\n";
+    text += (each.is_problem() ? "problem: " : "warning: ") + each.text + " " + each.advice + "\n";
   return text;
 }
 
@@ -153,4 +153,4 @@ TEST(ParseMembers, RejectsWhatOnlyLooksLikeAnAddress) {
 }
 
 }  // namespace
-}  // namespace pintle::server::operations
+}  // namespace pintle::server::tools

@@ -21,7 +21,7 @@ MAY_INCLUDE = [
     ("client/", ["base/", "object/", "proto/", "net/", "client/"]),
     ("server/backup/", ["base/", "raft/", "kv/", "proto/", "net/", "server/storage/", "server/replica/", "server/backup/"]),
     ("server/takeover/", ["base/", "raft/", "kv/", "server/storage/", "server/replica/", "server/backup/",
-                          "server/takeover/", "server/conversion/"]),
+                          "server/takeover/", "server/conversion/", "net/io/listen.h", "net/tls/"]),
     ("server/conversion/", ["base/", "kv/", "server/storage/", "server/replica/", "server/backup/", "server/conversion/"]),
     ("server/storage/", ["base/", "proto/", "raft/types.h", "raft/entry.h", "raft/log_storage.h", "raft/memory_log.h",
                          "kv/backend.h", "kv/record/record.h", "kv/types.h", "server/storage/"]),
@@ -53,10 +53,7 @@ MAY_INCLUDE = [
     ("server/logging/", ["base/", "net/", "server/config/", "server/logging/", "server/kube/audit/audit.h"]),
     ("server/startup/", ["base/", "kv/", "raft/", "net/", "server/config/", "server/logging/", "server/startup/",
                          "server/conversion/", "server/keyring/", "server/kube/", "server/replica/", "server/storage/",
-                         "server/takeover/", "server/migration/", "server/crypto/public_keys.h", "server/backup/progress.h"]),
-    ("server/migration/", ["base/", "object/", "raft/", "proto/", "net/", "server/backup/", "server/config/",
-                           "server/kube/document/", "server/kube/request/", "server/migration/", "server/replica/", "server/storage/",
-                           "server/takeover/"]),
+                         "server/takeover/", "server/crypto/public_keys.h", "server/backup/progress.h"]),
     ("server/commands/", ["base/", "object/", "net/", "server/", "client/"]),
     ("server/", ["base/", "object/", "kv/", "watch/", "raft/", "proto/", "net/", "server/"]),
     ("bench/micro/", ["base/", "object/", "raft/", "kv/", "watch/", "proto/", "net/", "server/", "bench/"]),
@@ -71,10 +68,11 @@ LAYERS = {
     "net/": ["io", "tls", "http", "http2", "grpc", ".", "client"],
     "client/controllers/": ["framework", "deployment", "replicaset", "disruption", "endpoints", "garbagecollector",
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],
-    "server/": ["storage", "replica", "crypto", "backup", "conversion", "inspect", "takeover", "etcd", "admin", "kube", "page",
-                "keyring", "config", "logging", "migration", "startup", "api_migration", "operations", "envtest", "commands", "."],
+    "server/": ["storage", "replica", "crypto", "backup", "conversion", "inspect", "takeover", "etcd", "health", "admin", "kube", "page",
+                "keyring", "config", "logging", "startup", "tools", "envtest", "commands", "."],
     "server/replica/": [".", "codec", "membership", "peers", "core", "cluster", "store", "recovery", "space", "integrity",
                         "snapshots", "requests", "leases", "apply", "workers", "member"],
+    "server/tools/": [".", "host", "client", "migration", "api_switch", "procedures"],
     # After k8s.io/apiserver.
     "server/kube/": ["document", "formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership", "meta",
                      "request", "storage", "selection", "response", "metrics", "allocator", "apiextensions", "webhook",
@@ -90,7 +88,8 @@ LAYERS = {
 WIRING = ("kv/store.cc",)  # puts the implementation behind the public API
 
 # Their subdirectories share one namespace.
-SHARED_NAMESPACES = ("kv", "net", "client::controllers", "server::kube", "server::replica", "server::etcd", "server::storage")
+SHARED_NAMESPACES = ("kv", "net", "client::controllers", "server::kube", "server::replica", "server::etcd", "server::storage",
+                     "server::tools")
 
 # Third-party headers that only these folders may see.
 THIRD_PARTY = [

@@ -11,6 +11,16 @@ using kv::auth::Caller;
 
 constexpr uint64_t kOrigins = 4;
 
+uint8_t UncheckedIn(const DecodedProposal& proposal) {
+  if (proposal.kind != RequestKind::kTxn && proposal.kind != RequestKind::kLeaseRevoke) return 0;
+  uint8_t unchecked = 0;
+  base::ByteReader reader(proposal.body);
+  for (base::WireField field; base::NextField(reader, field);) {
+    if (field.number == kUncheckedField) unchecked = static_cast<uint8_t>(field.integer);
+  }
+  return unchecked;
+}
+
 }  // namespace
 
 raft::Payload EncodeProposal(uint64_t request_id, RequestKind kind, std::string_view body,
@@ -53,6 +63,7 @@ bool DecodeProposal(std::string_view payload, DecodedProposal& proposal) {
     proposal.caller.user = user;
   }
   proposal.body = reader.rest();
+  proposal.caller.unchecked = proposal.request_id == 0 ? UncheckedIn(proposal) : 0;
   return true;
 }
 

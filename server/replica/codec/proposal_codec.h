@@ -5,6 +5,8 @@
 // peers and are applied. Layout: fixed64 request id; varint kind * 4 + origin (kv::auth::Caller:
 // 0 the cluster itself, 1 a client without a name, 2 a user); of a user, varint length, name and
 // varint auth revision; body. Part of the log's format.
+//
+// An entry from etcd's log has the request id 0. Its body may end with kUncheckedField.
 #pragma once
 
 #include <cstdint>
@@ -15,6 +17,9 @@
 #include "server/replica/local_member.h"
 
 namespace pintle::server::replica {
+
+// kv::auth::Caller::unchecked, as a field of the request that earlier releases ignore.
+inline constexpr uint32_t kUncheckedField = 1000;
 
 struct DecodedProposal {
   uint64_t request_id = 0;

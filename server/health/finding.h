@@ -1,0 +1,26 @@
+// Finding: the result of one check, for an operator.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace pintle::server::health {
+
+struct Finding {
+  enum class Level : uint8_t { kOk, kWarning, kProblem };
+
+  Level level = Level::kOk;
+  std::string topic;  // one word, for scripts and alerts
+  std::string text;
+  std::string advice{};  // commands are in backticks
+
+  bool is_problem() const { return level == Level::kProblem; }
+};
+
+inline bool HasProblem(const std::vector<Finding>& findings) {
+  return std::ranges::any_of(findings, &Finding::is_problem);
+}
+
+}  // namespace pintle::server::health

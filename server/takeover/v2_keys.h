@@ -1,0 +1,37 @@
+// V2Keys: the keys of etcd's v2 API, which a migration would lose. etcd keeps them in memory, so
+// they are taken from its newest Raft snapshot and the WAL after it. One thread.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/time/time.h"
+
+namespace pintle::server::takeover {
+
+class V2Keys {
+ public:
+  // `v2_store`: as in EtcdSnap; empty: there is no snapshot yet.
+  explicit V2Keys(std::string_view v2_store);
+
+  // Any normal entry. A condition on an index counts as met for a write and as not met for a
+  // deletion, so no key is overlooked.
+  void Apply(std::string_view data);
+  // As clients name them. Directories do not count.
+  std::vector<std::string> At(absl::Time now) const;
+
+ private:
+  struct Node {
+    std::string value;
+    bool is_directory = false;
+    absl::Time expires = absl::InfiniteFuture();
+  };
+
+  bool HasExpired(std::string path, absl::Time now) const;
+
+  std::map<std::string, Node> nodes_;  // by path
+};
+
+}  // namespace pintle::server::takeover

@@ -1,0 +1,130 @@
+#include "server/tools/api_switch/api_check.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "object/release.h"
+#include "server/kube/document/path.h"
+#include "server/kube/kube_face.h"
+#include "server/kube/openapi/json_limits.h"
+#include "server/startup/api_options.h"
+#include "server/startup/encryption_file.h"
+#include "server/startup/tls_policies.h"
+#include "server/tools/api_switch/api_server.h"
+#include "server/tools/api_switch/stored_objects.h"
+
+namespace pintle::server::tools {
+namespace {
+
+using health::Finding;
+
+constexpr int kOldestMinor = kKubernetesMinor - 2;
+
+class Report {
+ public:
+  void Add(Finding::Level level, const char* topic, std::string text) {
+    findings_.push_back({level, topic, std::move(text)});
+  }
+  bool Require(const char* topic, const absl::Status& status) {
+    if (!status.ok()) Add(Finding::Level::kProblem, topic, std::string(status.message()));
+    return status.ok();
+  }
+
+  void Release(const ApiServer& server) {
+    const absl::StatusOr<net::HttpClientResponse> response = server.Get("/version");
+    const std::string version =
+        response.ok() ? StringAt(kube::ParseJsonText(response->body), {"gitVersion"}) : "";
+    const std::vector<std::string> parts = absl::StrSplit(version, '.');
+    const std::string supported = absl::StrCat("1.", kOldestMinor, " to 1.", kKubernetesMinor);
+    int minor = 0;
+    if (parts.size() < 2 || !absl::SimpleAtoi(parts[1], &minor))
+      return Add(Finding::Level::kWarning, "release",
+                 "the API server's /version cannot be read here; it must be " + supported);
+    if (minor >= kOldestMinor && minor <= kKubernetesMinor)
+      return Add(Finding::Level::kOk, "release", "Kubernetes " + version);
+    Add(Finding::Level::kProblem, "release",
+        absl::StrCat("Kubernetes ", version, " is not one of ", supported));
+  }
+
+  // A member stops at the first flag that it rejects, so each is tried alone.
+  void Settings(const MemberProcess& member, ApiServer server) {
+    const size_t before = findings_.size();
+    std::erase_if(server.flags.values, [this](const auto& flag) {
+      ApiServerFlags alone;
+      alone.values = {flag};
+      Config scratch;
+      return !Require("flags", alone.ApplyTo(scratch));
+    });
+    absl::StatusOr<Config> config = member.ReadConfig(&server.flags);
+    if (!Require("flags", config.status())) return;
+    if (findings_.size() == before)
+      Add(Finding::Level::kOk, "flags", "Pintle accepts the flags of " + server.origin);
+    const std::vector<std::string> own = member.ReadConfig().value_or(Config()).warnings;
+    for (const std::string& warning : config->warnings) {
+      if (std::ranges::count(own, warning) == 0) Add(Finding::Level::kWarning, "flags", warning);
+    }
+    config->api.audit_log_path.clear();  // it would be created
+    Require("files", CheckApiTls(*config));
+    const absl::StatusOr<kube::KubeOptions> options = KubeOptionsOf(*config);
+    if (Require("files", options.status())) Require("flags", kube::KubeFace::Check(*options));
+  }
+
+  kube::Encryption::RulesPtr Keys(const std::string& path) {
+    const auto file = EncryptionFile::Open(path);
+    if (!Require("files", file.status()) || *file == nullptr) return nullptr;
+    return (*file)->encryption()->rules();
+  }
+
+  std::vector<Finding> With(const ObjectSurvey& survey) && {
+    std::ranges::move(survey.Findings(), std::back_inserter(findings_));
+    return std::move(findings_);
+  }
+
+ private:
+  std::vector<Finding> findings_;
+};
+
+std::string EncryptionFileOf(const absl::StatusOr<ApiServer>& server) {
+  return server.ok() ? server->Flag("encryption-provider-config") : "";
+}
+
+}  // namespace
+
+std::vector<Finding> CheckApiSwitch(const MemberProcess& member, Client& client,
+                                    const std::string& file) {
+  Report report;
+  const absl::StatusOr<ApiServer> server = ApiServer::Find(member, file);
+  if (report.Require("flags", server.status())) {
+    report.Release(*server);
+    report.Settings(member, *server);
+  }
+  ObjectSurvey survey(ObjectSurvey::Reader::kPintle, report.Keys(EncryptionFileOf(server)));
+  if (report.Require("objects", survey.Read(client)))
+    report.Add(Finding::Level::kOk, "objects", absl::StrCat(survey.values(), " were examined"));
+  if (absl::IsNotFound(server.status()) && !survey.is_kubernetes()) return {};
+  return std::move(report).With(survey);
+}
+
+std::vector<Finding> CheckApiRollback(const MemberProcess& member, Client& client) {
+  Report report;
+  std::string keys = EncryptionFileOf(ApiServer::Find(member, ""));
+  if (keys.empty())
+    keys = member.Resolve(member.ReadConfig().value_or(Config()).api.encryption_provider_config);
+  ObjectSurvey survey(ObjectSurvey::Reader::kOlderApiServer, report.Keys(keys));
+  report.Require("objects", survey.Read(client));
+  return std::move(report).With(survey);
+}
+
+std::vector<Finding> CheckApiRollback(const std::string& database,
+                                      const std::string& encryption_file) {
+  Report report;
+  ObjectSurvey survey(ObjectSurvey::Reader::kOlderApiServer, report.Keys(encryption_file));
+  report.Require("objects", survey.Read(database));
+  return std::move(report).With(survey);
+}
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,24 @@
+// Whether a member can take kube-apiserver's place, and whether it can give it back. Changes
+// nothing.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "server/health/finding.h"
+#include "server/tools/client/client.h"
+#include "server/tools/host/member_process.h"
+
+namespace pintle::server::tools {
+
+// `file`: as for ApiServer::Find. Empty: this is not a Kubernetes cluster.
+std::vector<health::Finding> CheckApiSwitch(const MemberProcess& member, Client& client,
+                                            const std::string& file);
+
+// The objects that an older kube-apiserver would reject or truncate: of a running member, and in a
+// database of etcd's. `encryption_file` may be empty.
+std::vector<health::Finding> CheckApiRollback(const MemberProcess& member, Client& client);
+std::vector<health::Finding> CheckApiRollback(const std::string& database,
+                                              const std::string& encryption_file);
+
+}  // namespace pintle::server::tools

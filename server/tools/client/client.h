@@ -1,0 +1,84 @@
+// Client: blocking gRPC and HTTP requests to one address, where Pintle, etcd or kube-apiserver
+// listens. Connector makes them. One thread at a time.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "base/status_macros.h"
+#include "net/client/endpoint.h"
+#include "net/client/grpc_client.h"
+#include "net/client/http_client.h"
+#include "net/io_threads.h"
+#include "net/tls/memory_file.h"
+#include "server/tools/client/credentials.h"
+
+namespace pintle::server::tools {
+
+using MemoryFiles = std::vector<std::shared_ptr<net::MemoryFile>>;
+
+class Client {
+ public:
+  // `files`: those that the endpoint's TLS policy reads.
+  explicit Client(net::Endpoint endpoint, std::optional<Credentials> credentials = std::nullopt,
+                  MemoryFiles files = {});
+  ~Client();
+  Client(const Client&) = delete;
+  Client& operator=(const Client&) = delete;
+
+  const net::Endpoint& endpoint() const { return endpoint_; }
+
+  // `method`: as in "Lease/LeaseGrant". Logs in whenever etcd asks for it.
+  template <typename Response, typename Request>
+  absl::StatusOr<Response> Call(const std::string& method, const Request& request,
+                                absl::Duration timeout = absl::Seconds(5)) {
+    std::string bytes;
+    PINTLE_RETURN_IF_ERROR(AsUser(timeout, [&] {
+      PINTLE_ASSIGN_OR_RETURN(
+          bytes, Unary("/etcdserverpb." + method, request.SerializeAsString(), timeout, token_));
+      return absl::OkStatus();
+    }));
+    Response response;
+    if (!response.ParseFromString(bytes))
+      return absl::DataLossError("invalid response to " + method);
+    return response;
+  }
+
+  // For a stream of responses. `take` runs on another thread, and holds the sender back meanwhile.
+  // `patience`: for each message.
+  using Take = absl::FunctionRef<absl::Status(const std::string&)>;
+  absl::Status Receive(const std::string& method, const std::string& request,
+                       absl::Duration patience, Take take);
+
+  absl::StatusOr<net::HttpClientResponse> Send(net::HttpClientRequest request,
+                                               absl::Duration timeout = absl::Seconds(10));
+
+  bool IsPintle();
+  // A simple token that is accepted starts its TTL again.
+  absl::StatusOr<bool> AcceptsToken(const std::string& token);
+
+ private:
+  absl::Status AsUser(absl::Duration timeout, absl::FunctionRef<absl::Status()> call);
+  absl::StatusOr<std::string> Unary(const std::string& path, const std::string& request,
+                                    absl::Duration timeout, const std::string& token = "");
+  absl::Status ReceiveOnce(const std::string& path, const std::string& request,
+                           absl::Duration patience, Take take);
+  // Waits until the I/O thread has done it.
+  void OnThread(absl::FunctionRef<void()> work);
+
+  const net::Endpoint endpoint_;
+  const std::optional<Credentials> credentials_;
+  const MemoryFiles files_;
+  std::string token_;
+  net::IoThreads thread_{1};
+  // On that thread. Neither connects before its first request.
+  std::unique_ptr<net::GrpcChannel> grpc_;
+  std::unique_ptr<net::HttpClient> http_;
+};
+
+}  // namespace pintle::server::tools

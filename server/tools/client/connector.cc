@@ -1,0 +1,111 @@
+#include "server/tools/client/connector.h"
+
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "base/status_macros.h"
+#include "server/keyring/member_certificates.h"
+#include "server/kube/request/config_object.h"
+
+namespace pintle::server::tools {
+namespace {
+
+net::TlsOptions ForDialing(const net::TlsOptions& own, bool self_signed) {
+  const bool separate = !own.client_cert_file.empty();
+  return {.cert_file = separate ? own.client_cert_file : own.cert_file,
+          .key_file = separate ? own.client_key_file : own.key_file,
+          .trusted_ca_file = own.trusted_ca_file,
+          .verify_server = !self_signed || !own.cert_file.empty()};
+}
+
+}  // namespace
+
+absl::StatusOr<Connector> Connector::ForFlags(const ClientFlags& flags) {
+  Connector connector;
+  connector.client_tls_ = flags.tls;
+  PINTLE_ASSIGN_OR_RETURN(connector.credentials_, CredentialsOf(flags.user, flags.password));
+  return connector;
+}
+
+absl::StatusOr<Connector> Connector::ForMember(const Installation& installation,
+                                               const ClientFlags& flags) {
+  const Config& config = installation.config;
+  PINTLE_ASSIGN_OR_RETURN(Connector connector, ForFlags(flags));
+  net::TlsOptions peer = ForDialing(config.peer_tls, config.peer_auto_tls);
+  PINTLE_RETURN_IF_ERROR(connector.UseKeyring(installation, keyring::kMemberCommonName, peer));
+  PINTLE_RETURN_IF_ERROR(connector.KeepFilesOfProcess(peer));
+  PINTLE_ASSIGN_OR_RETURN(connector.peer_tls_,
+                          net::TlsPolicy::Create(std::move(peer), [](auto, auto) {}));
+
+  // With --client-cert-auth, the certificate's name is the etcd user.
+  net::TlsOptions client = ForDialing(config.client_tls, config.client_auto_tls);
+  PINTLE_RETURN_IF_ERROR(connector.UseKeyring(installation, "root", client));
+  PINTLE_RETURN_IF_ERROR(connector.KeepFilesOfProcess(client));
+  net::ClientTlsFlags& tls = connector.client_tls_;
+  tls.skip_verify = tls.skip_verify || !client.verify_server;
+  if (tls.ca_file.empty()) tls.ca_file = client.trusted_ca_file;
+  if (tls.cert_file.empty() && !client.trusted_ca_file.empty()) {
+    tls.cert_file = client.cert_file;
+    tls.key_file = client.key_file;
+  }
+  return connector;
+}
+
+absl::StatusOr<Connector> Connector::ForApi(const keyring::Keyring& keyring,
+                                            const std::string& user,
+                                            const std::vector<std::string>& groups,
+                                            absl::Duration lifetime) {
+  PINTLE_ASSIGN_OR_RETURN(const net::CertifiedKey pair,
+                          keyring::MakeClientCertificate(keyring.newest().kubernetes_authority,
+                                                         user, groups, lifetime, absl::Now()));
+  Connector connector;
+  net::ClientTlsFlags& tls = connector.client_tls_;
+  PINTLE_RETURN_IF_ERROR(connector.Keep(pair.certificate, tls.cert_file));
+  PINTLE_RETURN_IF_ERROR(connector.Keep(pair.key, tls.key_file));
+  PINTLE_RETURN_IF_ERROR(
+      connector.Keep(keyring.Bundle(&keyring::Secrets::kubernetes_authority), tls.ca_file));
+  return connector;
+}
+
+absl::StatusOr<std::shared_ptr<Client>> Connector::Connect(const std::string& url) const {
+  PINTLE_ASSIGN_OR_RETURN(
+      std::vector<net::Endpoint> endpoints,
+      net::ParseEndpoints(url, url.starts_with("http:") ? net::ClientTlsFlags{} : client_tls_));
+  return std::make_shared<Client>(std::move(endpoints.front()), credentials_, files_);
+}
+
+absl::Status Connector::UseKeyring(const Installation& installation, const std::string& name,
+                                   net::TlsOptions& own) {
+  // The member's own files may be missing, or expired after a long outage.
+  const std::optional<keyring::Keyring>& keyring = installation.keyring;
+  if (!keyring || !keyring::IsMemberCertificate(own.cert_file)) return absl::OkStatus();
+  const absl::Time now = absl::Now();
+  PINTLE_ASSIGN_OR_RETURN(const net::CertifiedKey pair,
+                          net::MakeCertificate({.common_name = name,
+                                                .server = false,
+                                                .not_before = now - absl::Minutes(5),
+                                                .not_after = now + absl::Hours(24)},
+                                               &keyring->current.etcd_authority));
+  PINTLE_RETURN_IF_ERROR(Keep(pair.certificate, own.cert_file));
+  PINTLE_RETURN_IF_ERROR(Keep(pair.key, own.key_file));
+  return Keep(keyring->Bundle(&keyring::Secrets::etcd_authority), own.trusted_ca_file);
+}
+
+// A path through /proc ends with the member's process, which the command may stop.
+absl::Status Connector::KeepFilesOfProcess(net::TlsOptions& own) {
+  for (std::string* path : {&own.cert_file, &own.key_file, &own.trusted_ca_file}) {
+    if (!path->starts_with("/proc/")) continue;
+    if (const absl::StatusOr<std::string> pem = kube::ReadConfigText(*path); pem.ok())
+      PINTLE_RETURN_IF_ERROR(Keep(*pem, *path));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Connector::Keep(const std::string& pem, std::string& path) {
+  const std::shared_ptr<net::MemoryFile>& file = files_.emplace_back(net::MemoryFile::Of(pem));
+  if (file == nullptr) return absl::ResourceExhaustedError("cannot create a file in memory");
+  path = file->path();
+  return absl::OkStatus();
+}
+
+}  // namespace pintle::server::tools

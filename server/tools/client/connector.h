@@ -1,0 +1,55 @@
+// Connector: the credentials with which a command reaches members, and the clients that use them.
+//
+// With a keyring, certificates are issued for this run and never written to disk. Otherwise the
+// member's own files are used, as etcd's gateway does. Any thread.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "net/client/endpoint.h"
+#include "server/tools/client/client.h"
+#include "server/tools/host/installation.h"
+
+namespace pintle::server::tools {
+
+// etcdctl's flags, which take precedence on the client port.
+struct ClientFlags {
+  net::ClientTlsFlags tls;
+  std::string user;
+  std::string password;
+};
+
+class Connector {
+ public:
+  static absl::StatusOr<Connector> ForMember(const Installation& installation,
+                                             const ClientFlags& flags);
+  // With the flags alone, as etcdctl connects.
+  static absl::StatusOr<Connector> ForFlags(const ClientFlags& flags);
+  // For the Kubernetes API.
+  static absl::StatusOr<Connector> ForApi(const keyring::Keyring& keyring, const std::string& user,
+                                          const std::vector<std::string>& groups,
+                                          absl::Duration lifetime);
+
+  absl::StatusOr<std::shared_ptr<Client>> Connect(const std::string& url) const;
+  // ForMember only.
+  const std::shared_ptr<net::TlsPolicy>& peer_tls() const { return peer_tls_; }
+
+ private:
+  // Replaces the files of `own`, if they are made from the keyring, with a certificate for `name`.
+  absl::Status UseKeyring(const Installation& installation, const std::string& name,
+                          net::TlsOptions& own);
+  absl::Status KeepFilesOfProcess(net::TlsOptions& own);
+  // Sets `path` to a file in memory.
+  absl::Status Keep(const std::string& pem, std::string& path);
+
+  MemoryFiles files_;
+  std::shared_ptr<net::TlsPolicy> peer_tls_;
+  net::ClientTlsFlags client_tls_;
+  std::optional<Credentials> credentials_;
+};
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,17 @@
+// Saves a member's snapshot in a file, as `etcdctl snapshot save` does. Blocks.
+#pragma once
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "server/backup/progress.h"
+#include "server/tools/client/client.h"
+
+namespace pintle::server::tools {
+
+// Writes "<path>.part", which gets its name once its SHA-256 is right and it is synced, and is
+// removed after an error.
+absl::Status DownloadSnapshot(Client& client, const std::string& path,
+                              const backup::Progress& progress);
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,262 @@
+#include "server/tools/host/data_files.h"
+
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "base/status_macros.h"
+#include "server/backup/restore.h"
+#include "server/storage/peer_notes.h"
+#include "server/storage/set_aside.h"
+#include "server/takeover/layout.h"
+#include "server/takeover/live_files.h"
+
+namespace pintle::server::tools {
+namespace {
+
+struct FileOwner {
+  uid_t user = geteuid();
+  gid_t group = getegid();
+};
+
+FileOwner OwnerOfMember(const Installation& installation) {
+  if (const passwd* user = getpwnam(installation.launch.user.c_str()))
+    return {user->pw_uid, user->pw_gid};
+  for (const std::string& path : {installation.config.data_dir, installation.config.keyring,
+                                  storage::ParentOf(installation.config.data_dir)}) {
+    struct stat info {};
+    if (geteuid() == 0 && stat(path.c_str(), &info) == 0) return {info.st_uid, info.st_gid};
+  }
+  return {};
+}
+
+absl::Status SetOwner(const std::string& path, FileOwner owner) {
+  if (geteuid() != 0 || lchown(path.c_str(), owner.user, owner.group) == 0) return absl::OkStatus();
+  return absl::ErrnoToStatus(errno, "chown " + path);
+}
+
+std::vector<std::string> DirectoriesOf(const Config& config) {
+  std::vector<std::string> directories = {storage::AbsolutePath(config.data_dir)};
+  // A WAL inside member/ is created and moved with it.
+  if (!config.wal_dir.empty() &&
+      !storage::AbsolutePath(config.wal_dir).starts_with(directories.front() + "/member/"))
+    directories.push_back(storage::AbsolutePath(config.wal_dir));
+  return directories;
+}
+
+bool IsMembersEntry(const Config& config, const std::string& directory, const std::string& name) {
+  const std::string path = absl::StrCat(directory, "/", name);
+  std::error_code ignored;
+  const bool is_directory = std::filesystem::is_directory(path, ignored);
+  if (is_directory &&
+      (name == "pintle" || name.starts_with("pintle.") || name.starts_with("before-rollback")))
+    return true;
+  if (directory != storage::AbsolutePath(config.data_dir))
+    return name == "lock" || name.ends_with(".wal") || name.ends_with(".tmp");
+  const std::string& audit_log = config.api.audit_log_path;
+  return name == "member" || name == "proxy" ||
+         (!audit_log.empty() && storage::ParentOf(storage::AbsolutePath(audit_log)) == path);
+}
+
+// The entries of `directory` that keep a new member from starting. An error if one is not the
+// member's: it could be a keyring, or the directory could be mistyped.
+absl::StatusOr<std::vector<std::string>> OldEntries(const Config& config,
+                                                    const std::string& directory) {
+  absl::StatusOr<std::vector<std::string>> names = storage::MakePosixFileSystem()->List(directory);
+  if (absl::IsNotFound(names.status())) return std::vector<std::string>();
+  if (!names.ok()) return names;
+  const bool is_fenced = takeover::IsFenced(*storage::MakePosixFileSystem(), directory);
+  const std::string wal = config.wal_dir.empty() ? "" : storage::AbsolutePath(config.wal_dir) + "/";
+  std::erase_if(*names, [&](const std::string& name) {
+    const bool leads_to_wal = wal.starts_with(absl::StrCat(directory, "/", name, "/"));
+    return storage::IsIgnoredEntry(name) || name == "fixtures" || name == backup::kInPlaceStaging ||
+           (leads_to_wal && name != "member") || (is_fenced && name == "proxy");
+  });
+  for (const std::string& name : *names) {
+    if (IsMembersEntry(config, directory, name)) continue;
+    return Obstacle(absl::StrCat(directory, " contains ", name, ", which is not the member's data"),
+                    "Move it elsewhere, or correct data-dir and wal-dir.");
+  }
+  return names;
+}
+
+absl::Status SetAsideEntries(const Config& config, const std::string& directory,
+                             const std::string& name) {
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> entries, OldEntries(config, directory));
+  if (entries.empty()) return absl::OkStatus();
+  const auto files = storage::MakePosixFileSystem();
+  const std::string target = takeover::UnusedPath(*files, absl::StrCat(directory, "/", name));
+  PINTLE_RETURN_IF_ERROR(files->MakeFolder(target));
+  for (const std::string& entry : entries) {
+    PINTLE_RETURN_IF_ERROR(takeover::MoveIfPresent(*files, absl::StrCat(directory, "/", entry),
+                                                   absl::StrCat(target, "/", entry)));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckNotEtcd(const Config& config) {
+  if (takeover::Look(*storage::MakePosixFileSystem(), {config.data_dir, config.wal_dir}) ==
+      takeover::Found::kEtcd) {
+    return Obstacle(config.data_dir + " holds etcd's data",
+                    "Stop etcd and move its data away, or choose another data-dir.");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CreateDirectories(const Installation& installation) {
+  const FileOwner owner = OwnerOfMember(installation);
+  for (const std::string& directory : DirectoriesOf(installation.config)) {
+    std::error_code error;
+    std::filesystem::create_directories(storage::ParentOf(directory), error);
+    PINTLE_RETURN_IF_ERROR(storage::MakeFolders(*storage::MakePosixFileSystem(), directory));
+    PINTLE_RETURN_IF_ERROR(SetOwner(std::filesystem::canonical(directory, error), owner));
+  }
+  // After a migration, the fence and this directory make systemd start Pintle, and not etcd.
+  const auto files = storage::MakePosixFileSystem();
+  const std::string& data_dir = installation.config.data_dir;
+  if (!takeover::IsFenced(*files, data_dir)) return absl::OkStatus();
+  const std::string own = takeover::Beside({data_dir, ""}).data_dir;
+  PINTLE_RETURN_IF_ERROR(storage::MakeFolders(*files, own));
+  return SetOwner(own, owner);
+}
+
+std::string FormatGuardIn(const std::string& directory) {
+  return absl::StrCat(directory, "/", storage::kFormatGuard);
+}
+
+// Words the status of a lock that another process holds.
+absl::Status AsRunningMember(const absl::Status& locked, const std::string& directory) {
+  if (!absl::IsFailedPrecondition(locked)) return locked;
+  return Obstacle("a member is running in " + directory, "Stop it first.");
+}
+
+}  // namespace
+
+std::string OwnDataDir(const Config& config) {
+  const takeover::Place place{config.data_dir, config.wal_dir};
+  const bool migrated =
+      takeover::Look(*storage::MakePosixFileSystem(), place) == takeover::Found::kTakenOver;
+  return migrated ? takeover::Beside(place).data_dir : config.data_dir;
+}
+
+std::optional<storage::DataDirIdentity> IdentityOf(const Config& config) {
+  return takeover::IdentityIn(*storage::MakePosixFileSystem(), OwnDataDir(config));
+}
+
+std::vector<std::string> NotedPeerUrls(const Config& config) {
+  const auto files = storage::MakePosixFileSystem();
+  const storage::PeerNotes peers(*files, OwnDataDir(config) + "/member/peers");
+  std::vector<std::string> urls;
+  for (const auto& [id, note] : peers.notes())
+    urls.insert(urls.end(), note.urls.begin(), note.urls.end());
+  return urls;
+}
+
+absl::StatusOr<std::unique_ptr<storage::FileLock>> LockFormatGuard(const Config& config) {
+  const auto files = storage::MakePosixFileSystem();
+  PINTLE_RETURN_IF_ERROR(storage::MakeFolders(*files, config.data_dir));
+  const std::string path = FormatGuardIn(config.data_dir);
+  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<storage::FileLock> lock, files->Lock(path));
+  if (!files->Exists(path))  // removed between the open and the lock
+    return Obstacle("pintle downgrade is running in " + config.data_dir, "Start again after it.");
+  PINTLE_RETURN_IF_ERROR(files->SyncFolder(config.data_dir));
+  return lock;
+}
+
+absl::Status RemoveFormatGuard(const std::string& directory) {
+  const std::string guard = FormatGuardIn(directory);
+  const auto lock = storage::MakePosixFileSystem()->LockUnchanged(guard);
+  if (absl::IsNotFound(lock.status())) return absl::OkStatus();
+  PINTLE_RETURN_IF_ERROR(AsRunningMember(lock.status(), directory));
+  return unlink(guard.c_str()) == 0 ? absl::OkStatus() : absl::ErrnoToStatus(errno, guard);
+}
+
+absl::Status CheckStopped(const Config& config) {
+  const auto files = storage::MakePosixFileSystem();
+  const std::string lock = OwnDataDir(config) + "/member/lock";
+  if (!files->Exists(lock)) return absl::OkStatus();
+  return AsRunningMember(files->LockUnchanged(lock).status(), config.data_dir);
+}
+
+Step StopStep(const Installation& installation) {
+  return {"stop " + installation.supervisor->name(), [&installation] {
+            PINTLE_RETURN_IF_ERROR(installation.supervisor->Stop());
+            // A kubelet looks at its manifests every 20 seconds, at worst.
+            const absl::Time deadline = absl::Now() + absl::Minutes(2);
+            const bool is_pod = installation.supervisor->name().starts_with('/');
+            while (is_pod && !CheckStopped(installation.config).ok() && absl::Now() < deadline)
+              absl::SleepFor(absl::Milliseconds(200));
+            return CheckStopped(installation.config);
+          }};
+}
+
+Step StartStep(const Installation& installation) {
+  return {"enable and start " + installation.supervisor->name(),
+          [&installation] { return installation.supervisor->Start(); }};
+}
+
+absl::Status CheckWritable(std::string path) {
+  while (access(path.c_str(), F_OK) != 0 && errno == ENOENT) path = storage::ParentOf(path);
+  if (access(path.c_str(), R_OK | W_OK) == 0) return absl::OkStatus();
+  return Obstacle("cannot write to " + path, "Run this command as root, or as the member's user.");
+}
+
+absl::Status PlanEmptyDirectories(const Installation& installation, Plan& plan) {
+  const Config& config = installation.config;
+  const std::vector<std::string> directories = DirectoriesOf(config);
+  for (const std::string& directory : directories) PINTLE_RETURN_IF_ERROR(CheckWritable(directory));
+  if (directories.size() > 1 && (directories[0] + "/").starts_with(directories[1] + "/"))
+    return Obstacle("wal-dir is or contains data-dir", "Give the WAL a directory of its own.");
+  PINTLE_RETURN_IF_ERROR(CheckNotEtcd(config));
+  if (installation.supervisor != nullptr) {
+    plan.steps.push_back(StopStep(installation));
+  } else {
+    PINTLE_RETURN_IF_ERROR(CheckStopped(config));
+  }
+  const std::string name = storage::kSetAsidePrefix +
+                           absl::FormatTime("%Y%m%dT%H%M%SZ", absl::Now(), absl::UTCTimeZone());
+  for (const std::string& directory : directories) {
+    PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> entries, OldEntries(config, directory));
+    // A member that its supervisor keeps restarting can create files until it is stopped.
+    if (entries.empty() && installation.supervisor == nullptr) continue;
+    const std::string target = absl::StrCat(directory, "/", name);
+    plan.steps.push_back(
+        {absl::StrCat("move any files in ", directory, " to ", target), [&config, directory, name] {
+           PINTLE_RETURN_IF_ERROR(CheckStopped(config));
+           return SetAsideEntries(config, directory, name);
+         }});
+    if (!entries.empty())
+      plan.notes.push_back(absl::StrCat("The previous files are in ", target,
+                                        "; delete them when you no longer need them."));
+  }
+  plan.steps.push_back({"prepare the member's empty directories",
+                        [&installation] { return CreateDirectories(installation); }});
+  return absl::OkStatus();
+}
+
+absl::Status GiveToMember(const Installation& installation) {
+  PINTLE_RETURN_IF_ERROR(CreateDirectories(installation));
+  const FileOwner owner = OwnerOfMember(installation);
+  for (const std::string& directory : DirectoriesOf(installation.config)) {
+    std::error_code error;
+    for (std::filesystem::recursive_directory_iterator entry(directory, error), end;
+         !error && entry != end; entry.increment(error)) {
+      const std::string name = entry->path().filename().string();
+      if (storage::IsIgnoredEntry(name) && name != storage::kFormatGuard) {
+        entry.disable_recursion_pending();
+      } else {
+        PINTLE_RETURN_IF_ERROR(SetOwner(entry->path(), owner));
+      }
+    }
+    if (error) return absl::ErrnoToStatus(error.value(), directory);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,44 @@
+// The data and WAL directories of this machine's member, seen from outside the member. Blocks.
+// Data is never deleted: it is moved into a subdirectory, which also works on a mount point.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "server/storage/data_dir.h"
+#include "server/tools/host/installation.h"
+#include "server/tools/plan.h"
+
+namespace pintle::server::tools {
+
+// Pintle's own directory, which after a migration from etcd is inside --data-dir.
+std::string OwnDataDir(const Config& config);
+// nullopt: the member has no data.
+std::optional<storage::DataDirIdentity> IdentityOf(const Config& config);
+// Where the other members were when this one last ran.
+std::vector<std::string> NotedPeerUrls(const Config& config);
+
+// Creates storage::kFormatGuard. The lock keeps `pintle downgrade` from removing it under a member
+// that waits to join, which has no other lock yet.
+absl::StatusOr<std::unique_ptr<storage::FileLock>> LockFormatGuard(const Config& config);
+// `directory` is the member's --data-dir. There may be no guard.
+absl::Status RemoveFormatGuard(const std::string& directory);
+
+absl::Status CheckStopped(const Config& config);
+// For a member with a supervisor. The first waits until it has exited.
+Step StopStep(const Installation& installation);
+Step StartStep(const Installation& installation);
+// Or, if it does not exist yet, the directory above it.
+absl::Status CheckWritable(std::string path);
+
+// Checks that the directories can be replaced, and adds the steps that stop the member and leave
+// them empty and writable by it.
+absl::Status PlanEmptyDirectories(const Installation& installation, Plan& plan);
+// Gives what this process has created in the directories to the member's user.
+absl::Status GiveToMember(const Installation& installation);
+
+}  // namespace pintle::server::tools

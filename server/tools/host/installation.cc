@@ -1,0 +1,200 @@
+#include "server/tools/host/installation.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/str_join.h"
+#include "base/advice.h"
+#include "base/status_macros.h"
+#include "server/takeover/layout.h"
+#include "server/tools/host/systemd_unit.h"
+
+namespace pintle::server::tools {
+namespace {
+
+constexpr char kPackagedConfig[] = "/etc/pintle/pintle.yaml";
+constexpr char kHowToName[] =
+    "Name it with --config-file or --unit, or append the member's flags after `--`.";
+
+using Installations = std::vector<Installation>;
+
+void ResolvePaths(Config& config, absl::FunctionRef<std::string(const std::string&)> resolve) {
+  std::vector<std::string*> paths = {&config.data_dir, &config.wal_dir, &config.keyring};
+  for (net::TlsOptions* tls : {&config.client_tls, &config.peer_tls, &config.api.tls}) {
+    paths.insert(paths.end(), {&tls->cert_file, &tls->key_file, &tls->client_cert_file,
+                               &tls->client_key_file, &tls->trusted_ca_file});
+  }
+  for (std::string* path : paths) {
+    if (!path->empty()) *path = resolve(*path);
+  }
+}
+
+absl::Status AddKeyring(Installation& installation) {
+  if (installation.config.keyring.empty()) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(installation.keyring, keyring::ReadKeyring(installation.config.keyring));
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Installation> OfLaunch(Launch launch) {
+  PINTLE_ASSIGN_OR_RETURN(Invocation invocation,
+                          ParseCommandLine(launch.arguments, launch.environment));
+  if (invocation.kind != Invocation::Kind::kServe)
+    return absl::InvalidArgumentError("--help and --version are not settings of a member");
+  Installation installation{.config = std::move(invocation.config),
+                            .config_file = std::move(invocation.config_file),
+                            .launch = std::move(launch)};
+  const std::filesystem::path directory = installation.launch.directory;
+  ResolvePaths(installation.config, [&](const std::string& path) { return directory / path; });
+  PINTLE_RETURN_IF_ERROR(AddKeyring(installation));
+  return installation;
+}
+
+absl::StatusOr<Installation> OfSupervisor(const SupervisorPtr& supervisor) {
+  PINTLE_ASSIGN_OR_RETURN(Launch launch, supervisor->ReadLaunch());
+  PINTLE_ASSIGN_OR_RETURN(Installation installation, OfLaunch(std::move(launch)));
+  installation.supervisor = supervisor;
+  return installation;
+}
+
+absl::StatusOr<Installation> OfFile(const std::string& path) {
+  return OfLaunch({.arguments = {"--config-file=" + path}});
+}
+
+absl::StatusOr<Installation> Packaged() {
+  absl::StatusOr<Installation> unit = OfSupervisor(SystemdUnit(kPackagedUnit));
+  if (!absl::IsNotFound(unit.status())) return unit;
+  if (access(kPackagedConfig, F_OK) == 0) return OfFile(kPackagedConfig);
+  return base::WithAdvice(absl::NotFoundError("found no member's configuration on this machine"),
+                          kHowToName);
+}
+
+takeover::Found FilesOf(const Installation& installation) {
+  const Config& config = installation.config;
+  return takeover::Look(*storage::MakePosixFileSystem(), {config.data_dir, config.wal_dir});
+}
+
+Installations Running() {
+  Installations found;
+  for (MemberProcess& process : MemberProcess::All()) {
+    if (process.is_etcd) continue;
+    if (auto each = InstallationOf(std::move(process)); each.ok())
+      found.push_back(*std::move(each));
+  }
+  return found;
+}
+
+// The copy of etcd's supervisor outlives a rollback, and kubeadm's manifest may run either program.
+Installations MigratedBySupervisor() {
+  Installations found;
+  for (const SupervisorPtr& supervisor : SupervisorsOfMigrations()) {
+    absl::StatusOr<Installation> each = OfSupervisor(supervisor);
+    if (each.ok() && FilesOf(*each) != takeover::Found::kEtcd) found.push_back(*std::move(each));
+  }
+  return found;
+}
+
+bool HasSameData(const Installation& a, const Installation& b) {
+  return IsSameFile(a.config.data_dir, b.config.data_dir);
+}
+
+bool IsInUse(const Installation& installation) {
+  return installation.keyring || installation.config.initial_cluster.size() > 1 ||
+         access((installation.config.data_dir + "/member").c_str(), F_OK) == 0;
+}
+
+absl::Status SeveralMembers(const Installations& members) {
+  const auto name = [](std::string* out, const Installation& each) {
+    *out += each.config.data_dir;
+  };
+  return base::WithAdvice(absl::FailedPreconditionError("this machine has several members: " +
+                                                        absl::StrJoin(members, ", ", name)),
+                          kHowToName);
+}
+
+absl::StatusOr<Installation> Discover(bool may_be_stopped) {
+  absl::StatusOr<Installation> packaged = Packaged();
+  const auto is_packaged = [&](const Installation& each) {
+    return packaged.ok() && HasSameData(each, *packaged);
+  };
+  const Installations running = Running();
+  if (const auto own = std::ranges::find_if(running, is_packaged); own != running.end())
+    return *own;
+  Installations migrated;
+  const auto add = [&](const Installation& each) {
+    const auto is_same = [&](const Installation& other) { return HasSameData(each, other); };
+    if (is_packaged(each) || std::ranges::any_of(migrated, is_same)) return;
+    const auto process = std::ranges::find_if(running, is_same);
+    migrated.push_back(process == running.end() ? each : *process);
+  };
+  for (const Installation& each : MigratedBySupervisor()) add(each);
+  for (const Installation& each : running) {
+    if (FilesOf(each) == takeover::Found::kTakenOver) add(each);
+  }
+  if (migrated.size() > 1) return SeveralMembers(migrated);
+  if (migrated.size() == 1) return migrated.front();
+  const bool is_in_use = packaged.ok() ? IsInUse(*packaged) : !absl::IsNotFound(packaged.status());
+  if (running.empty() || (is_in_use && (may_be_stopped || running.size() > 1))) return packaged;
+  if (running.size() > 1) return SeveralMembers(running);
+  return running.front();
+}
+
+// The file names the settings, but not what runs the member with them.
+absl::StatusOr<Installation> WithConfigFile(const std::string& path) {
+  Installations known = Running();
+  if (absl::StatusOr<Installation> packaged = Packaged(); packaged.ok())
+    known.push_back(*std::move(packaged));
+  for (Installation& each : MigratedBySupervisor()) known.push_back(std::move(each));
+  for (Installation& each : known) {
+    if (each.supervisor != nullptr && IsSameFile(each.config_file, path)) return std::move(each);
+  }
+  return OfFile(path);
+}
+
+bool DescribesMember(const std::string& variable) {
+  return std::ranges::any_of(
+      std::initializer_list<std::string>{
+          "ETCD_CONFIG_FILE=", "ETCD_NAME=", "ETCD_DATA_DIR=", "ETCD_KEYRING="},
+      [&](const std::string& name) { return variable.starts_with(name) && variable != name; });
+}
+
+}  // namespace
+
+absl::StatusOr<Config> Installation::With(const keyring::Keyring& next) const {
+  PINTLE_ASSIGN_OR_RETURN(Invocation invocation,
+                          ParseCommandLine(launch.arguments, launch.environment, nullptr, &next));
+  return std::move(invocation.config);
+}
+
+absl::StatusOr<Installation> FindInstallation(const MemberHints& hints) {
+  const std::vector<std::string> environment = ProcessEnvironment();
+  if (!hints.member_flags.empty()) return OfLaunch({hints.member_flags, environment});
+  if (!hints.config_file.empty()) return WithConfigFile(hints.config_file);
+  if (!hints.keyring.empty()) return OfLaunch({.arguments = {"--keyring=" + hints.keyring}});
+  if (!hints.supervisor.empty()) return OfSupervisor(SupervisorNamed(hints.supervisor));
+  if (std::ranges::any_of(environment, DescribesMember)) return OfLaunch({{}, environment});
+  return Discover(hints.may_be_stopped);
+}
+
+absl::StatusOr<Installation> InstallationOf(MemberProcess process) {
+  Installation installation;
+  PINTLE_ASSIGN_OR_RETURN(installation.launch, process.ReadLaunch());
+  PINTLE_ASSIGN_OR_RETURN(installation.config, process.ReadConfig());
+  installation.config_file = ConfigFileIn(installation.launch);
+  ResolvePaths(installation.config, [&](const std::string& path) { return process.Resolve(path); });
+  PINTLE_RETURN_IF_ERROR(AddKeyring(installation));
+  installation.supervisor = SupervisorOf(process);
+  installation.process = std::make_shared<const MemberProcess>(std::move(process));
+  return installation;
+}
+
+std::vector<std::string> ProcessEnvironment() {
+  std::vector<std::string> variables;
+  for (char** entry = environ; *entry != nullptr; ++entry) variables.emplace_back(*entry);
+  return variables;
+}
+
+}  // namespace pintle::server::tools

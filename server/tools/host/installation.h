@@ -1,0 +1,54 @@
+// Installation: this machine's member, with its settings and what runs it. Every command finds it
+// here. Blocks.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "server/config/config.h"
+#include "server/keyring/keyring.h"
+#include "server/tools/host/member_process.h"
+#include "server/tools/host/supervisor.h"
+
+namespace pintle::server::tools {
+
+// What the operator has said about the member. The first that is set counts.
+struct MemberHints {
+  std::vector<std::string> member_flags;
+  std::string config_file;
+  std::string keyring;
+  std::string supervisor;  // for SupervisorNamed
+  // The command is for a member that may be stopped, so one that happens to run counts for less.
+  bool may_be_stopped = false;
+};
+
+struct Installation {
+  Config config;  // with the paths at which this process finds the files
+  std::optional<keyring::Keyring> keyring;
+  std::string config_file;  // empty: flags or variables
+  Launch launch;
+  SupervisorPtr supervisor;                      // null: the operator starts and stops it
+  std::shared_ptr<const MemberProcess> process;  // null unless the settings were read from it
+
+  // The configuration once the keyring file holds `next`.
+  absl::StatusOr<Config> With(const keyring::Keyring& next) const;
+};
+
+// Pintle's. Without hints or ETCD_* variables, it is the first of:
+//   1. the package's member, if it runs;
+//   2. a member that was migrated from etcd;
+//   3. with `may_be_stopped`, the package's member, if it has data, a keyring or peers;
+//   4. the only member that runs;
+//   5. the package's member.
+// NOT_FOUND: there is none.
+absl::StatusOr<Installation> FindInstallation(const MemberHints& hints);
+
+// Of a running etcd or Pintle.
+absl::StatusOr<Installation> InstallationOf(MemberProcess process);
+
+std::vector<std::string> ProcessEnvironment();
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,49 @@
+#include "server/tools/host/machine_report.h"
+
+#include <utility>
+
+#include "net/tls/certificates.h"
+#include "server/keyring/member_certificates.h"
+#include "server/kube/request/config_object.h"
+#include "server/storage/file_system.h"
+#include "server/tools/host/data_files.h"
+
+namespace pintle::server::tools {
+
+MachineReport ExamineMachine(const Installation& installation) {
+  using Renewal = CertificateReport::Renewal;
+  const Config& config = installation.config;
+  MachineReport report{.name = config.name,
+                       .keyring = installation.keyring,
+                       .identity = IdentityOf(config),
+                       .forces_new_cluster = config.force_new_cluster};
+  for (const auto& [name, path] :
+       {std::pair("data directory", config.data_dir), std::pair("WAL directory", config.wal_dir)}) {
+    const absl::StatusOr<uint64_t> free = storage::MakePosixFileSystem()->FreeBytes(path);
+    if (!path.empty() && free.ok()) report.disks.push_back({name, *free});
+  }
+
+  const auto add = [&report](const std::string& name, const std::string& pem, Renewal renewal) {
+    const absl::Time expires = net::EndOf(pem);
+    if (expires != absl::InfinitePast()) report.certificates.push_back({name, expires, renewal});
+  };
+  if (installation.keyring) {
+    add("etcd CA", installation.keyring->current.etcd_authority.certificate, Renewal::kByRotation);
+    add("Kubernetes CA", installation.keyring->current.kubernetes_authority.certificate,
+        Renewal::kByRotation);
+  }
+  for (const auto& [port, tls] : std::vector<std::pair<std::string, const net::TlsOptions*>>{
+           {"client port", &config.client_tls},
+           {"peer port", &config.peer_tls},
+           {"API port", &config.api.tls}}) {
+    const bool issued = keyring::IsMemberCertificate(tls->cert_file);
+    add(port + " certificate", kube::ReadConfigText(tls->cert_file).value_or(""),
+        issued ? Renewal::kByMember : Renewal::kByOperator);
+    if (!issued)
+      add(port + " CA", kube::ReadConfigText(tls->trusted_ca_file).value_or(""),
+          Renewal::kByOperator);
+  }
+  return report;
+}
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,39 @@
+// MachineReport: the disks, certificates and settings of this machine's member. Blocks.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "server/storage/data_dir.h"
+#include "server/tools/host/installation.h"
+
+namespace pintle::server::tools {
+
+struct DiskReport {
+  std::string name;
+  uint64_t free_bytes = 0;
+};
+
+struct CertificateReport {
+  enum class Renewal : uint8_t { kByOperator, kByMember, kByRotation };
+  std::string name;
+  absl::Time expires;
+  Renewal renewal = Renewal::kByOperator;
+};
+
+struct MachineReport {
+  std::string name;
+  std::optional<keyring::Keyring> keyring;
+  std::optional<storage::DataDirIdentity> identity;
+  bool forces_new_cluster = false;
+  // What cannot be read is left out.
+  std::vector<DiskReport> disks;
+  std::vector<CertificateReport> certificates;
+};
+
+MachineReport ExamineMachine(const Installation& installation);
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,18 @@
+// A static pod of the kubelet as a member's supervisor.
+#pragma once
+
+#include <string>
+
+#include "server/tools/host/supervisor.h"
+
+namespace pintle::server::tools {
+
+inline constexpr char kKubeadmManifest[] = "/etc/kubernetes/manifests/etcd.yaml";
+inline constexpr char kCopiedManifest[] = "/etc/kubernetes/manifests/pintle.yaml";
+
+SupervisorPtr StaticPod(const std::string& manifest);
+// Empty: none of the manifests in kubeadm's directory describes the process.
+std::string ManifestOf(const MemberProcess& process);
+absl::Status WriteManifest(const std::string& path, const std::string& text);
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,25 @@
+#include "server/tools/host/supervisor.h"
+
+#include "server/tools/host/static_pod.h"
+#include "server/tools/host/systemd_unit.h"
+
+namespace pintle::server::tools {
+
+SupervisorPtr SupervisorNamed(const std::string& name) {
+  if (name.find('/') != std::string::npos) return StaticPod(name);
+  return SystemdUnit(name.ends_with(".service") ? name : name + ".service");
+}
+
+SupervisorPtr SupervisorOf(const MemberProcess& process) {
+  std::string name = ManifestOf(process);
+  if (name.empty()) name = UnitOf(process);
+  return name.empty() ? nullptr : SupervisorNamed(name);
+}
+
+std::vector<SupervisorPtr> SupervisorsOfMigrations() {
+  std::vector<SupervisorPtr> found = {StaticPod(kCopiedManifest), StaticPod(kKubeadmManifest)};
+  for (const std::string& unit : CopiedUnits()) found.push_back(SystemdUnit(unit));
+  return found;
+}
+
+}  // namespace pintle::server::tools

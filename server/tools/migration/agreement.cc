@@ -1,0 +1,163 @@
+#include "server/tools/migration/agreement.h"
+
+#include <algorithm>
+
+#include "absl/random/random.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "base/hash64.h"
+#include "proto/etcd/rpc.pb.h"
+#include "server/takeover/etcd_entry.h"
+
+namespace pintle::server::tools {
+namespace {
+
+// etcd raises a TTL to 1.5 election timeouts, which is at most 75 s.
+constexpr int64_t kReadyTtl = 3;
+constexpr int64_t kAbortTtl = 76;
+constexpr int64_t kSwitchTtl = 77;
+constexpr absl::Duration kCallTimeout = absl::Milliseconds(500);
+// A lease is granted again after it has expired, which needs no stream.
+constexpr absl::Duration kGrantInterval = absl::Milliseconds(250);
+
+// The upper half of a member's announcements.
+int64_t AnnouncerOf(uint64_t member) {
+  return static_cast<int64_t>(base::Hash64("pintle migrate", member) >> 33);
+}
+
+int64_t ReadyLease(uint64_t attempt, uint64_t member) {
+  return static_cast<int64_t>(base::Hash64(absl::StrCat(member), attempt) >> 1);
+}
+
+int64_t DecisionLease(uint64_t attempt) { return ReadyLease(attempt, 0); }
+
+}  // namespace
+
+absl::StatusOr<Agreement> Agreement::Open(Client& client, const Connector& connector,
+                                          takeover::EtcdTail tail) {
+  PINTLE_ASSIGN_OR_RETURN(const auto list,
+                          client.Call<etcdserverpb::MemberListResponse>(
+                              "Cluster/MemberList", etcdserverpb::MemberListRequest()));
+  tail.SkipTo(tail.wal().hard_state().commit_index);
+  Agreement agreement(client, std::move(tail));
+  agreement.self_ = list.header().member_id();
+  agreement.announcement_ =
+      AnnouncerOf(agreement.self_) << 32 | absl::Uniform<uint32_t>(absl::BitGen());
+  for (const auto& listed : list.members()) {
+    if (listed.islearner()) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("member ", absl::Hex(listed.id()),
+                       " is a learner, which gives no snapshot: promote or remove it"));
+    }
+    Member& member = agreement.members_.emplace_back();
+    member.name = listed.name().empty() ? absl::StrCat(absl::Hex(listed.id())) : listed.name();
+    member.id = listed.id();
+    if (member.id == agreement.self_) {
+      member.announcement = agreement.announcement_;
+    } else if (!listed.clienturls().empty()) {
+      member.client = connector.Connect(listed.clienturls(0)).value_or(nullptr);
+    }
+  }
+  std::ranges::sort(agreement.members_, {},
+                    [](const Member& each) { return std::tie(each.name, each.id); });
+  return agreement;
+}
+
+// etcd logs a grant even if the lease exists, so each one is an announcement.
+absl::Status Agreement::Announce() {
+  if (absl::Now() >= next_announcement_) {
+    next_announcement_ = absl::Now() + kGrantInterval;
+    Grant(announcement_, kReadyTtl).IgnoreError();
+  }
+  return tail_.Read([this](raft::Index, std::string_view data) {
+    const std::optional<int64_t> lease = takeover::LeaseGrantedIn(data);
+    for (Member& member : members_) {
+      if (lease && member.id != self_ && *lease >> 32 == AnnouncerOf(member.id))
+        member.announcement = lease;
+    }
+  });
+}
+
+std::optional<uint64_t> Agreement::attempt() const {
+  uint64_t id = 0;
+  for (const Member& member : members_) {
+    if (!member.announcement) return std::nullopt;
+    id = base::Hash64(absl::StrCat(*member.announcement), id);
+  }
+  return id;
+}
+
+Agreement::Decision Agreement::Offer(std::vector<std::string>& missing) {
+  const std::optional<uint64_t> id = attempt();
+  if (const Decision decision = id ? Read(*id) : Decision::kNone; decision != Decision::kNone)
+    return decision;
+  if (absl::Now() < next_offer_) return Decision::kNone;
+  next_offer_ = absl::Now() + kGrantInterval;
+  if (id) Grant(ReadyLease(*id, self_), kReadyTtl).IgnoreError();
+  missing.clear();
+  for (const Member& member : members_) {
+    if (id ? GrantedTtl(ReadyLease(*id, member.id)) <= 0 : !member.announcement)
+      missing.push_back(member.name);
+  }
+  if (!id) return Decision::kNone;
+  if (missing.empty() && Grant(DecisionLease(*id), kSwitchTtl).ok()) return Decision::kSwitch;
+  return Read(*id);
+}
+
+Agreement::Decision Agreement::Withdraw() {
+  Revoke(announcement_);
+  const std::optional<uint64_t> id = attempt();
+  // The abort stays until it expires: this attempt is over, and the next has another ID.
+  if (id && Grant(DecisionLease(*id), kAbortTtl).ok()) return Decision::kAbort;
+  return (id && Read(*id) == Decision::kSwitch) || SwitchHasBegun() ? Decision::kSwitch
+                                                                    : Decision::kAbort;
+}
+
+bool Agreement::SwitchHasBegun() {
+  return std::ranges::any_of(members_, [](const Member& member) {
+    return member.client != nullptr && member.client->IsPintle();
+  });
+}
+
+void Agreement::CleanUp() {
+  Revoke(announcement_);
+  const std::optional<uint64_t> id = attempt();
+  if (!id) return;
+  Revoke(ReadyLease(*id, self_));
+  const bool all = std::ranges::all_of(members_, [](const Member& member) {
+    return member.client == nullptr || member.client->IsPintle();
+  });
+  if (all) Revoke(DecisionLease(*id));
+}
+
+absl::Status Agreement::Grant(int64_t id, int64_t ttl) {
+  etcdserverpb::LeaseGrantRequest request;
+  request.set_id(id);
+  request.set_ttl(ttl);
+  return client_->Call<etcdserverpb::LeaseGrantResponse>("Lease/LeaseGrant", request, kCallTimeout)
+      .status();
+}
+
+void Agreement::Revoke(int64_t id) {
+  etcdserverpb::LeaseRevokeRequest request;
+  request.set_id(id);
+  client_->Call<etcdserverpb::LeaseRevokeResponse>("Lease/LeaseRevoke", request, kCallTimeout)
+      .IgnoreError();
+}
+
+// 0: there is no such lease, or no response.
+int64_t Agreement::GrantedTtl(int64_t id) {
+  etcdserverpb::LeaseTimeToLiveRequest request;
+  request.set_id(id);
+  const auto lease = client_->Call<etcdserverpb::LeaseTimeToLiveResponse>("Lease/LeaseTimeToLive",
+                                                                          request, kCallTimeout);
+  return lease.ok() ? lease->grantedttl() : 0;
+}
+
+Agreement::Decision Agreement::Read(uint64_t attempt) {
+  const int64_t ttl = GrantedTtl(DecisionLease(attempt));
+  if (ttl == kSwitchTtl) return Decision::kSwitch;
+  return ttl == kAbortTtl ? Decision::kAbort : Decision::kNone;
+}
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,39 @@
+// Comparison: whether a standby holds all that etcd holds. Blocks.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "server/takeover/etcd_tail.h"
+#include "server/takeover/v2_keys.h"
+#include "server/tools/migration/standby_link.h"
+
+namespace pintle::server::tools {
+
+// Follows the v2 keys of a running etcd.
+class V2Watch {
+ public:
+  V2Watch(storage::FileSystem& files, takeover::Place etcd)
+      : files_(files), etcd_(std::move(etcd)) {}
+
+  // DATA_LOSS: it has some.
+  absl::Status CheckNone();
+
+ private:
+  absl::Status Open();
+
+  storage::FileSystem& files_;
+  const takeover::Place etcd_;
+  std::optional<takeover::EtcdTail> tail_;
+  takeover::V2Keys keys_{""};
+};
+
+// Keys with their history, and leases, as of now. DATA_LOSS: they differ.
+absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd);
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,185 @@
+#include "server/tools/migration/preflight.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "proto/etcd/rpc.pb.h"
+#include "server/logging/logging.h"
+#include "server/startup/etcd_files.h"
+#include "server/storage/file_system.h"
+#include "server/takeover/live_files.h"
+#include "server/takeover/rehearsal.h"
+#include "server/tools/migration/setting_differences.h"
+#include "server/tools/terminal.h"
+
+namespace pintle::server::tools {
+namespace {
+
+using health::Finding;
+using Level = Finding::Level;
+
+// The WAL's segments and the disk reserve.
+constexpr int64_t kFixedBytes = int64_t{300} << 20;
+
+class Checks {
+ public:
+  Checks(const Installation& etcd, Coordinator& coordinator)
+      : installation_(etcd), coordinator_(coordinator) {}
+
+  std::vector<Finding> Run(const std::string& image) && {
+    Sockets();
+    const absl::StatusOr<etcdserverpb::StatusResponse> status = Connect();
+    if (!status.ok()) {
+      Add(Level::kProblem, "access",
+          absl::StrCat("this member's etcd cannot be used (", status.status().message(),
+                       "): see --endpoint, --cacert, --cert, --key and --user, or --now if the "
+                       "others have switched"));
+      return std::move(findings_);
+    }
+    Flags(status->version());
+    Version(status->version());
+    Health(*status);
+    Space(*status);
+    Require("v2", V2Watch(*files_, coordinator_.place()).CheckNone());
+    Require("members", coordinator_.OpenAgreement());
+    Service(image);
+    return std::move(findings_);
+  }
+
+ private:
+  void Add(Level level, std::string topic, std::string text) {
+    findings_.push_back({level, std::move(topic), std::move(text)});
+  }
+
+  bool Require(const char* topic, const absl::Status& status) {
+    if (!status.ok()) Add(Level::kProblem, topic, std::string(status.message()));
+    return status.ok();
+  }
+
+  absl::StatusOr<etcdserverpb::StatusResponse> Connect() {
+    PINTLE_RETURN_IF_ERROR(coordinator_.Connect());
+    return coordinator_.client().Call<etcdserverpb::StatusResponse>("Maintenance/Status",
+                                                                    etcdserverpb::StatusRequest());
+  }
+
+  void Flags(const std::string& version) {
+    const size_t before = findings_.size();
+    if (config_.force_new_cluster)
+      Add(Level::kProblem, "flags",
+          "Pintle would obey --force-new-cluster: restart etcd without it");
+    const std::string& file = installation_.config_file;
+    std::ranges::move(
+        SettingsReadDifferently(takeover::EtcdVersion::Parse(version),
+                                file.empty() ? "" : files_->ReadWhole(file).value_or(""),
+                                installation_.launch.environment),
+        std::back_inserter(findings_));
+    for (const std::string& warning : config_.warnings) Add(Level::kWarning, "flags", warning);
+    if (findings_.size() == before)
+      Add(Level::kOk, "flags", "Pintle accepts all of etcd's settings");
+  }
+
+  void Service(const std::string& image) {
+    const SupervisorPtr& supervisor = coordinator_.supervisor();
+    if (supervisor == nullptr)
+      return Add(Level::kWarning, "service", "you will be asked to start Pintle yourself");
+    if (Require("service", supervisor->CheckCopy(etcd_, image)))
+      Add(Level::kOk, "service", supervisor->DescribeCopy());
+  }
+
+  void Sockets() {
+    if (!etcd_.handle.valid())
+      return Add(Level::kProblem, "process", "this needs Linux 5.3 or later");
+    const absl::Status taken = etcd_.ListeningSockets().status();
+    if (taken.ok()) return;
+    Add(Level::kWarning, "pause",
+        absl::StrCat(taken.message(), "; clients will need about a second longer to reconnect"));
+  }
+
+  void Version(const std::string& version) {
+    const std::string series = version.substr(0, version.find('.', 2) + 1);
+    const bool known = series.size() == 4 && series >= "3.4." && series <= "3.7.";
+    Add(known ? Level::kOk : Level::kProblem, "version",
+        absl::StrCat("etcd ", version, known ? "" : " is not one of 3.4 to 3.7"));
+  }
+
+  void Health(const etcdserverpb::StatusResponse& status) {
+    if (status.errors().empty())
+      return Add(Level::kOk, "health", "the member has a leader and no alarm");
+    Add(Level::kProblem, "health", absl::StrJoin(status.errors(), "; "));
+  }
+
+  void Space(const etcdserverpb::StatusResponse& status) {
+    const int64_t needed = status.dbsize() + status.dbsizeinuse() + kFixedBytes;
+    const auto free = static_cast<int64_t>(files_->FreeBytes(etcd_.directory.path()).value_or(0));
+    Add(free >= needed ? Level::kOk : Level::kProblem, "disk",
+        absl::StrFormat("%d MiB are needed for a snapshot and Pintle's store, and %d MiB are free",
+                        needed >> 20, free >> 20));
+    const int64_t quota =
+        config_.quota_backend_bytes == 0 ? int64_t{2} << 30 : config_.quota_backend_bytes;
+    if (quota > 0) {
+      const bool near = status.dbsize() > quota / 10 * 9;
+      Add(near ? Level::kWarning : Level::kOk, "quota",
+          absl::StrFormat("the database has %d of %d MiB%s", status.dbsize() >> 20, quota >> 20,
+                          near ? ", and cannot reuse free pages while the snapshot is taken" : ""));
+    }
+  }
+
+  const Installation& installation_;
+  Coordinator& coordinator_;
+  const MemberProcess& etcd_ = coordinator_.member();
+  const Config& config_ = installation_.config;
+  const std::unique_ptr<storage::FileSystem> files_ = storage::MakePosixFileSystem();
+  std::vector<Finding> findings_;
+};
+
+absl::Status RehearseIn(const std::string& scratch, const Installation& etcd,
+                        const Coordinator& coordinator) {
+  StandbyLink standby(coordinator.member(), scratch, /*is_quiet=*/true);
+  PINTLE_RETURN_IF_ERROR(standby.MakeDirectory());
+  Config config = etcd.config;
+  config.data_dir = scratch;  // for self-signed certificates
+  PINTLE_ASSIGN_OR_RETURN(const TlsPolicies tls, MakeTlsPolicies(config));
+  takeover::Standby::Options options = StandbyOptionsOf(config, tls);
+  options.etcd = coordinator.place();
+  options.target = {scratch, ""};
+  const takeover::Rehearsal rehearsal(std::move(options));
+  absl::Status done = standby.Convert(coordinator.client());
+  if (done.ok()) done = CompareWithEtcd(standby, coordinator.client());
+  if (done.ok()) done = standby.ProveConnections(coordinator.client());
+  if (done.ok() || absl::IsDataLoss(done)) return done;
+  PINTLE_RETURN_IF_ERROR(standby.CheckStillWanted());  // its own error says more
+  return done;
+}
+
+}  // namespace
+
+std::vector<Finding> Preflight(const Installation& etcd, Coordinator& coordinator,
+                               const std::string& image) {
+  return Checks(etcd, coordinator).Run(image);
+}
+
+Finding Rehearse(const Installation& etcd, const Coordinator& coordinator) {
+  const auto files = storage::MakePosixFileSystem();
+  const std::string scratch = coordinator.place().data_dir + takeover::kScratchDirectory;
+  if (absl::IsFailedPrecondition(files->LockUnchanged(scratch + takeover::kLockFile).status()))
+    return {Level::kProblem, "trial", "another check is running"};
+  Interrupted();
+  QuietenLog();
+  const absl::Time start = absl::Now();
+  absl::Status done = files->RemoveFolder(scratch);  // of a check that was killed
+  if (done.ok()) done = RehearseIn(scratch, etcd, coordinator);
+  done.Update(files->RemoveFolder(scratch));
+  if (!done.ok()) return {Level::kProblem, "trial", std::string(done.message())};
+  return {
+      Level::kOk, "trial",
+      absl::StrCat("a converted copy equals etcd's data, and Pintle can connect; that took ",
+                   absl::ToInt64Seconds(absl::Ceil(absl::Now() - start, absl::Seconds(1))), " s")};
+}
+
+}  // namespace pintle::server::tools

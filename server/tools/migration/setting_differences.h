@@ -1,0 +1,18 @@
+// Settings that an etcd release ignores and Pintle obeys, or the other way round. Any thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "server/health/finding.h"
+#include "server/takeover/etcd_rules.h"
+
+namespace pintle::server::tools {
+
+// `config_text`: of --config-file; empty: there is none, and `environment` counts. Those that can
+// lock somebody out or risk data are problems.
+std::vector<health::Finding> SettingsReadDifferently(takeover::EtcdVersion version,
+                                                     const std::string& config_text,
+                                                     const std::vector<std::string>& environment);
+
+}  // namespace pintle::server::tools

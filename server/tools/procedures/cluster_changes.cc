@@ -1,0 +1,112 @@
+#include "server/tools/procedures/cluster_changes.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "base/status_macros.h"
+#include "proto/etcd/rpc.pb.h"
+#include "server/replica/errors.h"
+
+namespace pintle::server::tools {
+namespace {
+
+constexpr absl::Duration kChangeTimeout = absl::Seconds(10);
+constexpr absl::Duration kRetryFor = absl::Seconds(30);
+constexpr absl::Duration kPollInterval = absl::Milliseconds(300);
+constexpr absl::Duration kProgressInterval = absl::Seconds(5);
+
+// Retries through an election or another change. `applied` is the error that says that an earlier
+// attempt succeeded.
+template <typename Response, typename Request>
+absl::Status ChangeMembership(Client& client, const std::string& method, const Request& request,
+                              const absl::Status& applied) {
+  const absl::Time deadline = absl::Now() + kRetryFor;
+  while (true) {
+    absl::Status status = client.Call<Response>(method, request, kChangeTimeout).status();
+    if (status.ok() || status.message() == applied.message()) return absl::OkStatus();
+    // A new ID is derived from the URLs and the current second.
+    const bool transient = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ||
+                           status.message() == replica::ErrMemberIdExists().message();
+    if (!transient || absl::Now() > deadline) return status;
+    absl::SleepFor(kPollInterval);
+  }
+}
+
+}  // namespace
+
+absl::Status CheckIsRoot(Client& client) {
+  absl::Status status =
+      client
+          .Call<etcdserverpb::AuthUserListResponse>(
+              "Auth/UserList", etcdserverpb::AuthUserListRequest(), kChangeTimeout)
+          .status();
+  if (!absl::IsPermissionDenied(status) && !absl::IsInvalidArgument(status)) return status;
+  return Obstacle(absl::StrCat("etcd authentication is enabled: ", status.message()),
+                  "Give root's password with --user root, or with ETCDCTL_USER=root:PASSWORD.");
+}
+
+absl::StatusOr<AdminClient> ConnectAsRoot(const Connector& connector, const Survey& survey,
+                                          uint64_t avoided) {
+  absl::Status error = absl::UnavailableError("no other voting member responds");
+  for (const MemberReport& report : survey.members) {
+    const bool leaderless = report.metrics && !report.metrics->has_leader;
+    if (!report.responds || !report.votes() || leaderless || report.member.id == avoided) continue;
+    for (const std::string& url : report.member.client_urls) {
+      absl::StatusOr<AdminClient> client = connector.Connect(url);
+      absl::Status status = client.ok() ? CheckIsRoot(**client) : client.status();
+      if (status.ok()) return client;
+      if (absl::IsFailedPrecondition(status)) return status;
+      error = absl::UnavailableError(absl::StrCat(url, ": ", status.message()));
+    }
+  }
+  return error;
+}
+
+Step RemoveMemberStep(const AdminClient& client, const MemberReport& report) {
+  etcdserverpb::MemberRemoveRequest request;
+  request.set_id(report.member.id);
+  return {absl::StrCat("remove ", report.label(), " (", absl::StrJoin(report.member.peer_urls, ","),
+                       ") from the cluster"),
+          [client, request] {
+            return ChangeMembership<etcdserverpb::MemberRemoveResponse>(
+                *client, "Cluster/MemberRemove", request, replica::ErrMemberNotFound());
+          }};
+}
+
+Step AddMemberStep(const AdminClient& client, const std::string& name,
+                   const std::vector<std::string>& peer_urls) {
+  etcdserverpb::MemberAddRequest request;
+  for (const std::string& url : peer_urls) request.add_peerurls(url);
+  return {absl::StrCat("add ", name, " (", absl::StrJoin(peer_urls, ","), ") to the cluster"),
+          [client, request] {
+            return ChangeMembership<etcdserverpb::MemberAddResponse>(
+                *client, "Cluster/MemberAdd", request, replica::ErrPeerUrlsExist());
+          }};
+}
+
+Step WaitStep(const std::string& description, const Supervisor& supervisor,
+              const Connector& connector, const std::vector<std::string>& peer_urls,
+              uint64_t cluster_id,
+              std::function<std::optional<std::string>(const Survey&)> pending) {
+  return {description,
+          [&supervisor, &connector, peer_urls, cluster_id, pending = std::move(pending)] {
+            const absl::Time start = absl::Now();
+            for (absl::Time printed = start; absl::Now() - start < absl::Hours(1);) {
+              absl::SleepFor(kPollInterval);
+              const absl::StatusOr<Survey> survey = TakeSurvey(connector, peer_urls, cluster_id);
+              const std::optional<std::string> missing =
+                  survey.ok() ? pending(*survey) : "the member is starting";
+              if (!missing) return absl::OkStatus();
+              PINTLE_RETURN_IF_ERROR(supervisor.CheckRuns());
+              if (absl::Now() - printed < kProgressInterval) continue;
+              printed = absl::Now();
+              PrintProgress(absl::StrCat(absl::ToInt64Seconds(printed - start), " s: ", *missing));
+            }
+            return absl::DeadlineExceededError(
+                "gave up waiting after an hour; the member keeps running");
+          }};
+}
+
+}  // namespace pintle::server::tools

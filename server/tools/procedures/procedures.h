@@ -1,0 +1,65 @@
+// The operator's procedures. Each runs its checks, and returns the steps that remain. The steps
+// refer to `installation` and `connector`. Errors carry advice (base/advice.h).
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "server/backup/restore.h"
+#include "server/tools/client/connector.h"
+#include "server/tools/host/installation.h"
+#include "server/tools/plan.h"
+
+namespace pintle::server::tools {
+
+struct JoinRequest {
+  std::string replaced;  // a name or an ID; empty: none
+  // Empty: the settings already describe the new member.
+  std::string name;
+  std::vector<std::string> hosts;
+  bool check_address = true;
+};
+// Makes this machine a member.
+absl::StatusOr<Plan> PlanJoin(const Installation& installation, const Connector& connector,
+                              const JoinRequest& request);
+
+// Before a member starts unattended: replaces it if the cluster has removed it, or knows it with
+// data that is gone. Returns the configuration to start with.
+absl::StatusOr<Config> RejoinIfLost(Installation installation, const Connector& connector);
+
+absl::StatusOr<Plan> PlanRemove(const Installation& installation, const Connector& connector,
+                                const std::string& name);
+// Writes the cluster's member list into this machine's keyring.
+absl::StatusOr<Plan> PlanSync(const Installation& installation, const Connector& connector);
+
+// Makes this machine's member the only one, after the others are lost.
+absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connector& connector);
+
+// At a member's start: whether PlanRecover has asked for a recovery that is still needed. Removes
+// the request.
+absl::StatusOr<bool> TakeRecoveryRequest(const Config& config);
+
+// Where a client on this machine reaches the member.
+std::string LocalClientUrl(const Config& config);
+// A dry run checks the member and the directory, and describes the backup.
+absl::Status SaveBackup(Client& client, const std::string& path, bool dry_run);
+
+struct RestoreRequest {
+  std::string file;
+  bool skip_hash_check = false;
+  int64_t bump_revision = 0;  // above 0, older revisions are also marked as compacted
+  backup::Progress progress;
+};
+// Replaces this machine's data with a backup.
+absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connector& connector,
+                                 const RestoreRequest& request);
+
+// For a restore into the member that `config` describes.
+backup::RestoreOptions RestoreOptionsFor(const Config& config, int64_t bump_revision);
+// Opens and verifies the file, and keeps it open.
+absl::StatusOr<std::unique_ptr<backup::EtcdSnapshot>> OpenBackup(storage::FileSystem& files,
+                                                                 const RestoreRequest& request);
+
+}  // namespace pintle::server::tools

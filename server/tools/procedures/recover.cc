@@ -1,0 +1,145 @@
+// Recovery from quorum loss. The command leaves a request in the data directory, and the member's
+// next start acts on it as on --force-new-cluster. That start checks again, and the request
+// expires, so an abandoned recovery cannot later evict members that have come back.
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "base/log.h"
+#include "base/status_macros.h"
+#include "server/storage/log/checked_text.h"
+#include "server/tools/host/data_files.h"
+#include "server/tools/procedures/cluster_changes.h"
+#include "server/tools/procedures/procedures.h"
+
+namespace pintle::server::tools {
+namespace {
+
+constexpr absl::Duration kRequestLifetime = absl::Minutes(10);
+constexpr char kAfterRecovery[] =
+    "The cluster has a quorum again. On each machine that `pintle status` no longer lists, run "
+    "`pintle member add`.";
+
+std::string RequestPath(const Config& config) { return OwnDataDir(config) + "/member/recover"; }
+
+bool HasFreshRequest(const Config& config) {
+  struct stat info {};
+  return stat(RequestPath(config).c_str(), &info) == 0 &&
+         absl::AbsDuration(absl::Now() - absl::FromTimeT(info.st_mtime)) < kRequestLifetime;
+}
+
+// Counting `self`, whether it runs or not.
+bool MajorityRuns(const Survey& survey, uint64_t self) {
+  VoterCount voters = survey.CountVoters();
+  const MemberReport* own = survey.Find(self);
+  if (own != nullptr && own->votes() && !own->responds) ++voters.responding;
+  return voters.majority_responds();
+}
+
+absl::Status NotRunning(const Installation& installation) {
+  return Obstacle(
+      "this member is not running, so the state of the cluster is unknown",
+      absl::StrCat(
+          "Start it",
+          installation.supervisor == nullptr ? "" : " with " + installation.supervisor->name(),
+          ", without waiting until it is ready, and run this command again."));
+}
+
+absl::Status CheckMayRecover(const Installation& installation, const absl::StatusOr<Survey>& survey,
+                             uint64_t self) {
+  // An interrupted run has stopped the member after these checks.
+  absl::Status if_stopped =
+      HasFreshRequest(installation.config) ? absl::OkStatus() : NotRunning(installation);
+  if (!survey.ok()) return if_stopped;
+  if (survey->HasQuorum())
+    return Obstacle("the cluster has a quorum, so it needs no recovery",
+                    "To replace a lost member, use `pintle member replace`.");
+  const MemberReport* own = survey->Find(self);
+  if (own == nullptr)
+    return Obstacle("this member was removed from the cluster",
+                    "Run this command on a current member.");
+  if (!own->responds) return if_stopped;
+  if (MajorityRuns(*survey, self)) {
+    return Obstacle(
+        "a majority of the members is running, but has no leader",
+        "Wait for the election, and check the network between the members and their logs.");
+  }
+  if (survey->LagOf(*own) == 0) return absl::OkStatus();
+  const std::string newest = survey->Newest()->label();
+  return Obstacle(
+      absl::StrCat(newest, " is ", survey->LagOf(*own), " log entries ahead of this member"),
+      absl::StrCat("Run this command on ", newest, "."));
+}
+
+}  // namespace
+
+absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connector& connector) {
+  const Config& config = installation.config;
+  PINTLE_RETURN_IF_ERROR(CheckWritable(OwnDataDir(config) + "/member"));
+  const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
+  if (!identity) {
+    return Obstacle(
+        "found no member's data in " + config.data_dir,
+        "Run this command on a surviving member. If none survives, use `pintle snapshot restore`.");
+  }
+  const uint64_t self = identity->member_id;
+  const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
+  if (survey.ok() && survey->members.size() == 1 && survey->Find(self) != nullptr &&
+      survey->HasQuorum())
+    return Plan{.notes = {"This member is the cluster's only one; nothing to do."}};
+  PINTLE_RETURN_IF_ERROR(CheckMayRecover(installation, survey, self));
+
+  Plan plan{.is_dangerous = true};
+  plan.steps.push_back(
+      {"ask the member to drop all others at its next start", [path = RequestPath(config)] {
+         return storage::WriteDurably(*storage::MakePosixFileSystem(), path, "");
+       }});
+  if (installation.supervisor == nullptr) {
+    plan.notes.emplace_back(
+        "Restart the member within ten minutes. Then run `pintle member add` on each other "
+        "machine.");
+    return plan;
+  }
+  plan.steps.push_back(StopStep(installation));
+  plan.steps.push_back(StartStep(installation));
+  plan.steps.push_back(WaitStep("wait for a leader", *installation.supervisor, connector,
+                                config.initial_advertise_peer_urls, identity->cluster_id,
+                                [](const Survey& now) -> std::optional<std::string> {
+                                  if (now.HasQuorum()) return std::nullopt;
+                                  return "the member is replaying its log";
+                                }));
+  plan.notes.emplace_back(kAfterRecovery);
+  return plan;
+}
+
+absl::StatusOr<bool> TakeRecoveryRequest(const Config& config) {
+  const auto files = storage::MakePosixFileSystem();
+  const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
+  if (!identity || !files->Exists(RequestPath(config))) return false;
+  PINTLE_RETURN_IF_ERROR(CheckStopped(config));
+  const bool fresh = HasFreshRequest(config);
+  PINTLE_RETURN_IF_ERROR(files->Remove(RequestPath(config)));
+  PINTLE_RETURN_IF_ERROR(files->SyncFolder(storage::ParentOf(RequestPath(config))));
+
+  Installation installation{.config = config};
+  if (!config.keyring.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(installation.keyring, keyring::ReadKeyring(config.keyring));
+  }
+  PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::ForMember(installation, {}));
+  const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
+  if (!fresh ||
+      (survey.ok() && (survey->HasQuorum() || MajorityRuns(*survey, identity->member_id)))) {
+    base::LogWarning("ignoring the request of `pintle member recover`: {}",
+                     fresh ? "a majority of the members is running" : "it has expired");
+    return false;
+  }
+  // --force-new-cluster applies once, and this file records an earlier recovery.
+  const std::string applied = OwnDataDir(config) + "/member/forced";
+  if (files->Exists(applied)) PINTLE_RETURN_IF_ERROR(files->Remove(applied));
+  return true;
+}
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,121 @@
+// Restoring a backup into this machine's member. The member stays stopped: members of the old
+// cluster that still run would reject it.
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/status_macros.h"
+#include "server/backup/status_text.h"
+#include "server/startup/etcd_files.h"
+#include "server/startup/membership.h"
+#include "server/takeover/origin.h"
+#include "server/tools/client/survey.h"
+#include "server/tools/host/data_files.h"
+#include "server/tools/host/settings_files.h"
+#include "server/tools/procedures/procedures.h"
+
+namespace pintle::server::tools {
+namespace {
+
+// Members that are restored with different lists do not form a cluster.
+absl::Status CheckListIsCurrent(const Installation& installation, const Connector& connector) {
+  const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
+  if (!survey.ok() || !survey->HasQuorum()) return absl::OkStatus();
+  for (const MemberReport& report : survey->members) {
+    const auto is_listed = [&](const InitialMember& listed) {
+      return std::ranges::is_permutation(listed.peer_urls, report.member.peer_urls);
+    };
+    const bool own = survey->members.size() == 1;
+    if (own || std::ranges::any_of(installation.config.initial_cluster, is_listed)) continue;
+    return Obstacle(absl::StrCat("the running cluster has the member ", report.label(),
+                                 ", which this machine's configuration does not list"),
+                    "Run `pintle member sync` on every member, or update initial-cluster. To "
+                    "restore with this list anyway, stop all members first.");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckFreeSpace(storage::FileSystem& files, const std::string& file,
+                            std::string directory) {
+  while (!files.Exists(directory)) directory = storage::ParentOf(directory);
+  PINTLE_ASSIGN_OR_RETURN(const uint64_t needed, files.FileSize(file));
+  PINTLE_ASSIGN_OR_RETURN(const uint64_t free, files.FreeBytes(directory));
+  if (free >= needed) return absl::OkStatus();
+  return Obstacle(absl::StrCat("the backup has ", backup::HumanBytes(needed), ", but ", directory,
+                               " has only ", backup::HumanBytes(free), " free"),
+                  "The current data is kept beside the restored data. Free space, or move the "
+                  "current data away.");
+}
+
+}  // namespace
+
+backup::RestoreOptions RestoreOptionsFor(const Config& config, int64_t bump_revision) {
+  Membership membership = InitialMembership(config);
+  std::ranges::sort(membership.members, {}, &replica::ClusterMember::id);
+  return {.data_dir = config.data_dir,
+          .wal_dir = config.wal_dir,
+          .cluster_id = membership.cluster_id,
+          .member_id = membership.self,
+          .members = std::move(membership.members),
+          .data_dir_id = NewDataDirId(),
+          .bump_revision = bump_revision,
+          .mark_compacted = bump_revision > 0};
+}
+
+absl::StatusOr<std::unique_ptr<backup::EtcdSnapshot>> OpenBackup(storage::FileSystem& files,
+                                                                 const RestoreRequest& request) {
+  PINTLE_RETURN_IF_ERROR(takeover::CheckNotOutdated(files, request.file));
+  return backup::EtcdSnapshot::Open(
+      files, request.file,
+      request.skip_hash_check ? backup::HashCheck::kSkipped : backup::HashCheck::kRequired,
+      request.progress);
+}
+
+absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connector& connector,
+                                 const RestoreRequest& request) {
+  const Config& config = installation.config;
+  PINTLE_RETURN_IF_ERROR(CheckInitialCluster(config));
+  const std::shared_ptr<storage::FileSystem> files = storage::MakePosixFileSystem();
+  if (access(request.file.c_str(), R_OK) != 0) return absl::ErrnoToStatus(errno, request.file);
+  PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<backup::EtcdSnapshot> snapshot,
+                          OpenBackup(*files, request));
+  PINTLE_RETURN_IF_ERROR(
+      CheckFreeSpace(*files, request.file, storage::AbsolutePath(config.data_dir)));
+  PINTLE_RETURN_IF_ERROR(CheckListIsCurrent(installation, connector));
+
+  Plan plan{.is_dangerous = true};
+  PINTLE_RETURN_IF_ERROR(PlanEmptyDirectories(installation, plan));
+  PINTLE_RETURN_IF_ERROR(PlanStartMode(installation, config.initial_cluster_state, plan));
+  const std::string names =
+      absl::StrJoin(config.initial_cluster, ", ",
+                    [](std::string* out, const InitialMember& each) { *out += each.name; });
+  plan.steps.push_back(
+      {absl::StrCat("restore ", request.file, " as member ", config.name, " of ", names),
+       [&installation, files, snapshot, request] {
+         backup::RestoreOptions options =
+             RestoreOptionsFor(installation.config, request.bump_revision);
+         options.in_place = true;
+         PINTLE_ASSIGN_OR_RETURN(const backup::Restored restored,
+                                 backup::Restore(*files, *snapshot, options, request.progress));
+         PrintProgress(absl::StrCat("revision ", restored.revision, ", ", restored.records,
+                                    " records, ", restored.leases, " leases"));
+         return GiveToMember(installation);
+       }});
+  const std::string start =
+      installation.supervisor == nullptr
+          ? "."
+          : absl::StrCat(" with `", installation.supervisor->StartCommand(), "`.");
+  plan.notes.push_back(config.initial_cluster.size() == 1
+                           ? "Start the member" + start
+                           : absl::StrCat("Once ", names,
+                                          " are all restored from this file, start each of them",
+                                          start));
+  return plan;
+}
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,130 @@
+#include "server/tools/procedures/status_output.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "server/backup/status_text.h"
+
+namespace pintle::server::tools {
+namespace {
+
+using TableRows = std::vector<std::vector<std::string>>;
+
+std::string Aligned(const TableRows& rows) {
+  std::vector<size_t> widths;
+  for (const auto& row : rows) {
+    widths.resize(std::max(widths.size(), row.size()));
+    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+  }
+  std::string text;
+  for (const auto& row : rows) {
+    for (size_t i = 0; i + 1 < row.size(); ++i)
+      absl::StrAppend(&text, row[i], std::string(widths[i] - row[i].size() + 2, ' '));
+    absl::StrAppend(&text, row.back(), "\n");
+  }
+  return text;
+}
+
+std::string StateOf(const MemberReport& report) {
+  if (!report.responds) return report.member.name.empty() ? "unstarted" : "unreachable";
+  if (report.member.promotes_itself) return "joining";
+  if (report.member.is_learner) return "learner";
+  if (!report.metrics) return "running";
+  if (report.metrics->is_leader) return "leader";
+  return report.metrics->has_leader ? "follower" : "leaderless";
+}
+
+std::vector<std::string> RowOf(const Survey& survey, const MemberReport& report) {
+  std::string size = "-";
+  if (report.metrics) {
+    size = backup::HumanBytes(report.metrics->used_bytes);
+    if (report.metrics->quota_bytes > 0)
+      size += " of " + backup::HumanBytes(report.metrics->quota_bytes);
+  }
+  return {report.member.name.empty() ? "-" : report.member.name,
+          absl::StrCat(absl::Hex(report.member.id)),
+          StateOf(report),
+          report.metrics ? report.metrics->ReleaseText() : "-",
+          report.responds ? absl::StrCat(survey.LagOf(report)) : "-",
+          size,
+          absl::StrJoin(report.member.peer_urls, ",")};
+}
+
+nlohmann::json JsonOf(const Survey& survey, const MemberReport& report) {
+  using nlohmann::json;
+  json object = {{"name", report.member.name},
+                 {"id", absl::StrCat(absl::Hex(report.member.id))},
+                 {"state", StateOf(report)},
+                 {"peerURLs", report.member.peer_urls},
+                 {"clientURLs", report.member.client_urls},
+                 {"lag", report.responds ? json(survey.LagOf(report)) : json()}};
+  for (const char* field : {"release", "usedBytes", "quotaBytes", "diskFull", "alarms"})
+    object[field] = nullptr;
+  if (!report.metrics) return object;
+  if (!report.metrics->release.empty()) object["release"] = report.metrics->release;
+  object["usedBytes"] = report.metrics->used_bytes;
+  object["quotaBytes"] = report.metrics->quota_bytes;
+  object["diskFull"] = report.metrics->disk_full;
+  object["alarms"] = report.metrics->alarms;
+  return object;
+}
+
+}  // namespace
+
+std::string StatusTable(const StatusReport& report) {
+  std::string text;
+  if (!report.survey.members.empty()) {
+    TableRows members = {{"NAME", "ID", "STATE", "RELEASE", "LAG", "SIZE", "PEER URL"}};
+    for (const MemberReport& member : report.survey.members)
+      members.push_back(RowOf(report.survey, member));
+    text = Aligned(members) + "\n";
+  }
+  TableRows machine;
+  for (const DiskReport& disk : report.machine.disks)
+    machine.push_back({"  " + disk.name, backup::HumanBytes(disk.free_bytes) + " free"});
+  for (const CertificateReport& certificate : report.machine.certificates) {
+    const bool automatic = certificate.renewal == CertificateReport::Renewal::kByMember;
+    machine.push_back({"  " + certificate.name,
+                       absl::StrCat(absl::FormatTime("expires %Y-%m-%d", certificate.expires,
+                                                     absl::UTCTimeZone()),
+                                    automatic ? " (renewed automatically)" : "")});
+  }
+  if (!machine.empty())
+    absl::StrAppend(&text, "This machine (", report.machine.name, "):\n", Aligned(machine), "\n");
+  for (const Finding& finding : report.findings)
+    absl::StrAppend(&text, finding.is_problem() ? "PROBLEM: " : "WARNING: ", finding.text, "\n  ",
+                    finding.advice, "\n");
+  return report.findings.empty() ? text + "The cluster is healthy.\n" : text;
+}
+
+std::string StatusJson(const StatusReport& report) {
+  using nlohmann::json;
+  const Survey& survey = report.survey;
+  json object = {
+      {"clusterID",
+       survey.cluster_id == 0 ? json() : json(absl::StrCat(absl::Hex(survey.cluster_id)))},
+      {"quorum", survey.HasQuorum()},
+      {"machine", report.machine.name}};
+  for (const char* list : {"members", "disks", "certificates", "findings"})
+    object[list] = json::array();
+  for (const MemberReport& member : survey.members)
+    object["members"].push_back(JsonOf(survey, member));
+  for (const DiskReport& disk : report.machine.disks)
+    object["disks"].push_back({{"name", disk.name}, {"freeBytes", disk.free_bytes}});
+  for (const CertificateReport& certificate : report.machine.certificates) {
+    object["certificates"].push_back(
+        {{"name", certificate.name},
+         {"expires",
+          absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", certificate.expires, absl::UTCTimeZone())}});
+  }
+  for (const Finding& finding : report.findings) {
+    object["findings"].push_back({{"severity", finding.is_problem() ? "problem" : "warning"},
+                                  {"message", finding.text},
+                                  {"advice", finding.advice}});
+  }
+  return object.dump(2, ' ', false, json::error_handler_t::replace) + "\n";
+}
+
+}  // namespace pintle::server::tools

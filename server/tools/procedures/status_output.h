@@ -1,0 +1,21 @@
+// The output of `pintle status`, for people and for scripts. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "server/tools/procedures/findings.h"
+
+namespace pintle::server::tools {
+
+struct StatusReport {
+  Survey survey;  // without members if none responds
+  MachineReport machine;
+  std::vector<Finding> findings;
+};
+
+std::string StatusTable(const StatusReport& report);
+// Unknown values are null. docs/operations.md lists the fields.
+std::string StatusJson(const StatusReport& report);
+
+}  // namespace pintle::server::tools
