@@ -184,15 +184,13 @@ class CommandLine(unittest.TestCase):
         with open(os.path.join(ROOT, "docs", "etcd-compatibility.md"), encoding="utf-8") as f:
             page = f.read()
         done = subprocess.run([deploy.BINARY, "--help"], capture_output=True, text=True, timeout=30, check=True)
-        for heading, section in (("## Ignored flags", "Accepted but ignored:"),
-                                 ("## Unsupported flags", "Not supported (only the default value is accepted):")):
-            rows = re.findall(r"^\| (`.*?) \|", page[page.index(heading):].split("\n## ")[0], re.M)
-            written = {name for row in rows for name in re.findall(r"`([a-z0-9-]+)`", row)}
-            text = done.stdout[done.stdout.index("\n" + section) + 1:].split("\n\n")[0]
-            # Of several spellings the first is the newest.
-            helped = set(re.findall(r"(?:^[^ ].*|^ {8}.*)\n  --([a-z0-9-]+) ", text, re.M))
-            self.assertTrue(helped)
-            self.assertEqual(written, helped, heading)
+        rows = re.findall(r"^\| (`.*?) \|", page[page.index("## Ignored flags"):].split("\n## ")[0], re.M)
+        written = {name for row in rows for name in re.findall(r"`([a-z0-9-]+)`", row)}
+        text = done.stdout[done.stdout.index("\nAccepted but ignored:") + 1:].split("\n\n")[0]
+        # Of several spellings the first is the newest.
+        helped = set(re.findall(r"(?:^[^ ].*|^ {8}.*)\n  --([a-z0-9-]+) ", text, re.M))
+        self.assertTrue(helped)
+        self.assertEqual(written, helped)
 
     def test_unix_sockets_ipv6_and_several_urls(self):
         os.makedirs(f"{self.folder}/run")

@@ -198,9 +198,8 @@ FLAGS = [
                "we name the flag, or the folder that is none", of_results(lambda ours, theirs: ours[0] == theirs[0] == 1)),
     Difference(r"flags start .*tls-min-version.*", "3.4", "a flag of 3.5"),
     Difference(r"flags --listen-client-urls=.*", "3.4 3.5", "Go's words for what is no URL; a port beyond 65535 is none for us"),
-    Difference(r"flags --(max-request-bytes=4294967296|experimental-compaction-batch-limit=-1).*", "3.4 3.5",
-               "limits that etcd does not have", theirs_goes_on),
-    Difference(r"flags --(cors=|proxy-read-timeout=-1|experimental-bootstrap-defrag-threshold-megabytes=-1)", "3.4 3.5",
+    Difference(r"flags --((cors|proxy|discovery-fallback|v2-deprecation)=|proxy-read-timeout=-1"
+               r"|experimental-bootstrap-defrag-threshold-megabytes=-1)", "3.4 3.5",
                "nothing, or what does nothing here, is taken", ours_goes_on),
     Difference(r"flags .*(log-level|LOG_LEVEL|cors: ).*", "3.4 3.5", "etcd panics, we say what is wrong",
                of_results(lambda ours, theirs: theirs[0] == 2)),
