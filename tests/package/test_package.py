@@ -236,6 +236,7 @@ class PackageTest(unittest.TestCase):
         pki = "/etc/kubernetes/pki/etcd"
         flags = f"--endpoints https://127.0.0.1:2379 --cacert {pki}/ca.crt --cert {pki}/server.crt --key {pki}/server.key"
         inside = "ctr --namespace k8s.io tasks exec --exec-id {0} etcd /usr/local/bin/{0}"
+        # Talos runs this path; RKE2, like the command above, relies on the PATH.
         self.assertIn("Pintle Version: ", self.machine.run(inside.format("etcd") + " --version"))
         self.machine.run(f"{inside.format('etcdctl')} {flags} put from client")
         self.assertEqual(self.get("from", flags), "client")
