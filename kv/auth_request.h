@@ -53,6 +53,14 @@ struct RoleDelete {
 struct RoleGrantPermission {
   std::string role;
   std::optional<Permission> permission;  // none: refused, as etcd does at apply
+  bool accepts_any_range = false;        // Caller::kPermissionRange
+
+  // As etcd's isValidPermissionRange.
+  bool has_valid_range() const {
+    if (!permission || permission->range.key.empty()) return false;
+    const KeyRange& range = permission->range;
+    return range.single() || range.to_the_end() || range.key < range.end;
+  }
 };
 struct RoleRevokePermission {
   std::string role;

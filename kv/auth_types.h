@@ -48,6 +48,7 @@ struct Caller {
     kNestedTxns = 1,
     kTxnPutOptions = 2,  // prev_kv and the lease of a put in a transaction
     kRevoker = 4,        // that whoever revokes a lease is a user
+    kPermissionRange = 8,
   };
   Origin origin = Origin::kNobody;
   uint8_t unchecked = 0;

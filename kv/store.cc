@@ -52,6 +52,8 @@ class ReloadableStore final : public Store {
   std::optional<std::string> GetMeta(std::string_view name) const override {
     return content_->GetMeta(name);
   }
+  void RaiseRevision(int64_t revision) override { content_->RaiseRevision(revision); }
+  int64_t applied_revision() const override { return content_->applied_revision(); }
   uint64_t EndEntry(Sequence sequence, uint64_t term) override {
     return content_->EndEntry(sequence, term);
   }

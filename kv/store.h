@@ -98,6 +98,12 @@ class Store {
   // What the last PutMeta gave, written or not.
   virtual std::optional<std::string> GetMeta(std::string_view name) const = 0;
 
+  // Skips to `revision`, which is above the current one, and compacts everything before it.
+  // watch::Hub::Reset follows the next Publish.
+  virtual void RaiseRevision(int64_t revision) = 0;
+  // With what is applied and not yet published.
+  virtual int64_t applied_revision() const = 0;
+
   // The entry at `sequence` has been applied, the next one begins. Positions only grow. The chain
   // there (it is hash() when that is the end of the batch); 0: not known.
   virtual uint64_t EndEntry(Sequence sequence, uint64_t term) = 0;

@@ -11,12 +11,6 @@
 namespace pintle::kv::auth {
 namespace {
 
-// As etcd's isValidPermissionRange.
-bool IsValid(const KeyRange& range) {
-  if (range.key.empty()) return false;
-  return range.single() || range.to_the_end() || range.key < range.end;
-}
-
 std::vector<std::string> Without(const std::vector<std::string>& roles, std::string_view role) {
   std::vector<std::string> rest = roles;
   std::erase(rest, role);
@@ -146,7 +140,7 @@ absl::Status AuthTable::Do(const RoleDelete& request, BackendBatch& batch) {
 absl::Status AuthTable::Do(const RoleGrantPermission& request, BackendBatch& batch) {
   if (!request.permission.has_value()) return ErrPermissionNotGiven();
   const Permission& granted = *request.permission;
-  if (!IsValid(granted.range)) return ErrInvalidAuthManagement();
+  if (!request.has_valid_range() && !request.accepts_any_range) return ErrInvalidAuthManagement();
   const Role* role = state_->FindRole(request.role);
   if (role == nullptr) return ErrRoleNotFound();
   std::vector<Permission> permissions = role->permissions;

@@ -78,6 +78,12 @@ absl::StatusOr<CommandResult> StoreImpl::Execute(const CompactRequest& request, 
       .revision = state_.revision, .compacted = request.revision, .compacted_before = before};
 }
 
+void StoreImpl::RaiseRevision(int64_t revision) {
+  PINTLE_CHECK(revision > state_.revision, "a revision is never used twice");
+  state_.revision = state_.compact_revision = revision;
+  state_.batch.Put(ScheduledCompactionKey(), EncodeNumber(revision));
+}
+
 void StoreImpl::PutLease(const StoredLease& lease) {
   if (const auto before = state_.leases.Find(lease.id)) state_.size_bytes -= LeaseBytes(*before);
   state_.size_bytes += LeaseBytes(lease);

@@ -40,6 +40,8 @@ class StoreImpl {
   absl::StatusOr<CommandResult> Apply(const auth::Caller& caller, const Command& command,
                                       std::vector<Event>& events);
   bool IsQuick(const Command& command) const { return kv::IsQuick(state_, command); }
+  void RaiseRevision(int64_t revision);
+  int64_t applied_revision() const { return state_.revision; }
   void PutMeta(std::string_view name, std::string bytes);
   std::optional<std::string> GetMeta(std::string_view name) const;
   uint64_t EndEntry(Sequence sequence, uint64_t term);

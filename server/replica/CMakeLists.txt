@@ -38,6 +38,7 @@ pintle_sources(pintle_member
     membership/member_list.cc
     membership/member_rules.cc
     membership/restore_origin.cc
+    membership/timeline.cc
     peers/asio_peer_contacts.cc
     peers/asio_peer_transport.cc
     peers/peer_address.cc
@@ -75,6 +76,9 @@ pintle_sources(pintle_member
     store/active_store.cc
     store/index_keeper.cc
     store/store_repair.cc
+    timelines/meeting.cc
+    timelines/standing.cc
+    timelines/timeline_keeper.cc
     workers/apply_worker.cc
     workers/driver.cc
     workers/housekeeping.cc

@@ -7,6 +7,7 @@
 
 #include <chrono>
 
+#include "absl/time/clock.h"
 #include "absl/time/time.h"
 
 namespace pintle::server::replica {
@@ -15,6 +16,8 @@ class Clock {
  public:
   virtual ~Clock() = default;
   virtual absl::Time Now() const = 0;
+  // The date and time, which may jump. Only timelines use it.
+  virtual absl::Time WallTime() const { return Now(); }
 };
 
 // Production's: the machine's monotonic clock.
@@ -24,6 +27,7 @@ class SteadyClock final : public Clock {
     return absl::UnixEpoch() +
            absl::FromChrono(std::chrono::steady_clock::now().time_since_epoch());
   }
+  absl::Time WallTime() const override { return absl::Now(); }
 };
 
 }  // namespace pintle::server::replica

@@ -39,6 +39,8 @@ constexpr uint32_t FeatureLevelOf(RequestKind kind) {
     case RequestKind::kFirstMembers:
     case RequestKind::kMemberChange:
     case RequestKind::kFeatureLevel:
+    // No member that 1.0.0 could run is sent this entry: see Driver::DropOldEntries.
+    case RequestKind::kTimeline:
     case RequestKind::kAuthEnable:
     case RequestKind::kAuthDisable:
     case RequestKind::kAuthenticate:

@@ -54,6 +54,7 @@ enum class RequestKind : uint16_t {
   kMemberChange = 201,  // what goes with a conf change (member_list.h)
   kFeatureLevel = 202,  // raises the cluster's feature level (feature_level.h)
   kTakenOver = 203,     // members that were etcd's are the same from here on (cluster.h)
+  kTimeline = 204,      // begins a timeline (timeline.h)
   // Who may do what (kv/auth_request.h).
   kAuthEnable = 1000,
   kAuthDisable = 1011,

@@ -35,6 +35,7 @@ bool IsWrite(const raft::Entry& entry) {
     case replica::RequestKind::kLeaseCheckpoint:
     case replica::RequestKind::kMemberAttributes:
     case replica::RequestKind::kTakenOver:
+    case replica::RequestKind::kTimeline:
       return false;
     default:
       return true;

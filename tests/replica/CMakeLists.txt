@@ -5,6 +5,6 @@ pintle_test(replica_test
     room_watch_test.cc simple_tokens_test.cc snapshot_transfer_test.cc
     store_repair_test.cc
     succession_test.cc virtual_cluster.cc virtual_member.cc waiting_test.cc ../base/fault_point_counts.cc index_keeper_test.cc
-    defragmenter_test.cc
+    defragmenter_test.cc timeline_test.cc
   THREADED background_writer_test.cc intake_queue_test.cc peer_transport_test.cc replica_node_test.cc
   DEPS pintle_member pintle_asio absl::strings)

@@ -86,9 +86,11 @@ class TestTransport final : public PeerHandler {
     if (path != "/page") return std::nullopt;
     return PeerPage{.headers = "X-Which: 1\r\n", .body = "{}"};
   }
-  void OnRefused(Refusal reason, const std::string& text) override {
-    Note([&] { refusals_.emplace_back(reason, text); });
+  void OnRefused(const HelloRefused& refused) override {
+    Note([&] { refusals_.emplace_back(refused.reason, refused.text); });
   }
+  std::string OwnStanding() override { return ""; }
+  std::optional<HelloRefused> OnStanding(std::string_view) override { return std::nullopt; }
 
   bool Wait(const std::function<bool(const std::vector<raft::Message>&, int)>& holds) {
     std::unique_lock lock(mutex_);

@@ -29,6 +29,7 @@ bool IsOfCluster(RequestKind kind) {
     case RequestKind::kFeatureLevel:
     case RequestKind::kDowngrade:
     case RequestKind::kTakenOver:
+    case RequestKind::kTimeline:
     case RequestKind::kMemberChange:
     case RequestKind::kHashCheck:  // the worker's (apply_worker.h)
       return true;
@@ -69,6 +70,7 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
   checkpoints_.clear();
   compacted_.clear();
   no_op_term_ = raft::Term();
+  raised_revision_ = false;
   size_t applied = 0;
   for (; applied < entries.size() && ApplyOne(entries[applied], pace); ++applied) {
     EndEntry(entries[applied].id);
@@ -88,9 +90,10 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
   base::FaultPoint("apply.events_published");
   deps_.store.Publish();
   base::FaultPoint("apply.published");
+  if (raised_revision_) deps_.hub.Reset(view()->revision());
   for (const Checkpoint& checkpoint : checkpoints_) deps_.integrity.Reached(checkpoint);
   for (const kv::KvHashSpan& span : compacted_) deps_.scanner.ScheduleCompactionHash(*view(), span);
-  if (!compacted_.empty()) deps_.freezer.BeforeCompaction();
+  if (!compacted_.empty() || raised_revision_) deps_.freezer.BeforeCompaction();
   AnswerAll(last);
   return applied;
 }
@@ -147,13 +150,17 @@ bool Applier::ApplyProposal(std::string_view payload, bool joint, raft::EntryId 
   }
   if (!of_cluster) return ApplyCommand(proposal, id, pace);
   timer_.Flush();
-  ApplyToCluster(proposal.kind, proposal.body);
+  ApplyToCluster(proposal.kind, proposal.body, id.index);
   AddAnswer(proposal, id, kv::CommandResult());
   return true;
 }
 
 bool Applier::ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pace pace) {
-  const absl::StatusOr<kv::Command> command = DecodeCommand(proposal.kind, proposal.body);
+  absl::StatusOr<kv::Command> command = DecodeCommand(proposal.kind, proposal.body);
+  if ((proposal.caller.unchecked & kv::auth::Caller::kPermissionRange) != 0 &&
+      proposal.kind == RequestKind::kAuthRoleGrantPermission && command.ok())
+    std::get<kv::auth::RoleGrantPermission>(std::get<kv::auth::Request>(*command))
+        .accepts_any_range = true;
   if (pace == Pace::kQuick && command.ok() && !deps_.store.IsQuick(*command)) return false;
   timer_.Begin(proposal.kind, command.ok() && IsSingleKeyWrite(*command));
   if (!command.ok()) {
@@ -202,12 +209,16 @@ void Applier::FinishMemberChange(const raft::EntryId& id) {
   }
 }
 
-void Applier::ApplyToCluster(RequestKind kind, std::string_view body) {
+void Applier::ApplyToCluster(RequestKind kind, std::string_view body, raft::Index index) {
   if (kind == RequestKind::kMemberAttributes) return deps_.cluster.Publish(body);
   if (kind == RequestKind::kFirstMembers) return deps_.cluster.Begin(body);
   if (kind == RequestKind::kFeatureLevel) return deps_.cluster.RaiseFeatureLevel(body);
   if (kind == RequestKind::kDowngrade) return deps_.cluster.SetDowngrade(body);
   if (kind == RequestKind::kTakenOver) return deps_.cluster.FinishTakeOver(body);
+  if (kind == RequestKind::kTimeline && deps_.cluster.BeginTimeline(body, index)) {
+    raised_revision_ = true;
+    compacting_since_ = deps_.clock.Now();
+  }
 }
 
 // What the server keeps beside the store.

@@ -95,7 +95,7 @@ class Applier {
   bool ApplyProposal(std::string_view payload, bool joint, raft::EntryId id, Pace pace);
   void FinishMemberChange(const raft::EntryId& id);
   bool ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pace pace);
-  void ApplyToCluster(RequestKind kind, std::string_view body);
+  void ApplyToCluster(RequestKind kind, std::string_view body, raft::Index index);
   void EndEntry(raft::EntryId id);
   void Follow(RequestKind kind, const kv::Command& command,
               const absl::StatusOr<kv::CommandResult>& result, raft::Index index);
@@ -117,6 +117,7 @@ class Applier {
   std::vector<uint64_t> answer_ids_;
   std::vector<Checkpoint> checkpoints_;
   std::vector<kv::KvHashSpan> compacted_;
+  bool raised_revision_ = false;
   raft::Term no_op_term_;  // the newest leader whose no-op was in it
   // Physical compactions whose records are not all deleted yet (Proposals::WaitOn).
   std::vector<Answer> compactions_;

@@ -83,8 +83,10 @@ std::string EncodePasswords(const kv::auth::AuthState& auth, uint32_t feature_le
   return out;
 }
 
-Cluster::Cluster(std::vector<ClusterMember> initial, kv::Store& store)
-    : store_(store), initial_(Sorted(std::move(initial))) {
+Cluster::Cluster(std::vector<ClusterMember> initial, kv::Store& store, uint64_t cluster_id)
+    : store_(store),
+      initial_(Sorted(std::move(initial))),
+      first_timeline_(std::make_shared<const Timeline>(FirstTimeline(cluster_id))) {
   Load();
 }
 
@@ -110,9 +112,14 @@ void Cluster::Load() {
     return storage::Fatal(
         "cannot read the member list in the store: it was written by a newer version");
   }
+  Timeline timeline = *first_timeline_;
+  if (const auto stored = store_.GetMeta(kTimelineMeta);
+      stored && !DecodeTimeline(*stored, timeline))
+    return storage::Fatal("cannot read the timeline in the store");
   {
     const std::lock_guard lock(mutex_);
     list_ = std::make_shared<const MemberList>(std::move(list));
+    timeline_ = std::make_shared<const Timeline>(std::move(timeline));
     recorded_ = bytes.has_value();
     taking_over_ = store_.GetMeta(kTakenOverMeta).has_value();
     downgrade_target_ = store_.GetMeta(kDowngradeMeta).value_or("");
@@ -188,6 +195,52 @@ void Cluster::FinishTakeOver(std::string_view passwords) {
   base::LogInfo("finished the migration from etcd; all members now hold the same state");
   const std::lock_guard lock(mutex_);
   taking_over_ = false;
+}
+
+bool Cluster::BeginTimeline(std::string_view body, raft::Index index) {
+  const std::shared_ptr<const Timeline> before = timeline();
+  TimelineStart start;
+  if (!DecodeTimelineStart(body, start) || (start.survivor == 0 && !before->is_pending()))
+    return false;
+  const int64_t revision = store_.applied_revision();
+  const bool raises = start.raises_revision || (before->is_pending() && before->raises_revision);
+  Timeline next{
+      .id = start.id,
+      .kind = start.survivor == 0 ? Timeline::Kind::kRestored : Timeline::Kind::kRecovered,
+      .began = start.now,
+      .index = index.value(),
+      .first_revision = raises ? RaisedRevision(revision, start.now) : revision,
+      .ancestors = before->LineageAt(revision),
+      .former_cluster = before->is_pending() ? before->former_cluster : 0,
+      .raises_revision = raises};
+  if (!before->is_pending()) next.ancestors.front().unconfirmed = start.unconfirmed;
+  next.ancestors.resize(std::min(next.ancestors.size(), Timeline::kMaxAncestors));
+  for (const ClusterMember& member : members()) {
+    if (start.survivor != 0 && member.id != start.survivor)
+      next.dropped.push_back({.id = member.id, .peer_urls = member.peer_urls});
+  }
+  if (raises) store_.RaiseRevision(next.first_revision);
+  store_.PutMeta(kTimelineMeta, EncodeTimeline(next));
+  base::LogInfo("{} begins at revision {}{}", Describe(next), next.first_revision,
+                raises ? "; earlier revisions are compacted" : "");
+  {
+    const std::lock_guard lock(mutex_);
+    timeline_ = std::make_shared<const Timeline>(std::move(next));
+  }
+  Notify();
+  return raises;
+}
+
+// Members publish themselves only once the timeline has begun, unless they run release 1.0.0, which
+// serves a restored store without one.
+std::shared_ptr<const Timeline> Cluster::timeline() const {
+  const std::lock_guard lock(mutex_);
+  const auto has_published = [](const ClusterMember& member) {
+    return member.data_dir != storage::DataDirId{};
+  };
+  const bool was_skipped =
+      timeline_->is_pending() && std::ranges::any_of(list_->members, has_published);
+  return was_skipped ? first_timeline_ : timeline_;
 }
 
 bool Cluster::Change(uint64_t request_id, std::string_view body, bool joint) {

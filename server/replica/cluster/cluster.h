@@ -19,6 +19,7 @@
 #include "kv/store.h"
 #include "server/replica/local_member.h"
 #include "server/replica/membership/member_list.h"
+#include "server/replica/membership/timeline.h"
 
 namespace pintle::server::replica {
 
@@ -41,7 +42,7 @@ class Cluster {
     virtual void MembersChanged() = 0;
   };
   // `initial`: the members as long as the store knows none.
-  Cluster(std::vector<ClusterMember> initial, kv::Store& store);
+  Cluster(std::vector<ClusterMember> initial, kv::Store& store, uint64_t cluster_id = 0);
   // Once, before the first change.
   void SetObserver(Observer& observer);
 
@@ -58,6 +59,8 @@ class Cluster {
   // What members had as etcd's is the same from here on, and so is their hash chain, which begins:
   // each of etcd 3.4's had hashed the passwords for itself.
   void FinishTakeOver(std::string_view passwords);
+  // True: it has raised the store's revision.
+  bool BeginTimeline(std::string_view body, raft::Index index);
   // Goes with a conf change. True: done. False: it counts when the joint configuration is left.
   bool Change(uint64_t request_id, std::string_view body, bool joint);
   // A joint configuration was left: does what was begun with it, and gives the id that waits.
@@ -70,6 +73,7 @@ class Cluster {
   bool recorded() const;
   std::vector<ClusterMember> members() const { return list()->members; }  // sorted by id
   std::vector<raft::MemberId> voters() const;
+  std::shared_ptr<const Timeline> timeline() const;
   // The members were etcd's, and what they hold is not to be compared yet.
   bool taking_over() const;
   // The version to go back to; empty: none.
@@ -84,9 +88,11 @@ class Cluster {
 
   kv::Store& store_;
   const MemberList initial_;
+  const std::shared_ptr<const Timeline> first_timeline_;
   Observer* observer_ = nullptr;
   mutable std::mutex mutex_;
   std::shared_ptr<const MemberList> list_;
+  std::shared_ptr<const Timeline> timeline_;
   bool recorded_ = false;
   bool taking_over_ = false;
   std::string downgrade_target_;

@@ -110,6 +110,12 @@ PeerSet PeerDirectory::Peers() const {
     if (file_is_newer) set.peers.push_back({id, std::move(note.urls), note.data_dir});
   }
   for (const uint64_t id : list->removed) set.removed.emplace_back(id);
+  if (list->Find(deps_.options.member_id) == nullptr) return set;
+  const std::shared_ptr<const Timeline> timeline = deps_.cluster.timeline();
+  for (const ClusterMember& member : timeline->dropped) {
+    if (FindByPeerUrls(*list, member.peer_urls) == nullptr)
+      set.dropped.push_back({raft::MemberId(member.id), member.peer_urls});
+  }
   return set;
 }
 

@@ -12,7 +12,9 @@ using kv::auth::Caller;
 constexpr uint64_t kOrigins = 4;
 
 uint8_t UncheckedIn(const DecodedProposal& proposal) {
-  if (proposal.kind != RequestKind::kTxn && proposal.kind != RequestKind::kLeaseRevoke) return 0;
+  if (proposal.kind != RequestKind::kTxn && proposal.kind != RequestKind::kLeaseRevoke &&
+      proposal.kind != RequestKind::kAuthRoleGrantPermission)
+    return 0;
   uint8_t unchecked = 0;
   base::ByteReader reader(proposal.body);
   for (base::WireField field; base::NextField(reader, field);) {

@@ -59,6 +59,7 @@ struct MemberOptions {
   // The others are lost for good: this member goes on alone, with what it has. They must never be
   // started again with their data. Once: a flag that is still there at the next start does nothing.
   bool force_new_cluster = false;
+  bool raise_revision = false;  // with force_new_cluster (timeline.h)
   // Until Member::Activate, it neither talks to peers nor campaigns: another program still has its
   // member ID, and the owner passes that program's log to LoopMailbox::Receive.
   bool standby = false;

@@ -29,11 +29,12 @@ absl::Status Member::Start(const Recovered& recovered) {
   files_.store->Attach(store_writer_, repair_);
   reads_.Applied(state.applied_index);
   PINTLE_RETURN_IF_ERROR(peers_.Start(!driver_.replica().node().conf_state().voters.empty()));
+  PINTLE_RETURN_IF_ERROR(timelines_.Start());
   // The commit index on disk lags. This member may have enforced a later change of permissions.
   Lifecycle::Start start{
       .commit_index = std::max(state.hard_state.commit_index, recovered.last_auth_change),
       .rebuilds_store = !repair_.usable()};
-  if (recovered.sole_voter && !options_->standby)
+  if (recovered.sole_voter && !options_->standby && !cluster_.timeline()->is_pending())
     start.sole_voter_last_index = recovered.last_index;
   start.blank_founder = !options_->members.empty() && !recovered.store_replaced &&
                         start.commit_index == raft::Index{};

@@ -61,6 +61,7 @@
 #include "server/replica/space/space_control.h"
 #include "server/replica/store/index_keeper.h"
 #include "server/replica/store/store_repair.h"
+#include "server/replica/timelines/timeline_keeper.h"
 #include "server/replica/workers/apply_worker.h"
 #include "server/replica/workers/driver.h"
 #include "server/replica/workers/housekeeping.h"
@@ -141,6 +142,7 @@ class Member final : public LocalMember {
   // The same as of about a second ago, without I/O.
   uint64_t recent_store_disk_bytes() const { return disk_space_.store_file_bytes(); }
   bool disk_is_full() const { return disk_space_.full(); }
+  const TimelineKeeper& timelines() const { return timelines_; }
   // For checkers and tests.
   const kv::Store& store() const { return store_; }
   RaftStatus raft_status() const { return raft_status_.Get(); }
@@ -178,6 +180,9 @@ class Member final : public LocalMember {
   // cluster/
   Cluster cluster_;
   PeerDirectory peers_;
+
+  // timelines/
+  TimelineKeeper timelines_;
 
   // store/
   IndexKeeper index_keeper_;

@@ -34,7 +34,7 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
                  .lifecycle = lifecycle_,
                  .proposals = proposals_,
                  .loop_mailbox = loop_mailbox_}),
-      cluster_(options_->members, store_),
+      cluster_(options_->members, store_, options_->cluster_id),
       peers_({.options = *options_,
               .host = environment.host,
               .transport = environment.transport,
@@ -43,6 +43,15 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
               .cluster = cluster_,
               .apply_mailbox = apply_mailbox_},
              recovered.founds_cluster),
+      timelines_({.options = *options_,
+                  .environment = environment_,
+                  .files = files_.dir_files ? *files_.dir_files : environment.files,
+                  .data_dir = *files_.data_dir,
+                  .store = store_,
+                  .cluster = cluster_,
+                  .lifecycle = lifecycle_,
+                  .proposer = proposer_},
+                 recovered.recovered_as),
       index_keeper_(environment.files, options_->index),
       repair_({.store = store_,
                .cluster = cluster_,
@@ -243,7 +252,9 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
                      .raft_status = raft_status_,
                      .loop_mailbox = loop_mailbox_,
                      .membership = membership_,
+                     .cluster = cluster_,
                      .peers = peers_,
+                     .timelines = timelines_,
                      .lease_asker = lease_asker_,
                      .lease_expiry = lease_expiry_,
                      .store_mailbox = store_mailbox_,
@@ -289,6 +300,7 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
                         .loop_mailbox = loop_mailbox_,
                         .proposer = proposer_,
                         .lease_leader = lease_leader_,
-                        .integrity = integrity_}) {}
+                        .integrity = integrity_,
+                        .timelines = timelines_}) {}
 
 }  // namespace pintle::server::replica

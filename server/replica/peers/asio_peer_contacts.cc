@@ -54,6 +54,43 @@ void AsioPeerTransport::FollowSet() {
     if (!in_set && contact.farewell == nullptr) others.push_back(peer);
   }
   for (const raft::MemberId peer : others) SayFarewell(peer);
+  ProbeDropped(now->dropped);
+}
+
+Hello AsioPeerTransport::HelloTo(raft::MemberId peer) const {
+  return {options_.lowest_version,
+          options_.highest_version,
+          options_.cluster_id,
+          options_.self,
+          peer,
+          self_};
+}
+
+// A member that was recovered as well has dropped this one in turn, and would never connect.
+void AsioPeerTransport::ProbeDropped(const std::vector<Peer>& dropped) {
+  std::erase_if(probes_, [&](const auto& probe) {
+    if (std::ranges::count(dropped, probe.first, &Peer::id) > 0) return false;
+    probe.second->Stop();
+    return true;
+  });
+  const PeerLink::Callbacks callbacks{
+      .on_connected = [] {},
+      .on_unreachable = [] {},
+      .on_gone = [] {},
+      .on_refused =
+          [this](const HelloRefused& refused) {
+            if (refused.has_standing()) OnRefused(refused);
+          },
+      .objection = [](const HelloOk&) { return "a recovery has dropped this member: stop it"; },
+      .standing = [this] { return handler_->OwnStanding(); }};
+  for (const Peer& peer : dropped) {
+    std::shared_ptr<PeerLink>& link = probes_[peer.id];
+    if (link != nullptr) continue;
+    link = std::make_shared<PeerLink>(
+        loop_, probe_options_, PeerLink::Target{peer.id, PeerAddressesOf(peer.urls)},
+        HelloTo(peer.id), std::make_shared<PeerCounters>(), callbacks);
+    link->Start();
+  }
 }
 
 // A stranger is talked to for a while; one that listens elsewhere than we know there, too.
@@ -90,16 +127,15 @@ void AsioPeerTransport::Meet(raft::MemberId peer, const std::vector<std::string>
                   .counters = known == contacts_.end() ? std::make_shared<PeerCounters>()
                                                        : known->second.counters};
   contact.link = std::make_shared<PeerLink>(
-      loop_, options_, PeerLink::Target{peer, PeerAddressesOf(dialed)},
-      Hello{options_.lowest_version, options_.highest_version, options_.cluster_id, options_.self,
-            peer, self_},
+      loop_, options_, PeerLink::Target{peer, PeerAddressesOf(dialed)}, HelloTo(peer),
       contact.counters,
       PeerLink::Callbacks{
           .on_connected = [this, peer] { handler_->OnConnected(peer); },
           .on_unreachable = [this, peer] { OnUnreachable(peer); },
           .on_gone = [this, peer] { handler_->OnGone(peer); },
           .on_refused = [this](const HelloRefused& refused) { OnRefused(refused); },
-          .objection = [this](const HelloOk& hello) { return ObjectionTo(hello, *set()); }});
+          .objection = [this](const HelloOk& hello) { return ObjectionTo(hello, *set()); },
+          .standing = [this] { return handler_->OwnStanding(); }});
   const std::shared_ptr<PeerLink> link = contact.link;
   {
     const std::lock_guard lock(mutex_);

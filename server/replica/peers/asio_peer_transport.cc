@@ -90,7 +90,9 @@ absl::Status Stopped() { return absl::UnavailableError("this member is shutting 
 }  // namespace
 
 AsioPeerTransport::AsioPeerTransport(net::EventLoop& loop, PeerOptions options)
-    : options_(std::move(options)), loop_(loop), io_(loop.io()) {}
+    : options_(std::move(options)), probe_options_(options_), loop_(loop), io_(loop.io()) {
+  probe_options_.redial_max *= 4;
+}
 
 absl::Status AsioPeerTransport::Start(PeerSelf self, PeerHandler& handler) {
   PINTLE_CHECK(!std::exchange(started_, true), "a peer transport is started once");
@@ -145,6 +147,7 @@ void AsioPeerTransport::CloseEverything() {
     contact.link->Stop();
     FailQuestions(peer);
   }
+  for (const auto& [peer, link] : probes_) link->Stop();
   while (!sessions_.empty()) (*sessions_.begin())->Close();
 }
 
@@ -174,6 +177,8 @@ void AsioPeerTransport::Welcome(PeerStream::Socket socket, bool tls) {
   const auto session = std::make_shared<PeerSession>(
       std::move(socket), tls, options_, self_.data_dir,
       PeerSession::Callbacks{
+          .review_standing =
+              [this](std::string_view standing) { return handler_->OnStanding(standing); },
           .objection = [this](const Hello& hello) { return ObjectionTo(hello, *set()); },
           .on_greeted = [this](PeerSession& greeted,
                                const Hello& hello) { OnGreeted(greeted, hello); },
@@ -260,7 +265,7 @@ bool AsioPeerTransport::OnAnswer(PeerSession& session, const Frame& frame) {
 }
 
 void AsioPeerTransport::OnRefused(const HelloRefused& refused) {
-  if (refused.reason != Refusal::kOther) handler_->OnRefused(refused.reason, refused.text);
+  if (refused.reason != Refusal::kOther) handler_->OnRefused(refused);
 }
 
 void AsioPeerTransport::OnUnreachable(raft::MemberId peer) {

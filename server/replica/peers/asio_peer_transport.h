@@ -92,6 +92,8 @@ class AsioPeerTransport final : public PeerTransport {
 
   // Who is talked to: asio_peer_contacts.cc.
   void FollowSet();
+  void ProbeDropped(const std::vector<Peer>& dropped);
+  Hello HelloTo(raft::MemberId peer) const;
   void Meet(raft::MemberId peer, const std::vector<std::string>& urls,
             const std::vector<std::string>& told_urls);
   void Greeted(raft::MemberId peer, const std::vector<std::string>& told_urls);
@@ -102,6 +104,7 @@ class AsioPeerTransport final : public PeerTransport {
   std::shared_ptr<PeerLink> LinkTo(raft::MemberId peer) const;
 
   const PeerOptions options_;
+  PeerOptions probe_options_;
   PeerSelf self_;
   PeerHandler* handler_ = nullptr;
 
@@ -111,6 +114,7 @@ class AsioPeerTransport final : public PeerTransport {
   mutable std::mutex mutex_;  // guards the next two; the loop's thread alone changes contacts_
   std::shared_ptr<const PeerSet> set_ = std::make_shared<const PeerSet>();
   std::map<raft::MemberId, Contact> contacts_;
+  std::map<raft::MemberId, std::shared_ptr<PeerLink>> probes_;  // of PeerSet::dropped
   std::set<std::shared_ptr<PeerSession>> sessions_;
   Complaints complaints_;
   std::map<uint64_t, OpenQuestion> questions_;

@@ -101,7 +101,9 @@ std::string EncodeHello(const Hello& hello) {
     base::AppendFixed32(out, static_cast<uint32_t>(urls[i].size()));
     out += urls[i];
   }
-  return out + EncodeRestoreOrigin(hello.self.restored);
+  out += EncodeRestoreOrigin(hello.self.restored);
+  if (!hello.standing.empty()) base::AppendVarint(out, hello.standing.size());
+  return out + hello.standing;
 }
 
 bool DecodeHello(std::string_view body, Hello& hello) {
@@ -116,7 +118,12 @@ bool DecodeHello(std::string_view body, Hello& hello) {
       reader.TakeFixed32(hello.self.feature_level) && TakeUrls(reader, hello.self.peer_urls);
   // Earlier versions end here.
   if (!whole || reader.empty()) return whole;
-  return DecodeRestoreOrigin(reader.rest(), hello.self.restored);
+  std::string_view bytes;
+  if (!reader.TakeBytes(kRestoreOriginBytes, bytes) ||
+      !DecodeRestoreOrigin(bytes, hello.self.restored))
+    return false;
+  if (reader.TakeDelimited(bytes)) hello.standing = bytes;
+  return true;
 }
 
 std::string EncodeHelloOk(const HelloOk& hello) {
@@ -141,8 +148,7 @@ std::string EncodeHelloRefused(const HelloRefused& refused) {
 bool DecodeHelloRefused(std::string_view body, HelloRefused& refused) {
   if (body.empty()) return false;
   const auto reason = static_cast<Refusal>(body[0]);
-  const bool known = reason == Refusal::kRemoved || reason == Refusal::kOtherDataDir;
-  refused.reason = known ? reason : Refusal::kOther;
+  refused.reason = reason <= Refusal::kPeerYields ? reason : Refusal::kOther;
   refused.text = std::string(body.substr(1));
   return true;
 }

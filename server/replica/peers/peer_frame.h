@@ -54,6 +54,7 @@ struct Hello {
   raft::MemberId from;
   raft::MemberId to;
   PeerSelf self;
+  std::string standing{};  // empty: from release 1.0.0 or earlier
 };
 inline constexpr size_t kLargestHelloBytes = 4096;
 std::string EncodeHello(const Hello& hello);
@@ -67,10 +68,6 @@ struct HelloOk {
 std::string EncodeHelloOk(const HelloOk& hello);
 bool DecodeHelloOk(std::string_view body, HelloOk& hello);
 
-struct HelloRefused {
-  Refusal reason = Refusal::kOther;
-  std::string text;
-};
 std::string EncodeHelloRefused(const HelloRefused& refused);
 // What a later version may say is kOther here.
 bool DecodeHelloRefused(std::string_view body, HelloRefused& refused);

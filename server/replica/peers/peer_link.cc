@@ -123,6 +123,7 @@ void PeerLink::Secure(const ConnectionPtr& connection) {
 }
 
 void PeerLink::Greet(const ConnectionPtr& connection) {
+  hello_.standing = callbacks_.standing();
   const auto hello =
       std::make_shared<const std::string>(MakeFrame(FrameKind::kHello, EncodeHello(hello_)));
   asio::async_write(
@@ -188,7 +189,7 @@ void PeerLink::AnswerRefusal(const ConnectionPtr& connection, const Frame& frame
     quick_dials_ = 0;
     backoff_ = options_.redial_max;
   }
-  Lose(connection, absl::StrCat("rejected the connection: ", refused.text));
+  Lose(connection, absl::StrCat("rejected the connection: ", refused.Explanation()));
   callbacks_.on_refused(refused);
 }
 

@@ -45,6 +45,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
     std::function<void(const HelloRefused&)> on_refused;
     // What is said against the one that answers there; empty: nothing.
     std::function<std::string(const HelloOk&)> objection;
+    std::function<std::string()> standing;
   };
   struct Target {
     raft::MemberId peer;
@@ -97,7 +98,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   const PeerOptions& options_;
   const raft::MemberId peer_;
   const std::vector<PeerAddress> addresses_;
-  const Hello hello_;
+  Hello hello_;
   const std::shared_ptr<PeerCounters> counters_;
   const Callbacks callbacks_;
 

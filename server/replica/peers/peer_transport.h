@@ -62,6 +62,8 @@ struct Peer {
 struct PeerSet {
   std::vector<Peer> peers;  // itself is passed over
   std::vector<raft::MemberId> removed;
+  // By a recovery. They are only sent handshakes, so that two timelines always meet.
+  std::vector<Peer> dropped{};
   uint32_t feature_level = 0;  // the cluster's: who does not know it is refused
   RestoreOrigin restored;      // this member itself: who comes from another file is refused
 };
@@ -71,6 +73,19 @@ enum class Refusal : uint8_t {
   kOther = 0,         // tried again, for ever
   kRemoved = 1,       // we are no member any more
   kOtherDataDir = 2,  // we came back without our data
+  // The peer is on another timeline. The text is its encoded standing (timelines/standing.h).
+  kMustYield = 3,
+  kPeerYields = 4,
+};
+
+struct HelloRefused {
+  Refusal reason = Refusal::kOther;
+  std::string text;
+
+  bool has_standing() const {
+    return reason == Refusal::kMustYield || reason == Refusal::kPeerYields;
+  }
+  std::string Explanation() const { return has_standing() ? "the timelines differ" : text; }
 };
 
 // Receives what arrives from other members.
@@ -92,8 +107,11 @@ class PeerHandler {
   virtual std::string OnMembersQuestion() = 0;
   // The response to an HTTP request.
   virtual std::optional<PeerPage> OnPage(std::string_view path) = 0;
-  // This member must stop. `message` is for the operator.
-  virtual void OnRefused(Refusal reason, const std::string& message) = 0;
+  // For a reason other than kOther.
+  virtual void OnRefused(const HelloRefused& refused) = 0;
+  // What goes with each handshake of this member, and the first check of each peer's.
+  virtual std::string OwnStanding() = 0;
+  virtual std::optional<HelloRefused> OnStanding(std::string_view standing) = 0;
 };
 
 class PeerTransport {

@@ -1,5 +1,7 @@
 #include "server/replica/recovery/force_new_cluster.h"
 
+#include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
 #include <vector>
@@ -41,19 +43,34 @@ void Collect(std::span<const raft::Entry> entries, LoggedMembers& found) {
   }
 }
 
+// Entries past the commit index are kept, although the other members may have replaced them.
+int64_t CountUnconfirmed(const storage::WalContents& contents, raft::Index applied) {
+  const raft::Index confirmed = std::max(contents.hard_state.commit_index, applied);
+  return std::ranges::count_if(contents.entries, [confirmed](const raft::Entry& entry) {
+    constexpr std::array kWrites = {RequestKind::kPut, RequestKind::kDeleteRange, RequestKind::kTxn,
+                                    RequestKind::kLeaseRevoke};
+    return entry.id.index > confirmed && entry.kind == raft::EntryKind::kNormal &&
+           std::ranges::any_of(kWrites,
+                               [&](RequestKind kind) { return IsProposalOf(kind, entry.bytes()); });
+  });
+}
+
 // The configuration changes that make `self` the only member, in log order.
-std::vector<std::string> ChangesToBeAlone(uint64_t self, const LoggedMembers& found,
+std::vector<std::string> ChangesToBeAlone(const TimelineStart& start, const LoggedMembers& found,
                                           const std::vector<std::string>& peer_urls) {
+  const uint64_t self = start.survivor;
   const raft::ConfState alone{.voters = {raft::MemberId(self)}};
   const auto change = [&alone](RequestKind kind, const std::string& body) {
     return raft::EncodeConfChange(alone, *EncodeProposal(0, kind, body));
   };
+  const std::string timeline = change(RequestKind::kTimeline, EncodeTimelineStart(start));
   if (!found.recorded) {
     const MemberList list{.members = {{.id = self, .peer_urls = peer_urls}}};
-    return {change(RequestKind::kFirstMembers, EncodeMemberList(list))};
+    return {change(RequestKind::kFirstMembers, EncodeMemberList(list)), timeline};
   }
   // Without a context: a change that waits for the end of its joint configuration is finished.
-  std::vector<std::string> payloads{raft::EncodeConfChange(alone, {})};
+  std::vector<std::string> payloads{raft::EncodeConfChange(alone, {}), timeline};
+  if (found.latest == alone) return payloads;
   payloads.push_back(
       change(RequestKind::kMemberChange,
              EncodeMemberChange({.kind = MemberChange::Kind::kPromote, .id = self})));
@@ -82,7 +99,7 @@ absl::StatusOr<bool> ShouldForceNewCluster(const MemberOptions& options, storage
   return false;
 }
 
-absl::Status ForceNewCluster(const MemberOptions& options, storage::FileSystem& disk,
+absl::Status ForceNewCluster(const MemberOptions& options, const MemberEnvironment& environment,
                              MemberFiles& files, const raft::ConfState& recorded,
                              storage::WalContents& contents) {
   const raft::EntryId applied = files.store->position();
@@ -92,10 +109,16 @@ absl::Status ForceNewCluster(const MemberOptions& options, storage::FileSystem& 
   Collect(found.latest, found.ids);
   Collect(contents.entries, found);
   const auto mark_as_applied = [&] {
-    return storage::WriteDurably(disk, files.data_dir->forced_path(),
+    return storage::WriteDurably(environment.files, files.data_dir->forced_path(),
                                  storage::WithChecksum("pintle was made the only member\n"));
   };
-  if (found.latest == raft::ConfState{.voters = {options.self()}}) return mark_as_applied();
+  if (!found.recorded && found.latest == raft::ConfState{.voters = {options.self()}})
+    return mark_as_applied();  // a new cluster, with no history to leave
+  const TimelineStart start{.id = environment.random.Next() | 1,
+                            .now = environment.clock.WallTime(),
+                            .survivor = options.member_id,
+                            .raises_revision = options.raise_revision,
+                            .unconfirmed = CountUnconfirmed(contents, applied.index)};
 
   raft::HardState hard_state{.term = raft::Term(contents.hard_state.term.value() + 1),
                              .commit_index = contents.hard_state.commit_index};
@@ -110,7 +133,7 @@ absl::Status ForceNewCluster(const MemberOptions& options, storage::FileSystem& 
     contents.entries.clear();
   }
   std::vector<raft::Entry> entries;
-  for (std::string& payload : ChangesToBeAlone(options.member_id, found, options.peer_urls)) {
+  for (std::string& payload : ChangesToBeAlone(start, found, options.peer_urls)) {
     last = {hard_state.term, raft::Index(last.index.value() + 1)};
     entries.push_back(
         {.id = last, .kind = raft::EntryKind::kConfChange, .payload = base::SharedBytes(payload)});
@@ -122,6 +145,21 @@ absl::Status ForceNewCluster(const MemberOptions& options, storage::FileSystem& 
       "--force-new-cluster: member {:x} is the only member as of log entry {}; {} removed",
       options.member_id, entries.front().id.index.value(), found.ids.size() - 1);
   return mark_as_applied();
+}
+
+uint64_t TimelineOfLoggedRecovery(uint64_t self, const std::vector<raft::Entry>& entries) {
+  uint64_t id = 0;
+  for (const raft::Entry& entry : entries) {
+    raft::ConfChange change;
+    DecodedProposal proposal;
+    TimelineStart start;
+    if (entry.kind == raft::EntryKind::kConfChange &&
+        raft::DecodeConfChange(entry.bytes(), change) && DecodeProposal(change.context, proposal) &&
+        proposal.kind == RequestKind::kTimeline && DecodeTimelineStart(proposal.body, start) &&
+        start.survivor == self)
+      id = start.id;
+  }
+  return id;
 }
 
 }  // namespace pintle::server::replica

@@ -12,10 +12,13 @@ namespace pintle::server::replica {
 absl::StatusOr<bool> ShouldForceNewCluster(const MemberOptions& options, storage::FileSystem& disk,
                                            const storage::DataDir& data_dir);
 
-// Appends entries to the WAL and to `contents` that remove all other members, in a new term.
+// Appends entries to the WAL and to `contents` that begin a timeline and remove all other members.
 // Uncommitted entries are kept, because the lost members may have acknowledged them.
-absl::Status ForceNewCluster(const MemberOptions& options, storage::FileSystem& disk,
+absl::Status ForceNewCluster(const MemberOptions& options, const MemberEnvironment& environment,
                              MemberFiles& files, const raft::ConfState& recorded,
                              storage::WalContents& contents);
+
+// The timeline that `self` last began with such entries; 0: `entries` has none.
+uint64_t TimelineOfLoggedRecovery(uint64_t self, const std::vector<raft::Entry>& entries);
 
 }  // namespace pintle::server::replica

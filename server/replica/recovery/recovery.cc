@@ -44,7 +44,7 @@ class Recovery {
     if (forced || IsSoleVoter()) PINTLE_RETURN_IF_ERROR(CheckNothingIsLost());
     if (forced) {
       PINTLE_RETURN_IF_ERROR(
-          ForceNewCluster(options_, environment_.files, files_, RecordedConf(), contents_));
+          ForceNewCluster(options_, environment_, files_, RecordedConf(), contents_));
       PINTLE_RETURN_IF_ERROR(DecodeMembership());
     }
     if (std::optional<std::string> members = StoredMembership())
@@ -180,6 +180,7 @@ class Recovery {
       if (entry.id.index > commit_index && ChangesAuth(entry))
         result.last_auth_change = entry.id.index;
     }
+    result.recovered_as = TimelineOfLoggedRecovery(options_.member_id, contents_.entries);
     result.log->Append(contents_.entries);
     // Now rather than at the first tick, to free the memory.
     DropOldEntries(*result.log, CanSendSnapshot() ? position.index : raft::Index{}, raft::kMaxIndex,

@@ -35,6 +35,7 @@ struct Recovered {
   std::unique_ptr<raft::MemoryLog> log;
   raft::Index last_index;        // of the log, or of the store if that is ahead
   raft::Index last_auth_change;  // of etcd's users or roles, if it is past the commit index
+  uint64_t recovered_as = 0;     // the timeline of its own last recovery, if the log has it
   bool log_is_whole = false;     // it begins with the first entry
   bool store_replaced = false;   // by an empty one, because it was corrupt
   bool sole_voter = false;

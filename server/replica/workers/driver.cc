@@ -354,6 +354,9 @@ void Driver::LeaveIfAvoidingLeadership() {
 
 void Driver::DropOldEntries() {
   const raft::Index before = replica_->log().FirstIndex();
+  // Release 1.0.0 cannot apply the entry that began a timeline, but can install a snapshot.
+  if (const raft::Index began(deps_.cluster.timeline()->index); before <= began)
+    replica_->DropOldEntries(std::min(DurableIndex(), began), {.entries = 0, .bytes = 0});
   replica_->DropOldEntries(DurableIndex(),
                            ForStoreOf(deps_.store.size_bytes(), deps_.options.retention));
   const raft::Index first = replica_->log().FirstIndex();

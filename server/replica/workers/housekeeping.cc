@@ -18,6 +18,7 @@ void Housekeeping::Tick(Replica& replica, RaftControl& control) {
   const bool has_leader = state.leader != raft::kNoMember && !deps_.space_control.left_behind();
   deps_.lifecycle.Tick(has_leader);
   if (has_leader) CatchUp();
+  deps_.timelines.Tick();
   if (ticks_ % kMembershipTicks == 0) deps_.membership.Run(replica, control);
   deps_.lease_asker.Retry();
   deps_.lease_expiry.Tick(replica);
@@ -29,6 +30,11 @@ void Housekeeping::Tick(Replica& replica, RaftControl& control) {
 
 void Housekeeping::CatchUp() {
   kLoopThread.Check();
+  if (deps_.cluster.timeline()->is_pending()) {
+    if (deps_.raft_status.Get().soft_state.role == raft::Role::kLeader)
+      deps_.timelines.ProposeStart();
+    return;
+  }
   const std::optional<Lifecycle::Round> round = deps_.lifecycle.BeginRound();
   if (!round) return;
   deps_.intake.Read(/*wait_for_apply=*/true, [this, round = *round](const auto& view) {

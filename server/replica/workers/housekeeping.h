@@ -28,6 +28,7 @@
 #include "server/replica/space/space_control.h"
 #include "server/replica/store/index_keeper.h"
 #include "server/replica/store/store_repair.h"
+#include "server/replica/timelines/timeline_keeper.h"
 #include "server/replica/workers/membership_duties.h"
 
 namespace pintle::server::replica {
@@ -42,7 +43,9 @@ class Housekeeping {
     const PublishedRaftStatus& raft_status;
     LoopMailbox& loop_mailbox;
     MembershipDuties& membership;
+    const Cluster& cluster;
     PeerDirectory& peers;
+    TimelineKeeper& timelines;
     LeaseAsker& lease_asker;
     LeaseExpiry& lease_expiry;
     StoreMailbox& store_mailbox;
@@ -61,7 +64,8 @@ class Housekeeping {
 
   // Once per heartbeat interval.
   void Tick(Replica& replica, RaftControl& control);
-  // A leader is known. Starts a round of catching up, if the lifecycle needs one.
+  // A leader is known. Starts a round of catching up, if the lifecycle needs one. A restored
+  // cluster begins its timeline first.
   void CatchUp();
 
  private:

@@ -21,7 +21,7 @@ void MembershipDuties::Run(Replica& replica, const RaftControl& control) {
 
 void MembershipDuties::PublishAttributes() {
   kLoopThread.Check();
-  if (published_) return;
+  if (published_ || deps_.cluster.timeline()->is_pending()) return;
   const MemberOptions& options = deps_.options;
   const ClusterMember self{.id = options.member_id,
                            .name = options.name,

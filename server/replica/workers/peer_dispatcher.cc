@@ -45,8 +45,15 @@ std::optional<PeerPage> PeerDispatcher::OnPage(std::string_view path) {
   return deps_.host.PeerPageAt(deps_.member, path);
 }
 
-void PeerDispatcher::OnRefused(Refusal reason, const std::string& message) {
-  deps_.host.MustStop(reason, message);
+void PeerDispatcher::OnRefused(const HelloRefused& refused) {
+  if (refused.has_standing()) return deps_.timelines.Refused(refused.reason, refused.text);
+  deps_.host.MustStop(refused.reason, refused.text);
+}
+
+std::string PeerDispatcher::OwnStanding() { return EncodeStanding(deps_.timelines.standing()); }
+
+std::optional<HelloRefused> PeerDispatcher::OnStanding(std::string_view standing) {
+  return deps_.timelines.Review(standing);
 }
 
 }  // namespace pintle::server::replica

@@ -15,6 +15,7 @@
 #include "server/replica/integrity/integrity.h"
 #include "server/replica/leases/lease_leader.h"
 #include "server/replica/peers/peer_transport.h"
+#include "server/replica/timelines/timeline_keeper.h"
 
 namespace pintle::server::replica {
 
@@ -30,6 +31,7 @@ class PeerDispatcher final : public PeerHandler {
     LogProposer& proposer;
     LeaseLeader& lease_leader;
     Integrity& integrity;
+    TimelineKeeper& timelines;
   };
   explicit PeerDispatcher(const Dependencies& dependencies) : deps_(dependencies) {}
 
@@ -40,7 +42,9 @@ class PeerDispatcher final : public PeerHandler {
   void OnQuestion(const PeerQuestion& question, Respond respond) override;
   std::string OnMembersQuestion() override;
   std::optional<PeerPage> OnPage(std::string_view path) override;
-  void OnRefused(Refusal reason, const std::string& message) override;
+  void OnRefused(const HelloRefused& refused) override;
+  std::string OwnStanding() override;
+  std::optional<HelloRefused> OnStanding(std::string_view standing) override;
 
  private:
   const Dependencies deps_;

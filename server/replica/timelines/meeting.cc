@@ -1,0 +1,100 @@
+#include "server/replica/timelines/meeting.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
+#include "base/status_macros.h"
+#include "server/storage/log/checked_text.h"
+
+namespace pintle::server::replica {
+namespace {
+
+constexpr char kMeetingHeader[] = "pintle timelines met";
+
+std::string SideText(const Standing& side) {
+  return absl::StrCat(Describe(side.timeline), " of ", side.member.name);
+}
+
+bool ParseStandingLine(const std::string& line, Standing& standing) {
+  return line.size() % 2 == 0 && std::ranges::all_of(line, absl::ascii_isxdigit) &&
+         DecodeStanding(absl::HexStringToBytes(line), standing);
+}
+
+}  // namespace
+
+std::string Meeting::Text() const {
+  const Standing& stopped = outcome == Outcome::kYielded ? own : other;
+  const Standing& serving = outcome == Outcome::kYielded ? other : own;
+  return absl::StrFormat(
+      "two timelines met at %s: %s has stopped, with %s that only it has; %s keeps serving, with "
+      "%s that only it has",
+      UtcText(time), SideText(stopped), WritesOnlyIn(stopped.lineage(), serving.lineage()).Text(),
+      SideText(serving), WritesOnlyIn(serving.lineage(), stopped.lineage()).Text());
+}
+
+std::string Meeting::Advice() const {
+  const Timeline& stopped = (outcome == Outcome::kYielded ? own : other).timeline;
+  const Timeline& serving = (outcome == Outcome::kYielded ? other : own).timeline;
+  const bool newer_stopped = IsNewer(stopped, serving);
+  const bool is_restore = (newer_stopped ? stopped : serving).kind == Timeline::Kind::kRestored;
+  const std::string undoes =
+      absl::StrCat(", which undoes the ", is_restore ? "restore" : "recovery");
+  return absl::StrFormat(
+      "To keep timeline %x%s, run `pintle member add` on each stopped member; it saves that "
+      "member's writes as a backup first. To continue with timeline %x instead%s, run `pintle "
+      "member resume` on each stopped member; the other timeline then stops, and its members "
+      "rejoin "
+      "with `pintle member add`.",
+      serving.id, newer_stopped ? undoes : "", stopped.id, newer_stopped ? "" : undoes);
+}
+
+Meeting Resumed(Meeting meeting) {
+  Standing& own = meeting.own;
+  own.round = std::max(own.RoundAgainst(meeting.other), meeting.other.RoundAgainst(own)) + 1;
+  own.rival = meeting.other.timeline.id;
+  meeting.outcome = Meeting::Outcome::kResumed;
+  return meeting;
+}
+
+std::string MeetingPath(const std::string& data_dir) { return data_dir + "/member/meeting"; }
+
+absl::StatusOr<std::optional<Meeting>> ReadMeeting(storage::FileSystem& files,
+                                                   const std::string& data_dir) {
+  const std::string path = MeetingPath(data_dir);
+  if (!files.Exists(path)) return std::nullopt;
+  PINTLE_ASSIGN_OR_RETURN(const std::string text, files.ReadWhole(path));
+  const std::vector<std::string> lines = absl::StrSplit(text, '\n');
+  Meeting meeting;
+  int outcome = 0;
+  int64_t seconds = 0;
+  if (!storage::IsIntact(text) || lines.size() < 5 || lines[0] != kMeetingHeader ||
+      !absl::SimpleAtoi(lines[1], &outcome) || outcome < 1 || outcome > 3 ||
+      !absl::SimpleAtoi(lines[2], &seconds) || !ParseStandingLine(lines[3], meeting.own) ||
+      !ParseStandingLine(lines[4], meeting.other)) {
+    return absl::DataLossError(absl::StrCat(
+        path,
+        " is corrupt, so this member may have yielded to another timeline. Check `pintle "
+        "status` on the other members, then delete the file"));
+  }
+  meeting.outcome = static_cast<Meeting::Outcome>(outcome);
+  meeting.time = absl::FromUnixSeconds(seconds);
+  return meeting;
+}
+
+absl::Status WriteMeeting(storage::FileSystem& files, const std::string& data_dir,
+                          const Meeting& meeting) {
+  return storage::WriteDurably(
+      files, MeetingPath(data_dir),
+      storage::WithChecksum(absl::StrFormat(
+          "%s\n%d\n%d\n%s\n%s\n", kMeetingHeader, static_cast<int>(meeting.outcome),
+          absl::ToUnixSeconds(meeting.time), absl::BytesToHexString(EncodeStanding(meeting.own)),
+          absl::BytesToHexString(EncodeStanding(meeting.other)))));
+}
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,38 @@
+// Meeting: the outcome when this member last met another timeline. It is kept in the data
+// directory, so that a member that has yielded stays stopped (docs/formats/data-dir.md).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "server/replica/timelines/standing.h"
+#include "server/storage/file_system.h"
+
+namespace pintle::server::replica {
+
+struct Meeting {
+  enum class Outcome : uint8_t { kYielded = 1, kKeptServing = 2, kResumed = 3 };
+
+  Outcome outcome = Outcome::kYielded;
+  absl::Time time;
+  Standing own;
+  Standing other;
+
+  // For the operator: what happened, and the two ways out.
+  std::string Text() const;
+  std::string Advice() const;
+};
+
+// After `pintle member resume`: the member starts again, and outranks the other timeline.
+Meeting Resumed(Meeting meeting);
+
+std::string MeetingPath(const std::string& data_dir);
+// nullopt: there was none. DATA_LOSS: the file is corrupt.
+absl::StatusOr<std::optional<Meeting>> ReadMeeting(storage::FileSystem& files,
+                                                   const std::string& data_dir);
+absl::Status WriteMeeting(storage::FileSystem& files, const std::string& data_dir,
+                          const Meeting& meeting);
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,61 @@
+// Standing: what a member says about its timeline in every handshake, and the rule by which one of
+// two timelines yields. Pure; format: docs/formats/peers.md.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "server/replica/membership/timeline.h"
+
+namespace pintle::server::replica {
+
+// How long the member's timeline has served, without a pause longer than kMaxPause.
+struct ServingRun {
+  static constexpr absl::Duration kMaxPause = absl::Seconds(30);
+
+  absl::Duration length;  // until now
+  absl::Duration pause;   // at its end
+};
+
+struct Standing {
+  uint64_t cluster_id = 0;
+  ClusterMember member{};    // its ID, name, peer URLs and data directory
+  Timeline timeline{};       // without `dropped`; its ID is 0 if the member does not know it yet
+  bool is_complete = false;  // the store is on that timeline, so what follows is valid
+  int64_t revision = 0;
+  std::vector<uint64_t> voters{};
+  bool is_alone = false;
+  bool in_step = false;     // with a quorum
+  bool is_settled = false;  // it has had time to learn `run` from its peers
+  std::optional<ServingRun> run{};
+  // `pintle member resume` has chosen this timeline over `rival`. The latest choice has the highest
+  // round.
+  uint64_t rival = 0;
+  uint64_t round = 0;
+
+  uint64_t RoundAgainst(const Standing& other) const {
+    return rival == other.timeline.id ? round : 0;
+  }
+  std::vector<Timeline::Ancestor> lineage() const { return timeline.LineageAt(revision); }
+};
+
+std::string EncodeStanding(const Standing& standing);
+bool DecodeStanding(std::string_view bytes, Standing& standing);
+
+// One cluster, or a cluster and the restore of its backup.
+bool AreRelated(const Standing& a, const Standing& b);
+// Of two different timelines, exactly one is the newer.
+bool IsNewer(const Timeline& a, const Timeline& b);
+
+enum class Verdict : uint8_t { kUndecided, kOwnYields, kOtherYields };
+// For the member that accepts a connection from another timeline. Only the newer side decides, so
+// that both never yield. `stopped`: the other timeline's members that were told to yield already.
+Verdict Judge(const Standing& own, const Standing& other, const std::set<uint64_t>& stopped,
+              absl::Time now);
+
+}  // namespace pintle::server::replica

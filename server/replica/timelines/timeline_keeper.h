@@ -1,0 +1,83 @@
+// TimelineKeeper: begins a restored cluster's timeline, and keeps this member apart from other
+// timelines. When it meets one, it records the outcome, and stops the member if it has to yield.
+//
+// Threads: any. A meeting writes one small file, on the transport's thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "base/mutex.h"
+#include "server/replica/cluster/cluster.h"
+#include "server/replica/core/lifecycle.h"
+#include "server/replica/core/member_options.h"
+#include "server/replica/core/proposer.h"
+#include "server/replica/peers/peer_frame.h"
+#include "server/replica/timelines/meeting.h"
+
+namespace pintle::server::replica {
+
+class TimelineKeeper {
+ public:
+  struct Dependencies {
+    const MemberOptions& options;
+    const MemberEnvironment& environment;
+    storage::FileSystem& files;  // with the disk reserve
+    const storage::DataDir& data_dir;
+    const kv::Store& store;
+    const Cluster& cluster;
+    const Lifecycle& lifecycle;
+    Proposer& proposer;
+  };
+  // `recovered_as`: the timeline of this member's own recovery, if its store has yet to apply it.
+  TimelineKeeper(const Dependencies& dependencies, uint64_t recovered_as);
+
+  // Before the transport starts. FAILED_PRECONDITION: the member has yielded.
+  absl::Status Start();
+  void Tick();
+  // For the leader of a restored cluster, until the timeline has begun. The main loop.
+  void ProposeStart();
+
+  Standing standing() const;
+  // Of what the store holds now.
+  std::vector<Timeline::Ancestor> stored_lineage() const {
+    return deps_.cluster.timeline()->LineageAt(deps_.store.view()->revision());
+  }
+  // With the standing of a member that connects. nullopt: the timelines are no reason to refuse it.
+  std::optional<HelloRefused> Review(std::string_view encoded);
+  // With the standing of the member that refused this one.
+  void Refused(Refusal reason, std::string_view encoded);
+
+  // The other timeline has stopped, and its member has not rejoined yet.
+  std::optional<Meeting> open_meeting() const;
+
+ private:
+  uint64_t Id() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);  // 0: not known yet
+  Standing StandingLocked() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void LearnFromPeer(const Standing& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  std::optional<HelloRefused> ReviewWithoutTimeline(const Standing& other) const;
+  void Conclude(Meeting::Outcome outcome, const Standing& own, const Standing& other)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool HasYielded() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::Time Now() const { return deps_.environment.clock.Now(); }
+
+  const Dependencies deps_;
+  const absl::Time started_;
+  absl::Time next_proposal_ = absl::InfinitePast();
+
+  mutable base::Mutex mutex_;
+  // The store goes back to earlier timelines while it is rebuilt from the log, but the member does
+  // not.
+  mutable uint64_t id_ ABSL_GUARDED_BY(mutex_);
+  absl::Time run_began_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
+  absl::Time last_served_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
+  uint64_t rival_ ABSL_GUARDED_BY(mutex_) = 0;
+  uint64_t round_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::set<uint64_t> stopped_ ABSL_GUARDED_BY(mutex_);  // members that were told to yield
+  std::optional<Meeting> meeting_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,149 @@
+#include "server/replica/membership/timeline.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <random>
+
+#include "server/replica/peers/peer_frame.h"
+#include "server/replica/timelines/meeting.h"
+#include "server/replica/timelines/standing.h"
+
+namespace pintle::server::replica {
+namespace {
+
+using testing::HasSubstr;
+
+constexpr absl::Time kToday = absl::FromUnixSeconds(1'800'000'000);
+
+// Member 2 of three, whose cluster has served for an hour.
+Standing Original() {
+  return {.cluster_id = 7,
+          .member = {.id = 2, .name = "m2", .peer_urls = {"http://m2:2380"}},
+          .timeline = FirstTimeline(7),
+          .is_complete = true,
+          .revision = 150,
+          .voters = {1, 2, 3},
+          .in_step = true,
+          .is_settled = true,
+          .run = ServingRun{.length = absl::Hours(1)}};
+}
+
+// Member 1, recovered a minute ago at revision 100.
+Standing RecoveredAlone() {
+  return {.cluster_id = 7,
+          .member = {.id = 1, .name = "m1"},
+          .timeline = {.id = 9,
+                       .kind = Timeline::Kind::kRecovered,
+                       .began = kToday - absl::Minutes(1),
+                       .first_revision = 5000,
+                       .ancestors = {{.id = 7, .last_revision = 100}}},
+          .is_complete = true,
+          .revision = 5003,
+          .voters = {1},
+          .is_alone = true,
+          .in_step = true,
+          .is_settled = true,
+          .run = ServingRun{.length = absl::Seconds(59)}};
+}
+
+TEST(RaisedRevision, FollowsTheClockAndStaysBelow14Digits) {
+  EXPECT_EQ(RaisedRevision(5, kToday + absl::Seconds(1)) - RaisedRevision(900, kToday), 10'000);
+  EXPECT_LT(RaisedRevision(5, kToday + absl::Hours(24 * 365 * 500)), 10'000'000'000'000);
+  EXPECT_GT(RaisedRevision(5, absl::UnixEpoch()), 1'000'000);
+}
+
+TEST(RaisedRevision, SeparatesTwoRestoresOfABackupThatIsAheadOfTheClock) {
+  const int64_t ahead = RevisionOfClock(kToday) + 123'456'789'012;
+  EXPECT_GT(RaisedRevision(ahead, kToday), ahead + 1'000'000);
+  EXPECT_EQ(RaisedRevision(ahead, kToday + absl::Seconds(1)) - RaisedRevision(ahead, kToday),
+            10'000);
+}
+
+TEST(WritesOnlyIn, CountsFromTheLastSharedRevision) {
+  Standing recovered = RecoveredAlone();
+  EXPECT_EQ(WritesOnlyIn(Original().lineage(), recovered.lineage()).Text(), "50 writes");
+  EXPECT_EQ(WritesOnlyIn(recovered.lineage(), Original().lineage()).Text(), "3 writes");
+  // A leader that was cut off has kept entries that the others replaced.
+  recovered.timeline.ancestors = {{.id = 7, .last_revision = 160, .unconfirmed = 20}};
+  EXPECT_EQ(WritesOnlyIn(Original().lineage(), recovered.lineage()).Text(), "up to 10 writes");
+  EXPECT_EQ(WritesOnlyIn(Original().lineage(), {}).Text(), "up to 149 writes");
+}
+
+TEST(Judge, ALoneMemberYieldsOnlyToAMajorityThatNeverStopped) {
+  const auto verdict = [](const Standing& own, const Standing& other) {
+    return Judge(own, other, {}, kToday);
+  };
+  EXPECT_EQ(verdict(RecoveredAlone(), Original()), Verdict::kOwnYields);
+  EXPECT_EQ(verdict(Original(), RecoveredAlone()), Verdict::kUndecided);
+  EXPECT_EQ(Judge(RecoveredAlone(), Original(), {3}, kToday), Verdict::kOtherYields);
+
+  Standing grown = RecoveredAlone();
+  grown.is_alone = false;
+  EXPECT_EQ(verdict(grown, Original()), Verdict::kOtherYields);
+
+  Standing other = Original();
+  other.run = ServingRun{.length = absl::Seconds(10)};
+  EXPECT_EQ(verdict(RecoveredAlone(), other), Verdict::kOtherYields);
+  other = Original();
+  other.in_step = false;  // in an election
+  EXPECT_EQ(verdict(RecoveredAlone(), other), Verdict::kUndecided);
+  other.run.reset();
+  EXPECT_EQ(verdict(RecoveredAlone(), other), Verdict::kOtherYields);
+  other.is_settled = false;  // it has just restarted
+  EXPECT_EQ(verdict(RecoveredAlone(), other), Verdict::kUndecided);
+}
+
+TEST(Judge, TheTwoSidesNeverContradictEachOther) {
+  std::mt19937 random(1);
+  const auto varied = [&random](Standing standing, uint64_t rival) {
+    standing.in_step = random() % 2 == 0;
+    standing.is_alone = random() % 2 == 0;
+    standing.is_settled = random() % 2 == 0;
+    if (random() % 2 == 0) standing.run.reset();
+    standing.rival = rival;
+    standing.round = random() % 3;
+    return standing;
+  };
+  for (int i = 0; i < 10'000; ++i) {
+    const Standing a = varied(Original(), 9);
+    const Standing b = varied(RecoveredAlone(), 7);
+    const Verdict of_a = Judge(a, b, {}, kToday);
+    const Verdict of_b = Judge(b, a, {}, kToday);
+    ASSERT_TRUE(of_a == Verdict::kUndecided || of_a != of_b);
+    // Whichever side is left can serve.
+    for (const auto& [verdict, own, other] : {std::tuple(of_a, a, b), std::tuple(of_b, b, a)})
+      ASSERT_TRUE(verdict == Verdict::kUndecided ||
+                  (verdict == Verdict::kOwnYields ? other : own).in_step);
+  }
+}
+
+TEST(Meeting, NamesBothWaysOutAndResumingOutranksTheWinner) {
+  const Meeting meeting{Meeting::Outcome::kYielded, kToday, RecoveredAlone(), Original()};
+  EXPECT_THAT(meeting.Text(), HasSubstr("of m1 has stopped, with 3 writes"));
+  EXPECT_THAT(meeting.Text(), HasSubstr("of m2 keeps serving, with 50 writes"));
+  EXPECT_THAT(meeting.Advice(), HasSubstr("which undoes the recovery, run `pintle member add`"));
+  EXPECT_EQ(Judge(Resumed(meeting).own, Original(), {}, kToday), Verdict::kOtherYields);
+  EXPECT_EQ(Judge(Original(), Resumed(meeting).own, {}, kToday), Verdict::kOwnYields);
+}
+
+TEST(Standing, FitsIntoAHandshakeAndSurvivesIt) {
+  Hello hello;
+  Standing standing = RecoveredAlone();
+  standing.member.name.assign(10'000, 'n');
+  standing.timeline.ancestors.assign(100, {UINT64_MAX, INT64_MAX / 4, INT64_MAX / 4, 1000});
+  standing.timeline.dropped.assign(100, Original().member);
+  standing.voters.assign(100, UINT64_MAX);
+  hello.standing = EncodeStanding(standing);
+  EXPECT_LT(EncodeHello(hello).size(), kLargestHelloBytes / 2);
+
+  hello.standing = EncodeStanding(RecoveredAlone());
+  Hello decoded;
+  ASSERT_TRUE(DecodeHello(EncodeHello(hello), decoded));
+  ASSERT_TRUE(DecodeStanding(decoded.standing, standing));
+  EXPECT_EQ(EncodeStanding(standing), hello.standing);
+  EXPECT_EQ(Judge(standing, Original(), {}, kToday), Verdict::kOwnYields);
+}
+
+}  // namespace
+}  // namespace pintle::server::replica
