@@ -5,6 +5,7 @@ pintle_sources(pintle_etcd
     etcd_export.cc
     etcd_schema.cc
     etcd_snapshot.cc
+    origin.cc
     restore.cc
     sha256.cc
     store_filler.cc

@@ -114,7 +114,8 @@ absl::StatusOr<Pairs> Meta(const kv::BackendReader& content, const kv::StoredSta
 // Once through everything, a slice at a time.
 class EtcdExport::Pass {
  public:
-  explicit Pass(const kv::BackendReader& content) : content_(content) {}
+  Pass(const kv::BackendReader& content, const std::optional<BackupOrigin>& origin)
+      : content_(content), origin_(origin) {}
 
   absl::Status Step() {
     switch (stage_) {
@@ -276,7 +277,11 @@ class EtcdExport::Pass {
     for (const uint64_t id : list.removed) removed[absl::StrFormat("%x", id)] = "removed";
     PINTLE_RETURN_IF_ERROR(Bucket(kMembersBucket, members));
     PINTLE_RETURN_IF_ERROR(Bucket(kMembersRemovedBucket, removed));
-    PINTLE_ASSIGN_OR_RETURN(const Pairs meta, Meta(content_, state_));
+    PINTLE_ASSIGN_OR_RETURN(Pairs meta, Meta(content_, state_));
+    if (origin_) {
+      PINTLE_ASSIGN_OR_RETURN(meta[kOriginName],
+                              EncodeOrigin(*origin_, content_, state_.sequence.value()));
+    }
     PINTLE_RETURN_IF_ERROR(Bucket(kMetaBucket, meta));
     writer_.Finish();
     stage_ = Stage::kDone;
@@ -284,6 +289,7 @@ class EtcdExport::Pass {
   }
 
   const kv::BackendReader& content_;
+  const std::optional<BackupOrigin>& origin_;
   BoltWriter writer_;
   Stage stage_ = Stage::kBegin;
   std::string from_;
@@ -291,8 +297,11 @@ class EtcdExport::Pass {
   int64_t last_main_ = 0;
 };
 
-EtcdExport::EtcdExport(std::shared_ptr<const kv::BackendReader> content)
-    : content_(std::move(content)), pass_(std::make_unique<Pass>(*content_)) {}
+EtcdExport::EtcdExport(std::shared_ptr<const kv::BackendReader> content,
+                       std::optional<BackupOrigin> origin)
+    : content_(std::move(content)),
+      origin_(std::move(origin)),
+      pass_(std::make_unique<Pass>(*content_, origin_)) {}
 
 EtcdExport::~EtcdExport() = default;
 
@@ -302,7 +311,7 @@ absl::StatusOr<bool> EtcdExport::Measure() {
   if (!pass_->done()) return true;
   pages_ = pass_->meta().pages;
   preface_ = BoltPreface(pass_->meta());
-  pass_ = std::make_unique<Pass>(*content_);
+  pass_ = std::make_unique<Pass>(*content_, origin_);
   return false;
 }
 

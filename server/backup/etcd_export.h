@@ -6,7 +6,7 @@
 //
 // A file's first pages name its root, which comes last; so everything is read twice, and nothing is
 // kept on a disk that may be full. Each call does one slice: about kSliceBytes are read. The same
-// content gives the same bytes.
+// content and origin give the same bytes.
 //
 // Owner and thread: one at a time, wherever the disk may be read. Memory: a slice and a page or
 // two. Errors: the backend's (DATA_LOSS: it is damaged); INVALID_ARGUMENT for a name that bbolt
@@ -15,11 +15,13 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "kv/backend.h"
+#include "server/backup/origin.h"
 
 namespace pintle::server::backup {
 
@@ -28,7 +30,8 @@ class EtcdExport {
   static constexpr size_t kSliceBytes = size_t{256} << 10;
 
   // `content` is a store's: kv::Store::NewSnapshot().
-  explicit EtcdExport(std::shared_ptr<const kv::BackendReader> content);
+  explicit EtcdExport(std::shared_ptr<const kv::BackendReader> content,
+                      std::optional<BackupOrigin> origin = std::nullopt);
   ~EtcdExport();
 
   // True: to be called again.
@@ -42,6 +45,7 @@ class EtcdExport {
   class Pass;
 
   const std::shared_ptr<const kv::BackendReader> content_;
+  const std::optional<BackupOrigin> origin_;
   std::unique_ptr<Pass> pass_;
   uint64_t pages_ = 0;
   std::string preface_;

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "raft/membership.h"
 #include "server/backup/guard_file.h"
+#include "server/backup/origin.h"
 #include "server/backup/store_filler.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/set_aside.h"
@@ -52,11 +54,17 @@ absl::StatusOr<Restored> MakeDataDir(storage::FileSystem& files, const std::stri
   PINTLE_ASSIGN_OR_RETURN(
       const std::unique_ptr<storage::SegmentStore> backend,
       storage::SegmentStore::Open({.directory = dir->store_folder(), .files = &files}));
-  const StoreBeginning beginning{.position = kFirst,
-                                 .conf_state = ConfStateOf(options),
-                                 .members = options.members,
-                                 .bump_revision = options.bump_revision,
-                                 .mark_compacted = options.mark_compacted};
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<BackupOrigin> origin,
+                          ReadOrigin(snapshot.database()));
+  const StoreBeginning beginning{
+      .position = kFirst,
+      .conf_state = ConfStateOf(options),
+      .members = options.members,
+      .bump_revision = options.bump_revision,
+      .mark_compacted = options.mark_compacted,
+      .parent = origin ? origin->timeline : replica::FirstTimeline(options.cluster_id),
+      .former_cluster = origin ? origin->cluster_id : 0,
+      .raise_revision = options.raise_revision};
   const auto go_on = [&progress](const char* what, uint64_t done, uint64_t all) {
     progress(what, done, all);
     return absl::OkStatus();

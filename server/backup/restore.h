@@ -35,6 +35,8 @@ struct RestoreOptions {
   int64_t bump_revision = 0;
   // Nothing before the new revision can be read or watched: who knows older ones begins anew.
   bool mark_compacted = false;
+  // The first leader raises the revision, and compacts (replica/membership/timeline.h).
+  bool raise_revision = false;
   // `data_dir` exists without a member/ and stays, as a mount point must. The work is done in
   // kInPlaceStaging inside it, and only member/ is renamed.
   bool in_place = false;

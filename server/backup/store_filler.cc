@@ -157,6 +157,7 @@ class StoreFiller {
   absl::Status PutCompactions() {
     scheduled_ = std::max(scheduled_, finished_);
     restored_.revision = std::max(restored_.revision, scheduled_);
+    file_revision_ = restored_.revision;
     restored_.revision += beginning_.bump_revision;
     if (beginning_.mark_compacted) scheduled_ = restored_.revision;
     if (scheduled_ >= 0)
@@ -167,6 +168,13 @@ class StoreFiller {
 
   absl::Status Finish() {
     PINTLE_RETURN_IF_ERROR(PutCompactions());
+    if (!beginning_.goes_on) {
+      const replica::Timeline pending{.kind = replica::Timeline::Kind::kRestored,
+                                      .ancestors = beginning_.parent.LineageAt(file_revision_),
+                                      .former_cluster = beginning_.former_cluster,
+                                      .raises_revision = beginning_.raise_revision};
+      PINTLE_RETURN_IF_ERROR(Put(kv::ServerKey(replica::kTimelineMeta), EncodeTimeline(pending)));
+    }
     PINTLE_RETURN_IF_ERROR(
         Put(kv::ServerKey(kv::auth::kAuthMetaName), kv::auth::EncodeSwitch(auth_)));
     PINTLE_RETURN_IF_ERROR(Put(kv::ServerKey(replica::kConfStateMeta),
@@ -202,6 +210,7 @@ class StoreFiller {
   uint64_t hash_ = 0;
   kv::auth::AuthSwitch auth_;
   kv::AlarmSet alarms_;
+  int64_t file_revision_ = 0;
   int64_t scheduled_ = -1;
   int64_t finished_ = -1;
   Restored restored_;

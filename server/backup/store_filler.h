@@ -15,6 +15,7 @@
 #include "server/backup/progress.h"
 #include "server/backup/restore.h"
 #include "server/replica/local_member.h"
+#include "server/replica/membership/timeline.h"
 
 namespace pintle::server::backup {
 
@@ -30,6 +31,10 @@ struct StoreBeginning {
   bool goes_on = false;
   int64_t bump_revision = 0;    // RestoreOptions
   bool mark_compacted = false;  // RestoreOptions
+  // Unless it goes on: what the new timeline continues, and whether it raises the revision.
+  replica::Timeline parent{};
+  uint64_t former_cluster = 0;
+  bool raise_revision = false;
 };
 
 absl::StatusOr<Restored> FillStore(kv::Backend& backend, const EtcdSnapshot& snapshot,

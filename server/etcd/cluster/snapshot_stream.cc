@@ -4,6 +4,7 @@
 #include <atomic>
 #include <utility>
 
+#include "absl/time/clock.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/backup/etcd_export.h"
 #include "server/backup/sha256.h"
@@ -26,13 +27,15 @@ struct SnapshotStream::Slice {
 
 // The background's side of a stream.
 struct SnapshotStream::Work {
-  Work(std::shared_ptr<const kv::BackendReader> content, std::string stored_version)
-      : file(std::move(content)), version(std::move(stored_version)) {}
+  Work(std::shared_ptr<const kv::BackendReader> content, const backup::BackupOrigin& taken,
+       std::string stored_version)
+      : file(std::move(content), taken), origin(taken), version(std::move(stored_version)) {}
 
   // False: come back, there is nothing to send yet.
   bool Next(Slice& slice);
 
   backup::EtcdExport file;
+  const backup::BackupOrigin origin;
   backup::Sha256 hash;
   const std::string version;
   bool measured = false;
@@ -128,7 +131,12 @@ void SnapshotStream::Freeze() {
 
 void SnapshotStream::Read(std::shared_ptr<const kv::BackendReader> content) {
   if (call_ == nullptr) return;
-  work_ = std::make_shared<Work>(std::move(content), ClusterVersion(*service_));
+  const replica::LocalMember& member = service_->member;
+  const backup::BackupOrigin origin{.time = absl::Now(),
+                                    .cluster_id = member.identity().cluster_id,
+                                    .member = service_->options.name,
+                                    .had_leader = member.in_step()};
+  work_ = std::make_shared<Work>(std::move(content), origin, ClusterVersion(*service_));
   GoOn();
 }
 
@@ -163,6 +171,7 @@ void SnapshotStream::Deliver(Slice slice) {
   if (call_ == nullptr) return;
   const std::shared_ptr<net::GrpcCall> call = call_;  // OnClose forgets it
   if (!slice.status.ok()) return call->Finish(slice.status);
+  if (slice.last && work_->origin.had_leader) service_->options.on_backup(work_->origin.time);
   for (std::string& message : slice.messages) call->Send(std::move(message));
   if (slice.last) return call->Finish(absl::OkStatus());
   GoOn();

@@ -1,0 +1,38 @@
+// BackupOrigin: where and when a backup was taken. It is one key of the file's meta bucket, which
+// etcd ignores (docs/formats/backup.md).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "kv/backend.h"
+#include "server/backup/bolt_reader.h"
+#include "server/replica/membership/timeline.h"
+
+namespace pintle::server::backup {
+
+inline constexpr char kOriginName[] = "pintleOrigin";
+
+struct BackupOrigin {
+  absl::Time time;
+  uint64_t cluster_id = 0;
+  std::string member;
+  bool had_leader = false;
+  replica::Timeline timeline{};
+
+  std::string Text() const;
+};
+
+inline constexpr char kTakenWithoutLeader[] =
+    "the backup was taken from a member that had no leader, so it may lack acknowledged writes";
+
+// With the timeline and position of `content`, whatever `origin.timeline` is.
+absl::StatusOr<std::string> EncodeOrigin(const BackupOrigin& origin,
+                                         const kv::BackendReader& content, uint64_t index);
+// nullopt: etcd or release 1.0.0 has written the file.
+absl::StatusOr<std::optional<BackupOrigin>> ReadOrigin(const BoltReader& database);
+
+}  // namespace pintle::server::backup
