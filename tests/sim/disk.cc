@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include "base/check.h"
 
@@ -260,6 +261,16 @@ bool VirtualDisk::Exists(const std::string& path) {
 
 absl::Status VirtualDisk::Rename(const std::string& from, const std::string& to) {
   const std::lock_guard lock(mutex_);
+  if (folders_.contains(from)) {  // durable at once, like any change of folders
+    const auto moved = [&](const std::string& name) {
+      return name == from || name.starts_with(from + "/") ? to + name.substr(from.size()) : name;
+    };
+    for (Names* names : {&names_, &synced_names_}) {
+      for (auto& [name, content] : std::exchange(*names, {})) (*names)[moved(name)] = content;
+    }
+    for (const std::string& name : std::exchange(folders_, {})) folders_.insert(moved(name));
+    return absl::OkStatus();
+  }
   auto node = names_.extract(from);
   if (node.empty()) return absl::NotFoundError(from);
   names_[to] = node.mapped();

@@ -72,6 +72,9 @@ class VirtualClock final : public server::replica::Clock {
   VirtualClock(const EventQueue& queue, absl::Duration offset, double rate)
       : queue_(queue), offset_(offset), rate_(rate) {}
   absl::Time Now() const override { return absl::UnixEpoch() + offset_ + queue_.now() * rate_; }
+  absl::Time WallTime() const override {
+    return absl::FromUnixSeconds(1'800'000'000) + queue_.now();  // in 2027
+  }
 
  private:
   const EventQueue& queue_;

@@ -22,6 +22,7 @@
 #include "tests/sim/fault_kinds.h"
 #include "tests/sim/random.h"
 #include "tests/sim/simulation.h"
+#include "tests/sim/timeline_simulation.h"
 
 namespace {
 
@@ -32,6 +33,7 @@ using pintle::sim::Settings;
 using pintle::sim::Simulation;
 
 constexpr uint64_t kTwiceOneIn = 20;
+constexpr uint64_t kTimelinesOneIn = 4;
 
 struct Arguments {
   uint64_t seeds = 100;
@@ -42,6 +44,7 @@ struct Arguments {
   bool trace = false;
   bool first = false;
   bool crash_points = false;
+  bool timelines = false;
   bool everything = false;
   std::vector<std::string> crash_at;  // NAME#N
   bool crash_at_every_operation = false;
@@ -154,6 +157,14 @@ void RunAgain(const Arguments& arguments, uint64_t seed, const Settings& setting
   Report(totals, absl::StrCat("seed ", seed), again);
 }
 
+void RunTimelines(const Arguments& arguments, uint64_t seed, Totals& totals) {
+  std::snprintf(replay, sizeof replay, "pintle-sim --seeds 1 --from %lu --timelines",
+                static_cast<unsigned long>(seed));
+  const Outcome outcome = pintle::sim::SimulateTimelines(seed, PlanOf(arguments));
+  Report(totals, absl::StrCat("seed ", seed), outcome);
+  Add(totals, outcome);
+}
+
 void RunOne(const Arguments& arguments, uint64_t seed, Totals& totals) {
   const Settings settings = SettingsOf(arguments, seed);
   const Outcome outcome = RunSeed(arguments, seed, settings, PlanOf(arguments));
@@ -161,6 +172,7 @@ void RunOne(const Arguments& arguments, uint64_t seed, Totals& totals) {
   Add(totals, outcome);
   ++totals.seeds;
   if (seed % kTwiceOneIn == 0) RunAgain(arguments, seed, settings, outcome, totals);
+  if (seed % kTimelinesOneIn == 0) RunTimelines(arguments, seed, totals);
   if (!arguments.each) return;
   std::printf("seed %lu: %.1f s simulated\n", static_cast<unsigned long>(seed),
               absl::ToDoubleSeconds(outcome.simulated));
@@ -249,6 +261,8 @@ void AddOptions(CLI::App& app, Arguments& arguments) {
   app.add_flag(
       "--crash-points", arguments.crash_points,
       "for each seed: crash once at every named point; then list how often each was passed");
+  app.add_flag("--timelines", arguments.timelines,
+               "only the recovery or restore beside a partition that follows every fourth seed");
   app.add_option("--crash-at", arguments.crash_at,
                  "NAME#N: crash at the N-th passing of that point");
   app.add_flag("--everything", arguments.everything,
@@ -300,6 +314,9 @@ int main(int argc, char** argv) {
       SweepCrashPoints(arguments, seed, totals);
     } else if (arguments.crash_at_every_operation) {
       SweepOperations(arguments, seed, totals);
+    } else if (arguments.timelines) {
+      RunTimelines(arguments, seed, totals);
+      ++totals.seeds;
     } else {
       RunOne(arguments, seed, totals);
     }

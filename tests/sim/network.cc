@@ -157,19 +157,23 @@ bool VirtualNetwork::IsHeard(Place from, Transport& to) {
   return process != nullptr && Greet(*process, to);
 }
 
+void VirtualNetwork::Refuse(Transport& dialer, Place by, const HelloRefused& refused) {
+  if (IsCut(by, dialer.place)) return;
+  const std::weak_ptr<bool> asker = dialer.alive;
+  events_.After(DelayOf(by, dialer.place), [this, asker, refused, from = dialer.place, by] {
+    const Transport* const process = ProcessAt(from);
+    if (asker.expired() || process == nullptr) return;
+    if (refused.reason != server::replica::Refusal::kOther) process->handler->OnRefused(refused);
+    Unreachable(from, by);
+  });
+}
+
 bool VirtualNetwork::Greet(Transport& from, Transport& to) {
   const Hello hello{.from = IdOf(from.place), .to = IdOf(to.place), .self = from.self};
-  if (const auto refused = ObjectionTo(hello, to.book.set())) {
-    if (IsCut(to.place, from.place)) return false;
-    const std::weak_ptr<bool> asker = from.alive;
-    events_.After(DelayOf(to.place, from.place),
-                  [this, asker, refused = *refused, from = from.place, to = to.place] {
-                    const Transport* const process = ProcessAt(from);
-                    if (asker.expired() || process == nullptr) return;
-                    if (refused.reason != server::replica::Refusal::kOther)
-                      process->handler->OnRefused(refused.reason, refused.text);
-                    Unreachable(from, to);
-                  });
+  std::optional<HelloRefused> refused = to.handler->OnStanding(from.handler->OwnStanding());
+  if (!refused) refused = ObjectionTo(hello, to.book.set());
+  if (refused) {
+    Refuse(from, to.place, *refused);
     return false;
   }
   const HelloOk answer{.member = hello.to, .data_dir = to.self.data_dir};
@@ -198,6 +202,12 @@ void VirtualNetwork::GreetPeers(Place place) {
     const Place to = PlaceOf(peer.id);
     if (to == place || IsCut(place, to) || IsCut(to, place) || ProcessAt(to) == nullptr) continue;
     if (Transport* const other = Dial(*process, peer.id)) (void)IsHeard(place, *other);
+  }
+  for (const server::replica::Peer& peer : std::vector(process->book.set().dropped)) {
+    const Place to = PlaceOf(peer.id);
+    if (IsCut(place, to) || IsCut(to, place) || ProcessAt(to) == nullptr) continue;
+    const auto refused = ProcessAt(to)->handler->OnStanding(process->handler->OwnStanding());
+    if (refused && refused->has_standing()) Refuse(*process, to, *refused);
   }
 }
 

@@ -89,6 +89,7 @@ class VirtualNetwork {
   // Where that peer listens for a process that knows it; nullptr: nowhere.
   Transport* Dial(Transport& from, raft::MemberId peer);
   bool IsHeard(Place from, Transport& to);
+  void Refuse(Transport& dialer, Place by, const server::replica::HelloRefused& refused);
   bool Greet(Transport& from, Transport& to);
   void Send(Transport& from, raft::Message message);
   void Deliver(const raft::Message& message, absl::Duration delay);

@@ -9,7 +9,11 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/status_macros.h"
+#include "server/backup/etcd_export.h"
+#include "server/backup/restore.h"
 #include "server/replica/membership/member_list.h"
+#include "server/storage/log/checked_text.h"
 #include "server/storage/store/segment_store.h"
 
 namespace pintle::sim {
@@ -108,6 +112,7 @@ MemberOptions SimMember::Options() {
   const bool older = !start_.joins && incarnation_ == 1 && (settings_.seed >> place_ & 1) == 1;
   options.feature_level = older ? 0 : server::replica::kFeatureLevel;
   options.avoid_leadership = settings_.AvoidsLeadership(place_);
+  options.force_new_cluster = options.raise_revision = std::exchange(recovers_, false);
   options.data_dir = kDataDir;
   options.lease_checkpoint_interval = absl::Seconds(1);  // shorter than every lease lives
   options.wal.first_segment_bytes = settings_.first_segment_bytes;
@@ -209,6 +214,44 @@ void SimMember::DropStore() {
     if (!name.starts_with("store-")) continue;
     PINTLE_CHECK(disk_.RemoveFolder(absl::StrCat(folder, "/", name)).ok(), "it was there");
   }
+}
+
+absl::StatusOr<std::string> SimMember::Backup() {
+  server::backup::EtcdExport database(
+      member_->store().NewSnapshot(),
+      server::backup::BackupOrigin{.time = clock_.WallTime(), .cluster_id = 1});
+  for (bool more = true; more;) {
+    PINTLE_ASSIGN_OR_RETURN(more, database.Measure());
+  }
+  for (std::string file;;) {
+    PINTLE_ASSIGN_OR_RETURN(const std::string bytes, database.Next());
+    if (bytes.empty()) return file;
+    file += bytes;
+  }
+}
+
+absl::Status SimMember::Restore(const std::string& backup, const std::vector<Place>& members) {
+  constexpr char kFile[] = "/disk/backup.db";
+  PINTLE_RETURN_IF_ERROR(disk_.RemoveFolder(kDataDir));
+  PINTLE_RETURN_IF_ERROR(server::storage::WriteDurably(disk_, kFile, backup));
+  const server::backup::Progress quiet = [](auto...) {};
+  PINTLE_ASSIGN_OR_RETURN(
+      const auto snapshot,
+      server::backup::EtcdSnapshot::Open(disk_, kFile, server::backup::HashCheck::kSkipped, quiet));
+  server::backup::RestoreOptions options{.data_dir = kDataDir,
+                                         .cluster_id = 1,
+                                         .member_id = id().value(),
+                                         .data_dir_id = {random_.Next(), random_.Next()},
+                                         .raise_revision = true};
+  for (const Place place : members)
+    options.members.push_back({.id = place + 1, .peer_urls = {UrlOf(place)}});
+  return server::backup::Restore(disk_, *snapshot, options, quiet).status();
+}
+
+absl::Status SimMember::Resume() {
+  PINTLE_ASSIGN_OR_RETURN(const auto meeting, server::replica::ReadMeeting(disk_, kDataDir));
+  if (!meeting) return absl::NotFoundError("the member has not yielded");
+  return WriteMeeting(disk_, kDataDir, Resumed(*meeting));
 }
 
 void SimMember::DropIndexFiles() {

@@ -94,6 +94,11 @@ class SimMember final : private server::replica::MemberHost {
   // Nothing of its data-dir is left; nothing of its store.
   void Wipe();
   void DropStore();
+  // The operator's commands. The process is gone, except for a backup.
+  void RecoverAtNextStart() { recovers_ = true; }
+  absl::StatusOr<std::string> Backup();
+  absl::Status Restore(const std::string& backup, const std::vector<Place>& members);
+  absl::Status Resume();
   // From the next start on it listens there.
   void MoveTo(std::string url) { start_.url = std::move(url); }
 
@@ -198,6 +203,7 @@ class SimMember final : private server::replica::MemberHost {
   uint64_t incarnation_ = 0;
   bool frozen_ = false;
   bool wiped_ = false;
+  bool recovers_ = false;
   bool was_whole_ = true;
   std::vector<raft::Entry> applied_;  // and not told yet
   raft::EntryId durable_;             // of the store, when the process went

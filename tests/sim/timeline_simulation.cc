@@ -1,0 +1,287 @@
+#include "tests/sim/timeline_simulation.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "proto/etcd/rpc.pb.h"
+
+namespace pintle::sim {
+namespace {
+
+using Place = SimMember::Place;
+using Places = std::vector<Place>;
+using server::replica::Refusal;
+
+enum class Command : uint8_t { kRecover, kRestoreAlone, kRestoreMajority, kRecoverTwice };
+// What the members that the command leaves behind do meanwhile.
+enum class Others : uint8_t { kServe, kRestartInTurn, kLosePower };
+constexpr std::array kCommandNames = {"recovery", "restore-alone", "restore-majority",
+                                      "two-recoveries"};
+
+Settings TimelineSettings(uint64_t seed) {
+  Settings settings = Draw(seed, seed / 4 % 3 == 0 ? 5 : 3);
+  settings.change_value_every = absl::InfiniteDuration();
+  settings.manages_space = false;
+  return settings;
+}
+
+class TimelineSimulation {
+ public:
+  TimelineSimulation(uint64_t seed, const Plan& plan)
+      : settings_(TimelineSettings(seed)),
+        plan_(plan),
+        random_(seed ^ 0x71e),
+        network_(events_, seed) {
+    network_.SetFaults(settings_.network);
+    network_.on_sent = [this](const raft::Message& message) { Mix(message.body.index()); };
+    network_.on_arrived = [this](Place place) { machines_[place]->Wake(); };
+    network_.run_at = [this](Place place, auto action) { machines_[place]->Do(std::move(action)); };
+    network_.on_broken = [this](const std::string& what) { Fail(what); };
+    for (Place place = 0; place < settings_.members; ++place) {
+      machines_.push_back(std::make_unique<SimMember>(place, settings_, events_, network_, Hooks(),
+                                                      SimMember::Start{UrlOf(place)}));
+    }
+  }
+  ~TimelineSimulation() { machines_.clear(); }  // first: they answer what still waits
+
+  Outcome Run() {
+    const absl::Status result = Play();
+    outcome_.violation.Update(result);
+    outcome_.simulated = events_.now();
+    return outcome_;
+  }
+
+ private:
+  SimMember::Hooks Hooks() {
+    const auto nothing = [](auto&&...) {};
+    return {.learned = nothing,
+            .booted = nothing,
+            .stopping = nothing,
+            .written = nothing,
+            .applied = nothing,
+            .restored = nothing,
+            .rewound = nothing,
+            .turned = nothing,
+            .event = nothing,
+            .broken = [this](const std::string& what) { Fail(what); },
+            .refused =
+                [this](SimMember& member, Refusal reason) {
+                  Tell(absl::StrCat("member ", member.place(), " stops"));
+                  if (reason != Refusal::kMustYield) Fail("a member has stopped without yielding");
+                },
+            .urls = [] { return std::vector<std::string>(); }};
+  }
+
+  absl::Status Play() {
+    const auto command = static_cast<Command>(random_.Below(kCommandNames.size()));
+    const auto others = command == Command::kRecoverTwice ? Others::kLosePower
+                                                          : static_cast<Others>(random_.Below(3));
+    ++outcome_.faults[kCommandNames[static_cast<size_t>(command)]];
+    Places old(settings_.members);
+    for (Place place = 0; place < old.size(); ++place) old[place] = place;
+    Boot(old);
+    WriteLater();
+    PINTLE_RETURN_IF_ERROR(Await("the cluster to start", [&] { return HasStarted(); }));
+    PINTLE_ASSIGN_OR_RETURN(const std::string backup, machines_[0]->Backup());
+    Pass(absl::Milliseconds(random_.Below(2000)));
+
+    const Places fresh = Take(old, command == Command::kRestoreMajority ? old.size() / 2 + 1 : 1);
+    Isolate(fresh);
+    Pass(absl::Milliseconds(random_.Below(3000)));
+    if (others == Others::kLosePower) Kill(old, /*power=*/true);
+    if (command == Command::kRecoverTwice) {
+      old = Take(old, 1);
+      Isolate(old);
+      PINTLE_RETURN_IF_ERROR(BeginTimeline(old, nullptr));
+      Pass(absl::Seconds(1));
+    }
+    const bool restores = command == Command::kRestoreAlone || command == Command::kRestoreMajority;
+    PINTLE_RETURN_IF_ERROR(BeginTimeline(fresh, restores ? &backup : nullptr));
+    const bool old_has_quorum = command != Command::kRestoreMajority;
+    if (others == Others::kRestartInTurn && old_has_quorum)
+      PINTLE_RETURN_IF_ERROR(RestartInTurn(old));
+    Pass(absl::Milliseconds(random_.Between(500, 3000)));
+
+    Tell("the network heals");
+    network_.Heal();
+    Boot(old);
+    const bool old_wins =
+        command == Command::kRecoverTwice || (old_has_quorum && others != Others::kLosePower);
+    const Places& winners = old_wins ? old : fresh;
+    const Places& losers = old_wins ? fresh : old;
+    PINTLE_RETURN_IF_ERROR(CheckOnlyOneServes(winners, losers));
+    if (!old_has_quorum) return absl::OkStatus();
+    Tell("the operator resumes the other timeline");
+    for (const Place place : losers) PINTLE_RETURN_IF_ERROR(machines_[place]->Resume());
+    Boot(losers);
+    return CheckOnlyOneServes(losers, winners);
+  }
+
+  absl::Status BeginTimeline(const Places& places, const std::string* backup) {
+    Tell(backup == nullptr ? "recovery" : "restore");
+    Kill(places, /*power=*/random_.Below(2) == 0);
+    for (const Place place : places) {
+      if (backup != nullptr) PINTLE_RETURN_IF_ERROR(machines_[place]->Restore(*backup, places));
+      if (backup == nullptr) machines_[place]->RecoverAtNextStart();
+    }
+    Boot(places);
+    if (random_.Below(2) == 0) {  // before or after the timeline's entry is applied
+      Pass(absl::Milliseconds(random_.Below(2) == 0 ? random_.Below(5) : random_.Below(1500)));
+      Kill(places, /*power=*/true);
+      Boot(places);
+    }
+    return AwaitWrite(places);
+  }
+
+  absl::Status RestartInTurn(const Places& places) {
+    for (const Place place : places) {
+      Kill({place}, /*power=*/false);
+      Boot({place});
+      PINTLE_RETURN_IF_ERROR(AwaitWrite({place}));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status CheckOnlyOneServes(const Places& winners, const Places& losers) {
+    const auto runs = [this](Place place) { return machines_[place]->up(); };
+    PINTLE_RETURN_IF_ERROR(Await("a timeline to yield", [&] {
+      return std::ranges::none_of(losers, runs) || !std::ranges::all_of(winners, runs);
+    }));
+    Pass(absl::Seconds(2));
+    if (!std::ranges::all_of(winners, runs))
+      return absl::InternalError("the wrong timeline has yielded");
+    const Place witness = winners.front();
+    const uint64_t timeline = TimelineOf(witness);
+    const std::vector<std::string> keys = acknowledged_[timeline];
+    PINTLE_RETURN_IF_ERROR(AwaitWrite({witness}));
+    for (const std::string& key : keys) {
+      PINTLE_ASSIGN_OR_RETURN(const kv::RangeResult found,
+                              machines_[witness]->member().view()->Range({.range = {key, ""}}));
+      if (found.kvs.empty()) return absl::InternalError("an acknowledged write is lost: " + key);
+    }
+    return absl::OkStatus();
+  }
+
+  // Every member knows the others' data directories, as in any cluster after its first second.
+  bool HasStarted() const {
+    return std::ranges::all_of(machines_, [](const std::unique_ptr<SimMember>& machine) {
+      return machine->member().in_step() &&
+             std::ranges::none_of(machine->member().members(),
+                                  [](const auto& each) { return each.name.empty(); });
+    });
+  }
+
+  uint64_t TimelineOf(Place place) const {
+    return machines_[place]->member().timelines().standing().timeline.id;
+  }
+
+  void WriteLater() {
+    events_.After(absl::Milliseconds(40), [this] {
+      WriteLater();
+      const Place place = random_.Below(machines_.size());
+      SimMember& machine = *machines_[place];
+      if (!machine.up() || !machine.member().Serves(server::replica::Access::kKeys)) return;
+      etcdserverpb::PutRequest put;
+      put.set_key(absl::StrCat("key", ++outcome_.calls));
+      machine.member().Propose(
+          server::replica::RequestKind::kPut, put.SerializeAsString(),
+          [this, place, call = outcome_.calls, key = put.key(),
+           timeline = TimelineOf(place)](const auto& applied) {
+            if (!applied.ok()) return;
+            ++outcome_.answered;
+            newest_acknowledged_[place] = std::max(newest_acknowledged_[place], call);
+            acknowledged_[timeline].push_back(key);
+            Mix(static_cast<uint64_t>(applied->revision));
+            if (!revisions_.insert(applied->revision).second)
+              Fail(absl::StrCat("revision ", applied->revision, " names two writes"));
+          });
+      machine.Wake();
+    });
+  }
+
+  absl::Status AwaitWrite(const Places& places) {
+    const uint64_t before = outcome_.calls;
+    return Await("a write", [&] {
+      return std::ranges::all_of(places,
+                                 [&](Place place) { return newest_acknowledged_[place] > before; });
+    });
+  }
+
+  absl::Status Await(const std::string& what, absl::FunctionRef<bool()> holds) {
+    for (const absl::Duration end = events_.now() + absl::Minutes(2); !holds();) {
+      PINTLE_RETURN_IF_ERROR(outcome_.violation);
+      if (events_.now() > end) return absl::InternalError("waited in vain for " + what);
+      Pass(absl::Milliseconds(50));
+    }
+    return absl::OkStatus();
+  }
+
+  void Pass(absl::Duration time) {
+    const absl::Duration end = events_.now() + time;
+    events_.After(time, [] {});
+    while (events_.next() <= end) events_.RunNext();
+  }
+
+  Places Take(Places& from, size_t count) {
+    Places taken;
+    while (taken.size() < count) {
+      taken.push_back(from[random_.Below(from.size())]);
+      std::erase(from, taken.back());
+    }
+    std::ranges::sort(taken);
+    return taken;
+  }
+
+  void Isolate(const Places& places) {
+    for (const Place inside : places) {
+      for (Place other = 0; other < machines_.size(); ++other) {
+        if (std::ranges::count(places, other) > 0) continue;
+        network_.Cut(inside, other);
+        network_.Cut(other, inside);
+      }
+    }
+  }
+
+  void Boot(const Places& places) {
+    for (const Place place : places) {
+      if (!machines_[place]->running()) machines_[place]->Boot();
+    }
+  }
+  void Kill(const Places& places, bool power) {
+    for (const Place place : places) {
+      if (machines_[place]->running()) machines_[place]->Kill(power);
+    }
+  }
+  void Mix(uint64_t value) { outcome_.hash = (outcome_.hash ^ value) * 0x100000001b3 + 1; }
+  void Fail(const std::string& what) { outcome_.violation.Update(absl::InternalError(what)); }
+  void Tell(const std::string& what) const {
+    if (plan_.tell) plan_.tell(absl::StrCat(absl::FormatDuration(events_.now()), "  ", what));
+  }
+
+  const Settings settings_;
+  const Plan& plan_;
+  SimRandom random_;
+  EventQueue events_;
+  VirtualNetwork network_;
+  Outcome outcome_;
+  std::map<uint64_t, std::vector<std::string>> acknowledged_;  // keys, by timeline
+  std::map<Place, uint64_t> newest_acknowledged_;              // the number of the call
+  std::set<int64_t> revisions_;
+  std::vector<std::unique_ptr<SimMember>> machines_;
+};
+
+}  // namespace
+
+Outcome SimulateTimelines(uint64_t seed, const Plan& plan) {
+  return TimelineSimulation(seed, plan).Run();
+}
+
+}  // namespace pintle::sim

@@ -1,0 +1,17 @@
+// A recovery or a restore beside a partitioned majority, with writes on both sides.
+//
+// When the network heals, exactly the expected timeline must keep serving. The operator then
+// resumes the other. Each must have all writes that it acknowledged, and no revision may have been
+// acknowledged twice.
+#pragma once
+
+#include <cstdint>
+
+#include "tests/sim/simulation.h"
+
+namespace pintle::sim {
+
+// Of `plan`, only `tell` counts.
+Outcome SimulateTimelines(uint64_t seed, const Plan& plan);
+
+}  // namespace pintle::sim
