@@ -125,6 +125,7 @@ pintle_sources(pintle_kube
     selection/selector_values.cc
     storage/conforming_values.cc
     storage/encryption/encryption.cc
+    storage/encryption/plaintext_guard.cc
     storage/encryption/sealed.cc
     storage/encryption/value_keys.cc
     storage/read_range.cc

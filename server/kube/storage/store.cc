@@ -84,9 +84,16 @@ std::unique_ptr<watch::Subscription> Store::Watch(watch::SubscribeOptions option
 }
 
 void Store::Commit(const StoreTxn& txn, Callback<Committed> done) {
+  const Encryption::RulesPtr rules = encryption_ == nullptr ? nullptr : encryption_->rules();
+  for (const StoreTxn::Put& put : txn.puts) {
+    if (rules != nullptr && rules->For(put.key) != nullptr) continue;
+    const absl::Status allowed = plaintext_guard_.Check(put.key, [this] { return member_.view(); });
+    if (allowed.ok()) continue;
+    if (done != nullptr) done(allowed);
+    return;
+  }
   member_.Propose(
-      replica::RequestKind::kTxn,
-      encryption_ == nullptr ? EncodeTxn(txn) : EncodeEncrypted(txn, *encryption_->rules()),
+      replica::RequestKind::kTxn, rules == nullptr ? EncodeTxn(txn) : EncodeEncrypted(txn, *rules),
       [done = std::move(done)](const absl::StatusOr<replica::Applied>& applied) mutable {
         if (done == nullptr) return;
         if (!applied.ok()) return done(applied.status());

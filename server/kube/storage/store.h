@@ -13,6 +13,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "net/io/executor.h"
+#include "server/kube/storage/encryption/plaintext_guard.h"
 #include "server/kube/storage/store_txn.h"
 #include "server/kube/storage/store_view.h"
 #include "server/replica/member_state.h"
@@ -76,6 +77,7 @@ class Store {
 
   replica::LocalMember& member_;
   const std::shared_ptr<const Encryption> encryption_;
+  PlaintextGuard plaintext_guard_;
 };
 
 // A callback for any thread, which passes its value to `next` on the executor's.

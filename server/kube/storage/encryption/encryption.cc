@@ -30,25 +30,31 @@ const Places& BuiltInPlaces() {
   return *places;
 }
 
-// Nothing for what belongs to no kind: which addresses are taken, which API servers there are.
-// kube-apiserver never encrypts that.
 GroupResource KindAt(std::string_view key) {
+  std::string_view place = ResourcePrefixOf(key);
+  if (place.empty()) return {};
+  place.remove_suffix(1);
+  if (const auto found = BuiltInPlaces().find(place); found != BuiltInPlaces().end())
+    return found->second;
+  place.remove_prefix(kRegistry.size());
+  const size_t slash = place.find('/');
+  return {std::string(place.substr(0, slash)), std::string(place.substr(slash + 1))};
+}
+
+}  // namespace
+
+std::string_view ResourcePrefixOf(std::string_view key) {
   if (!key.starts_with(kRegistry)) return {};
   const size_t first_end = key.find('/', kRegistry.size());
   if (first_end == std::string_view::npos) return {};
   const Places& places = BuiltInPlaces();
-  if (const auto found = places.find(key.substr(0, first_end)); found != places.end())
-    return found->second;
+  if (places.contains(key.substr(0, first_end))) return key.substr(0, first_end + 1);
   const size_t second_end = key.find('/', first_end + 1);
   if (second_end == std::string_view::npos) return {};
-  if (const auto found = places.find(key.substr(0, second_end)); found != places.end())
-    return found->second;
-  const std::string_view group = key.substr(kRegistry.size(), first_end - kRegistry.size());
-  if (!Contains(group, ".")) return {};
-  return {std::string(group), std::string(key.substr(first_end + 1, second_end - first_end - 1))};
+  const bool is_custom = Contains(key.substr(0, first_end), ".");
+  return is_custom || places.contains(key.substr(0, second_end)) ? key.substr(0, second_end + 1)
+                                                                 : "";
 }
-
-}  // namespace
 
 const ValueKeys* EncryptionRules::For(std::string_view key) const {
   const GroupResource kind = KindAt(key);

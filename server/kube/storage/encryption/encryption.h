@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -23,6 +24,10 @@ struct GroupResource {
   friend auto operator<=>(const GroupResource&, const GroupResource&) = default;
 };
 
+// The part of `key` that all objects of its resource share, as in "/registry/pods/". Empty for what
+// belongs to no resource, which kube-apiserver never encrypts.
+std::string_view ResourcePrefixOf(std::string_view key);
+
 class EncryptionRules {
  public:
   // YAML or JSON. INVALID_ARGUMENT, UNIMPLEMENTED: one line that names the field; no secrets.
@@ -30,6 +35,8 @@ class EncryptionRules {
 
   // For what is stored at `key`, or in a range that begins there. Null: it is stored as it is.
   const ValueKeys* For(std::string_view key) const;
+  // By resource, as the file names it.
+  std::map<std::string, std::vector<std::string>> KeyIds() const;
 
  private:
   std::map<GroupResource, ValueKeys> keys_;

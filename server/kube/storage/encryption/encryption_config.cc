@@ -12,6 +12,7 @@
 #include "base/line_ends.h"
 #include "base/status_macros.h"
 #include "object/text.h"
+#include "server/crypto/digest.h"
 #include "server/kube/request/media.h"
 #include "server/kube/request/yaml_text.h"
 #include "server/kube/storage/encryption/encryption.h"
@@ -136,7 +137,9 @@ absl::StatusOr<ValueProvider::Key> KeyOf(const std::string& where, Json object,
       sort.key_bytes.end())
     return Wrong(StrCat(where, ".secret"),
                  StrCat("is a key of ", secret.size(), " bytes, expected ", sort.wanted_bytes));
-  return ValueProvider::Key{StrCat(name, ":"), sort.make(std::move(secret))};
+  const std::string digest = crypto::Sha256(StrCat("key ID of ", sort.name, secret)).substr(0, 4);
+  return ValueProvider::Key{StrCat(name, ":"), sort.make(std::move(secret)),
+                            StrCat(name, "/", absl::BytesToHexString(digest))};
 }
 
 absl::StatusOr<ValueProvider> ProviderOf(const std::string& where, Json object) {
@@ -277,6 +280,12 @@ absl::StatusOr<EncryptionRules> EncryptionRules::Parse(std::string_view text) {
   const absl::Status status = ReadEncryptionRules(text, rules.keys_);
   if (!status.ok()) return WithLineOfField(text, status);
   return rules;
+}
+
+std::map<std::string, std::vector<std::string>> EncryptionRules::KeyIds() const {
+  std::map<std::string, std::vector<std::string>> ids;
+  for (const auto& [kind, keys] : keys_) ids[NameOf(kind)] = keys.KeyIds();
+  return ids;
 }
 
 }  // namespace pintle::server::kube

@@ -55,6 +55,15 @@ void ValueKeys::Append(const std::vector<ValueProvider>& more) {
   providers_.insert(providers_.end(), more.begin(), more.end());
 }
 
+std::vector<std::string> ValueKeys::KeyIds() const {
+  std::vector<std::string> ids;
+  for (const ValueProvider& provider : providers_) {
+    if (provider.keys.empty()) ids.emplace_back("identity");
+    for (const ValueProvider::Key& key : provider.keys) ids.push_back(key.id);
+  }
+  return ids;
+}
+
 std::string ValueKeys::Seal(std::string value, std::string_view place) const {
   const ValueProvider& provider = providers_.front();
   if (provider.keys.empty()) return value;

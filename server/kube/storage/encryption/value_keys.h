@@ -20,6 +20,7 @@ struct ValueProvider {
   struct Key {
     std::string prefix;  // "key1:"
     std::shared_ptr<const crypto::ValueCipher> cipher;
+    std::string id{};  // the same on every member that has this key; it does not reveal the key
   };
 
   std::string prefix;     // "k8s:enc:aescbc:v1:"; empty: identity
@@ -42,6 +43,9 @@ class ValueKeys {
   };
   // INVALID_ARGUMENT: no key opens it; the message is kube-apiserver's.
   absl::StatusOr<Opened> Open(std::string_view stored, std::string_view place) const;
+
+  // The first one writes.
+  std::vector<std::string> KeyIds() const;
 
  private:
   std::vector<ValueProvider> providers_;

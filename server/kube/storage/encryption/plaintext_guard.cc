@@ -1,0 +1,86 @@
+#include "server/kube/storage/encryption/plaintext_guard.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "base/status_macros.h"
+#include "object/text.h"
+#include "server/kube/storage/encryption/encryption.h"
+#include "server/kube/storage/encryption/sealed.h"
+#include "server/replica/clock.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr int64_t kMaxSampledKeys = 10'000;
+constexpr size_t kSampleSize = 8;
+
+std::set<std::string> DrawSample(const std::vector<kv::EncodedKeyValue>& encoded) {
+  std::vector<kv::KeyValueView> pairs(encoded.size());
+  for (size_t i = 0; i < encoded.size(); ++i) kv::ParseKeyValue(*encoded[i], pairs[i]);
+  const size_t size = std::min(kSampleSize, pairs.size());
+  std::set<std::string> keys;
+  for (size_t i = 0; i < size; ++i) keys.emplace(pairs[i * pairs.size() / size].key);
+  std::ranges::partial_sort(pairs, pairs.begin() + static_cast<std::ptrdiff_t>(size),
+                            std::greater(), &kv::KeyValueView::mod_revision);
+  for (size_t i = 0; i < size; ++i) keys.emplace(pairs[i].key);
+  return keys;
+}
+
+}  // namespace
+
+absl::StatusOr<DecryptionSample> SampleDecryption(const kv::ReadView& view, std::string_view prefix,
+                                                  const EncryptionRules* rules) {
+  std::string end(prefix);
+  ++end.back();
+  PINTLE_ASSIGN_OR_RETURN(const kv::RangeResult listed,
+                          view.Range({.range = {std::string(prefix), end},
+                                      .limit = kMaxSampledKeys,
+                                      .keys_only = true,
+                                      .skip_count = true}));
+  const ValueKeys* const keys = rules == nullptr ? nullptr : rules->For(prefix);
+  DecryptionSample sample{.keys = listed.kvs.size()};
+  for (const std::string& key : DrawSample(listed.kvs)) {
+    PINTLE_ASSIGN_OR_RETURN(const kv::RangeResult found, view.Range({.range = {key, ""}}));
+    kv::KeyValueView pair;
+    if (found.kvs.empty() || !kv::ParseKeyValue(*found.kvs.front(), pair)) continue;
+    if (keys == nullptr ? IsSealed(pair.value) : !keys->Open(pair.value, pair.key).ok())
+      ++sample.unreadable;
+  }
+  return sample;
+}
+
+absl::Status PlaintextGuard::Check(std::string_view key, const ViewSource& view) {
+  const std::string_view prefix = ResourcePrefixOf(key);
+  if (prefix.empty()) return absl::OkStatus();
+  const absl::Time now = replica::SteadyClock().Now();
+  std::optional<bool> is_encrypted = outcomes_.With([&](const Outcomes& outcomes) {
+    const auto found = outcomes.find(prefix);
+    const bool is_valid = found != outcomes.end() && now < found->second.valid_until;
+    return is_valid ? std::optional(found->second.is_encrypted) : std::nullopt;
+  });
+  if (!is_encrypted) {
+    absl::StatusOr<DecryptionSample> sample = SampleDecryption(*view(), prefix, nullptr);
+    // A compaction has overtaken the view.
+    if (!sample.ok()) sample = SampleDecryption(*view(), prefix, nullptr);
+    PINTLE_RETURN_IF_ERROR(sample.status());
+    is_encrypted = sample->unreadable > 0;
+    // Sampling then takes under 0.1% of the time. Secrets are sampled as often as that allows.
+    const bool is_urgent = prefix == kSecretsPrefix || *is_encrypted;
+    const Outcome outcome{
+        now + absl::Milliseconds(sample->keys) + absl::Seconds(is_urgent ? 0 : 10), *is_encrypted};
+    outcomes_.With([&](Outcomes& outcomes) {
+      if (outcomes.size() >= kMaxResources) outcomes.clear();
+      outcomes.insert_or_assign(std::string(prefix), outcome);
+    });
+  }
+  if (!*is_encrypted) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      StrCat("the objects in ", prefix,
+             " are encrypted, but this member has no encryption configuration for them, and does "
+             "not store plaintext there: check --api-encryption-provider-config"));
+}
+
+}  // namespace pintle::server::kube
