@@ -13,9 +13,15 @@ EXAMPLE = Path(ROOT, "deploy", "examples", "haproxy.cfg")
 
 
 def configuration(addresses: list[str]) -> str:
-    kept = [line for line in EXAMPLE.read_text().splitlines() if not line.lstrip().startswith("server ")]
-    servers = [f"    server m{number} {address}" for number, address in enumerate(addresses, 1)]
-    return "\n".join([*kept, *servers, ""])
+    """The example, with each line for m1 repeated for every address."""
+    lines = []
+    for line in EXAMPLE.read_text().splitlines():
+        if line.lstrip().startswith("server m1"):
+            for number, address in enumerate(addresses, 1):
+                lines.append(line.replace("m1", f"m{number}").replace("10.0.0.1:6443", address))
+        elif not line.lstrip().startswith("server "):
+            lines.append(line)
+    return "\n".join([*lines, ""])
 
 
 def start(gateway: Machine, addresses: list[str]) -> None:
