@@ -45,6 +45,7 @@ absl::StatusOr<LogRotation> ParseLogRotation(const std::string& json) {
   if (!parsed.is_object()) return bad("not a JSON object");
   for (const auto& [name, value] : parsed.items()) {
     const std::string key = absl::AsciiStrToLower(name);
+    if (value.is_null()) continue;
     const bool number = value.is_number_integer() && value.get<int64_t>() >= 0;
     if (key == "maxsize" && number) {
       rotation.max_megabytes = std::clamp<int64_t>(value.get<int64_t>(), 0, 1 << 20);

@@ -1,9 +1,11 @@
 #include "server/startup/etcd_files.h"
 
 #include <random>
+#include <set>
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "server/logging/logging.h"
 #include "server/replica/leases/min_lease_ttl.h"
@@ -52,6 +54,16 @@ storage::DataDirId NewDataDirId() {
   return {.high = uint64_t{random()} << 32 | random(), .low = uint64_t{random()} << 32 | random()};
 }
 
+std::string ListenPortsOf(const Config& config) {
+  const auto ports = [](const std::vector<Url>& urls) {
+    std::set<uint16_t> numbers;
+    for (const Url& url : urls) numbers.insert(url.port);
+    return absl::StrJoin(numbers, ",");
+  };
+  return absl::StrCat("peer port ", ports(config.listen_peer_urls), " and client port ",
+                      ports(config.listen_client_urls));
+}
+
 takeover::Standby::Options StandbyOptionsOf(const Config& config, const TlsPolicies& tls) {
   const takeover::Place etcd{config.data_dir, config.wal_dir};
   return {.etcd = etcd,
@@ -60,7 +72,8 @@ takeover::Standby::Options StandbyOptionsOf(const Config& config, const TlsPolic
           .settings = {.max_learners = config.max_learners,
                        .min_lease_ttl_seconds = replica::MinLeaseTtlSeconds(
                            config.election_timeout_ms, config.heartbeat_interval_ms)},
-          .tls = {.peers = tls.peers, .clients = tls.clients}};
+          .tls = {.peers = tls.peers, .clients = tls.clients},
+          .ports = ListenPortsOf(config)};
 }
 
 absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const TlsPolicies& tls,

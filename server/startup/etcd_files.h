@@ -30,4 +30,7 @@ absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const TlsPolicies& t
 takeover::Standby::Options StandbyOptionsOf(const Config& config, const TlsPolicies& tls);
 storage::DataDirId NewDataDirId();
 
+// For the operator. A standby must listen where its etcd does.
+std::string ListenPortsOf(const Config& config);
+
 }  // namespace pintle::server

@@ -3,7 +3,8 @@
 //
 //   {"do": "status"}              {"stage": "waiting"}, {"stage": "converting", "done", "all"} or
 //                                 {"stage": "following", "revision", "caught_up"}, with
-//                                 "auth_revision" if authentication is enabled; each with "network"
+//                                 "auth_revision" if authentication is enabled; each with
+//                                 "network" and "ports"
 //   {"do": "adopt", "tokens", "auth_revision"}   the status; "tokens" maps each to its user
 //   {"do": "convert"}             the status; the snapshot file is complete
 //   {"do": "hash", "revision"}    {"hash", "compact_revision"}

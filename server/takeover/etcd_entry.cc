@@ -143,8 +143,8 @@ std::string BodyOf(const Request& request, const EtcdSettings& settings) {
     case RequestKind::kLeaseRevoke:
       return WithUnchecked(request.body, kv::auth::Caller::kRevoker);
     case RequestKind::kTxn:
-      return WithUnchecked(request.body,
-                           settings.version ? TxnChecksMissingIn(*settings.version) : 0);
+    case RequestKind::kAuthRoleGrantPermission:
+      return WithUnchecked(request.body, settings.version ? ChecksMissingIn(*settings.version) : 0);
     default:
       return std::string(request.body);
   }

@@ -45,6 +45,18 @@ std::optional<UserTxn> TxnThatDepends(const raft::Entry& entry) {
   return UserTxn{proposal.caller, *std::move(command)};
 }
 
+bool GrantsInvalidRange(const raft::Entry& entry) {
+  replica::DecodedProposal proposal;
+  if (entry.kind != raft::EntryKind::kNormal || !replica::DecodeProposal(entry.bytes(), proposal) ||
+      proposal.kind != replica::RequestKind::kAuthRoleGrantPermission)
+    return false;
+  const absl::StatusOr<kv::Command> command = replica::DecodeCommand(proposal.kind, proposal.body);
+  if (!command.ok()) return false;
+  const auto& grant =
+      std::get<kv::auth::RoleGrantPermission>(std::get<kv::auth::Request>(*command));
+  return grant.permission && !grant.has_valid_range();
+}
+
 bool IsPermitted(const kv::ReadView& view, UserTxn& txn, uint8_t unchecked) {
   txn.caller.unchecked = unchecked;
   return kv::auth::Authorize(view.auth(), txn.caller, txn.command,
@@ -64,18 +76,21 @@ EtcdVersion EtcdVersion::Parse(const std::string& text) {
   return {number(0), number(1), number(2)};
 }
 
-uint8_t TxnChecksMissingIn(EtcdVersion version) {
+uint8_t ChecksMissingIn(EtcdVersion version) {
   struct Fixes {
-    int minor, nested, puts;  // the first patch releases with each
+    int minor, ranges, nested, puts;  // the first patch releases with each
   };
-  constexpr Fixes kFixes[] = {{4, 42, 44}, {5, 28, 30}, {6, 9, 11}};
+  constexpr Fixes kFixes[] = {{4, 25, 42, 44}, {5, 8, 28, 30}, {6, 0, 9, 11}};
   const auto* fixes = std::ranges::find(kFixes, version.minor, &Fixes::minor);
   if (version.major != 3 || fixes == std::end(kFixes)) return 0;
-  return static_cast<uint8_t>((version.patch < fixes->nested ? Caller::kNestedTxns : 0) |
+  return static_cast<uint8_t>((version.patch < fixes->ranges ? Caller::kPermissionRange : 0) |
+                              (version.patch < fixes->nested ? Caller::kNestedTxns : 0) |
                               (version.patch < fixes->puts ? Caller::kTxnPutOptions : 0));
 }
 
-bool MayDependOnRelease(const raft::Entry& entry) { return TxnThatDepends(entry).has_value(); }
+bool MayDependOnRelease(const raft::Entry& entry) {
+  return GrantsInvalidRange(entry) || TxnThatDepends(entry).has_value();
+}
 
 // Users and leases are taken as the database has them. It lags by a fraction of a second.
 absl::Status CheckReleaseDoesNotMatter(kv::Backend& store, const EtcdWal& wal,
@@ -85,6 +100,8 @@ absl::Status CheckReleaseDoesNotMatter(kv::Backend& store, const EtcdWal& wal,
     const raft::EntryId id{raft::Term(wal.At(index).term), index};
     PINTLE_ASSIGN_OR_RETURN(const std::string data, wal.DataOf(index));
     PINTLE_ASSIGN_OR_RETURN(const raft::Entry entry, Translated(id, wal.At(index).type, data));
+    if (GrantsInvalidRange(entry))
+      return RefusedEntry(id, "a permission that only some etcd releases accept");
     std::optional<UserTxn> txn = TxnThatDepends(entry);
     if (!txn) continue;
     if (opened == nullptr) {

@@ -1,4 +1,4 @@
-// The permissions that an etcd release checks when it applies a transaction. Releases of early 2026
+// The checks that an etcd release makes when it applies an entry. Patch releases have
 // added some, so the same entry is a write under one and an error under another.
 //
 // Any thread.
@@ -27,9 +27,9 @@ struct EtcdVersion {
 };
 
 // For kv::auth::Caller::unchecked.
-uint8_t TxnChecksMissingIn(EtcdVersion version);
+uint8_t ChecksMissingIn(EtcdVersion version);
 
-// A user's transaction, translated, with a part that some releases do not check.
+// A translated entry with a part that some releases do not check.
 bool MayDependOnRelease(const raft::Entry& entry);
 
 // For a stopped etcd, whose files do not name its release. FAILED_PRECONDITION: an entry after

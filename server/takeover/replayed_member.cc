@@ -33,9 +33,16 @@ ReplayedMember::ReplayedMember(storage::FileSystem& files)
 ReplayedMember::~ReplayedMember() = default;
 
 absl::StatusOr<std::unique_ptr<ReplayedMember>> ReplayedMember::Open(
-    storage::FileSystem& files, const Place& own, const storage::WalIdentity& identity) {
+    storage::FileSystem& files, const Place& own, const storage::WalIdentity& identity,
+    Extent extent) {
   std::unique_ptr<ReplayedMember> replayed(new ReplayedMember(files));
+  storage::FileSystem& overlay = replayed->isolation_->files;
+  for (const std::string& note :
+       {replica::MeetingPath(own.data_dir), own.data_dir + "/member/forced"}) {
+    if (overlay.Exists(note)) PINTLE_RETURN_IF_ERROR(overlay.Remove(note));
+  }
   replica::MemberOptions options;
+  options.force_new_cluster = extent == Extent::kWholeLog;
   options.cluster_id = identity.cluster_id;
   options.member_id = identity.member_id;
   options.data_dir = own.data_dir;

@@ -16,9 +16,13 @@ namespace pintle::server::takeover {
 
 class ReplayedMember {
  public:
+  // kWholeLog: also what may have been acknowledged without the member's knowledge. It is then
+  // recovered, and on a timeline of its own.
+  enum class Extent : uint8_t { kCommitted, kWholeLog };
   static absl::StatusOr<std::unique_ptr<ReplayedMember>> Open(storage::FileSystem& files,
                                                               const Place& own,
-                                                              const storage::WalIdentity& identity);
+                                                              const storage::WalIdentity& identity,
+                                                              Extent extent = Extent::kCommitted);
   ~ReplayedMember();
 
   const replica::Member& member() const { return *member_; }

@@ -158,6 +158,7 @@ absl::Status Standby::Handle(ControlRequest request) {
     close_sockets_at_ = absl::Now() + kKeepSockets;
   }
   status_["network"] = NetworkOf("self");
+  status_["ports"] = options_.ports;
   request.Respond(status_);
   return action == "quit" ? absl::CancelledError("the migration was aborted") : absl::OkStatus();
 }

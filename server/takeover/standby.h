@@ -31,6 +31,7 @@ class Standby {
     storage::DataDirId new_id;
     EtcdSettings settings;
     StandbyTls tls;
+    std::string ports;                         // on which it will listen
     std::function<bool(absl::Duration)> wait;  // false: a signal has come
   };
 

@@ -32,7 +32,13 @@ absl::Status ReachPeer(const replica::ClusterMember& peer, net::TlsPolicy* tls) 
                                              status.message()));
 }
 
-absl::Status ShakeHandsWithSelf(net::TlsPolicy& tls, const std::string& host) {
+// The allowed names may be those of the other members only; their etcd has checked this member's.
+absl::Status ShakeHandsWithSelf(net::TlsOptions options, const std::string& host) {
+  options.allowed_common_names.clear();
+  options.allowed_hostnames.clear();
+  PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<net::TlsPolicy> policy,
+                          net::TlsPolicy::Create(std::move(options), [](auto, auto) {}));
+  net::TlsPolicy& tls = *policy;
   std::array<int, 2> ends{};
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
     return absl::ErrnoToStatus(errno, "socketpair");
@@ -70,7 +76,7 @@ absl::Status ProvePeerConnections(const replica::LocalMember& member, const Stan
     }
     if (member.members().size() == 1) break;
     for (const replica::PeerAddress& own : replica::PeerAddressesOf(each.peer_urls)) {
-      if (own.tls) PINTLE_RETURN_IF_ERROR(ShakeHandsWithSelf(*tls.peers, own.tls_name()));
+      if (own.tls) PINTLE_RETURN_IF_ERROR(ShakeHandsWithSelf(tls.peers->options(), own.tls_name()));
     }
   }
   return absl::OkStatus();

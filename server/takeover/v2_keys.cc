@@ -19,7 +19,7 @@ struct V2Request {
   bool is_directory = false, is_recursive = false, is_refresh = false;
   uint64_t previous_index = 0;
   std::optional<bool> must_exist;
-  int64_t expires_ns = 0;
+  int64_t expires_ns = 0, now_ns = 0;
 };
 
 V2Request ParseV2Request(std::string_view data) {
@@ -36,6 +36,7 @@ V2Request ParseV2Request(std::string_view data) {
     if (field.number == 8) request.must_exist = field.integer != 0;
     if (field.number == 9) request.expires_ns = static_cast<int64_t>(field.integer);
     if (field.number == 12) request.is_recursive = field.integer != 0;
+    if (field.number == 15) request.now_ns = static_cast<int64_t>(field.integer);
     if (field.number == 17) request.is_refresh = field.integer != 0;
   }
   return request;
@@ -71,29 +72,58 @@ V2Keys::V2Keys(std::string_view v2_store) {
 void V2Keys::Apply(std::string_view data) {
   V2Request request = ParseV2Request(data);
   // An InternalRaftRequest has the whole request in the field of the method.
-  if (request.path.empty()) request = ParseV2Request(request.method);
+  if (request.path.empty() && request.method != "SYNC") request = ParseV2Request(request.method);
+  if (request.method == "SYNC") return Expire(absl::FromUnixNanos(request.now_ns));
   std::string path(request.path);
   while (path.ends_with('/')) path.pop_back();
   if (request.method == "POST") absl::StrAppend(&path, "/", request.id);
   if (!path.starts_with(kUserKeys)) return;
   const auto found = nodes_.find(path);
-  const bool exists = found != nodes_.end();
-  if (!request.previous_value.empty() && (!exists || found->second.value != request.previous_value))
-    return;
-  if (request.method == "DELETE" && request.previous_index == 0) {
-    if (exists) nodes_.erase(found);
-    if (request.is_recursive)
-      nodes_.erase(nodes_.lower_bound(path + "/"), nodes_.lower_bound(path + "0"));
-  }
+  const Node* const old = found == nodes_.end() ? nullptr : &found->second;
+  const bool compares_value = !request.previous_value.empty();
+  const bool compares = compares_value || request.previous_index != 0;
+  if (compares && (old == nullptr || old->is_directory)) return;
+  if (compares_value && old->value && *old->value != request.previous_value) return;
+  const bool is_certain = request.previous_index == 0 && (!compares_value || old->value);
+  if (request.method == "DELETE" && old != nullptr && is_certain &&
+      (!old->is_directory || request.is_recursive))
+    return Erase(path);
   if (request.method != "PUT" && request.method != "POST") return;
-  if (!exists && request.must_exist == true && !request.is_directory) return;
-  Node node{std::string(request.value), request.is_directory};
+  if (request.must_exist == (old == nullptr) || (request.is_refresh && old == nullptr)) return;
+  const bool is_update = request.must_exist == true;
+  // Of a directory, only the TTL can be updated.
+  if (old != nullptr && old->is_directory && (!is_update || !request.value.empty())) return;
+  Node node{std::string(request.value),
+            is_update || compares ? old->is_directory : request.is_directory};
   if (request.expires_ns != 0) node.expires = absl::FromUnixNanos(request.expires_ns);
-  if (exists && request.is_refresh) node.value = found->second.value;
-  // A creation fails unless the key has expired, so the key lasts as long as either says.
-  if (exists && request.must_exist == false)
-    node.expires = std::max(node.expires, found->second.expires);
-  nodes_[path] = std::move(node);
+  if (request.is_refresh) node.value = old->value;
+  if (!is_certain) node = {std::nullopt, false, std::max(node.expires, old->expires)};
+  if (MakeParents(path)) nodes_[path] = std::move(node);
+}
+
+// etcd deletes expired keys only when its leader has proposed a SYNC.
+void V2Keys::Expire(absl::Time now) {
+  std::vector<std::string> expired;
+  for (const auto& [path, node] : nodes_) {
+    if (node.expires <= now) expired.push_back(path);
+  }
+  for (const std::string& path : expired) Erase(path);
+}
+
+void V2Keys::Erase(const std::string& path) {
+  nodes_.erase(path);
+  nodes_.erase(nodes_.lower_bound(path + "/"), nodes_.lower_bound(path + "0"));
+}
+
+bool V2Keys::MakeParents(std::string path) {
+  std::vector<std::string> missing;
+  for (path.resize(path.rfind('/')); path.starts_with(kUserKeys); path.resize(path.rfind('/'))) {
+    const auto found = nodes_.find(path);
+    if (found != nodes_.end() && !found->second.is_directory) return false;
+    if (found == nodes_.end()) missing.push_back(path);
+  }
+  for (const std::string& directory : missing) nodes_[directory] = {"", /*is_directory=*/true};
+  return true;
 }
 
 bool V2Keys::HasExpired(std::string path, absl::Time now) const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,19 +17,23 @@ class V2Keys {
   // `v2_store`: as in EtcdSnap; empty: there is no snapshot yet.
   explicit V2Keys(std::string_view v2_store);
 
-  // Any normal entry. A condition on an index counts as met for a write and as not met for a
-  // deletion, so no key is overlooked.
+  // Any normal entry. The outcome of a condition on an index is not known, so the key is then
+  // taken to last as long as either outcome says.
   void Apply(std::string_view data);
   // As clients name them. Directories do not count.
   std::vector<std::string> At(absl::Time now) const;
 
  private:
   struct Node {
-    std::string value;
+    std::optional<std::string> value;  // nullopt: not known
     bool is_directory = false;
     absl::Time expires = absl::InfiniteFuture();
   };
 
+  void Expire(absl::Time now);
+  void Erase(const std::string& path);
+  // False: one of them is a key.
+  bool MakeParents(std::string path);
   bool HasExpired(std::string path, absl::Time now) const;
 
   std::map<std::string, Node> nodes_;  // by path
