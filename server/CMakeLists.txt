@@ -27,6 +27,7 @@ pintle_library(pintle_kube
   PRIVATE_DEPS pintle_commit pintle_definitions PkgConfig::LIBYAML yaml-cpp)
 
 # The process: web UI, configuration, startup and commands.
+add_subdirectory(health)
 add_subdirectory(page)
 add_subdirectory(keyring)
 add_subdirectory(config)
@@ -36,6 +37,6 @@ add_subdirectory(tools)
 add_subdirectory(envtest)
 add_subdirectory(commands)
 pintle_library(pintle_server
-  COLD process_host.cc server.cc
+  COLD own_facts.cc process_host.cc server.cc
   DEPS pintle_kube pintle_controllers spdlog::spdlog
   PRIVATE_DEPS pintle_asio CLI11::CLI11 yaml-cpp)

@@ -104,12 +104,12 @@ struct End {
     why = text;
     kill(getpid(), SIGTERM);
   }
-  // Removal is what was asked for, and no failure: whoever restarts services must not try again.
+  // A member that was removed, or has yielded, has not failed: it must not be restarted.
   std::optional<int> ExitCode() {
     const std::lock_guard lock(mutex);
     if (!reason) return std::nullopt;
     Log(spdlog::level::critical, "fatal error; shutting down", {{"error", why}});
-    return *reason == replica::Refusal::kRemoved ? 0 : kExitFailure;
+    return *reason == replica::Refusal::kOtherDataDir ? kExitFailure : 0;
   }
 };
 
@@ -151,9 +151,8 @@ int Serve(const Config& given, const envtest::ServeHooks& hooks) {
   if (!config.report_version.empty()) etcd::ReportedVersion() = config.report_version;
   for (const auto& warning : config.warnings) Log(spdlog::level::warn, warning);
   sigset_t signals = BlockEndSignals();
-  const absl::StatusOr<bool> recover = tools::TakeRecoveryRequest(config);
-  if (!recover.ok()) return Fail("failed to start", recover.status());
-  config.force_new_cluster = config.force_new_cluster || *recover;
+  if (const absl::Status taken = tools::TakeRecoveryRequest(config); !taken.ok())
+    return Fail("failed to start", taken);
   End end;
   int number = 0;
   absl::StatusOr<std::unique_ptr<Server>> server = Server::Start(

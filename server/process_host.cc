@@ -7,7 +7,6 @@
 #include "server/conversion/conversion.h"
 #include "server/etcd/cluster/peer_pages.h"
 #include "server/logging/logging.h"
-#include "server/page/overview.h"
 #include "server/startup/start_progress.h"
 #include "server/storage/store/segment_store.h"
 
@@ -35,8 +34,10 @@ absl::StatusOr<std::optional<replica::MemberList>> ProcessHost::AskMembers() {
 
 std::optional<replica::PeerPage> ProcessHost::PeerPageAt(const replica::LocalMember& member,
                                                          std::string_view path) {
-  std::optional<replica::PeerPage> page = page::MemberPageAt(member, path);
-  return page ? page : etcd::PeerPageAt(member, path);
+  if (path != health::kFactsPath) return etcd::PeerPageAt(member, path);
+  const std::optional<health::MemberFacts> facts = deps_.facts->Read();
+  if (!facts) return std::nullopt;
+  return replica::PeerPage{.body = health::FactsJson(*facts)};
 }
 
 void ProcessHost::MustStop(replica::Refusal reason, const std::string& message) {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "server/config/config.h"
+#include "server/own_facts.h"
 #include "server/replica/core/member_options.h"
 #include "server/startup/membership.h"
 
@@ -19,6 +20,7 @@ class ProcessHost final : public replica::MemberHost {
     Config config;
     std::shared_ptr<net::TlsPolicy> peer_tls;
     std::shared_ptr<storage::DiskReserve> reserve;
+    std::shared_ptr<OwnFacts> facts;
     int max_open_store_files;
     Wait wait;
     Stop stop;

@@ -121,11 +121,9 @@ absl::StatusOr<replica::AutoCompactor::Options> AutoCompactionOf(const Config& c
   return options;
 }
 
-absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(const Config& config,
-                                                         const FileLimits& files,
-                                                         std::shared_ptr<net::TlsPolicy> tls,
-                                                         Server::MustStop must_stop,
-                                                         const Wait& wait) {
+absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
+    const Config& config, const FileLimits& files, std::shared_ptr<net::TlsPolicy> tls,
+    std::shared_ptr<OwnFacts> facts, Server::MustStop must_stop, const Wait& wait) {
   PINTLE_ASSIGN_OR_RETURN(Membership membership, MembershipOf(config, tls, wait));
   replica::PeerOptions peers;
   peers.cluster_id = membership.cluster_id;
@@ -146,6 +144,7 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(const Config& config,
   member.strict_reconfig_check = config.strict_reconfig_check;
   member.max_learners = config.max_learners;
   member.force_new_cluster = config.force_new_cluster;
+  member.raise_revision = config.raise_revision;
   member.peer_urls = config.initial_advertise_peer_urls;
   member.heartbeat_interval_ms = config.heartbeat_interval_ms;
   member.election_timeout_ms = config.election_timeout_ms;
@@ -167,6 +166,7 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(const Config& config,
       std::make_shared<ProcessHost>(ProcessHost::Dependencies{.config = config,
                                                               .peer_tls = std::move(tls),
                                                               .reserve = member.reserve,
+                                                              .facts = std::move(facts),
                                                               .max_open_store_files = files.store,
                                                               .wait = wait,
                                                               .stop = std::move(must_stop)});
@@ -257,6 +257,7 @@ void SayServing(const std::vector<Url>& urls, const std::string& traffic) {
 // Destroyed from the bottom: listeners first, then what they call.
 struct Server::Impl {
   std::shared_ptr<net::Executor> api_tasks;
+  std::shared_ptr<OwnFacts> facts;
   std::unique_ptr<replica::ReplicaNode> node;
   std::unique_ptr<etcd::EtcdFace> etcd_face;
   std::unique_ptr<kube::KubeFace> kube_face;
@@ -316,6 +317,7 @@ void Server::Impl::MakePage(const Config& config) {
   overview = std::make_unique<page::Overview>(
       page::OverviewOptions{
           .sources = Sources(config),
+          .own_facts = [this] { return facts->Read(); },
           .data_dir = config.data_dir,
           .wal_dir = config.wal_dir,
           .peer_tls = tls.peers,
@@ -351,7 +353,13 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   options.defragment = [this](auto done) { node->member().Defragment(std::move(done)); };
   options.store_disk_bytes = [this] { return node->member().recent_store_disk_bytes(); };
   options.disk_full = [this] { return node->member().disk_is_full(); };
-  options.metrics_text = [this, config] { return admin::MetricsText(Sources(config)); };
+  options.name = config.name;
+  options.on_backup = [this](absl::Time taken) { facts->BackupSent(taken); };
+  options.metrics_text = [this, config] {
+    admin::MetricsSources sources = Sources(config);
+    sources.add_health = [this](admin::Page& metrics_page) { overview->AddMetrics(metrics_page); };
+    return admin::MetricsText(sources);
+  };
   etcd_face = std::make_unique<etcd::EtcdFace>(node->member(), std::move(options));
   etcd_face->Register(router);
   if (config.api_listen_urls.empty()) return absl::OkStatus();
@@ -464,9 +472,11 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   PINTLE_ASSIGN_OR_RETURN(std::shared_ptr<EncryptionFile> encryption,
                           EncryptionFile::Open(config.api.encryption_provider_config));
   PINTLE_ASSIGN_OR_RETURN(const OwnFiles own, WithOwnFiles(config, tls, wait));
+  const auto facts = std::make_shared<OwnFacts>(
+      own.config, encryption == nullptr ? nullptr : encryption->encryption());
   PINTLE_ASSIGN_OR_RETURN(
       replica::ReplicaOptions options,
-      ReplicaOptionsOf(own.config, files, tls.peers, std::move(must_stop), wait));
+      ReplicaOptionsOf(own.config, files, tls.peers, facts, std::move(must_stop), wait));
   const MemoryLimits memory =
       DivideMemory(config.memory_limit_bytes > 0 ? static_cast<uint64_t>(config.memory_limit_bytes)
                                                  : AvailableMemory(),
@@ -493,6 +503,8 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   impl.memory = memory;
   impl.encryption_file = std::move(encryption);
   PINTLE_ASSIGN_OR_RETURN(impl.node, replica::ReplicaNode::Start(options));
+  impl.facts = facts;
+  facts->Attach(impl.node->member(), static_cast<uint64_t>(QuotaOf(config)));
   impl.connections = BoundConnections(files, memory.connections);
   net::LimitPooledConnections(files.connections - impl.connections->most(), impl.connections);
   PINTLE_RETURN_IF_ERROR(impl.StartFaces(config));

@@ -151,3 +151,18 @@ groups:
         annotations:
           summary: A cluster alarm is active.
           description: '{{ $labels.instance }}: {{ $labels.alarm_type }} alarm on member {{ $labels.server_id }}.'
+      # The diagnosis of `pintle status`.
+      - alert: pintleProblem
+        expr: max by (job, topic) (pintle_health_findings{job=~".*(etcd|pintle).*", severity="problem"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The cluster has a problem.
+          description: 'Topic: {{ $labels.topic }}. Run pintle status for the finding and its remedy.'
+      - alert: pintleWarning
+        expr: max by (job, topic) (pintle_health_findings{job=~".*(etcd|pintle).*", severity="warning"}) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: The cluster needs attention.
+          description: 'Topic: {{ $labels.topic }}. Run pintle status for the finding and its remedy.'

@@ -168,6 +168,7 @@ std::string MetricsText(const MetricsSources& sources) {
   AddLeases(page, sources);
   AddNetwork(page, sources);
   AddCalls(page, sources);
+  sources.add_health(page);
   AddFeatures(page);
   AddProcess(page);
   AddWhatNeverHappens(page);

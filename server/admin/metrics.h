@@ -57,6 +57,7 @@ struct MetricsSources {
   std::function<PeerTraffic()> peers;
   std::function<uint64_t()> store_disk_bytes;
   std::function<uint64_t()> unreadable_guard_rejections = [] { return uint64_t{0}; };
+  std::function<void(Page&)> add_health = [](Page&) {};
   int64_t quota_bytes = 0;
   bool extensive = false;  // --metrics=extensive: how long the calls of each method took
 };

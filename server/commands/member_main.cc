@@ -32,6 +32,8 @@ struct MemberCommand {
   std::string old_member;
   std::string new_member;
   bool skip_address_check = false;
+  bool no_backup = false;
+  bool keep_revisions = false;
 };
 
 CLI::App* AddProcedure(CLI::App& app, MemberCommand& command, const std::string& name,
@@ -50,6 +52,8 @@ void AddJoinOptions(CLI::App& verb, MemberCommand& command) {
       ->type_name("NAME=HOST[,HOST]");
   verb.add_flag("--skip-address-check", command.skip_address_check,
                 "Accept an address that no interface of this machine has");
+  verb.add_flag("--no-backup", command.no_backup,
+                "Do not save a backup of writes that the cluster lacks");
   AddLoginOptions(verb, command.options);
 }
 
@@ -58,7 +62,8 @@ absl::Status RunJoin(const MemberCommand& command) {
     return absl::InvalidArgumentError(
         "name the lost member first: pintle member replace OLD NAME=ADDRESS");
   tools::JoinRequest request{.replaced = command.old_member,
-                             .check_address = !command.skip_address_check};
+                             .check_address = !command.skip_address_check,
+                             .saves_backup = !command.no_backup};
   if (!command.new_member.empty()) {
     PINTLE_ASSIGN_OR_RETURN(const keyring::Members members,
                             keyring::ParseMembers({command.new_member}));
@@ -77,7 +82,7 @@ absl::StatusOr<Config> PrepareUnattendedStart(std::vector<std::string> flags) {
   std::signal(SIGPIPE, SIG_IGN);
   PINTLE_ASSIGN_OR_RETURN(
       tools::Installation installation,
-      tools::FindInstallation({.member_flags = std::move(flags), .may_be_stopped = true}));
+      tools::FindInstallation({.member_flags = std::move(flags), .is_to_be_run = true}));
   const tools::ClientFlags client{.tls = {.ca_file = VariableOrEmpty("ETCDCTL_CACERT"),
                                           .cert_file = VariableOrEmpty("ETCDCTL_CERT"),
                                           .key_file = VariableOrEmpty("ETCDCTL_KEY")},
@@ -120,6 +125,10 @@ int MemberMain(int argc, char** argv, const std::function<int(const Config&)>& s
   AddKeyringOption(*sync, options);
   CLI::App* recover = AddProcedure(app, command, "recover",
                                    "After quorum loss, continue with this machine's member alone");
+  recover->add_flag("--keep-revisions", command.keep_revisions,
+                    "Continue this member's revisions, although clients may have seen later ones");
+  CLI::App* resume = AddProcedure(
+      app, command, "resume", "After two timelines have met, choose that of this machine's member");
   app.add_subcommand("run",
                      "Run a member with etcd's flags, and replace it first if its data is lost");
   if (const std::optional<int> ended = ParseTool(app, TakeMemberFlags(argc, argv, options), argv))
@@ -129,7 +138,13 @@ int MemberMain(int argc, char** argv, const std::function<int(const Config&)>& s
     return Finish(RunProcedure(tools::FindInstallation(options.member), options, planner));
   };
   if (sync->parsed()) return run(tools::PlanSync);
-  if (recover->parsed()) return run(tools::PlanRecover);
+  options.member.may_be_stopped = recover->parsed() || resume->parsed();
+  if (resume->parsed()) return run(tools::PlanResume);
+  if (recover->parsed()) {
+    return run([&command](const auto& installation, const auto& connector) {
+      return tools::PlanRecover(installation, connector, command.keep_revisions);
+    });
+  }
   if (!remove->parsed()) return Finish(RunJoin(command));
   return run([&command](const auto& installation, const auto& connector) {
     return tools::PlanRemove(installation, connector, command.old_member);

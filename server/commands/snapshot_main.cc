@@ -27,9 +27,6 @@ constexpr char kAboutSnapshot[] =
 
 constexpr char kDefaultEndpoint[] = "127.0.0.1:2379";
 
-// Above any revision that clients saw after the backup: over a week at 1,000 writes a second.
-constexpr int64_t kDefaultBump = 1'000'000'000;
-
 struct SnapshotArguments {
   std::string file;
   OperatorOptions options;
@@ -48,6 +45,7 @@ struct SnapshotArguments {
   int64_t bump_revision = 0;
   bool mark_compacted = false;
   bool keep_revisions = false;
+  bool no_backup = false;
   uint64_t memory_map_size = 0;
 };
 
@@ -112,7 +110,8 @@ absl::Status RunStatus(const SnapshotArguments& arguments) {
   if (arguments.write_out == "table") text = backup::TableText(status);
   if (arguments.write_out == "fields") text = backup::FieldsText(status);
   std::fputs(text.c_str(), stdout);
-  return absl::OkStatus();
+  std::fflush(stdout);
+  return tools::ReportOrigin(*snapshot);
 }
 
 // The member's own checks of these flags.
@@ -134,9 +133,10 @@ absl::Status RestoreIntoDirectory(const SnapshotArguments& arguments,
   config.wal_dir = arguments.wal_dir;
   const auto files = storage::MakePosixFileSystem();
   PINTLE_ASSIGN_OR_RETURN(const auto snapshot, tools::OpenBackup(*files, request));
+  PINTLE_RETURN_IF_ERROR(tools::ReportOrigin(*snapshot));
   PINTLE_ASSIGN_OR_RETURN(
       const backup::Restored restored,
-      backup::Restore(*files, *snapshot, tools::RestoreOptionsFor(config, request.bump_revision),
+      backup::Restore(*files, *snapshot, tools::RestoreOptionsFor(config, request),
                       request.progress));
   std::printf(
       "restored %s into %s: revision %ld, %ld records, %ld leases, %ld users, %ld roles\n"
@@ -157,9 +157,10 @@ absl::Status RunRestore(const SnapshotArguments& arguments) {
   tools::RestoreRequest request{.file = arguments.file,
                                 .skip_hash_check = arguments.skip_hash_check,
                                 .bump_revision = arguments.bump_revision,
+                                .saves_backup = !arguments.no_backup,
                                 .progress = tools::TerminalProgress()};
   if (!arguments.data_dir.empty()) return RestoreIntoDirectory(arguments, request);
-  if (request.bump_revision == 0 && !arguments.keep_revisions) request.bump_revision = kDefaultBump;
+  request.raises_revision = request.bump_revision == 0 && !arguments.keep_revisions;
   tools::MemberHints hints = arguments.options.member;
   hints.may_be_stopped = true;
   return RunProcedure(tools::FindInstallation(hints), arguments.options,
@@ -220,6 +221,8 @@ void AddRestoreOptions(CLI::App& verb, SnapshotArguments& arguments) {
   verb.add_flag("--keep-revisions", arguments.keep_revisions,
                 "Keep the backup's revisions and history, as is the default with --data-dir")
       ->excludes("--bump-revision");
+  verb.add_flag("--no-backup", arguments.no_backup,
+                "Do not save a backup of the data that is replaced");
   for (const char* flag : {"--name", "--initial-cluster", "--initial-cluster-token",
                            "--initial-advertise-peer-urls", "--wal-dir"})
     verb.get_option(flag)->needs("--data-dir");

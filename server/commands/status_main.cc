@@ -23,9 +23,9 @@ absl::StatusOr<tools::StatusReport> GatherStatus(const OperatorOptions& options)
   const absl::StatusOr<tools::Survey> survey = tools::SurveyOwnCluster(installation, connector);
   tools::StatusReport report{.survey = survey.value_or(tools::Survey()),
                              .machine = tools::ExamineMachine(installation)};
-  report.findings = tools::Diagnose(report.survey, report.machine, absl::Now());
-  if (!survey.ok()) {
-    report.findings.insert(report.findings.begin(), {health::Finding::Level::kProblem, "cluster",
+  report.findings = tools::DiagnoseWithMachine(report.survey, report.machine, absl::Now());
+  if (!survey.ok() && !report.machine.yielded) {
+    report.findings.insert(report.findings.begin(), {health::Finding::Level::kProblem, "quorum",
                                                      std::string(survey.status().message()),
                                                      base::AdviceOf(survey.status())});
   }

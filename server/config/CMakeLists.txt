@@ -13,4 +13,5 @@ pintle_sources(pintle_server
     flag_table_api.cc
     flag_table_rest.cc
     flags.cc
+    shared_settings.cc
     keyring_config.cc)

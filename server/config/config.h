@@ -60,6 +60,9 @@ struct Config {
   bool unsafe_no_fsync = false;
   bool enable_pprof = false;
   bool force_new_cluster = false;
+  bool raise_revision = false;
+  bool is_recovering = false;  // `pintle member recover` has set the two above, for this start
+  absl::Duration backup_max_age = absl::Hours(48);  // 0: any
   int64_t heartbeat_interval_ms = 100;
   int64_t election_timeout_ms = 1000;
   int64_t max_request_bytes = 1572864;
@@ -121,7 +124,8 @@ struct Config {
 
   std::string report_version;  // empty: kEtcdVersion
 
-  std::vector<std::string> warnings;  // to be logged once the log is open
+  std::vector<std::string> ignored_keys;  // of the configuration file
+  std::vector<std::string> warnings;      // to be logged once the log is open
 };
 
 struct ApiServerFlags;

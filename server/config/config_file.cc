@@ -115,6 +115,7 @@ absl::Status ApplyKey(Config& config, std::string_view name, const YamlEntry& en
     if (const std::string_view meant = SuggestedKey(spelled); !meant.empty())
       absl::StrAppend(&warning, "; did you mean ", std::string(meant), "?");
     config.warnings.push_back(std::move(warning));
+    config.ignored_keys.push_back(spelled);
     return absl::OkStatus();
   }
   const bool has_default = name == "initial-cluster-state" && node.Scalar().empty();
@@ -202,6 +203,7 @@ absl::Status ApplyRoot(Config& config, const YAML::Node& root) {
       config = std::move(before);
       config.warnings.push_back(
           absl::StrCat("--config-file: key '", key, "' is ignored: ", status.message()));
+      config.ignored_keys.emplace_back(key);
     }
   }
   return absl::OkStatus();

@@ -177,11 +177,13 @@ absl::StatusOr<int64_t> ParseGoNumber(std::string_view text) {
     return ErrParse();
   }
   const std::string digits = absl::StrReplaceAll(std::string(text), {{"_", ""}});
-  int64_t number = 0;
+  uint64_t magnitude = 0;
   const char* end = digits.data() + digits.size();
-  const auto [stop, error] = std::from_chars(digits.data(), end, number, base);
+  const auto [stop, error] = std::from_chars(digits.data(), end, magnitude, base);
   if (error == std::errc::result_out_of_range) return Bad("value out of range");
-  if (error != std::errc() || stop != end || number < 0) return ErrParse();
+  if (error != std::errc() || stop != end) return ErrParse();
+  // Most of etcd's numbers are unsigned, and the largest means "no limit".
+  const auto number = static_cast<int64_t>(std::min<uint64_t>(magnitude, INT64_MAX));
   return negative ? -number : number;
 }
 

@@ -257,7 +257,7 @@ std::vector<Flag> SecurityFlags() {
       {"auth-token-ttl", "300", "Idle lifetime of a simple token, in seconds.", false,
        AtMost(&Config::auth_token_ttl_seconds, kAny, "auth-token-ttl")},
       {"bcrypt-cost", "10", "bcrypt cost for password hashing, 4 to 31; any other value means 10.",
-       false, Number(&Config::bcrypt_cost, 0, kAny)},
+       false, Number(&Config::bcrypt_cost, 0, INT64_MAX)},
       {"self-signed-cert-validity", "1", "Validity of self-signed certificates, in years.", false,
        AtMost(&Config::self_signed_cert_validity, 100, "self-signed-cert-validity")},
       {"cipher-suites", "", "TLS 1.2 ciphers, by Go name.", false, List(&Config::cipher_suites)},

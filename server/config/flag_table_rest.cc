@@ -225,6 +225,13 @@ std::vector<Flag> OwnFlags() {
       {"avoid-leadership", "false",
        "Lead only while no other voter is in sync. For a small or distant member.", true,
        Truth(&Config::avoid_leadership)},
+      {"raise-revision", "false",
+       "With --force-new-cluster, raise the revision above all that the lost members used, and "
+       "compact.",
+       true, Truth(&Config::raise_revision)},
+      {"backup-max-age", "48h0m0s",
+       "Warn when the cluster's last backup is older than this; 0: never.", false,
+       GoDuration(&Config::backup_max_age)},
       {"keyring", "",
        "This member's keyring file from 'pintle certs'. It replaces the flags for URLs, members "
        "and TLS.",

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace pintle::server::health {
@@ -18,6 +19,14 @@ struct Finding {
 
   bool is_problem() const { return level == Level::kProblem; }
 };
+
+inline Finding Problem(std::string topic, std::string text, std::string advice) {
+  return {Finding::Level::kProblem, std::move(topic), std::move(text), std::move(advice)};
+}
+
+inline Finding Warning(std::string topic, std::string text, std::string advice) {
+  return {Finding::Level::kWarning, std::move(topic), std::move(text), std::move(advice)};
+}
 
 inline bool HasProblem(const std::vector<Finding>& findings) {
   return std::ranges::any_of(findings, &Finding::is_problem);

@@ -16,34 +16,21 @@
 
 #include "absl/time/time.h"
 #include "net/client/http_client.h"
+#include "server/health/member_facts.h"
 #include "server/replica/local_member.h"
-#include "server/replica/peers/peer_http.h"
 
 namespace pintle::server::page {
-
-// The page "/page/member" of a peer URL; nullopt: another path.
-std::optional<replica::PeerPage> MemberPageAt(const replica::LocalMember& member,
-                                              std::string_view path);
 
 class OtherMembers {
  public:
   static constexpr absl::Duration kPause = absl::Milliseconds(1500);
   static constexpr absl::Duration kPatience = absl::Milliseconds(1400);
 
-  // Older facts are from before the last browser left, and are not shown as current.
-  static constexpr absl::Duration kMaxAge = absl::Seconds(10);
-
-  struct Status {
-    uint64_t behind = 0;  // entries that were committed here and not applied there
-    int64_t db_size_bytes = 0;
-    std::string version{};
-    std::string release{};  // empty: it is older than 1.0.0
-    std::string commit{};
-  };
   struct Facts {
     absl::Time time;
     bool answers = false;
-    std::optional<Status> status{};  // nullopt: no response, or that of an older release
+    uint64_t behind = 0;  // entries that were committed here and not applied there
+    std::optional<health::MemberFacts> status{};  // nullopt: no response, or not the expected one
   };
 
   // `tls`: of the members; may be null.
@@ -51,8 +38,8 @@ class OtherMembers {
                net::Executor& executor)
       : member_(member), tls_(std::move(tls)), executor_(executor) {}
 
-  // The newest that is known, by id; who is not in it has not been asked lately.
-  std::map<uint64_t, Facts> Read();
+  // The newest that is known, by id; who is not in it has not been asked within `max_age`.
+  std::map<uint64_t, Facts> Read(absl::Duration max_age);
 
  private:
   struct Question {

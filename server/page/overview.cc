@@ -10,6 +10,7 @@
 #include "kv/mvcc/alarm_set.h"
 #include "server/admin/build_info.h"
 #include "server/etcd/version.h"
+#include "server/health/diagnosis.h"
 
 namespace pintle::server::page {
 namespace {
@@ -73,8 +74,8 @@ Facts MembersOf(const replica::LocalMember& member, const Members& others) {
     } else if (const auto known = others.find(each.id); known != others.end()) {
       facts["answers"] = known->second.answers;
       if (const auto& status = known->second.status) {
-        facts["behind"] = status->behind;
-        facts["dbSize"] = status->db_size_bytes;
+        facts["behind"] = known->second.behind;
+        facts["dbSize"] = status->used_bytes;
         facts["version"] = status->version;
         if (!status->release.empty()) {
           facts["release"] = status->release;
@@ -82,6 +83,17 @@ Facts MembersOf(const replica::LocalMember& member, const Members& others) {
         }
       }
     }
+  }
+  return all;
+}
+
+Facts FindingsOf(const std::vector<health::Finding>& findings) {
+  Facts all = Facts::array();
+  for (const health::Finding& finding : findings) {
+    all.push_back({{"severity", finding.is_problem() ? "problem" : "warning"},
+                   {"topic", finding.topic},
+                   {"message", finding.text},
+                   {"advice", finding.advice}});
   }
   return all;
 }
@@ -207,6 +219,46 @@ double Overview::UptimeSeconds() const {
   return std::chrono::duration<double>(std::chrono::steady_clock::now() - begun_).count();
 }
 
+health::Survey Overview::SurveyOf(const Members& others) const {
+  const replica::MemberStatus own = member().status();
+  health::Survey survey{.cluster_id = own.cluster_id, .list = {.members = member().members()}};
+  for (const replica::ClusterMember& each : survey.list.members) {
+    health::MemberReport report{.member = each, .responds = true, .applied = own.applied_index};
+    if (each.id == own.member_id) {
+      survey.observer = report.label();
+      report.facts = options_.own_facts();
+    } else if (const auto known = others.find(each.id); known != others.end()) {
+      report.responds = known->second.answers;
+      report.applied = own.committed_index - std::min(own.committed_index, known->second.behind);
+      report.facts = known->second.status;
+      report.error = "unexpected response";
+      // Release 1.0.0 does not say.
+      if (report.facts && !report.facts->details) report.facts->has_leader = own.leader_id != 0;
+    } else {
+      report.is_awaited = true;
+    }
+    survey.members.push_back(std::move(report));
+  }
+  std::ranges::sort(survey.members, {}, &health::MemberReport::label);
+  return survey;
+}
+
+void Overview::AddMetrics(admin::Page& metrics) {
+  const health::Survey survey = SurveyOf(others_.Read(absl::Minutes(10)));
+  const std::vector<health::Finding> findings = health::Diagnose(survey);
+  for (const char* topic : health::kTopics) {
+    for (const bool is_problem : {true, false}) {
+      const auto count = std::ranges::count_if(findings, [&](const health::Finding& each) {
+        return each.topic == topic && each.is_problem() == is_problem;
+      });
+      metrics.Gauge("pintle_health_findings",
+                    "Number of findings that `pintle status` reports, as this member sees them.",
+                    static_cast<double>(count),
+                    {{"severity", is_problem ? "problem" : "warning"}, {"topic", topic}});
+    }
+  }
+}
+
 void Overview::TakeSample() {
   const admin::MetricsSources& sources = options_.sources;
   const auto syncs = sources.log().syncs.counts;
@@ -229,6 +281,8 @@ std::string Overview::Json(Port port, const std::string& user) {
   const replica::MemberStatus status = sources.member.status();
   const History::Window window = history_.window();
   const std::vector<History::Point> points = history_.points();
+  // Older facts are from before the last browser left.
+  const Members others = others_.Read(absl::Seconds(10));
   Facts facts = {
       {"seconds", UptimeSeconds()},
       {"member", admin::HexId(status.member_id)},
@@ -237,7 +291,8 @@ std::string Overview::Json(Port port, const std::string& user) {
       {"behind",
        sources.member.store_usable() && !sources.member.Serves(replica::Access::kObjects)},
       {"leaderChanges", status.leader_changes},
-      {"members", MembersOf(sources.member, others_.Read())},
+      {"members", MembersOf(sources.member, others)},
+      {"findings", FindingsOf(health::Diagnose(SurveyOf(others)))},
       {"requests",
        {{"seconds", window.seconds},
         {"etcd", RequestsOf(window.etcd)},

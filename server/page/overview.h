@@ -7,10 +7,14 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "server/admin/metrics.h"
+#include "server/health/survey.h"
 #include "server/kube/metrics/response_totals.h"
 #include "server/page/disk_usage.h"
 #include "server/page/history.h"
@@ -21,6 +25,7 @@ namespace pintle::server::page {
 
 struct OverviewOptions {
   admin::MetricsSources sources;
+  std::function<std::optional<health::MemberFacts>()> own_facts;
   std::string data_dir;
   std::string wal_dir;                       // empty: inside data_dir
   std::shared_ptr<net::TlsPolicy> peer_tls;  // null: the members speak without
@@ -38,9 +43,13 @@ class Overview {
   enum class Port { kEtcd, kApi };
   std::string Json(Port port, const std::string& user = {});
 
+  // The diagnosis, with what the other members said after the previous scrape.
+  void AddMetrics(admin::Page& metrics);
+
   replica::LocalMember& member() const { return options_.sources.member; }
 
  private:
+  health::Survey SurveyOf(const std::map<uint64_t, OtherMembers::Facts>& others) const;
   void TakeSample();
   double UptimeSeconds() const;
 

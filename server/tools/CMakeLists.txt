@@ -32,13 +32,15 @@ pintle_sources(pintle_server
     migration/token_copier.cc
     plan.cc
     procedures/cluster_changes.cc
-    procedures/findings.cc
     procedures/join.cc
     procedures/keyring_update.cc
+    procedures/machine_findings.cc
     procedures/migrate.cc
+    procedures/own_writes.cc
     procedures/recover.cc
     procedures/remove.cc
     procedures/restore.cc
+    procedures/resume.cc
     procedures/rollback.cc
     procedures/save.cc
     procedures/status_output.cc

@@ -59,7 +59,7 @@ class ForceNewClusterTest(harness.ClusterTest):
         # One that comes back with its old data is told, and ends.
         self.cluster.members[lost[0]].start()
         wait_for("the removed member to end", lambda: self.cluster.members[lost[0]].pid() is None, 60)
-        self.assertIn("permanently removed", self.cluster.members[lost[0]].log_tail(20))
+        self.assertIn("two timelines met", self.cluster.members[lost[0]].log_tail(20))
 
         names = {f"m{survivor + 1}": self.cluster.peer_url(survivor)}
         for i in lost:

@@ -188,7 +188,7 @@ class PageTest(BrowserTest):
             time.sleep(0.1)
         self.cluster.members[1].stop()
         stop_writing = self.repeat(write)
-        self.reads(page, "#alerts", "No leader. Writes fail.*pintle member recover.*own copy")
+        self.reads(page, "#alerts", "(?s)The cluster has no quorum.*pintle member recover.*own copy")
         self.assertNotIn("replace", page.text("#alerts"))
         self.assertNotIn("In sync", page.text("#members"))
         self.reads(page, "#requests", r"Kubernetes write\s.* m?s\s+[1-9]\d*\s+\d+\n")
@@ -218,44 +218,22 @@ class PageTest(BrowserTest):
         self.reads(page, "#members", "Dashed lines in the charts")
         self.is_clean(page, self.cluster.client_url(0))
 
-    def test_advice_is_possible_in_the_state_that_is_shown(self):
+    def test_the_members_card_shows_lag_and_old_releases(self):
         url = self.cluster.client_url(0)
-        healthy = json.loads(get(url + "/page/overview")[2])
-        up, down, old = {"answers": True, "behind": 0, "release": "1.0.0"}, {"answers": False}, {"answers": True, "behind": 0}
-        page = self.open(url)
-
-        def shown(states, leader="1", alarm=None):
-            members = [{"id": str(i), "name": f"m{i}", "urls": [], **state} for i, state in enumerate(states, 1)]
-            overview = {**healthy, "member": "1", "leader": leader, "members": members,
-                        "alarms": [{"member": "1", "type": alarm}] if alarm else []}
-            return page.run(f"""Promise.all([import("/page/cluster_health.js"), import("/page/member_cards.js")]).then(([health, cards]) => {{
-                const overview = {json.dumps(overview)};
-                return [...health.alertsOf(overview).map((alert) => alert.text), cards.membersCard(overview).textContent].join("\\n");
-            }})""")
-        cases = [
-            (shown([up, up, down]), "pintle member replace m3", "recover"),
-            (shown([up, up, {**down, "name": ""}]), "etcdctl member remove 3", "replace"),
-            (shown([up, down, down]), "m2 is unreachable", "replace"),  # the leader has not stepped down yet
-            (shown([up, down, down], leader=""), "pintle member recover", "replace"),
-            (shown([up, down, {**up, "learner": True}], leader=""), "pintle member recover", "replace"),
-            (shown([up, up, down], leader=""), "If an election", "recover|replace"),
-            (shown([up, down, down], leader="", alarm="NOSPACE"), "once the cluster has a quorum", "disarm|compact"),
-            (shown([up, down, down], leader="", alarm="CORRUPT"), "once the cluster has a quorum", "replace"),
-            (shown([up], alarm="CORRUPT"), "pintle snapshot restore", "replace"),
-            (shown([up, old, old]), r"(?s)1\.0\.0 \(m1\) and before 1\.0\.0 \(m2, m3\)\. Finish.*No release is reported by m2, m3:", "replace"),
-            (shown([up, old, down]), "make sure that all are in sync", "Finish"),
-            (shown([up, up, {**up, "behind": 12345}]), "Lagging12,345", "different releases"),
-        ]
-        for text, wanted, unwanted in cases:
-            self.assertRegex(text, wanted)
-            self.assertNotRegex(text, unwanted)
+        up, old = {"answers": True, "behind": 0, "release": "1.0.0"}, {"answers": True, "behind": 0}
+        states = [up, old, {**up, "behind": 12345}]
+        members = [{"id": str(i), "name": f"m{i}", "urls": [], **state} for i, state in enumerate(states, 1)]
+        overview = {**json.loads(get(url + "/page/overview")[2]), "member": "1", "leader": "1", "members": members}
+        text = self.open(url).run(
+            f"""import("/page/member_cards.js").then((cards) => cards.membersCard({json.dumps(overview)}).textContent)""")
+        self.assertRegex(text, "(?s)Lagging12,345.*No release is reported by m2:")
 
     def test_an_alarm_comes_with_its_remedy(self):
         page = self.open(self.cluster.client_url(0))
         member = post(self.cluster.client_url(1), "/v3/maintenance/status", {})["header"]["member_id"]
         post(self.cluster.client_url(1), "/v3/maintenance/alarm", {"action": "ACTIVATE", "alarm": "NOSPACE", "memberID": member})
         self.addCleanup(self.cluster.etcdctl, "alarm", "disarm")
-        self.reads(page, "#alerts", r"NOSPACE alarm, raised by m2\. .*then run etcdctl alarm disarm")
+        self.reads(page, "#alerts", r"Alarm NOSPACE, raised by m2: .*then run etcdctl alarm disarm")
         self.reads(page, "#state .badge.bad", IN_SYNC)
         self.cluster.etcdctl("alarm", "disarm")
         self.reads(page, "#alerts", r"(?s)^(?!.*NOSPACE)")

@@ -7,8 +7,9 @@
 
 #include "server/keyring/member_addresses.h"
 #include "server/tools/host/settings_files.h"
-#include "server/tools/procedures/findings.h"
+#include "server/tools/host/unit_launch.h"
 #include "server/tools/procedures/keyring_update.h"
+#include "server/tools/procedures/machine_findings.h"
 #include "server/tools/procedures/status_output.h"
 
 namespace pintle::server::tools {
@@ -27,28 +28,29 @@ Survey HealthyCluster(uint64_t size) {
     survey.members.push_back({.member = survey.list.members.back(),
                               .responds = true,
                               .applied = 100,
-                              .metrics = MemberMetrics{.release = "1.0.0",
-                                                       .has_leader = true,
-                                                       .is_leader = id == 1,
-                                                       .used_bytes = 10,
-                                                       .quota_bytes = 100}});
+                              .facts = health::MemberFacts{.used_bytes = 10,
+                                                           .release = "1.0.0",
+                                                           .has_leader = true,
+                                                           .is_leader = id == 1,
+                                                           .quota_bytes = 100,
+                                                           .details = health::Details()}});
   }
   return survey;
 }
 
 void Lose(MemberReport& report) {
   report.responds = false;
-  report.metrics.reset();
+  report.facts.reset();
 }
 
-MemberMetrics& MetricsOf(Survey& survey, size_t index) {
-  std::optional<MemberMetrics>& metrics = survey.members[index].metrics;
+health::MemberFacts& FactsOf(Survey& survey, size_t index) {
+  std::optional<health::MemberFacts>& metrics = survey.members[index].facts;
   return metrics ? *metrics : metrics.emplace();
 }
 
 std::string FindingsText(const Survey& survey, const MachineReport& machine = {}) {
   std::string text;
-  for (const Finding& each : Diagnose(survey, machine, absl::UnixEpoch()))
+  for (const Finding& each : DiagnoseWithMachine(survey, machine, absl::UnixEpoch()))
     text += (each.is_problem() ? "problem: " : "warning: ") + each.text + " " + each.advice + "\n";
   return text;
 }
@@ -61,7 +63,7 @@ TEST(Findings, AdviseAReplacementOnlyWithAQuorum) {
   EXPECT_THAT(FindingsText(survey), HasSubstr("pintle member replace m1"));
   Lose(survey.members[1]);
   Lose(survey.members[2]);
-  MetricsOf(survey, 3).has_leader = MetricsOf(survey, 4).has_leader = false;
+  FactsOf(survey, 3).has_leader = FactsOf(survey, 4).has_leader = false;
   survey.members[4].applied = 101;
   EXPECT_THAT(FindingsText(survey), HasSubstr("`pintle member recover` on m5"));
   EXPECT_THAT(FindingsText(survey), Not(HasSubstr("replace")));
@@ -69,23 +71,127 @@ TEST(Findings, AdviseAReplacementOnlyWithAQuorum) {
 
 TEST(Findings, AdviseNoRecoveryWhileAMajorityRuns) {
   Survey survey = HealthyCluster(3);
-  for (size_t i = 0; i < 3; ++i) MetricsOf(survey, i).has_leader = false;
+  for (size_t i = 0; i < 3; ++i) FactsOf(survey, i).has_leader = false;
   EXPECT_THAT(FindingsText(survey), HasSubstr("problem: the cluster has no quorum"));
   EXPECT_THAT(FindingsText(survey), Not(HasSubstr("recover")));
 }
 
 TEST(Findings, ShowAHalfFinishedUpgradeLagAndSpace) {
   Survey survey = HealthyCluster(3);
-  MetricsOf(survey, 2).release = "";
-  MetricsOf(survey, 0).used_bytes = 90;
+  FactsOf(survey, 2).release = "";
+  FactsOf(survey, 0).used_bytes = 90;
   survey.members[0].applied = survey.members[2].applied = 10100;
   const std::string text = FindingsText(survey);
   EXPECT_THAT(text, HasSubstr("m1, m2: 1.0.0; m3: before 1.0.0"));
   EXPECT_THAT(text, HasSubstr("m2 is 10000 log entries behind"));
   EXPECT_THAT(text, HasSubstr("80% of its quota"));
   EXPECT_THAT(text, Not(HasSubstr("problem")));
-  MetricsOf(survey, 1).alarms = {"NOSPACE"};
+  FactsOf(survey, 1).alarms = {{"NOSPACE", 0}};
   EXPECT_THAT(FindingsText(survey), testing::StartsWith("problem: alarm NOSPACE"));
+}
+
+health::Details& DetailsOf(Survey& survey, size_t index) {
+  std::optional<health::Details>& details = FactsOf(survey, index).details;
+  return details ? *details : details.emplace();
+}
+
+TEST(Findings, AdviseNoWriteWithoutAQuorum) {
+  Survey survey = HealthyCluster(3);
+  survey.observer = "m1";  // which has not stepped down yet
+  Lose(survey.members[1]);
+  Lose(survey.members[2]);
+  FactsOf(survey, 0).alarms = {{"NOSPACE", 1}, {"CORRUPT", 0}};
+  EXPECT_THAT(FindingsText(survey), HasSubstr("m2 is unreachable from m1"));
+  EXPECT_THAT(FindingsText(survey), Not(testing::ContainsRegex("replace|disarm|compact")));
+  Survey alone = HealthyCluster(1);
+  FactsOf(alone, 0).alarms = {{"CORRUPT", 0}};
+  EXPECT_THAT(FindingsText(alone), HasSubstr("pintle snapshot restore"));
+}
+
+TEST(Findings, CompareEncryptionKeysAmongTheMembersThatServeTheApi) {
+  Survey survey = HealthyCluster(3);
+  DetailsOf(survey, 0).encryption = {{"secrets", {"old", "new"}}};
+  DetailsOf(survey, 1).encryption = {{"secrets", {"old"}}};
+  EXPECT_EQ(FindingsText(survey), "");
+  DetailsOf(survey, 1).encryption = {{"secrets", {"new", "old"}}};
+  EXPECT_THAT(FindingsText(survey),
+              testing::StartsWith("warning: the members write secrets with different"));
+  DetailsOf(survey, 0).encryption = {{"secrets", {"old"}}};
+  EXPECT_THAT(FindingsText(survey),
+              HasSubstr("problem: m1 cannot read the secrets that m2 writes"));
+  DetailsOf(survey, 0).encryption = {{"*.*", {"new", "identity"}}};
+  DetailsOf(survey, 1).encryption = health::KeyIds();
+  EXPECT_THAT(FindingsText(survey), HasSubstr("problem: m2 cannot read the *.* that m1 writes"));
+}
+
+TEST(Findings, ShowSettingsThatDifferOrAreIgnored) {
+  Survey survey = HealthyCluster(3);
+  for (size_t i = 0; i < 3; ++i)
+    DetailsOf(survey, i).settings = {{"max-txn-ops", i == 2 ? "9" : "128"}};
+  DetailsOf(survey, 0).settings["api-audiences"] = "only this one serves the API";
+  DetailsOf(survey, 1).ignored_keys = {"quota"};
+  DetailsOf(survey, 1).downgrade_target = "3.6.0";
+  const std::string text = FindingsText(survey);
+  EXPECT_THAT(text, HasSubstr("differ in max-txn-ops (m1, m2: 128; m3: 9)"));
+  EXPECT_THAT(text, testing::ContainsRegex("m2 ignores an unknown key.*: quota"));
+  EXPECT_THAT(text, HasSubstr("etcdctl downgrade cancel"));
+  EXPECT_THAT(text, Not(HasSubstr("api-audiences")));
+}
+
+TEST(Findings, AdviseTheNextStepOfARotationOnlyOnceAllHaveTakenThisOne) {
+  Survey survey = HealthyCluster(2);
+  DetailsOf(survey, 0).rotation_id = "new";
+  DetailsOf(survey, 0).rotation_step = "start";
+  DetailsOf(survey, 1).rotation_id = "old";
+  EXPECT_THAT(FindingsText(survey), HasSubstr("Finish rolling out"));
+  DetailsOf(survey, 1).rotation_step = "start";
+  EXPECT_THAT(FindingsText(survey),
+              HasSubstr("problem: the members are in different key rotations"));
+  DetailsOf(survey, 1).rotation_id = "new";
+  EXPECT_THAT(FindingsText(survey), HasSubstr("--rotate=switch"));
+}
+
+TEST(Findings, ShowBackupsAndContentChecksThatHaveStopped) {
+  Survey survey = HealthyCluster(2);
+  DetailsOf(survey, 0) = {.uptime = absl::Hours(100),
+                          .check_interval = absl::Hours(4),
+                          .check_age = absl::Hours(5),
+                          .backup_max_age = absl::Hours(48),
+                          .backup_age = absl::Hours(100)};
+  DetailsOf(survey, 1).backup_age = absl::Hours(20);
+  EXPECT_EQ(FindingsText(survey), "");
+  DetailsOf(survey, 1).backup_age.reset();
+  DetailsOf(survey, 0).check_age.reset();
+  EXPECT_THAT(FindingsText(survey), HasSubstr("the last backup is 4 days old"));
+  EXPECT_THAT(FindingsText(survey), HasSubstr("m1 has not been compared"));
+  EXPECT_THAT(FindingsText(HealthyCluster(1), {.backup_has_failed = true}),
+              HasSubstr("last backup failed"));
+}
+
+TEST(MemberFacts, SurviveJsonAndRejectOtherTypes) {
+  Survey survey = HealthyCluster(1);
+  DetailsOf(survey, 0) = {.meeting = health::Warning("timeline", "text", "advice"),
+                          .stopped_member = UINT64_MAX,
+                          .settings = {{"a", "b"}},
+                          .encryption = health::KeyIds{{"secrets", {"k"}}},
+                          .backup_age = absl::Hours(1),
+                          .free_bytes = 5};
+  const std::string json = FactsJson(FactsOf(survey, 0));
+  EXPECT_EQ(FactsJson(health::ParseFacts(json).value_or(health::MemberFacts())), json);
+  for (const char* text : {"[]", R"({"applied": "x"})", R"({"details": {"meeting": 1}})"})
+    EXPECT_FALSE(health::ParseFacts(text)) << text;
+}
+
+TEST(ParseUnitLaunch, ReadsWhatSystemdShows) {
+  const absl::StatusOr<Launch> launch = ParseUnitLaunch(
+      "LoadState=loaded\nUser=etcd\nEnvironment=ETCD_NAME=m1\n"
+      "ExecStart={ path=/usr/bin/pintle ; argv[]=/usr/bin/pintle --data-dir=/d ; ignore_errors=no "
+      "}\n");
+  ASSERT_TRUE(launch.ok()) << launch.status();
+  EXPECT_THAT(launch->arguments, ElementsAre("--data-dir=/d"));
+  EXPECT_THAT(launch->environment, testing::Contains("ETCD_NAME=m1"));
+  EXPECT_EQ(launch->user, "etcd");
+  EXPECT_TRUE(absl::IsNotFound(ParseUnitLaunch("LoadState=not-found\n").status()));
 }
 
 TEST(Findings, WarnOfCertificatesBeforeTheyExpire) {
@@ -117,14 +223,14 @@ TEST(StatusJson, HasNullForWhatIsUnknown) {
 }
 
 TEST(ParseMetrics, ReadsExponentsAndLabels) {
-  const MemberMetrics metrics = ParseMetrics(
+  const health::MemberFacts metrics = health::ParseMetrics(
       "# HELP etcd_server_is_leader 1\netcd_server_is_leader 0\netcd_server_has_leader 1\n"
       "etcd_server_quota_backend_bytes 2.147483648e+09\n"
       "etcd_debugging_server_alarms{alarm_type=\"CORRUPT\",server_id=\"a\"} 1\n"
       "pintle_build_info{commit=\"abc\",release=\"1.2.3\"} 1\n");
   EXPECT_TRUE(metrics.has_leader && !metrics.is_leader);
   EXPECT_EQ(metrics.quota_bytes, uint64_t{2} << 30);
-  EXPECT_THAT(metrics.alarms, ElementsAre("CORRUPT"));
+  EXPECT_THAT(metrics.alarms, ElementsAre(testing::Key("CORRUPT")));
   EXPECT_EQ(metrics.release, "1.2.3");
 }
 

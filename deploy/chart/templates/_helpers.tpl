@@ -32,6 +32,7 @@ initial-cluster-state: {{ ternary "new" "existing" .Values.bootstrap }}
 {{- if .Values.recoverFrom }}
 {{- if .Values.bootstrap }}{{ fail "recoverFrom needs bootstrap=false" }}{{ end }}
 force-new-cluster: true
+raise-revision: true
 {{- end }}
 {{- if not .Values.insecure }}
 keyring: /etc/pintle/$(POD_NAME).keyring

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "proto/etcd/health.pb.h"
 #include "proto/etcd/rpc.pb.h"
 
@@ -88,6 +89,19 @@ bool Client::IsPintle() {
   request.set_service("pintle");
   return Unary("/grpc.health.v1.Health/Check", request.SerializeAsString(), absl::Milliseconds(500))
       .ok();
+}
+
+// The metrics need no login, but may be on another port.
+bool Client::IsPintleMember(uint64_t id) {
+  if (!IsPintle()) return false;
+  const absl::StatusOr<net::HttpClientResponse> metrics = Send({.target = "/metrics"});
+  if (metrics.ok() && metrics->status == 200) {
+    return absl::StrContains(metrics->body,
+                             absl::StrCat("etcd_server_id{server_id=\"", absl::Hex(id), "\"}"));
+  }
+  const auto status =
+      Call<etcdserverpb::StatusResponse>("Maintenance/Status", etcdserverpb::StatusRequest());
+  return status.ok() && status->header().member_id() == id;
 }
 
 absl::StatusOr<bool> Client::AcceptsToken(const std::string& token) {

@@ -59,6 +59,8 @@ class Client {
                                                absl::Duration timeout = absl::Seconds(10));
 
   bool IsPintle();
+  // Another cluster on the same machine may listen at a URL that a member advertises.
+  bool IsPintleMember(uint64_t id);
   // A simple token that is accepted starts its TTL again.
   absl::StatusOr<bool> AcceptsToken(const std::string& token);
 

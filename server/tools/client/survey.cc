@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <future>
 #include <map>
+#include <optional>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
+#include "absl/time/clock.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "server/replica/peers/peer_join.h"
@@ -65,13 +65,14 @@ absl::Status NoResponse(const PeerResponses& responses) {
                           "machine has their keyring or certificates.");
 }
 
-absl::StatusOr<MemberMetrics> FetchMetrics(const Connector& connector, const std::string& url) {
+absl::StatusOr<health::MemberFacts> FetchMetrics(const Connector& connector,
+                                                 const std::string& url) {
   PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<Client> client, connector.Connect(url));
   PINTLE_ASSIGN_OR_RETURN(const net::HttpClientResponse response,
                           client->Send({.target = "/metrics"}));
   if (response.status != 200)
     return absl::UnavailableError(absl::StrCat("HTTP status ", response.status));
-  return ParseMetrics(response.body);
+  return health::ParseMetrics(response.body);
 }
 
 MemberReport ReportOn(const Connector& connector, const replica::ClusterMember& member,
@@ -88,11 +89,19 @@ MemberReport ReportOn(const Connector& connector, const replica::ClusterMember& 
     }
   }
   if (!report.responds) return report;
+  for (const std::string& url : member.peer_urls) {
+    if (!responses.at(url).ok()) continue;
+    absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, url);
+    if (!facts.ok() || !facts->details) continue;
+    report.facts = *std::move(facts);
+    report.error.clear();
+    return report;
+  }
   report.error = "it has not published a client URL yet";
   for (const std::string& url : member.client_urls) {
-    absl::StatusOr<MemberMetrics> metrics = FetchMetrics(connector, url);
+    absl::StatusOr<health::MemberFacts> metrics = FetchMetrics(connector, url);
     if (metrics.ok()) {
-      report.metrics = *std::move(metrics);
+      report.facts = *std::move(metrics);
       report.error.clear();
       break;
     }
@@ -101,100 +110,51 @@ MemberReport ReportOn(const Connector& connector, const replica::ClusterMember& 
   return report;
 }
 
-std::string LabelValue(const std::string& line, const std::string& label) {
-  const size_t start = line.find(label + "=\"");
-  if (start == std::string::npos) return "";
-  const size_t from = start + label.size() + 2;
-  return line.substr(from, line.find('"', from) - from);
+// A recovered member is not in the list of the others, nor they in its own.
+void AddUnlisted(const Connector& connector, const PeerResponses& responses, Survey& survey) {
+  for (const auto& [url, response] : responses) {
+    const bool is_listed = std::ranges::any_of(survey.list.members, [&](const auto& member) {
+      return std::ranges::count(member.peer_urls, url) > 0;
+    });
+    if (is_listed || !response.ok() || response->cluster_id != survey.cluster_id) continue;
+    const absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, url);
+    if (facts.ok() && facts->details) survey.unlisted.push_back(facts->details->standing);
+  }
 }
 
 }  // namespace
 
-MemberMetrics ParseMetrics(const std::string& text) {
-  MemberMetrics metrics;
-  const std::vector<std::string> lines = absl::StrSplit(text, '\n');
-  for (const std::string& line : lines) {
-    double value = 0;
-    if (!absl::SimpleAtod(line.substr(line.rfind(' ') + 1), &value) || !(value > 0 && value < 1e19))
-      continue;
-    const std::string name = line.substr(0, line.find_first_of(" {"));
-    const auto count = static_cast<uint64_t>(value);
-    if (name == "pintle_build_info") metrics.release = LabelValue(line, "release");
-    if (name == "etcd_server_has_leader") metrics.has_leader = true;
-    if (name == "etcd_server_is_leader") metrics.is_leader = true;
-    if (name == "pintle_disk_full") metrics.disk_full = true;
-    if (name == "etcd_mvcc_db_total_size_in_use_in_bytes") metrics.used_bytes = count;
-    if (name == "etcd_server_quota_backend_bytes") metrics.quota_bytes = count;
-    if (name == "etcd_debugging_server_alarms")
-      metrics.alarms.insert(LabelValue(line, "alarm_type"));
+absl::StatusOr<health::MemberFacts> FetchFacts(const Connector& connector,
+                                               const std::string& peer_url) {
+  replica::PeerAddress address;
+  if (!replica::ParsePeerUrl(peer_url, address) || address.local)
+    return absl::InvalidArgumentError("not a TCP address");
+  Client client({.host = address.host,
+                 .port = address.port,
+                 .tls = address.tls ? connector.peer_tls() : nullptr});
+  // The first request makes the member measure what needs its disk.
+  constexpr int kMaxRequests = 20;
+  for (int request = 1;; ++request) {
+    PINTLE_ASSIGN_OR_RETURN(
+        const net::HttpClientResponse response,
+        client.Send({.target = std::string(health::kFactsPath)}, absl::Seconds(3)));
+    std::optional<health::MemberFacts> facts = health::ParseFacts(response.body);
+    if (response.status != 200 || !facts) return absl::UnavailableError("unexpected response");
+    if (!facts->details || facts->details->is_measured || request == kMaxRequests)
+      return *std::move(facts);
+    absl::SleepFor(absl::Milliseconds(5 * request));
   }
-  return metrics;
 }
 
-std::string MemberReport::label() const {
-  return member.name.empty() ? absl::StrCat(absl::Hex(member.id)) : member.name;
-}
-
-bool Survey::HasQuorum() const {
-  VoterCount voters = CountVoters();
-  for (const MemberReport& report : members) {
-    if (!report.metrics) continue;
-    // A leader steps down without a quorum, even if this machine cannot reach the others.
-    if (report.metrics->has_leader) return true;
-    if (report.votes() && report.responds) --voters.responding;
-  }
-  return voters.majority_responds();
-}
-
-VoterCount Survey::CountVoters(const MemberReport* except) const {
-  VoterCount voters;
-  for (const MemberReport& report : members) {
-    if (&report == except || !report.votes()) continue;
-    ++voters.total;
-    if (report.responds) ++voters.responding;
-  }
-  return voters;
-}
-
-const MemberReport* Survey::Newest() const {
-  const MemberReport* newest = nullptr;
-  for (const MemberReport& report : members) {
-    if (report.responds && (newest == nullptr || report.applied > newest->applied))
-      newest = &report;
-  }
-  return newest;
-}
-
-uint64_t Survey::LagOf(const MemberReport& report) const {
-  return report.responds ? Newest()->applied - report.applied : 0;
-}
-
-const MemberReport* Survey::Find(uint64_t id) const {
-  const auto found =
-      std::ranges::find(members, id, [](const MemberReport& each) { return each.member.id; });
-  return found == members.end() ? nullptr : &*found;
-}
-
-const MemberReport* Survey::FindByUrls(const std::vector<std::string>& peer_urls) const {
-  const replica::ClusterMember* found = replica::FindByPeerUrls(list, peer_urls);
-  return found == nullptr ? nullptr : Find(found->id);
-}
-
-const MemberReport* Survey::FindByData(const storage::DataDirIdentity& identity) const {
-  const MemberReport* found =
-      identity.cluster_id == cluster_id ? Find(identity.member_id) : nullptr;
-  if (found == nullptr || !found->has_started()) return found;
-  return found->member.data_dir == identity.id ? found : nullptr;
-}
-
-const MemberReport* Survey::FindByName(const std::string& name, const Config& config) const {
-  for (const MemberReport& report : members) {
+const MemberReport* FindByName(const Survey& survey, const std::string& name,
+                               const Config& config) {
+  for (const MemberReport& report : survey.members) {
     if (report.member.name == name || absl::StrCat(absl::Hex(report.member.id)) == name)
       return &report;
   }
   const auto listed = std::ranges::find(config.initial_cluster, name, &InitialMember::name);
   if (listed == config.initial_cluster.end()) return nullptr;
-  const MemberReport* found = FindByUrls(listed->peer_urls);
+  const MemberReport* found = survey.FindByUrls(listed->peer_urls);
   return found != nullptr && found->member.name.empty() ? found : nullptr;
 }
 
@@ -223,6 +183,7 @@ absl::StatusOr<Survey> TakeSurvey(const Connector& connector,
   }
   for (std::future<MemberReport>& report : reports) survey.members.push_back(report.get());
   std::ranges::sort(survey.members, {}, &MemberReport::label);
+  AddUnlisted(connector, responses, survey);
   return survey;
 }
 
@@ -237,6 +198,10 @@ absl::StatusOr<Survey> SurveyOwnCluster(const Installation& installation,
 }
 
 absl::Status CheckQuorum(const Survey& survey) {
+  if (survey.Timelines().size() > 1) {
+    return Obstacle("the members are on different timelines",
+                    "`pintle status` shows them. Let them reach each other, or stop one side.");
+  }
   if (survey.HasQuorum()) return absl::OkStatus();
   return Obstacle("the cluster has no quorum, so its members cannot be changed",
                   "Start the members that are down. If they are lost, run `pintle member recover` "

@@ -149,6 +149,14 @@ std::optional<storage::DataDirIdentity> IdentityOf(const Config& config) {
   return takeover::IdentityIn(*storage::MakePosixFileSystem(), OwnDataDir(config));
 }
 
+std::optional<replica::Meeting> YieldedIn(const Config& config) {
+  const std::optional<replica::Meeting> meeting =
+      replica::ReadMeeting(*storage::MakePosixFileSystem(), OwnDataDir(config))
+          .value_or(std::nullopt);
+  return meeting && meeting->outcome == replica::Meeting::Outcome::kYielded ? meeting
+                                                                            : std::nullopt;
+}
+
 std::vector<std::string> NotedPeerUrls(const Config& config) {
   const auto files = storage::MakePosixFileSystem();
   const storage::PeerNotes peers(*files, OwnDataDir(config) + "/member/peers");

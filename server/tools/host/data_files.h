@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "server/replica/timelines/meeting.h"
 #include "server/storage/data_dir.h"
 #include "server/tools/host/installation.h"
 #include "server/tools/plan.h"
@@ -19,6 +20,8 @@ namespace pintle::server::tools {
 std::string OwnDataDir(const Config& config);
 // nullopt: the member has no data.
 std::optional<storage::DataDirIdentity> IdentityOf(const Config& config);
+// The meeting of timelines that keeps the member from starting; nullopt: none.
+std::optional<replica::Meeting> YieldedIn(const Config& config);
 // Where the other members were when this one last ran.
 std::vector<std::string> NotedPeerUrls(const Config& config);
 

@@ -134,9 +134,12 @@ absl::StatusOr<Installation> Discover(bool may_be_stopped) {
   for (const Installation& each : running) {
     if (FilesOf(each) == takeover::Found::kTakenOver) add(each);
   }
+  const bool is_in_use = packaged.ok() ? IsInUse(*packaged) : !absl::IsNotFound(packaged.status());
+  // A command that replaces data must not guess.
+  if (!migrated.empty() && may_be_stopped && is_in_use && packaged.ok())
+    migrated.push_back(*packaged);
   if (migrated.size() > 1) return SeveralMembers(migrated);
   if (migrated.size() == 1) return migrated.front();
-  const bool is_in_use = packaged.ok() ? IsInUse(*packaged) : !absl::IsNotFound(packaged.status());
   if (running.empty() || (is_in_use && (may_be_stopped || running.size() > 1))) return packaged;
   if (running.size() > 1) return SeveralMembers(running);
   return running.front();
@@ -152,6 +155,14 @@ absl::StatusOr<Installation> WithConfigFile(const std::string& path) {
     if (each.supervisor != nullptr && IsSameFile(each.config_file, path)) return std::move(each);
   }
   return OfFile(path);
+}
+
+// After a migration, etcd's unit still describes the member, but its copy runs it.
+absl::StatusOr<Installation> OfNamedSupervisor(const std::string& name) {
+  const SupervisorPtr named = SupervisorNamed(name);
+  const std::vector<std::string> copies = CopiedUnits();
+  const auto copy = std::ranges::find(copies, "pintle-" + named->name());
+  return OfSupervisor(copy == copies.end() ? named : SystemdUnit(*copy));
 }
 
 bool DescribesMember(const std::string& variable) {
@@ -174,9 +185,9 @@ absl::StatusOr<Installation> FindInstallation(const MemberHints& hints) {
   if (!hints.member_flags.empty()) return OfLaunch({hints.member_flags, environment});
   if (!hints.config_file.empty()) return WithConfigFile(hints.config_file);
   if (!hints.keyring.empty()) return OfLaunch({.arguments = {"--keyring=" + hints.keyring}});
-  if (!hints.supervisor.empty()) return OfSupervisor(SupervisorNamed(hints.supervisor));
+  if (!hints.supervisor.empty()) return OfNamedSupervisor(hints.supervisor);
   if (std::ranges::any_of(environment, DescribesMember)) return OfLaunch({{}, environment});
-  return Discover(hints.may_be_stopped);
+  return hints.is_to_be_run ? Packaged() : Discover(hints.may_be_stopped);
 }
 
 absl::StatusOr<Installation> InstallationOf(MemberProcess process) {

@@ -23,6 +23,7 @@ struct MemberHints {
   std::string supervisor;  // for SupervisorNamed
   // The command is for a member that may be stopped, so one that happens to run counts for less.
   bool may_be_stopped = false;
+  bool is_to_be_run = false;  // by this process, so no other process is meant
 };
 
 struct Installation {

@@ -7,16 +7,21 @@
 #include "server/kube/request/config_object.h"
 #include "server/storage/file_system.h"
 #include "server/tools/host/data_files.h"
+#include "server/tools/host/systemctl.h"
 
 namespace pintle::server::tools {
 
 MachineReport ExamineMachine(const Installation& installation) {
   using Renewal = CertificateReport::Renewal;
   const Config& config = installation.config;
-  MachineReport report{.name = config.name,
-                       .keyring = installation.keyring,
-                       .identity = IdentityOf(config),
-                       .forces_new_cluster = config.force_new_cluster};
+  MachineReport report{
+      .name = config.name,
+      .keyring = installation.keyring,
+      .identity = IdentityOf(config),
+      .forces_new_cluster = config.force_new_cluster,
+      .yielded = YieldedIn(config),
+      .backup_has_failed =
+          HasSystemd() && UnitProperty("pintle-backup.service", "ActiveState") == "failed"};
   for (const auto& [name, path] :
        {std::pair("data directory", config.data_dir), std::pair("WAL directory", config.wal_dir)}) {
     const absl::StatusOr<uint64_t> free = storage::MakePosixFileSystem()->FreeBytes(path);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "server/replica/timelines/meeting.h"
 #include "server/storage/data_dir.h"
 #include "server/tools/host/installation.h"
 
@@ -29,6 +30,8 @@ struct MachineReport {
   std::optional<keyring::Keyring> keyring;
   std::optional<storage::DataDirIdentity> identity;
   bool forces_new_cluster = false;
+  std::optional<replica::Meeting> yielded;
+  bool backup_has_failed = false;
   // What cannot be read is left out.
   std::vector<DiskReport> disks;
   std::vector<CertificateReport> certificates;

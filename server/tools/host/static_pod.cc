@@ -4,6 +4,7 @@
 #include "server/tools/host/static_pod.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -86,11 +87,15 @@ class Pod final : public Supervisor {
     return absl::StrCat("the kubelet will run Pintle from ", PintleManifest(), ", a copy of ",
                         manifest_);
   }
-  absl::Status CheckCopy(const MemberProcess&, const std::string& image) const override {
+  absl::Status CheckCopy(const MemberProcess& etcd, const std::string& image) const override {
+    PINTLE_RETURN_IF_ERROR(CheckDataDir(etcd));
+    if (files_->Exists(PintleManifest()))  // of an earlier run, or of another member
+      PINTLE_RETURN_IF_ERROR(Pod(PintleManifest()).CheckDataDir(etcd));
     return ManifestText(image).status();
   }
 
-  absl::Status StartCopy(const MemberProcess&, const std::string& image) override {
+  absl::Status StartCopy(const MemberProcess& etcd, const std::string& image) override {
+    PINTLE_RETURN_IF_ERROR(CheckCopy(etcd, image));
     PINTLE_ASSIGN_OR_RETURN(const std::string text, ManifestText(image));
     return WriteManifest(PintleManifest(), text);
   }
@@ -102,7 +107,28 @@ class Pod final : public Supervisor {
   }
 
  private:
-  std::string PintleManifest() const { return storage::ParentOf(manifest_) + "/pintle.yaml"; }
+  // A machine may have several members, as for Events.
+  std::string PintleName() const {
+    const std::string stem = std::filesystem::path(manifest_).stem();
+    return stem == "etcd" ? "pintle" : "pintle-" + stem;
+  }
+  std::string PintleManifest() const {
+    return absl::StrCat(storage::ParentOf(manifest_), "/", PintleName(), ".yaml");
+  }
+
+  // A manifest that names no directory gets it from a file, which only the pod can read.
+  absl::Status CheckDataDir(const MemberProcess& etcd) const {
+    PINTLE_ASSIGN_OR_RETURN(const Launch launch, ReadLaunch());
+    constexpr std::string_view kFlag = "--data-dir=";
+    for (const std::string& argument : launch.arguments) {
+      if (!argument.starts_with(kFlag) || storage::AbsolutePath(argument.substr(kFlag.size())) ==
+                                              storage::AbsolutePath(etcd.data_dir))
+        continue;
+      return absl::FailedPreconditionError(
+          absl::StrCat(manifest_, " runs another member: it has ", argument));
+    }
+    return absl::OkStatus();
+  }
 
   // The kubelet runs every file in its directory, whatever the name ends with.
   std::string Outside() const {
@@ -115,7 +141,7 @@ class Pod final : public Supervisor {
       return absl::FailedPreconditionError(
           "etcd runs as a static pod: name Pintle's image with --image");
     PINTLE_ASSIGN_OR_RETURN(Json pod, ReadMemberPod(manifest_));
-    pod["metadata"]["name"] = "pintle";
+    pod["metadata"]["name"] = PintleName();
     Json& container = pod["spec"]["containers"][0];
     container["image"] = image;
     RemovePorts(container);
@@ -136,13 +162,25 @@ absl::Status WriteManifest(const std::string& path, const std::string& text) {
   return takeover::MoveIfPresent(*files, hidden, path);
 }
 
+std::vector<std::string> CopiedManifests() {
+  const std::string directory = storage::ParentOf(kCopiedManifest);
+  std::vector<std::string> paths = {kCopiedManifest};  // also while it is stopped
+  for (const std::string& name :
+       storage::MakePosixFileSystem()->List(directory).value_or(std::vector<std::string>())) {
+    if (name.starts_with("pintle-etcd")) paths.push_back(absl::StrCat(directory, "/", name));
+  }
+  return paths;
+}
+
 // Other pods on the machine may be members too, of a StatefulSet for example.
 std::string ManifestOf(const MemberProcess& process) {
   if (!absl::StrContains(process.Cgroup(), "kubepods")) return "";
   const auto files = storage::MakePosixFileSystem();
   const std::vector<std::string> flags = FlagsOfCommand(ProcList(process.pid, "cmdline"));
-  for (const std::string path : {kCopiedManifest, kKubeadmManifest}) {
-    if (!files->Exists(path) || (process.is_etcd && path == kCopiedManifest)) continue;
+  std::vector<std::string> paths = process.is_etcd ? std::vector<std::string>() : CopiedManifests();
+  paths.emplace_back(kKubeadmManifest);
+  for (const std::string& path : paths) {
+    if (!files->Exists(path)) continue;
     const absl::StatusOr<Launch> launch = Pod(path).ReadLaunch();
     if (!launch.ok()) continue;
     const bool has_its_data =

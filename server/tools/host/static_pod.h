@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "server/tools/host/supervisor.h"
 
@@ -14,5 +15,7 @@ SupervisorPtr StaticPod(const std::string& manifest);
 // Empty: none of the manifests in kubeadm's directory describes the process.
 std::string ManifestOf(const MemberProcess& process);
 absl::Status WriteManifest(const std::string& path, const std::string& text);
+// Those that a migration has written into kubeadm's directory.
+std::vector<std::string> CopiedManifests();
 
 }  // namespace pintle::server::tools

@@ -17,7 +17,9 @@ SupervisorPtr SupervisorOf(const MemberProcess& process) {
 }
 
 std::vector<SupervisorPtr> SupervisorsOfMigrations() {
-  std::vector<SupervisorPtr> found = {StaticPod(kCopiedManifest), StaticPod(kKubeadmManifest)};
+  std::vector<SupervisorPtr> found;
+  for (const std::string& path : CopiedManifests()) found.push_back(StaticPod(path));
+  found.push_back(StaticPod(kKubeadmManifest));
   for (const std::string& unit : CopiedUnits()) found.push_back(SystemdUnit(unit));
   return found;
 }

@@ -115,7 +115,7 @@ Agreement::Decision Agreement::Withdraw() {
 
 bool Agreement::SwitchHasBegun() {
   return std::ranges::any_of(members_, [](const Member& member) {
-    return member.client != nullptr && member.client->IsPintle();
+    return member.client != nullptr && member.client->IsPintleMember(member.id);
   });
 }
 

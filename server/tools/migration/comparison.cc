@@ -22,6 +22,11 @@ constexpr absl::Duration kBetweenAttempts = absl::Milliseconds(200);
 
 using LeaseIds = std::set<int64_t>;
 
+absl::Status CannotCompare(const absl::Status& write) {
+  return absl::UnavailableError(
+      absl::StrCat("the data cannot be compared while etcd takes no writes: ", write.message()));
+}
+
 // A hash also depends on the last compaction, which may reach one side first.
 absl::Status CompareHashes(StandbyLink& standby, Client& etcd) {
   constexpr int kAttempts = 20;
@@ -55,13 +60,15 @@ absl::Status CheckReachesRevision(StandbyLink& standby, Client& etcd) {
       const auto status,
       etcd.Call<etcdserverpb::StatusResponse>("Maintenance/Status", etcdserverpb::StatusRequest()));
   const int64_t wanted = status.header().revision();
+  absl::Status written;
   for (const absl::Time deadline = absl::Now() + absl::Seconds(30); absl::Now() < deadline;) {
     PINTLE_ASSIGN_OR_RETURN(const int64_t revision, standby.WaitUntilFollowing());
     if (revision >= wanted) return absl::OkStatus();
     // etcd writes its commit index to the WAL only with the next entry.
-    WriteThroughQuorum(etcd).IgnoreError();
+    written = WriteThroughQuorum(etcd).status();
     absl::SleepFor(kStandbyPoll);
   }
+  if (!written.ok()) return CannotCompare(written);
   return absl::DataLossError(absl::StrCat("Pintle's data does not reach etcd's revision ", wanted));
 }
 
@@ -90,6 +97,7 @@ absl::StatusOr<LeaseIds> LeasesOfStandby(StandbyLink& standby) {
 absl::Status CompareLeases(StandbyLink& standby, Client& etcd) {
   constexpr int kAttempts = 25;
   LeaseIds suspects;
+  absl::Status written;
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
     PINTLE_ASSIGN_OR_RETURN(const LeaseIds theirs, LeasesOfEtcd(etcd));
     absl::SleepFor(attempt < 2 ? 2 * kStandbyPoll : kBetweenAttempts);
@@ -99,8 +107,9 @@ absl::Status CompareLeases(StandbyLink& standby, Client& etcd) {
     if (attempt > 0) std::erase_if(differing, [&](int64_t id) { return !suspects.contains(id); });
     suspects = std::move(differing);
     if (suspects.empty()) return absl::OkStatus();
-    WriteThroughQuorum(etcd).IgnoreError();
+    written = WriteThroughQuorum(etcd).status();
   }
+  if (!written.ok()) return CannotCompare(written);
   return absl::DataLossError(absl::StrCat("Pintle's leases differ from etcd's: only one has lease ",
                                           absl::Hex(*suspects.begin())));
 }

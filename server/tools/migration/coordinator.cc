@@ -10,6 +10,7 @@
 #include "absl/time/clock.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/backup/guard_file.h"
+#include "server/startup/etcd_files.h"
 #include "server/storage/log/checked_text.h"
 #include "server/takeover/control_socket.h"
 #include "server/takeover/guard.h"
@@ -99,6 +100,12 @@ absl::Status Coordinator::StartStandby() {
 }
 
 absl::Status Coordinator::Prove() {
+  PINTLE_ASSIGN_OR_RETURN(const nlohmann::json status, standby_.Status());
+  const std::string ports = ListenPortsOf(installation_.config);
+  if (const std::string theirs = status.value("ports", ports); theirs != ports) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "Pintle was started with ", theirs, ", but etcd has ", ports, ": give it etcd's settings"));
+  }
   Say("comparing hashes");
   PINTLE_RETURN_IF_ERROR(Compare());
   // A member that is switching at this moment does not respond.
@@ -241,6 +248,11 @@ absl::Status Coordinator::Abort() {
   if (taking_over || takeover::IsMigrated(*files_, data_dir)) return too_late;
   PINTLE_RETURN_IF_ERROR(files_->RemoveFolder(data_dir + takeover::kScratchDirectory));
   if (!has_begun()) return absl::OkStatus();
+  const std::string noted = files_->ReadWhole(data_dir + takeover::kServiceFile).value_or("");
+  if (!noted.empty() && (supervisor_ == nullptr || supervisor_->name() != noted)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("this migration has copied ", noted, ": name it with --manifest"));
+  }
   // First, so that the standby cannot take over any more.
   PINTLE_RETURN_IF_ERROR(takeover::RemoveMigratedGuard(*files_, data_dir));
   if (supervisor_ != nullptr) PINTLE_RETURN_IF_ERROR(supervisor_->RemoveCopy());

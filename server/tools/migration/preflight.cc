@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "proto/etcd/rpc.pb.h"
+#include "server/etcd/auth/auth_jwt.h"
 #include "server/logging/logging.h"
 #include "server/startup/etcd_files.h"
 #include "server/storage/file_system.h"
@@ -173,6 +174,7 @@ Finding Rehearse(const Installation& etcd, const Coordinator& coordinator) {
   QuietenLog();
   const absl::Time start = absl::Now();
   absl::Status done = files->RemoveFolder(scratch);  // of a check that was killed
+  done.Update(etcd::Jwt::FromFlag(etcd.config.auth_token).status());
   if (done.ok()) done = RehearseIn(scratch, etcd, coordinator);
   done.Update(files->RemoveFolder(scratch));
   if (!done.ok()) return {Level::kProblem, "trial", std::string(done.message())};

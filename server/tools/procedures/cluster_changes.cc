@@ -51,7 +51,7 @@ absl::StatusOr<AdminClient> ConnectAsRoot(const Connector& connector, const Surv
                                           uint64_t avoided) {
   absl::Status error = absl::UnavailableError("no other voting member responds");
   for (const MemberReport& report : survey.members) {
-    const bool leaderless = report.metrics && !report.metrics->has_leader;
+    const bool leaderless = report.facts && !report.facts->has_leader;
     if (!report.responds || !report.votes() || leaderless || report.member.id == avoided) continue;
     for (const std::string& url : report.member.client_urls) {
       absl::StatusOr<AdminClient> client = connector.Connect(url);

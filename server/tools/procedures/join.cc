@@ -19,6 +19,7 @@
 #include "server/tools/host/settings_files.h"
 #include "server/tools/procedures/cluster_changes.h"
 #include "server/tools/procedures/keyring_update.h"
+#include "server/tools/procedures/own_writes.h"
 #include "server/tools/procedures/procedures.h"
 
 namespace pintle::server::tools {
@@ -112,13 +113,38 @@ bool HoldsDataOf(const Identity& identity, const Survey& survey, const MemberRep
   return identity && report != nullptr && survey.FindByData(*identity) == report;
 }
 
+// A member that has yielded to another timeline is still listed there, but cannot return.
+std::string ReplacedBy(const JoinRequest& request, const Installation& installation,
+                       const Survey& survey) {
+  const Identity identity = IdentityOf(installation.config);
+  if (!request.replaced.empty() || !identity || !YieldedIn(installation.config))
+    return request.replaced;
+  const MemberReport* listed = survey.FindByData(*identity);
+  return listed != nullptr && listed->has_started() ? listed->label() : "";
+}
+
+absl::Status PlanNewData(const Installation& installation, const Connector& connector,
+                         const Survey& survey, const JoinRequest& request, Plan& plan) {
+  const Identity identity = IdentityOf(installation.config);
+  const std::vector<replica::Standing> timelines = survey.Timelines();
+  Successor cluster{.name = "the cluster"};
+  if (identity && !timelines.empty()) {
+    // A cluster that was founded again with the same flags has the same IDs.
+    const bool was_founded_again =
+        timelines.front().timeline.kind == replica::Timeline::Kind::kFirst &&
+        survey.FindByData(*identity) == nullptr && !survey.list.WasRemoved(identity->member_id);
+    if (!was_founded_again) cluster.lineage = timelines.front().lineage();
+  }
+  return PlanSettingAside(installation, connector, cluster, request.saves_backup, plan).status();
+}
+
 // The member to remove; null: none.
 absl::StatusOr<const MemberReport*> FindReplaced(const Installation& installation,
                                                  const Survey& survey, const NewMember& self,
                                                  const std::string& name) {
   if (name.empty()) return nullptr;
   const MemberReport* own = survey.FindByUrls(self.urls());
-  const MemberReport* old = survey.FindByName(name, installation.config);
+  const MemberReport* old = FindByName(survey, name, installation.config);
   if (old == nullptr) {
     // An earlier run or a recovery may have removed it. The cluster keeps only the IDs of removed
     // members, but a name is mistyped if there are none, or if a member is down that is not just
@@ -245,25 +271,28 @@ absl::StatusOr<Plan> PlanJoin(const Installation& installation, const Connector&
                     "Use this machine's network address.");
   PINTLE_ASSIGN_OR_RETURN(const Survey survey, TakeSurvey(connector, others, 0));
   PINTLE_RETURN_IF_ERROR(CheckQuorum(survey));
-  PINTLE_ASSIGN_OR_RETURN(const MemberReport* old,
-                          FindReplaced(installation, survey, self, request.replaced));
+  PINTLE_ASSIGN_OR_RETURN(
+      const MemberReport* old,
+      FindReplaced(installation, survey, self, ReplacedBy(request, installation, survey)));
   PINTLE_RETURN_IF_ERROR(CheckNoConflict(installation, survey, self, old));
 
   Plan plan;
   const std::string& name = self.config.name;
   const MemberReport* own = survey.FindByUrls(self.urls());
-  const bool has_data = own != old && HoldsDataOf(IdentityOf(installation.config), survey, own);
+  const bool has_data = own != old && !YieldedIn(installation.config) &&
+                        HoldsDataOf(IdentityOf(installation.config), survey, own);
   if (has_data && old == nullptr && !JoinProgress(survey, self.urls())) {
     if (!request.replaced.empty() &&
-        survey.FindByName(request.replaced, installation.config) == nullptr)
+        FindByName(survey, request.replaced, installation.config) == nullptr)
       plan.notes.push_back(absl::StrCat("The cluster has no member named ", request.replaced, "."));
     plan.notes.push_back(name + " is a running member; nothing to do.");
     if (request.replaced == name)
       plan.notes.emplace_back("To rebuild its data from the others, stop it first.");
     return plan;
   }
-  if (!has_data) PINTLE_RETURN_IF_ERROR(PlanEmptyDirectories(installation, plan));
   plan.is_dangerous = old != nullptr || (!has_data && IdentityOf(installation.config));
+  if (!has_data)
+    PINTLE_RETURN_IF_ERROR(PlanNewData(installation, connector, survey, request, plan));
   // Before the keyring: with an empty data directory and "new", a start would found a cluster.
   PINTLE_RETURN_IF_ERROR(PlanStartMode(installation, "existing", plan));
   PINTLE_RETURN_IF_ERROR(PlanMembership(connector, survey, self, old, plan));

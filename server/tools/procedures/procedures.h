@@ -20,6 +20,7 @@ struct JoinRequest {
   std::string name;
   std::vector<std::string> hosts;
   bool check_address = true;
+  bool saves_backup = true;  // of writes that the cluster lacks
 };
 // Makes this machine a member.
 absl::StatusOr<Plan> PlanJoin(const Installation& installation, const Connector& connector,
@@ -35,11 +36,14 @@ absl::StatusOr<Plan> PlanRemove(const Installation& installation, const Connecto
 absl::StatusOr<Plan> PlanSync(const Installation& installation, const Connector& connector);
 
 // Makes this machine's member the only one, after the others are lost.
-absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connector& connector);
+absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connector& connector,
+                                 bool keeps_revisions);
+// Starts a member that has yielded to another timeline, which then yields in turn.
+absl::StatusOr<Plan> PlanResume(const Installation& installation, const Connector& connector);
 
-// At a member's start: whether PlanRecover has asked for a recovery that is still needed. Removes
-// the request.
-absl::StatusOr<bool> TakeRecoveryRequest(const Config& config);
+// At a member's start: changes `config` if PlanRecover has asked for a recovery that is still
+// needed. Removes the request.
+absl::Status TakeRecoveryRequest(Config& config);
 
 // Where a client on this machine reaches the member.
 std::string LocalClientUrl(const Config& config);
@@ -49,7 +53,9 @@ absl::Status SaveBackup(Client& client, const std::string& path, bool dry_run);
 struct RestoreRequest {
   std::string file;
   bool skip_hash_check = false;
-  int64_t bump_revision = 0;  // above 0, older revisions are also marked as compacted
+  int64_t bump_revision = 0;     // above 0, older revisions are also marked as compacted
+  bool raises_revision = false;  // by the clock, when the cluster starts
+  bool saves_backup = true;      // of the data that is replaced
   backup::Progress progress;
 };
 // Replaces this machine's data with a backup.
@@ -57,7 +63,9 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
                                  const RestoreRequest& request);
 
 // For a restore into the member that `config` describes.
-backup::RestoreOptions RestoreOptionsFor(const Config& config, int64_t bump_revision);
+backup::RestoreOptions RestoreOptionsFor(const Config& config, const RestoreRequest& request);
+// Prints where and when the backup was taken, as far as it says, to standard error.
+absl::Status ReportOrigin(const backup::EtcdSnapshot& snapshot);
 // Opens and verifies the file, and keeps it open.
 absl::StatusOr<std::unique_ptr<backup::EtcdSnapshot>> OpenBackup(storage::FileSystem& files,
                                                                  const RestoreRequest& request);

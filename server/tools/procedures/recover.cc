@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <optional>
 
 #include "absl/strings/str_cat.h"
@@ -19,11 +20,19 @@ namespace pintle::server::tools {
 namespace {
 
 constexpr absl::Duration kRequestLifetime = absl::Minutes(10);
+constexpr char kKeepRevisions[] = "keep-revisions\n";
 constexpr char kAfterRecovery[] =
     "The cluster has a quorum again. On each machine that `pintle status` no longer lists, run "
     "`pintle member add`.";
 
 std::string RequestPath(const Config& config) { return OwnDataDir(config) + "/member/recover"; }
+
+// The member's user reads it.
+absl::Status WriteRequest(const std::string& path, bool keeps_revisions) {
+  PINTLE_RETURN_IF_ERROR(storage::WriteDurably(*storage::MakePosixFileSystem(), path,
+                                               keeps_revisions ? kKeepRevisions : ""));
+  return chmod(path.c_str(), 0644) == 0 ? absl::OkStatus() : absl::ErrnoToStatus(errno, path);
+}
 
 bool HasFreshRequest(const Config& config) {
   struct stat info {};
@@ -76,8 +85,11 @@ absl::Status CheckMayRecover(const Installation& installation, const absl::Statu
 
 }  // namespace
 
-absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connector& connector) {
+absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connector& connector,
+                                 bool keeps_revisions) {
   const Config& config = installation.config;
+  if (const std::optional<replica::Meeting> meeting = YieldedIn(config))
+    return Obstacle(meeting->Text(), meeting->Advice());
   PINTLE_RETURN_IF_ERROR(CheckWritable(OwnDataDir(config) + "/member"));
   const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
   if (!identity) {
@@ -93,10 +105,15 @@ absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connect
   PINTLE_RETURN_IF_ERROR(CheckMayRecover(installation, survey, self));
 
   Plan plan{.is_dangerous = true};
-  plan.steps.push_back(
-      {"ask the member to drop all others at its next start", [path = RequestPath(config)] {
-         return storage::WriteDurably(*storage::MakePosixFileSystem(), path, "");
-       }});
+  plan.warnings.push_back(
+      absl::StrCat(config.name, " (", config.data_dir,
+                   ") starts a new timeline, without the writes that only "
+                   "the other members have. If those are merely cut off and keep serving, ",
+                   config.name, " stops when it meets them again."));
+  plan.steps.push_back({"ask the member to drop all others at its next start",
+                        [path = RequestPath(config), keeps_revisions] {
+                          return WriteRequest(path, keeps_revisions);
+                        }});
   if (installation.supervisor == nullptr) {
     plan.notes.emplace_back(
         "Restart the member within ten minutes. Then run `pintle member add` on each other "
@@ -115,12 +132,13 @@ absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connect
   return plan;
 }
 
-absl::StatusOr<bool> TakeRecoveryRequest(const Config& config) {
+absl::Status TakeRecoveryRequest(Config& config) {
   const auto files = storage::MakePosixFileSystem();
   const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
-  if (!identity || !files->Exists(RequestPath(config))) return false;
+  if (!identity || !files->Exists(RequestPath(config))) return absl::OkStatus();
   PINTLE_RETURN_IF_ERROR(CheckStopped(config));
   const bool fresh = HasFreshRequest(config);
+  const bool keeps_revisions = files->ReadWhole(RequestPath(config)).value_or("") == kKeepRevisions;
   PINTLE_RETURN_IF_ERROR(files->Remove(RequestPath(config)));
   PINTLE_RETURN_IF_ERROR(files->SyncFolder(storage::ParentOf(RequestPath(config))));
 
@@ -134,12 +152,15 @@ absl::StatusOr<bool> TakeRecoveryRequest(const Config& config) {
       (survey.ok() && (survey->HasQuorum() || MajorityRuns(*survey, identity->member_id)))) {
     base::LogWarning("ignoring the request of `pintle member recover`: {}",
                      fresh ? "a majority of the members is running" : "it has expired");
-    return false;
+    return absl::OkStatus();
   }
   // --force-new-cluster applies once, and this file records an earlier recovery.
   const std::string applied = OwnDataDir(config) + "/member/forced";
   if (files->Exists(applied)) PINTLE_RETURN_IF_ERROR(files->Remove(applied));
-  return true;
+  config.is_recovering = !config.force_new_cluster;
+  config.force_new_cluster = true;
+  config.raise_revision = !keeps_revisions;
+  return absl::OkStatus();
 }
 
 }  // namespace pintle::server::tools

@@ -34,7 +34,7 @@ absl::StatusOr<Plan> PlanRemove(const Installation& installation, const Connecto
   PINTLE_ASSIGN_OR_RETURN(const Survey survey, SurveyOwnCluster(installation, connector));
   PINTLE_RETURN_IF_ERROR(CheckQuorum(survey));
   Plan plan;
-  const MemberReport* removed = survey.FindByName(name, installation.config);
+  const MemberReport* removed = FindByName(survey, name, installation.config);
   if (removed == nullptr) {
     if (!installation.keyring || !installation.keyring->members.contains(name))
       return Obstacle(

@@ -4,12 +4,16 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <iostream>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
 #include "base/status_macros.h"
+#include "server/backup/origin.h"
 #include "server/backup/status_text.h"
 #include "server/startup/etcd_files.h"
 #include "server/startup/membership.h"
@@ -17,6 +21,7 @@
 #include "server/tools/client/survey.h"
 #include "server/tools/host/data_files.h"
 #include "server/tools/host/settings_files.h"
+#include "server/tools/procedures/own_writes.h"
 #include "server/tools/procedures/procedures.h"
 
 namespace pintle::server::tools {
@@ -52,9 +57,35 @@ absl::Status CheckFreeSpace(storage::FileSystem& files, const std::string& file,
                   "current data away.");
 }
 
+absl::StatusOr<Successor> BackupAsSuccessor(const backup::EtcdSnapshot& snapshot,
+                                            const backup::Progress& progress) {
+  Successor successor{.name = "the backup"};
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<backup::BackupOrigin> origin,
+                          backup::ReadOrigin(snapshot.database()));
+  if (!origin) return successor;
+  PINTLE_ASSIGN_OR_RETURN(const backup::SnapshotStatus status,
+                          backup::StatusOf(snapshot, progress));
+  successor.lineage = origin->timeline.LineageAt(status.revision);
+  return successor;
+}
+
+// A burst of writes after an earlier raise can outrun the clock for a while.
+void PlanWaitForClock(int64_t used_revision, Plan& plan) {
+  constexpr absl::Duration kMaxWait = absl::Minutes(1);
+  const absl::Time now = absl::Now();
+  if (used_revision < replica::RevisionOfClock(now) ||
+      used_revision >= replica::RevisionOfClock(now + kMaxWait))
+    return;
+  plan.steps.push_back({"wait until the clock has passed the revisions in use", [used_revision] {
+                          while (replica::RevisionOfClock(absl::Now()) <= used_revision)
+                            absl::SleepFor(absl::Milliseconds(100));
+                          return absl::OkStatus();
+                        }});
+}
+
 }  // namespace
 
-backup::RestoreOptions RestoreOptionsFor(const Config& config, int64_t bump_revision) {
+backup::RestoreOptions RestoreOptionsFor(const Config& config, const RestoreRequest& request) {
   Membership membership = InitialMembership(config);
   std::ranges::sort(membership.members, {}, &replica::ClusterMember::id);
   return {.data_dir = config.data_dir,
@@ -63,8 +94,18 @@ backup::RestoreOptions RestoreOptionsFor(const Config& config, int64_t bump_revi
           .member_id = membership.self,
           .members = std::move(membership.members),
           .data_dir_id = NewDataDirId(),
-          .bump_revision = bump_revision,
-          .mark_compacted = bump_revision > 0};
+          .bump_revision = request.bump_revision,
+          .mark_compacted = request.bump_revision > 0,
+          .raise_revision = request.raises_revision};
+}
+
+absl::Status ReportOrigin(const backup::EtcdSnapshot& snapshot) {
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<backup::BackupOrigin> origin,
+                          backup::ReadOrigin(snapshot.database()));
+  if (!origin) return absl::OkStatus();
+  std::cerr << "The backup was " << origin->Text() << ".\n";
+  if (!origin->had_leader) std::cerr << "pintle: warning: " << backup::kTakenWithoutLeader << '\n';
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::unique_ptr<backup::EtcdSnapshot>> OpenBackup(storage::FileSystem& files,
@@ -89,7 +130,12 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
   PINTLE_RETURN_IF_ERROR(CheckListIsCurrent(installation, connector));
 
   Plan plan{.is_dangerous = true};
-  PINTLE_RETURN_IF_ERROR(PlanEmptyDirectories(installation, plan));
+  PINTLE_RETURN_IF_ERROR(ReportOrigin(*snapshot));
+  PINTLE_ASSIGN_OR_RETURN(const Successor successor,
+                          BackupAsSuccessor(*snapshot, request.progress));
+  PINTLE_ASSIGN_OR_RETURN(
+      const int64_t used_revision,
+      PlanSettingAside(installation, connector, successor, request.saves_backup, plan));
   PINTLE_RETURN_IF_ERROR(PlanStartMode(installation, config.initial_cluster_state, plan));
   const std::string names =
       absl::StrJoin(config.initial_cluster, ", ",
@@ -97,8 +143,7 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
   plan.steps.push_back(
       {absl::StrCat("restore ", request.file, " as member ", config.name, " of ", names),
        [&installation, files, snapshot, request] {
-         backup::RestoreOptions options =
-             RestoreOptionsFor(installation.config, request.bump_revision);
+         backup::RestoreOptions options = RestoreOptionsFor(installation.config, request);
          options.in_place = true;
          PINTLE_ASSIGN_OR_RETURN(const backup::Restored restored,
                                  backup::Restore(*files, *snapshot, options, request.progress));
@@ -106,6 +151,12 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
                                     " records, ", restored.leases, " leases"));
          return GiveToMember(installation);
        }});
+  if (request.raises_revision) {
+    PlanWaitForClock(used_revision, plan);
+    plan.notes.emplace_back(
+        "When the cluster starts, it raises the revision and compacts the history, so that clients "
+        "list again.");
+  }
   const std::string start =
       installation.supervisor == nullptr
           ? "."

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "server/backup/status_text.h"
+#include "server/health/diagnosis.h"
 
 namespace pintle::server::tools {
 namespace {
@@ -31,25 +32,34 @@ std::string StateOf(const MemberReport& report) {
   if (!report.responds) return report.member.name.empty() ? "unstarted" : "unreachable";
   if (report.member.promotes_itself) return "joining";
   if (report.member.is_learner) return "learner";
-  if (!report.metrics) return "running";
-  if (report.metrics->is_leader) return "leader";
-  return report.metrics->has_leader ? "follower" : "leaderless";
+  if (!report.facts) return "running";
+  if (report.facts->is_leader) return "leader";
+  return report.facts->has_leader ? "follower" : "leaderless";
 }
 
 std::vector<std::string> RowOf(const Survey& survey, const MemberReport& report) {
   std::string size = "-";
-  if (report.metrics) {
-    size = backup::HumanBytes(report.metrics->used_bytes);
-    if (report.metrics->quota_bytes > 0)
-      size += " of " + backup::HumanBytes(report.metrics->quota_bytes);
+  if (report.facts) {
+    size = backup::HumanBytes(report.facts->used_bytes);
+    if (report.facts->quota_bytes > 0)
+      size += " of " + backup::HumanBytes(report.facts->quota_bytes);
   }
   return {report.member.name.empty() ? "-" : report.member.name,
           absl::StrCat(absl::Hex(report.member.id)),
           StateOf(report),
-          report.metrics ? report.metrics->ReleaseText() : "-",
+          report.facts ? report.facts->ReleaseText() : "-",
           report.responds ? absl::StrCat(survey.LagOf(report)) : "-",
           size,
           absl::StrJoin(report.member.peer_urls, ",")};
+}
+
+std::string HistoryText(const Survey& survey) {
+  const std::vector<replica::Standing> timelines = survey.Timelines();
+  if (timelines.size() != 1) return "";
+  const std::optional<absl::Duration> age = survey.LastBackupAge();
+  return absl::StrCat(
+      "Revision ", timelines.front().revision, " of ", Describe(timelines.front().timeline),
+      ". Last backup: ", age ? health::AgeText(*age) + " ago" : "none from these members", ".\n\n");
 }
 
 nlohmann::json JsonOf(const Survey& survey, const MemberReport& report) {
@@ -60,14 +70,20 @@ nlohmann::json JsonOf(const Survey& survey, const MemberReport& report) {
                  {"peerURLs", report.member.peer_urls},
                  {"clientURLs", report.member.client_urls},
                  {"lag", report.responds ? json(survey.LagOf(report)) : json()}};
-  for (const char* field : {"release", "usedBytes", "quotaBytes", "diskFull", "alarms"})
+  for (const char* field :
+       {"release", "usedBytes", "quotaBytes", "diskFull", "alarms", "timeline", "revision"})
     object[field] = nullptr;
-  if (!report.metrics) return object;
-  if (!report.metrics->release.empty()) object["release"] = report.metrics->release;
-  object["usedBytes"] = report.metrics->used_bytes;
-  object["quotaBytes"] = report.metrics->quota_bytes;
-  object["diskFull"] = report.metrics->disk_full;
-  object["alarms"] = report.metrics->alarms;
+  if (!report.facts) return object;
+  if (!report.facts->release.empty()) object["release"] = report.facts->release;
+  object["usedBytes"] = report.facts->used_bytes;
+  object["quotaBytes"] = report.facts->quota_bytes;
+  object["diskFull"] = report.facts->disk_full;
+  object["alarms"] = json::array();
+  for (const auto& [type, member] : report.facts->alarms) object["alarms"].push_back(type);
+  if (const health::Details* details = report.details()) {
+    object["timeline"] = absl::StrCat(absl::Hex(details->standing.timeline.id));
+    object["revision"] = details->standing.revision;
+  }
   return object;
 }
 
@@ -79,7 +95,7 @@ std::string StatusTable(const StatusReport& report) {
     TableRows members = {{"NAME", "ID", "STATE", "RELEASE", "LAG", "SIZE", "PEER URL"}};
     for (const MemberReport& member : report.survey.members)
       members.push_back(RowOf(report.survey, member));
-    text = Aligned(members) + "\n";
+    text = absl::StrCat(Aligned(members), "\n", HistoryText(report.survey));
   }
   TableRows machine;
   for (const DiskReport& disk : report.machine.disks)
@@ -106,7 +122,10 @@ std::string StatusJson(const StatusReport& report) {
       {"clusterID",
        survey.cluster_id == 0 ? json() : json(absl::StrCat(absl::Hex(survey.cluster_id)))},
       {"quorum", survey.HasQuorum()},
-      {"machine", report.machine.name}};
+      {"machine", report.machine.name},
+      {"lastBackupAgeSeconds", nullptr}};
+  if (const std::optional<absl::Duration> age = survey.LastBackupAge())
+    object["lastBackupAgeSeconds"] = absl::ToInt64Seconds(*age);
   for (const char* list : {"members", "disks", "certificates", "findings"})
     object[list] = json::array();
   for (const MemberReport& member : survey.members)
@@ -121,6 +140,7 @@ std::string StatusJson(const StatusReport& report) {
   }
   for (const Finding& finding : report.findings) {
     object["findings"].push_back({{"severity", finding.is_problem() ? "problem" : "warning"},
+                                  {"topic", finding.topic},
                                   {"message", finding.text},
                                   {"advice", finding.advice}});
   }

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "server/tools/procedures/findings.h"
+#include "server/tools/procedures/machine_findings.h"
 
 namespace pintle::server::tools {
 

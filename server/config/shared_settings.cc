@@ -1,0 +1,68 @@
+#include "server/config/shared_settings.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+namespace pintle::server {
+namespace {
+
+constexpr size_t kMaxSharedValueBytes = 1000;
+
+std::string TruthText(bool value) { return value ? "true" : "false"; }
+std::string PresenceText(const std::string& path) { return path.empty() ? "" : "set"; }
+
+std::string SortedText(std::vector<std::string> values) {
+  std::ranges::sort(values);
+  return absl::StrJoin(values, ",");
+}
+
+std::map<std::string, std::string> SharedApiSettings(const Config& config) {
+  const ApiConfig& api = config.api;
+  return {
+      {"service-cluster-ip-range", config.service_cluster_ip_range},
+      {"service-node-port-range", config.service_node_port_range},
+      {"api-authorization-mode", absl::StrJoin(api.authorization_modes, ",")},
+      {"api-authorization-config", PresenceText(api.authorization_config)},
+      {"api-authentication-config", PresenceText(api.authentication_config)},
+      {"api-anonymous-auth", TruthText(api.anonymous_auth)},
+      {"api-token-auth-file", PresenceText(api.token_auth_file)},
+      {"api-oidc-issuer-url", api.oidc.issuer_url},
+      {"api-service-account-issuer", SortedText(api.service_account_issuers)},
+      {"api-audiences", SortedText(api.audiences)},
+      {"api-enable-admission-plugins", SortedText(api.enabled_admission_plugins)},
+      {"api-disable-admission-plugins", SortedText(api.disabled_admission_plugins)},
+      {"api-admission-control-config-file", PresenceText(api.admission_control_config_file)},
+      {"api-allow-privileged", TruthText(api.allow_privileged)},
+      {"api-runtime-config", SortedText(api.runtime_config)},
+      {"api-audit-log-path", PresenceText(api.audit_log_path)},
+      {"api-event-ttl", absl::FormatDuration(api.event_ttl)},
+      {"api-etcd-compaction-interval",
+       api.etcd_compaction_interval ? absl::FormatDuration(*api.etcd_compaction_interval) : ""}};
+}
+
+}  // namespace
+
+std::map<std::string, std::string> SharedSettings(const Config& config) {
+  std::map<std::string, std::string> settings = {
+      {"heartbeat-interval", absl::StrCat(config.heartbeat_interval_ms)},
+      {"election-timeout", absl::StrCat(config.election_timeout_ms)},
+      {"quota-backend-bytes",
+       absl::StrCat(config.quota_backend_bytes == 0 ? int64_t{2} << 30
+                                                    : config.quota_backend_bytes)},
+      {"max-request-bytes", absl::StrCat(config.max_request_bytes)},
+      {"max-txn-ops", absl::StrCat(config.max_txn_ops)},
+      {"auto-compaction-mode", config.auto_compaction_mode},
+      {"auto-compaction-retention", config.auto_compaction_retention},
+      {"corrupt-check-time", absl::FormatDuration(config.corrupt_check_time)},
+      {"auth-token", config.auth_token.substr(0, config.auth_token.find(','))},
+      {"client-cert-auth", TruthText(config.client_tls.client_cert_auth)},
+      {"unsafe-no-fsync", TruthText(config.unsafe_no_fsync)}};
+  if (!config.api_listen_urls.empty()) settings.merge(SharedApiSettings(config));
+  for (auto& [name, value] : settings) value.resize(std::min(value.size(), kMaxSharedValueBytes));
+  return settings;
+}
+
+}  // namespace pintle::server

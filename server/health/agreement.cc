@@ -1,0 +1,197 @@
+#include "server/health/agreement.h"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+namespace pintle::server::health {
+namespace {
+
+// The members' names, by the value that they have.
+using Groups = std::map<std::string, std::vector<std::string>>;
+
+constexpr char kPlaintext[] = "identity";
+
+std::string GroupsText(const Groups& groups) {
+  return absl::StrJoin(groups, "; ", [](std::string* out, const auto& group) {
+    absl::StrAppend(out, absl::StrJoin(group.second, ", "), ": ",
+                    group.first.empty() ? "not set" : group.first);
+  });
+}
+
+std::string RolloutAdvice(const Survey& survey, const std::string& advice) {
+  const bool all_run = std::ranges::all_of(survey.members, &MemberReport::responds);
+  return all_run ? advice : "Before you restart another member, start those that are down.";
+}
+
+void CompareReleases(const Survey& survey, std::vector<Finding>& found) {
+  Groups releases;
+  std::vector<std::string> unexamined;
+  std::string downgrade;
+  for (const MemberReport& report : survey.members) {
+    if (!report.facts) continue;
+    releases[report.facts->ReleaseText()].push_back(report.label());
+    if (const Details* details = report.details()) {
+      downgrade = std::max(downgrade, details->downgrade_target);
+    } else {
+      unexamined.push_back(report.label());
+    }
+  }
+  const std::string finish = RolloutAdvice(survey, "Finish the upgrade, one member at a time.");
+  if (releases.size() > 1) {
+    found.push_back(Warning(
+        "release", absl::StrCat("the members run different releases (", GroupsText(releases), ")"),
+        finish));
+  } else if (!unexamined.empty()) {
+    found.push_back(
+        Warning("release",
+                absl::StrCat("the settings and keys of ", absl::StrJoin(unexamined, ", "),
+                             " cannot be checked, because the release is too old"),
+                finish));
+  }
+  if (downgrade.empty()) return;
+  found.push_back(Warning("release",
+                          absl::StrCat("a downgrade to ", downgrade, " holds the feature level"),
+                          "When you no longer need the way back, run `etcdctl downgrade cancel`."));
+}
+
+void CompareSettings(const Survey& survey, std::vector<Finding>& found) {
+  std::map<std::string, Groups> settings;
+  for (const MemberReport& report : survey.members) {
+    const Details* details = report.details();
+    if (details == nullptr) continue;
+    for (const auto& [name, value] : details->settings)
+      settings[name][value].push_back(report.label());
+    if (!details->ignored_keys.empty()) {
+      found.push_back(
+          Warning("settings",
+                  absl::StrCat(report.label(),
+                               " ignores an unknown key or invalid value "
+                               "in its configuration file: ",
+                               absl::StrJoin(details->ignored_keys, ", ")),
+                  "Correct or remove it, and restart the member. Its log has the line."));
+    }
+    if (details->forces_new_cluster) {
+      found.push_back(Warning("settings", report.label() + " was started with force-new-cluster",
+                              "Remove the setting: a later restart could drop all other members."));
+    }
+  }
+  for (const auto& [name, groups] : settings) {
+    if (groups.size() < 2) continue;
+    found.push_back(Warning(
+        "settings", absl::StrCat("the members differ in ", name, " (", GroupsText(groups), ")"),
+        RolloutAdvice(survey, "Give them the same value, and restart them one at a time.")));
+  }
+}
+
+// As the API server chooses them: by the resource's own rule, its group's, or the one for all.
+std::vector<std::string> KeysFor(const KeyIds& rules, const std::string& resource) {
+  const size_t dot = resource.find('.');
+  const std::string group = dot == std::string::npos ? "*." : "*" + resource.substr(dot);
+  for (const std::string& rule : {resource, group, std::string("*.*")}) {
+    const auto found = rules.find(rule);
+    if (found != rules.end() && !found->second.empty()) return found->second;
+  }
+  return {kPlaintext};
+}
+
+std::optional<Finding> CompareKeysOf(const std::string& resource,
+                                     const std::map<std::string, const KeyIds*>& members) {
+  Groups writers;
+  for (const auto& [name, rules] : members)
+    writers[KeysFor(*rules, resource).front()].push_back(name);
+  const auto key_text = [](const std::string& id) {
+    return id == kPlaintext ? "in plaintext" : "with the encryption key " + id;
+  };
+  // The majority comes first, so that the finding names the member that differs.
+  std::vector<std::pair<std::string, std::vector<std::string>>> by_size(writers.begin(),
+                                                                        writers.end());
+  std::ranges::stable_sort(by_size, std::greater(),
+                           [](const auto& each) { return each.second.size(); });
+  for (const auto& [key, names] : by_size) {
+    for (const auto& [reader, rules] : members) {
+      if (std::ranges::count(KeysFor(*rules, resource), key) > 0) continue;
+      return Problem("encryption",
+                     absl::StrCat(reader, " cannot read the ", resource, " that ", names.front(),
+                                  " writes ", key_text(key)),
+                     "Give all members the same api-encryption-provider-config, with every key "
+                     "that any of them has used (docs/keys.md).");
+    }
+  }
+  if (writers.size() < 2) return std::nullopt;
+  return Warning("encryption",
+                 absl::StrCat("the members write ", resource, " with different encryption keys (",
+                              GroupsText(writers), ")"),
+                 "Finish rolling out the encryption configuration (docs/keys.md).");
+}
+
+void CompareEncryption(const Survey& survey, std::vector<Finding>& found) {
+  std::map<std::string, const KeyIds*> members;
+  std::set<std::string> resources;
+  for (const MemberReport& report : survey.members) {
+    const Details* details = report.details();
+    if (details == nullptr || !details->encryption) continue;
+    members[report.label()] = &*details->encryption;
+    for (const auto& [resource, keys] : *details->encryption) resources.insert(resource);
+    if (!details->has_unreadable_secrets) continue;
+    found.push_back(Problem(
+        "encryption", report.label() + " cannot read stored Secrets with its encryption settings",
+        details->encryption->empty()
+            ? "Set api-encryption-provider-config, with the keys that they were written with."
+            : "Add the keys that they were written with to its encryption configuration, and "
+              "identity if some are in plaintext."));
+  }
+  for (const std::string& resource : resources) {
+    if (std::optional<Finding> finding = CompareKeysOf(resource, members))
+      found.push_back(*std::move(finding));
+  }
+}
+
+void CompareRotation(const Survey& survey, std::vector<Finding>& found) {
+  Groups steps;
+  Groups rotations;
+  for (const MemberReport& report : survey.members) {
+    const Details* details = report.details();
+    if (details == nullptr || details->rotation_id.empty()) continue;
+    const bool rotates = !details->rotation_step.empty();
+    steps[rotates ? details->rotation_step : "none"].push_back(report.label());
+    if (rotates) rotations[details->rotation_id].push_back(report.label());
+  }
+  if (rotations.empty()) return;
+  if (rotations.size() > 1) {
+    found.push_back(Problem(
+        "rotation",
+        absl::StrCat("the members are in different key rotations (", GroupsText(rotations), ")"),
+        "Do not switch keys. Give all members the keyrings of one `pintle certs --rotate=start`."));
+    return;
+  }
+  const bool is_rolled_out =
+      steps.size() == 1 && steps.begin()->second.size() == survey.members.size();
+  const std::string next =
+      steps.contains("start")
+          ? "Reissue the clients' credentials, then run `pintle certs --rotate=switch`"
+          : "Replace the service account tokens, then run `pintle certs --rotate=finish`";
+  found.push_back(Warning(
+      "rotation",
+      absl::StrCat("a key rotation is in progress (step by member: ", GroupsText(steps), ")"),
+      is_rolled_out
+          ? next + " (docs/keys.md)."
+          : RolloutAdvice(survey, "Finish rolling out the newest keyrings before the next step.")));
+}
+
+}  // namespace
+
+void DiagnoseAgreement(const Survey& survey, std::vector<Finding>& found) {
+  CompareReleases(survey, found);
+  CompareSettings(survey, found);
+  CompareEncryption(survey, found);
+  CompareRotation(survey, found);
+}
+
+}  // namespace pintle::server::health

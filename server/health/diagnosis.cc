@@ -1,0 +1,238 @@
+#include "server/health/diagnosis.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "server/backup/status_text.h"
+#include "server/health/agreement.h"
+
+namespace pintle::server::health {
+namespace {
+
+using Findings = std::vector<Finding>;
+
+// Members are asked at slightly different moments, so a busy cluster always shows some lag.
+constexpr uint64_t kNotableLag = 5000;
+constexpr uint64_t kLowDiskBytes = uint64_t{512} << 20;
+constexpr char kAfterQuorum[] = "This can be fixed only once the cluster has a quorum.";
+
+// Every remedy that writes needs this. A member knows that it has lost the others before its leader
+// steps down.
+bool CanWrite(const Survey& survey) {
+  return survey.HasQuorum() &&
+         (survey.observer.empty() || survey.CountVoters().majority_responds());
+}
+
+void DiagnoseQuorum(const Survey& survey, Findings& found) {
+  if (survey.members.empty() || survey.HasQuorum()) return;
+  const MemberReport* newest = survey.Newest();
+  const std::string advice =
+      survey.CountVoters().majority_responds() || newest == nullptr
+          ? "A majority is running. If this lasts, check the network between the members and "
+            "their logs."
+          : absl::StrCat(
+                "Start the members that are down, and check that they are not just cut "
+                "off from here. If they are lost for good, run `pintle member recover` on ",
+                newest->label(), ".");
+  found.push_back(Problem("quorum", "the cluster has no quorum, and rejects writes", advice));
+}
+
+Finding Unresponsive(const Survey& survey, const MemberReport& report) {
+  const std::string name = report.label();
+  if (report.member.name.empty()) {
+    return Problem(
+        "member",
+        absl::StrCat(name, " (", absl::StrJoin(report.member.peer_urls, ","),
+                     ") has never started"),
+        CanWrite(survey)
+            ? absl::StrCat("Start it, or drop it with `pintle member remove ", name, "`.")
+            : "Start it.");
+  }
+  return Problem(
+      "member",
+      survey.observer.empty() ? absl::StrCat(name, " does not respond (", report.error, ")")
+                              : absl::StrCat(name, " is unreachable from ", survey.observer),
+      CanWrite(survey)
+          ? absl::StrCat("Start it. If its data or machine is lost, run `pintle member replace ",
+                         name, "` on the machine that takes its place.")
+          : "Start it, or check the network.");
+}
+
+std::optional<Finding> StateOfMember(const Survey& survey, const MemberReport& report) {
+  const std::string name = report.label();
+  if (!report.responds) return Unresponsive(survey, report);
+  if (report.is_awaited) return std::nullopt;
+  if (report.member.promotes_itself) {
+    return Warning("member", name + " is joining, and has no vote yet",
+                   "Do not stop another member until it has caught up.");
+  }
+  if (!report.facts) {
+    return Warning("member",
+                   absl::StrCat("the state of ", name, " cannot be read (", report.error, ")"),
+                   "Check that its URLs are reachable, and the flags --cacert, --cert and --key.");
+  }
+  if (report.details() != nullptr && report.details()->is_repairing) {
+    return Problem("member", name + " is rebuilding its store",
+                   "Use the other members, and do not stop one of them until it has finished.");
+  }
+  if (!report.facts->has_leader && survey.HasQuorum()) {
+    return Problem("member", name + " has no leader",
+                   "Check the network between it and the other members.");
+  }
+  if (survey.LagOf(report) <= kNotableLag) return std::nullopt;
+  return Warning("member", absl::StrCat(name, " is ", survey.LagOf(report), " log entries behind"),
+                 "If the lag does not shrink, check its disk and network.");
+}
+
+void DiagnoseDisk(const MemberReport& report, Findings& found) {
+  const Details* details = report.details();
+  if (report.facts && report.facts->disk_full) {
+    found.push_back(Problem("space", absl::StrCat("the disk of ", report.label(), " is full"),
+                            "Free space or enlarge the disk; the member continues by itself."));
+  } else if (details != nullptr && details->free_bytes && *details->free_bytes < kLowDiskBytes) {
+    found.push_back(Warning("space",
+                            absl::StrCat("the disk of ", report.label(), " has only ",
+                                         backup::HumanBytes(*details->free_bytes), " free"),
+                            "Free space or enlarge the disk."));
+  }
+}
+
+std::string CorruptionAdvice(const Survey& survey) {
+  if (survey.members.size() == 1) return "Restore a backup with `pintle snapshot restore FILE`.";
+  if (!CanWrite(survey)) return kAfterQuorum;
+  return "The members' logs name the one that diverged. If it does not repair itself, replace it "
+         "with `pintle member replace NAME`; see docs/troubleshooting.md.";
+}
+
+void DiagnoseStore(const Survey& survey, Findings& found) {
+  std::map<std::string, uint64_t> alarms;
+  bool nearly_full = false;
+  for (const MemberReport& report : survey.members) {
+    if (!report.facts) continue;
+    alarms.insert(report.facts->alarms.begin(), report.facts->alarms.end());
+    const uint64_t quota = report.facts->quota_bytes;
+    nearly_full = nearly_full || (quota > 0 && report.facts->used_bytes > quota / 10 * 8);
+  }
+  const auto raised = [&](const std::string& type) {
+    const MemberReport* by = survey.Find(alarms.at(type));
+    return absl::StrCat("alarm ", type, by == nullptr ? "" : ", raised by " + by->label(), ": ");
+  };
+  if (alarms.contains("NOSPACE")) {
+    found.push_back(Problem("space", raised("NOSPACE") + "the cluster rejects writes",
+                            CanWrite(survey)
+                                ? "Delete keys and compact, raise quota-backend-bytes or free disk "
+                                  "space, then run `etcdctl alarm disarm`."
+                                : kAfterQuorum));
+  } else if (nearly_full) {
+    found.push_back(Warning("space", "the store has used over 80% of its quota",
+                            CanWrite(survey)
+                                ? "Delete keys and compact, or raise quota-backend-bytes."
+                                : "Raise quota-backend-bytes."));
+  }
+  if (alarms.contains("CORRUPT")) {
+    found.push_back(Problem("corruption", raised("CORRUPT") + "the members' data differs",
+                            CorruptionAdvice(survey)));
+  }
+}
+
+void DiagnoseContentChecks(const Survey& survey, Findings& found) {
+  if (survey.CountVoters().total < 2 || !survey.HasQuorum()) return;
+  for (const MemberReport& report : survey.members) {
+    const Details* details = report.details();
+    if (details == nullptr || !report.votes() || details->check_interval <= absl::ZeroDuration())
+      continue;
+    // A check of a large store takes its time, and a new leader may have started to count later.
+    const absl::Duration age = details->check_age.value_or(details->uptime);
+    if (age <= 3 * details->check_interval + absl::Hours(1)) continue;
+    found.push_back(
+        Warning("corruption",
+                absl::StrCat("the content of ", report.label(),
+                             " has not been compared with the other members for ", AgeText(age)),
+                "Corruption could go unnoticed. Check the members' logs and disks, and "
+                "that all have the same corrupt-check-time."));
+  }
+}
+
+// A member that does not respond may have sent a later backup.
+void DiagnoseBackups(const Survey& survey, Findings& found) {
+  const std::optional<absl::Duration> age = survey.LastBackupAge();
+  absl::Duration allowed = absl::InfiniteDuration();
+  for (const MemberReport& report : survey.members) {
+    const Details* details = report.details();
+    if (details == nullptr) return;
+    if (details->backup_max_age > absl::ZeroDuration())
+      allowed = std::min(allowed, details->backup_max_age);
+  }
+  if (!age || *age <= allowed) return;
+  found.push_back(Warning("backup", absl::StrCat("the last backup is ", AgeText(*age), " old"),
+                          "Check what takes the backups, such as `systemctl status pintle-backup`. "
+                          "If they are meant to be rarer, raise backup-max-age."));
+}
+
+void DiagnoseTimelines(const Survey& survey, Findings& found) {
+  const std::vector<replica::Standing> timelines = survey.Timelines();
+  if (timelines.size() > 1) {
+    const auto describe = [&](std::string* out, const replica::Standing& each) {
+      const replica::Standing& other = timelines[&each == &timelines.front() ? 1 : 0];
+      absl::StrAppend(out, each.member.name, " is on ", Describe(each.timeline), ", with ",
+                      WritesOnlyIn(each.lineage(), other.lineage()).Text(), " that only it has");
+    };
+    found.push_back(Problem(
+        "timeline", "the cluster has split: " + absl::StrJoin(timelines, "; ", describe),
+        "Restore the network between them. One timeline then stops, and both keep their data."));
+  }
+  std::set<std::string> seen;  // every member of the timeline has the same advice
+  for (const MemberReport& report : survey.members) {
+    const Details* details = report.details();
+    if (details != nullptr && details->meeting && seen.insert(details->meeting->advice).second)
+      found.push_back(*details->meeting);
+  }
+}
+
+// Its replacement is one of the two ways out, which the timeline's finding explains.
+bool HasYielded(const Survey& survey, const MemberReport& report) {
+  return !report.responds && std::ranges::any_of(survey.members, [&](const MemberReport& each) {
+    return each.details() != nullptr && each.details()->meeting &&
+           each.details()->stopped_member == report.member.id;
+  });
+}
+
+}  // namespace
+
+std::vector<Finding> Diagnose(const Survey& survey) {
+  Findings found;
+  DiagnoseTimelines(survey, found);
+  DiagnoseQuorum(survey, found);
+  for (const MemberReport& report : survey.members) {
+    if (HasYielded(survey, report)) {
+      found.push_back(Problem("member", report.label() + " has stopped, because timelines met",
+                              "It cannot start until you choose one of the two timelines."));
+    } else if (std::optional<Finding> state = StateOfMember(survey, report)) {
+      found.push_back(*std::move(state));
+    }
+    DiagnoseDisk(report, found);
+  }
+  DiagnoseStore(survey, found);
+  DiagnoseAgreement(survey, found);
+  DiagnoseContentChecks(survey, found);
+  DiagnoseBackups(survey, found);
+  SortProblemsFirst(found);
+  return found;
+}
+
+void SortProblemsFirst(std::vector<Finding>& findings) {
+  std::stable_partition(findings.begin(), findings.end(),
+                        [](const Finding& each) { return each.is_problem(); });
+}
+
+std::string AgeText(absl::Duration age) {
+  if (age < absl::Minutes(2)) return absl::StrCat(absl::ToInt64Seconds(age), " s");
+  if (age < absl::Hours(2)) return absl::StrCat(absl::ToInt64Minutes(age), " minutes");
+  if (age < absl::Hours(48)) return absl::StrCat(absl::ToInt64Hours(age), " hours");
+  return absl::StrCat(absl::ToInt64Hours(age) / 24, " days");
+}
+
+}  // namespace pintle::server::health

@@ -1,0 +1,25 @@
+// The diagnosis behind `pintle status`, the web UI and the metric pintle_health_findings. Pure.
+#pragma once
+
+#include <array>
+#include <string>
+#include <vector>
+
+#include "server/health/finding.h"
+#include "server/health/survey.h"
+
+namespace pintle::server::health {
+
+// Of Diagnose's findings.
+inline constexpr std::array kTopics = {"quorum",   "member",   "space",   "corruption",
+                                       "timeline", "settings", "release", "encryption",
+                                       "rotation", "backup"};
+
+// Problems come first. Empty: the cluster is healthy.
+std::vector<Finding> Diagnose(const Survey& survey);
+
+void SortProblemsFirst(std::vector<Finding>& findings);
+// "40 minutes", "3 days"
+std::string AgeText(absl::Duration age);
+
+}  // namespace pintle::server::health

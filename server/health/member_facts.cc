@@ -1,0 +1,146 @@
+#include "server/health/member_facts.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
+#include "base/bounded_json.h"
+
+namespace pintle::server::health {
+namespace {
+
+using nlohmann::json;
+
+json DetailsJson(const Details& details) {
+  json object = {{"standing", absl::Base64Escape(EncodeStanding(details.standing))},
+                 {"settings", details.settings},
+                 {"ignoredKeys", details.ignored_keys},
+                 {"forcesNewCluster", details.forces_new_cluster},
+                 {"rotationStep", details.rotation_step},
+                 {"rotationID", details.rotation_id},
+                 {"downgradeTarget", details.downgrade_target},
+                 {"repairing", details.is_repairing},
+                 {"uptimeSeconds", absl::ToInt64Seconds(details.uptime)},
+                 {"checkIntervalSeconds", absl::ToInt64Seconds(details.check_interval)},
+                 {"backupMaxAgeSeconds", absl::ToInt64Seconds(details.backup_max_age)},
+                 {"measured", details.is_measured},
+                 {"unreadableSecrets", details.has_unreadable_secrets}};
+  if (details.meeting)
+    object["meeting"] = {{"text", details.meeting->text},
+                         {"advice", details.meeting->advice},
+                         {"stopped", details.stopped_member}};
+  if (details.encryption) object["encryption"] = *details.encryption;
+  if (details.check_age) object["checkAgeSeconds"] = absl::ToInt64Seconds(*details.check_age);
+  if (details.backup_age) object["backupAgeSeconds"] = absl::ToInt64Seconds(*details.backup_age);
+  if (details.free_bytes) object["freeBytes"] = *details.free_bytes;
+  return object;
+}
+
+template <typename Value>
+void ReadField(const json& object, const char* name, Value& value) {
+  if (object.contains(name)) object.at(name).get_to(value);
+}
+
+void ReadField(const json& object, const char* name, absl::Duration& value) {
+  value = absl::Seconds(object.value(name, int64_t{0}));
+}
+
+template <typename Value>
+void ReadField(const json& object, const char* name, std::optional<Value>& value) {
+  if (object.contains(name)) ReadField(object, name, value.emplace());
+}
+
+Details ParseDetails(const json& object) {
+  Details details;
+  if (std::string bytes; absl::Base64Unescape(object.value("standing", ""), &bytes))
+    DecodeStanding(bytes, details.standing);
+  if (object.contains("meeting")) {
+    const json& meeting = object.at("meeting");
+    details.meeting = {Finding::Level::kWarning, "timeline", meeting.value("text", ""),
+                       meeting.value("advice", "")};
+    ReadField(meeting, "stopped", details.stopped_member);
+  }
+  ReadField(object, "settings", details.settings);
+  ReadField(object, "ignoredKeys", details.ignored_keys);
+  ReadField(object, "forcesNewCluster", details.forces_new_cluster);
+  ReadField(object, "encryption", details.encryption);
+  ReadField(object, "rotationStep", details.rotation_step);
+  ReadField(object, "rotationID", details.rotation_id);
+  ReadField(object, "downgradeTarget", details.downgrade_target);
+  ReadField(object, "repairing", details.is_repairing);
+  ReadField(object, "uptimeSeconds", details.uptime);
+  ReadField(object, "checkIntervalSeconds", details.check_interval);
+  ReadField(object, "checkAgeSeconds", details.check_age);
+  ReadField(object, "backupMaxAgeSeconds", details.backup_max_age);
+  ReadField(object, "backupAgeSeconds", details.backup_age);
+  ReadField(object, "measured", details.is_measured);
+  ReadField(object, "freeBytes", details.free_bytes);
+  ReadField(object, "unreadableSecrets", details.has_unreadable_secrets);
+  return details;
+}
+
+std::string LabelValue(const std::string& line, const std::string& label) {
+  const size_t start = line.find(label + "=\"");
+  if (start == std::string::npos) return "";
+  const size_t from = start + label.size() + 2;
+  return line.substr(from, line.find('"', from) - from);
+}
+
+}  // namespace
+
+std::string FactsJson(const MemberFacts& facts) {
+  json object = {{"applied", facts.applied},    {"dbSize", facts.used_bytes},
+                 {"version", facts.version},    {"release", facts.release},
+                 {"commit", facts.commit},      {"hasLeader", facts.has_leader},
+                 {"isLeader", facts.is_leader}, {"diskFull", facts.disk_full},
+                 {"quota", facts.quota_bytes},  {"alarms", facts.alarms}};
+  if (facts.details) object["details"] = DetailsJson(*facts.details);
+  return object.dump(-1, ' ', false, json::error_handler_t::replace);
+}
+
+std::optional<MemberFacts> ParseFacts(std::string_view text) {
+  const json object = base::ParseJson(text);
+  if (!object.is_object()) return std::nullopt;
+  MemberFacts facts;
+  try {
+    ReadField(object, "applied", facts.applied);
+    ReadField(object, "dbSize", facts.used_bytes);
+    ReadField(object, "version", facts.version);
+    ReadField(object, "release", facts.release);
+    ReadField(object, "commit", facts.commit);
+    ReadField(object, "hasLeader", facts.has_leader);
+    ReadField(object, "isLeader", facts.is_leader);
+    ReadField(object, "diskFull", facts.disk_full);
+    ReadField(object, "quota", facts.quota_bytes);
+    ReadField(object, "alarms", facts.alarms);
+    if (object.contains("details")) facts.details = ParseDetails(object.at("details"));
+  } catch (const json::exception&) {
+    return std::nullopt;
+  }
+  return facts;
+}
+
+MemberFacts ParseMetrics(const std::string& text) {
+  MemberFacts metrics;
+  const std::vector<std::string> lines = absl::StrSplit(text, '\n');
+  for (const std::string& line : lines) {
+    double value = 0;
+    if (!absl::SimpleAtod(line.substr(line.rfind(' ') + 1), &value) || !(value > 0 && value < 1e19))
+      continue;
+    const std::string name = line.substr(0, line.find_first_of(" {"));
+    const auto count = static_cast<uint64_t>(value);
+    if (name == "pintle_build_info") metrics.release = LabelValue(line, "release");
+    if (name == "etcd_server_has_leader") metrics.has_leader = true;
+    if (name == "etcd_server_is_leader") metrics.is_leader = true;
+    if (name == "pintle_disk_full") metrics.disk_full = true;
+    if (name == "etcd_mvcc_db_total_size_in_use_in_bytes") metrics.used_bytes = count;
+    if (name == "etcd_server_quota_backend_bytes") metrics.quota_bytes = count;
+    if (name == "etcd_debugging_server_alarms")
+      metrics.alarms.try_emplace(LabelValue(line, "alarm_type"), 0);
+  }
+  return metrics;
+}
+
+}  // namespace pintle::server::health

@@ -1,0 +1,73 @@
+// MemberFacts: what a member publishes about itself for the diagnosis, as JSON on its peer port
+// (docs/formats/peers.md). It holds no secrets.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "server/health/finding.h"
+#include "server/replica/timelines/standing.h"
+
+namespace pintle::server::health {
+
+inline constexpr std::string_view kFactsPath = "/page/member";
+
+// By resource. The first key writes.
+using KeyIds = std::map<std::string, std::vector<std::string>>;
+
+// Releases up to 1.0.0 do not publish these.
+struct Details {
+  replica::Standing standing{};
+  std::optional<Finding> meeting{};               // with another timeline
+  uint64_t stopped_member = 0;                    // by that meeting
+  std::map<std::string, std::string> settings{};  // that should be the same on all members
+  std::vector<std::string> ignored_keys{};        // of the configuration file
+  bool forces_new_cluster = false;
+  std::optional<KeyIds> encryption{};  // nullopt: it serves no Kubernetes API
+  std::string rotation_step{};         // "start" or "switch"; empty: none
+  std::string rotation_id{};
+  std::string downgrade_target{};
+  bool is_repairing = false;
+
+  // Ages, because the members' clocks may differ.
+  absl::Duration uptime{};
+  absl::Duration check_interval{};  // of content checks; 0: none
+  std::optional<absl::Duration> check_age{};
+  absl::Duration backup_max_age{};
+  std::optional<absl::Duration> backup_age{};
+
+  // These need the disk, so they are measured in the background, after a request.
+  bool is_measured = false;  // a moment ago
+  std::optional<uint64_t> free_bytes{};
+  bool has_unreadable_secrets = false;
+};
+
+struct MemberFacts {
+  uint64_t applied = 0;
+  uint64_t used_bytes = 0;
+  std::string version{};  // of etcd's API
+  std::string release{};  // empty: before 1.0.0
+  std::string commit{};
+  // Of releases up to 1.0.0, only their metrics tell these.
+  bool has_leader = false;
+  bool is_leader = false;
+  bool disk_full = false;
+  uint64_t quota_bytes = 0;                  // 0: none
+  std::map<std::string, uint64_t> alarms{};  // by type: the member that raised it, or 0
+  std::optional<Details> details{};
+
+  std::string ReleaseText() const { return release.empty() ? "before 1.0.0" : release; }
+};
+
+std::string FactsJson(const MemberFacts& facts);
+// nullopt: it is not a JSON object, or has a field of the wrong type.
+std::optional<MemberFacts> ParseFacts(std::string_view json);
+// From Prometheus text.
+MemberFacts ParseMetrics(const std::string& text);
+
+}  // namespace pintle::server::health

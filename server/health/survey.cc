@@ -1,0 +1,91 @@
+#include "server/health/survey.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+
+namespace pintle::server::health {
+
+std::string MemberReport::label() const {
+  return member.name.empty() ? absl::StrCat(absl::Hex(member.id)) : member.name;
+}
+
+bool Survey::HasQuorum() const {
+  VoterCount voters = CountVoters();
+  for (const MemberReport& report : members) {
+    if (!report.facts) continue;
+    // A leader steps down without a quorum, even if this machine cannot reach the others.
+    if (report.facts->has_leader) return true;
+    if (report.votes() && report.responds) --voters.responding;
+  }
+  return voters.majority_responds();
+}
+
+VoterCount Survey::CountVoters(const MemberReport* except) const {
+  VoterCount voters;
+  for (const MemberReport& report : members) {
+    if (&report == except || !report.votes()) continue;
+    ++voters.total;
+    if (report.responds) ++voters.responding;
+  }
+  return voters;
+}
+
+const MemberReport* Survey::Newest() const {
+  const MemberReport* newest = nullptr;
+  for (const MemberReport& report : members) {
+    if (report.responds && (newest == nullptr || report.applied > newest->applied))
+      newest = &report;
+  }
+  return newest;
+}
+
+uint64_t Survey::LagOf(const MemberReport& report) const {
+  return report.responds ? Newest()->applied - report.applied : 0;
+}
+
+const MemberReport* Survey::Find(uint64_t id) const {
+  const auto found =
+      std::ranges::find(members, id, [](const MemberReport& each) { return each.member.id; });
+  return found == members.end() ? nullptr : &*found;
+}
+
+const MemberReport* Survey::FindByUrls(const std::vector<std::string>& peer_urls) const {
+  const replica::ClusterMember* found = replica::FindByPeerUrls(list, peer_urls);
+  return found == nullptr ? nullptr : Find(found->id);
+}
+
+const MemberReport* Survey::FindByData(const storage::DataDirIdentity& identity) const {
+  const MemberReport* found =
+      identity.cluster_id == cluster_id ? Find(identity.member_id) : nullptr;
+  if (found == nullptr || !found->has_started()) return found;
+  return found->member.data_dir == identity.id ? found : nullptr;
+}
+
+std::vector<replica::Standing> Survey::Timelines() const {
+  std::vector<replica::Standing> timelines;
+  const auto add = [&timelines](const replica::Standing& standing) {
+    if (!standing.is_complete) return;
+    const auto known = std::ranges::find_if(
+        timelines, [&](const auto& each) { return each.timeline.id == standing.timeline.id; });
+    if (known == timelines.end()) return timelines.push_back(standing);
+    if (standing.revision > known->revision) *known = standing;
+  };
+  for (const MemberReport& report : members) {
+    if (const Details* details = report.details()) add(details->standing);
+  }
+  std::ranges::for_each(unlisted, add);
+  return timelines;
+}
+
+std::optional<absl::Duration> Survey::LastBackupAge() const {
+  std::optional<absl::Duration> age;
+  for (const MemberReport& report : members) {
+    const Details* details = report.details();
+    if (details != nullptr && details->backup_age)
+      age = std::min(age.value_or(absl::InfiniteDuration()), *details->backup_age);
+  }
+  return age;
+}
+
+}  // namespace pintle::server::health

@@ -1,0 +1,60 @@
+// Survey: what the members say about themselves, as a command or another member has gathered it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/health/member_facts.h"
+#include "server/replica/membership/member_list.h"
+
+namespace pintle::server::health {
+
+struct MemberReport {
+  replica::ClusterMember member;
+  bool responds = false;
+  bool is_awaited = false;  // it has only just been asked, and counts as responding
+  uint64_t applied = 0;
+  std::optional<MemberFacts> facts{};
+  std::string error{};  // why it does not respond, or why its facts are missing
+
+  bool votes() const { return !member.is_learner && !member.promotes_itself; }
+  bool has_started() const { return member.data_dir != storage::DataDirId{}; }
+  // Its name or, until it has started, its ID.
+  std::string label() const;
+  const Details* details() const { return facts && facts->details ? &*facts->details : nullptr; }
+};
+
+struct VoterCount {
+  size_t total = 0;
+  size_t responding = 0;
+
+  bool majority_responds() const { return 2 * responding > total; }
+};
+
+struct Survey {
+  uint64_t cluster_id = 0;
+  replica::MemberList list{};  // the newest
+  std::vector<MemberReport> members{};
+  std::string observer{};  // the member that has gathered it; empty: a command
+  // Members of the same cluster that respond, but are not in the list.
+  std::vector<replica::Standing> unlisted{};
+
+  bool HasQuorum() const;
+  VoterCount CountVoters(const MemberReport* except = nullptr) const;
+  // The responding member that has applied the most; null: none responds.
+  const MemberReport* Newest() const;
+  uint64_t LagOf(const MemberReport& report) const;
+  // For each timeline, the member that is furthest. Normally there is one.
+  std::vector<replica::Standing> Timelines() const;
+  // nullopt: no member has sent one.
+  std::optional<absl::Duration> LastBackupAge() const;
+  // These return null if there is no such member.
+  const MemberReport* Find(uint64_t id) const;
+  const MemberReport* FindByUrls(const std::vector<std::string>& peer_urls) const;
+  const MemberReport* FindByData(const storage::DataDirIdentity& identity) const;
+};
+
+}  // namespace pintle::server::health

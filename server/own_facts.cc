@@ -1,0 +1,147 @@
+#include "server/own_facts.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "base/log.h"
+#include "kv/mvcc/alarm_set.h"
+#include "server/admin/build_info.h"
+#include "server/config/shared_settings.h"
+#include "server/etcd/version.h"
+#include "server/keyring/rotation.h"
+#include "server/kube/storage/encryption/plaintext_guard.h"
+#include "server/storage/log/checked_text.h"
+
+namespace pintle::server {
+namespace {
+
+constexpr absl::Duration kMeasurementLasts = absl::Seconds(1);
+constexpr size_t kMaxIgnoredKeys = 16;
+
+health::Details DetailsOfConfig(const Config& config) {
+  health::Details details{.settings = SharedSettings(config),
+                          .forces_new_cluster = config.force_new_cluster && !config.is_recovering,
+                          .check_interval = config.corrupt_check_time,
+                          .backup_max_age = config.backup_max_age};
+  for (const std::string& key : config.ignored_keys) {
+    if (details.ignored_keys.size() < kMaxIgnoredKeys)
+      details.ignored_keys.push_back(key.substr(0, 100));
+  }
+  if (!config.api_listen_urls.empty()) details.encryption.emplace();
+  if (config.keyring.empty()) return details;
+  if (const absl::StatusOr<keyring::Keyring> own = keyring::ReadKeyring(config.keyring); own.ok()) {
+    details.rotation_id = keyring::RotationId(*own);
+    if (own->next || own->previous) details.rotation_step = own->next ? "start" : "switch";
+  }
+  return details;
+}
+
+std::optional<absl::Time> ReadBackupNote(const std::string& path) {
+  const std::string text = storage::MakePosixFileSystem()->ReadWhole(path).value_or("");
+  int64_t seconds = 0;
+  if (!storage::IsIntact(text) || !absl::SimpleAtoi(text.substr(0, text.find('\n')), &seconds))
+    return std::nullopt;
+  return absl::FromUnixSeconds(seconds);
+}
+
+}  // namespace
+
+OwnFacts::OwnFacts(const Config& config, std::shared_ptr<const kube::Encryption> encryption)
+    : directories_{config.data_dir, config.wal_dir},
+      backup_note_(config.data_dir + "/member/last_backup"),
+      encryption_(std::move(encryption)),
+      fixed_(DetailsOfConfig(config)),
+      last_backup_(ReadBackupNote(backup_note_)) {}
+
+void OwnFacts::Attach(replica::Member& member, uint64_t quota_bytes) {
+  quota_bytes_ = quota_bytes;
+  member_ = &member;
+}
+
+std::optional<health::MemberFacts> OwnFacts::Read() {
+  replica::Member* const member = member_;
+  if (member == nullptr) return std::nullopt;
+  const replica::MemberStatus status = member->status();
+  health::MemberFacts facts{
+      .applied = status.applied_index,
+      .used_bytes = static_cast<uint64_t>(std::max<int64_t>(status.db_size_bytes, 0)),
+      .version = etcd::ReportedVersion(),
+      .release = admin::Release(),
+      .commit = admin::Commit(),
+      .has_leader = status.leader_id != 0,
+      .is_leader = status.is_leader,
+      .disk_full = member->disk_is_full(),
+      .quota_bytes = quota_bytes_,
+      .details = DetailsOf(*member)};
+  const std::shared_ptr<const kv::ReadView> view = member->view();
+  for (const kv::Alarm& alarm : view->Alarms())
+    facts.alarms.try_emplace(std::string(kv::NameOf(alarm.type)), alarm.member_id);
+  bool measures = false;
+  if (!facts.details->is_measured) {
+    const base::MutexLock lock(mutex_);
+    measures = !std::exchange(is_measuring_, true);
+  }
+  if (measures) member->RunInBackground([self = shared_from_this()] { self->Measure(); });
+  return facts;
+}
+
+health::Details OwnFacts::DetailsOf(const replica::Member& member) {
+  const absl::Time now = replica::SteadyClock().Now();
+  health::Details details = fixed_;
+  details.standing = member.timelines().standing();
+  if (const std::optional<replica::Meeting> meeting = member.timelines().open_meeting()) {
+    details.meeting = health::Warning("timeline", meeting->Text(), meeting->Advice());
+    details.stopped_member = meeting->other.member.id;
+  }
+  if (details.encryption && encryption_ != nullptr)
+    details.encryption = encryption_->rules()->KeyIds();
+  details.downgrade_target = member.downgrade_target();
+  details.is_repairing = !member.store_usable();
+  details.uptime = now - started_;
+  if (const int64_t compared = member.counters().content_compared_ns; compared != 0)
+    details.check_age = now - absl::FromUnixNanos(compared);
+  const base::MutexLock lock(mutex_);
+  if (last_backup_)
+    details.backup_age = std::max(absl::Now() - *last_backup_, absl::ZeroDuration());
+  details.is_measured = now - measured_ < kMeasurementLasts;
+  details.free_bytes = free_bytes_;
+  details.has_unreadable_secrets = has_unreadable_secrets_;
+  return details;
+}
+
+void OwnFacts::Measure() {
+  std::optional<uint64_t> free;
+  for (const std::string& directory : directories_) {
+    const absl::StatusOr<uint64_t> bytes = storage::MakePosixFileSystem()->FreeBytes(directory);
+    if (bytes.ok()) free = std::min(free.value_or(UINT64_MAX), *bytes);
+  }
+  absl::StatusOr<kube::DecryptionSample> secrets = kube::DecryptionSample();
+  if (fixed_.encryption) {
+    const auto rules = encryption_ == nullptr ? nullptr : encryption_->rules();
+    secrets = kube::SampleDecryption(*member_.load()->view(), kube::kSecretsPrefix, rules.get());
+  }
+  const base::MutexLock lock(mutex_);
+  is_measuring_ = false;
+  free_bytes_ = free;
+  if (!secrets.ok()) return;
+  has_unreadable_secrets_ = secrets->unreadable > 0;
+  measured_ = replica::SteadyClock().Now();
+}
+
+void OwnFacts::BackupSent(absl::Time taken) {
+  {
+    const base::MutexLock lock(mutex_);
+    last_backup_ = taken;
+  }
+  member_.load()->RunInBackground([path = backup_note_, taken] {
+    const absl::Status written = storage::WriteDurably(
+        *storage::MakePosixFileSystem(), path,
+        storage::WithChecksum(absl::StrCat(absl::ToUnixSeconds(taken), "\n")));
+    if (!written.ok()) base::LogWarning("cannot record the backup's time: {}", written.ToString());
+  });
+}
+
+}  // namespace pintle::server

@@ -1,0 +1,106 @@
+#include "server/tools/procedures/machine_findings.h"
+
+#include "absl/strings/str_cat.h"
+#include "server/backup/status_text.h"
+#include "server/health/diagnosis.h"
+#include "server/tools/procedures/keyring_update.h"
+
+namespace pintle::server::tools {
+namespace {
+
+using Findings = std::vector<Finding>;
+
+constexpr uint64_t kLowMachineDiskBytes = uint64_t{512} << 20;
+constexpr absl::Duration kExpiryWarning = absl::Hours(30 * 24);
+
+const char* RenewalAdvice(CertificateReport::Renewal renewal) {
+  switch (renewal) {
+    case CertificateReport::Renewal::kByMember:
+      return "Restart the member, which renews it.";
+    case CertificateReport::Renewal::kByRotation:
+      return "Rotate the keys (docs/keys.md).";
+    case CertificateReport::Renewal::kByOperator:
+      break;
+  }
+  return "Replace the file; the member reloads it without a restart.";
+}
+
+void DiagnoseFiles(const MachineReport& machine, absl::Time now, Findings& found) {
+  for (const CertificateReport& certificate : machine.certificates) {
+    const absl::Duration left = certificate.expires - now;
+    if (left > kExpiryWarning) continue;
+    const bool expired = left <= absl::ZeroDuration();
+    const std::string when =
+        expired ? "has expired"
+                : absl::StrCat("expires in ", absl::ToInt64Hours(left) / 24, " days");
+    found.push_back({expired ? Finding::Level::kProblem : Finding::Level::kWarning, "certificate",
+                     absl::StrCat("this machine's ", certificate.name, " ", when),
+                     RenewalAdvice(certificate.renewal)});
+  }
+  if (machine.backup_has_failed) {
+    found.push_back(health::Warning("backup", "this machine's last backup failed",
+                                    "`journalctl -u pintle-backup` shows why."));
+  }
+}
+
+// What the member itself reports while it runs.
+void DiagnoseStoppedMember(const MachineReport& machine, Findings& found) {
+  for (const DiskReport& disk : machine.disks) {
+    if (disk.free_bytes >= kLowMachineDiskBytes) continue;
+    found.push_back(health::Warning("space",
+                                    absl::StrCat("this machine's ", disk.name, " has only ",
+                                                 backup::HumanBytes(disk.free_bytes), " free"),
+                                    "Free space or enlarge the disk."));
+  }
+}
+
+void DiagnoseMembership(const Survey& survey, const MachineReport& machine, Findings& found) {
+  if (!survey.HasQuorum()) return;
+  if (machine.identity && survey.FindByData(*machine.identity) == nullptr) {
+    found.push_back({Finding::Level::kProblem, "member",
+                     "this machine's data belongs to none of these members",
+                     "It was removed, or was started with a copy of a member's files. To join the "
+                     "cluster, run `pintle member add`."});
+    return;
+  }
+  if (!machine.keyring) return;
+  const keyring::Members current = MembersFor(*machine.keyring, survey.list);
+  if (!current.contains(machine.keyring->member)) {
+    found.push_back({Finding::Level::kWarning, "member",
+                     absl::StrCat("this machine's ", machine.name, " is not a member"),
+                     "To join the cluster, run `pintle member add`."});
+  } else if (current != machine.keyring->members) {
+    found.push_back({Finding::Level::kWarning, "member",
+                     "this machine's keyring lists other members than the cluster has",
+                     "Once all members have joined, run `pintle member sync`."});
+  }
+}
+
+}  // namespace
+
+std::vector<Finding> DiagnoseWithMachine(const Survey& survey, const MachineReport& machine,
+                                         absl::Time now) {
+  Findings found = health::Diagnose(survey);
+  if (machine.yielded) {
+    // The other findings would advise a start or a recovery, or say the same again.
+    std::erase_if(found, [](const Finding& each) {
+      return each.topic == "timeline" || each.topic == "quorum";
+    });
+    found.insert(found.begin(),
+                 health::Problem("timeline", machine.yielded->Text(), machine.yielded->Advice()));
+  } else {
+    DiagnoseMembership(survey, machine, found);
+  }
+  const MemberReport* own = machine.identity ? survey.FindByData(*machine.identity) : nullptr;
+  const health::Details* details = own == nullptr ? nullptr : own->details();
+  if (details == nullptr) DiagnoseStoppedMember(machine, found);
+  if (machine.forces_new_cluster && (details == nullptr || !details->forces_new_cluster)) {
+    found.push_back(health::Warning("settings", "this member's configuration has force-new-cluster",
+                                    "Remove the setting: a restart could drop all other members."));
+  }
+  DiagnoseFiles(machine, now, found);
+  health::SortProblemsFirst(found);
+  return found;
+}
+
+}  // namespace pintle::server::tools

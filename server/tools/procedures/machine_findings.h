@@ -1,0 +1,19 @@
+// The cluster's diagnosis, and what only a command on the member's machine can add to it. Pure.
+#pragma once
+
+#include <vector>
+
+#include "absl/time/time.h"
+#include "server/health/finding.h"
+#include "server/tools/client/survey.h"
+#include "server/tools/host/machine_report.h"
+
+namespace pintle::server::tools {
+
+using health::Finding;
+
+// Problems come first.
+std::vector<Finding> DiagnoseWithMachine(const Survey& survey, const MachineReport& machine,
+                                         absl::Time now);
+
+}  // namespace pintle::server::tools

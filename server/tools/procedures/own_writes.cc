@@ -1,0 +1,145 @@
+#include "server/tools/procedures/own_writes.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <span>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "base/advice.h"
+#include "base/status_macros.h"
+#include "server/backup/etcd_export.h"
+#include "server/backup/sha256.h"
+#include "server/backup/status_text.h"
+#include "server/logging/logging.h"
+#include "server/storage/set_aside.h"
+#include "server/takeover/replayed_member.h"
+#include "server/tools/client/survey.h"
+#include "server/tools/host/data_files.h"
+
+namespace pintle::server::tools {
+namespace {
+
+using Lineage = std::vector<replica::Timeline::Ancestor>;
+using takeover::ReplayedMember;
+
+constexpr char kWithoutBackup[] =
+    "Free space, or add --no-backup; the data directory is then only moved aside.";
+
+absl::StatusOr<std::unique_ptr<ReplayedMember>> ReplayOwnData(storage::FileSystem& files,
+                                                              const Config& config) {
+  const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
+  if (!identity) return absl::NotFoundError("the member has no data");
+  QuietenLog();  // the replay would log a recovery that does not happen
+  takeover::Place place{config.data_dir, config.wal_dir};
+  if (OwnDataDir(config) != config.data_dir) place = takeover::Beside(place);
+  const storage::WalIdentity ids{identity->cluster_id, identity->member_id};
+  auto replayed = ReplayedMember::Open(files, place, ids, ReplayedMember::Extent::kWholeLog);
+  // With a corrupt WAL, what is committed can still be read.
+  return replayed.ok() ? std::move(replayed) : ReplayedMember::Open(files, place, ids);
+}
+
+absl::StatusOr<Lineage> OwnLineage(const Config& config, const Connector& connector) {
+  if (CheckStopped(config).ok()) {
+    const auto files = storage::MakePosixFileSystem();
+    PINTLE_ASSIGN_OR_RETURN(const auto replayed, ReplayOwnData(*files, config));
+    return replayed->member().timelines().stored_lineage();
+  }
+  for (const std::string& url : config.initial_advertise_peer_urls) {
+    const absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, url);
+    if (facts.ok() && facts->details && facts->details->standing.is_complete)
+      return facts->details->standing.lineage();
+  }
+  return Lineage();
+}
+
+absl::Status WriteBackupFile(storage::FileSystem& files, backup::EtcdExport& database,
+                             const std::string& path) {
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<storage::File> file, files.OpenForWrite(path));
+  PINTLE_RETURN_IF_ERROR(file->Truncate(0));
+  backup::Sha256 hash;
+  uint64_t offset = 0;
+  for (bool is_last = false; !is_last;) {
+    PINTLE_ASSIGN_OR_RETURN(std::string bytes, database.Next());
+    hash.Add(bytes);
+    is_last = bytes.empty();
+    if (is_last) bytes = hash.Finish();
+    const std::string_view piece = bytes;
+    PINTLE_RETURN_IF_ERROR(file->WriteAt(offset, std::span(&piece, 1)));
+    offset += piece.size();
+  }
+  return file->Sync();
+}
+
+absl::Status SaveOwnData(const Config& config, const std::string& path) {
+  PINTLE_RETURN_IF_ERROR(CheckStopped(config));
+  const auto files = storage::MakePosixFileSystem();
+  const auto replayed = ReplayOwnData(*files, config);
+  if (!replayed.ok()) {
+    return base::WithAdvice(replayed.status(),
+                            "Add --no-backup; the data directory is then only moved aside.");
+  }
+  const replica::Member& member = (*replayed)->member();
+  backup::EtcdExport database(
+      member.store().NewSnapshot(),
+      backup::BackupOrigin{
+          .time = absl::Now(), .cluster_id = member.identity().cluster_id, .member = config.name});
+  for (bool more = true; more;) {
+    PINTLE_ASSIGN_OR_RETURN(more, database.Measure());
+  }
+  const std::string directory = storage::ParentOf(path);
+  PINTLE_ASSIGN_OR_RETURN(const uint64_t free, files->FreeBytes(directory));
+  if (free < database.total_bytes()) {
+    return Obstacle(absl::StrCat("the backup needs ", backup::HumanBytes(database.total_bytes()),
+                                 ", but only ", backup::HumanBytes(free), " are free"),
+                    kWithoutBackup);
+  }
+  const std::string part = path + ".part";
+  absl::Status saved = WriteBackupFile(*files, database, part);
+  if (saved.ok()) saved = files->Rename(part, path);
+  if (saved.ok()) return files->SyncFolder(directory);
+  files->Remove(part).IgnoreError();
+  return base::WithAdvice(saved, kWithoutBackup);
+}
+
+}  // namespace
+
+absl::StatusOr<int64_t> PlanSettingAside(const Installation& installation,
+                                         const Connector& connector, const Successor& successor,
+                                         bool saves_backup, Plan& plan) {
+  const Config& config = installation.config;
+  const size_t first_step = plan.steps.size();
+  PINTLE_RETURN_IF_ERROR(PlanEmptyDirectories(installation, plan));
+  if (!IdentityOf(config)) return 0;
+  const absl::StatusOr<Lineage> own = OwnLineage(config, connector);
+  if (!own.ok()) {
+    plan.warnings.push_back(absl::StrCat("this machine's data cannot be read (",
+                                         own.status().message(), "), so it may have writes that ",
+                                         successor.name,
+                                         " lacks. It is moved aside, without a backup."));
+    return 0;
+  }
+  const int64_t revision = own->empty() ? 0 : own->front().last_revision;
+  const replica::WriteCount count = WritesOnlyIn(*own, successor.lineage);
+  // A member that runs can take more writes until it is stopped.
+  if (count.writes == 0 && CheckStopped(config).ok()) return revision;
+
+  const std::string path =
+      absl::StrCat(storage::AbsolutePath(config.data_dir), "/", storage::kSetAsidePrefix,
+                   absl::FormatTime("%Y%m%dT%H%M%SZ", absl::Now(), absl::UTCTimeZone()), ".db");
+  plan.warnings.push_back(absl::StrCat(
+      "this machine's data ", count.writes == 0 ? "may have writes" : "has " + count.Text(),
+      " that ", successor.name, " lacks, which may have been acknowledged. ",
+      saves_backup ? "The data is saved first, as the backup " + path + "."
+                   : "The data is moved aside, without a backup."));
+  plan.is_dangerous = true;
+  if (!saves_backup) return revision;
+  const size_t after_stop = first_step + (installation.supervisor == nullptr ? 0 : 1);
+  plan.steps.insert(plan.steps.begin() + static_cast<std::ptrdiff_t>(after_stop),
+                    {"save this machine's data as " + path,
+                     [&config, path] { return SaveOwnData(config, path); }});
+  return revision;
+}
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,26 @@
+// The writes that only this machine's data has. A procedure that sets the data aside says so first,
+// and saves them as a backup.
+#pragma once
+
+#include <vector>
+
+#include "absl/status/status.h"
+#include "server/tools/client/connector.h"
+#include "server/tools/host/installation.h"
+#include "server/tools/plan.h"
+
+namespace pintle::server::tools {
+
+// What takes the place of the data.
+struct Successor {
+  std::string name;                                  // "the cluster"
+  std::vector<replica::Timeline::Ancestor> lineage;  // empty: unknown
+};
+
+// PlanEmptyDirectories, with the warning and the backup if the successor may lack writes. Returns
+// the data's revision; 0: there is none, or it cannot be read.
+absl::StatusOr<int64_t> PlanSettingAside(const Installation& installation,
+                                         const Connector& connector, const Successor& successor,
+                                         bool saves_backup, Plan& plan);
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,58 @@
+// Choosing the timeline of a member that has yielded.
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "server/tools/host/data_files.h"
+#include "server/tools/procedures/procedures.h"
+
+namespace pintle::server::tools {
+namespace {
+
+absl::Status RecordChoice(const Config& config, const replica::Meeting& meeting) {
+  const std::string directory = OwnDataDir(config);
+  const std::string path = replica::MeetingPath(directory);
+  struct stat before {};
+  if (stat(path.c_str(), &before) != 0) return absl::ErrnoToStatus(errno, path);
+  PINTLE_RETURN_IF_ERROR(
+      WriteMeeting(*storage::MakePosixFileSystem(), directory, Resumed(meeting)));
+  if (geteuid() != 0 || lchown(path.c_str(), before.st_uid, before.st_gid) == 0)
+    return absl::OkStatus();
+  return absl::ErrnoToStatus(errno, "chown " + path);
+}
+
+}  // namespace
+
+absl::StatusOr<Plan> PlanResume(const Installation& installation, const Connector& /*connector*/) {
+  const Config& config = installation.config;
+  PINTLE_RETURN_IF_ERROR(CheckWritable(OwnDataDir(config) + "/member"));
+  PINTLE_ASSIGN_OR_RETURN(
+      const std::optional<replica::Meeting> meeting,
+      replica::ReadMeeting(*storage::MakePosixFileSystem(), OwnDataDir(config)));
+  if (!meeting || meeting->outcome == replica::Meeting::Outcome::kKeptServing) {
+    return Obstacle(
+        absl::StrCat("the member in ", config.data_dir, " has not yielded to another timeline"),
+        "Run this command on the members that have stopped; `pintle status` names them.");
+  }
+  Plan plan{.is_dangerous = true};
+  plan.warnings.push_back(absl::StrCat("once this member's timeline has a quorum, ",
+                                       Describe(meeting->other.timeline),
+                                       " stops. Its members keep their data, but clients no longer "
+                                       "see the writes that only it has."));
+  if (meeting->outcome == replica::Meeting::Outcome::kYielded) {
+    plan.steps.push_back(
+        {absl::StrCat("let ", config.name, " continue with ", Describe(meeting->own.timeline)),
+         [&config, meeting = *meeting] { return RecordChoice(config, meeting); }});
+  }
+  if (installation.supervisor != nullptr) plan.steps.push_back(StartStep(installation));
+  plan.notes.push_back(absl::StrCat(
+      installation.supervisor == nullptr ? "Start the member. " : "",
+      "Do the same on this timeline's other members. When `pintle status` shows that the other "
+      "timeline has stopped, run `pintle member add` on its members."));
+  return plan;
+}
+
+}  // namespace pintle::server::tools
