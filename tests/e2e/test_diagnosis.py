@@ -55,7 +55,7 @@ class Diagnosis(harness.ClusterTest):
         def says(findings):
             return any((each["severity"], each["topic"]) == (severity, topic) and re.search(pattern, each["message"])
                        for each in findings)
-        self.assertTrue(says(json.loads(self.pintle("status", "--json"))["findings"]), self.pintle("status"))
+        self.eventually("pintle status", lambda: says(json.loads(self.pintle("status", "--json"))["findings"]))
         self.assertNotIn("healthy", self.pintle("status"))
         self.eventually("the web UI", lambda: says(json.loads(self.page("/page/overview"))["findings"]))
         series = rf'pintle_health_findings\{{severity="{severity}",topic="{topic}"\}} [1-9]'

@@ -132,7 +132,8 @@ class Timelines(HostsTest):
                 host.process.stop()
                 self.assertIn("that the backup lacks", host.pintle("snapshot", "restore", backup))
                 host.process.start()
-            wait_for("a quorum", lambda: {each["state"] for each in m1.status()["members"][:2]} == {"leader", "follower"})
+            wait_for("both to serve", lambda: {each["name"] for each in m1.status()["members"] if each["timeline"] not in
+                                               (None, "0", *timelines)} >= {"m1", "m2"})  # noqa: B023
             first = put(m1, "restored")
             self.assertGreater(first, seen)
             self.assertEqual(keys(m2), {"key", "restored"})

@@ -110,16 +110,16 @@ TEST(Findings, AdviseNoWriteWithoutAQuorum) {
 
 TEST(Findings, CompareEncryptionKeysAmongTheMembersThatServeTheApi) {
   Survey survey = HealthyCluster(3);
-  DetailsOf(survey, 0).encryption = {{"secrets", {"old", "new"}}};
-  DetailsOf(survey, 1).encryption = {{"secrets", {"old"}}};
+  DetailsOf(survey, 0).encryption = health::KeyIds{{"secrets", {"old", "new"}}};
+  DetailsOf(survey, 1).encryption = health::KeyIds{{"secrets", {"old"}}};
   EXPECT_EQ(FindingsText(survey), "");
-  DetailsOf(survey, 1).encryption = {{"secrets", {"new", "old"}}};
+  DetailsOf(survey, 1).encryption = health::KeyIds{{"secrets", {"new", "old"}}};
   EXPECT_THAT(FindingsText(survey),
               testing::StartsWith("warning: the members write secrets with different"));
-  DetailsOf(survey, 0).encryption = {{"secrets", {"old"}}};
+  DetailsOf(survey, 0).encryption = health::KeyIds{{"secrets", {"old"}}};
   EXPECT_THAT(FindingsText(survey),
               HasSubstr("problem: m1 cannot read the secrets that m2 writes"));
-  DetailsOf(survey, 0).encryption = {{"*.*", {"new", "identity"}}};
+  DetailsOf(survey, 0).encryption = health::KeyIds{{"*.*", {"new", "identity"}}};
   DetailsOf(survey, 1).encryption = health::KeyIds();
   EXPECT_THAT(FindingsText(survey), HasSubstr("problem: m2 cannot read the *.* that m1 writes"));
 }

@@ -119,7 +119,7 @@ TEST(EtcdMembers, FollowTheChangesThatEtcdApplies) {
 
 TEST(EtcdMembers, KeepLearnersThatEtcdAcceptedBeyondTheDefaultLimit) {
   EtcdMembers members;
-  members.NoteAccepted("b");
+  members.NoteRemoved("b");
   for (const uint64_t id : {0xa, 0xb, 0xc, 0xd}) {
     ASSERT_TRUE(members.Apply(Change(kAddLearner, id, At(std::to_string(id)))).ok());
   }
