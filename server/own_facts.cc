@@ -19,7 +19,7 @@ namespace pintle::server {
 namespace {
 
 constexpr absl::Duration kMeasurementLasts = absl::Seconds(1);
-constexpr size_t kMaxIgnoredKeys = 16;
+constexpr size_t kMaxListed = 16;
 
 health::Details DetailsOfConfig(const Config& config) {
   health::Details details{.settings = SharedSettings(config),
@@ -27,7 +27,7 @@ health::Details DetailsOfConfig(const Config& config) {
                           .check_interval = config.corrupt_check_time,
                           .backup_max_age = config.backup_max_age};
   for (const std::string& key : config.ignored_keys) {
-    if (details.ignored_keys.size() < kMaxIgnoredKeys)
+    if (details.ignored_keys.size() < kMaxListed)
       details.ignored_keys.push_back(key.substr(0, 100));
   }
   if (!config.api_listen_urls.empty()) details.encryption.emplace();
@@ -108,7 +108,7 @@ health::Details OwnFacts::DetailsOf(const replica::Member& member) {
     details.backup_age = std::max(absl::Now() - *last_backup_, absl::ZeroDuration());
   details.is_measured = now - measured_ < kMeasurementLasts;
   details.free_bytes = free_bytes_;
-  details.has_unreadable_secrets = has_unreadable_secrets_;
+  details.unreadable = unreadable_;
   return details;
 }
 
@@ -118,16 +118,17 @@ void OwnFacts::Measure() {
     const absl::StatusOr<uint64_t> bytes = storage::MakePosixFileSystem()->FreeBytes(directory);
     if (bytes.ok()) free = std::min(free.value_or(UINT64_MAX), *bytes);
   }
-  absl::StatusOr<kube::DecryptionSample> secrets = kube::DecryptionSample();
+  absl::StatusOr<std::vector<std::string>> unreadable = std::vector<std::string>();
   if (fixed_.encryption) {
     const auto rules = encryption_ == nullptr ? nullptr : encryption_->rules();
-    secrets = kube::SampleDecryption(*member_.load()->view(), kube::kSecretsPrefix, rules.get());
+    unreadable = kube::FindUnreadableResources(*member_.load()->view(), rules.get());
   }
   const base::MutexLock lock(mutex_);
   is_measuring_ = false;
   free_bytes_ = free;
-  if (!secrets.ok()) return;
-  has_unreadable_secrets_ = secrets->unreadable > 0;
+  if (!unreadable.ok()) return;
+  unreadable_ = *std::move(unreadable);
+  unreadable_.resize(std::min(unreadable_.size(), kMaxListed));
   measured_ = replica::SteadyClock().Now();
 }
 

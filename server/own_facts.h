@@ -6,6 +6,8 @@
 #include <atomic>
 #include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "base/mutex.h"
@@ -44,7 +46,7 @@ class OwnFacts : public std::enable_shared_from_this<OwnFacts> {
   bool is_measuring_ ABSL_GUARDED_BY(mutex_) = false;
   absl::Time measured_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
   std::optional<uint64_t> free_bytes_ ABSL_GUARDED_BY(mutex_);
-  bool has_unreadable_secrets_ ABSL_GUARDED_BY(mutex_) = false;
+  std::vector<std::string> unreadable_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace pintle::server

@@ -1,5 +1,6 @@
 #include "server/backup/origin.h"
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_format.h"
 #include "base/byte_codec.h"
 #include "base/status_macros.h"
@@ -10,7 +11,8 @@ namespace pintle::server::backup {
 
 std::string BackupOrigin::Text() const {
   return absl::StrFormat("taken at %s from member %s of cluster %x, %s", replica::UtcText(time),
-                         member, cluster_id, replica::Describe(timeline));
+                         absl::CEscape(member.substr(0, 256)), cluster_id,
+                         replica::Describe(timeline));
 }
 
 absl::StatusOr<std::string> EncodeOrigin(const BackupOrigin& origin,

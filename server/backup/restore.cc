@@ -56,15 +56,14 @@ absl::StatusOr<Restored> MakeDataDir(storage::FileSystem& files, const std::stri
       storage::SegmentStore::Open({.directory = dir->store_folder(), .files = &files}));
   PINTLE_ASSIGN_OR_RETURN(const std::optional<BackupOrigin> origin,
                           ReadOrigin(snapshot.database()));
-  const StoreBeginning beginning{
-      .position = kFirst,
-      .conf_state = ConfStateOf(options),
-      .members = options.members,
-      .bump_revision = options.bump_revision,
-      .mark_compacted = options.mark_compacted,
-      .parent = origin ? origin->timeline : replica::FirstTimeline(options.cluster_id),
-      .former_cluster = origin ? origin->cluster_id : 0,
-      .raise_revision = options.raise_revision};
+  const StoreBeginning beginning{.position = kFirst,
+                                 .conf_state = ConfStateOf(options),
+                                 .members = options.members,
+                                 .bump_revision = options.bump_revision,
+                                 .mark_compacted = options.mark_compacted,
+                                 .parent = origin ? std::optional(origin->timeline) : std::nullopt,
+                                 .former_cluster = origin ? origin->cluster_id : 0,
+                                 .raise_revision = options.raise_revision};
   const auto go_on = [&progress](const char* what, uint64_t done, uint64_t all) {
     progress(what, done, all);
     return absl::OkStatus();

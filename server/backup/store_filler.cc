@@ -169,10 +169,12 @@ class StoreFiller {
   absl::Status Finish() {
     PINTLE_RETURN_IF_ERROR(PutCompactions());
     if (!beginning_.goes_on) {
-      const replica::Timeline pending{.kind = replica::Timeline::Kind::kRestored,
-                                      .ancestors = beginning_.parent.LineageAt(file_revision_),
-                                      .former_cluster = beginning_.former_cluster,
-                                      .raises_revision = beginning_.raise_revision};
+      const replica::Timeline pending{
+          .kind = replica::Timeline::Kind::kRestored,
+          .ancestors = beginning_.parent ? beginning_.parent->LineageAt(file_revision_)
+                                         : std::vector<replica::Timeline::Ancestor>(),
+          .former_cluster = beginning_.former_cluster,
+          .raises_revision = beginning_.raise_revision};
       PINTLE_RETURN_IF_ERROR(Put(kv::ServerKey(replica::kTimelineMeta), EncodeTimeline(pending)));
     }
     PINTLE_RETURN_IF_ERROR(

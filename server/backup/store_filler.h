@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -32,7 +33,7 @@ struct StoreBeginning {
   int64_t bump_revision = 0;    // RestoreOptions
   bool mark_compacted = false;  // RestoreOptions
   // Unless it goes on: what the new timeline continues, and whether it raises the revision.
-  replica::Timeline parent{};
+  std::optional<replica::Timeline> parent{};
   uint64_t former_cluster = 0;
   bool raise_revision = false;
 };

@@ -133,7 +133,6 @@ absl::Status RestoreIntoDirectory(const SnapshotArguments& arguments,
   config.wal_dir = arguments.wal_dir;
   const auto files = storage::MakePosixFileSystem();
   PINTLE_ASSIGN_OR_RETURN(const auto snapshot, tools::OpenBackup(*files, request));
-  PINTLE_RETURN_IF_ERROR(tools::ReportOrigin(*snapshot));
   PINTLE_ASSIGN_OR_RETURN(
       const backup::Restored restored,
       backup::Restore(*files, *snapshot, tools::RestoreOptionsFor(config, request),
@@ -147,7 +146,8 @@ absl::Status RestoreIntoDirectory(const SnapshotArguments& arguments,
       arguments.data_dir.c_str(),
       arguments.wal_dir.empty() ? "" : (" --wal-dir=" + arguments.wal_dir).c_str(),
       arguments.initial_cluster_token == "etcd-cluster" ? "" : " and --initial-cluster-token");
-  return absl::OkStatus();
+  std::fflush(stdout);
+  return tools::ReportOrigin(*snapshot);
 }
 
 absl::Status RunRestore(const SnapshotArguments& arguments) {
@@ -160,7 +160,7 @@ absl::Status RunRestore(const SnapshotArguments& arguments) {
                                 .saves_backup = !arguments.no_backup,
                                 .progress = tools::TerminalProgress()};
   if (!arguments.data_dir.empty()) return RestoreIntoDirectory(arguments, request);
-  request.raises_revision = request.bump_revision == 0 && !arguments.keep_revisions;
+  request.raises_revision = !arguments.keep_revisions;
   tools::MemberHints hints = arguments.options.member;
   hints.may_be_stopped = true;
   return RunProcedure(tools::FindInstallation(hints), arguments.options,

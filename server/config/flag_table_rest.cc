@@ -229,9 +229,13 @@ std::vector<Flag> OwnFlags() {
        "With --force-new-cluster, raise the revision above all that the lost members used, and "
        "compact.",
        true, Truth(&Config::raise_revision)},
-      {"backup-max-age", "48h0m0s",
-       "Warn when the cluster's last backup is older than this; 0: never.", false,
-       GoDuration(&Config::backup_max_age)},
+      {"backup-max-age",
+       "48h0m0s",
+       "Warn when the cluster's last backup is older than this; 0: never.",
+       false,
+       GoDuration(&Config::backup_max_age),
+       {},
+       true},
       {"keyring", "",
        "This member's keyring file from 'pintle certs'. It replaces the flags for URLs, members "
        "and TLS.",

@@ -72,7 +72,7 @@ std::string SmallMemberConfig(const keyring::Keyring& keyring, const std::string
     absl::StrAppend(&text, key, ": '", absl::StrReplaceAll(value, {{"'", "''"}}), "'\n");
   };
   const auto add_tls = [&](const char* key) {
-    absl::StrAppend(&text, key, ":\n  client-cert-auth: true\n");
+    absl::StrAppend(&text, key, ":\n");  // with a CA, certificates are required
     add("  cert-file", stem + ".crt");
     add("  key-file", stem + ".key");
     add("  trusted-ca-file", stem + "-ca.crt");
@@ -91,6 +91,7 @@ std::string SmallMemberConfig(const keyring::Keyring& keyring, const std::string
   add("initial-cluster-token", keyring.cluster_token);
   add_tls("client-transport-security");
   add_tls("peer-transport-security");
+  text += "  client-cert-auth: true\n";
   // As in UseKeyringCertificates.
   absl::StrAppend(&text, "  allowed-cn: [", keyring::kMemberCommonName,
                   "]\n  skip-client-san-verification: true\n");

@@ -139,9 +139,11 @@ void CompareEncryption(const Survey& survey, std::vector<Finding>& found) {
     if (details == nullptr || !details->encryption) continue;
     members[report.label()] = &*details->encryption;
     for (const auto& [resource, keys] : *details->encryption) resources.insert(resource);
-    if (!details->has_unreadable_secrets) continue;
+    if (details->unreadable.empty()) continue;
     found.push_back(Problem(
-        "encryption", report.label() + " cannot read stored Secrets with its encryption settings",
+        "encryption",
+        absl::StrCat(report.label(), " cannot read objects in ",
+                     absl::StrJoin(details->unreadable, ", "), " with its encryption settings"),
         details->encryption->empty()
             ? "Set api-encryption-provider-config, with the keys that they were written with."
             : "Add the keys that they were written with to its encryption configuration, and "

@@ -26,7 +26,7 @@ json DetailsJson(const Details& details) {
                  {"checkIntervalSeconds", absl::ToInt64Seconds(details.check_interval)},
                  {"backupMaxAgeSeconds", absl::ToInt64Seconds(details.backup_max_age)},
                  {"measured", details.is_measured},
-                 {"unreadableSecrets", details.has_unreadable_secrets}};
+                 {"unreadable", details.unreadable}};
   if (details.meeting)
     object["meeting"] = {{"text", details.meeting->text},
                          {"advice", details.meeting->advice},
@@ -77,7 +77,7 @@ Details ParseDetails(const json& object) {
   ReadField(object, "backupAgeSeconds", details.backup_age);
   ReadField(object, "measured", details.is_measured);
   ReadField(object, "freeBytes", details.free_bytes);
-  ReadField(object, "unreadableSecrets", details.has_unreadable_secrets);
+  ReadField(object, "unreadable", details.unreadable);
   return details;
 }
 

@@ -44,7 +44,7 @@ struct Details {
   // These need the disk, so they are measured in the background, after a request.
   bool is_measured = false;  // a moment ago
   std::optional<uint64_t> free_bytes{};
-  bool has_unreadable_secrets = false;
+  std::vector<std::string> unreadable{};  // prefixes of resources, such as "/registry/secrets/"
 };
 
 struct MemberFacts {

@@ -98,7 +98,7 @@ class Diagnosis(harness.ClusterTest):
             self.restart(i, flag)
         self.all_report("problem", "encryption", "m3 cannot read the secrets that m1 writes")
         self.assertEqual(self.create(0, "secrets", "first")[0], 201)
-        self.all_report("problem", "encryption", "m3 cannot read stored Secrets")
+        self.all_report("problem", "encryption", "m3 cannot read objects in /registry/secrets/ with")
         status, message = self.create(2, "secrets", "second")
         self.assertEqual(status, 500)
         self.assertIn("does not store plaintext", message)

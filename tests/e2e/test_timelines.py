@@ -6,6 +6,7 @@ import pty
 import re
 import signal
 import subprocess
+import time
 from pathlib import Path
 
 import machines
@@ -144,10 +145,24 @@ class Timelines(HostsTest):
             timelines |= {each["timeline"] for each in m1.status()["members"] if each["name"] in ("m1", "m2")}
             self.wait_until_stopped(m3)
         self.assertEqual(len(timelines), 3)
-        m3.pintle("member", "add", ROOT_USER)
+        self.assertIn("can have no quorum", m3.pintle("member", "resume", status=1))
+        (m3.directory / "data/member/meeting").unlink()  # as if it had been down all the time
+        self.assertIn("1 write that the cluster lacks", m3.pintle("member", "add", ROOT_USER))
         m3.process.start()
         m1.wait_for_members("m1", "m2", "m3")
         self.assertEqual(keys(m3), {"key", "restored"})
+
+    def test_timelines_meet_after_the_majority_has_removed_the_recovered_member(self):
+        m1, m2, m3 = self.start_cluster()
+        m3.value()
+        cut_off(m3)
+        self.recover(m3)
+        put(m1, "majority")
+        m1.pintle("member", "remove", "m3", ROOT_USER)
+        time.sleep(3)  # a removed member is still dialed for two seconds
+        cut_off(m3, False)
+        self.wait_until_stopped(m3)
+        put(m2, "still")
 
 
 if __name__ == "__main__":

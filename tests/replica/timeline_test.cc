@@ -127,6 +127,24 @@ TEST(Meeting, NamesBothWaysOutAndResumingOutranksTheWinner) {
   EXPECT_EQ(Judge(Original(), Resumed(meeting).own, {}, kToday), Verdict::kOwnYields);
 }
 
+TEST(Meeting, OffersNoResumeWithoutEnoughMembersForAQuorum) {
+  Standing restored = RecoveredAlone();
+  restored.voters = {1, 2, 3};
+  const Meeting meeting{Meeting::Outcome::kYielded, kToday, Original(), restored};
+  EXPECT_THAT(meeting.Advice(), HasSubstr("`pintle snapshot restore`"));
+  EXPECT_TRUE(
+      (Meeting{Meeting::Outcome::kYielded, kToday, Original(), RecoveredAlone()}.CanResume()));
+}
+
+TEST(AreRelated, ARestoreWithAnotherTokenIsAClusterOfItsOwn) {
+  Standing restored = RecoveredAlone();
+  restored.cluster_id = 8;
+  restored.timeline.former_cluster = 7;
+  EXPECT_TRUE(AreRelated(restored, Original()) && AreRelated(Original(), restored));
+  restored.member.id = 11;
+  EXPECT_FALSE(AreRelated(restored, Original()) || AreRelated(Original(), restored));
+}
+
 TEST(Standing, FitsIntoAHandshakeAndSurvivesIt) {
   Hello hello;
   Standing standing = RecoveredAlone();

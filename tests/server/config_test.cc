@@ -94,7 +94,7 @@ TEST(Config, LevelsOfTheLogAreWrittenAsZapTakesThem) {
       EXPECT_EQ(parsed->config.log_level, level);
     }
   }
-  EXPECT_TRUE(absl::IsInvalidArgument(Parse({"--log-level=warning"}).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(Parse({"--log-level=verbose"}).status()));
 }
 
 TEST(Config, LogsAreJsonUnlessToldOtherwise) {

@@ -195,6 +195,12 @@ std::string VirtualNetwork::AskMembers(Place place, const std::string& url) {
   return process->handler->OnMembersQuestion();
 }
 
+void VirtualNetwork::Probe(Transport& dialer, Transport& acceptor) {
+  const auto refused = acceptor.handler->OnStanding(dialer.handler->OwnStanding());
+  if (refused && refused->has_standing()) Refuse(dialer, acceptor.place, *refused);
+  if (refused && refused->dials_back) Probe(acceptor, dialer);
+}
+
 void VirtualNetwork::GreetPeers(Place place) {
   Transport* const process = ProcessAt(place);
   if (process == nullptr) return;
@@ -206,8 +212,7 @@ void VirtualNetwork::GreetPeers(Place place) {
   for (const server::replica::Peer& peer : std::vector(process->book.set().dropped)) {
     const Place to = PlaceOf(peer.id);
     if (IsCut(place, to) || IsCut(to, place) || ProcessAt(to) == nullptr) continue;
-    const auto refused = ProcessAt(to)->handler->OnStanding(process->handler->OwnStanding());
-    if (refused && refused->has_standing()) Refuse(*process, to, *refused);
+    Probe(*process, *ProcessAt(to));
   }
 }
 

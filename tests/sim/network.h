@@ -90,6 +90,7 @@ class VirtualNetwork {
   Transport* Dial(Transport& from, raft::MemberId peer);
   bool IsHeard(Place from, Transport& to);
   void Refuse(Transport& dialer, Place by, const server::replica::HelloRefused& refused);
+  void Probe(Transport& dialer, Transport& acceptor);
   bool Greet(Transport& from, Transport& to);
   void Send(Transport& from, raft::Message message);
   void Deliver(const raft::Message& message, absl::Duration delay);

@@ -106,6 +106,8 @@ class TimelineSimulation {
     const bool restores = command == Command::kRestoreAlone || command == Command::kRestoreMajority;
     PINTLE_RETURN_IF_ERROR(BeginTimeline(fresh, restores ? &backup : nullptr));
     const bool old_has_quorum = command != Command::kRestoreMajority;
+    if (command == Command::kRecover && others != Others::kLosePower && random_.Below(2) == 0)
+      PINTLE_RETURN_IF_ERROR(RemoveFrom(old, fresh.front()));
     if (others == Others::kRestartInTurn && old_has_quorum)
       PINTLE_RETURN_IF_ERROR(RestartInTurn(old));
     Pass(absl::Milliseconds(random_.Between(500, 3000)));
@@ -139,6 +141,21 @@ class TimelineSimulation {
       Boot(places);
     }
     return AwaitWrite(places);
+  }
+
+  // The others then no longer dial it.
+  absl::Status RemoveFrom(const Places& places, Place removed) {
+    Tell("the majority removes the recovered member");
+    SimMember& machine = *machines_[places.front()];
+    return Await("the removal", [&] {
+      if (machine.member().members().size() == places.size()) return true;
+      machine.member().ChangeMembers(
+          {.kind = server::replica::MemberChange::Kind::kRemove, .id = removed + 1},
+          [](const auto&) {});
+      machine.Wake();
+      Pass(absl::Milliseconds(500));
+      return false;
+    });
   }
 
   absl::Status RestartInTurn(const Places& places) {

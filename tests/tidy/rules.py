@@ -125,7 +125,8 @@ BANNED_EVERYWHERE = [
 # In server/kube: a pattern, the only files that may have it, and what others use instead.
 KUBE_CONFINED = [
     (r"local_member\.h", ("storage/store.cc",), "reach the member through Store (storage/store.h)"),
-    (r"\bkv::ReadView\b", ("storage/store.", "storage/store_view."), "read through StoreView, which decrypts"),
+    (r"\bkv::ReadView\b", ("storage/store.", "storage/store_view.", "storage/encryption/plaintext_guard."),
+     "read through StoreView, which decrypts"),
     (r"\bCheckRewritable\(", ("storage/", "registry/plan_store.cc"), "replace a stored object with AddRewrite"),
     (r"\bPause\b|\bQueueLast\(", ("flowcontrol/", "handlers/await."), "wait with Await (handlers/await.h)"),
     (r"\bOnRoom\(", ("handlers/await.cc",), "wait with AwaitRoom (handlers/await.h)"),

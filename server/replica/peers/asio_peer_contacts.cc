@@ -73,24 +73,44 @@ void AsioPeerTransport::ProbeDropped(const std::vector<Peer>& dropped) {
     probe.second->Stop();
     return true;
   });
-  const PeerLink::Callbacks callbacks{
-      .on_connected = [] {},
-      .on_unreachable = [] {},
-      .on_gone = [] {},
-      .on_refused =
-          [this](const HelloRefused& refused) {
-            if (refused.has_standing()) OnRefused(refused);
-          },
-      .objection = [](const HelloOk&) { return "a recovery has dropped this member: stop it"; },
-      .standing = [this] { return handler_->OwnStanding(); }};
   for (const Peer& peer : dropped) {
-    std::shared_ptr<PeerLink>& link = probes_[peer.id];
-    if (link != nullptr) continue;
-    link = std::make_shared<PeerLink>(
-        loop_, probe_options_, PeerLink::Target{peer.id, PeerAddressesOf(peer.urls)},
-        HelloTo(peer.id), std::make_shared<PeerCounters>(), callbacks);
-    link->Start();
+    if (probes_.contains(peer.id)) continue;
+    probes_.emplace(peer.id, MakeProbe(peer, [] {})).first->second->Start();
   }
+}
+
+// A member that this one has removed is not dialed otherwise.
+std::optional<HelloRefused> AsioPeerTransport::ReviewStanding(const Hello& hello) {
+  constexpr size_t kMaxDialedBack = 16;
+  std::optional<HelloRefused> refused = handler_->OnStanding(hello.standing);
+  const raft::MemberId peer = hello.from;
+  if (!refused || !refused->dials_back || contacts_.contains(peer) || dialed_back_.contains(peer) ||
+      dialed_back_.size() >= kMaxDialedBack || PeerAddressesOf(hello.self.peer_urls).empty())
+    return refused;
+  const auto end = [this, peer] {
+    if (auto node = dialed_back_.extract(peer)) node.mapped()->Stop();
+  };
+  const std::shared_ptr<PeerLink> link = MakeProbe({peer, hello.self.peer_urls}, end);
+  dialed_back_.emplace(peer, link);
+  link->Start();
+  return refused;
+}
+
+std::shared_ptr<PeerLink> AsioPeerTransport::MakeProbe(const Peer& peer,
+                                                       std::function<void()> on_unreachable) {
+  return std::make_shared<PeerLink>(
+      loop_, probe_options_, PeerLink::Target{peer.id, PeerAddressesOf(peer.urls)},
+      HelloTo(peer.id), std::make_shared<PeerCounters>(),
+      PeerLink::Callbacks{
+          .on_connected = [] {},
+          .on_unreachable = std::move(on_unreachable),
+          .on_gone = [] {},
+          .on_refused =
+              [this](const HelloRefused& refused) {
+                if (refused.has_standing()) OnRefused(refused);
+              },
+          .objection = [](const HelloOk&) { return "a recovery has dropped this member: stop it"; },
+          .standing = [this] { return handler_->OwnStanding(); }});
 }
 
 // A stranger is talked to for a while; one that listens elsewhere than we know there, too.

@@ -148,6 +148,7 @@ void AsioPeerTransport::CloseEverything() {
     FailQuestions(peer);
   }
   for (const auto& [peer, link] : probes_) link->Stop();
+  for (const auto& [peer, link] : dialed_back_) link->Stop();
   while (!sessions_.empty()) (*sessions_.begin())->Close();
 }
 
@@ -177,8 +178,7 @@ void AsioPeerTransport::Welcome(PeerStream::Socket socket, bool tls) {
   const auto session = std::make_shared<PeerSession>(
       std::move(socket), tls, options_, self_.data_dir,
       PeerSession::Callbacks{
-          .review_standing =
-              [this](std::string_view standing) { return handler_->OnStanding(standing); },
+          .review_standing = [this](const Hello& hello) { return ReviewStanding(hello); },
           .objection = [this](const Hello& hello) { return ObjectionTo(hello, *set()); },
           .on_greeted = [this](PeerSession& greeted,
                                const Hello& hello) { OnGreeted(greeted, hello); },

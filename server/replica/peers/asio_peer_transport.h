@@ -14,6 +14,7 @@
 #include <asio/steady_timer.hpp>
 #include <atomic>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -93,6 +94,9 @@ class AsioPeerTransport final : public PeerTransport {
   // Who is talked to: asio_peer_contacts.cc.
   void FollowSet();
   void ProbeDropped(const std::vector<Peer>& dropped);
+  std::optional<HelloRefused> ReviewStanding(const Hello& hello);
+  // A link that only sends handshakes.
+  std::shared_ptr<PeerLink> MakeProbe(const Peer& peer, std::function<void()> on_unreachable);
   Hello HelloTo(raft::MemberId peer) const;
   void Meet(raft::MemberId peer, const std::vector<std::string>& urls,
             const std::vector<std::string>& told_urls);
@@ -114,7 +118,8 @@ class AsioPeerTransport final : public PeerTransport {
   mutable std::mutex mutex_;  // guards the next two; the loop's thread alone changes contacts_
   std::shared_ptr<const PeerSet> set_ = std::make_shared<const PeerSet>();
   std::map<raft::MemberId, Contact> contacts_;
-  std::map<raft::MemberId, std::shared_ptr<PeerLink>> probes_;  // of PeerSet::dropped
+  std::map<raft::MemberId, std::shared_ptr<PeerLink>> probes_;       // of PeerSet::dropped
+  std::map<raft::MemberId, std::shared_ptr<PeerLink>> dialed_back_;  // each dials once
   std::set<std::shared_ptr<PeerSession>> sessions_;
   Complaints complaints_;
   std::map<uint64_t, OpenQuestion> questions_;

@@ -155,7 +155,7 @@ bool PeerSession::OnHttp(std::string_view bytes) {
 }
 
 std::optional<HelloRefused> PeerSession::WhyRefused(const Hello& hello) const {
-  if (auto refused = callbacks_.review_standing(hello.standing)) return refused;
+  if (auto refused = callbacks_.review_standing(hello)) return refused;
   const auto other = [](std::string text) { return HelloRefused{.text = std::move(text)}; };
   if (hello.cluster_id != options_.cluster_id) {
     return other(

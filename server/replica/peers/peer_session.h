@@ -22,7 +22,7 @@ class PeerSession : public std::enable_shared_from_this<PeerSession> {
  public:
   struct Callbacks {
     // Comes first: a restore may have changed the cluster's ID, and those of its members.
-    std::function<std::optional<HelloRefused>(std::string_view)> review_standing;
+    std::function<std::optional<HelloRefused>(const Hello&)> review_standing;
     // Why the greeting is not taken, besides cluster, target and versions.
     std::function<std::optional<HelloRefused>(const Hello&)> objection;
     std::function<void(PeerSession&, const Hello&)> on_greeted;

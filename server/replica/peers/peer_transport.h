@@ -81,6 +81,8 @@ enum class Refusal : uint8_t {
 struct HelloRefused {
   Refusal reason = Refusal::kOther;
   std::string text;
+  // Not sent. The dialer's timeline decides, which it does only when it accepts a connection.
+  bool dials_back = false;
 
   bool has_standing() const {
     return reason == Refusal::kMustYield || reason == Refusal::kPeerYields;

@@ -47,11 +47,22 @@ std::string Meeting::Advice() const {
       absl::StrCat(", which undoes the ", is_restore ? "restore" : "recovery");
   return absl::StrFormat(
       "To keep timeline %x%s, run `pintle member add` on each stopped member; it saves that "
-      "member's writes as a backup first. To continue with timeline %x instead%s, run `pintle "
-      "member resume` on each stopped member; the other timeline then stops, and its members "
-      "rejoin "
-      "with `pintle member add`.",
-      serving.id, newer_stopped ? undoes : "", stopped.id, newer_stopped ? "" : undoes);
+      "member's writes as a backup first. To continue with timeline %x instead%s, %s.",
+      serving.id, newer_stopped ? undoes : "", stopped.id, newer_stopped ? "" : undoes,
+      CanResume() ? "run `pintle member resume` on each stopped member; the other timeline then "
+                    "stops, and its members rejoin with `pintle member add`"
+                  : "do the same, and then run `pintle snapshot restore` with that backup on "
+                    "every member");
+}
+
+bool Meeting::CanResume() const {
+  const Standing& stopped = outcome == Outcome::kKeptServing ? other : own;
+  const Standing& serving = outcome == Outcome::kKeptServing ? own : other;
+  if (IsNewer(stopped.timeline, serving.timeline)) return true;
+  const auto left = std::ranges::count_if(stopped.voters, [&](uint64_t id) {
+    return id == stopped.member.id || std::ranges::count(serving.voters, id) == 0;
+  });
+  return 2 * static_cast<size_t>(left) > stopped.voters.size();
 }
 
 Meeting Resumed(Meeting meeting) {

@@ -23,6 +23,8 @@ struct Meeting {
   // For the operator: what happened, and the two ways out.
   std::string Text() const;
   std::string Advice() const;
+  // The newer timeline has left the stopped one enough members for a quorum.
+  bool CanResume() const;
 };
 
 // After `pintle member resume`: the member starts again, and outranks the other timeline.

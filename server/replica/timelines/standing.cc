@@ -93,9 +93,14 @@ bool DecodeStanding(std::string_view bytes, Standing& standing) {
   return reader.ok() && standing.member.id != 0;
 }
 
+// A restore with another member list changes the cluster's ID, but not the IDs of the members that
+// stay. With another token it changes both, and makes a cluster of its own.
 bool AreRelated(const Standing& a, const Standing& b) {
-  return a.cluster_id == b.cluster_id || a.cluster_id == b.timeline.former_cluster ||
-         a.timeline.former_cluster == b.cluster_id;
+  const auto replaces = [](const Standing& restored, const Standing& source) {
+    return restored.timeline.former_cluster == source.cluster_id &&
+           std::ranges::count(source.voters, restored.member.id) > 0;
+  };
+  return a.cluster_id == b.cluster_id || replaces(a, b) || replaces(b, a);
 }
 
 bool IsNewer(const Timeline& a, const Timeline& b) {

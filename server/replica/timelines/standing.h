@@ -47,7 +47,7 @@ struct Standing {
 std::string EncodeStanding(const Standing& standing);
 bool DecodeStanding(std::string_view bytes, Standing& standing);
 
-// One cluster, or a cluster and the restore of its backup.
+// One cluster, or a cluster and a restore of its backup that takes its place.
 bool AreRelated(const Standing& a, const Standing& b);
 // Of two different timelines, exactly one is the newer.
 bool IsNewer(const Timeline& a, const Timeline& b);

@@ -108,9 +108,11 @@ std::optional<HelloRefused> TimelineKeeper::Review(std::string_view encoded) {
                               ? Verdict::kUndecided
                               : Judge(own, other, stopped_, deps_.environment.clock.WallTime());
   if (verdict == Verdict::kUndecided) {
-    return HelloRefused{.text = absl::StrCat(own.member.name, " and ", other.member.name,
-                                             " are on different timelines, and it is not decided "
-                                             "yet which of them keeps serving")};
+    return HelloRefused{
+        .text = absl::StrCat(own.member.name, " and ", other.member.name,
+                             " are on different timelines, and it is not decided "
+                             "yet which of them keeps serving"),
+        .dials_back = other.is_complete && !HasYielded() && IsNewer(other.timeline, own.timeline)};
   }
   const bool yields = verdict == Verdict::kOwnYields;
   Conclude(yields ? Meeting::Outcome::kYielded : Meeting::Outcome::kKeptServing, own, other);

@@ -55,7 +55,7 @@ absl::Status CompareHashes(StandbyLink& standby, Client& etcd) {
 }
 
 // A standby that has skipped the newest write agrees with etcd at its own, older revision.
-absl::Status CheckReachesRevision(StandbyLink& standby, Client& etcd) {
+absl::Status CheckReachesRevision(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched) {
   PINTLE_ASSIGN_OR_RETURN(
       const auto status,
       etcd.Call<etcdserverpb::StatusResponse>("Maintenance/Status", etcdserverpb::StatusRequest()));
@@ -66,6 +66,7 @@ absl::Status CheckReachesRevision(StandbyLink& standby, Client& etcd) {
     if (revision >= wanted) return absl::OkStatus();
     // etcd writes its commit index to the WAL only with the next entry.
     written = WriteThroughQuorum(etcd).status();
+    if (!written.ok() && switched()) return absl::OkStatus();
     absl::SleepFor(kStandbyPoll);
   }
   if (!written.ok()) return CannotCompare(written);
@@ -94,7 +95,7 @@ absl::StatusOr<LeaseIds> LeasesOfStandby(StandbyLink& standby) {
 }
 
 // Leases have no revision to compare them at, so only one that differs again and again counts.
-absl::Status CompareLeases(StandbyLink& standby, Client& etcd) {
+absl::Status CompareLeases(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched) {
   constexpr int kAttempts = 25;
   LeaseIds suspects;
   absl::Status written;
@@ -108,6 +109,7 @@ absl::Status CompareLeases(StandbyLink& standby, Client& etcd) {
     suspects = std::move(differing);
     if (suspects.empty()) return absl::OkStatus();
     written = WriteThroughQuorum(etcd).status();
+    if (!written.ok() && switched()) return absl::OkStatus();
   }
   if (!written.ok()) return CannotCompare(written);
   return absl::DataLossError(absl::StrCat("Pintle's leases differ from etcd's: only one has lease ",
@@ -140,9 +142,9 @@ absl::Status V2Watch::CheckNone() {
                    keys.size(), ", such as ", keys.front(), ")"));
 }
 
-absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd) {
-  PINTLE_RETURN_IF_ERROR(CompareLeases(standby, etcd));
-  PINTLE_RETURN_IF_ERROR(CheckReachesRevision(standby, etcd));
+absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched) {
+  PINTLE_RETURN_IF_ERROR(CompareLeases(standby, etcd, switched));
+  PINTLE_RETURN_IF_ERROR(CheckReachesRevision(standby, etcd, switched));
   return CompareHashes(standby, etcd);
 }
 

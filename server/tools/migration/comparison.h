@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "server/takeover/etcd_tail.h"
 #include "server/takeover/v2_keys.h"
@@ -33,7 +34,11 @@ class V2Watch {
   takeover::V2Keys keys_{""};
 };
 
+using OthersHaveSwitched = absl::FunctionRef<bool()>;
+
 // Keys with their history, and leases, as of now. DATA_LOSS: they differ.
-absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd);
+// Once the others have switched, etcd takes no writes, so the standby cannot learn of the last
+// commit: then only the hashes are compared.
+absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched);
 
 }  // namespace pintle::server::tools

@@ -118,7 +118,8 @@ absl::Status Coordinator::Prove() {
 absl::Status Coordinator::Compare() {
   const absl::Time start = absl::Now();
   PINTLE_RETURN_IF_ERROR(v2_keys_.CheckNone());
-  PINTLE_RETURN_IF_ERROR(CompareWithEtcd(standby_, *client_));
+  PINTLE_RETURN_IF_ERROR(
+      CompareWithEtcd(standby_, *client_, [this] { return agreement_->SwitchHasBegun(); }));
   next_comparison_ = absl::Now() + std::max(absl::Seconds(1), 10 * (absl::Now() - start));
   return absl::OkStatus();
 }

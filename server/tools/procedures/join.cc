@@ -113,6 +113,16 @@ bool HoldsDataOf(const Identity& identity, const Survey& survey, const MemberRep
   return identity && report != nullptr && survey.FindByData(*identity) == report;
 }
 
+// A restore lists the members that it has left out, under the same IDs.
+bool IsOfOtherTimeline(const Config& config, const Survey& survey) {
+  if (YieldedIn(config)) return true;
+  const std::vector<replica::Standing> timelines = survey.Timelines();
+  if (timelines.empty() || timelines.front().timeline.kind != replica::Timeline::Kind::kRestored)
+    return false;
+  const std::optional<replica::Timeline> own = StoredTimeline(config);
+  return own && !own->is_pending() && own->id != timelines.front().timeline.id;
+}
+
 // A member that has yielded to another timeline is still listed there, but cannot return.
 std::string ReplacedBy(const JoinRequest& request, const Installation& installation,
                        const Survey& survey) {
@@ -134,6 +144,7 @@ absl::Status PlanNewData(const Installation& installation, const Connector& conn
         timelines.front().timeline.kind == replica::Timeline::Kind::kFirst &&
         survey.FindByData(*identity) == nullptr && !survey.list.WasRemoved(identity->member_id);
     if (!was_founded_again) cluster.lineage = timelines.front().lineage();
+    cluster.is_running = !was_founded_again;
   }
   return PlanSettingAside(installation, connector, cluster, request.saves_backup, plan).status();
 }
@@ -279,7 +290,7 @@ absl::StatusOr<Plan> PlanJoin(const Installation& installation, const Connector&
   Plan plan;
   const std::string& name = self.config.name;
   const MemberReport* own = survey.FindByUrls(self.urls());
-  const bool has_data = own != old && !YieldedIn(installation.config) &&
+  const bool has_data = own != old && !IsOfOtherTimeline(installation.config, survey) &&
                         HoldsDataOf(IdentityOf(installation.config), survey, own);
   if (has_data && old == nullptr && !JoinProgress(survey, self.urls())) {
     if (!request.replaced.empty() &&

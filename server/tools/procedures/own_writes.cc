@@ -13,6 +13,7 @@
 #include "server/backup/sha256.h"
 #include "server/backup/status_text.h"
 #include "server/logging/logging.h"
+#include "server/startup/stored_meta.h"
 #include "server/storage/set_aside.h"
 #include "server/takeover/replayed_member.h"
 #include "server/tools/client/survey.h"
@@ -25,7 +26,8 @@ using Lineage = std::vector<replica::Timeline::Ancestor>;
 using takeover::ReplayedMember;
 
 constexpr char kWithoutBackup[] =
-    "Free space, or add --no-backup; the data directory is then only moved aside.";
+    "Free space or enlarge the disk. With `pintle member add` or `snapshot restore`, you can add "
+    "--no-backup instead; the data is then only moved aside.";
 
 absl::StatusOr<std::unique_ptr<ReplayedMember>> ReplayOwnData(storage::FileSystem& files,
                                                               const Config& config) {
@@ -40,18 +42,30 @@ absl::StatusOr<std::unique_ptr<ReplayedMember>> ReplayOwnData(storage::FileSyste
   return replayed.ok() ? std::move(replayed) : ReplayedMember::Open(files, place, ids);
 }
 
-absl::StatusOr<Lineage> OwnLineage(const Config& config, const Connector& connector) {
-  if (CheckStopped(config).ok()) {
-    const auto files = storage::MakePosixFileSystem();
-    PINTLE_ASSIGN_OR_RETURN(const auto replayed, ReplayOwnData(*files, config));
-    return replayed->member().timelines().stored_lineage();
+struct OwnHistory {
+  Lineage lineage;         // empty: unknown
+  uint64_t timeline = 0;   // 0: unknown, or it can still change
+  bool is_unused = false;  // no client has written to it
+};
+
+absl::StatusOr<OwnHistory> ReadOwnHistory(const Config& config, const Connector& connector) {
+  if (!CheckStopped(config).ok()) {
+    for (const std::string& url : config.initial_advertise_peer_urls) {
+      const absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, url);
+      if (facts.ok() && facts->details && facts->details->standing.is_complete)
+        return OwnHistory{facts->details->standing.lineage()};
+    }
+    return OwnHistory();
   }
-  for (const std::string& url : config.initial_advertise_peer_urls) {
-    const absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, url);
-    if (facts.ok() && facts->details && facts->details->standing.is_complete)
-      return facts->details->standing.lineage();
-  }
-  return Lineage();
+  const std::optional<replica::Timeline> stored = StoredTimeline(config);
+  const auto files = storage::MakePosixFileSystem();
+  PINTLE_ASSIGN_OR_RETURN(const auto replayed, ReplayOwnData(*files, config));
+  const std::shared_ptr<const kv::ReadView> view = replayed->member().view();
+  const bool is_empty =
+      view->revision() <= 1 && view->Leases().empty() && view->auth().revision() <= 1;
+  return OwnHistory{.lineage = replayed->member().timelines().stored_lineage(),
+                    .timeline = stored ? stored->id : 0,
+                    .is_unused = is_empty || (stored && stored->is_pending())};
 }
 
 absl::Status WriteBackupFile(storage::FileSystem& files, backup::EtcdExport& database,
@@ -105,6 +119,19 @@ absl::Status SaveOwnData(const Config& config, const std::string& path) {
 
 }  // namespace
 
+std::optional<replica::Timeline> StoredTimeline(const Config& config) {
+  const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
+  if (!identity) return std::nullopt;
+  auto meta = ReadStoredMeta(*storage::MakePosixFileSystem(), OwnDataDir(config),
+                             {replica::kMembersMeta, replica::kTimelineMeta});
+  replica::Timeline timeline = replica::FirstTimeline(identity->cluster_id);
+  if (!meta.contains(replica::kMembersMeta) ||
+      (meta.contains(replica::kTimelineMeta) &&
+       !DecodeTimeline(meta[replica::kTimelineMeta], timeline)))
+    return std::nullopt;
+  return timeline;
+}
+
 absl::StatusOr<int64_t> PlanSettingAside(const Installation& installation,
                                          const Connector& connector, const Successor& successor,
                                          bool saves_backup, Plan& plan) {
@@ -112,7 +139,14 @@ absl::StatusOr<int64_t> PlanSettingAside(const Installation& installation,
   const size_t first_step = plan.steps.size();
   PINTLE_RETURN_IF_ERROR(PlanEmptyDirectories(installation, plan));
   if (!IdentityOf(config)) return 0;
-  const absl::StatusOr<Lineage> own = OwnLineage(config, connector);
+  if (!saves_backup) {  // without a look at the data, which may be too corrupt for one
+    plan.warnings.push_back(absl::StrCat("this machine's data may have writes that ",
+                                         successor.name,
+                                         " lacks. It is moved aside, without a backup."));
+    plan.is_dangerous = true;
+    return 0;
+  }
+  const absl::StatusOr<OwnHistory> own = ReadOwnHistory(config, connector);
   if (!own.ok()) {
     plan.warnings.push_back(absl::StrCat("this machine's data cannot be read (",
                                          own.status().message(), "), so it may have writes that ",
@@ -120,21 +154,21 @@ absl::StatusOr<int64_t> PlanSettingAside(const Installation& installation,
                                          " lacks. It is moved aside, without a backup."));
     return 0;
   }
-  const int64_t revision = own->empty() ? 0 : own->front().last_revision;
-  const replica::WriteCount count = WritesOnlyIn(*own, successor.lineage);
-  // A member that runs can take more writes until it is stopped.
-  if (count.writes == 0 && CheckStopped(config).ok()) return revision;
+  const int64_t revision = own->lineage.empty() ? 0 : own->lineage.front().last_revision;
+  const replica::WriteCount count = WritesOnlyIn(own->lineage, successor.lineage);
+  // The count leaves out users, roles and leases, which take no revision.
+  const bool is_contained = successor.is_running && own->timeline == successor.lineage.front().id;
+  if (count.writes == 0 && (own->is_unused || is_contained)) return revision;
 
   const std::string path =
       absl::StrCat(storage::AbsolutePath(config.data_dir), "/", storage::kSetAsidePrefix,
                    absl::FormatTime("%Y%m%dT%H%M%SZ", absl::Now(), absl::UTCTimeZone()), ".db");
   plan.warnings.push_back(absl::StrCat(
       "this machine's data ", count.writes == 0 ? "may have writes" : "has " + count.Text(),
-      " that ", successor.name, " lacks, which may have been acknowledged. ",
-      saves_backup ? "The data is saved first, as the backup " + path + "."
-                   : "The data is moved aside, without a backup."));
+      " that ", successor.name,
+      " lacks, which may have been acknowledged. The data is saved first, as the backup ", path,
+      "."));
   plan.is_dangerous = true;
-  if (!saves_backup) return revision;
   const size_t after_stop = first_step + (installation.supervisor == nullptr ? 0 : 1);
   plan.steps.insert(plan.steps.begin() + static_cast<std::ptrdiff_t>(after_stop),
                     {"save this machine's data as " + path,

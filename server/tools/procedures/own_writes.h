@@ -2,6 +2,8 @@
 // and saves them as a backup.
 #pragma once
 
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -15,7 +17,11 @@ namespace pintle::server::tools {
 struct Successor {
   std::string name;                                  // "the cluster"
   std::vector<replica::Timeline::Ancestor> lineage;  // empty: unknown
+  bool is_running = false;  // with a quorum, so it has all that its timeline has acknowledged
 };
+
+// As of the stopped member's store. nullopt: it has no data yet, or that cannot be read.
+std::optional<replica::Timeline> StoredTimeline(const Config& config);
 
 // PlanEmptyDirectories, with the warning and the backup if the successor may lack writes. Returns
 // the data's revision; 0: there is none, or it cannot be read.

@@ -57,30 +57,44 @@ absl::Status CheckFreeSpace(storage::FileSystem& files, const std::string& file,
                   "current data away.");
 }
 
-absl::StatusOr<Successor> BackupAsSuccessor(const backup::EtcdSnapshot& snapshot,
-                                            const backup::Progress& progress) {
-  Successor successor{.name = "the backup"};
-  PINTLE_ASSIGN_OR_RETURN(const std::optional<backup::BackupOrigin> origin,
-                          backup::ReadOrigin(snapshot.database()));
-  if (!origin) return successor;
-  PINTLE_ASSIGN_OR_RETURN(const backup::SnapshotStatus status,
-                          backup::StatusOf(snapshot, progress));
-  successor.lineage = origin->timeline.LineageAt(status.revision);
-  return successor;
-}
-
-// A burst of writes after an earlier raise can outrun the clock for a while.
-void PlanWaitForClock(int64_t used_revision, Plan& plan) {
+// The raise by the clock may stay below what this machine's data has used. After a burst of writes,
+// the clock soon catches up; after a restore with --bump-revision, it does not.
+void PlanForUsedRevisions(int64_t used, int64_t of_backup, int64_t bump, Plan& plan) {
   constexpr absl::Duration kMaxWait = absl::Minutes(1);
   const absl::Time now = absl::Now();
-  if (used_revision < replica::RevisionOfClock(now) ||
-      used_revision >= replica::RevisionOfClock(now + kMaxWait))
+  if (used < replica::RaisedRevision(of_backup + bump, now)) return;
+  if (used >= replica::RaisedRevision(of_backup + bump, now + kMaxWait)) {
+    plan.warnings.push_back(absl::StrCat(
+        "this machine's data has revision ", used,
+        ", which the restored cluster will not reach, so watches that resume would miss writes. "
+        "Restore every member with --bump-revision=",
+        used - of_backup, " --mark-compacted, or restart all clients."));
     return;
-  plan.steps.push_back({"wait until the clock has passed the revisions in use", [used_revision] {
-                          while (replica::RevisionOfClock(absl::Now()) <= used_revision)
+  }
+  plan.steps.push_back({"wait until the clock has passed the revisions in use", [=] {
+                          while (replica::RaisedRevision(of_backup + bump, absl::Now()) <= used)
                             absl::SleepFor(absl::Milliseconds(100));
                           return absl::OkStatus();
                         }});
+}
+
+absl::Status PlanReplacedData(const Installation& installation, const Connector& connector,
+                              const backup::EtcdSnapshot& snapshot, const RestoreRequest& request,
+                              Plan& plan) {
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<backup::BackupOrigin> origin,
+                          backup::ReadOrigin(snapshot.database()));
+  PINTLE_ASSIGN_OR_RETURN(const backup::SnapshotStatus status,
+                          backup::StatusOf(snapshot, request.progress));
+  Successor successor{.name = "the backup"};
+  if (origin) successor.lineage = origin->timeline.LineageAt(status.revision);
+  PINTLE_ASSIGN_OR_RETURN(const int64_t used, PlanSettingAside(installation, connector, successor,
+                                                               request.saves_backup, plan));
+  if (!request.raises_revision) return absl::OkStatus();
+  PlanForUsedRevisions(used, status.revision, request.bump_revision, plan);
+  plan.notes.emplace_back(
+      "When the cluster starts, it raises the revision and compacts the history, so that clients "
+      "list again.");
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -131,11 +145,7 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
 
   Plan plan{.is_dangerous = true};
   PINTLE_RETURN_IF_ERROR(ReportOrigin(*snapshot));
-  PINTLE_ASSIGN_OR_RETURN(const Successor successor,
-                          BackupAsSuccessor(*snapshot, request.progress));
-  PINTLE_ASSIGN_OR_RETURN(
-      const int64_t used_revision,
-      PlanSettingAside(installation, connector, successor, request.saves_backup, plan));
+  PINTLE_RETURN_IF_ERROR(PlanReplacedData(installation, connector, *snapshot, request, plan));
   PINTLE_RETURN_IF_ERROR(PlanStartMode(installation, config.initial_cluster_state, plan));
   const std::string names =
       absl::StrJoin(config.initial_cluster, ", ",
@@ -151,12 +161,6 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
                                     " records, ", restored.leases, " leases"));
          return GiveToMember(installation);
        }});
-  if (request.raises_revision) {
-    PlanWaitForClock(used_revision, plan);
-    plan.notes.emplace_back(
-        "When the cluster starts, it raises the revision and compacts the history, so that clients "
-        "list again.");
-  }
   const std::string start =
       installation.supervisor == nullptr
           ? "."

@@ -37,6 +37,10 @@ absl::StatusOr<Plan> PlanResume(const Installation& installation, const Connecto
         absl::StrCat("the member in ", config.data_dir, " has not yielded to another timeline"),
         "Run this command on the members that have stopped; `pintle status` names them.");
   }
+  if (!meeting->CanResume()) {
+    return Obstacle("the other timeline has taken so many members that this one can have no quorum",
+                    meeting->Advice());
+  }
   Plan plan{.is_dangerous = true};
   plan.warnings.push_back(absl::StrCat("once this member's timeline has a quorum, ",
                                        Describe(meeting->other.timeline),

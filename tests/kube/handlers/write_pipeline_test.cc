@@ -140,8 +140,8 @@ TEST_F(WritePipelineTest, AnUnreadableGuardRejectsWritesUntilItIsDeleted) {
 TEST_F(WritePipelineTest, UnreadableGuardsCanBeReplacedOneByOne) {
   Must(200, "GET", kMaps);
   member_.loop.Put("/registry/validatingwebhookconfigurations/w", "no object");
-  member_.loop.Put("/registry/resourcequotas/default/a", kSealedValue);
-  member_.loop.Put("/registry/resourcequotas/default/b", kSealedValue);
+  member_.loop.Put("/registry/resourcequotas/default/a", "no object");
+  member_.loop.Put("/registry/resourcequotas/default/b", "no object");
   const std::string url = StrCat(kAdmission, "validatingwebhookconfigurations/w");
   Patch(500, url, "merge", Json::object());
   Must(201, "PUT", url, {{"metadata", {{"name", "w"}}}});
@@ -151,6 +151,17 @@ TEST_F(WritePipelineTest, UnreadableGuardsCanBeReplacedOneByOne) {
          {{"metadata", {{"name", name}}}, {"spec", {{"hard", {{"pods", "0"}}}}}});
   }
   EXPECT_THAT(Must(403, "POST", kPods, Pod("p")).value("message", ""), HasSubstr("exceeded quota"));
+}
+
+TEST_F(WritePipelineTest, WithoutKeysNoPlaintextIsStoredAmongEncryptedObjects) {
+  Must(200, "GET", kMaps);
+  member_.loop.Put("/registry/secrets/other/sealed", kSealedValue);
+  member_.loop.Put("/registry/resourcequotas/other/sealed", kSealedValue);
+  const Json object = {{"metadata", {{"name", "sealed"}}}};
+  EXPECT_THAT(Must(500, "POST", StrCat(kDefault, "secrets"), object).value("message", ""),
+              HasSubstr("does not store plaintext"));
+  Must(500, "POST", StrCat(kDefault, "resourcequotas"), object);
+  Must(201, "POST", kMaps, object);
 }
 
 TEST_F(WritePipelineTest, AMutationThroughStatusCannotReachTheSpec) {

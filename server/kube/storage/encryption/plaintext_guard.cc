@@ -14,6 +14,7 @@
 namespace pintle::server::kube {
 namespace {
 
+constexpr std::string_view kSecretsPrefix = "/registry/secrets/";
 constexpr int64_t kMaxSampledKeys = 10'000;
 constexpr size_t kSampleSize = 8;
 
@@ -29,15 +30,20 @@ std::set<std::string> DrawSample(const std::vector<kv::EncodedKeyValue>& encoded
   return keys;
 }
 
-}  // namespace
+struct DecryptionSample {
+  size_t keys = 0;  // from which the sample was drawn
+  size_t unreadable = 0;
+};
 
+// Reads 16 values at most: the newest among the first `max_keys`, and some spread over them.
 absl::StatusOr<DecryptionSample> SampleDecryption(const kv::ReadView& view, std::string_view prefix,
-                                                  const EncryptionRules* rules) {
+                                                  const EncryptionRules* rules,
+                                                  int64_t max_keys = kMaxSampledKeys) {
   std::string end(prefix);
   ++end.back();
   PINTLE_ASSIGN_OR_RETURN(const kv::RangeResult listed,
                           view.Range({.range = {std::string(prefix), end},
-                                      .limit = kMaxSampledKeys,
+                                      .limit = max_keys,
                                       .keys_only = true,
                                       .skip_count = true}));
   const ValueKeys* const keys = rules == nullptr ? nullptr : rules->For(prefix);
@@ -50,6 +56,37 @@ absl::StatusOr<DecryptionSample> SampleDecryption(const kv::ReadView& view, std:
       ++sample.unreadable;
   }
   return sample;
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<std::string>> FindUnreadableResources(const kv::ReadView& view,
+                                                                 const EncryptionRules* rules) {
+  constexpr int kMaxPrefixes = 1000;
+  std::vector<std::string> unreadable;
+  std::string from = "/registry/";
+  for (int i = 0; i < kMaxPrefixes; ++i) {
+    PINTLE_ASSIGN_OR_RETURN(
+        const kv::RangeResult next,
+        view.Range(
+            {.range = {from, "/registry0"}, .limit = 1, .keys_only = true, .skip_count = true}));
+    kv::KeyValueView pair;
+    if (next.kvs.empty() || !kv::ParseKeyValue(*next.kvs.front(), pair)) break;
+    const std::string_view prefix = ResourcePrefixOf(pair.key);
+    // What belongs to no resource is skipped a directory at a time.
+    const size_t slash = pair.key.rfind('/');
+    if (prefix.empty()) {
+      from = slash + 1 == std::size("/registry") ? std::string(pair.key) + '\0'
+                                                 : StrCat(pair.key.substr(0, slash), "0");
+      continue;
+    }
+    from = StrCat(prefix.substr(0, prefix.size() - 1), "0");
+    PINTLE_ASSIGN_OR_RETURN(
+        const DecryptionSample sample,
+        SampleDecryption(view, prefix, rules, prefix == kSecretsPrefix ? kMaxSampledKeys : 2));
+    if (sample.unreadable > 0) unreadable.emplace_back(prefix);
+  }
+  return unreadable;
 }
 
 absl::Status PlaintextGuard::Check(std::string_view key, const ViewSource& view) {

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -18,16 +19,10 @@ namespace pintle::server::kube {
 
 class EncryptionRules;
 
-inline constexpr std::string_view kSecretsPrefix = "/registry/secrets/";
-
-struct DecryptionSample {
-  size_t keys = 0;  // from which the sample was drawn
-  size_t unreadable = 0;
-};
-// Reads 16 values at most: the newest among the first 10,000 keys, and some spread over them.
-// `rules` may be null.
-absl::StatusOr<DecryptionSample> SampleDecryption(const kv::ReadView& view, std::string_view prefix,
-                                                  const EncryptionRules* rules);
+// The prefixes of the resources that have an object which `rules` cannot read, by a sample: as
+// PlaintextGuard's for Secrets, and two objects of each of up to 1,000 others. `rules` may be null.
+absl::StatusOr<std::vector<std::string>> FindUnreadableResources(const kv::ReadView& view,
+                                                                 const EncryptionRules* rules);
 
 class PlaintextGuard {
  public:
