@@ -267,8 +267,16 @@ bool VirtualNetwork::SurvivesDamage(const raft::Message& message) {
 }
 
 void VirtualNetwork::Deliver(const raft::Message& message, absl::Duration delay) {
-  events_.After(delay, [this, message] {
+  const auto restored_as = [this, from = PlaceOf(message.from)] {
+    const Transport* const sender = ProcessAt(from);
+    const bool is_restored = sender != nullptr && sender->self.restored.is_file();
+    return is_restored ? sender->self.data_dir : server::storage::DataDirId();
+  };
+  events_.After(delay, [this, message, restored_as, sent_as = restored_as()] {
     const Place from = PlaceOf(message.from);
+    // Raft copes with an earlier process's message, but not with one from before a restore. TCP
+    // delivers neither on the new process's connection.
+    if (restored_as() != sent_as) return;
     Transport* const process = ProcessAt(PlaceOf(message.to));
     if (process == nullptr || cut_.contains({from, process->place})) return;
     if (!IsHeard(from, *process)) return;
