@@ -62,7 +62,7 @@ Result<std::vector<Json>> ReadSelected(const StoreView& view, const Resource& re
                                      : CandidateKeys(view, resource, ranges.front(), selector,
                                                      *indexes, *executor)) {
     ranges.clear();
-    for (std::string& key : *keys) ranges.push_back({std::move(key), ""});
+    for (const std::string& key : *keys) ranges.push_back({key, ""});
   }
   std::vector<Json> selected;
   for (kv::KeyRange& range : ranges) {

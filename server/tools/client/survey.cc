@@ -113,9 +113,9 @@ MemberReport ReportOn(const Connector& connector, const replica::ClusterMember& 
 // A recovered member is not in the list of the others, nor they in its own.
 void AddUnlisted(const Connector& connector, const PeerResponses& responses, Survey& survey) {
   for (const auto& [url, response] : responses) {
-    const bool is_listed = std::ranges::any_of(survey.list.members, [&](const auto& member) {
-      return std::ranges::count(member.peer_urls, url) > 0;
-    });
+    const bool is_listed = std::ranges::any_of(
+        survey.list.members,
+        [&url = url](const auto& member) { return std::ranges::count(member.peer_urls, url) > 0; });
     if (is_listed || !response.ok() || response->cluster_id != survey.cluster_id) continue;
     const absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, url);
     if (facts.ok() && facts->details) survey.unlisted.push_back(facts->details->standing);

@@ -134,11 +134,11 @@ absl::StatusOr<Launch> MemberProcess::ReadLaunch() const {
 absl::StatusOr<Config> MemberProcess::ReadConfig(const ApiServerFlags* api_server) const {
   PINTLE_ASSIGN_OR_RETURN(Launch launch, ReadLaunch());
   // The files that it names may exist only in the member's container.
-  constexpr std::string_view kFlagsFrom = "--api-flags-from=";
+  constexpr std::string_view kFlagsFromPrefix = "--api-flags-from=";
   std::string flags_from;
   std::erase_if(launch.arguments, [&](const std::string& each) {
-    if (each.starts_with(kFlagsFrom)) flags_from = each.substr(kFlagsFrom.size());
-    return each.starts_with(kFlagsFrom);
+    if (each.starts_with(kFlagsFromPrefix)) flags_from = each.substr(kFlagsFromPrefix.size());
+    return each.starts_with(kFlagsFromPrefix);
   });
   PINTLE_ASSIGN_OR_RETURN(Invocation invocation,
                           ParseCommandLine(launch.arguments, launch.environment, api_server));

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <ranges>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -120,8 +119,9 @@ absl::Status CompareLeases(StandbyLink& standby, Client& etcd, OthersHaveSwitche
 
 absl::Status V2Watch::Open() {
   PINTLE_ASSIGN_OR_RETURN(tail_, takeover::EtcdTail::Open(files_, etcd_));
-  const std::vector<raft::EntryId> snapshots = tail_->wal().snapshots();
-  for (const raft::EntryId id : std::views::reverse(snapshots)) {
+  std::vector<raft::EntryId> snapshots = tail_->wal().snapshots();
+  std::ranges::reverse(snapshots);
+  for (const raft::EntryId id : snapshots) {
     const auto snap = takeover::ReadEtcdSnap(files_, etcd_.data_dir + "/member/snap", id);
     if (!snap) continue;
     keys_ = takeover::V2Keys(snap->v2_store);

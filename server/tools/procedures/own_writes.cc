@@ -59,7 +59,9 @@ absl::StatusOr<OwnHistory> ReadOwnHistory(const Config& config, const Connector&
   }
   const std::optional<replica::Timeline> stored = StoredTimeline(config);
   const auto files = storage::MakePosixFileSystem();
-  PINTLE_ASSIGN_OR_RETURN(const auto replayed, ReplayOwnData(*files, config));
+  const auto opened = ReplayOwnData(*files, config);
+  if (!opened.ok()) return stored ? opened.status() : absl::DataLossError("the store is corrupt");
+  const std::unique_ptr<ReplayedMember>& replayed = *opened;
   const std::shared_ptr<const kv::ReadView> view = replayed->member().view();
   const bool is_empty =
       view->revision() <= 1 && view->Leases().empty() && view->auth().revision() <= 1;
