@@ -37,9 +37,18 @@ absl::StatusOr<std::unique_ptr<ReplayedMember>> ReplayOwnData(storage::FileSyste
   takeover::Place place{config.data_dir, config.wal_dir};
   if (OwnDataDir(config) != config.data_dir) place = takeover::Beside(place);
   const storage::WalIdentity ids{identity->cluster_id, identity->member_id};
-  auto replayed = ReplayedMember::Open(files, place, ids, ReplayedMember::Extent::kWholeLog);
-  // With a corrupt WAL, what is committed can still be read.
-  return replayed.ok() ? std::move(replayed) : ReplayedMember::Open(files, place, ids);
+  // The data may be from before wal-dir was set. With a corrupt WAL, what is committed can still be
+  // read.
+  absl::Status failure;
+  for (const auto extent :
+       {ReplayedMember::Extent::kWholeLog, ReplayedMember::Extent::kCommitted}) {
+    for (const std::string& wal_dir : {place.wal_dir, std::string()}) {
+      auto replayed = ReplayedMember::Open(files, {place.data_dir, wal_dir}, ids, extent);
+      if (replayed.ok()) return replayed;
+      failure.Update(replayed.status());
+    }
+  }
+  return failure;
 }
 
 struct OwnHistory {
@@ -91,12 +100,8 @@ absl::Status WriteBackupFile(storage::FileSystem& files, backup::EtcdExport& dat
 absl::Status SaveOwnData(const Config& config, const std::string& path) {
   PINTLE_RETURN_IF_ERROR(CheckStopped(config));
   const auto files = storage::MakePosixFileSystem();
-  const auto replayed = ReplayOwnData(*files, config);
-  if (!replayed.ok()) {
-    return base::WithAdvice(replayed.status(),
-                            "Add --no-backup; the data directory is then only moved aside.");
-  }
-  const replica::Member& member = (*replayed)->member();
+  PINTLE_ASSIGN_OR_RETURN(const auto replayed, ReplayOwnData(*files, config));
+  const replica::Member& member = replayed->member();
   backup::EtcdExport database(
       member.store().NewSnapshot(),
       backup::BackupOrigin{
@@ -117,6 +122,41 @@ absl::Status SaveOwnData(const Config& config, const std::string& path) {
   if (saved.ok()) return files->SyncFolder(directory);
   files->Remove(part).IgnoreError();
   return base::WithAdvice(saved, kWithoutBackup);
+}
+
+// The count leaves out users, roles and leases, which take no revision.
+bool MayLackWrites(const Successor& successor, const OwnHistory& own) {
+  const bool is_contained = successor.is_running && own.timeline == successor.lineage.front().id;
+  return WritesOnlyIn(own.lineage, successor.lineage).writes > 0 ||
+         !(own.is_unused || is_contained);
+}
+
+// Moving the data aside loses nothing, and a corrupt member must still be replaceable.
+std::string UnreadableText(const absl::Status& why, const Successor& successor) {
+  return absl::StrCat("this machine's data cannot be read (", why.message(),
+                      "), so it may have writes that ", successor.name,
+                      " lacks. It is moved aside, without a backup.");
+}
+
+// `was_running`: its data could not be examined when the plan was made.
+absl::Status SaveIfNeeded(const Config& config, const Connector& connector,
+                          const Successor& successor, bool was_running, const std::string& path) {
+  absl::Status unreadable;
+  if (was_running) {
+    const absl::StatusOr<OwnHistory> own = ReadOwnHistory(config, connector);
+    if (own.ok() && !MayLackWrites(successor, *own)) {
+      PrintProgress(absl::StrCat("not needed: ", successor.name, " lacks none of its writes"));
+      return absl::OkStatus();
+    }
+    unreadable = own.status();
+  }
+  if (unreadable.ok()) {
+    absl::Status saved = SaveOwnData(config, path);
+    if (!absl::IsDataLoss(saved)) return saved;
+    unreadable = saved;
+  }
+  PrintProgress("warning: " + UnreadableText(unreadable, successor));
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -150,17 +190,12 @@ absl::StatusOr<int64_t> PlanSettingAside(const Installation& installation,
   }
   const absl::StatusOr<OwnHistory> own = ReadOwnHistory(config, connector);
   if (!own.ok()) {
-    plan.warnings.push_back(absl::StrCat("this machine's data cannot be read (",
-                                         own.status().message(), "), so it may have writes that ",
-                                         successor.name,
-                                         " lacks. It is moved aside, without a backup."));
+    plan.warnings.push_back(UnreadableText(own.status(), successor));
     return 0;
   }
   const int64_t revision = own->lineage.empty() ? 0 : own->lineage.front().last_revision;
   const replica::WriteCount count = WritesOnlyIn(own->lineage, successor.lineage);
-  // The count leaves out users, roles and leases, which take no revision.
-  const bool is_contained = successor.is_running && own->timeline == successor.lineage.front().id;
-  if (count.writes == 0 && (own->is_unused || is_contained)) return revision;
+  if (!MayLackWrites(successor, *own)) return revision;
 
   const std::string path =
       absl::StrCat(storage::AbsolutePath(config.data_dir), "/", storage::kSetAsidePrefix,
@@ -168,13 +203,16 @@ absl::StatusOr<int64_t> PlanSettingAside(const Installation& installation,
   plan.warnings.push_back(absl::StrCat(
       "this machine's data ", count.writes == 0 ? "may have writes" : "has " + count.Text(),
       " that ", successor.name,
-      " lacks, which may have been acknowledged. The data is saved first, as the backup ", path,
-      "."));
+      count.writes == 0 ? " lacks. If so, it" : " lacks, which may have been acknowledged. It",
+      " is saved first, as the backup ", path, "."));
   plan.is_dangerous = true;
   const size_t after_stop = first_step + (installation.supervisor == nullptr ? 0 : 1);
-  plan.steps.insert(plan.steps.begin() + static_cast<std::ptrdiff_t>(after_stop),
-                    {"save this machine's data as " + path,
-                     [&config, path] { return SaveOwnData(config, path); }});
+  plan.steps.insert(
+      plan.steps.begin() + static_cast<std::ptrdiff_t>(after_stop),
+      {"save this machine's data as " + path,
+       [&config, &connector, successor, was_running = !CheckStopped(config).ok(), path] {
+         return SaveIfNeeded(config, connector, successor, was_running, path);
+       }});
   return revision;
 }
 
