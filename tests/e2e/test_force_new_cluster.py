@@ -16,6 +16,10 @@ class ForceNewClusterTest(harness.ClusterTest):
         done = self.cluster.etcdctl("get", prefix, "--prefix", "-w", "json", endpoints=self.cluster.client_url(i))
         return len(json.loads(done.stdout).get("kvs") or [])
 
+    def revision(self, i):
+        done = self.cluster.etcdctl("get", "x", "-w", "json", endpoints=self.cluster.client_url(i))
+        return json.loads(done.stdout)["header"]["revision"]
+
     def member_list(self, i):
         done = self.cluster.etcdctl("member", "list", "-w", "json", endpoints=self.cluster.client_url(i))
         return json.loads(done.stdout)["members"]
@@ -49,6 +53,13 @@ class ForceNewClusterTest(harness.ClusterTest):
         self.restart(survivor, "--force-new-cluster")
         self.cluster.wait_healthy(survivor)
         self.assertEqual(self.keys(survivor, "before"), 20)
+        self.assertLess(self.revision(survivor), 1000)
+        # As the chart's recoverFrom does.
+        self.restart(survivor)
+        self.cluster.wait_healthy(survivor)
+        self.restart(survivor, "--force-new-cluster", "--raise-revision")
+        self.cluster.wait_healthy(survivor)
+        self.assertGreater(self.revision(survivor), 10**6)
         self.assertEqual([m["ID"] for m in self.member_list(survivor)], [old_id[f"m{survivor + 1}"]])
         self.put(survivor, "alone")
         # The flag that was left on does nothing more.

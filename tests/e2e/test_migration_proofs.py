@@ -100,6 +100,14 @@ class MigrationProofsTest(ServerTest):
         self.assertEqual(os.listdir(machine.data_dir), ["member"])
         self.assertTrue(machine.etcd.healthy())
 
+    def test_a_standby_on_another_port_does_not_replace_etcd(self):
+        machine = self.one()
+        url = machine.etcd.start().url
+        other = f"http://127.0.0.1:{deploy.free_ports(1)[0]}"
+        machine.pintle.process.arguments = [word.replace(url, other) for word in machine.pintle.process.arguments]
+        machine.migrate().until("give it etcd's settings")
+        self.assertTrue(machine.etcd.healthy())
+
     def test_a_member_keeps_its_data_when_it_advertises_another_cluster_with_the_same_ids(self):
         tools, machine = tools_of("3.5"), self.one()
         twin = self.server("m", tools.etcd, self.path("twin"), tools.etcdctl, peers=machine.etcd.initial_cluster,
@@ -172,10 +180,16 @@ class MigrationProofsTest(ServerTest):
         token = last.post("auth/authenticate", {"name": "writer", "password": "secret"})["token"]
         txn = {"success": [{"requestPut": {"key": encoded("key"), "value": encoded("acknowledged"), "prevKv": True}}]}
         self.assertIn("succeeded", last.post("kv/txn", txn, token))
+        # Before 3.4.25, a permission's range may end before it begins.
+        token = last.post("auth/authenticate", {"name": "root", "password": "secret"})["token"]
+        backwards = {"name": "writer", "perm": {"key": encoded("z"), "range_end": encoded("b")}}
+        self.assertIn("header", last.post("auth/role/grant", backwards, token))
         last.migrate(login).until("comparing hashes")
         for machine in machines:
             machine.finish()
         self.assertEqual([value(machine.pintle, login) for machine in machines], ["acknowledged"] * 3)
+        for machine in machines:
+            self.assertIn("[z, b)", machine.pintle.ctl(login, "role", "get", "writer").stdout)
         token = last.post("auth/authenticate", {"name": "writer", "password": "secret"})["token"]
         self.assertIn("permission denied", last.post("kv/txn", txn, token)["message"])
         last.pintle.ctl(login, "put", "key", "new")

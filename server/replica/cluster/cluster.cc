@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "base/log.h"
+#include "raft/membership.h"
 #include "server/replica/codec/downgrade_codec.h"
 #include "server/storage/fatal.h"
 
@@ -219,6 +220,12 @@ bool Cluster::BeginTimeline(std::string_view body, raft::Index index) {
     if (start.survivor != 0 && member.id != start.survivor)
       next.dropped.push_back({.id = member.id, .peer_urls = member.peer_urls});
   }
+  for (const ClusterMember& member : before->dropped) {
+    if (next.dropped.size() < raft::kMaxMembers &&
+        FindByPeerUrls(*list(), member.peer_urls) == nullptr)
+      next.dropped.push_back(member);
+  }
+  std::ranges::sort(next.dropped, {}, &ClusterMember::id);
   if (raises) store_.RaiseRevision(next.first_revision);
   store_.PutMeta(kTimelineMeta, EncodeTimeline(next));
   base::LogInfo("{} begins at revision {}{}", Describe(next), next.first_revision,
