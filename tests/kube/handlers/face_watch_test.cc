@@ -337,6 +337,8 @@ TEST_F(FaceWatchTest, OutlastsElectionsThatCoincideWithItsChecks) {
     ++member_.facts.leader_changes;
   }
   EXPECT_FALSE(watch->finished());
+  for (int check = 0; check < 2; ++check) executor_.Advance(absl::Seconds(5));
+  EXPECT_TRUE(watch->finished());
 }
 
 TEST_F(FaceWatchTest, ListsInEveryForm) {
