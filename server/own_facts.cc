@@ -34,7 +34,7 @@ health::Details DetailsOfConfig(const Config& config) {
   if (config.keyring.empty()) return details;
   if (const absl::StatusOr<keyring::Keyring> own = keyring::ReadKeyring(config.keyring); own.ok()) {
     details.rotation_id = keyring::RotationId(*own);
-    if (own->next || own->previous) details.rotation_step = own->next ? "start" : "switch";
+    details.rotation_step = keyring::RotationStepOf(*own);
   }
   return details;
 }

@@ -89,9 +89,7 @@ void SetStorageOptions(storage::Syncs syncs, replica::MemberOptions& member) {
 
 // As etcd tells it in its Status: 0 when there is none.
 int64_t QuotaOf(const Config& config) {
-  constexpr int64_t kDefaultQuota = int64_t{2} << 30;
-  if (config.quota_backend_bytes < 0) return 0;
-  return config.quota_backend_bytes == 0 ? kDefaultQuota : config.quota_backend_bytes;
+  return std::max<int64_t>(QuotaOrDefault(config.quota_backend_bytes), 0);
 }
 
 // A bare number means hours, or revisions, by the mode; anything else is a duration.

@@ -34,6 +34,9 @@ struct Url {
 
 inline constexpr char kJournalOutput[] = "systemd/journal";  // of --log-outputs
 
+// Of --quota-backend-bytes, where 0 means etcd's default. Negative: none.
+constexpr int64_t QuotaOrDefault(int64_t flag) { return flag == 0 ? int64_t{2} << 30 : flag; }
+
 struct InitialMember {
   std::string name;
   std::vector<std::string> peer_urls;

@@ -49,9 +49,7 @@ std::map<std::string, std::string> SharedSettings(const Config& config) {
   std::map<std::string, std::string> settings = {
       {"heartbeat-interval", absl::StrCat(config.heartbeat_interval_ms)},
       {"election-timeout", absl::StrCat(config.election_timeout_ms)},
-      {"quota-backend-bytes",
-       absl::StrCat(config.quota_backend_bytes == 0 ? int64_t{2} << 30
-                                                    : config.quota_backend_bytes)},
+      {"quota-backend-bytes", absl::StrCat(QuotaOrDefault(config.quota_backend_bytes))},
       {"max-request-bytes", absl::StrCat(config.max_request_bytes)},
       {"max-txn-ops", absl::StrCat(config.max_txn_ops)},
       {"auto-compaction-mode", config.auto_compaction_mode},

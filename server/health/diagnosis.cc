@@ -92,11 +92,8 @@ void DiagnoseDisk(const MemberReport& report, Findings& found) {
   if (report.facts && report.facts->disk_full) {
     found.push_back(Problem("space", absl::StrCat("the disk of ", report.label(), " is full"),
                             "Free space or enlarge the disk; the member continues by itself."));
-  } else if (details != nullptr && details->free_bytes && *details->free_bytes < kLowDiskBytes) {
-    found.push_back(Warning("space",
-                            absl::StrCat("the disk of ", report.label(), " has only ",
-                                         backup::HumanBytes(*details->free_bytes), " free"),
-                            "Free space or enlarge the disk."));
+  } else if (details != nullptr && details->free_bytes) {
+    DiagnoseFreeSpace("the disk of " + report.label(), *details->free_bytes, found);
   }
 }
 
@@ -221,6 +218,13 @@ std::vector<Finding> Diagnose(const Survey& survey) {
   DiagnoseBackups(survey, found);
   SortProblemsFirst(found);
   return found;
+}
+
+void DiagnoseFreeSpace(const std::string& disk, uint64_t free_bytes, std::vector<Finding>& found) {
+  if (free_bytes >= kLowDiskBytes) return;
+  found.push_back(Warning("space",
+                          absl::StrCat(disk, " has only ", backup::HumanBytes(free_bytes), " free"),
+                          "Free space or enlarge the disk."));
 }
 
 void SortProblemsFirst(std::vector<Finding>& findings) {

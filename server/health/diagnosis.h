@@ -18,6 +18,9 @@ inline constexpr std::array kTopics = {"quorum",   "member",   "space",   "corru
 // Problems come first. Empty: the cluster is healthy.
 std::vector<Finding> Diagnose(const Survey& survey);
 
+// A warning, unless there is enough free space on `disk`.
+void DiagnoseFreeSpace(const std::string& disk, uint64_t free_bytes, std::vector<Finding>& found);
+
 void SortProblemsFirst(std::vector<Finding>& findings);
 // "40 minutes", "3 days"
 std::string AgeText(absl::Duration age);

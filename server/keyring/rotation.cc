@@ -36,6 +36,11 @@ absl::StatusOr<std::vector<Keyring>> Rotate(Keyring keyring, RotationStep step,
   return MoreKeyrings(keyring, keyring.members);
 }
 
+std::string RotationStepOf(const Keyring& keyring) {
+  if (keyring.next) return "start";
+  return keyring.previous ? "switch" : "";
+}
+
 std::string RotationId(const Keyring& keyring) {
   const std::string digest = crypto::Sha256(keyring.newest().etcd_authority.certificate);
   return absl::BytesToHexString(digest.substr(0, 8));

@@ -23,6 +23,9 @@ enum class RotationStep : uint8_t {
 absl::StatusOr<std::vector<Keyring>> Rotate(Keyring keyring, RotationStep step,
                                             const Members& members, absl::Time now);
 
+// The last step taken, "start" or "switch"; empty: no rotation is in progress.
+std::string RotationStepOf(const Keyring& keyring);
+
 // Identifies the newest secrets, without revealing them.
 std::string RotationId(const Keyring& keyring);
 

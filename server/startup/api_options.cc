@@ -135,9 +135,10 @@ kube::CompactionOptions ApiCompactionOf(const Config& config) {
 
 // Lets an operator check that all members are at the same step of the same rotation.
 void LogKeyRotation(const keyring::Keyring& own) {
-  if (!own.next && !own.previous) return;
+  const std::string step = keyring::RotationStepOf(own);
+  if (step.empty()) return;
   Log(spdlog::level::info, "a key rotation is in progress",
-      {{"step", own.next ? "start" : "switch"}, {"rotation-id", keyring::RotationId(own)}});
+      {{"step", step}, {"rotation-id", keyring::RotationId(own)}});
 }
 
 absl::StatusOr<kube::PublishedCas> ReadPublishedCas(const ApiConfig& api) {

@@ -215,6 +215,11 @@ absl::Status CheckWritable(std::string path) {
   return Obstacle("cannot write to " + path, "Run this command as root, or as the member's user.");
 }
 
+std::string SetAsideName() {
+  return storage::kSetAsidePrefix +
+         absl::FormatTime("%Y%m%dT%H%M%SZ", absl::Now(), absl::UTCTimeZone());
+}
+
 absl::Status PlanEmptyDirectories(const Installation& installation, Plan& plan) {
   const Config& config = installation.config;
   const std::vector<std::string> directories = DirectoriesOf(config);
@@ -227,8 +232,7 @@ absl::Status PlanEmptyDirectories(const Installation& installation, Plan& plan) 
   } else {
     PINTLE_RETURN_IF_ERROR(CheckStopped(config));
   }
-  const std::string name = storage::kSetAsidePrefix +
-                           absl::FormatTime("%Y%m%dT%H%M%SZ", absl::Now(), absl::UTCTimeZone());
+  const std::string name = SetAsideName();
   for (const std::string& directory : directories) {
     PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> entries, OldEntries(config, directory));
     // A member that its supervisor keeps restarting can create files until it is stopped.

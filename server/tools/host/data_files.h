@@ -38,6 +38,8 @@ Step StartStep(const Installation& installation);
 // Or, if it does not exist yet, the directory above it.
 absl::Status CheckWritable(std::string path);
 
+// For what is set aside now.
+std::string SetAsideName();
 // Checks that the directories can be replaced, and adds the steps that stop the member and leave
 // them empty and writable by it.
 absl::Status PlanEmptyDirectories(const Installation& installation, Plan& plan);

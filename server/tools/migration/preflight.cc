@@ -121,8 +121,7 @@ class Checks {
     Add(free >= needed ? Level::kOk : Level::kProblem, "disk",
         absl::StrFormat("%d MiB are needed for a snapshot and Pintle's store, and %d MiB are free",
                         needed >> 20, free >> 20));
-    const int64_t quota =
-        config_.quota_backend_bytes == 0 ? int64_t{2} << 30 : config_.quota_backend_bytes;
+    const int64_t quota = QuotaOrDefault(config_.quota_backend_bytes);
     if (quota > 0) {
       const bool near = status.dbsize() > quota / 10 * 9;
       Add(near ? Level::kWarning : Level::kOk, "quota",

@@ -1,7 +1,6 @@
 #include "server/tools/procedures/machine_findings.h"
 
 #include "absl/strings/str_cat.h"
-#include "server/backup/status_text.h"
 #include "server/health/diagnosis.h"
 #include "server/tools/procedures/keyring_update.h"
 
@@ -10,7 +9,6 @@ namespace {
 
 using Findings = std::vector<Finding>;
 
-constexpr uint64_t kLowMachineDiskBytes = uint64_t{512} << 20;
 constexpr absl::Duration kExpiryWarning = absl::Hours(30 * 24);
 
 const char* RenewalAdvice(CertificateReport::Renewal renewal) {
@@ -40,17 +38,6 @@ void DiagnoseFiles(const MachineReport& machine, absl::Time now, Findings& found
   if (machine.backup_has_failed) {
     found.push_back(health::Warning("backup", "this machine's last backup failed",
                                     "`journalctl -u pintle-backup` shows why."));
-  }
-}
-
-// What the member itself reports while it runs.
-void DiagnoseStoppedMember(const MachineReport& machine, Findings& found) {
-  for (const DiskReport& disk : machine.disks) {
-    if (disk.free_bytes >= kLowMachineDiskBytes) continue;
-    found.push_back(health::Warning("space",
-                                    absl::StrCat("this machine's ", disk.name, " has only ",
-                                                 backup::HumanBytes(disk.free_bytes), " free"),
-                                    "Free space or enlarge the disk."));
   }
 }
 
@@ -93,7 +80,10 @@ std::vector<Finding> DiagnoseWithMachine(const Survey& survey, const MachineRepo
   }
   const MemberReport* own = machine.identity ? survey.FindByData(*machine.identity) : nullptr;
   const health::Details* details = own == nullptr ? nullptr : own->details();
-  if (details == nullptr) DiagnoseStoppedMember(machine, found);
+  if (details == nullptr) {  // a member that runs reports its disk itself
+    for (const DiskReport& disk : machine.disks)
+      health::DiagnoseFreeSpace("this machine's " + disk.name, disk.free_bytes, found);
+  }
   if (machine.forces_new_cluster && (details == nullptr || !details->forces_new_cluster)) {
     found.push_back(health::Warning("settings", "this member's configuration has force-new-cluster",
                                     "Remove the setting: a restart could drop all other members."));

@@ -14,7 +14,6 @@
 #include "server/backup/status_text.h"
 #include "server/logging/logging.h"
 #include "server/startup/stored_meta.h"
-#include "server/storage/set_aside.h"
 #include "server/takeover/replayed_member.h"
 #include "server/tools/client/survey.h"
 #include "server/tools/host/data_files.h"
@@ -198,8 +197,7 @@ absl::StatusOr<int64_t> PlanSettingAside(const Installation& installation,
   if (!MayLackWrites(successor, *own)) return revision;
 
   const std::string path =
-      absl::StrCat(storage::AbsolutePath(config.data_dir), "/", storage::kSetAsidePrefix,
-                   absl::FormatTime("%Y%m%dT%H%M%SZ", absl::Now(), absl::UTCTimeZone()), ".db");
+      absl::StrCat(storage::AbsolutePath(config.data_dir), "/", SetAsideName(), ".db");
   plan.warnings.push_back(absl::StrCat(
       "this machine's data ", count.writes == 0 ? "may have writes" : "has " + count.Text(),
       " that ", successor.name,

@@ -16,8 +16,7 @@ namespace {
 // Pintle counts the bytes of keys and values, etcd its pages, which can be twice as much.
 void ReportSize(uint64_t bytes, int64_t quota) {
   const uint64_t mebibytes = (bytes >> 20) + 1;
-  if (quota >= 0 &&
-      bytes >= static_cast<uint64_t>(quota == 0 ? int64_t{2} << 30 : quota) / 10 * 9) {
+  if (quota >= 0 && bytes >= static_cast<uint64_t>(QuotaOrDefault(quota)) / 10 * 9) {
     std::cerr
         << "pintle: warning: etcd's database has " << mebibytes
         << " MiB, which leaves no room under its quota. Start etcd with --quota-backend-bytes="
