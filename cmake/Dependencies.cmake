@@ -45,6 +45,11 @@ find_path(XXHASH_INCLUDE xxhash.h REQUIRED)
 add_library(pintle_xxhash INTERFACE)
 target_link_libraries(pintle_xxhash INTERFACE ${XXHASH_LIBRARY})
 
+# For the archive. These are static and libcurl is loaded on demand, so that a member without an archive loads none of them.
+find_library(ZSTD_ARCHIVE libzstd.a REQUIRED)
+find_library(EXPAT_ARCHIVE libexpat.a REQUIRED)
+find_path(CURL_INCLUDE curl/curl.h REQUIRED)
+
 find_library(CRYPT_LIBRARY crypt REQUIRED)  # libxcrypt: bcrypt
 
 # Standalone Asio, compiled once, in net/io/asio_impl.cc.

@@ -1,4 +1,4 @@
-# Four libraries, each built on the one before. The directories are in the order of their layers, and each adds its
+# Five libraries, each built on earlier ones. The directories are in the order of their layers, and each adds its
 # sources to one library (cmake/Targets.cmake).
 
 # A member without an API. The ThreadSanitizer tests need no more than this.
@@ -20,6 +20,10 @@ pintle_library(pintle_etcd
   DEPS pintle_member nlohmann_json::nlohmann_json prometheus-cpp::core
   PRIVATE_DEPS pintle_commit pintle_leveldb OpenSSL::Crypto PkgConfig::SODIUM ${CRYPT_LIBRARY} absl::symbolize PkgConfig::PROFILER)
 
+# The archive of all writes.
+add_subdirectory(archive)
+pintle_library(pintle_archive DEPS pintle_etcd PRIVATE_DEPS ${ZSTD_ARCHIVE} ${EXPAT_ARCHIVE} ${CMAKE_DL_LIBS})
+
 # The Kubernetes API.
 add_subdirectory(kube)
 pintle_library(pintle_kube
@@ -38,5 +42,5 @@ add_subdirectory(envtest)
 add_subdirectory(commands)
 pintle_library(pintle_server
   COLD own_facts.cc process_host.cc server.cc
-  DEPS pintle_kube pintle_controllers spdlog::spdlog
+  DEPS pintle_kube pintle_archive pintle_controllers spdlog::spdlog
   PRIVATE_DEPS pintle_asio CLI11::CLI11 yaml-cpp)

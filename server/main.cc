@@ -18,10 +18,12 @@
 #include "absl/time/clock.h"
 #include "base/advice.h"
 #include "base/architecture.h"
+#include "server/commands/archive_main.h"
 #include "server/commands/certs_main.h"
 #include "server/commands/controllers_main.h"
 #include "server/commands/downgrade_main.h"
 #include "server/commands/envtest_main.h"
+#include "server/commands/history_main.h"
 #include "server/commands/inspect_main.h"
 #include "server/commands/join_main.h"
 #include "server/commands/member_main.h"
@@ -29,6 +31,7 @@
 #include "server/commands/rollback_main.h"
 #include "server/commands/snapshot_main.h"
 #include "server/commands/status_main.h"
+#include "server/commands/undo_main.h"
 #include "server/config/config.h"
 #include "server/config/flags.h"
 #include "server/etcd/version.h"
@@ -217,11 +220,13 @@ struct Command {
   LogReader reader = LogReader::kPerson;
 };
 constexpr Command kCommands[] = {
+    {"archive", commands::ArchiveMain},
     {"certs", commands::CertsMain},
     {"controllers", commands::ControllersMain},
     {"downgrade", commands::DowngradeMain},
     {"envtest", Envtest, LogReader::kMachine},
     {"help", Help},
+    {"history", commands::HistoryMain},
     {"inspect", commands::InspectMain},
     {"join-command", commands::JoinCommandMain},
     {"kubeconfig", commands::KubeconfigMain},
@@ -231,6 +236,7 @@ constexpr Command kCommands[] = {
     {"rollback", commands::RollbackMain},
     {"snapshot", commands::SnapshotMain},
     {"status", commands::StatusMain},
+    {"undo", commands::UndoMain},
     {"version", Version},
 };
 

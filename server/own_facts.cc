@@ -24,6 +24,7 @@ constexpr size_t kMaxListed = 16;
 health::Details DetailsOfConfig(const Config& config) {
   health::Details details{.settings = SharedSettings(config),
                           .forces_new_cluster = config.force_new_cluster && !config.is_recovering,
+                          .wants_archive = config.archive.url != ArchiveConfig::kNone,
                           .check_interval = config.corrupt_check_time,
                           .backup_max_age = config.backup_max_age};
   for (const std::string& key : config.ignored_keys) {
@@ -49,10 +50,12 @@ std::optional<absl::Time> ReadBackupNote(const std::string& path) {
 
 }  // namespace
 
-OwnFacts::OwnFacts(const Config& config, std::shared_ptr<const kube::Encryption> encryption)
+OwnFacts::OwnFacts(const Config& config, std::shared_ptr<const kube::Encryption> encryption,
+                   std::shared_ptr<const archive::ArchiverThread> archiver)
     : directories_{config.data_dir, config.wal_dir},
       backup_note_(config.data_dir + "/member/last_backup"),
       encryption_(std::move(encryption)),
+      archiver_(std::move(archiver)),
       fixed_(DetailsOfConfig(config)),
       last_backup_(ReadBackupNote(backup_note_)) {}
 
@@ -100,6 +103,10 @@ health::Details OwnFacts::DetailsOf(const replica::Member& member) {
     details.encryption = encryption_->rules()->KeyIds();
   details.downgrade_target = member.downgrade_target();
   details.is_repairing = !member.store_usable();
+  if (archiver_ != nullptr) details.archive = archiver_->report();
+  if (details.archive && details.archive->newest)
+    details.archive_age =
+        std::max(absl::Now() - details.archive->newest->time, absl::ZeroDuration());
   details.uptime = now - started_;
   if (const int64_t compared = member.counters().content_compared_ns; compared != 0)
     details.check_age = now - absl::FromUnixNanos(compared);

@@ -11,6 +11,7 @@
 
 #include "absl/time/time.h"
 #include "base/mutex.h"
+#include "server/archive/writer/archiver_thread.h"
 #include "server/config/config.h"
 #include "server/health/member_facts.h"
 #include "server/kube/storage/encryption/encryption.h"
@@ -20,8 +21,9 @@ namespace pintle::server {
 
 class OwnFacts : public std::enable_shared_from_this<OwnFacts> {
  public:
-  // `config` has the member's own directories. `encryption` may be null.
-  OwnFacts(const Config& config, std::shared_ptr<const kube::Encryption> encryption);
+  // `config` has the member's own directories. `encryption` and `archiver` may be null.
+  OwnFacts(const Config& config, std::shared_ptr<const kube::Encryption> encryption,
+           std::shared_ptr<const archive::ArchiverThread> archiver);
 
   // Once the member is open. It must outlive all later calls.
   void Attach(replica::Member& member, uint64_t quota_bytes);
@@ -36,6 +38,7 @@ class OwnFacts : public std::enable_shared_from_this<OwnFacts> {
   const std::vector<std::string> directories_;
   const std::string backup_note_;
   const std::shared_ptr<const kube::Encryption> encryption_;
+  const std::shared_ptr<const archive::ArchiverThread> archiver_;
   const health::Details fixed_;
   const absl::Time started_ = replica::SteadyClock().Now();
   uint64_t quota_bytes_ = 0;

@@ -15,6 +15,7 @@
 #include "net/io/listen.h"
 #include "net/io/upload_queue.h"
 #include "net/server.h"
+#include "server/admin/archive_metrics.h"
 #include "server/admin/metrics.h"
 #include "server/config/api_urls.h"
 #include "server/config/flags.h"
@@ -32,6 +33,7 @@
 #include "server/replica/member/replica_node.h"
 #include "server/replica/peers/asio_peer_transport.h"
 #include "server/startup/api_options.h"
+#include "server/startup/archiving.h"
 #include "server/startup/encryption_file.h"
 #include "server/startup/etcd_files.h"
 #include "server/startup/file_limits.h"
@@ -41,6 +43,7 @@
 #include "server/startup/memory_limits.h"
 #include "server/startup/reloader.h"
 #include "server/startup/tls_policies.h"
+#include "server/tools/host/installation.h"
 
 namespace pintle::server {
 namespace {
@@ -52,6 +55,7 @@ constexpr int kApiWorkers = 2;
 constexpr absl::Duration kHandedOverBy = absl::Milliseconds(600);
 constexpr absl::Duration kAnsweredBy = absl::Milliseconds(800);
 constexpr absl::Duration kClosedBy = absl::Milliseconds(1100);
+constexpr absl::Duration kArchivedWithin = absl::Seconds(2);    // after that
 constexpr absl::Duration kStopGrace = absl::Milliseconds(400);  // for streams that do not end
 
 // With less than that free, the disk is full: what is under way, the segment that the store has yet
@@ -241,6 +245,23 @@ std::string Addresses(const std::vector<Url>& urls) {
   return absl::StrJoin(texts, ",");
 }
 
+void SayListening(const Config& config, uint64_t member_id) {
+  for (const Url& url : config.listen_peer_urls) {
+    Log(spdlog::level::info, "serving peer traffic", {{"address", Addresses({url})}});
+  }
+  for (const Url& url : config.listen_metrics_urls) {
+    Log(spdlog::level::info, "serving metrics", {{"address", url.text}});
+  }
+  Log(spdlog::level::info, "now serving peer/client/metrics",
+      {{"local-member-id", absl::StrCat(absl::Hex(member_id))},
+       {"listen-peer-urls", Addresses(config.listen_peer_urls)},
+       {"listen-client-urls", Addresses(config.listen_client_urls)},
+       {"listen-metrics-urls", Addresses(config.listen_metrics_urls)}});
+  if (config.api_listen_urls.empty()) return;
+  Log(spdlog::level::info, "serving the Kubernetes API",
+      {{"address", Addresses(config.api_listen_urls)}});
+}
+
 void SayServing(const std::vector<Url>& urls, const std::string& traffic) {
   for (const Url& url : urls) {
     Log(spdlog::level::info,
@@ -257,6 +278,7 @@ struct Server::Impl {
   std::shared_ptr<net::Executor> api_tasks;
   std::shared_ptr<OwnFacts> facts;
   std::unique_ptr<replica::ReplicaNode> node;
+  Archiving archiving;
   std::unique_ptr<etcd::EtcdFace> etcd_face;
   std::unique_ptr<kube::KubeFace> kube_face;
   std::unique_ptr<etcd::CleanPaths> clean_paths;  // before the face's HTTP, and before metrics_only
@@ -355,7 +377,11 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   options.on_backup = [this](absl::Time taken) { facts->BackupSent(taken); };
   options.metrics_text = [this, config] {
     admin::MetricsSources sources = Sources(config);
-    sources.add_health = [this](admin::Page& metrics_page) { overview->AddMetrics(metrics_page); };
+    sources.add_health = [this](admin::Page& metrics_page) {
+      overview->AddMetrics(metrics_page);
+      if (archiving.thread != nullptr)
+        admin::AddArchive(archiving.thread->report(), archiving.feed->held_bytes(), metrics_page);
+    };
     return admin::MetricsText(sources);
   };
   etcd_face = std::make_unique<etcd::EtcdFace>(node->member(), std::move(options));
@@ -372,6 +398,7 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   if (encryption_file != nullptr) kube_options.encryption = encryption_file->encryption();
   serves_page_to_anybody = kube_options.authentication.AllowsAnonymous("/");
   kube_options.connections = connections;
+  kube_options.records_authors = archiving.thread != nullptr;
   kube_options.add_process_metrics = admin::AddProcess;
   kube_options.flow.limits = memory.api_clients;
   kube_options.message_cache_bytes = memory.message_cache;
@@ -469,9 +496,11 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   PINTLE_ASSIGN_OR_RETURN(TlsPolicies tls, MakeTlsPolicies(config));
   PINTLE_ASSIGN_OR_RETURN(std::shared_ptr<EncryptionFile> encryption,
                           EncryptionFile::Open(config.api.encryption_provider_config));
+  PINTLE_ASSIGN_OR_RETURN(Archiving archiving,
+                          PrepareArchiving(config, tools::ProcessEnvironment()));
   PINTLE_ASSIGN_OR_RETURN(const OwnFiles own, WithOwnFiles(config, tls, wait));
   const auto facts = std::make_shared<OwnFacts>(
-      own.config, encryption == nullptr ? nullptr : encryption->encryption());
+      own.config, encryption == nullptr ? nullptr : encryption->encryption(), archiving.thread);
   PINTLE_ASSIGN_OR_RETURN(
       replica::ReplicaOptions options,
       ReplicaOptionsOf(own.config, files, tls.peers, facts, std::move(must_stop), wait));
@@ -482,6 +511,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   options.member.store.value_cache_bytes = memory.value_cache;
   options.member.hub.window_bytes = memory.watch_window;
   options.member.retention.max_large_store_bytes = memory.catch_up_log;
+  options.member.archive_feed = archiving.feed;
   options.member.standby = own.standby != nullptr;
   if (own.standby == nullptr)
     options.member.wal.before_append = std::bind_front(&takeover::Guard::BeforeAppend, own.guard);
@@ -491,15 +521,16 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
        {"data-dir", config.data_dir},
        {"memory-limit-bytes", static_cast<int64_t>(memory.total)},
        {"etcd-version", etcd::ReportedVersion()}});
-  const std::string peers = Addresses(config.listen_peer_urls);
-  const std::string clients = Addresses(config.listen_client_urls);
-  Log(spdlog::level::info, "configuring peer listeners", {{"listen-peer-urls", peers}});
-  Log(spdlog::level::info, "configuring client listeners", {{"listen-client-urls", clients}});
+  Log(spdlog::level::info, "configuring peer listeners",
+      {{"listen-peer-urls", Addresses(config.listen_peer_urls)}});
+  Log(spdlog::level::info, "configuring client listeners",
+      {{"listen-client-urls", Addresses(config.listen_client_urls)}});
   std::unique_ptr<Server> server(new Server(std::make_unique<Impl>()));
   Impl& impl = *server->impl_;
   impl.tls = std::move(tls);
   impl.memory = memory;
   impl.encryption_file = std::move(encryption);
+  impl.archiving = std::move(archiving);
   PINTLE_ASSIGN_OR_RETURN(impl.node, replica::ReplicaNode::Start(options));
   impl.facts = facts;
   facts->Attach(impl.node->member(), static_cast<uint64_t>(QuotaOf(config)));
@@ -509,22 +540,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   if (own.standby != nullptr) PINTLE_RETURN_IF_ERROR(own.standby->TakeOver(impl.node->member()));
   PINTLE_RETURN_IF_ERROR(impl.StartListeners(config));
   net::CloseInheritedSockets();
+  if (impl.archiving.thread != nullptr) impl.archiving.thread->Start(impl.node->member());
   impl.io->executor(0).Post([&impl, config] { impl.RenewCertificates(config); });
-  for (const Url& url : config.listen_peer_urls) {
-    Log(spdlog::level::info, "serving peer traffic", {{"address", Addresses({url})}});
-  }
-  for (const Url& url : config.listen_metrics_urls) {
-    Log(spdlog::level::info, "serving metrics", {{"address", url.text}});
-  }
-  Log(spdlog::level::info, "now serving peer/client/metrics",
-      {{"local-member-id", absl::StrCat(absl::Hex(impl.node->member().status().member_id))},
-       {"listen-peer-urls", peers},
-       {"listen-client-urls", clients},
-       {"listen-metrics-urls", Addresses(config.listen_metrics_urls)}});
-  if (impl.api != nullptr) {
-    Log(spdlog::level::info, "serving the Kubernetes API",
-        {{"address", Addresses(config.api_listen_urls)}});
-  }
+  SayListening(config, impl.node->member().status().member_id);
   return server;
 }
 
@@ -583,6 +601,7 @@ void Server::Stop() {
     if (*listener != nullptr) (*listener)->Stop(left_until(closed_by));
   }
   if (impl_->etcd_face != nullptr) impl_->etcd_face->Stop();
+  if (impl_->archiving.thread != nullptr) impl_->archiving.thread->Stop(kArchivedWithin);
   // Answers everybody who still waits (their posts find the I/O threads), then the threads end.
   if (impl_->node != nullptr) impl_->node->Stop();
   for (auto* threads : {&impl_->api_handshakes, &impl_->api_workers, &impl_->api_io, &impl_->io}) {

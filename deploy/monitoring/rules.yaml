@@ -151,6 +151,21 @@ groups:
         annotations:
           summary: A cluster alarm is active.
           description: '{{ $labels.instance }}: {{ $labels.alarm_type }} alarm on member {{ $labels.server_id }}.'
+      # An idle cluster writes to its archive once a minute.
+      - alert: pintleArchiveBehind
+        expr: time() - max by (job) (pintle_archive_newest_restorable_timestamp_seconds{job=~".*(etcd|pintle).*"}) > 180
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: New writes are not reaching the archive.
+          description: 'The newest restorable time is {{ $value | humanizeDuration }} ago. Run pintle status.'
+      - alert: pintleArchiveGap
+        expr: max by (job) (delta(pintle_archive_gaps{job=~".*(etcd|pintle).*"}[1h])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The archive has a new gap.
+          description: Some times cannot be restored. Run pintle archive list.
       # The diagnosis of `pintle status`.
       - alert: pintleProblem
         expr: max by (job, topic) (pintle_health_findings{job=~".*(etcd|pintle).*", severity="problem"}) > 0

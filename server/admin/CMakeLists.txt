@@ -1,5 +1,6 @@
 pintle_sources(pintle_etcd
   COLD
+    archive_metrics.cc
     metrics.cc
     metrics_network.cc
     metrics_never.cc

@@ -10,5 +10,6 @@ pintle_sources(pintle_etcd
     sha256.cc
     store_filler.cc
   COLD
+    backup_file.cc
     guard_file.cc
     status_text.cc)

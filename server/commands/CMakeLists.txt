@@ -1,14 +1,18 @@
 pintle_sources(pintle_server
   COLD
+    archive_main.cc
     certs_main.cc
     controllers_main.cc
     downgrade_main.cc
     envtest_main.cc
+    history_main.cc
     inspect_main.cc
     join_main.cc
     member_main.cc
     migrate_main.cc
     operator_options.cc
+    past_options.cc
     rollback_main.cc
     snapshot_main.cc
-    status_main.cc)
+    status_main.cc
+    undo_main.cc)

@@ -18,6 +18,7 @@
 #include "server/commands/parse_tool.h"
 #include "server/config/keyring_config.h"
 #include "server/keyring/keyring.h"
+#include "server/keyring/kubeconfig.h"
 #include "server/keyring/member_addresses.h"
 #include "server/keyring/member_certificates.h"
 #include "server/keyring/rotation.h"
@@ -199,28 +200,6 @@ absl::Status MakeClientFiles(const Arguments& arguments) {
   return WriteNew(stem + "-ca.crt", keyring.Bundle(authority));
 }
 
-std::string KubeconfigText(const std::map<std::string, std::string>& servers,
-                           const std::string& first, const std::string& user,
-                           const std::string& authority, const net::CertifiedKey& pair) {
-  const std::string believed = absl::Base64Escape(authority);
-  std::string text =
-      absl::StrCat("apiVersion: v1\nkind: Config\ncurrent-context: ", first, "\nclusters:\n");
-  for (const auto& [name, url] : servers) {
-    absl::StrAppend(&text, "- name: ", name, "\n  cluster:\n    server: ", url,
-                    "\n    certificate-authority-data: ", believed, "\n");
-  }
-  absl::StrAppend(&text, "contexts:\n");
-  for (const auto& server : servers) {
-    absl::StrAppend(&text, "- name: ", server.first, "\n  context:\n    cluster: ", server.first,
-                    "\n    user: \"", absl::CEscape(user), "\"\n");
-  }
-  absl::StrAppend(
-      &text, "users:\n- name: \"", absl::CEscape(user),
-      "\"\n  user:\n    client-certificate-data: ", absl::Base64Escape(pair.certificate),
-      "\n    client-key-data: ", absl::Base64Escape(pair.key), "\n");
-  return text;
-}
-
 void BeAdministratorByDefault(Arguments& arguments) {
   if (!arguments.user.empty()) return;
   arguments.user = "kubernetes-admin";
@@ -246,8 +225,8 @@ absl::StatusOr<std::string> MakeKubeconfig(const keyring::Keyring& keyring,
                           keyring::MakeClientCertificate(
                               keyring.newest().kubernetes_authority, arguments.user,
                               arguments.groups, absl::Hours(24 * arguments.days), absl::Now()));
-  return KubeconfigText(servers, first, arguments.user,
-                        keyring.Bundle(&keyring::Secrets::kubernetes_authority), pair);
+  return keyring::KubeconfigText(servers, first, arguments.user,
+                                 keyring.Bundle(&keyring::Secrets::kubernetes_authority), pair);
 }
 
 absl::Status PrintKubeconfig(Arguments arguments) {

@@ -19,6 +19,11 @@ int TakeMemberFlags(int argc, char** argv, OperatorOptions& options) {
   return static_cast<int>(separator - argv);
 }
 
+bool NamesMember(const tools::MemberHints& hints) {
+  return !hints.config_file.empty() || !hints.keyring.empty() || !hints.member_flags.empty() ||
+         !hints.supervisor.empty();
+}
+
 std::string VariableOrEmpty(const char* name) {
   const char* value = std::getenv(name);
   return value == nullptr ? "" : value;

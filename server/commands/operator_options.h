@@ -22,6 +22,7 @@ struct OperatorOptions {
 // Takes what follows "--" as the member's flags, and returns the number of arguments before it.
 int TakeMemberFlags(int argc, char** argv, OperatorOptions& options);
 
+bool NamesMember(const tools::MemberHints& hints);
 std::string VariableOrEmpty(const char* name);
 
 // Rejects an empty value: an unset shell variable must not select this machine's member.

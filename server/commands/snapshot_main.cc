@@ -8,13 +8,17 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/restore.h"
 #include "server/backup/status_text.h"
 #include "server/commands/exit_status.h"
 #include "server/commands/operator_options.h"
+#include "server/commands/past_options.h"
 #include "server/config/config.h"
+#include "server/tools/past/export.h"
+#include "server/tools/past/scratch.h"
 #include "server/tools/procedures/procedures.h"
 #include "server/tools/terminal.h"
 
@@ -29,7 +33,8 @@ constexpr char kDefaultEndpoint[] = "127.0.0.1:2379";
 
 struct SnapshotArguments {
   std::string file;
-  OperatorOptions options;
+  PastOptions past;
+  OperatorOptions& options = past.options;
   // save
   std::vector<std::string> endpoints;
   // status
@@ -46,13 +51,9 @@ struct SnapshotArguments {
   bool mark_compacted = false;
   bool keep_revisions = false;
   bool no_backup = false;
+  bool if_new = false;
   uint64_t memory_map_size = 0;
 };
-
-bool NamesMember(const tools::MemberHints& hints) {
-  return !hints.config_file.empty() || !hints.keyring.empty() || !hints.member_flags.empty() ||
-         !hints.supervisor.empty();
-}
 
 std::vector<std::string> EndpointsOfEnvironment() {
   return absl::StrSplit(VariableOrEmpty("ETCDCTL_ENDPOINTS"), ',', absl::SkipEmpty());
@@ -139,30 +140,75 @@ absl::Status RestoreIntoDirectory(const SnapshotArguments& arguments,
                       request.progress));
   std::printf(
       "restored %s into %s: revision %ld, %ld records, %ld leases, %ld users, %ld roles\n"
-      "Restore every member from the same file, then start this one with --name=%s --data-dir=%s%s "
+      "Restore every member %s, then start this one with --name=%s --data-dir=%s%s "
       "and the same --initial-cluster%s.\n",
-      arguments.file.c_str(), arguments.data_dir.c_str(), restored.revision, restored.records,
-      restored.leases, restored.users, restored.roles, arguments.name.c_str(),
-      arguments.data_dir.c_str(),
+      request.name.c_str(), arguments.data_dir.c_str(), restored.revision, restored.records,
+      restored.leases, restored.users, restored.roles, request.for_others.c_str(),
+      arguments.name.c_str(), arguments.data_dir.c_str(),
       arguments.wal_dir.empty() ? "" : (" --wal-dir=" + arguments.wal_dir).c_str(),
       arguments.initial_cluster_token == "etcd-cluster" ? "" : " and --initial-cluster-token");
   std::fflush(stdout);
   return tools::ReportOrigin(*snapshot);
 }
 
-absl::Status RunRestore(const SnapshotArguments& arguments) {
+// A backup in a scratch directory, which the rest of the restore takes like any other.
+absl::StatusOr<std::unique_ptr<tools::Scratch>> ExportForRestore(PastOptions options,
+                                                                 bool is_unattended,
+                                                                 tools::RestoreRequest& request) {
+  PINTLE_ASSIGN_OR_RETURN(const archive::When when, tools::ParseWhen(options.at, absl::Now()));
+  options.source.from = request.file;
+  PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(options));
+  // The members that start first would archive a newer state for the others.
+  const bool is_fixed =
+      when.revision ||
+      (when.time && when.time == tools::ParseWhen(options.at, absl::UnixEpoch())->time);
+  if (is_unattended && !is_fixed && member && member->config.initial_cluster.size() > 1)
+    return absl::InvalidArgumentError(
+        "with --if-new, --at must be a revision or a time, the same for all members");
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<tools::Past> past,
+                          tools::Past::Open(options.source));
+  PINTLE_ASSIGN_OR_RETURN(const archive::Moment moment, past->Find(when));
+  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<tools::Scratch> scratch, tools::Scratch::Create());
+  request.file = scratch->PathOf("backup.db");
+  PINTLE_ASSIGN_OR_RETURN(request.name,
+                          tools::ExportState(*past, moment, scratch->files(), request.file));
+  absl::StrAppend(&request.name, " of the archive");
+  request.for_others = absl::StrCat(
+      "with --at ", when.time ? archive::TimeText(*when.time) : absl::StrCat(moment.revision));
+  return scratch;
+}
+
+absl::Status RunRestore(SnapshotArguments& arguments) {
+  if (arguments.file.empty() && arguments.past.at.empty())
+    return absl::InvalidArgumentError("name a backup file or an archive, or use --at latest");
   if ((arguments.bump_revision > 0) != arguments.mark_compacted) {
     return absl::InvalidArgumentError("--mark-compacted required if --bump-revision > 0");
   }
   tools::RestoreRequest request{.file = arguments.file,
+                                .name = arguments.file,
                                 .skip_hash_check = arguments.skip_hash_check,
                                 .bump_revision = arguments.bump_revision,
                                 .saves_backup = !arguments.no_backup,
                                 .progress = tools::TerminalProgress()};
+  tools::MemberHints& hints = arguments.options.member;
+  hints.may_be_stopped = true;
+  if (arguments.if_new) {
+    PINTLE_ASSIGN_OR_RETURN(const tools::Installation member, tools::FindInstallation(hints));
+    PINTLE_ASSIGN_OR_RETURN(const tools::Connector connector,
+                            tools::Connector::ForMember(member, {}));
+    if (!tools::IsNewMember(member, connector)) {
+      tools::Say("The member is not new, so nothing is restored.");
+      return absl::OkStatus();
+    }
+  }
+  std::unique_ptr<tools::Scratch> exported;
+  if (arguments.file.empty() || tools::IsArchive(arguments.file)) {
+    PINTLE_ASSIGN_OR_RETURN(exported, ExportForRestore(arguments.past, arguments.if_new, request));
+  } else if (!arguments.past.at.empty() || !arguments.past.source.series.empty()) {
+    return absl::InvalidArgumentError("--at and --series need an archive, not a backup file");
+  }
   if (!arguments.data_dir.empty()) return RestoreIntoDirectory(arguments, request);
   request.raises_revision = !arguments.keep_revisions;
-  tools::MemberHints hints = arguments.options.member;
-  hints.may_be_stopped = true;
   return RunProcedure(tools::FindInstallation(hints), arguments.options,
                       [&request](const auto& installation, const auto& connector) {
                         return tools::PlanRestore(installation, connector, request);
@@ -223,6 +269,9 @@ void AddRestoreOptions(CLI::App& verb, SnapshotArguments& arguments) {
       ->excludes("--bump-revision");
   verb.add_flag("--no-backup", arguments.no_backup,
                 "Do not save a backup of the data that is replaced");
+  verb.add_flag("--if-new", arguments.if_new,
+                "Do nothing if the member has data, or has run in a cluster that responds")
+      ->excludes("--data-dir");
   for (const char* flag : {"--name", "--initial-cluster", "--initial-cluster-token",
                            "--initial-advertise-peer-urls", "--wal-dir"})
     verb.get_option(flag)->needs("--data-dir");
@@ -244,8 +293,13 @@ int SnapshotMain(int argc, char** argv) {
       ->check(CLI::IsMember({"simple", "json", "table", "fields"}))
       ->capture_default_str();
   CLI::App* restore = app.add_subcommand(
-      "restore", "Replace the data of this machine's member with a Pintle or etcd snapshot");
-  AddFile(*restore, arguments);
+      "restore", "Replace the data of this machine's member with a backup, or from an archive");
+  restore
+      ->add_option("filename", arguments.file,
+                   "Pintle or etcd snapshot file, or an archive (default with --at: the member's)")
+      ->check(NotEmpty());
+  AddAtOption(*restore, arguments.past, "latest");
+  AddArchiveOptions(*restore, arguments.past);
   AddRestoreOptions(*restore, arguments);
   if (const std::optional<int> ended =
           ParseTool(app, TakeMemberFlags(argc, argv, arguments.options), argv))

@@ -37,6 +37,17 @@ inline constexpr char kJournalOutput[] = "systemd/journal";  // of --log-outputs
 // Of --quota-backend-bytes, where 0 means etcd's default. Negative: none.
 constexpr int64_t QuotaOrDefault(int64_t flag) { return flag == 0 ? int64_t{2} << 30 : flag; }
 
+struct ArchiveConfig {
+  static constexpr char kNone[] = "none";  // the operator has backups of another kind
+
+  std::string url;
+  std::string key_file;
+  std::string credentials_file;
+  absl::Duration retention = absl::Hours(7 * 24);  // 0: forever
+
+  bool is_enabled() const { return !url.empty() && url != kNone; }
+};
+
 struct InitialMember {
   std::string name;
   std::vector<std::string> peer_urls;
@@ -66,6 +77,7 @@ struct Config {
   bool raise_revision = false;
   bool is_recovering = false;  // `pintle member recover` has set the two above, for this start
   absl::Duration backup_max_age = absl::Hours(48);  // 0: any
+  ArchiveConfig archive;
   int64_t heartbeat_interval_ms = 100;
   int64_t election_timeout_ms = 1000;
   int64_t max_request_bytes = 1572864;

@@ -212,6 +212,10 @@ std::vector<Flag> ObsoleteRows() {
   return rows;
 }
 
+FlagSetter ArchiveText(std::string ArchiveConfig::*field) {
+  return Text([field](Config& config) -> std::string& { return config.archive.*field; });
+}
+
 }  // namespace
 
 std::vector<Flag> OwnFlags() {
@@ -236,6 +240,22 @@ std::vector<Flag> OwnFlags() {
        GoDuration(&Config::backup_max_age),
        {},
        true},
+      {"archive", "",
+       "Archive every write to this directory or s3://BUCKET/PREFIX; 'none': do not warn that "
+       "there is no archive.",
+       false, ArchiveText(&ArchiveConfig::url)},
+      {"archive-retention",
+       "168h0m0s",
+       "How far back the archive can be restored; 0: forever.",
+       false,
+       GoDuration([](Config& config) -> absl::Duration& { return config.archive.retention; }),
+       {},
+       true},
+      {"archive-key-file", "", "Encrypt the archive with the first key in this file.", false,
+       ArchiveText(&ArchiveConfig::key_file)},
+      {"archive-credentials-file", "",
+       "AWS credentials file for the archive's bucket (default: the AWS_* variables).", false,
+       ArchiveText(&ArchiveConfig::credentials_file)},
       {"keyring", "",
        "This member's keyring file from 'pintle certs'. It replaces the flags for URLs, members "
        "and TLS.",

@@ -57,6 +57,11 @@ std::map<std::string, std::string> SharedSettings(const Config& config) {
       {"corrupt-check-time", absl::FormatDuration(config.corrupt_check_time)},
       {"auth-token", config.auth_token.substr(0, config.auth_token.find(','))},
       {"client-cert-auth", TruthText(config.client_tls.client_cert_auth)},
+      {"archive", config.archive.is_enabled()
+                      ? config.archive.url.substr(0, config.archive.url.find('?'))
+                      : ""},
+      {"archive-retention", absl::FormatDuration(config.archive.retention)},
+      {"archive-key-file", PresenceText(config.archive.key_file)},
       {"unsafe-no-fsync", TruthText(config.unsafe_no_fsync)}};
   if (!config.api_listen_urls.empty()) settings.merge(SharedApiSettings(config));
   for (auto& [name, value] : settings) value.resize(std::min(value.size(), kMaxSharedValueBytes));

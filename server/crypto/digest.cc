@@ -15,4 +15,10 @@ std::string Sha256(std::string_view bytes) {
   return out;
 }
 
+std::string Md5(std::string_view bytes) {
+  std::string out(16, '\0');
+  return EVP_Digest(bytes.data(), bytes.size(), Bytes(out), nullptr, EVP_md5(), nullptr) == 1 ? out
+                                                                                              : "";
+}
+
 }  // namespace pintle::server::crypto

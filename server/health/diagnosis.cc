@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "server/backup/status_text.h"
 #include "server/health/agreement.h"
+#include "server/health/archive_findings.h"
 
 namespace pintle::server::health {
 namespace {
@@ -216,6 +217,7 @@ std::vector<Finding> Diagnose(const Survey& survey) {
   DiagnoseAgreement(survey, found);
   DiagnoseContentChecks(survey, found);
   DiagnoseBackups(survey, found);
+  DiagnoseArchive(survey, found);
   SortProblemsFirst(found);
   return found;
 }

@@ -13,7 +13,7 @@ namespace pintle::server::health {
 // Of Diagnose's findings.
 inline constexpr std::array kTopics = {"quorum",   "member",   "space",   "corruption",
                                        "timeline", "settings", "release", "encryption",
-                                       "rotation", "backup"};
+                                       "rotation", "backup",   "archive", "offsite"};
 
 // Problems come first. Empty: the cluster is healthy.
 std::vector<Finding> Diagnose(const Survey& survey);

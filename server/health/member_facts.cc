@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "base/bounded_json.h"
+#include "server/health/archive_json.h"
 
 namespace pintle::server::health {
 namespace {
@@ -22,6 +23,7 @@ json DetailsJson(const Details& details) {
                  {"rotationID", details.rotation_id},
                  {"downgradeTarget", details.downgrade_target},
                  {"repairing", details.is_repairing},
+                 {"wantsArchive", details.wants_archive},
                  {"uptimeSeconds", absl::ToInt64Seconds(details.uptime)},
                  {"checkIntervalSeconds", absl::ToInt64Seconds(details.check_interval)},
                  {"backupMaxAgeSeconds", absl::ToInt64Seconds(details.backup_max_age)},
@@ -34,6 +36,8 @@ json DetailsJson(const Details& details) {
   if (details.encryption) object["encryption"] = *details.encryption;
   if (details.check_age) object["checkAgeSeconds"] = absl::ToInt64Seconds(*details.check_age);
   if (details.backup_age) object["backupAgeSeconds"] = absl::ToInt64Seconds(*details.backup_age);
+  if (details.archive) object["archive"] = ArchiveJson(*details.archive);
+  if (details.archive_age) object["archiveAgeSeconds"] = absl::ToInt64Seconds(*details.archive_age);
   if (details.free_bytes) object["freeBytes"] = *details.free_bytes;
   return object;
 }
@@ -75,6 +79,9 @@ Details ParseDetails(const json& object) {
   ReadField(object, "checkAgeSeconds", details.check_age);
   ReadField(object, "backupMaxAgeSeconds", details.backup_max_age);
   ReadField(object, "backupAgeSeconds", details.backup_age);
+  ReadField(object, "wantsArchive", details.wants_archive);
+  if (object.contains("archive")) details.archive = ParseArchive(object.at("archive"));
+  ReadField(object, "archiveAgeSeconds", details.archive_age);
   ReadField(object, "measured", details.is_measured);
   ReadField(object, "freeBytes", details.free_bytes);
   ReadField(object, "unreadable", details.unreadable);

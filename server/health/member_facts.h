@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "server/archive/report.h"
 #include "server/health/finding.h"
 #include "server/replica/timelines/standing.h"
 
@@ -33,6 +34,8 @@ struct Details {
   std::string rotation_id{};
   std::string downgrade_target{};
   bool is_repairing = false;
+  bool wants_archive = false;  // false with --archive=none
+  std::optional<archive::Report> archive{};
 
   // Ages, because the members' clocks may differ.
   absl::Duration uptime{};
@@ -40,6 +43,7 @@ struct Details {
   std::optional<absl::Duration> check_age{};
   absl::Duration backup_max_age{};
   std::optional<absl::Duration> backup_age{};
+  std::optional<absl::Duration> archive_age{};  // of the newest restorable time
 
   // These need the disk, so they are measured in the background, after a request.
   bool is_measured = false;  // a moment ago

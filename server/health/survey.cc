@@ -1,6 +1,7 @@
 #include "server/health/survey.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 
@@ -42,6 +43,20 @@ const MemberReport* Survey::Newest() const {
 
 uint64_t Survey::LagOf(const MemberReport& report) const {
   return report.responds ? Newest()->applied - report.applied : 0;
+}
+
+const Details* Survey::BestArchive() const {
+  const auto rank = [](const Details& details) {
+    return std::pair(-details.archive_age.value_or(absl::InfiniteDuration()),
+                     details.archive->is_writing_base);
+  };
+  const Details* best = nullptr;
+  for (const MemberReport& report : members) {
+    const Details* details = report.details();
+    if (details != nullptr && details->archive && (best == nullptr || rank(*details) > rank(*best)))
+      best = details;
+  }
+  return best;
 }
 
 const MemberReport* Survey::Find(uint64_t id) const {

@@ -51,6 +51,8 @@ struct Survey {
   std::vector<replica::Standing> Timelines() const;
   // nullopt: no member has sent one.
   std::optional<absl::Duration> LastBackupAge() const;
+  // Of the member that knows the newest restorable state. Null: none has an archive.
+  const Details* BestArchive() const;
   // These return null if there is no such member.
   const MemberReport* Find(uint64_t id) const;
   const MemberReport* FindByUrls(const std::vector<std::string>& peer_urls) const;

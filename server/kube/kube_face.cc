@@ -67,6 +67,7 @@ class KubeFace::Impl final : public net::HttpHandler {
               std::make_shared<ApiMetrics>()} {
     face_.control_plane = &control_plane_;
     face_.pages = &pages_;
+    if (options.is_read_only) face_.callees.Isolate();
   }
 
   FaceContext& face() { return face_; }
@@ -130,7 +131,7 @@ class KubeFace::Impl final : public net::HttpHandler {
   void KeepUp(net::Executor& executor) {
     background_ = &executor;
     face_.indexes->SetHome(executor);
-    control_plane_.Start(executor);
+    if (!face_.options.is_read_only) control_plane_.Start(executor);
     if (face_.authenticator != nullptr) face_.authenticator->KeepUp(executor);
   }
 

@@ -79,9 +79,18 @@ void DispatchPage(const CallPtr& call) {
   call->reply.SendError(UnknownResource());
 }
 
+bool ReadsOnlyTheStore(const Call& call) {
+  return call.remote == nullptr &&
+         (call.request.method == "GET" || call.request.method == "HEAD") &&
+         !(call.has_resource() && IsRelayed(call.info.handler()));
+}
+
 }  // namespace
 
 void Dispatch(const CallPtr& call) {
+  if (call->face.options.is_read_only && !ReadsOnlyTheStore(*call))
+    return call->reply.SendError(
+        BadRequest("this server shows the past: it is read-only, and calls no other server"));
   if (call->remote != nullptr) return DispatchRemote(call);
   if (call->refusal) return call->reply.SendError(*call->refusal);
   if (!call->has_resource()) return DispatchPage(call);

@@ -10,6 +10,7 @@
 #include "kv/mvcc/alarm_set.h"
 #include "server/admin/build_info.h"
 #include "server/etcd/version.h"
+#include "server/health/archive_findings.h"
 #include "server/health/diagnosis.h"
 
 namespace pintle::server::page {
@@ -283,6 +284,7 @@ std::string Overview::Json(Port port, const std::string& user) {
   const std::vector<History::Point> points = history_.points();
   // Older facts are from before the last browser left.
   const Members others = others_.Read(absl::Seconds(10));
+  const health::Survey survey = SurveyOf(others);
   Facts facts = {
       {"seconds", UptimeSeconds()},
       {"member", admin::HexId(status.member_id)},
@@ -292,7 +294,8 @@ std::string Overview::Json(Port port, const std::string& user) {
        sources.member.store_usable() && !sources.member.Serves(replica::Access::kObjects)},
       {"leaderChanges", status.leader_changes},
       {"members", MembersOf(sources.member, others)},
-      {"findings", FindingsOf(health::Diagnose(SurveyOf(others)))},
+      {"findings", FindingsOf(health::Diagnose(survey))},
+      {"archive", health::ArchiveSummary(survey)},
       {"requests",
        {{"seconds", window.seconds},
         {"etcd", RequestsOf(window.etcd)},

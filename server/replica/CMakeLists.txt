@@ -3,6 +3,7 @@ pintle_sources(pintle_member
     apply/applier.cc
     apply/simple_tokens.cc
     apply/store_installer.cc
+    archive_feed.cc
     cluster/cluster.cc
     cluster/peer_directory.cc
     codec/auth_codec.cc

@@ -16,7 +16,7 @@ class Clock {
  public:
   virtual ~Clock() = default;
   virtual absl::Time Now() const = 0;
-  // The date and time, which may jump. Only timelines use it.
+  // The date and time, which may jump. Only timelines and the archive use it.
   virtual absl::Time WallTime() const { return Now(); }
 };
 

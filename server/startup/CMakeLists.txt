@@ -2,6 +2,7 @@ pintle_sources(pintle_server
   COLD
     api_access.cc
     api_options.cc
+    archiving.cc
     encryption_file.cc
     etcd_files.cc
     file_limits.cc

@@ -10,6 +10,7 @@ pintle_sources(pintle_server
     client/connector.cc
     client/credentials.cc
     client/download.cc
+    client/live_keys.cc
     client/survey.cc
     host/data_files.cc
     host/installation.cc
@@ -30,6 +31,19 @@ pintle_sources(pintle_server
     migration/setting_differences.cc
     migration/standby_link.cc
     migration/token_copier.cc
+    past/archive_listing.cc
+    past/archive_past.cc
+    past/backup_past.cc
+    past/differences.cc
+    past/export.cc
+    past/history.cc
+    past/object_decoder.cc
+    past/past.cc
+    past/read_only_member.cc
+    past/scratch.cc
+    past/serve.cc
+    past/target.cc
+    past/verify.cc
     plan.cc
     procedures/cluster_changes.cc
     procedures/join.cc
@@ -44,4 +58,12 @@ pintle_sources(pintle_server
     procedures/rollback.cc
     procedures/save.cc
     procedures/status_output.cc
-    terminal.cc)
+    terminal.cc
+    undo/deletion.cc
+    undo/live_api.cc
+    undo/object_plan.cc
+    undo/object_rules.cc
+    undo/object_writer.cc
+    undo/past_objects.cc
+    undo/undo_keys.cc
+    undo/undo_objects.cc)

@@ -9,12 +9,31 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "server/backup/status_text.h"
 
 namespace pintle::server::tools {
 
 void Say(const std::string& text) {
   std::cout << text << (isatty(STDOUT_FILENO) != 0 ? "\033[K\n" : "\n") << std::flush;
+}
+
+void Warn(const std::string& text) { std::cerr << "pintle: warning: " << text << '\n'; }
+
+std::string Aligned(const TableRows& rows) {
+  std::vector<size_t> widths;
+  for (const auto& row : rows) {
+    widths.resize(std::max(widths.size(), row.size()));
+    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+  }
+  std::string text;
+  for (const auto& row : rows) {
+    for (size_t i = 0; i + 1 < row.size(); ++i)
+      absl::StrAppend(&text, row[i], std::string(widths[i] - row[i].size() + 2, ' '));
+    text += row.back();
+    text.erase(text.find_last_not_of(' ') + 1).push_back('\n');
+  }
+  return text;
 }
 
 // The cursor stays at the start of the line, so that the next message replaces an unfinished bar.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "server/backup/progress.h"
 
@@ -9,8 +10,14 @@ namespace pintle::server::tools {
 
 // A line on the standard output.
 void Say(const std::string& text);
+// A line on the standard error.
+void Warn(const std::string& text);
 // A bar on the standard error, if that is a terminal.
 backup::Progress TerminalProgress();
+
+// Columns, with a line break after each row. No row is empty.
+using TableRows = std::vector<std::vector<std::string>>;
+std::string Aligned(const TableRows& rows);
 
 // False only if a person at a terminal does not answer yes. Scripts are not asked.
 bool Confirm(const std::string& question);

@@ -20,6 +20,7 @@ MAY_INCLUDE = [
     ("proto/", ["proto/"]),
     ("client/", ["base/", "object/", "proto/", "net/", "client/"]),
     ("server/backup/", ["base/", "raft/", "kv/", "proto/", "net/", "server/storage/", "server/replica/", "server/backup/"]),
+    ("server/archive/", ["base/", "kv/", "server/storage/", "server/replica/", "server/crypto/", "server/archive/"]),
     ("server/takeover/", ["base/", "raft/", "kv/", "server/storage/", "server/replica/", "server/backup/",
                           "server/takeover/", "server/conversion/", "net/io/listen.h", "net/tls/"]),
     ("server/conversion/", ["base/", "kv/", "server/storage/", "server/replica/", "server/backup/", "server/conversion/"]),
@@ -39,8 +40,9 @@ MAY_INCLUDE = [
     ("server/kube/", ["base/", "object/", "kv/", "watch/", "proto/", "net/", "server/crypto/", "server/replica/", "server/kube/",
                       "server/admin/page.h"]),
     ("server/admin/", ["base/", "kv/", "watch/", "net/", "server/replica/", "server/admin/",
-                       "server/etcd/face_counters.h", "server/etcd/version.h"]),
-    ("server/health/", ["base/", "server/health/", "server/replica/", "server/backup/status_text.h"]),
+                       "server/etcd/face_counters.h", "server/etcd/version.h", "server/archive/report.h"]),
+    ("server/health/", ["base/", "server/health/", "server/replica/", "server/backup/status_text.h",
+                        "server/archive/report.h"]),
     ("server/page/", ["base/", "kv/", "watch/", "net/", "server/admin/", "server/crypto/", "server/health/", "server/replica/", "server/page/",
                       "server/etcd/version.h", "server/kube/metrics/response_totals.h", "server/kube/storage/store_txn.h"]),
     ("server/inspect/", ["base/", "raft/types.h", "raft/entry.h", "kv/", "server/storage/", "server/backup/",
@@ -53,8 +55,8 @@ MAY_INCLUDE = [
                         "server/kube/audit/audit_policy.h", "server/kube/authorization/authorization_config.h"]),
     ("server/logging/", ["base/", "net/", "server/config/", "server/logging/", "server/kube/audit/audit.h"]),
     ("server/startup/", ["base/", "kv/", "raft/", "net/", "server/config/", "server/logging/", "server/startup/",
-                         "server/conversion/", "server/keyring/", "server/kube/", "server/replica/", "server/storage/",
-                         "server/takeover/", "server/crypto/public_keys.h", "server/backup/progress.h"]),
+                         "server/archive/", "server/conversion/", "server/keyring/", "server/kube/", "server/replica/",
+                         "server/storage/", "server/takeover/", "server/crypto/public_keys.h", "server/backup/progress.h"]),
     ("server/commands/", ["base/", "object/", "net/", "server/", "client/"]),
     ("server/", ["base/", "object/", "kv/", "watch/", "raft/", "proto/", "net/", "server/"]),
     ("bench/micro/", ["base/", "object/", "raft/", "kv/", "watch/", "proto/", "net/", "server/", "bench/"]),
@@ -69,11 +71,12 @@ LAYERS = {
     "net/": ["io", "tls", "http", "http2", "grpc", ".", "client"],
     "client/controllers/": ["framework", "deployment", "replicaset", "disruption", "endpoints", "garbagecollector",
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],
-    "server/": ["storage", "replica", "crypto", "backup", "conversion", "inspect", "takeover", "etcd", "health", "admin", "kube", "page",
-                "keyring", "config", "logging", "startup", "tools", "envtest", "commands", "."],
+    "server/": ["storage", "replica", "crypto", "backup", "archive", "conversion", "inspect", "takeover", "etcd", "health",
+                "admin", "kube", "page", "keyring", "config", "logging", "startup", "tools", "envtest", "commands", "."],
     "server/replica/": [".", "codec", "membership", "peers", "core", "cluster", "timelines", "store", "recovery", "space",
                         "integrity", "snapshots", "requests", "leases", "apply", "workers", "member"],
-    "server/tools/": [".", "host", "client", "migration", "api_switch", "procedures"],
+    "server/archive/": [".", "bucket", "format", "writer", "reader"],
+    "server/tools/": [".", "host", "client", "migration", "api_switch", "past", "undo", "procedures"],
     # After k8s.io/apiserver.
     "server/kube/": ["document", "formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership", "meta",
                      "request", "storage", "selection", "response", "metrics", "allocator", "apiextensions", "webhook",
@@ -90,7 +93,7 @@ WIRING = ("kv/store.cc",)  # puts the implementation behind the public API
 
 # Their subdirectories share one namespace.
 SHARED_NAMESPACES = ("kv", "net", "client::controllers", "server::kube", "server::replica", "server::etcd", "server::storage",
-                     "server::tools")
+                     "server::tools", "server::archive")
 
 # Third-party headers that only these folders may see.
 THIRD_PARTY = [
@@ -98,6 +101,7 @@ THIRD_PARTY = [
      ("net/", "tests/net/", "server/replica/member/replica_loop", "server/replica/peers/",
       "server/backup/sha256", "tests/replica/peer_transport_test", "server/main.cc", "server/server.cc", "server/crypto/", "tests/etcd/auth_jwt_test", "tests/fuzz/credentials")),
     (re.compile(r"^openssl/sha"), ("net/", "tests/net/", "server/replica/membership/member_ids")),
+    (re.compile(r"^(curl/|expat|zstd)"), ("server/archive/",)),
     (re.compile(r"^spdlog/"), ("base/log.cc", "server/logging/", "server/commands/", "tests/")),
     (re.compile(r"^CLI/"), ("server/commands/", "bench/", "tests/")),
     (re.compile(r"^leveldb/"), ("server/storage/", "server/conversion/", "tests/")),

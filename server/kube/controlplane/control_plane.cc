@@ -46,7 +46,7 @@ Task ControlPlane::OnceInUse(std::function<void(const RoundPtr&)> run) {
 }
 
 void ControlPlane::EnsureBootstrapped(net::Executor& executor, Bootstrap::Finished done) {
-  if (bootstrap_.done()) return done(Done{});
+  if (is_bootstrapped()) return done(Done{});
   bootstrap_.Ensure(executor, [this, done = std::move(done)](Result<Done> made) mutable {
     if (made.ok()) RunSoon();
     done(std::move(made));

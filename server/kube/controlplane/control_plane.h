@@ -24,7 +24,7 @@ class ControlPlane {
   // Checks the default objects and the Service default/kubernetes now.
   void RunSoon() { runner_.RunSoon(); }
 
-  bool is_bootstrapped() const { return bootstrap_.done(); }
+  bool is_bootstrapped() const { return bootstrap_.done() || face_.options.is_read_only; }
   // `done` runs on the executor's thread; at once if it is bootstrapped.
   void EnsureBootstrapped(net::Executor& executor, Bootstrap::Finished done);
   // For each authorized resource request.

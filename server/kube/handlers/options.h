@@ -68,7 +68,10 @@ struct KubeOptions {
   FlowController::Options flow{};
   size_t message_cache_bytes = size_t{112} << 20;
   size_t index_bytes = size_t{512} << 20;
-  bool publishes_endpoint = true;              // in the Service default/kubernetes
+  bool publishes_endpoint = true;  // in the Service default/kubernetes
+  bool records_authors = false;    // in the log, for the archive
+  // For the past: it serves only what is stored, has no background tasks and calls no other server.
+  bool is_read_only = false;
   bool routes_to_endpoints = false;            // callee_client.h
   std::map<std::string, std::string> flags{};  // for /flagz
   absl::Duration bookmark_interval = absl::Minutes(1);

@@ -1,13 +1,11 @@
 #include "server/kube/request/config_object.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <utility>
 
 #include "base/log.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "object/text.h"
 #include "server/kube/document/path.h"
@@ -22,15 +20,7 @@ constexpr size_t kMaxConfigBytes = size_t{16} << 20;
 }  // namespace
 
 absl::StatusOr<std::string> ReadConfigText(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::string text;
-  char chunk[4096];
-  while (text.size() < kMaxConfigBytes && file.read(chunk, sizeof chunk).gcount() > 0)
-    text.append(chunk, static_cast<size_t>(file.gcount()));
-  if (!file.is_open() || file.bad())
-    return absl::InvalidArgumentError(StrCat("open ", path, ": ", std::strerror(errno)));
-  if (text.size() >= kMaxConfigBytes) return absl::InvalidArgumentError(path + " is too large");
-  return text;
+  return base::ReadSmallFile(path, kMaxConfigBytes);
 }
 
 absl::StatusOr<Json> ReadConfigDocument(const std::string& path, bool is_lenient) {

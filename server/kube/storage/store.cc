@@ -46,15 +46,16 @@ class DecryptedSubscription final : public watch::Subscription {
   const std::shared_ptr<const Encryption> encryption_;
 };
 
-std::string EncodeEncrypted(const StoreTxn& txn, const EncryptionRules& rules) {
+std::string EncodeEncrypted(const StoreTxn& txn, std::string_view author,
+                            const EncryptionRules& rules) {
   const auto is_encrypted = [&](const StoreTxn::Put& put) { return rules.For(put.key) != nullptr; };
-  if (std::ranges::none_of(txn.puts, is_encrypted)) return EncodeTxn(txn);
+  if (std::ranges::none_of(txn.puts, is_encrypted)) return EncodeTxn(txn, author);
   StoreTxn encrypted = txn;
   for (StoreTxn::Put& put : encrypted.puts) {
     if (const ValueKeys* const keys = rules.For(put.key))
       put.value = keys->Seal(put.value, put.key);
   }
-  return EncodeTxn(encrypted);
+  return EncodeTxn(encrypted, author);
 }
 
 }  // namespace
@@ -83,7 +84,7 @@ std::unique_ptr<watch::Subscription> Store::Watch(watch::SubscribeOptions option
       encryption_);
 }
 
-void Store::Commit(const StoreTxn& txn, Callback<Committed> done) {
+void Store::Commit(const StoreTxn& txn, Callback<Committed> done, std::string_view author) {
   const Encryption::RulesPtr rules = encryption_ == nullptr ? nullptr : encryption_->rules();
   for (const StoreTxn::Put& put : txn.puts) {
     if (rules != nullptr && rules->For(put.key) != nullptr) continue;
@@ -93,7 +94,8 @@ void Store::Commit(const StoreTxn& txn, Callback<Committed> done) {
     return;
   }
   member_.Propose(
-      replica::RequestKind::kTxn, rules == nullptr ? EncodeTxn(txn) : EncodeEncrypted(txn, *rules),
+      replica::RequestKind::kTxn,
+      rules == nullptr ? EncodeTxn(txn, author) : EncodeEncrypted(txn, author, *rules),
       [done = std::move(done)](const absl::StatusOr<replica::Applied>& applied) mutable {
         if (done == nullptr) return;
         if (!applied.ok()) return done(applied.status());

@@ -50,7 +50,7 @@ class Store {
   std::unique_ptr<watch::Subscription> Watch(watch::SubscribeOptions options,
                                              std::function<void()> wake);
   // After an error it may still take effect. `done` may be null.
-  void Commit(const StoreTxn& txn, Callback<Committed> done);
+  void Commit(const StoreTxn& txn, Callback<Committed> done, std::string_view author = {});
 
   // It lasts at least `ttl`.
   void GrantLease(absl::Duration ttl, Callback<kv::LeaseId> done);

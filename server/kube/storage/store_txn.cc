@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/byte_codec.h"
+#include "server/replica/author_field.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -48,8 +49,9 @@ void StoreTxn::Add(StoreTxn other) {
   std::move(other.deletes.begin(), other.deletes.end(), std::back_inserter(deletes));
 }
 
-std::string EncodeTxn(const StoreTxn& txn) {
+std::string EncodeTxn(const StoreTxn& txn, std::string_view author) {
   std::string out;
+  base::AppendBytesField(out, replica::kAuthorField, author.substr(0, replica::kMaxAuthorBytes));
   for (const StoreTxn::Guard& guard : txn.guards)
     base::AppendMessageField(out, kTxnCompare, EncodeGuard(guard));
   for (const StoreTxn::Put& put : txn.puts)

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "kv/types.h"
@@ -31,7 +32,7 @@ struct StoreTxn {
 };
 
 // etcdserverpb.TxnRequest (proto/etcd/rpc.proto).
-std::string EncodeTxn(const StoreTxn& txn);
+std::string EncodeTxn(const StoreTxn& txn, std::string_view author = {});
 // etcdserverpb.LeaseGrantRequest.
 std::string EncodeLeaseGrant(kv::LeaseId id, int64_t ttl_seconds);
 // etcdserverpb.CompactionRequest.

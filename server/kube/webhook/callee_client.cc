@@ -210,6 +210,8 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> CalleeClient::PolicyFor(const Ca
 absl::StatusOr<CalleeClient::Destination> CalleeClient::Resolve(const Callee& callee,
                                                                 bool shows_certificate,
                                                                 const StoreView& view) {
+  if (is_isolated_)
+    return absl::FailedPreconditionError("a read-only server calls no other server");
   if (!callee.url.empty()) return ResolveUrl(callee, shows_certificate);
   PINTLE_ASSIGN_OR_RETURN(net::HttpOrigin origin,
                           OriginOfService(callee, routes_to_endpoints_, view));

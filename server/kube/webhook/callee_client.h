@@ -40,6 +40,9 @@ class CalleeClient {
         key_file_(std::move(key_file)),
         routes_to_endpoints_(routes_to_endpoints) {}
 
+  // Before the first call. Every call then fails.
+  void Isolate() { is_isolated_ = true; }
+
   // Posts a review to a webhook. `view`: where a Service is looked up. A transport error reads as
   // upstream's: Post "https://host/path?timeout=10s": context deadline exceeded.
   // `may_keep`: as in net::HttpClientRequest.
@@ -84,6 +87,7 @@ class CalleeClient {
 
   const std::string certificate_file_, key_file_;
   const bool routes_to_endpoints_;
+  bool is_isolated_ = false;
   std::mutex mutex_;  // guards the rest
   std::map<std::string, std::shared_ptr<net::TlsPolicy>> policies_;
 };

@@ -52,7 +52,7 @@ export function requestsCard({ requests: { seconds, etcd, api }, watches }) {
     note(`${plural(watches.open, "open watch", "open watches")}, ${count(watches.slow)} slow.`));
 }
 
-export function storageCard({ store }) {
+export function storageCard({ store, archive }) {
   const measured = (number) => (number === undefined ? "not measured" : bytes(number));
   const meter = () => h("meter", { value: store.bytes / store.quota, high: 0.8, optimum: 0, "aria-label": "Share of the quota" });
   return card("storage", "Storage", "This member", facts([
@@ -60,6 +60,7 @@ export function storageCard({ store }) {
     ["On disk", [measured(store.diskBytes), h("span", { class: "muted" }, " with the WAL and reserved space")]],
     ["Disk free", measured(store.diskFree)],
     ["Revision", count(store.revision)],
+    ["Archive", archive],
   ]));
 }
 

@@ -84,6 +84,7 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
   base::FaultPoint("apply.written");
   if (!events_.empty()) {
     deps_.counters.CountPuts(events_);
+    if (deps_.archive_feed != nullptr) NoteTimeOfBatch();
     const int64_t revision = events_.back().revision.main;
     deps_.hub.Publish(std::exchange(events_, {}), revision);
   }
@@ -96,6 +97,13 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
   if (!compacted_.empty() || raised_revision_) deps_.freezer.BeforeCompaction();
   AnswerAll(last);
   return applied;
+}
+
+void Applier::NoteTimeOfBatch() {
+  deps_.archive_feed->NoteTime(events_.front().revision.main - 1,
+                               {.revision = events_.back().revision.main,
+                                .time = deps_.clock.WallTime(),
+                                .is_late = !deps_.lifecycle.InStep()});
 }
 
 void Applier::EndEntry(raft::EntryId id) {
@@ -175,6 +183,10 @@ bool Applier::ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pa
     deps_.counters.Count(*result, events_.size() - earlier_events);
   } else {
     timer_.Failed();
+  }
+  if (deps_.archive_feed != nullptr && events_.size() > earlier_events) {
+    if (const std::string_view author = AuthorOf(proposal); !author.empty())
+      deps_.archive_feed->NoteAuthor(events_.back().revision.main, author);
   }
   if (proposal.kind != RequestKind::kPut && proposal.kind != RequestKind::kTxn)
     Follow(proposal.kind, *command, result, id.index);

@@ -28,6 +28,7 @@
 #include "server/replica/codec/command_codec.h"
 #include "server/replica/codec/proposal_codec.h"
 #include "server/replica/core/apply_progress.h"
+#include "server/replica/core/lifecycle.h"
 #include "server/replica/core/loop_mailbox.h"
 #include "server/replica/core/member_options.h"
 #include "server/replica/core/proposals.h"
@@ -61,6 +62,8 @@ class Applier {
     StoreFreezer& freezer;
     ApplyProgress& apply_progress;
     LoopMailbox& loop_mailbox;
+    const Lifecycle& lifecycle;
+    ArchiveFeed* archive_feed;  // may be null
   };
   // `feature_level`: the highest that this member knows. `last_index`: the end of the log at the
   // start; the tokens of the entries up to there are lost.
@@ -97,6 +100,7 @@ class Applier {
   bool ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pace pace);
   void ApplyToCluster(RequestKind kind, std::string_view body, raft::Index index);
   void EndEntry(raft::EntryId id);
+  void NoteTimeOfBatch();
   void Follow(RequestKind kind, const kv::Command& command,
               const absl::StatusOr<kv::CommandResult>& result, raft::Index index);
   void AddAnswer(const DecodedProposal& proposal, raft::EntryId id,

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/byte_codec.h"
+#include "server/replica/author_field.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -67,6 +68,14 @@ bool DecodeProposal(std::string_view payload, DecodedProposal& proposal) {
   proposal.body = reader.rest();
   proposal.caller.unchecked = proposal.request_id == 0 ? UncheckedIn(proposal) : 0;
   return true;
+}
+
+std::string_view AuthorOf(const DecodedProposal& proposal) {
+  // A client's request may have any field.
+  if (proposal.caller.origin != Caller::Origin::kCluster) return proposal.caller.user;
+  base::ByteReader reader(proposal.body);
+  base::WireField field;
+  return base::NextField(reader, field) && field.number == kAuthorField ? field.bytes : "";
 }
 
 }  // namespace pintle::server::replica

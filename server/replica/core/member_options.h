@@ -15,6 +15,7 @@
 #include "kv/store.h"
 #include "raft/config.h"
 #include "raft/random.h"
+#include "server/replica/archive_feed.h"
 #include "server/replica/clock.h"
 #include "server/replica/core/log_retention.h"
 #include "server/replica/feature_level.h"
@@ -81,6 +82,7 @@ struct MemberOptions {
   // Sized by the member, and shared with the backends of MemberHost::OpenBackend; may be null.
   std::shared_ptr<storage::DiskReserve> reserve;
   uint64_t min_garbage_bytes = uint64_t{1} << 20;  // defragmenter.h
+  std::shared_ptr<ArchiveFeed> archive_feed;       // null: there is no archive
   storage::WalOptions wal;
   LogRetention retention;
   kv::StoreOptions store;

@@ -27,6 +27,7 @@ absl::Status Member::Start(const Recovered& recovered) {
   const ThreadRole::Scope role(kApplyThread);
   const raft::RestoredState& state = recovered.raft_state;
   files_.store->Attach(store_writer_, repair_);
+  freezer_.HoldForArchive();
   reads_.Applied(state.applied_index);
   PINTLE_RETURN_IF_ERROR(peers_.Start(!driver_.replica().node().conf_state().voters.empty()));
   PINTLE_RETURN_IF_ERROR(timelines_.Start());
@@ -60,6 +61,7 @@ absl::Status Member::StartTransport() {
 Member::~Member() {
   Close();
   FailWaiting();
+  if (options_->archive_feed != nullptr) options_->archive_feed->DropHeldThrough(INT64_MAX);
   // The mailboxes are destroyed last, but what their tasks own must not outlive the other parts.
   loop_mailbox_.queue().TakeAll();
   snapshot_mailbox_.queue().TakeAll();

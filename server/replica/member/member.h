@@ -129,6 +129,10 @@ class Member final : public LocalMember {
 
   // Frees the disk space of everything compacted so far. Any thread, and `done` on any.
   void Defragment(Defragmenter::Done done) { defragment_.Request(std::move(done)); }
+  // Any thread, and `done` on the apply thread; never, if the member stops first.
+  void FreezeForArchive(StoreFreezer::ArchiveDone done) {
+    freezer_.ScheduleForArchive(std::move(done));
+  }
 
   // Whether a client waits for a proposal or a read.
   bool has_waiting_requests() const;

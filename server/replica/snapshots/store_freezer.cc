@@ -12,15 +12,15 @@
 namespace pintle::server::replica {
 
 std::shared_ptr<const kv::BackendReader> StoreFreezer::Track(
-    std::shared_ptr<const kv::BackendReader> content) {
+    std::shared_ptr<const kv::BackendReader> content, Timed timed) {
   const kv::BackendReader* const reader = content.get();
   ++deps_.counters->frozen_stores;
   return deps_.frozen_readers.Track(
       {reader, [content = std::move(content), counters = deps_.counters, &clock = deps_.clock,
-                begun = deps_.clock.Now()](const kv::BackendReader*) mutable {
+                begun = deps_.clock.Now(), timed](const kv::BackendReader*) mutable {
          content.reset();
          --counters->frozen_stores;
-         counters->frozen_for.Observe(clock.Now() - begun);
+         if (timed == Timed::kYes) counters->frozen_for.Observe(clock.Now() - begun);
        }});
 }
 
@@ -54,6 +54,27 @@ void StoreFreezer::ScheduleBackup(LocalMember::FreezeDone done) {
   });
 }
 
+HeldStore StoreFreezer::FreezeForArchive() {
+  kApplyThread.Check();
+  const kv::Store& store = deps_.store.store();
+  return {.content = Track(store.NewSnapshot(), Timed::kNo),
+          .compacted = store.finished_compaction(),
+          .revision = store.applied_revision()};
+}
+
+void StoreFreezer::ScheduleForArchive(ArchiveDone done) {
+  deps_.apply_mailbox.Post([this, done = std::move(done)]() mutable {
+    done(deps_.repair.usable() ? std::optional(FreezeForArchive()) : std::nullopt);
+  });
+}
+
+void StoreFreezer::HoldForArchive() {
+  const kv::Store& store = deps_.store.store();
+  if (deps_.archive_feed != nullptr && !store.compacted() &&
+      deps_.archive_feed->NeedsHold(store.view()->compact_revision()))
+    deps_.archive_feed->Hold(FreezeForArchive());
+}
+
 void StoreFreezer::BeginContentCheck(raft::Index index) {
   // During a migration, members differ in what they have deleted.
   if (deps_.cluster.taking_over()) return;
@@ -66,6 +87,7 @@ void StoreFreezer::ScheduleIndexStep() {
 }
 
 void StoreFreezer::BeforeCompaction() {
+  HoldForArchive();
   if (index_update_.Claim()) FreezeForIndex(index_update_);
 }
 

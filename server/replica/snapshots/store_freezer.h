@@ -1,12 +1,14 @@
 // StoreFreezer: takes consistent copies of the store between two batches, for the readers that need
-// all of it: snapshots for followers, backups, corruption checks and the index file.
+// all of it: snapshots for followers, backups, the archive, corruption checks and the index file.
 //
 // Thread: apply. The Schedule functions post to it from any thread.
 #pragma once
 
 #include <memory>
+#include <optional>
 
 #include "raft/types.h"
+#include "server/replica/archive_feed.h"
 #include "server/replica/clock.h"
 #include "server/replica/cluster/cluster.h"
 #include "server/replica/core/apply_mailbox.h"
@@ -41,21 +43,30 @@ class StoreFreezer {
     LoopMailbox& loop_mailbox;
     ApplyMailbox& apply_mailbox;
     SnapshotMailbox& snapshot_mailbox;
+    ArchiveFeed* archive_feed;  // may be null
   };
   explicit StoreFreezer(Dependencies dependencies) : deps_(std::move(dependencies)) {}
 
   void ScheduleSnapshot(raft::MemberId follower);
   void ScheduleBackup(LocalMember::FreezeDone done);
   void ScheduleIndexStep();
+  // nullopt: the store is under repair.
+  using ArchiveDone = absl::AnyInvocable<void(std::optional<HeldStore>)>;
+  void ScheduleForArchive(ArchiveDone done);
 
   // The kHashCheck entry at `index` is the last one applied.
   void BeginContentCheck(raft::Index index);
   // A compaction has been applied, and has deleted nothing yet.
   void BeforeCompaction();
+  // Part of the above. Also at the start, where a compaction may continue.
+  void HoldForArchive();
 
  private:
-  std::shared_ptr<const kv::BackendReader> Track(std::shared_ptr<const kv::BackendReader> content);
+  enum class Timed : bool { kNo, kYes };  // in the metric of snapshot durations
+  std::shared_ptr<const kv::BackendReader> Track(std::shared_ptr<const kv::BackendReader> content,
+                                                 Timed timed = Timed::kYes);
   std::shared_ptr<const kv::BackendReader> Freeze();
+  HeldStore FreezeForArchive();
   void FreezeForSnapshot(raft::MemberId follower);
   void FreezeForIndex(TaskSlot& claimed);
 

@@ -130,6 +130,7 @@ absl::StatusOr<Defragmenter::Progress> Defragmenter::Step(storage::WriteBehind& 
 Defragmenter::Progress Defragmenter::WaitForReaders() {
   const absl::Time now = clock_.Now();
   next_step_ = now + kCheckReadersEvery;
+  debt_bytes_ = 0;  // or writers would pay for all of it at once, when the readers are done
   if (!pass_->blocked_since) pass_->blocked_since = now;
   const absl::Duration patience = counters_.frozen_stores > 0 ? kWaitForReaders : kWaitForHashes;
   if (!pass_->requested || now < *pass_->blocked_since + patience) return Progress::kWait;

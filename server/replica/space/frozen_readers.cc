@@ -94,8 +94,10 @@ void FrozenReaders::EndHoarders(absl::Time now, uint64_t live_bytes, bool disk_n
     const bool stalled = reader->IdleFor(now) >= kStalledAfter;
     if (!stalled && !disk_nearly_full) continue;
     if (reader->pinned_bytes() < (disk_nearly_full ? min_pinned_bytes_ : stalled_limit)) continue;
-    base::LogWarning("ended a backup, snapshot or content check that kept old segments on disk: {}",
-                     disk_nearly_full ? "the disk is nearly full" : "its reader has stalled");
+    base::LogWarning(
+        "ended a backup, snapshot, content check or archive upload that kept old segments on disk: "
+        "{}",
+        disk_nearly_full ? "the disk is nearly full" : "its reader has stalled");
     reader->End();
   }
 }

@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
+#include "server/archive/bucket/location.h"
 #include "server/takeover/layout.h"
 #include "server/tools/host/systemd_unit.h"
 
@@ -23,7 +24,15 @@ constexpr char kHowToName[] =
 using Installations = std::vector<Installation>;
 
 void ResolvePaths(Config& config, absl::FunctionRef<std::string(const std::string&)> resolve) {
-  std::vector<std::string*> paths = {&config.data_dir, &config.wal_dir, &config.keyring};
+  std::vector<std::string*> paths = {&config.data_dir,
+                                     &config.wal_dir,
+                                     &config.keyring,
+                                     &config.archive.key_file,
+                                     &config.archive.credentials_file,
+                                     &config.api.encryption_provider_config};
+  if (const auto directory = archive::DirectoryOf(config.archive.url);
+      directory && config.archive.is_enabled())
+    paths.push_back(&(config.archive.url = *directory));
   for (net::TlsOptions* tls : {&config.client_tls, &config.peer_tls, &config.api.tls}) {
     paths.insert(paths.end(), {&tls->cert_file, &tls->key_file, &tls->client_cert_file,
                                &tls->client_key_file, &tls->trusted_ca_file});

@@ -3,15 +3,12 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
-#include <span>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
-#include "server/backup/etcd_export.h"
-#include "server/backup/sha256.h"
-#include "server/backup/status_text.h"
+#include "server/backup/backup_file.h"
 #include "server/logging/logging.h"
 #include "server/startup/stored_meta.h"
 #include "server/takeover/replayed_member.h"
@@ -78,49 +75,16 @@ absl::StatusOr<OwnHistory> ReadOwnHistory(const Config& config, const Connector&
                     .is_unused = is_empty || (stored && stored->is_pending())};
 }
 
-absl::Status WriteBackupFile(storage::FileSystem& files, backup::EtcdExport& database,
-                             const std::string& path) {
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<storage::File> file, files.OpenForWrite(path));
-  PINTLE_RETURN_IF_ERROR(file->Truncate(0));
-  backup::Sha256 hash;
-  uint64_t offset = 0;
-  for (bool is_last = false; !is_last;) {
-    PINTLE_ASSIGN_OR_RETURN(std::string bytes, database.Next());
-    hash.Add(bytes);
-    is_last = bytes.empty();
-    if (is_last) bytes = hash.Finish();
-    const std::string_view piece = bytes;
-    PINTLE_RETURN_IF_ERROR(file->WriteAt(offset, std::span(&piece, 1)));
-    offset += piece.size();
-  }
-  return file->Sync();
-}
-
 absl::Status SaveOwnData(const Config& config, const std::string& path) {
   PINTLE_RETURN_IF_ERROR(CheckStopped(config));
   const auto files = storage::MakePosixFileSystem();
   PINTLE_ASSIGN_OR_RETURN(const auto replayed, ReplayOwnData(*files, config));
   const replica::Member& member = replayed->member();
-  backup::EtcdExport database(
-      member.store().NewSnapshot(),
-      backup::BackupOrigin{
-          .time = absl::Now(), .cluster_id = member.identity().cluster_id, .member = config.name});
-  for (bool more = true; more;) {
-    PINTLE_ASSIGN_OR_RETURN(more, database.Measure());
-  }
-  const std::string directory = storage::ParentOf(path);
-  PINTLE_ASSIGN_OR_RETURN(const uint64_t free, files->FreeBytes(directory));
-  if (free < database.total_bytes()) {
-    return Obstacle(absl::StrCat("the backup needs ", backup::HumanBytes(database.total_bytes()),
-                                 ", but only ", backup::HumanBytes(free), " are free"),
-                    kWithoutBackup);
-  }
-  const std::string part = path + ".part";
-  absl::Status saved = WriteBackupFile(*files, database, part);
-  if (saved.ok()) saved = files->Rename(part, path);
-  if (saved.ok()) return files->SyncFolder(directory);
-  files->Remove(part).IgnoreError();
-  return base::WithAdvice(saved, kWithoutBackup);
+  const absl::Status saved = backup::WriteBackupFile(
+      *files, member.store().NewSnapshot(),
+      {.time = absl::Now(), .cluster_id = member.identity().cluster_id, .member = config.name},
+      path);
+  return absl::IsDataLoss(saved) ? saved : base::WithAdvice(saved, kWithoutBackup);
 }
 
 // The count leaves out users, roles and leases, which take no revision.

@@ -52,6 +52,9 @@ absl::Status SaveBackup(Client& client, const std::string& path, bool dry_run);
 
 struct RestoreRequest {
   std::string file;
+  // For messages: what is restored, and how the other members get the same.
+  std::string name;
+  std::string for_others = "from the same file";
   bool skip_hash_check = false;
   int64_t bump_revision = 0;     // above 0, older revisions are also marked as compacted
   bool raises_revision = false;  // by the clock, when the cluster starts
@@ -62,6 +65,8 @@ struct RestoreRequest {
 absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connector& connector,
                                  const RestoreRequest& request);
 
+// It has no data, and no cluster that responds has seen it run.
+bool IsNewMember(const Installation& installation, const Connector& connector);
 // For a restore into the member that `config` describes.
 backup::RestoreOptions RestoreOptionsFor(const Config& config, const RestoreRequest& request);
 // Prints where and when the backup was taken, as far as it says, to standard error.

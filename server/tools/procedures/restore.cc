@@ -23,6 +23,7 @@
 #include "server/tools/host/settings_files.h"
 #include "server/tools/procedures/own_writes.h"
 #include "server/tools/procedures/procedures.h"
+#include "server/tools/terminal.h"
 
 namespace pintle::server::tools {
 namespace {
@@ -99,6 +100,14 @@ absl::Status PlanReplacedData(const Installation& installation, const Connector&
 
 }  // namespace
 
+bool IsNewMember(const Installation& installation, const Connector& connector) {
+  if (IdentityOf(installation.config)) return false;
+  const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
+  if (!survey.ok()) return true;
+  const MemberReport* own = survey->FindByUrls(installation.config.initial_advertise_peer_urls);
+  return own != nullptr && !own->has_started() && !own->member.promotes_itself;
+}
+
 backup::RestoreOptions RestoreOptionsFor(const Config& config, const RestoreRequest& request) {
   Membership membership = InitialMembership(config);
   std::ranges::sort(membership.members, {}, &replica::ClusterMember::id);
@@ -118,7 +127,7 @@ absl::Status ReportOrigin(const backup::EtcdSnapshot& snapshot) {
                           backup::ReadOrigin(snapshot.database()));
   if (!origin) return absl::OkStatus();
   std::cerr << "The backup was " << origin->Text() << ".\n";
-  if (!origin->had_leader) std::cerr << "pintle: warning: " << backup::kTakenWithoutLeader << '\n';
+  if (!origin->had_leader) Warn(backup::kTakenWithoutLeader);
   return absl::OkStatus();
 }
 
@@ -151,7 +160,7 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
       absl::StrJoin(config.initial_cluster, ", ",
                     [](std::string* out, const InitialMember& each) { *out += each.name; });
   plan.steps.push_back(
-      {absl::StrCat("restore ", request.file, " as member ", config.name, " of ", names),
+      {absl::StrCat("restore ", request.name, " as member ", config.name, " of ", names),
        [&installation, files, snapshot, request] {
          backup::RestoreOptions options = RestoreOptionsFor(installation.config, request);
          options.in_place = true;
@@ -167,9 +176,8 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
           : absl::StrCat(" with `", installation.supervisor->StartCommand(), "`.");
   plan.notes.push_back(config.initial_cluster.size() == 1
                            ? "Start the member" + start
-                           : absl::StrCat("Once ", names,
-                                          " are all restored from this file, start each of them",
-                                          start));
+                           : absl::StrCat("Once ", names, " are all restored ", request.for_others,
+                                          ", start each of them", start));
   return plan;
 }
 

@@ -63,7 +63,7 @@ absl::Status SaveBackup(Client& client, const std::string& path, bool dry_run) {
   const std::optional<std::string> stale = WhyBackupMayBeStale(client);
   PINTLE_RETURN_IF_ERROR(DownloadSnapshot(client, path, TerminalProgress()));
   Say("Snapshot saved at " + path);
-  if (stale) std::cerr << "pintle: warning: " << *stale << '\n';
+  if (stale) Warn(*stale);
   return absl::OkStatus();
 }
 

@@ -6,27 +6,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "server/backup/status_text.h"
+#include "server/health/archive_findings.h"
+#include "server/health/archive_json.h"
 #include "server/health/diagnosis.h"
+#include "server/tools/terminal.h"
 
 namespace pintle::server::tools {
 namespace {
-
-using TableRows = std::vector<std::vector<std::string>>;
-
-std::string Aligned(const TableRows& rows) {
-  std::vector<size_t> widths;
-  for (const auto& row : rows) {
-    widths.resize(std::max(widths.size(), row.size()));
-    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
-  }
-  std::string text;
-  for (const auto& row : rows) {
-    for (size_t i = 0; i + 1 < row.size(); ++i)
-      absl::StrAppend(&text, row[i], std::string(widths[i] - row[i].size() + 2, ' '));
-    absl::StrAppend(&text, row.back(), "\n");
-  }
-  return text;
-}
 
 std::string StateOf(const MemberReport& report) {
   if (!report.responds) return report.member.name.empty() ? "unstarted" : "unreachable";
@@ -59,7 +45,8 @@ std::string HistoryText(const Survey& survey) {
   const std::optional<absl::Duration> age = survey.LastBackupAge();
   return absl::StrCat(
       "Revision ", timelines.front().revision, " of ", Describe(timelines.front().timeline),
-      ". Last backup: ", age ? health::AgeText(*age) + " ago" : "none from these members", ".\n\n");
+      ". Last backup: ", age ? health::AgeText(*age) + " ago" : "none from these members",
+      ".\nArchive: ", health::ArchiveSummary(survey), ".\n\n");
 }
 
 nlohmann::json JsonOf(const Survey& survey, const MemberReport& report) {
@@ -112,7 +99,10 @@ std::string StatusTable(const StatusReport& report) {
   for (const Finding& finding : report.findings)
     absl::StrAppend(&text, finding.is_problem() ? "PROBLEM: " : "WARNING: ", finding.text, "\n  ",
                     finding.advice, "\n");
-  return report.findings.empty() ? text + "The cluster is healthy.\n" : text;
+  // Where the backups are kept says nothing about the cluster itself.
+  const auto is_offsite = [](const Finding& each) { return each.topic == "offsite"; };
+  return std::ranges::all_of(report.findings, is_offsite) ? text + "The cluster is healthy.\n"
+                                                          : text;
 }
 
 std::string StatusJson(const StatusReport& report) {
@@ -123,7 +113,10 @@ std::string StatusJson(const StatusReport& report) {
        survey.cluster_id == 0 ? json() : json(absl::StrCat(absl::Hex(survey.cluster_id)))},
       {"quorum", survey.HasQuorum()},
       {"machine", report.machine.name},
-      {"lastBackupAgeSeconds", nullptr}};
+      {"lastBackupAgeSeconds", nullptr},
+      {"archive", nullptr}};
+  if (const health::Details* best = survey.BestArchive())
+    object["archive"] = health::ArchiveJson(*best->archive);
   if (const std::optional<absl::Duration> age = survey.LastBackupAge())
     object["lastBackupAgeSeconds"] = absl::ToInt64Seconds(*age);
   for (const char* list : {"members", "disks", "certificates", "findings"})

@@ -229,9 +229,11 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   }
 
   void Propose() {
+    std::string_view author;
+    if (face_.options.records_authors && info_.user != nullptr) author = info_.user->name;
     Await<absl::StatusOr<Committed>>(
         call_, Wait::kCommit,
-        [&](auto resume) { face_.store.Commit(attempt_->plan.txn, std::move(resume)); },
+        [&](auto resume) { face_.store.Commit(attempt_->plan.txn, std::move(resume), author); },
         [self = shared_from_this()](const auto& outcome) { self->OnCommitted(outcome); });
   }
 

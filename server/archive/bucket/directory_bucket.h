@@ -1,0 +1,14 @@
+// A Bucket in a directory, which is created by the first Put.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "server/archive/bucket/bucket.h"
+
+namespace pintle::server::archive {
+
+// `data_dir`, which may be empty: on its file system, Put leaves a gigabyte free for the member.
+std::unique_ptr<Bucket> MakeDirectoryBucket(std::string root, std::string data_dir);
+
+}  // namespace pintle::server::archive

@@ -1,0 +1,97 @@
+#include "server/archive/format/names.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
+#include "absl/time/time.h"
+
+namespace pintle::server::archive {
+namespace {
+
+constexpr char kTimeInNames[] = "%Y%m%dT%H%M%E3SZ";
+constexpr std::string_view kPiecesSuffix = ".pieces";
+constexpr int64_t kMaxNamedRevision = INT64_MAX - 1;
+
+std::string NameOf(const FileName& file) {
+  return absl::StrFormat("%014d-%014d-%s-%x", file.first, file.last,
+                         absl::FormatTime(kTimeInNames, file.time, absl::UTCTimeZone()),
+                         file.writer);
+}
+
+// absl::ParseTime's %Y would take the digits of the month and day too.
+bool ParseTimeInName(const std::string& text, absl::Time& time) {
+  return text.size() > 4 &&
+         absl::ParseTime("%Y-%m%dT%H%M%E3SZ", absl::StrCat(text.substr(0, 4), "-", text.substr(4)),
+                         &time, nullptr);
+}
+
+}  // namespace
+
+bool EndsBefore(const FileName& a, const FileName& b) {
+  return std::tie(a.last, a.time, a.writer, a.first) < std::tie(b.last, b.time, b.writer, b.first);
+}
+
+std::string SeriesName(uint64_t timeline, uint32_t suffix) {
+  return absl::StrFormat("%x-%08x", timeline, suffix);
+}
+
+std::optional<uint64_t> TimelineOfSeries(const std::string& name) {
+  const std::pair<std::string, std::string> parts = absl::StrSplit(name, '-');
+  uint64_t timeline = 0;
+  uint32_t suffix = 0;
+  if (!absl::SimpleHexAtoi(parts.first, &timeline) || !absl::SimpleHexAtoi(parts.second, &suffix) ||
+      SeriesName(timeline, suffix) != name)
+    return std::nullopt;
+  return timeline;
+}
+
+std::string HourOf(absl::Time time) {
+  return absl::FormatTime("%Y%m%dT%H", time, absl::UTCTimeZone());
+}
+
+std::string LogDirectory(const std::string& series) { return series + "/log"; }
+std::string BaseDirectory(const std::string& series) { return series + "/base"; }
+
+std::string PathOf(const std::string& series, const FileName& file) {
+  if (file.is_base()) return absl::StrCat(BaseDirectory(series), "/", NameOf(file));
+  return absl::StrCat(LogDirectory(series), "/", HourOf(file.time), "/", NameOf(file));
+}
+
+std::string PiecesDirectory(const std::string& series, const FileName& base) {
+  return PathOf(series, base).append(kPiecesSuffix);
+}
+
+std::string PiecePath(const std::string& series, const FileName& base, uint64_t number) {
+  return absl::StrFormat("%s/%06d", PiecesDirectory(series, base), number);
+}
+
+std::optional<FileName> ParseFileName(const std::string& name) {
+  const std::vector<std::string> parts = absl::StrSplit(name, '-');
+  FileName file;
+  if (parts.size() != 4 || !absl::SimpleAtoi(parts[0], &file.first) ||
+      !absl::SimpleAtoi(parts[1], &file.last) || !ParseTimeInName(parts[2], file.time) ||
+      !absl::SimpleHexAtoi(parts[3], &file.writer) || file.last > kMaxNamedRevision ||
+      file.first > file.last + 1 || NameOf(file) != name)
+    return std::nullopt;
+  return file;
+}
+
+std::optional<FileName> ParsePiecesDirectory(const std::string& name) {
+  if (!name.ends_with(kPiecesSuffix)) return std::nullopt;
+  return ParseFileName(name.substr(0, name.size() - kPiecesSuffix.size()));
+}
+
+std::string TimeText(absl::Time time) {
+  return absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", time, absl::UTCTimeZone());
+}
+
+}  // namespace pintle::server::archive

@@ -1,0 +1,47 @@
+// Replay: the records of a base and the changes after it, up to a Moment, each once and in order.
+//
+// Blocks. DATA_LOSS names the file that is missing, corrupt, or from another history.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "kv/record/record.h"
+#include "server/archive/reader/catalog.h"
+
+namespace pintle::server::archive {
+
+// Its views last until the visitor returns.
+struct Change {
+  kv::RecordId id;
+  kv::KeyValueView pair;
+  std::string_view encoded;  // the pair
+  absl::Time time;
+  bool is_time_known = false;  // otherwise it happened before `time`
+  std::string_view author{};   // empty: unknown
+};
+using VisitChange = std::function<absl::Status(const Change&)>;
+
+// The rest of the state.
+struct Replayed {
+  Origin origin;
+  absl::Time time;  // of the revision, or later
+  // Encoded as in the store. Among the leases are some that have ended.
+  std::map<std::string, std::string> leases;
+  std::map<std::string, std::string> auth;
+};
+
+struct ReplayOptions {
+  size_t parallel_reads = 16;
+  bool skips_base = false;  // only the changes after it are wanted
+};
+
+absl::StatusOr<Replayed> Replay(const ArchiveFiles& files, const Moment& moment,
+                                const ReplayOptions& options, const VisitChange& visit);
+
+}  // namespace pintle::server::archive

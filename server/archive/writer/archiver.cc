@@ -1,0 +1,327 @@
+#include "server/archive/writer/archiver.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/hash64.h"
+#include "base/log.h"
+#include "base/status_macros.h"
+#include "server/archive/format/envelope.h"
+
+namespace pintle::server::archive {
+namespace {
+
+constexpr absl::Duration kBaseCheckInterval = absl::Hours(1);
+constexpr absl::Duration kOthersCountFor = absl::Hours(1);
+
+Keys ReadingAnyFile(Keys keys) {
+  keys.accepts_unencrypted = true;  // the archive goes on when a key is first set
+  return keys;
+}
+
+}  // namespace
+
+Archiver::Archiver(ArchiverOptions options, std::shared_ptr<Bucket> bucket, Keys keys,
+                   std::shared_ptr<replica::ArchiveFeed> feed, const replica::Clock& clock)
+    : options_(std::move(options)),
+      feed_(std::move(feed)),
+      clock_(clock),
+      files_(std::move(bucket), ReadingAnyFile(std::move(keys))),
+      segments_(files_, *feed_, options_.file_bytes),
+      draft_{.location = options_.location, .is_encrypted = !files_.keys().all.empty()},
+      report_(draft_) {
+  if (options_.retention <= absl::ZeroDuration()) return;
+  options_.base_interval = std::min(options_.base_interval, options_.retention);
+  options_.look_interval =
+      std::min(options_.look_interval, std::max(options_.retention, options_.segment_interval));
+}
+
+bool Archiver::IsLookDue(bool is_leader) const {
+  const absl::Time now = clock_.Now();
+  // A follower releases held stores only when it sees that they are archived.
+  const bool holds = !is_leader && !stands_in_ && feed_->held_count() > 0;
+  return now >= next_look_ || (is_leader && !was_leader_) ||
+         (holds && now >= looked_ + 2 * options_.segment_interval);
+}
+
+bool Archiver::IsDue(bool is_leader) const {
+  if (clock_.Now() < paused_until_) return retention_.has_work();
+  if (IsLookDue(is_leader) || !has_chosen_ || has_backlog_ || base_ || retention_.has_work())
+    return true;
+  return (is_leader || stands_in_) && (clock_.Now() >= next_segment_ || feed_->held_count() > 0);
+}
+
+void Archiver::Step(const Capture& capture) {
+  // Whatever becomes of the writes: the location may be full.
+  if (retention_.has_work()) ContinueRetention();
+  const absl::Status result = clock_.Now() < paused_until_ ? absl::OkStatus() : TakeStep(capture);
+  if (!result.ok()) {
+    // A write that failed may have arrived all the same.
+    paused_until_ = next_look_ = clock_.Now() + options_.segment_interval;
+    has_backlog_ = false;
+  }
+  Publish(capture, result);
+}
+
+bool Archiver::Flush(const Capture& capture) {
+  if (!has_chosen_ && Look(capture).ok()) ChooseSeries(capture).IgnoreError();
+  has_backlog_ = false;
+  const std::optional<FileName> end = has_chosen_ ? EndToContinue(capture) : std::nullopt;
+  const bool has_written = end && MayContinue(*end) && WriteSegment(capture, *end).ok();
+  if (!has_written && (!end || end->last < capture.store.revision))
+    base::LogWarning("stopping, though revision {} may not be archived", capture.store.revision);
+  return has_backlog_;
+}
+
+absl::Status Archiver::TakeStep(const Capture& capture) {
+  if (IsLookDue(capture.status.is_leader)) return Look(capture);
+  if (!has_chosen_) PINTLE_RETURN_IF_ERROR(ChooseSeries(capture));
+  const bool writes = capture.status.is_leader || stands_in_;
+  const bool may_begin =
+      has_chosen_ && writes && capture.is_current && !capture.origin.data_dirs.empty();
+  if (finder_.own() == nullptr && may_begin) PINTLE_RETURN_IF_ERROR(BeginSeries(capture));
+  if (may_begin && NeedsBase(capture)) BeginBase(capture);
+  const std::optional<FileName> end = has_chosen_ ? EndToContinue(capture) : std::nullopt;
+  if (end) feed_->Release(end->last);
+  const bool continues = end && MayContinue(*end);
+  const bool is_due = clock_.Now() >= next_segment_ || has_backlog_ || feed_->held_count() > 0;
+  has_backlog_ = false;
+  if (!has_chosen_ || (!continues && !base_)) {  // it waits for a quorum, or for another member
+    paused_until_ = clock_.Now() + options_.segment_interval / 5;
+    return absl::OkStatus();
+  }
+  if (continues) {
+    const std::vector<Interval> intervals = finder_.own()->Intervals();
+    const bool fills_gap = !intervals.empty() && end->last < intervals.back().base.last;
+    if (fills_gap || (writes && is_due)) PINTLE_RETURN_IF_ERROR(WriteSegment(capture, *end));
+  }
+  if (base_) PINTLE_RETURN_IF_ERROR(ContinueBase());
+  failures_in_a_row_ = 0;
+  return absl::OkStatus();
+}
+
+absl::Status Archiver::Look(const Capture& capture) {
+  const bool is_leader = capture.status.is_leader;
+  has_chosen_ = false;
+  PINTLE_RETURN_IF_ERROR(finder_.Look(capture, /*with_others=*/is_leader || stands_in_));
+  looked_ = clock_.Now();
+  // A follower needs two looks to know whether the leader writes here.
+  next_look_ = looked_ + (revision_at_last_look_
+                              ? options_.look_interval
+                              : std::min(options_.look_interval, 2 * options_.segment_interval));
+  was_leader_ = is_leader;
+  return absl::OkStatus();
+}
+
+absl::Status Archiver::ChooseSeries(const Capture& capture) {
+  const std::string before = finder_.own() == nullptr ? "" : finder_.own()->series();
+  PINTLE_ASSIGN_OR_RETURN(has_chosen_, finder_.Choose(capture, *feed_));
+  if (!has_chosen_) return absl::OkStatus();
+  stands_in_ = MustStandIn(capture);
+  revision_at_last_look_ = capture.store.revision;
+  const SeriesIndex* const index = finder_.own();
+  if (index == nullptr || index->series() != before || IsBaseOutdated(capture.time)) base_.reset();
+  if (index == nullptr && draft_.oldest) lost_since_ = draft_.oldest;
+  const bool writes = capture.status.is_leader || stands_in_;
+  if (!writes) failures_in_a_row_ = 0;
+  if (!writes || index == nullptr) return absl::OkStatus();
+  PINTLE_RETURN_IF_ERROR(finder_.CheckOthersFiles(capture));
+  wants_base_ = finder_.TakeCorruption() || wants_base_;
+  PINTLE_RETURN_IF_ERROR(CheckNewestBase());
+  if (clock_.Now() < next_retention_) return absl::OkStatus();
+  if (const FileName* kept =
+          OldestKeptBase(index->bases(), options_.retention, options_.base_interval, capture.time))
+    retention_.PlanBefore(*kept, *index, finder_.others());
+  // The base that verifies a series may get the name of an earlier attempt.
+  if (!finder_.unverified_head())
+    retention_.PlanUnfinishedBases(capture.status.member_id, base_ ? &base_->name() : nullptr,
+                                   *index);
+  return absl::OkStatus();
+}
+
+// Another member's retention may soon remove the pieces of the base that is under way.
+bool Archiver::IsBaseOutdated(absl::Time now) const {
+  return base_ && options_.retention > absl::ZeroDuration() &&
+         std::ranges::any_of(finder_.own()->bases(), [&](const FileName& base) {
+           return EndsBefore(base_->name(), base) && base.time <= now - options_.retention;
+         });
+}
+
+// Unless another member has archived what this one had at its last look. Of two that stand in, the
+// one with the higher ID stops.
+bool Archiver::MustStandIn(const Capture& capture) const {
+  const replica::MemberStatus& own = capture.status;
+  if (own.is_leader || !revision_at_last_look_) return false;
+  if (finder_.own() == nullptr) return true;
+  return std::ranges::none_of(finder_.own()->NewestRevisions(), [&](const auto& newest) {
+    const uint64_t writer = newest.first;
+    return writer != own.member_id && newest.second >= *revision_at_last_look_ &&
+           (!stands_in_ || writer == own.leader_id || writer < own.member_id);
+  });
+}
+
+absl::Status Archiver::CheckNewestBase() {
+  SeriesIndex& index = *finder_.own();
+  if (index.bases().empty()) return absl::OkStatus();
+  const FileName newest = index.bases().back();
+  const std::string path = PathOf(index.series(), newest);
+  if (path == checked_base_ && clock_.Now() < next_base_check_) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(const Listing pieces,
+                          files_.bucket().List(PiecesDirectory(index.series(), newest)));
+  absl::StatusOr<Contents> contents = files_.Read(path);
+  if (contents.ok() && pieces.files.size() < contents->pieces)
+    contents = CorruptFile(path, "lacks some of its pieces");
+  if (absl::IsUnavailable(contents.status())) return contents.status();
+  if (!contents.ok())
+    base::LogWarning("the archive needs a new base: {}", std::string(contents.status().message()));
+  if (absl::IsDataLoss(contents.status())) index.Ignore(newest);
+  if (!contents.ok() || contents->key_id != files_.keys().writing_id()) wants_base_ = true;
+  checked_base_ = path;
+  next_base_check_ = clock_.Now() + kBaseCheckInterval;
+  return absl::OkStatus();
+}
+
+// An empty segment first, so that the other members recognize the series while its base is written.
+absl::Status Archiver::BeginSeries(const Capture& capture) {
+  const uint64_t suffix =
+      base::Hash64(TimeText(capture.time), capture.status.member_id ^ capture.origin.data_dirs[0]);
+  const std::string series = SeriesName(capture.origin.timeline.id, static_cast<uint32_t>(suffix));
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<FileName> first,
+                          segments_.WriteAfter(series, {.last = capture.store.revision}, capture,
+                                               /*is_wanted=*/true));
+  finder_.Adopt(series, *first);
+  base::LogInfo("began the series {} in the archive {}", series, options_.location);
+  return absl::OkStatus();
+}
+
+// The earliest end that this member can continue, so that it closes a gap if it can.
+std::optional<FileName> Archiver::EndToContinue(const Capture& capture) const {
+  if (finder_.own() == nullptr) return std::nullopt;
+  for (const Interval& interval : finder_.own()->Intervals(base_ ? &base_->name() : nullptr)) {
+    if (segments_.CanContinue(capture, interval.end.last)) return interval.end;
+  }
+  return std::nullopt;
+}
+
+// Otherwise, a machine that was rolled back could append its writes to those of another past.
+bool Archiver::MayContinue(const FileName& end) const {
+  const std::optional<FileName> head = finder_.unverified_head();
+  return !head || end.last > head->last;
+}
+
+bool Archiver::NeedsBase(const Capture& capture) const {
+  // One that segments no longer continue is finished too, or a slow bucket would never get any.
+  if (base_) return false;
+  if (!EndToContinue(capture) || finder_.unverified_head()) return true;
+  const SeriesIndex& index = *finder_.own();
+  const absl::Duration age = absl::AbsDuration(capture.time - index.bases().back().time);
+  const uint64_t allowed = std::max<uint64_t>(options_.min_bytes_between_bases,
+                                              std::max<int64_t>(capture.status.db_size_bytes, 0));
+  return wants_base_ || age >= options_.base_interval ||
+         (age >= options_.min_base_interval && index.BytesSinceBase() > allowed);
+}
+
+void Archiver::BeginBase(Capture capture) {
+  // Writes may have been applied between the quorum's confirmation and the freeze.
+  const int64_t revision = capture.store.revision;
+  capture.time = std::max(capture.time, feed_->Marks(revision, revision, capture.time)[0].time);
+  // A base of the archive's own last revision leaves no gap, and needs no trust in the files
+  // before.
+  if (const std::optional<FileName> head = finder_.unverified_head();
+      head && head->last < revision) {
+    const std::optional<replica::HeldStore> store =
+        head->last < capture.store.compacted ? feed_->HeldAfter(head->last) : capture.store;
+    if (store) {
+      capture.store = {store->content, store->compacted, head->last};
+      capture.time = head->time + absl::Milliseconds(1);
+    }
+  }
+  base_.emplace(files_, finder_.own()->series(), std::move(capture), options_.file_bytes);
+}
+
+absl::Status Archiver::ContinueBase() {
+  const absl::StatusOr<bool> is_complete = base_->Step();
+  // The member has ended the frozen store, or that is corrupt.
+  if (absl::IsAborted(is_complete.status()) || absl::IsDataLoss(is_complete.status()))
+    base_.reset();
+  PINTLE_RETURN_IF_ERROR(is_complete.status());
+  if (!*is_complete) return absl::OkStatus();
+  finder_.own()->Add(base_->name());
+  finder_.MarkVerified();
+  base::LogInfo("archived a base of revision {}", base_->name().last);
+  base_.reset();
+  wants_base_ = false;
+  return absl::OkStatus();
+}
+
+absl::Status Archiver::WriteSegment(const Capture& capture, const FileName& end) {
+  SeriesIndex& index = *finder_.own();
+  next_segment_ = clock_.Now() + options_.segment_interval;
+  PINTLE_ASSIGN_OR_RETURN(
+      const std::optional<FileName> written,
+      segments_.WriteAfter(index.series(), end, capture,
+                           /*is_wanted=*/capture.time - end.time >= options_.look_interval));
+  if (!written) return absl::OkStatus();
+  index.Add(*written);
+  feed_->Release(written->last);
+  has_backlog_ = written->last < capture.store.revision;
+  return absl::OkStatus();
+}
+
+// Its failures must not hold up the archive: the credentials may allow no removal.
+void Archiver::ContinueRetention() {
+  const absl::Status done = retention_.Step();
+  if (done.ok() && retention_.has_work()) return;
+  draft_.retention_error = std::string(done.message());
+  if (done.ok()) return;
+  base::LogWarning("cannot remove old files from the archive: {}", draft_.retention_error);
+  next_retention_ = clock_.Now() + std::min(10 * options_.look_interval, options_.base_interval);
+}
+
+void Archiver::Publish(const Capture& capture, const absl::Status& result) {
+  if (!result.ok()) {
+    ++draft_.failures;
+    if (++failures_in_a_row_ % 60 == 1)
+      base::LogWarning("cannot update the archive: {}", std::string(result.message()));
+    draft_.error = std::string(result.message().substr(0, 500));
+  } else if (failures_in_a_row_ == 0 && !std::exchange(draft_.error, {}).empty()) {
+    base::LogInfo("the archive works again");
+  }
+  const SeriesIndex* const index = finder_.own();
+  const std::vector<Interval> intervals =
+      index == nullptr ? std::vector<Interval>() : index->Intervals();
+  std::vector<Gap> gaps = GapsBetween(intervals);
+  draft_.oldest = draft_.newest = std::nullopt;
+  if (!intervals.empty()) {
+    draft_.oldest = PointOf(intervals.front().base);
+    draft_.newest = PointOf(intervals.back().end);
+    if (lost_since_) gaps.insert(gaps.begin(), {*lost_since_, *draft_.oldest});
+    if (capture.time - draft_.oldest->time > options_.base_interval) lost_since_.reset();
+  }
+  if (gaps.size() > Report::kMaxListed) gaps.erase(gaps.begin(), gaps.end() - Report::kMaxListed);
+  if (!gaps.empty() && (draft_.gaps.empty() || gaps.back().to.time > draft_.gaps.back().to.time)) {
+    base::LogWarning("the archive has a gap: nothing between {} and {} can be restored",
+                     TimeText(gaps.back().from.time), TimeText(gaps.back().to.time));
+  }
+  draft_.gaps = std::move(gaps);
+  draft_.others.clear();
+  for (const SeriesFinder::Other& other : finder_.others()) {
+    if (!other.is_superseded && capture.time - other.written < kOthersCountFor &&
+        draft_.others.size() < Report::kMaxListed)
+      draft_.others.push_back(other.series);
+  }
+  draft_.series = index == nullptr ? "" : index->series();
+  draft_.leaves_machine = files_.bucket().LeavesMachine();
+  draft_.is_writing_base = base_.has_value();
+  draft_.written_bytes = files_.written_bytes();
+  const base::MutexLock lock(mutex_);
+  report_ = draft_;
+}
+
+Report Archiver::report() const {
+  const base::MutexLock lock(mutex_);
+  return report_;
+}
+
+}  // namespace pintle::server::archive

@@ -1,0 +1,104 @@
+// Archiver: keeps the archive up to date from one member. Every member has one.
+//
+// The leader writes a segment every few seconds. The others list the archive once a minute, and
+// write only what the leader has left undone. Files may overlap, so there is no lock.
+//
+// It has no thread: whoever runs it takes a new Capture for each Step, as long as one IsDue. A step
+// blocks on the bucket. One thread, except for report().
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "base/mutex.h"
+#include "server/archive/report.h"
+#include "server/archive/writer/base_writer.h"
+#include "server/archive/writer/retention.h"
+#include "server/archive/writer/segment_writer.h"
+#include "server/archive/writer/series_finder.h"
+#include "server/replica/clock.h"
+
+namespace pintle::server::archive {
+
+struct ArchiverOptions {
+  std::string location;                            // for reports
+  absl::Duration retention = absl::Hours(7 * 24);  // 0: forever
+  absl::Duration segment_interval = absl::Seconds(5);
+  // Also between the empty segments that show an idle cluster's archive to be current.
+  absl::Duration look_interval = absl::Minutes(1);
+  absl::Duration base_interval = absl::Hours(24);  // at most the retention
+  // A base comes earlier once the segments since the last exceed the store's size and this.
+  uint64_t min_bytes_between_bases = uint64_t{64} << 20;
+  absl::Duration min_base_interval = absl::Minutes(10);
+  size_t file_bytes = size_t{8} << 20;  // before compression
+};
+
+class Archiver {
+ public:
+  // `clock` outlives this.
+  Archiver(ArchiverOptions options, std::shared_ptr<Bucket> bucket, Keys keys,
+           std::shared_ptr<replica::ArchiveFeed> feed, const replica::Clock& clock);
+
+  bool IsDue(bool is_leader) const;
+  void Step(const Capture& capture);
+  // Before the member stops, whatever its role. True: there is more.
+  bool Flush(const Capture& capture);
+
+  Report report() const;
+
+ private:
+  absl::Status TakeStep(const Capture& capture);
+  bool IsLookDue(bool is_leader) const;
+  absl::Status Look(const Capture& capture);
+  absl::Status ChooseSeries(const Capture& capture);
+  bool IsBaseOutdated(absl::Time now) const;
+  bool MustStandIn(const Capture& capture) const;
+  absl::Status CheckNewestBase();
+  absl::Status BeginSeries(const Capture& capture);
+  std::optional<FileName> EndToContinue(const Capture& capture) const;
+  bool MayContinue(const FileName& end) const;
+  bool NeedsBase(const Capture& capture) const;
+  void BeginBase(Capture capture);
+  absl::Status ContinueBase();
+  absl::Status WriteSegment(const Capture& capture, const FileName& end);
+  void ContinueRetention();
+  void Publish(const Capture& capture, const absl::Status& result);
+
+  ArchiverOptions options_;
+  const std::shared_ptr<replica::ArchiveFeed> feed_;
+  const replica::Clock& clock_;
+  ArchiveFiles files_;
+  SeriesFinder finder_{files_};
+  SegmentWriter segments_;
+  Retention retention_{files_};
+  std::optional<BaseWriter> base_;
+
+  // By the steady clock.
+  absl::Time looked_ = absl::InfinitePast();
+  absl::Time next_look_ = absl::InfinitePast();
+  absl::Time next_segment_ = absl::InfinitePast();
+  absl::Time paused_until_ = absl::InfinitePast();
+  absl::Time next_base_check_ = absl::InfinitePast();
+  absl::Time next_retention_ = absl::InfinitePast();
+
+  bool has_chosen_ = false;  // since the last look
+  bool was_leader_ = false;  // at the last look
+  bool stands_in_ = false;
+  bool has_backlog_ = false;
+  bool wants_base_ = false;  // the newest is corrupt, or has another key
+  std::optional<int64_t> revision_at_last_look_;
+  std::string checked_base_;
+  std::optional<Point> lost_since_;  // the location has lost this cluster's files
+  int failures_in_a_row_ = 0;
+  Report draft_;
+
+  mutable base::Mutex mutex_;
+  Report report_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace pintle::server::archive

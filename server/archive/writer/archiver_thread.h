@@ -1,0 +1,35 @@
+// ArchiverThread: runs a member's Archiver on a background thread. Any thread.
+#pragma once
+
+#include <memory>
+#include <thread>
+
+#include "absl/time/time.h"
+#include "server/archive/writer/archiver.h"
+
+namespace pintle::server::archive {
+
+class ArchiverThread {
+ public:
+  ArchiverThread(ArchiverOptions options, std::shared_ptr<Bucket> bucket, Keys keys,
+                 std::shared_ptr<replica::ArchiveFeed> feed);
+  ~ArchiverThread() { Stop(absl::ZeroDuration()); }
+  ArchiverThread(const ArchiverThread&) = delete;
+  ArchiverThread& operator=(const ArchiverThread&) = delete;
+
+  // Once. `member` runs until Stop has returned.
+  void Start(replica::Member& member);
+  // Archives the last writes, for at most `patience`. A thread that hangs in a file system is left
+  // behind, without the member.
+  void Stop(absl::Duration patience);
+
+  Report report() const;
+
+ private:
+  class Loop;
+
+  const std::shared_ptr<Loop> loop_;
+  std::thread thread_;
+};
+
+}  // namespace pintle::server::archive

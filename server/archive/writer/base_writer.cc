@@ -1,0 +1,48 @@
+#include "server/archive/writer/base_writer.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "base/status_macros.h"
+#include "server/archive/writer/slices.h"
+
+namespace pintle::server::archive {
+
+BaseWriter::BaseWriter(ArchiveFiles& files, std::string series, Capture capture, size_t piece_bytes)
+    : files_(files),
+      series_(std::move(series)),
+      capture_(std::move(capture)),
+      piece_bytes_(piece_bytes),
+      name_{.last = capture_.store.revision,
+            .time = capture_.time,
+            .writer = capture_.status.member_id} {}
+
+absl::StatusOr<bool> BaseWriter::Step() {
+  if (pieces_ == 0 || !cursor_.empty()) PINTLE_RETURN_IF_ERROR(WriteNextPiece());
+  if (!cursor_.empty()) return false;
+  PINTLE_RETURN_IF_ERROR(WriteBaseFile());
+  return true;
+}
+
+absl::Status BaseWriter::WriteNextPiece() {
+  Contents piece{.origin = capture_.origin};
+  std::string next = cursor_;
+  PINTLE_RETURN_IF_ERROR(AddPiece(capture_.store, next, piece_bytes_, piece));
+  PINTLE_RETURN_IF_ERROR(files_.Write(PiecePath(series_, name_, pieces_), piece).status());
+  cursor_ = std::move(next);
+  ++pieces_;
+  return absl::OkStatus();
+}
+
+absl::Status BaseWriter::WriteBaseFile() {
+  const replica::HeldStore& store = capture_.store;
+  Contents base{.origin = capture_.origin, .pieces = pieces_};
+  PINTLE_RETURN_IF_ERROR(AddAuth(*store.content, /*archived_auth=*/"", base));
+  PINTLE_ASSIGN_OR_RETURN(base.witness, ReadWitness(store, store.revision));
+  PINTLE_ASSIGN_OR_RETURN(base.first_readable, ReadFirstReadable(*store.content));
+  return files_.Write(PathOf(series_, name_), base).status();
+}
+
+}  // namespace pintle::server::archive

@@ -1,0 +1,49 @@
+#include "server/archive/writer/capture.h"
+
+#include <cstdint>
+#include <set>
+#include <utility>
+
+namespace pintle::server::archive {
+namespace {
+
+// Between two batches, so that the store and the timeline belong together.
+std::optional<Capture> CaptureOf(const replica::Member& member, replica::HeldStore store) {
+  replica::Standing standing = member.timelines().standing();
+  // A recovery applies entries that its old timeline may never have committed.
+  if (!standing.is_complete) return std::nullopt;
+  standing.timeline.dropped.clear();
+  Capture capture{.store = std::move(store),
+                  .origin = {standing.cluster_id, std::move(standing.timeline)},
+                  .status = member.status()};
+  std::set<uint64_t> data_dirs;  // only published ones, which every current member knows too
+  for (const replica::ClusterMember& each : member.members()) data_dirs.insert(each.data_dir.low);
+  data_dirs.erase(0);
+  capture.origin.data_dirs.assign(data_dirs.begin(), data_dirs.end());
+  return capture;
+}
+
+void FreezeForCapture(replica::Member& member, absl::Time time, bool is_current, Captured done) {
+  member.FreezeForArchive(
+      [&member, time, is_current, done = std::move(done)](std::optional<replica::HeldStore> store) {
+        std::optional<Capture> capture;
+        if (store) capture = CaptureOf(member, *std::move(store));
+        if (capture) {
+          capture->time = absl::FromUnixMillis(absl::ToUnixMillis(time));
+          capture->is_current = is_current;
+        }
+        done(std::move(capture));
+      });
+}
+
+}  // namespace
+
+void TakeCapture(replica::Member& member, absl::Time now, bool asks_quorum, Captured done) {
+  if (!asks_quorum || !member.has_leader())
+    return FreezeForCapture(member, now, /*is_current=*/false, std::move(done));
+  member.LinearizableRead([&member, now, done = std::move(done)](const auto& view) {
+    FreezeForCapture(member, now, view.ok(), done);
+  });
+}
+
+}  // namespace pintle::server::archive

@@ -1,0 +1,26 @@
+// Capture: the member's store and role at one moment, for one step of the archiver.
+#pragma once
+
+#include <functional>
+#include <optional>
+
+#include "absl/time/time.h"
+#include "server/archive/format/contents.h"
+#include "server/replica/member/member.h"
+
+namespace pintle::server::archive {
+
+struct Capture {
+  replica::HeldStore store;
+  Origin origin;
+  replica::MemberStatus status;
+  absl::Time time;
+  bool is_current = false;  // a quorum has confirmed that `store` has every write up to `time`
+};
+
+// nullopt: the store is under repair, or has yet to reach the member's timeline. `done` runs on a
+// thread of the member; never, if that stops first.
+using Captured = std::function<void(std::optional<Capture>)>;
+void TakeCapture(replica::Member& member, absl::Time now, bool asks_quorum, Captured done);
+
+}  // namespace pintle::server::archive

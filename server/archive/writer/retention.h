@@ -1,0 +1,54 @@
+// Retention: removes the files that no kept time needs, a few in each step.
+//
+// The oldest kept base is first read back, in full. Another cluster's series is never touched. One
+// thread.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "server/archive/format/archive_files.h"
+#include "server/archive/writer/series_finder.h"
+
+namespace pintle::server::archive {
+
+// The newest base that is old enough for `retention`, which is 0 for ever; null: there is none.
+const FileName* OldestKeptBase(const std::vector<FileName>& bases, absl::Duration retention,
+                               absl::Duration base_interval, absl::Time now);
+
+class Retention {
+ public:
+  explicit Retention(const ArchiveFiles& files) : files_(files) {}
+
+  // These add nothing while there is work.
+  void PlanBefore(const FileName& kept, const SeriesIndex& index,
+                  const std::vector<SeriesFinder::Other>& others);
+  // `under_way` may be null.
+  void PlanUnfinishedBases(uint64_t writer, const FileName* under_way, const SeriesIndex& index);
+
+  bool has_work() const { return !tasks_.empty(); }
+  // An error drops the plan.
+  absl::Status Step();
+
+ private:
+  using Task = std::function<absl::Status()>;
+
+  // These are tasks. What they add runs next.
+  absl::Status ReadBack(const std::string& series, const FileName& base);
+  absl::Status RemoveSegmentsBefore(const std::string& series, const std::string& hour,
+                                    const FileName& kept);
+  absl::Status RemoveBase(const std::string& series, const FileName& base);
+  absl::Status RemoveSeries(const std::string& series);
+  absl::Status Remove(std::vector<std::string> paths);
+
+  const ArchiveFiles& files_;
+  std::deque<Task> tasks_;
+  std::string done_for_;  // the path of the kept base
+};
+
+}  // namespace pintle::server::archive

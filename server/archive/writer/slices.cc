@@ -1,0 +1,120 @@
+#include "server/archive/writer/slices.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "kv/auth/auth_record.h"
+#include "kv/record/record.h"
+#include "server/archive/format/envelope.h"
+
+namespace pintle::server::archive {
+namespace {
+
+absl::StatusOr<std::string> ValueOr(const kv::BackendReader& store, const std::string& key,
+                                    std::string otherwise) {
+  absl::StatusOr<std::string> value = store.Get(key);
+  if (absl::IsNotFound(value.status())) return otherwise;
+  return value;
+}
+
+absl::Status AddLeases(const kv::BackendReader& store, const std::set<kv::LeaseId>& leases,
+                       std::string& entries) {
+  for (const kv::LeaseId id : leases) {
+    const std::string key = kv::LeaseKey(id);
+    PINTLE_ASSIGN_OR_RETURN(const std::string lease, ValueOr(store, key, ""));
+    if (!lease.empty()) AppendEntry(entries, key, lease);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<int64_t> AddRevisions(const replica::HeldStore& store, int64_t archived,
+                                     size_t max_bytes, Contents& contents) {
+  constexpr size_t kMaxRecordsBytes = kMaxPayloadBytes / 3 * 2;
+  std::string& entries = contents.entries;
+  std::set<kv::LeaseId> leases;
+  int64_t last = archived;
+  bool is_full = false;
+  absl::Status found;
+  const auto add = [&](std::string_view key, std::string_view value) {
+    const std::optional<kv::RecordId> id = kv::ParseRecordKey(key);
+    kv::KeyValueView pair;
+    if (!id || !kv::ParseKeyValue(value, pair)) {
+      found = absl::DataLossError("a record of the store is corrupt");
+      return false;
+    }
+    is_full = id->revision.main > last && entries.size() >= max_bytes;
+    if (is_full || id->revision.main > last + 1) return false;
+    last = id->revision.main;
+    if (pair.lease) leases.insert(pair.lease);
+    AppendEntry(entries, key, value);
+    if (entries.size() > kMaxRecordsBytes)
+      found = absl::OutOfRangeError(absl::StrCat("revision ", last, " is too large for one file"));
+    return found.ok();
+  };
+  PINTLE_RETURN_IF_ERROR(store.content->Scan(kv::FirstRecordKey(archived + 1),
+                                             kv::FirstRecordKey(store.revision + 1), add));
+  PINTLE_RETURN_IF_ERROR(found);
+  if (!is_full && last < store.revision)
+    return absl::OutOfRangeError(absl::StrCat("the store lacks revision ", last + 1));
+  PINTLE_RETURN_IF_ERROR(AddLeases(*store.content, leases, entries));
+  return last;
+}
+
+absl::Status AddPiece(const replica::HeldStore& store, std::string& cursor, size_t max_bytes,
+                      Contents& contents) {
+  const std::string first = cursor.empty() ? kv::FirstRecordKey(0) : std::exchange(cursor, {});
+  const std::string end_of_records = kv::FirstRecordKey(store.revision + 1);
+  return store.content->Scan(first, kv::EndOfLeaseKeys(),
+                             [&](std::string_view key, std::string_view value) {
+                               if (key >= end_of_records && key < kv::kFirstStateKey) return true;
+                               if (contents.entries.size() >= max_bytes) {
+                                 cursor = key;
+                                 return false;
+                               }
+                               AppendEntry(contents.entries, key, value);
+                               return true;
+                             });
+}
+
+absl::Status AddAuth(const kv::BackendReader& store, const std::string& archived_auth,
+                     Contents& contents) {
+  PINTLE_ASSIGN_OR_RETURN(const std::string state, ValueOr(store, kv::StateKey(), ""));
+  contents.index = kv::ParseState(state).value_or(kv::StoredState()).sequence.value();
+  PINTLE_ASSIGN_OR_RETURN(contents.auth, ValueOr(store, kv::ServerKey(kv::auth::kAuthMetaName),
+                                                 kv::auth::EncodeSwitch({})));
+  contents.has_users = contents.auth != archived_auth;
+  if (!contents.has_users) return absl::OkStatus();
+  const auto add = [&](std::string_view key, std::string_view value) {
+    AppendEntry(contents.entries, key, value);
+    return true;
+  };
+  PINTLE_RETURN_IF_ERROR(store.Scan(kv::auth::RoleKey(""), kv::auth::EndOfRoleKeys(), add));
+  return store.Scan(kv::auth::UserKey(""), kv::auth::EndOfUserKeys(), add);
+}
+
+absl::StatusOr<uint64_t> ReadWitness(const replica::HeldStore& store, int64_t revision) {
+  uint64_t witness = 0;
+  if (revision <= store.compacted) return witness;
+  PINTLE_RETURN_IF_ERROR(store.content->Scan(kv::FirstRecordKey(revision),
+                                             kv::FirstRecordKey(revision + 1),
+                                             [&](std::string_view key, std::string_view value) {
+                                               witness = WitnessOf(key, value);
+                                               return false;
+                                             }));
+  return witness;
+}
+
+absl::StatusOr<int64_t> ReadFirstReadable(const kv::BackendReader& store) {
+  PINTLE_ASSIGN_OR_RETURN(const std::string bytes,
+                          ValueOr(store, kv::ScheduledCompactionKey(), ""));
+  return std::max<int64_t>(kv::ParseNumber(bytes).value_or(1), 1);
+}
+
+}  // namespace pintle::server::archive

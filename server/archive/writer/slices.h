@@ -1,0 +1,31 @@
+// Reads the Contents of archive files from a frozen store. Errors: the store's.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "server/archive/format/contents.h"
+
+namespace pintle::server::archive {
+
+// Adds whole revisions after `archived`, about `max_bytes` of them, with the leases that they name.
+// Returns the last. OUT_OF_RANGE: a revision is missing, or too large for a file.
+absl::StatusOr<int64_t> AddRevisions(const replica::HeldStore& store, int64_t archived,
+                                     size_t max_bytes, Contents& contents);
+
+// The next piece of a base, without records after `store.revision`. `cursor` is empty at first, and
+// again after the last piece.
+absl::Status AddPiece(const replica::HeldStore& store, std::string& cursor, size_t max_bytes,
+                      Contents& contents);
+
+// Sets `index` and `auth`. Adds the users and roles, unless `auth` equals `archived_auth`.
+absl::Status AddAuth(const kv::BackendReader& store, const std::string& archived_auth,
+                     Contents& contents);
+
+// 0: it is compacted, or has no record.
+absl::StatusOr<uint64_t> ReadWitness(const replica::HeldStore& store, int64_t revision);
+absl::StatusOr<int64_t> ReadFirstReadable(const kv::BackendReader& store);
+
+}  // namespace pintle::server::archive

@@ -1,0 +1,8 @@
+// `pintle archive list`, `verify`, `export` and `serve`.
+#pragma once
+
+namespace pintle::server::commands {
+
+int ArchiveMain(int argc, char** argv);
+
+}  // namespace pintle::server::commands

@@ -1,0 +1,132 @@
+#include "server/commands/past_options.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "base/advice.h"
+#include "base/status_macros.h"
+#include "server/logging/logging.h"
+#include "server/tools/client/survey.h"
+#include "server/tools/procedures/procedures.h"
+
+namespace pintle::server::commands {
+namespace {
+
+// The running member knows which series is its own.
+std::string SeriesOfMember(const tools::Installation& member, const tools::ClientFlags& flags) {
+  const auto connector = tools::Connector::ForMember(member, {.tls = flags.tls});
+  if (!connector.ok() || member.config.initial_advertise_peer_urls.empty()) return "";
+  const auto facts =
+      tools::FetchFacts(*connector, member.config.initial_advertise_peer_urls.front());
+  return facts.ok() && facts->details && facts->details->archive ? facts->details->archive->series
+                                                                 : "";
+}
+
+}  // namespace
+
+void AddArchiveOptions(CLI::App& app, PastOptions& past) {
+  tools::PastSource& source = past.source;
+  app.add_option("--series", source.series, "Which cluster's files, if the archive has several");
+  app.add_option("--archive-key-file", source.key_file, "The keys of an encrypted archive");
+  app.add_option("--archive-credentials-file", source.credentials_file,
+                 "AWS credentials file (default: the AWS_* variables)");
+  app.add_flag("--allow-unencrypted", source.allows_unencrypted,
+               "Despite a key, also read the files from before it was set");
+}
+
+void AddSourceOptions(CLI::App& app, PastOptions& past) {
+  app.add_option("--from", past.source.from,
+                 "An archive's URL or directory, or a backup file (default: the member's archive)")
+      ->check(NotEmpty());
+  AddArchiveOptions(app, past);
+  AddConfigOption(app, past.options);
+}
+
+void AddAtOption(CLI::App& app, PastOptions& past, const std::string& by_default) {
+  app.add_option(
+         "--at", past.at,
+         absl::StrCat(
+             "A time (2026-05-01T10:00:00Z), an age (40m), a revision, or latest (default: ",
+             by_default, ")"))
+      ->check(NotEmpty());
+}
+
+void AddEncryptionOption(CLI::App& app, PastOptions& past) {
+  app.add_option("--encryption-provider-config", past.encryption_file,
+                 "The keys of objects that are encrypted at rest (default: the member's)");
+}
+
+void AddTargetOptions(CLI::App& app, PastOptions& past, const std::string& about_object) {
+  app.add_option("object", past.object, about_object);
+  app.add_option("-n,--namespace", past.name_space, "The object's namespace")->needs("object");
+  app.add_option("--etcd-key", past.key, "An etcd key instead of an object")
+      ->check(NotEmpty())
+      ->excludes("object");
+  app.add_option("--prefix", past.prefix, "All etcd keys with this prefix")
+      ->excludes("object", "--etcd-key");
+}
+
+void AddLiveStoreOptions(CLI::App& app, PastOptions& past) {
+  app.add_option(
+      "--endpoint", past.options.endpoint,
+      "A client URL of the cluster (default: ETCDCTL_ENDPOINTS, or this machine's member)");
+  AddTlsOptions(app, past.options);
+  AddLoginOptions(app, past.options);
+}
+
+absl::StatusOr<std::optional<tools::Installation>> CompleteSource(PastOptions& past) {
+  tools::PastSource& source = past.source;
+  QuietenLog();  // what a member would say about its files
+  source.environment = tools::ProcessEnvironment();
+  const bool is_named = NamesMember(past.options.member);
+  if (source.from.empty() && !is_named) source.from = VariableOrEmpty("PINTLE_ARCHIVE");
+  absl::StatusOr<tools::Installation> member = tools::FindInstallation(past.options.member);
+  if (!member.ok() && !is_named && !source.from.empty()) return std::nullopt;
+  if (!member.ok())
+    return base::WithAdvice(member.status(),
+                            base::AdviceOf(member.status()) + " Or name an archive or a backup.");
+  const Config& config = member->config;
+  if (past.encryption_file.empty()) past.encryption_file = config.api.encryption_provider_config;
+  if (source.from.empty() && !config.archive.is_enabled())
+    return tools::Obstacle("this machine's member has no archive", "Name an archive or a backup.");
+  const bool is_own = source.from.empty() || source.from == config.archive.url;
+  if (source.from.empty()) source.from = config.archive.url;
+  if (!is_own && !is_named) return *std::move(member);
+  if (source.credentials_file.empty()) source.credentials_file = config.archive.credentials_file;
+  const std::vector<std::string>& variables = member->launch.environment;
+  source.environment.insert(is_own ? source.environment.begin() : source.environment.end(),
+                            variables.begin(), variables.end());
+  if (source.key_file.empty()) source.key_file = config.archive.key_file;
+  if (is_own && source.series.empty() && !past.options.member.may_be_stopped)
+    source.series = SeriesOfMember(*member, past.options.client);
+  return *std::move(member);
+}
+
+absl::StatusOr<tools::Target> TargetOf(const PastOptions& past) {
+  if (past.key || past.prefix)
+    return tools::Target::OfKey(past.key.value_or(past.prefix.value_or("")), !past.key);
+  if (past.object.empty())
+    return absl::InvalidArgumentError("name an object, --etcd-key or --prefix");
+  return tools::Target::OfObjects(past.object, past.name_space);
+}
+
+absl::StatusOr<std::shared_ptr<tools::Client>> ConnectToLiveStore(
+    const PastOptions& past, const std::optional<tools::Installation>& member) {
+  const OperatorOptions& options = past.options;
+  const bool is_named = NamesMember(options.member);
+  std::string url = options.endpoint;
+  if (url.empty() && !is_named) url = VariableOrEmpty("ETCDCTL_ENDPOINTS");
+  if (url.empty() && !member) return nullptr;
+  const bool as_member = url.empty() || is_named;
+  PINTLE_ASSIGN_OR_RETURN(const tools::Connector connector,
+                          as_member ? tools::Connector::ForMember(*member, options.client)
+                                    : tools::Connector::ForFlags(options.client));
+  return connector.Connect(url.empty() ? tools::LocalClientUrl(member->config) : url);
+}
+
+}  // namespace pintle::server::commands

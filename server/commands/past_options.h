@@ -1,0 +1,45 @@
+// The flags that the commands for the past share. What they leave open comes from the settings of
+// this machine's member.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "server/commands/operator_options.h"
+#include "server/tools/past/past.h"
+#include "server/tools/past/target.h"
+
+namespace pintle::server::commands {
+
+struct PastOptions {
+  OperatorOptions options;
+  tools::PastSource source;
+  std::string at;
+  std::string encryption_file;
+  // The target.
+  std::string object;
+  std::string name_space;
+  std::optional<std::string> key;
+  std::optional<std::string> prefix;
+};
+
+// --series and the flags for keys and credentials.
+void AddArchiveOptions(CLI::App& app, PastOptions& past);
+// With the above: --from, and the member's configuration.
+void AddSourceOptions(CLI::App& app, PastOptions& past);
+void AddAtOption(CLI::App& app, PastOptions& past, const std::string& by_default);
+void AddEncryptionOption(CLI::App& app, PastOptions& past);
+void AddTargetOptions(CLI::App& app, PastOptions& past, const std::string& about_object);
+// For etcd's API of the running cluster.
+void AddLiveStoreOptions(CLI::App& app, PastOptions& past);
+
+// Fills in what the member's settings say, and returns the member; nullopt if none is found.
+absl::StatusOr<std::optional<tools::Installation>> CompleteSource(PastOptions& past);
+absl::StatusOr<tools::Target> TargetOf(const PastOptions& past);
+// Null: neither a flag nor a member says where it is.
+absl::StatusOr<std::shared_ptr<tools::Client>> ConnectToLiveStore(
+    const PastOptions& past, const std::optional<tools::Installation>& member);
+
+}  // namespace pintle::server::commands

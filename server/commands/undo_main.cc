@@ -1,0 +1,139 @@
+#include "server/commands/undo_main.h"
+
+#include <csignal>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "base/status_macros.h"
+#include "client/connection.h"
+#include "server/commands/exit_status.h"
+#include "server/commands/past_options.h"
+#include "server/config/flag_setters.h"
+#include "server/keyring/member_certificates.h"
+#include "server/tools/undo/undo_keys.h"
+#include "server/tools/undo/undo_objects.h"
+
+namespace pintle::server::commands {
+namespace {
+
+struct UndoArguments {
+  PastOptions past;
+  std::string kubeconfig;
+  std::string timeout = "2m";
+  bool overwrites = false;
+};
+
+absl::StatusOr<tools::LiveApi> ApiOfKubeconfig(const std::string& file) {
+  PINTLE_ASSIGN_OR_RETURN(const client::ClusterConfig config, file.empty()
+                                                                  ? client::LoadDefaultConfig()
+                                                                  : client::LoadKubeconfig({file}));
+  PINTLE_ASSIGN_OR_RETURN(const client::Connection connection, client::Connect(config));
+  return tools::LiveApi(std::make_shared<tools::Client>(connection.endpoints.front(), std::nullopt,
+                                                        connection.inline_pems),
+                        connection.token);
+}
+
+// It needs no credentials, or the keyring can issue them.
+bool HasUsableApi(const tools::Installation& member) {
+  const std::vector<Url>& urls = member.config.api_listen_urls;
+  return !urls.empty() &&
+         (!urls.front().tls() ||
+          (member.keyring && keyring::IsMemberCertificate(member.config.api.tls.cert_file)));
+}
+
+absl::StatusOr<tools::LiveApi> ApiOfMember(const tools::Installation& member) {
+  const Url& url = member.config.api_listen_urls.front();
+  const bool is_local = url.host == "0.0.0.0" || url.host == "::";
+  PINTLE_ASSIGN_OR_RETURN(const tools::Connector connector,
+                          url.tls() ? tools::Connector::ForApi(*member.keyring, "pintle-undo",
+                                                               {"system:masters"}, absl::Hours(24))
+                                    : tools::Connector::ForFlags({}));
+  PINTLE_ASSIGN_OR_RETURN(
+      std::shared_ptr<tools::Client> api,
+      connector.Connect(is_local ? absl::StrCat(url.scheme, "://127.0.0.1:", url.port) : url.text));
+  return tools::LiveApi(std::move(api), "");
+}
+
+absl::StatusOr<tools::UndoRequest> UndoRequestOf(const UndoArguments& arguments) {
+  tools::UndoRequest request{.overwrites = arguments.overwrites};
+  PINTLE_ASSIGN_OR_RETURN(request.target, TargetOf(arguments.past));
+  if (request.target.is_objects() && !request.target.is_single())
+    return absl::InvalidArgumentError("name one object, as in namespace/NAME or deployment/NAME");
+  PINTLE_ASSIGN_OR_RETURN(request.patience, ParseGoDuration(arguments.timeout));
+  if (arguments.past.at.empty()) return request;
+  PINTLE_ASSIGN_OR_RETURN(request.when, tools::ParseWhen(arguments.past.at, absl::Now()));
+  return request;
+}
+
+absl::Status RunUndo(UndoArguments& arguments) {
+  PastOptions& options = arguments.past;
+  PINTLE_ASSIGN_OR_RETURN(tools::UndoRequest request, UndoRequestOf(arguments));
+  PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(options));
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<tools::Past> past,
+                          tools::Past::Open(options.source));
+  const bool of_objects = request.target.is_objects();
+  const bool is_named = NamesMember(options.options.member);
+  const bool has_flag = !(of_objects ? arguments.kubeconfig : options.options.endpoint).empty();
+  const bool reaches_member =
+      member && !has_flag && (!of_objects || HasUsableApi(*member)) &&
+      (is_named || VariableOrEmpty(of_objects ? "KUBECONFIG" : "ETCDCTL_ENDPOINTS").empty());
+  request.names_cluster =
+      has_flag ||
+      (reaches_member && (is_named || options.source.from == member->config.archive.url));
+  if (!of_objects) {
+    PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<tools::Client> live,
+                            ConnectToLiveStore(options, member));
+    if (live == nullptr) return absl::InvalidArgumentError("name the cluster with --endpoint");
+    PINTLE_ASSIGN_OR_RETURN(const tools::Plan plan, tools::PlanKeyUndo(*past, request, *live));
+    return tools::Execute(plan, options.options.run);
+  }
+  PINTLE_ASSIGN_OR_RETURN(const tools::ObjectDecoder decoder,
+                          tools::ObjectDecoder::Open(options.encryption_file));
+  PINTLE_ASSIGN_OR_RETURN(tools::LiveApi api, reaches_member
+                                                  ? ApiOfMember(*member)
+                                                  : ApiOfKubeconfig(arguments.kubeconfig));
+  PINTLE_ASSIGN_OR_RETURN(const tools::Plan plan,
+                          tools::PlanObjectUndo(*past, request, decoder, api));
+  return tools::Execute(plan, options.options.run);
+}
+
+}  // namespace
+
+int UndoMain(int argc, char** argv) {
+  CLI::App app(
+      "Restores a namespace, an object or keys into the running cluster, and leaves all other "
+      "writes\n"
+      "alone. It prints its plan first, and can be repeated after an interruption.\n"
+      "Exit status: 0 success, 1 failure, 2 usage error.",
+      "pintle undo");
+  UndoArguments arguments;
+  PastOptions& past = arguments.past;
+  AddTargetOptions(app, past, "TYPE/NAME, as for kubectl: namespace/shop, deployment/web");
+  AddAtOption(app, past, "just before the deletion began");
+  app.add_flag("--overwrite", arguments.overwrites, "Also replace what exists and differs");
+  AddPlanOptions(app, past.options);
+  app.add_option(
+         "--kubeconfig", arguments.kubeconfig,
+         "The cluster to restore objects into (default: KUBECONFIG, or this machine's member)")
+      ->check(NotEmpty());
+  app.add_option("--timeout", arguments.timeout,
+                 "How long to wait for webhooks, and for a deletion to end")
+      ->capture_default_str();
+  AddEncryptionOption(app, past);
+  AddSourceOptions(app, past);
+  AddLiveStoreOptions(app, past);
+  if (const std::optional<int> ended =
+          ParseTool(app, TakeMemberFlags(argc, argv, past.options), argv))
+    return *ended;
+  std::signal(SIGPIPE, SIG_IGN);
+  return Finish(RunUndo(arguments));
+}
+
+}  // namespace pintle::server::commands

@@ -1,0 +1,13 @@
+// The output of `pintle archive list`. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "server/archive/reader/catalog.h"
+
+namespace pintle::server::tools {
+
+std::string ArchiveTable(const std::vector<archive::Series>& all);
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,88 @@
+// The Past of an archive.
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "base/status_macros.h"
+#include "server/archive/format/listing.h"
+#include "server/archive/reader/fold.h"
+#include "server/tools/past/past.h"
+#include "server/tools/terminal.h"
+
+namespace pintle::server::tools {
+namespace {
+
+class ArchivePast final : public Past {
+ public:
+  ArchivePast(std::unique_ptr<archive::ArchiveFiles> files, archive::Catalog catalog)
+      : files_(std::move(files)), catalog_(std::move(catalog)) {}
+
+  bool is_backup() const override { return false; }
+
+  absl::StatusOr<archive::Moment> Find(const archive::When& when) const override {
+    absl::StatusOr<archive::Moment> moment = catalog_.Find(when);
+    if (moment.ok() && !moment->warning.empty()) Warn(moment->warning);
+    return moment;
+  }
+
+  std::vector<archive::Moment> Generations() const override { return catalog_.Generations(); }
+
+  absl::StatusOr<archive::Replayed> Replay(const archive::Moment& moment, bool skips_base,
+                                           const archive::VisitChange& visit) const override {
+    return archive::Replay(
+        *files_, moment, {.skips_base = skips_base}, [&visit](const archive::Change& change) {
+          return Interrupted() ? absl::CancelledError("interrupted") : visit(change);
+        });
+  }
+
+  absl::StatusOr<archive::Replayed> Fill(const archive::Moment& moment,
+                                         kv::Backend& backend) const override {
+    archive::Fold fold(backend);
+    PINTLE_ASSIGN_OR_RETURN(archive::Replayed replayed,
+                            Replay(moment, /*skips_base=*/false,
+                                   [&fold](const auto& change) { return fold.Add(change); }));
+    PINTLE_RETURN_IF_ERROR(fold.Finish(moment.revision, replayed));
+    return replayed;
+  }
+
+  absl::Status CheckNothingFollows(const archive::Moment& end) const override {
+    for (const archive::Interval& interval : end.series->intervals) {
+      if (interval.end.last == end.revision)
+        return catalog_.CheckNothingFollows(*end.series, interval.end);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<bool> AwaitRevision(int64_t revision) override {
+    const std::string series = catalog_.series().name;
+    if (catalog_.series().newest().last >= revision) return true;
+    for (const absl::Time end = absl::Now() + absl::Seconds(15); absl::Now() < end;) {
+      PINTLE_ASSIGN_OR_RETURN(const std::optional<archive::FileName> newest,
+                              archive::FindNewestSegment(files_->bucket(), series));
+      if (newest && newest->last >= revision) break;
+      absl::SleepFor(absl::Milliseconds(300));
+    }
+    PINTLE_ASSIGN_OR_RETURN(catalog_, archive::Catalog::Open(*files_, series));
+    return catalog_.series().newest().last >= revision;
+  }
+
+ private:
+  const std::unique_ptr<archive::ArchiveFiles> files_;
+  archive::Catalog catalog_;
+};
+
+}  // namespace
+
+std::unique_ptr<Past> PastOfArchive(std::unique_ptr<archive::ArchiveFiles> files,
+                                    archive::Catalog catalog) {
+  return std::make_unique<ArchivePast>(std::move(files), std::move(catalog));
+}
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,112 @@
+#include "server/tools/past/backup_past.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "server/backup/etcd_schema.h"
+#include "server/backup/origin.h"
+#include "server/backup/store_filler.h"
+#include "server/tools/terminal.h"
+
+namespace pintle::server::tools {
+namespace {
+
+class BackupPast final : public Past {
+ public:
+  absl::Status Load(const std::string& path) {
+    path_ = path;
+    PINTLE_ASSIGN_OR_RETURN(snapshot_,
+                            backup::EtcdSnapshot::Open(*files_, path, backup::HashCheck::kIfPresent,
+                                                       TerminalProgress()));
+    const backup::BoltReader& database = snapshot_->database();
+    PINTLE_ASSIGN_OR_RETURN(const backup::SnapshotStatus status,
+                            backup::StatusOf(*snapshot_, TerminalProgress()));
+    PINTLE_ASSIGN_OR_RETURN(const std::optional<backup::BackupOrigin> origin,
+                            backup::ReadOrigin(database));
+    state_.time = origin ? origin->time : absl::InfiniteFuture();
+    if (origin) state_.origin = {origin->cluster_id, origin->timeline};
+    PINTLE_RETURN_IF_ERROR(database.ForEach(backup::kMetaBucket, [&](auto key, auto value) {
+      const std::optional<kv::RecordId> id = backup::ParseEtcdRecordKey(value);
+      if (id && (key == backup::kScheduledCompactionName || key == backup::kFinishedCompactionName))
+        first_readable_ = std::max(first_readable_, id->revision.main);
+      return absl::OkStatus();
+    }));
+    revision_ = std::max(status.revision, first_readable_);
+    return absl::OkStatus();
+  }
+
+  bool is_backup() const override { return true; }
+
+  absl::StatusOr<archive::Moment> Find(const archive::When& when) const override {
+    const int64_t revision = when.revision.value_or(revision_);
+    if (!when.time && revision >= first_readable_ && revision <= revision_)
+      return archive::Moment{.revision = revision};
+    return absl::OutOfRangeError(absl::StrCat(path_, " is a backup of the revisions ",
+                                              first_readable_, " to ", revision_,
+                                              ", without their times"));
+  }
+
+  std::vector<archive::Moment> Generations() const override { return {{.revision = revision_}}; }
+
+  absl::StatusOr<archive::Replayed> Replay(const archive::Moment& moment, bool /*skips_base*/,
+                                           const archive::VisitChange& visit) const override {
+    PINTLE_RETURN_IF_ERROR(
+        snapshot_->database().ForEach(backup::kKeyBucket, [&](auto key, auto value) {
+          if (Interrupted()) return absl::CancelledError("interrupted");
+          const std::optional<kv::RecordId> id = backup::ParseEtcdRecordKey(key);
+          // An empty record only sets the revision.
+          if (id && (id->revision.main > moment.revision || value.empty())) return absl::OkStatus();
+          archive::Change change{.encoded = value, .time = state_.time};
+          if (!id || !kv::ParseKeyValue(value, change.pair))
+            return absl::DataLossError(path_ + " has a corrupt record");
+          change.id = *id;
+          return visit(change);
+        }));
+    return state_;
+  }
+
+  absl::StatusOr<archive::Replayed> Fill(const archive::Moment& moment,
+                                         kv::Backend& backend) const override {
+    if (moment.revision != revision_) {
+      return absl::InvalidArgumentError(
+          "a backup is used whole, without --at; `etcdctl get --rev` reads its earlier revisions");
+    }
+    const backup::StoreBeginning beginning{.position = {raft::Term(1), raft::Index(1)}};
+    const auto go_on = [](const char*, uint64_t, uint64_t) {
+      return Interrupted() ? absl::CancelledError("interrupted") : absl::OkStatus();
+    };
+    PINTLE_RETURN_IF_ERROR(backup::FillStore(backend, *snapshot_, beginning, go_on).status());
+    return state_;
+  }
+
+  absl::Status CheckNothingFollows(const archive::Moment&) const override {
+    return absl::OkStatus();
+  }
+  absl::StatusOr<bool> AwaitRevision(int64_t /*revision*/) override { return true; }
+
+ private:
+  const std::unique_ptr<storage::FileSystem> files_ = storage::MakePosixFileSystem();
+  std::string path_;
+  std::unique_ptr<backup::EtcdSnapshot> snapshot_;
+  archive::Replayed state_;
+  int64_t first_readable_ = 1;
+  int64_t revision_ = 1;
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Past>> OpenBackupPast(const std::string& path) {
+  auto past = std::make_unique<BackupPast>();
+  PINTLE_RETURN_IF_ERROR(past->Load(path));
+  return past;
+}
+
+}  // namespace pintle::server::tools

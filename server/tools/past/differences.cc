@@ -1,0 +1,85 @@
+#include "server/tools/past/differences.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "object/dotted_path.h"
+
+namespace pintle::server::tools {
+namespace {
+
+using Leaves = std::map<std::string, std::string>;
+
+void AddLeaves(const nlohmann::json& value, const std::string& path, Leaves& leaves) {
+  if (path == "metadata.managedFields" || path == "metadata.resourceVersion") return;
+  if (value.is_structured() && value.empty()) {
+    leaves[path] = value.dump();  // a NetworkPolicy's empty rule allows everything
+  } else if (value.is_object()) {
+    for (const auto& member : value.items())
+      AddLeaves(member.value(), absl::StrCat(path, path.empty() ? "" : ".", member.key()), leaves);
+  } else if (value.is_array()) {
+    for (size_t i = 0; i < value.size(); ++i)
+      AddLeaves(value[i], absl::StrCat(path, "[", i, "]"), leaves);
+  } else if (!value.is_null()) {
+    leaves[path] = value.dump(-1, ' ', /*ensure_ascii=*/true);
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> ObjectDifferences(const nlohmann::json& before,
+                                           const nlohmann::json& after, bool shows_all) {
+  constexpr size_t kMaxShownBytes = 100;
+  Leaves old_leaves;
+  Leaves new_leaves;
+  AddLeaves(before, "", old_leaves);
+  AddLeaves(after, "", new_leaves);
+  const bool is_secret = Str(after, "kind") == "Secret" && Str(after, "apiVersion") == "v1";
+  const auto shown = [&](const Leaves& leaves, const std::string& path) -> std::string {
+    const auto leaf = leaves.find(path);
+    if (leaf == leaves.end()) return "(none)";
+    if (shows_all) return leaf->second;
+    // kubectl apply copies the values into an annotation.
+    if (is_secret && (path.starts_with("data.") || path.starts_with("metadata.annotations.")))
+      return "(hidden)";
+    return leaf->second.size() > kMaxShownBytes ? leaf->second.substr(0, kMaxShownBytes) + "..."
+                                                : leaf->second;
+  };
+  Leaves changed;
+  std::ranges::set_symmetric_difference(old_leaves, new_leaves,
+                                        std::inserter(changed, changed.end()));
+  std::vector<std::string> lines;
+  // Controllers change it all the time, which would bury what people did.
+  const auto is_status = [](const auto& leaf) { return leaf.first.starts_with("status."); };
+  if (const size_t count = shows_all ? 0 : std::erase_if(changed, is_status); count > 0)
+    lines.push_back(absl::StrCat("status: ", count, count == 1 ? " field" : " fields"));
+  for (const auto& [path, value] : changed) {
+    lines.push_back(absl::StrCat(absl::Utf8SafeCEscape(path), ": ", shown(old_leaves, path), " -> ",
+                                 shown(new_leaves, path)));
+  }
+  return lines;
+}
+
+std::string ManagerOfChange(const nlohmann::json& before, const nlohmann::json& after) {
+  const nlohmann::json& earlier = Array(before, "metadata.managedFields");
+  const auto time_of_same = [&](const nlohmann::json& entry) {
+    for (const nlohmann::json& each : earlier) {
+      if (At(each, "manager") == At(entry, "manager") &&
+          At(each, "operation") == At(entry, "operation") &&
+          At(each, "subresource") == At(entry, "subresource"))
+        return std::string(Str(each, "time"));
+    }
+    return std::string("none");
+  };
+  // An entry also changes when it loses a field to another manager, but its time does not.
+  std::set<std::string> managers;
+  for (const nlohmann::json& entry : Array(after, "metadata.managedFields")) {
+    if (time_of_same(entry) != Str(entry, "time")) managers.emplace(Str(entry, "manager"));
+  }
+  return managers.size() == 1 ? *managers.begin() : "";
+}
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,16 @@
+// Writes a past state as an ordinary backup file. Blocks.
+#pragma once
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "server/storage/file_system.h"
+#include "server/tools/past/past.h"
+
+namespace pintle::server::tools {
+
+// Returns the state's description. `files`: where `path` is.
+absl::StatusOr<std::string> ExportState(const Past& past, const archive::Moment& moment,
+                                        storage::FileSystem& files, const std::string& path);
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,62 @@
+// Past: earlier states of a cluster, from its archive or from one backup file. Blocks.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "kv/backend.h"
+#include "server/archive/reader/replay.h"
+
+namespace pintle::server::tools {
+
+struct PastSource {
+  std::string from{};  // an archive's URL, or a backup file
+  std::string series{};
+  std::string key_file{};
+  std::string credentials_file{};
+  bool allows_unencrypted = false;
+  std::vector<std::string> environment{};
+};
+
+// A URL or a directory.
+bool IsArchive(const std::string& from);
+absl::StatusOr<std::unique_ptr<archive::ArchiveFiles>> OpenArchiveFiles(const PastSource& source);
+
+// "latest", a revision, an RFC 3339 time, or a duration before `now`, such as "40m".
+absl::StatusOr<archive::When> ParseWhen(const std::string& text, absl::Time now);
+
+class Past {
+ public:
+  static absl::StatusOr<std::unique_ptr<Past>> Open(const PastSource& source);
+  virtual ~Past() = default;
+
+  virtual bool is_backup() const = 0;
+  // Prints the moment's warning, if it has one. A Moment of a backup has only its revision.
+  virtual absl::StatusOr<archive::Moment> Find(const archive::When& when) const = 0;
+  // As archive::Catalog has them.
+  virtual std::vector<archive::Moment> Generations() const = 0;
+  // Fails after a signal (Interrupted). A backup's changes have an infinite time if it has no date.
+  virtual absl::StatusOr<archive::Replayed> Replay(const archive::Moment& moment, bool skips_base,
+                                                   const archive::VisitChange& visit) const = 0;
+  // Makes a store in the empty `backend`.
+  virtual absl::StatusOr<archive::Replayed> Fill(const archive::Moment& moment,
+                                                 kv::Backend& backend) const = 0;
+  // As archive::Catalog does, for the end of a generation.
+  virtual absl::Status CheckNothingFollows(const archive::Moment& end) const = 0;
+  // Waits a few seconds for a running cluster to archive `revision`. Earlier Moments become
+  // invalid.
+  virtual absl::StatusOr<bool> AwaitRevision(int64_t revision) = 0;
+};
+
+std::unique_ptr<Past> PastOfArchive(std::unique_ptr<archive::ArchiveFiles> files,
+                                    archive::Catalog catalog);
+
+// "revision 12 (2026-05-01T10:00:00.000Z)"
+std::string DescribeState(int64_t revision, absl::Time time);
+
+}  // namespace pintle::server::tools

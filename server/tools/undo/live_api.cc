@@ -1,0 +1,119 @@
+#include "server/tools/undo/live_api.h"
+
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "base/bounded_json.h"
+#include "base/percent.h"
+#include "base/status_macros.h"
+#include "object/dotted_path.h"
+
+namespace pintle::server::tools {
+namespace {
+
+absl::Status ErrorOfResponse(int status, const nlohmann::json& body) {
+  const std::string message = Str(body, "message").empty() ? absl::StrCat("status ", status)
+                                                           : std::string(Str(body, "message"));
+  if (status == 404) return absl::NotFoundError(message);
+  if (Str(body, "reason") == "AlreadyExists") return absl::AlreadyExistsError(message);
+  if (status == 409 || status == 429 || status >= 500) return absl::UnavailableError(message);
+  if (status == 401 || status == 403) return absl::PermissionDeniedError(message);
+  return absl::InvalidArgumentError(message);
+}
+
+}  // namespace
+
+ObjectReference ReferenceTo(const nlohmann::json& object) {
+  return {std::string(Str(object, "apiVersion")), std::string(Str(object, "kind")),
+          std::string(Str(object, "metadata.namespace")),
+          std::string(Str(object, "metadata.name"))};
+}
+
+absl::StatusOr<nlohmann::json> LiveApi::Send(const char* method, const std::string& target,
+                                             const nlohmann::json& body) {
+  net::HttpClientRequest request{.method = method, .target = target};
+  request.headers.Add("accept", "application/json");
+  request.headers.Add("user-agent", "pintle-undo");
+  if (!token_.empty() && client_->endpoint().tls != nullptr)
+    request.headers.Add("authorization", "Bearer " + token_);
+  if (!body.is_null()) {
+    request.headers.Add("content-type", request.method == "PATCH" ? "application/merge-patch+json"
+                                                                  : "application/json");
+    request.body = body.dump();
+  }
+  // Longer than a webhook may take.
+  const auto response = client_->Send(std::move(request), absl::Seconds(40));
+  if (!response.ok()) return absl::UnavailableError(response.status().message());
+  nlohmann::json document = base::ParseJson(response->body);
+  if (response->status / 100 != 2) return ErrorOfResponse(response->status, document);
+  if (!document.is_object()) return absl::InvalidArgumentError(target + " returned no JSON object");
+  return document;
+}
+
+absl::StatusOr<std::string> LiveApi::CollectionPath(const ObjectReference& reference) {
+  const std::string& version = reference.api_version;
+  const std::string root =
+      (version == "v1" ? "/api/" : "/apis/") + base::PercentEncode(version, "/");
+  const std::string id = absl::StrCat(version, " ", reference.kind);
+  if (!kinds_.contains(id)) {
+    PINTLE_ASSIGN_OR_RETURN(const nlohmann::json discovery, Send("GET", root, nullptr));
+    for (const nlohmann::json& resource : Array(discovery, "resources")) {
+      const std::string plural(Str(resource, "name"));
+      if (plural.find('/') == std::string::npos)
+        kinds_[version + " " + std::string(Str(resource, "kind"))] = {plural,
+                                                                      Bool(resource, "namespaced")};
+    }
+  }
+  const auto kind = kinds_.find(id);
+  if (kind == kinds_.end()) return absl::NotFoundError("the cluster does not serve " + id);
+  if (!kind->second.is_namespaced) return absl::StrCat(root, "/", kind->second.plural);
+  return absl::StrCat(root, "/namespaces/", base::PercentEncode(reference.name_space), "/",
+                      kind->second.plural);
+}
+
+absl::StatusOr<nlohmann::json> LiveApi::Get(const ObjectReference& reference) {
+  const absl::StatusOr<std::string> path = CollectionPath(reference);
+  absl::StatusOr<nlohmann::json> object =
+      path.status().ok()
+          ? Send("GET", absl::StrCat(*path, "/", base::PercentEncode(reference.name)), nullptr)
+          : path.status();
+  return absl::IsNotFound(object.status()) ? nlohmann::json() : object;
+}
+
+absl::StatusOr<nlohmann::json> LiveApi::Write(const char* method, const ObjectReference& reference,
+                                              const nlohmann::json& body) {
+  absl::StatusOr<std::string> path = CollectionPath(reference);
+  if (path.ok() && std::string_view(method) != "POST")
+    absl::StrAppend(&*path, "/", base::PercentEncode(reference.name));
+  absl::StatusOr<nlohmann::json> written = path.ok() ? Send(method, *path, body) : path.status();
+  // A CRD or a namespace that was just created takes a moment to be known.
+  return absl::IsNotFound(written.status()) ? absl::UnavailableError(written.status().message())
+                                            : written;
+}
+
+absl::StatusOr<nlohmann::json> LiveApi::Create(const nlohmann::json& object) {
+  return Write("POST", ReferenceTo(object), object);
+}
+
+absl::StatusOr<nlohmann::json> LiveApi::Replace(const nlohmann::json& object) {
+  return Write("PUT", ReferenceTo(object), object);
+}
+
+absl::StatusOr<nlohmann::json> LiveApi::MergePatch(const ObjectReference& reference,
+                                                   const nlohmann::json& patch) {
+  return Write("PATCH", reference, patch);
+}
+
+absl::StatusOr<int64_t> LiveApi::Revision(const std::string& name_space) {
+  PINTLE_ASSIGN_OR_RETURN(const std::string path,
+                          CollectionPath({"v1", "ConfigMap", name_space, ""}));
+  PINTLE_ASSIGN_OR_RETURN(const nlohmann::json list, Send("GET", path + "?limit=1", nullptr));
+  int64_t revision = 0;
+  if (absl::SimpleAtoi(std::string(Str(list, "metadata.resourceVersion")), &revision))
+    return revision;
+  return absl::InvalidArgumentError(path + " returned no resourceVersion");
+}
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,227 @@
+#include "server/tools/undo/past_objects.h"
+
+#include <deque>
+#include <string_view>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "base/status_macros.h"
+#include "object/dotted_path.h"
+#include "server/tools/plan.h"
+
+namespace pintle::server::tools {
+namespace {
+
+constexpr std::string_view kVolumeKeys = "/registry/persistentvolumes/";
+constexpr std::string_view kDefinitionKeys =
+    "/registry/apiextensions.k8s.io/customresourcedefinitions/";
+constexpr std::string_view kEventKeys = "/registry/events/";
+constexpr std::string_view kClusterKey = "/registry/namespaces/kube-system";
+constexpr absl::Duration kShortlyBefore = absl::Minutes(1);
+constexpr size_t kMaxDeletedBefore = 1000;
+constexpr size_t kMaxWarnings = 20;
+
+struct StoredPast {
+  struct Removal {
+    std::string key;
+    std::string value;
+    int64_t revision = 0;
+    absl::Time time;
+  };
+  std::map<std::string, std::string> values;
+  std::deque<Removal> removals;
+  absl::Time time;
+};
+
+// /registry/PLURAL/NAMESPACE/NAME, or with a group or "services/specs" before the namespace.
+bool HasNamespace(std::string_view key) {
+  const std::vector<std::string> parts =
+      absl::StrSplit(std::string(key.substr(kObjectsPrefix.size())), '/');
+  return parts.size() > (parts.front().find('.') == std::string::npos ? 2U : 3U);
+}
+
+// Which keys may belong to the target's objects. The objects themselves decide later.
+class KeyScope {
+ public:
+  explicit KeyScope(const Target& target) : target_(target), name_space_(target.ScopeNamespace()) {
+    if (target.key() == kDefinitionKeys) {
+      const std::pair<std::string, std::string> parts =
+          absl::StrSplit(target.name(), absl::MaxSplits('.', 1));
+      prefix_ = absl::StrCat("/registry/", parts.second, "/", parts.first, "/");
+    }
+  }
+
+  bool Contains(std::string_view key) const {
+    if (!key.starts_with(kObjectsPrefix) || key.starts_with(kEventKeys)) return false;
+    if (!prefix_.empty()) return key.starts_with(prefix_);
+    const std::string_view directory = key.substr(0, key.rfind('/'));
+    return directory.substr(directory.rfind('/') + 1) == name_space_;
+  }
+  // Owners without a namespace may have dependents anywhere. Controllers replace pods.
+  bool MayDepend(std::string_view key) const {
+    if (!key.starts_with(kObjectsPrefix) || key.starts_with(kEventKeys) ||
+        key.starts_with("/registry/pods/"))
+      return false;
+    if (target_.is_namespace()) return !HasNamespace(key);
+    return target_.may_be_cluster_scoped();
+  }
+  bool IsWanted(std::string_view key) const {
+    return Contains(key) || MayDepend(key) || target_.Matches(key) || key == kClusterKey ||
+           key.starts_with(kVolumeKeys) || key.starts_with(kDefinitionKeys);
+  }
+
+ private:
+  const Target& target_;
+  std::string name_space_;
+  std::string prefix_;
+};
+
+absl::StatusOr<StoredPast> ReadStoredPast(const Past& past, const archive::Moment& moment,
+                                          const KeyScope& scope) {
+  StoredPast stored;
+  const auto visit = [&](const archive::Change& change) {
+    if (!scope.IsWanted(change.pair.key)) return absl::OkStatus();
+    const std::string key(change.pair.key);
+    if (!change.id.tombstone) {
+      stored.values[key] = change.pair.value;
+    } else if (auto removed = stored.values.extract(key); removed && change.is_time_known) {
+      stored.removals.push_back(
+          {key, std::move(removed.mapped()), change.id.revision.main, change.time});
+      if (stored.removals.size() > kMaxDeletedBefore) stored.removals.pop_front();
+    }
+    return absl::OkStatus();
+  };
+  PINTLE_ASSIGN_OR_RETURN(const archive::Replayed state, past.Replay(moment, false, visit));
+  stored.time = state.time;
+  return stored;
+}
+
+// Moves those of `candidates` to `objects` that depend on one there, directly or not.
+void AddDependents(std::vector<nlohmann::json> candidates, std::vector<nlohmann::json>& objects) {
+  std::multimap<std::string, size_t> by_owner;
+  for (size_t i = 0; i < candidates.size(); ++i) {
+    for (const nlohmann::json& owner : Array(candidates[i], "metadata.ownerReferences"))
+      by_owner.emplace(Str(owner, "uid"), i);
+  }
+  for (size_t next = 0; next < objects.size(); ++next) {
+    const auto [first, last] =
+        by_owner.equal_range(std::string(Str(objects[next], "metadata.uid")));
+    for (auto each = first; each != last; ++each) {
+      if (!candidates[each->second].is_null())
+        objects.push_back(std::exchange(candidates[each->second], {}));
+    }
+  }
+}
+
+class PastObjectsReader {
+ public:
+  PastObjectsReader(const Target& target, const ObjectDecoder& decoder, const StoredPast& stored)
+      : target_(target), decoder_(decoder), stored_(stored) {}
+
+  absl::StatusOr<PastObjects> Read(const std::string& target_key, const KeyScope& scope) {
+    PINTLE_ASSIGN_OR_RETURN(nlohmann::json own, Decode(target_key));
+    const bool is_namespace = target_.is_namespace();
+    const bool takes_all = is_namespace || target_.key() == kDefinitionKeys;
+    const std::string name_space(Str(own, is_namespace ? "metadata.name" : "metadata.namespace"));
+    found_.objects.push_back(std::move(own));
+    std::vector<nlohmann::json> others;
+    for (const auto& [key, value] : stored_.values) {
+      const bool is_inside = scope.Contains(key) && (takes_all || !name_space.empty());
+      const bool may_depend = scope.MayDepend(key) && (is_namespace || name_space.empty());
+      if (key == target_key || !(is_inside || may_depend)) continue;
+      absl::StatusOr<nlohmann::json> object = Decode(key);
+      const bool is_sealed = absl::IsPermissionDenied(object.status());
+      if (is_sealed && is_inside && takes_all) return object.status();
+      if (!object.ok()) {
+        // Elsewhere, there are also keys that hold no object.
+        if ((is_inside || is_sealed) && found_.warnings.size() < kMaxWarnings)
+          found_.warnings.push_back(absl::StrCat("left out: ", object.status().message()));
+      } else if (is_inside && takes_all &&
+                 (name_space.empty() || Str(*object, "metadata.namespace") == name_space)) {
+        found_.objects.push_back(*std::move(object));
+      } else if (!Array(*object, "metadata.ownerReferences").empty()) {
+        others.push_back(*std::move(object));
+      }
+    }
+    AddDependents(std::move(others), found_.objects);
+    PINTLE_RETURN_IF_ERROR(AddNeeded());
+    if (is_namespace) AddDeletedBefore(scope);
+    found_.time = stored_.time;
+    return std::move(found_);
+  }
+
+ private:
+  absl::StatusOr<nlohmann::json> Decode(const std::string& key) {
+    const auto value = stored_.values.find(key);
+    if (value == stored_.values.end()) return nlohmann::json();
+    PINTLE_ASSIGN_OR_RETURN(ObjectDecoder::Decoded decoded, decoder_.Decode(key, value->second));
+    if (!decoded.lost_field.empty() && found_.warnings.size() < kMaxWarnings)
+      found_.warnings.push_back(
+          absl::StrCat(key, " loses a field that is unknown here: ", decoded.lost_field));
+    key_of_uid_[std::string(Str(decoded.object, "metadata.uid"))] = key;
+    return std::move(decoded.object);
+  }
+
+  absl::Status AddNeeded() {
+    PINTLE_ASSIGN_OR_RETURN(const nlohmann::json system, Decode(std::string(kClusterKey)));
+    found_.cluster_uid = Str(system, "metadata.uid");
+    const auto add = [&](std::string_view prefix, const std::string& name, auto& objects) {
+      if (objects.contains(name)) return absl::OkStatus();
+      PINTLE_ASSIGN_OR_RETURN(nlohmann::json object, Decode(std::string(prefix) + name));
+      if (!object.is_null()) objects[name] = std::move(object);
+      return absl::OkStatus();
+    };
+    for (const nlohmann::json& object : found_.objects) {
+      if (Str(object, "kind") == "PersistentVolumeClaim")
+        PINTLE_RETURN_IF_ERROR(
+            add(kVolumeKeys, std::string(Str(object, "spec.volumeName")), found_.volumes));
+      // /registry/GROUP/PLURAL/...
+      const std::vector<std::string> parts =
+          absl::StrSplit(key_of_uid_[std::string(Str(object, "metadata.uid"))], '/');
+      if (parts.size() > 4)
+        PINTLE_RETURN_IF_ERROR(add(kDefinitionKeys, parts[3] + "." + parts[2], found_.definitions));
+    }
+    return absl::OkStatus();
+  }
+
+  void AddDeletedBefore(const KeyScope& scope) {
+    for (const StoredPast::Removal& removal : stored_.removals) {
+      if (removal.time < stored_.time - kShortlyBefore || !scope.Contains(removal.key) ||
+          stored_.values.contains(removal.key))
+        continue;
+      if (auto decoded = decoder_.Decode(removal.key, removal.value); decoded.ok())
+        found_.deleted_before.push_back({std::move(decoded->object), removal.revision});
+    }
+  }
+
+  const Target& target_;
+  const ObjectDecoder& decoder_;
+  const StoredPast& stored_;
+  std::map<std::string, std::string> key_of_uid_;
+  PastObjects found_;
+};
+
+}  // namespace
+
+absl::StatusOr<PastObjects> ReadPastObjects(const Past& past, const archive::Moment& moment,
+                                            const Target& target, const ObjectDecoder& decoder) {
+  const KeyScope scope(target);
+  PINTLE_ASSIGN_OR_RETURN(const StoredPast stored, ReadStoredPast(past, moment, scope));
+  std::vector<std::string> keys;
+  for (const auto& [key, value] : stored.values) {
+    if (target.Matches(key)) keys.push_back(key);
+  }
+  if (keys.empty()) {
+    return absl::NotFoundError(absl::StrCat(target.text(), " did not exist at ",
+                                            DescribeState(moment.revision, stored.time)));
+  }
+  if (keys.size() > 1)
+    return Obstacle("several objects match: " + absl::StrJoin(keys, ", "),
+                    "Use PLURAL.GROUP/NAME.");
+  return PastObjectsReader(target, decoder, stored).Read(keys.front(), scope);
+}
+
+}  // namespace pintle::server::tools

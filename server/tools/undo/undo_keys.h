@@ -1,0 +1,14 @@
+// `pintle undo` for etcd keys. Each is put only if it is still as the plan found it.
+#pragma once
+
+#include "absl/status/statusor.h"
+#include "server/tools/client/client.h"
+#include "server/tools/plan.h"
+#include "server/tools/undo/deletion.h"
+
+namespace pintle::server::tools {
+
+// Prints the plan. Its steps refer to `live`.
+absl::StatusOr<Plan> PlanKeyUndo(Past& past, const UndoRequest& request, Client& live);
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,17 @@
+// `pintle undo` for Kubernetes objects, which are created through the API, with new UIDs. If their
+// keys were copied back, the garbage collector would delete their dependents, and the tokens of a
+// deleted ServiceAccount would work again.
+#pragma once
+
+#include "absl/status/statusor.h"
+#include "server/tools/plan.h"
+#include "server/tools/undo/deletion.h"
+#include "server/tools/undo/live_api.h"
+
+namespace pintle::server::tools {
+
+// Prints the plan. Its steps refer to `api`.
+absl::StatusOr<Plan> PlanObjectUndo(Past& past, const UndoRequest& request,
+                                    const ObjectDecoder& decoder, LiveApi& api);
+
+}  // namespace pintle::server::tools
