@@ -312,7 +312,11 @@ class Cluster:
                 f"--listen-client-urls={self.client_url(i)}", f"--advertise-client-urls={self.client_url(i)}",
                 f"--listen-peer-urls={self.peer_url(i)}", f"--initial-advertise-peer-urls={self.peer_url(i)}",
                 f"--initial-cluster={initial}", "--initial-cluster-token=pintle-local",
-                f"--api-listen-url={self.api_url(i)}", *([f"--keyring={self.keyring(i)}"] if self.secure else [])]
+                f"--api-listen-url={self.api_url(i)}", *([f"--keyring={self.keyring(i)}"] if self.secure else []),
+                *([f"--archive={self.archive()}"] if self.layout.get("archive") else [])]
+
+    def archive(self):
+        return os.path.join(self.folder, "archive")
 
     def start_member(self, i):
         if self.members[i].pid() is None:
@@ -369,6 +373,8 @@ class Cluster:
                     "export ETCDCTL_API=3\n")
             for variable in self.etcdctl_variables():
                 f.write(f"export {variable}\n")
+            f.write(f"export PINTLE_ARCHIVE={self.archive()}\n" if self.layout.get("archive") else "")
+            f.write(f"export PATH={os.path.dirname(BINARY)}:$PATH\n")
             f.write(f"command -v kubectl >/dev/null || export PATH=$PATH:{os.path.dirname(KUBECTL)}\n")
         return path
 

@@ -70,8 +70,13 @@ def choose_controllers(cluster, arguments):
 def open_cluster(arguments):
     if not os.path.exists(os.path.join(FOLDER, "layout.json")) and arguments.members is None:
         arguments.members = 3
-    return Cluster(FOLDER, arguments.members, arguments.client_ports, arguments.peer_ports, arguments.api_ports,
-                   secure=not arguments.insecure)
+    cluster = Cluster(FOLDER, arguments.members, arguments.client_ports, arguments.peer_ports, arguments.api_ports,
+                      secure=not arguments.insecure)
+    # Running members are found by their arguments, which must then stay the same.
+    running = NodeCluster(FOLDER).members if node_count(FOLDER) else cluster
+    if not any(member.pid() for member in running.members):
+        cluster.remember(archive=True)
+    return Cluster(FOLDER, None)
 
 
 def start_with_real_nodes(arguments, count):
@@ -161,6 +166,7 @@ def print_how_to(cluster, env):
   etcdctl put greeting hello && etcdctl get greeting
   kubectl get pods -o wide            (kubectl --context m2 … talks to the second member)
   kubectl scale deployment my-app --replicas=5 && kubectl rollout status deployment my-app
+  kubectl delete deployment my-app && pintle undo deployment/my-app
   {page_of(cluster)}
 
   deploy/down            stops it and keeps the data; deploy/up restarts it

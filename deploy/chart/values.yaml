@@ -1,3 +1,5 @@
+replicas: 3              # 1, 3, 5 or 7; set it at installation
+
 image:
   repository: localhost/pintle/etcd
   tag: ""                # default: the chart's appVersion
@@ -5,7 +7,7 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []        # example: [{name: my-registry}]
 
-# Mutual TLS needs a Secret with the keys RELEASE-0.keyring to RELEASE-2.keyring, from `pintle certs`.
+# Mutual TLS needs a Secret with the keys RELEASE-0.keyring, RELEASE-1.keyring and so on, from `pintle certs`.
 keyringSecret: ""        # default: RELEASE-keyrings
 # Plain HTTP without keyrings: every pod that reaches the members can read and change all data.
 insecure: false
@@ -14,12 +16,38 @@ kubernetesApi: false
 # Members with empty volumes that reach no running cluster found one. Set it to false after the first start: two members
 # that lose their volumes while the third is down could otherwise start an empty cluster.
 bootstrap: true
-# After the loss of two volumes: the surviving pod's name. It then runs alone, as the only member, until this is empty again.
+# After the loss of most volumes: a surviving pod's name. It then runs alone, as the only member, until this is empty again.
 recoverFrom: ""
 
 storage:                 # of each member; Kubernetes does not let an upgrade change these
   size: 8Gi
   className: ""          # default: the cluster's
+
+archive:
+  url: ""                # s3://BUCKET/PREFIX?endpoint=URL&region=REGION, or a directory in one of extraVolumeMounts
+  retention: ""          # default: 168h
+  credentialsSecret: ""  # with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
+  keySecret: ""          # with the key "key", from `openssl rand -base64 32`; without it, the archive is not encrypted
+
+# While bootstrap is true, members with empty volumes start from this. It uses the archive's two Secrets.
+restore:
+  from: ""               # an archive's URL, or the path of a Pintle or etcd backup in one of extraVolumeMounts
+  at: ""                 # required for an archive: a revision or an RFC 3339 time, from `pintle archive list`
+  series: ""             # if the archive holds several clusters
+  allowUnencrypted: false  # read an archive without a key, although archive.keySecret is set
+
+extraVolumes: []         # example: [{name: backups, persistentVolumeClaim: {claimName: etcd-backups}}]
+extraVolumeMounts: []    # example: [{name: backups, mountPath: /backups}]
+
+podMonitor:              # for the Prometheus Operator
+  enabled: false
+  interval: ""
+  labels: {}
+
+networkPolicy:           # only members reach the peer port
+  enabled: false
+  clients: []            # NetworkPolicy peers; default: the pods of this namespace
+  monitoring: []         # likewise, for the metrics port
 
 # More flags, without the dashes. Example: {auto-compaction-retention: 1h, quota-backend-bytes: 4294967296}
 settings: {}

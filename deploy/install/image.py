@@ -22,13 +22,13 @@ import tempfile
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-from libraries import copyright_file, libraries, owner, run  # noqa: E402
+from libraries import copyright_file, libcurl, libraries, owner, run  # noqa: E402
 
 NAME = "localhost/pintle/etcd"  # kubeadm wants the last part to be "etcd"
 GO_ARCHITECTURES = {"ppc64el": "ppc64le"}  # where Debian's name differs
 TEXTS = {"etc/passwd": "root:x:0:0:root:/root:/sbin/nologin\n", "etc/group": "root:x:0:\n",
          "etc/nsswitch.conf": "hosts: files dns\n"}
-FOLDERS = {"tmp": 0o1777, "var/lib/etcd": 0o755}  # any user may start in the working directory
+FOLDERS = {"tmp": 0o1777, "var/tmp": 0o1777, "var/lib/etcd": 0o755}  # any user may start in the working directory
 # kubeadm and RKE2 run `etcd` from the PATH, and Talos runs /usr/local/bin/etcd.
 LINKS = {"bin": "usr/bin", "lib": "usr/lib", "lib64": "usr/lib64", "usr/bin/etcd": "pintle",
          "usr/local/bin/etcd": "../../bin/pintle"}
@@ -40,7 +40,8 @@ FETCH_ETCD = Path(__file__).resolve().parents[1] / "fetch-etcd"
 def library_files(programs: list[str]) -> dict[str, str]:
     """Path in the image → file on this machine, for the libraries, the loader and their licenses."""
     files = {}
-    for library in libraries(*programs):
+    curl = libcurl()  # loaded on demand, for an archive in S3
+    for library in {curl, *libraries(*programs, curl)}:
         files["usr" + library.removeprefix("/usr")] = os.path.realpath(library)
         if package := owner(library):
             files[f"usr/share/doc/{package}/copyright"] = copyright_file(package)

@@ -17,6 +17,12 @@ def libraries(*programs: str) -> list[str]:
     return sorted(set(re.findall(r"(/\S+) \(0x", listing)))
 
 
+def libcurl() -> str:
+    if not (found := re.search(r"libcurl\.so\.4 .*=> (\S+)", run("/sbin/ldconfig", "-p"))):
+        raise SystemExit("libcurl is not installed")
+    return found.group(1)
+
+
 def owner(library: str) -> str | None:
     """The Debian package, which may list the file with or without /usr."""
     path = library.removeprefix("/usr")

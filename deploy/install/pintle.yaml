@@ -29,6 +29,12 @@ initial-cluster: default=http://localhost:2380
 #auto-compaction-mode: periodic
 #auto-compaction-retention: 0                   # 1h keeps one hour
 
+# Continuous archive of all writes, to a directory or to S3. "none" turns off the warning that there is no archive.
+#archive: s3://backups/pintle?region=eu-west-1  # example
+#archive-credentials-file: /etc/pintle/s3       # example
+#archive-key-file: /etc/pintle/archive.key      # example
+#archive-retention: 168h
+
 # In milliseconds. Increase both if the latency between members is high.
 #heartbeat-interval: 100
 #election-timeout: 1000

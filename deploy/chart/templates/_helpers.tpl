@@ -7,6 +7,11 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ .Values.keyringSecret | default (printf "%s-keyrings" .Release.Name) }}
 {{- end }}
 
+{{/* With --reuse-values, the values that are newer than the installed chart are absent. */}}
+{{- define "pintle.replicas" -}}
+{{ .Values.replicas | default 3 | int }}
+{{- end }}
+
 {{/* What follows a pod's name in its host name. */}}
 {{- define "pintle.domain" -}}
 {{ .Release.Name }}-members.{{ .Release.Namespace }}.svc
@@ -17,7 +22,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- $scheme := ternary "http" "https" .Values.insecure }}
 {{- $domain := include "pintle.domain" . }}
 {{- $members := list }}
-{{- range until 3 }}
+{{- range until (include "pintle.replicas" . | int) }}
 {{- $members = append $members (printf "%[1]s-%[2]d=%[3]s://%[1]s-%[2]d.%[4]s:2380" $.Release.Name . $scheme $domain) }}
 {{- end }}
 name: $(POD_NAME)
@@ -29,6 +34,17 @@ advertise-client-urls: {{ $scheme }}://$(POD_NAME).{{ $domain }}:2379
 initial-advertise-peer-urls: {{ $scheme }}://$(POD_NAME).{{ $domain }}:2380
 initial-cluster: {{ join "," $members }}
 initial-cluster-state: {{ ternary "new" "existing" .Values.bootstrap }}
+{{- with .Values.archive }}
+{{- if .url }}
+archive: {{ quote .url }}
+{{- if ne (toString (ternary .retention "" (hasKey . "retention"))) "" }}
+archive-retention: {{ quote .retention }}
+{{- end }}
+{{- if .keySecret }}
+archive-key-file: /etc/pintle-archive/key
+{{- end }}
+{{- end }}
+{{- end }}
 {{- if .Values.recoverFrom }}
 {{- if .Values.bootstrap }}{{ fail "recoverFrom needs bootstrap=false" }}{{ end }}
 force-new-cluster: true
@@ -41,4 +57,57 @@ api-listen-url: https://{{ ternary "0.0.0.0" "127.0.0.1" .Values.kubernetesApi }
 {{- else if .Values.kubernetesApi }}
 {{- fail "kubernetesApi needs keyrings: do not set insecure" }}
 {{- end }}
+{{- end }}
+
+{{/* What the member's container shares with the one that restores its data. */}}
+{{- define "pintle.container" -}}
+{{- $archive := .Values.archive | default dict -}}
+image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+{{- with $archive.credentialsSecret }}
+envFrom:
+- secretRef: {name: {{ quote . }}}
+{{- end }}
+env:
+- {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+- {name: TMPDIR, value: /tmp}
+{{- range $flag, $value := mergeOverwrite (include "pintle.settings" . | fromYaml) .Values.settings }}
+- name: ETCD_{{ $flag | upper | replace "-" "_" }}
+  {{- /* toJson, as Helm would print a large number with an exponent. */}}
+  value: {{ ternary $value (toJson $value) (kindIs "string" $value) | quote }}
+{{- end }}
+resources: {{ toJson .Values.resources }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+volumeMounts:
+- {name: data, mountPath: /var/lib/etcd}
+- {name: tmp, mountPath: /tmp}
+{{- if not .Values.insecure }}
+- {name: keyrings, mountPath: /etc/pintle, readOnly: true}
+{{- end }}
+{{- if $archive.keySecret }}
+- {name: archive-key, mountPath: /etc/pintle-archive, readOnly: true}
+{{- end }}
+{{- range .Values.extraVolumeMounts }}
+- {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{- define "pintle.restoreCommand" -}}
+{{- $restore := .Values.restore }}
+{{- $command := list "pintle" "snapshot" "restore" $restore.from "--if-new" }}
+{{- if and (eq (toString ($restore.at | default (ternary "latest" "" (contains "://" $restore.from)))) "latest") (ne (include "pintle.replicas" .) "1") }}
+{{- fail "restore.at must be a revision or a time, so that all members restore the same state" }}
+{{- end }}
+{{- if $restore.allowUnencrypted }}{{ $command = append $command "--allow-unencrypted" }}{{ end }}
+{{- with $restore.at }}
+{{- $command = append $command (printf "--at=%s" (ternary . (toJson .) (kindIs "string" .))) }}
+{{- end }}
+{{- with $restore.series }}{{ $command = append $command (printf "--series=%s" .) }}{{ end }}
+{{- if (.Values.archive | default dict).keySecret }}
+{{- $command = append $command "--archive-key-file=/etc/pintle-archive/key" }}
+{{- end }}
+{{- toJson $command }}
 {{- end }}

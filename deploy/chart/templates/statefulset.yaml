@@ -1,3 +1,7 @@
+{{- $replicas := include "pintle.replicas" . | int }}
+{{- $running := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name) | int }}
+{{- if lt $replicas $running }}{{ fail "replicas cannot be lowered: the removed members would still count for the quorum" }}{{ end }}
+{{- $restores := and .Values.bootstrap (.Values.restore | default dict).from -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -6,11 +10,11 @@ metadata:
 spec:
   {{- if .Values.recoverFrom }}
   {{- $ordinal := trimPrefix (printf "%s-" .Release.Name) (toString .Values.recoverFrom) }}
-  {{- if not (has $ordinal (list "0" "1" "2")) }}{{ fail "recoverFrom must be the name of one of the three pods" }}{{ end }}
+  {{- if not (has $ordinal (until $replicas | toStrings)) }}{{ fail "recoverFrom must be the name of one of the pods" }}{{ end }}
   replicas: 1
   ordinals: {start: {{ $ordinal }}}
   {{- else }}
-  replicas: 3
+  replicas: {{ $replicas }}
   {{- end }}
   serviceName: {{ .Release.Name }}-members
   podManagementPolicy: Parallel  # no member is ready before a second one runs
@@ -45,8 +49,15 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       {{- $settings := mergeOverwrite (include "pintle.settings" . | fromYaml) .Values.settings }}
-      {{- with .Values.image.downgradeFrom }}
+      {{- if or $restores .Values.image.downgradeFrom }}
       initContainers:
+      {{- end }}
+      {{- if $restores }}
+      - name: restore
+        command: {{ include "pintle.restoreCommand" . }}
+        {{- include "pintle.container" . | nindent 8 }}
+      {{- end }}
+      {{- with .Values.image.downgradeFrom }}
       - name: downgrade
         image: {{ $.Values.image.repository }}:{{ . }}
         imagePullPolicy: {{ $.Values.image.pullPolicy }}
@@ -63,16 +74,8 @@ spec:
       {{- end }}
       containers:
       - name: pintle
-        image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
-        imagePullPolicy: {{ .Values.image.pullPolicy }}
         command: [pintle, member, run]  # a member that has lost its volume replaces itself
-        env:
-        - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-        {{- range $flag, $value := $settings }}
-        - name: ETCD_{{ $flag | upper | replace "-" "_" }}
-          {{- /* toJson, as Helm would print a large number with an exponent. */}}
-          value: {{ ternary $value (toJson $value) (kindIs "string" $value) | quote }}
-        {{- end }}
+        {{- include "pintle.container" . | nindent 8 }}
         ports:
         - {name: client, containerPort: 2379}
         - {name: peer, containerPort: 2380}
@@ -81,21 +84,16 @@ spec:
         readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 2, timeoutSeconds: 5}
         startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 900}
         livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 8}
-        resources: {{ toJson .Values.resources }}
-        securityContext:
-          allowPrivilegeEscalation: false
-          readOnlyRootFilesystem: true
-          capabilities: {drop: [ALL]}
-        volumeMounts:
-        - {name: data, mountPath: /var/lib/etcd}
-        - {name: tmp, mountPath: /tmp}
-        {{- if not .Values.insecure }}
-        - {name: keyrings, mountPath: /etc/pintle, readOnly: true}
-        {{- end }}
       volumes:
       - {name: tmp, emptyDir: {}}
       {{- if not .Values.insecure }}
       - {name: keyrings, secret: {secretName: {{ include "pintle.keyringSecret" . | quote }}, defaultMode: 0440}}
+      {{- end }}
+      {{- with (.Values.archive | default dict).keySecret }}
+      - {name: archive-key, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
+      {{- end }}
+      {{- range .Values.extraVolumes }}
+      - {{ toJson . }}
       {{- end }}
   volumeClaimTemplates:
   - metadata: {name: data}
