@@ -19,6 +19,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "tests/sim/archive_simulation.h"
 #include "tests/sim/fault_kinds.h"
 #include "tests/sim/random.h"
 #include "tests/sim/simulation.h"
@@ -34,6 +35,7 @@ using pintle::sim::Simulation;
 
 constexpr uint64_t kTwiceOneIn = 20;
 constexpr uint64_t kTimelinesOneIn = 4;
+constexpr uint64_t kArchiveOneIn = 4;
 
 struct Arguments {
   uint64_t seeds = 100;
@@ -45,6 +47,7 @@ struct Arguments {
   bool first = false;
   bool crash_points = false;
   bool timelines = false;
+  bool archive = false;
   bool everything = false;
   std::vector<std::string> crash_at;  // NAME#N
   bool crash_at_every_operation = false;
@@ -157,10 +160,11 @@ void RunAgain(const Arguments& arguments, uint64_t seed, const Settings& setting
   Report(totals, absl::StrCat("seed ", seed), again);
 }
 
-void RunTimelines(const Arguments& arguments, uint64_t seed, Totals& totals) {
-  std::snprintf(replay, sizeof replay, "pintle-sim --seeds 1 --from %lu --timelines",
-                static_cast<unsigned long>(seed));
-  const Outcome outcome = pintle::sim::SimulateTimelines(seed, PlanOf(arguments));
+void RunScenario(Outcome (*simulate)(uint64_t, const Plan&), const char* flag,
+                 const Arguments& arguments, uint64_t seed, Totals& totals) {
+  std::snprintf(replay, sizeof replay, "pintle-sim --seeds 1 --from %lu %s",
+                static_cast<unsigned long>(seed), flag);
+  const Outcome outcome = simulate(seed, PlanOf(arguments));
   Report(totals, absl::StrCat("seed ", seed), outcome);
   Add(totals, outcome);
 }
@@ -172,7 +176,10 @@ void RunOne(const Arguments& arguments, uint64_t seed, Totals& totals) {
   Add(totals, outcome);
   ++totals.seeds;
   if (seed % kTwiceOneIn == 0) RunAgain(arguments, seed, settings, outcome, totals);
-  if (seed % kTimelinesOneIn == 0) RunTimelines(arguments, seed, totals);
+  if (seed % kTimelinesOneIn == 0)
+    RunScenario(pintle::sim::SimulateTimelines, "--timelines", arguments, seed, totals);
+  if (seed % kArchiveOneIn == 2)
+    RunScenario(pintle::sim::SimulateArchive, "--archive", arguments, seed, totals);
   if (!arguments.each) return;
   std::printf("seed %lu: %.1f s simulated\n", static_cast<unsigned long>(seed),
               absl::ToDoubleSeconds(outcome.simulated));
@@ -263,6 +270,8 @@ void AddOptions(CLI::App& app, Arguments& arguments) {
       "for each seed: crash once at every named point; then list how often each was passed");
   app.add_flag("--timelines", arguments.timelines,
                "only the recovery or restore beside a partition that follows every fourth seed");
+  app.add_flag("--archive", arguments.archive,
+               "only the archive's scenario, which follows another fourth");
   app.add_option("--crash-at", arguments.crash_at,
                  "NAME#N: crash at the N-th passing of that point");
   app.add_flag("--everything", arguments.everything,
@@ -315,7 +324,10 @@ int main(int argc, char** argv) {
     } else if (arguments.crash_at_every_operation) {
       SweepOperations(arguments, seed, totals);
     } else if (arguments.timelines) {
-      RunTimelines(arguments, seed, totals);
+      RunScenario(pintle::sim::SimulateTimelines, "--timelines", arguments, seed, totals);
+      ++totals.seeds;
+    } else if (arguments.archive) {
+      RunScenario(pintle::sim::SimulateArchive, "--archive", arguments, seed, totals);
       ++totals.seeds;
     } else {
       RunOne(arguments, seed, totals);

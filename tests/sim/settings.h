@@ -67,6 +67,7 @@ struct Settings {
   bool keeps_whole_log = false;
   // Members watch free space, and trim and bound their logs, at tiny thresholds.
   bool manages_space = false;
+  bool archives = false;
 
   uint64_t avoid_leadership = 0;  // a bit for each place
 

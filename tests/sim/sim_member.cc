@@ -126,6 +126,8 @@ MemberOptions SimMember::Options() {
                    .compaction_slice = settings_.compaction_slice};
   options.index = {
       .least_keys = 1, .look_every = settings_.index_every, .longest_wait = absl::ZeroDuration()};
+  if (settings_.archives)
+    options.archive_feed = archive_feed_ = std::make_shared<server::replica::ArchiveFeed>();
   options.hub = {.window_bytes = settings_.watch_window_bytes};
   return options;
 }

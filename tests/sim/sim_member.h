@@ -119,6 +119,11 @@ class SimMember final : private server::replica::MemberHost {
   // Counts boots: an answer of an earlier process means nothing.
   uint64_t incarnation() const { return incarnation_; }
   server::replica::Member& member() const { return *member_; }
+  const server::replica::Clock& clock() const { return clock_; }
+  // Of the running process, with Settings::archives.
+  const std::shared_ptr<server::replica::ArchiveFeed>& archive_feed() const {
+    return archive_feed_;
+  }
   VirtualDisk& disk() { return disk_; }
   const VirtualDisk& disk() const { return disk_; }
   // It can go on from what it has itself: no floor, a store that is no way behind its log. Of a
@@ -195,6 +200,7 @@ class SimMember final : private server::replica::MemberHost {
   const double rate_;
 
   std::unique_ptr<server::replica::PeerTransport> transport_;
+  std::shared_ptr<server::replica::ArchiveFeed> archive_feed_;
   std::unique_ptr<server::replica::Member> member_;
   std::unique_ptr<watch::Subscription> truth_;
   std::string truth_source_;

@@ -3,22 +3,17 @@
 #include <algorithm>
 #include <array>
 #include <map>
-#include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
+#include "tests/sim/scripted_cluster.h"
 
 namespace pintle::sim {
 namespace {
-
-using Place = SimMember::Place;
-using Places = std::vector<Place>;
-using server::replica::Refusal;
 
 enum class Command : uint8_t { kRecover, kRestoreAlone, kRestoreMajority, kRecoverTwice };
 // What the members that the command leaves behind do meanwhile.
@@ -33,60 +28,18 @@ Settings TimelineSettings(uint64_t seed) {
   return settings;
 }
 
-class TimelineSimulation {
+class TimelineSimulation final : public ScriptedCluster {
  public:
   TimelineSimulation(uint64_t seed, const Plan& plan)
-      : settings_(TimelineSettings(seed)),
-        plan_(plan),
-        random_(seed ^ 0x71e),
-        network_(events_, seed) {
-    network_.SetFaults(settings_.network);
-    network_.on_sent = [this](const raft::Message& message) { Mix(message.body.index()); };
-    network_.on_arrived = [this](Place place) { machines_[place]->Wake(); };
-    network_.run_at = [this](Place place, auto action) { machines_[place]->Do(std::move(action)); };
-    network_.on_broken = [this](const std::string& what) { Fail(what); };
-    for (Place place = 0; place < settings_.members; ++place) {
-      machines_.push_back(std::make_unique<SimMember>(place, settings_, events_, network_, Hooks(),
-                                                      SimMember::Start{UrlOf(place)}));
-    }
-  }
-  ~TimelineSimulation() { machines_.clear(); }  // first: they answer what still waits
-
-  Outcome Run() {
-    const absl::Status result = Play();
-    outcome_.violation.Update(result);
-    outcome_.simulated = events_.now();
-    return outcome_;
-  }
+      : ScriptedCluster(TimelineSettings(seed), plan, seed ^ 0x71e) {}
 
  private:
-  SimMember::Hooks Hooks() {
-    const auto nothing = [](auto&&...) {};
-    return {.learned = nothing,
-            .booted = nothing,
-            .stopping = nothing,
-            .written = nothing,
-            .applied = nothing,
-            .restored = nothing,
-            .rewound = nothing,
-            .turned = nothing,
-            .event = nothing,
-            .broken = [this](const std::string& what) { Fail(what); },
-            .refused =
-                [this](SimMember& member, Refusal reason) {
-                  Tell(absl::StrCat("member ", member.place(), " stops"));
-                  if (reason != Refusal::kMustYield) Fail("a member has stopped without yielding");
-                },
-            .urls = [] { return std::vector<std::string>(); }};
-  }
-
-  absl::Status Play() {
+  absl::Status Play() override {
     const auto command = static_cast<Command>(random_.Below(kCommandNames.size()));
     const auto others = command == Command::kRecoverTwice ? Others::kLosePower
                                                           : static_cast<Others>(random_.Below(3));
     ++outcome_.faults[kCommandNames[static_cast<size_t>(command)]];
-    Places old(settings_.members);
-    for (Place place = 0; place < old.size(); ++place) old[place] = place;
+    Places old = AllPlaces();
     Boot(old);
     WriteLater();
     PINTLE_RETURN_IF_ERROR(Await("the cluster to start", [&] { return HasStarted(); }));
@@ -187,15 +140,6 @@ class TimelineSimulation {
     return absl::OkStatus();
   }
 
-  // Every member knows the others' data directories, as in any cluster after its first second.
-  bool HasStarted() const {
-    return std::ranges::all_of(machines_, [](const std::unique_ptr<SimMember>& machine) {
-      return machine->member().in_step() &&
-             std::ranges::none_of(machine->member().members(),
-                                  [](const auto& each) { return each.name.empty(); });
-    });
-  }
-
   uint64_t TimelineOf(Place place) const {
     return machines_[place]->member().timelines().standing().timeline.id;
   }
@@ -232,67 +176,9 @@ class TimelineSimulation {
     });
   }
 
-  absl::Status Await(const std::string& what, absl::FunctionRef<bool()> holds) {
-    for (const absl::Duration end = events_.now() + absl::Minutes(2); !holds();) {
-      PINTLE_RETURN_IF_ERROR(outcome_.violation);
-      if (events_.now() > end) return absl::InternalError("waited in vain for " + what);
-      Pass(absl::Milliseconds(50));
-    }
-    return absl::OkStatus();
-  }
-
-  void Pass(absl::Duration time) {
-    const absl::Duration end = events_.now() + time;
-    events_.After(time, [] {});
-    while (events_.next() <= end) events_.RunNext();
-  }
-
-  Places Take(Places& from, size_t count) {
-    Places taken;
-    while (taken.size() < count) {
-      taken.push_back(from[random_.Below(from.size())]);
-      std::erase(from, taken.back());
-    }
-    std::ranges::sort(taken);
-    return taken;
-  }
-
-  void Isolate(const Places& places) {
-    for (const Place inside : places) {
-      for (Place other = 0; other < machines_.size(); ++other) {
-        if (std::ranges::count(places, other) > 0) continue;
-        network_.Cut(inside, other);
-        network_.Cut(other, inside);
-      }
-    }
-  }
-
-  void Boot(const Places& places) {
-    for (const Place place : places) {
-      if (!machines_[place]->running()) machines_[place]->Boot();
-    }
-  }
-  void Kill(const Places& places, bool power) {
-    for (const Place place : places) {
-      if (machines_[place]->running()) machines_[place]->Kill(power);
-    }
-  }
-  void Mix(uint64_t value) { outcome_.hash = (outcome_.hash ^ value) * 0x100000001b3 + 1; }
-  void Fail(const std::string& what) { outcome_.violation.Update(absl::InternalError(what)); }
-  void Tell(const std::string& what) const {
-    if (plan_.tell) plan_.tell(absl::StrCat(absl::FormatDuration(events_.now()), "  ", what));
-  }
-
-  const Settings settings_;
-  const Plan& plan_;
-  SimRandom random_;
-  EventQueue events_;
-  VirtualNetwork network_;
-  Outcome outcome_;
   std::map<uint64_t, std::vector<std::string>> acknowledged_;  // keys, by timeline
   std::map<Place, uint64_t> newest_acknowledged_;              // the number of the call
   std::set<int64_t> revisions_;
-  std::vector<std::unique_ptr<SimMember>> machines_;
 };
 
 }  // namespace

@@ -1,0 +1,297 @@
+#include "tests/sim/archive_simulation.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/time.h"
+#include "base/status_macros.h"
+#include "proto/etcd/rpc.pb.h"
+#include "server/archive/writer/archiver.h"
+#include "tests/archive/memory_bucket.h"
+#include "tests/sim/archive_checks.h"
+#include "tests/sim/scripted_cluster.h"
+
+namespace pintle::sim {
+namespace {
+
+using server::archive::MemoryBucket;
+using server::replica::RequestKind;
+
+Settings ArchiveSettings(uint64_t seed) {
+  constexpr std::array<size_t, 4> kSizes = {3, 1, 3, 5};
+  Settings settings = Draw(seed, kSizes[seed / 8 % kSizes.size()]);
+  settings.change_value_every = absl::InfiniteDuration();
+  settings.manages_space = false;
+  settings.archives = true;
+  return settings;
+}
+
+class ArchiveSimulation final : public ScriptedCluster {
+ public:
+  ArchiveSimulation(uint64_t seed, const Plan& plan)
+      : ScriptedCluster(ArchiveSettings(seed), plan, seed ^ 0xa2c),
+        is_gentle_(random_.Below(4) == 0) {
+    if (random_.Below(2) == 0) keys_.Add(std::string(32, 'k'));
+    options_.retention = random_.Below(3) == 0 ? absl::Seconds(6) : absl::ZeroDuration();
+    for (size_t i = 0; i < settings_.members; ++i)
+      buckets_.push_back(std::make_shared<MemoryBucket>(files_));
+    processes_.resize(settings_.members);
+  }
+
+ private:
+  struct Process {
+    std::unique_ptr<server::archive::Archiver> archiver;
+    bool is_capturing = false;
+    bool is_stopping = false;
+    std::optional<server::archive::Capture> capture;
+  };
+
+  absl::Status Play() override {
+    Places all = AllPlaces();
+    Boot(all);
+    PollLater();
+    PINTLE_RETURN_IF_ERROR(Await("the cluster to start", [&] { return HasStarted(); }));
+    PINTLE_RETURN_IF_ERROR(Await("the first base", [&] { return IsArchived(all); }));
+    WriteLater();
+    for (int i = 0; i < 10; ++i) InjectFault();
+    std::vector<Places> clusters = {all};
+    if (!is_gentle_ && random_.Below(2) == 0) clusters = Recover(all);
+    for (const auto& bucket : buckets_) bucket->fault = MemoryBucket::Fault::kNone;
+    Pass(absl::Seconds(4));
+    writes_ = false;
+    Pass(absl::Seconds(4));
+    for (const Places& cluster : clusters) PINTLE_RETURN_IF_ERROR(CheckCluster(cluster));
+    PINTLE_ASSIGN_OR_RETURN(const auto listed,
+                            server::archive::ListArchive(reader_files().bucket()));
+    for (const server::archive::Series& series : listed) {
+      if (series.intervals.empty()) continue;  // its cluster ended before its first base
+      PINTLE_RETURN_IF_ERROR(checks_.CheckSeries(reader_files(), series.name, random_));
+    }
+    outcome_.faults["archived-states-compared"] += checks_.compared();
+    return absl::OkStatus();
+  }
+
+  void InjectFault() {
+    Places rest = AllPlaces();
+    const Places some = Take(rest, random_.Below(3) == 0 && !is_gentle_ ? rest.size() : 1);
+    const uint64_t kind = random_.Below(is_gentle_ ? 2 : 5);
+    constexpr std::array kNames = {"transfer", "cut", "crash", "bucket", "bucket"};
+    ++outcome_.faults[absl::StrCat("archive-", kNames[kind])];
+    Tell(absl::StrCat(kNames[kind], " of ", absl::StrJoin(some, ",")));
+    if (kind == 0) {
+      for (const auto& machine : machines_)
+        machine->Do([&machine] { machine->TransferLeadership(); });
+    }
+    if (kind == 1) Isolate(some);
+    if (kind == 2 && random_.Below(2) == 0) Flush(some);
+    if (kind == 2) Kill(some, /*power=*/random_.Below(2) == 0);
+    const auto fault = static_cast<MemoryBucket::Fault>(random_.Below(MemoryBucket::kFaults));
+    for (const Place place : kind >= 3 ? some : Places()) buckets_[place]->fault = fault;
+    Pass(absl::Milliseconds(random_.Between(100, 3000)));
+    network_.Heal();
+    Boot(AllPlaces());
+    Pass(absl::Milliseconds(random_.Below(1500)));
+  }
+
+  // As a member does before it stops.
+  void Flush(const Places& places) {
+    for (const Place place : places) {
+      SimMember& machine = *machines_[place];
+      Process& process = processes_[place];
+      if (!machine.up()) continue;
+      process.is_stopping = true;
+      machine.Do([this, &machine] { Poll(machine); });
+    }
+    Pass(absl::Milliseconds(300));
+  }
+
+  // One member goes on alone. The others are lost, or go on behind a partition.
+  std::vector<Places> Recover(Places others) {
+    ++outcome_.faults["archive-recovery"];
+    const Places survivor = Take(others, 1);
+    Tell(absl::StrCat("recovery of ", survivor[0]));
+    Isolate(survivor);
+    Pass(absl::Milliseconds(random_.Below(1500)));  // a leader appends what is never committed
+    Kill(survivor, /*power=*/random_.Below(2) == 0);
+    machines_[survivor[0]]->RecoverAtNextStart();
+    Boot(survivor);
+    if (!others.empty() && random_.Below(2) == 0) return {others, survivor};
+    Kill(others, /*power=*/true);
+    return {survivor};
+  }
+
+  absl::Status CheckCluster(const Places& cluster) {
+    PINTLE_RETURN_IF_ERROR(Await("the archive to catch up", [&] { return IsArchived(cluster); }));
+    const Place leader = *LeaderOf(cluster);
+    const std::string series = processes_[leader].archiver->report().series;
+    absl::Status found;
+    const auto is_settled = [&] {  // leases still expire, and members close gaps
+      found =
+          ArchiveChecks::CheckNewest(reader_files(), series, *machines_[leader]->member().view());
+      found.Update(CheckGaps(series, cluster));
+      return found.ok();
+    };
+    return Await("the final state", is_settled).ok() ? absl::OkStatus() : found;
+  }
+
+  absl::Status CheckGaps(const std::string& series, const Places& cluster) {
+    PINTLE_ASSIGN_OR_RETURN(const auto catalog,
+                            server::archive::Catalog::Open(reader_files(), series));
+    const std::vector<server::archive::Interval>& intervals = catalog.series().intervals;
+    const std::vector<server::archive::Gap> gaps = GapsBetween(intervals);
+    const std::optional<Place> leader = LeaderOf(cluster);
+    if (!leader) return absl::InternalError("there is no leader");
+    const auto reported = processes_[*leader].archiver->report().gaps;
+    if (reported.size() != std::min(gaps.size(), server::archive::Report::kMaxListed) ||
+        (!gaps.empty() && reported.back().from.revision != gaps.back().from.revision))
+      return absl::InternalError("the leader reports other gaps than the archive has");
+    if (is_gentle_ && !gaps.empty())
+      return absl::InternalError("elections and compactions have left a gap");
+    const absl::Time kept = options_.retention == absl::ZeroDuration()
+                                ? absl::InfinitePast()
+                                : machines_[0]->clock().WallTime() - options_.retention;
+    if (intervals.front().base.time > std::max(kept, first_times_[series]))
+      return absl::InternalError("retention has removed a kept time");
+    outcome_.faults["archive-gaps"] += gaps.size();
+    return absl::OkStatus();
+  }
+
+  std::optional<Place> LeaderOf(const Places& cluster) const {
+    for (const Place place : cluster) {
+      if (machines_[place]->up() && machines_[place]->member().status().is_leader) return place;
+    }
+    return std::nullopt;
+  }
+
+  bool IsArchived(const Places& cluster) const {
+    const std::optional<Place> leader = LeaderOf(cluster);
+    if (!leader) return false;
+    const std::optional<server::archive::Point> newest =
+        processes_[*leader].archiver->report().newest;
+    return newest && newest->revision == machines_[*leader]->member().view()->revision();
+  }
+
+  void Booted(SimMember& machine) override {
+    processes_[machine.place()].archiver = std::make_unique<server::archive::Archiver>(
+        options_, buckets_[machine.place()], keys_, machine.archive_feed(), machine.clock());
+  }
+  void Stopping(SimMember& machine) override { processes_[machine.place()] = {}; }
+  void Turned(SimMember& machine) override {
+    if (machine.up()) outcome_.violation.Update(checks_.Observe(machine));
+  }
+
+  void PollLater() {
+    events_.After(absl::Milliseconds(random_.Between(10, 90)), [this] {
+      PollLater();
+      for (const auto& machine : machines_) machine->Do([this, &machine] { Poll(*machine); });
+    });
+  }
+
+  void Poll(SimMember& machine) {
+    Process& process = processes_[machine.place()];
+    if (process.capture) {
+      Turned(machine);
+      const server::archive::Capture capture = *std::exchange(process.capture, std::nullopt);
+      if (process.is_stopping) process.archiver->Flush(capture);
+      if (!process.is_stopping) process.archiver->Step(capture);
+      const server::archive::Report report = process.archiver->report();
+      if (report.oldest) first_times_.try_emplace(report.series, report.oldest->time);
+      Mix(files_.size());
+    }
+    if (process.is_capturing ||
+        !(process.is_stopping || process.archiver->IsDue(machine.member().status().is_leader)))
+      return;
+    process.is_capturing = true;
+    server::archive::TakeCapture(machine.member(), machine.clock().WallTime(),
+                                 /*asks_quorum=*/!process.is_stopping,
+                                 [&process](std::optional<server::archive::Capture> capture) {
+                                   process.is_capturing = false;
+                                   process.capture = std::move(capture);
+                                 });
+    machine.Wake();
+  }
+
+  void WriteLater() {
+    events_.After(absl::Milliseconds(60), [this] {
+      if (!writes_) return;
+      WriteLater();
+      SimMember& machine = *machines_[random_.Below(machines_.size())];
+      if (!machine.up() || !machine.member().Serves(server::replica::Access::kKeys)) return;
+      const auto [kind, body] = DrawRequest(*machine.member().view());
+      ++outcome_.calls;
+      machine.member().Propose(kind, body,
+                               [this](const auto& applied) { outcome_.answered += applied.ok(); });
+      machine.Wake();
+    });
+  }
+
+  std::pair<RequestKind, std::string> DrawRequest(const kv::ReadView& view) {
+    const uint64_t draw = random_.Below(100);
+    const auto key = [this] { return absl::StrCat("key", random_.Below(10)); };
+    if (draw < 5) {
+      etcdserverpb::CompactionRequest compaction;
+      compaction.set_revision(
+          std::max<int64_t>(view.revision() - static_cast<int64_t>(random_.Below(4)), 1));
+      return {RequestKind::kCompaction, compaction.SerializeAsString()};
+    }
+    if (draw < 7) {
+      etcdserverpb::AuthRoleAddRequest role;
+      role.set_name(absl::StrCat("role", outcome_.calls));
+      return {RequestKind::kAuthRoleAdd, role.SerializeAsString()};
+    }
+    if (draw < 12) {
+      etcdserverpb::LeaseGrantRequest grant;
+      grant.set_id(++last_lease_);
+      grant.set_ttl(random_.Below(2) == 0 ? 2 : 1000);
+      return {RequestKind::kLeaseGrant, grant.SerializeAsString()};
+    }
+    if (draw < 25) {
+      etcdserverpb::DeleteRangeRequest removal;
+      removal.set_key(key());
+      if (draw < 16) removal.set_range_end("l");
+      return {RequestKind::kDeleteRange, removal.SerializeAsString()};
+    }
+    etcdserverpb::PutRequest put;
+    put.set_key(key());
+    put.set_value(absl::StrCat("value", outcome_.calls));
+    if (draw < 45) put.set_lease(last_lease_);
+    return {RequestKind::kPut, put.SerializeAsString()};
+  }
+
+  const server::archive::ArchiveFiles& reader_files() {
+    if (!reader_) reader_.emplace(std::make_shared<MemoryBucket>(files_), keys_);
+    return *reader_;
+  }
+
+  const bool is_gentle_;  // only elections, partitions and compactions
+  server::archive::ArchiverOptions options_{.segment_interval = absl::Milliseconds(400),
+                                            .look_interval = absl::Seconds(2),
+                                            .base_interval = absl::Seconds(9),
+                                            .file_bytes = 200};
+  server::archive::Keys keys_;
+  MemoryBucket::Files files_;
+  std::vector<std::shared_ptr<MemoryBucket>> buckets_;
+  std::optional<server::archive::ArchiveFiles> reader_;
+  std::vector<Process> processes_;
+  ArchiveChecks checks_;
+  std::map<std::string, absl::Time> first_times_;  // that each series could restore
+  int64_t last_lease_ = 0;
+  bool writes_ = true;
+};
+
+}  // namespace
+
+Outcome SimulateArchive(uint64_t seed, const Plan& plan) {
+  return ArchiveSimulation(seed, plan).Run();
+}
+
+}  // namespace pintle::sim

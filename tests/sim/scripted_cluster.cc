@@ -1,0 +1,128 @@
+#include "tests/sim/scripted_cluster.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "base/status_macros.h"
+
+namespace pintle::sim {
+
+ScriptedCluster::ScriptedCluster(Settings settings, const Plan& plan, uint64_t script_seed)
+    : settings_(std::move(settings)),
+      random_(script_seed),
+      network_(events_, settings_.seed),
+      plan_(plan) {
+  network_.SetFaults(settings_.network);
+  network_.on_sent = [this](const raft::Message& message) { Mix(message.body.index()); };
+  network_.on_arrived = [this](Place place) { machines_[place]->Wake(); };
+  network_.run_at = [this](Place place, auto action) { machines_[place]->Do(std::move(action)); };
+  network_.on_broken = [this](const std::string& what) { Fail(what); };
+  for (const Place place : AllPlaces()) {
+    machines_.push_back(std::make_unique<SimMember>(place, settings_, events_, network_, Hooks(),
+                                                    SimMember::Start{UrlOf(place)}));
+  }
+}
+
+Outcome ScriptedCluster::Run() {
+  const absl::Status result = Play();
+  outcome_.violation.Update(result);
+  outcome_.simulated = events_.now();
+  Kill(AllPlaces(), /*power=*/true);  // they answer what still waits, which the scenario must hear
+  return outcome_;
+}
+
+SimMember::Hooks ScriptedCluster::Hooks() {
+  const auto nothing = [](auto&&...) {};
+  return {.learned = nothing,
+          .booted = [this](SimMember& machine) { Booted(machine); },
+          .stopping = [this](SimMember& machine) { Stopping(machine); },
+          .written = nothing,
+          .applied = nothing,
+          .restored = nothing,
+          .rewound = nothing,
+          .turned = [this](SimMember& machine) { Turned(machine); },
+          .event = nothing,
+          .broken = [this](const std::string& what) { Fail(what); },
+          .refused =
+              [this](SimMember& member, server::replica::Refusal reason) {
+                Tell(absl::StrCat("member ", member.place(), " stops"));
+                if (reason != server::replica::Refusal::kMustYield)
+                  Fail("a member has stopped without yielding");
+              },
+          .urls = [] { return std::vector<std::string>(); }};
+}
+
+ScriptedCluster::Places ScriptedCluster::AllPlaces() const {
+  Places all(settings_.members);
+  for (Place place = 0; place < all.size(); ++place) all[place] = place;
+  return all;
+}
+
+ScriptedCluster::Places ScriptedCluster::Take(Places& from, size_t count) {
+  Places taken;
+  while (taken.size() < count) {
+    taken.push_back(from[random_.Below(from.size())]);
+    std::erase(from, taken.back());
+  }
+  std::ranges::sort(taken);
+  return taken;
+}
+
+void ScriptedCluster::Boot(const Places& places) {
+  for (const Place place : places) {
+    if (!machines_[place]->running()) machines_[place]->Boot();
+  }
+}
+
+void ScriptedCluster::Kill(const Places& places, bool power) {
+  for (const Place place : places) {
+    if (machines_[place]->running()) machines_[place]->Kill(power);
+  }
+}
+
+void ScriptedCluster::Isolate(const Places& places) {
+  for (const Place inside : places) {
+    for (const Place other : AllPlaces()) {
+      if (std::ranges::count(places, other) > 0) continue;
+      network_.Cut(inside, other);
+      network_.Cut(other, inside);
+    }
+  }
+}
+
+void ScriptedCluster::Pass(absl::Duration time) {
+  const absl::Duration end = events_.now() + time;
+  events_.After(time, [] {});
+  while (events_.next() <= end) events_.RunNext();
+}
+
+absl::Status ScriptedCluster::Await(const std::string& what, absl::FunctionRef<bool()> holds) {
+  for (const absl::Duration end = events_.now() + absl::Minutes(2); !holds();) {
+    PINTLE_RETURN_IF_ERROR(outcome_.violation);
+    if (events_.now() > end) return absl::InternalError("waited in vain for " + what);
+    Pass(absl::Milliseconds(50));
+  }
+  return absl::OkStatus();
+}
+
+bool ScriptedCluster::HasStarted() const {
+  return std::ranges::all_of(machines_, [](const std::unique_ptr<SimMember>& machine) {
+    return machine->member().in_step() &&
+           std::ranges::none_of(machine->member().members(),
+                                [](const auto& each) { return each.name.empty(); });
+  });
+}
+
+void ScriptedCluster::Tell(const std::string& what) const {
+  if (plan_.tell) plan_.tell(absl::StrCat(absl::FormatDuration(events_.now()), "  ", what));
+}
+
+}  // namespace pintle::sim

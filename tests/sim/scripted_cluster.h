@@ -1,0 +1,61 @@
+// ScriptedCluster: simulated members for a scenario that is written as a sequence of steps.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "tests/sim/simulation.h"
+
+namespace pintle::sim {
+
+class ScriptedCluster {
+ public:
+  virtual ~ScriptedCluster() = default;
+  Outcome Run();
+
+ protected:
+  using Place = SimMember::Place;
+  using Places = std::vector<Place>;
+
+  // Of `plan`, only `tell` counts.
+  ScriptedCluster(Settings settings, const Plan& plan, uint64_t script_seed);
+
+  virtual absl::Status Play() = 0;
+  virtual void Booted(SimMember& /*machine*/) {}
+  virtual void Stopping(SimMember& /*machine*/) {}
+  virtual void Turned(SimMember& /*machine*/) {}
+
+  Places AllPlaces() const;
+  // Removes so many from `from`, at random.
+  Places Take(Places& from, size_t count);
+  void Boot(const Places& places);
+  void Kill(const Places& places, bool power);
+  void Isolate(const Places& places);
+  void Pass(absl::Duration time);
+  absl::Status Await(const std::string& what, absl::FunctionRef<bool()> holds);
+  // Every member knows the others' data directories, as in any cluster after its first second.
+  bool HasStarted() const;
+
+  void Mix(uint64_t value) { outcome_.hash = (outcome_.hash ^ value) * 0x100000001b3 + 1; }
+  void Fail(const std::string& what) { outcome_.violation.Update(absl::InternalError(what)); }
+  void Tell(const std::string& what) const;
+
+  const Settings settings_;
+  SimRandom random_;
+  EventQueue events_;
+  VirtualNetwork network_;
+  Outcome outcome_;
+  std::vector<std::unique_ptr<SimMember>> machines_;
+
+ private:
+  SimMember::Hooks Hooks();
+
+  const Plan& plan_;
+};
+
+}  // namespace pintle::sim
