@@ -15,6 +15,7 @@ set(pintle_test_seconds
   e2e_disk_space=50 e2e_watch_history=40 e2e_faults_snapshots=40 e2e_plaintext_removal=40 e2e_many_leases=35
   e2e_faults_behind=35 e2e_hostile=30 e2e_fair=30 e2e_faults_network=30 e2e_faults_process=30 e2e_membership=30 e2e_deployment=30
   e2e_timelines=60 e2e_migration_proofs=55 e2e_diagnosis=25
+  e2e_archive_series=100 e2e_undo=100 e2e_archive=75 e2e_archive_s3=55 e2e_undo_upstream=25
   e2e_operations=30 e2e_etcd_guard=30 e2e_failures=25 e2e_kubectl=25 e2e_kubectl_files=25 e2e_tls=25 e2e_webhooks=25)
 
 function(pintle_process_test name)

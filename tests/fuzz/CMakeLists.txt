@@ -28,6 +28,7 @@ function(pintle_fuzzer name)
 endfunction()
 
 pintle_fuzzer(grpc_frame SOURCES grpc_frame.cc DEPS pintle_net pintle_base)
+pintle_fuzzer(archive_file SOURCES archive_file.cc DEPS pintle_archive)
 pintle_fuzzer(cel SOURCES cel.cc DEPS pintle_kube)
 pintle_fuzzer(credentials SOURCES credentials.cc DEPS pintle_kube OpenSSL::Crypto)
 pintle_fuzzer(etcd_wal SOURCES etcd_wal.cc DEPS pintle_etcd)
