@@ -322,7 +322,11 @@ class Metrics(ClusterTest):
         firing = [rule["name"] for group in groups for rule in group["rules"] if rule["state"] != "inactive"]
         # These depend on how busy the machine is.
         timed = {"etcdGRPCRequestsSlow", "etcdMemberCommunicationSlow", "etcdHighFsyncDurations", "etcdHighCommitDurations"}
-        self.assertEqual([name for name in firing if name not in timed], [], "nothing is wrong with the cluster")
+        self.assertEqual([name for name in firing if name not in {*timed, "pintleWarning"}], [],
+                         "nothing is wrong with the cluster")
+        warnings = wait_for("the warning that there is no archive", lambda: [
+            alert["labels"]["topic"] for alert in ask("alerts")["alerts"] if alert["labels"]["alertname"] == "pintleWarning"], 60)
+        self.assertEqual(warnings, ["offsite"])
         # An alert whose series are not there can never fire.
         missing = set()
         for group in groups:

@@ -72,7 +72,8 @@ class ManualTest(unittest.TestCase):
 
     def test_bash_completes(self) -> None:
         self.assertEqual(self.complete(""), ["status", "member", "certs", "kubeconfig", "join-command", "page", "controllers",
-                                             "inspect", "snapshot", "migrate", "rollback", "downgrade", "envtest"])
+                                             "inspect", "snapshot", "archive", "history", "undo", "migrate", "rollback",
+                                             "downgrade", "envtest"])
         self.assertEqual(self.complete("member", "re"), ["replace", "remove", "recover", "resume"])
         self.assertEqual(self.complete("snapshot", ""), ["save", "status", "restore"])
         self.assertEqual(self.complete("snapshot", "restore", "--data"), ["--data-dir"])
