@@ -131,7 +131,8 @@ class OneMember(ArchiveTest):
         for cluster in (plain, declined):
             cluster.start()
         self.wait_finding("offsite", "there is no archive", plain)
-        self.assertEqual(self.status(declined)["findings"], [])
+        # A new member is healthy a moment before it has recorded the member list that status asks for.
+        self.eventually("a status without findings", lambda: self.status(declined)["findings"] == [])
 
     def test_a_wrong_setting_stops_the_start(self):
         flags = self.new_cluster().members[0].arguments[1:]
