@@ -19,7 +19,10 @@ import cluster as deploy  # noqa: E402
 from callgrind import Profile  # noqa: E402
 
 BENCH = os.path.join(os.path.dirname(deploy.BINARY), "pintle-bench")
-CALLGRIND = ["valgrind", "--tool=callgrind", "--instr-atstart=no", "--compress-strings=no", "--fair-sched=yes"]
+# A member writes its index file once the writes pause. Whether that falls into the count is a matter of timing.
+WITHOUT_INDEX_FILE = ["--toggle-collect=pintle::server::replica::IndexKeeper::Step*", "--collect-atstart=yes"]
+CALLGRIND = ["valgrind", "--tool=callgrind", "--instr-atstart=no", "--compress-strings=no", "--fair-sched=yes",
+             *WITHOUT_INDEX_FILE]
 PATIENT = ["--heartbeat-interval=500", "--election-timeout=5000"]  # callgrind makes a member fifty times slower
 # Those of bench/compare, on a store that has all their keys. 25,000 records fill two segments.
 WORKLOADS = {
@@ -54,10 +57,6 @@ def wal_bytes(servers: deploy.Cluster) -> float:
     return sum(float(re.findall(r"^etcd_disk_wal_write_bytes_total (\S+)", page, re.MULTILINE)[0]) for page in pages)
 
 
-def has_index_files(servers: deploy.Cluster) -> bool:
-    return all(glob.glob(f"{servers.data_dir(i)}/member/store-*/index") for i in range(servers.size))
-
-
 def control(servers: deploy.Cluster, *command: str) -> None:
     for member in servers.members:
         subprocess.run(["vgdb", f"--pid={member.pid()}", *command], check=True, capture_output=True, timeout=120)
@@ -69,8 +68,6 @@ def run_workload(servers: deploy.Cluster, workload: list[str]) -> tuple[int, flo
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as bench:
         if bench.stdout is None or bench.stdout.readline() != "ready\n":
             raise deploy.ClusterError("pintle-bench failed to fill the store")
-        if workload[0] == "range":  # a member writes its index file once the writes pause, which is no read's cost
-            deploy.wait_for("the index files", lambda: has_index_files(servers), seconds=120)
         before = wal_bytes(servers)
         control(servers, "instrumentation", "on")
         result = json.loads(bench.communicate("\n")[0])
