@@ -41,7 +41,7 @@ struct GrpcChannel::Impl : std::enable_shared_from_this<GrpcChannel::Impl> {
 
   void Start(std::shared_ptr<GrpcClientCall> call);
   void Connect();
-  void OnConnected(absl::StatusOr<asio::ip::tcp::socket> socket);
+  void OnConnected(absl::StatusOr<Socket> socket);
   std::unique_ptr<Session> MakeSession(SessionHost& session_host);
   void Close();
 
@@ -50,6 +50,7 @@ struct GrpcChannel::Impl : std::enable_shared_from_this<GrpcChannel::Impl> {
   const uint16_t port;
   const std::string authority;
   const std::shared_ptr<TlsPolicy> tls;  // null: plain
+  std::string socket_path;               // dialed instead of the host, unless empty
 
   std::unique_ptr<DialAttempt> dialing;
   std::deque<std::shared_ptr<GrpcClientCall>> waiting;  // for dialing
@@ -75,13 +76,14 @@ void GrpcChannel::Impl::Start(std::shared_ptr<GrpcClientCall> call) {
 }
 
 void GrpcChannel::Impl::Connect() {
-  dialing = Dial(loop, host, port, kConnectTimeout,
-                 [weak = weak_from_this()](absl::StatusOr<asio::ip::tcp::socket> socket) {
-                   if (const auto self = weak.lock()) self->OnConnected(std::move(socket));
-                 });
+  Dialed done = [weak = weak_from_this()](absl::StatusOr<Socket> socket) {
+    if (const auto self = weak.lock()) self->OnConnected(std::move(socket));
+  };
+  dialing = socket_path.empty() ? Dial(loop, host, port, kConnectTimeout, std::move(done))
+                                : DialUnix(loop, socket_path, kConnectTimeout, std::move(done));
 }
 
-void GrpcChannel::Impl::OnConnected(absl::StatusOr<asio::ip::tcp::socket> socket) {
+void GrpcChannel::Impl::OnConnected(absl::StatusOr<Socket> socket) {
   EventLoop::Turn turn(loop);
   dialing.reset();
   std::deque<std::shared_ptr<GrpcClientCall>> calls = std::exchange(waiting, {});
@@ -137,6 +139,11 @@ void GrpcChannel::Impl::Close() {
 GrpcChannel::GrpcChannel(Executor& executor, std::string host, uint16_t port,
                          std::shared_ptr<TlsPolicy> tls)
     : impl_(std::make_shared<Impl>(LoopOf(executor), std::move(host), port, std::move(tls))) {}
+
+GrpcChannel::GrpcChannel(Executor& executor, std::string socket_path)
+    : GrpcChannel(executor, "localhost", 0) {
+  impl_->socket_path = std::move(socket_path);
+}
 
 GrpcChannel::~GrpcChannel() { impl_->Close(); }
 

@@ -35,6 +35,9 @@ class GrpcClientCall : public std::enable_shared_from_this<GrpcClientCall> {
   void End(absl::Status status);
   void Cancel();  // as End, without telling the caller
   bool ended() const { return ended_; }
+  size_t unsent_bytes() const {
+    return stream_ == nullptr ? unsent_.size() : stream_->unsent_bytes();
+  }
 
   // One of the two is set.
   GrpcChannel::Done done;

@@ -43,7 +43,7 @@ class Http2Client::Impl : public std::enable_shared_from_this<Impl> {
  private:
   friend class ClientSession;
 
-  void OnDialed(absl::StatusOr<asio::ip::tcp::socket> socket);
+  void OnDialed(absl::StatusOr<Socket> socket);
   void OnLost(const absl::Status& why);
 
   EventLoop& loop_;
@@ -156,13 +156,12 @@ void Http2Client::Impl::Send(Http2ClientRequest request) {
   if (host_ != nullptr) return host_->RequestFlush();
   if (dialing_ != nullptr) return;
   const Endpoint& endpoint = endpoints_[current_];
-  dialing_ = Dial(loop_, endpoint.host, endpoint.port, kDialTimeout,
-                  [this](absl::StatusOr<asio::ip::tcp::socket> socket) {
-                    shared_from_this()->OnDialed(std::move(socket));
-                  });
+  dialing_ = Dial(
+      loop_, endpoint.host, endpoint.port, kDialTimeout,
+      [this](absl::StatusOr<Socket> socket) { shared_from_this()->OnDialed(std::move(socket)); });
 }
 
-void Http2Client::Impl::OnDialed(absl::StatusOr<asio::ip::tcp::socket> socket) {
+void Http2Client::Impl::OnDialed(absl::StatusOr<Socket> socket) {
   const EventLoop::Turn turn(loop_);
   dialing_.reset();
   if (!socket.ok()) return OnLost(socket.status());

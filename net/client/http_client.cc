@@ -1,5 +1,6 @@
 #include "net/client/http_client.h"
 
+#include <algorithm>
 #include <deque>
 #include <utility>
 #include <vector>
@@ -53,8 +54,9 @@ struct HttpClient::Impl : std::enable_shared_from_this<HttpClient::Impl>,
   void Start(std::shared_ptr<HttpClientCall> call);
   void Serve();
   void Dial(std::shared_ptr<HttpClientCall> call);
-  void OnDialed(Link* link, absl::StatusOr<asio::ip::tcp::socket> socket);
+  void OnDialed(Link* link, absl::StatusOr<Socket> socket);
   std::unique_ptr<Session> MakeSession(Link* link, SessionHost& session_host);
+  std::unique_ptr<Session> MakeOuterSession(Link* link, SessionHost& session_host);
   void OnIdle(Http1ClientSession& session) override;
   void OnUnanswered(std::shared_ptr<HttpClientCall> call, bool reused) override;
   void OnClosed(Link* link);
@@ -134,21 +136,23 @@ void HttpClient::Impl::Serve() {
 }
 
 void HttpClient::Impl::Dial(std::shared_ptr<HttpClientCall> call) {
+  // It would become a part of the request to the proxy.
+  if (options.proxy.is_set() && std::ranges::any_of(host, [](unsigned char c) { return c <= ' '; }))
+    return loop.Post([call] { call->End(absl::UnavailableError("invalid host name")); });
   auto made = std::make_unique<Link>();
   Link* link = made.get();
   link->call = std::move(call);
   links.emplace(link, std::move(made));
-  Dialed done = [this, link](absl::StatusOr<asio::ip::tcp::socket> socket) {
+  Dialed done = [this, link](absl::StatusOr<Socket> socket) {
     const std::shared_ptr<Impl> self = shared_from_this();
     self->OnDialed(link, std::move(socket));
   };
   const absl::Duration timeout = options.connect_timeout;
-  link->dialing = options.proxy.host.empty()
-                      ? net::Dial(loop, host, port, timeout, std::move(done))
-                      : DialThroughProxy(loop, options.proxy, host, port, timeout, std::move(done));
+  link->dialing = options.proxy.is_set() ? DialProxy(loop, options.proxy, timeout, std::move(done))
+                                         : net::Dial(loop, host, port, timeout, std::move(done));
 }
 
-void HttpClient::Impl::OnDialed(Link* link, absl::StatusOr<asio::ip::tcp::socket> socket) {
+void HttpClient::Impl::OnDialed(Link* link, absl::StatusOr<Socket> socket) {
   EventLoop::Turn turn(loop);
   link->dialing.reset();
   if (!socket.ok()) {
@@ -160,7 +164,7 @@ void HttpClient::Impl::OnDialed(Link* link, absl::StatusOr<asio::ip::tcp::socket
   }
   link->connection = std::make_shared<Connection>(loop, *std::move(socket), nullptr);
   link->connection->Start(
-      [this, link](SessionHost& session_host) { return MakeSession(link, session_host); },
+      [this, link](SessionHost& session_host) { return MakeOuterSession(link, session_host); },
       [weak = weak_from_this(), link] {
         if (const auto self = weak.lock()) self->OnClosed(link);
       });
@@ -176,6 +180,20 @@ std::unique_ptr<Session> HttpClient::Impl::MakeSession(Link* link, SessionHost& 
   if (options.tls == nullptr) return make(session_host);
   const std::string& name = options.server_name.empty() ? host : options.server_name;
   return std::make_unique<TlsSession>(session_host, options.tls->NewClient(name, "http/1.1"), make);
+}
+
+std::unique_ptr<Session> HttpClient::Impl::MakeOuterSession(Link* link, SessionHost& session_host) {
+  if (!options.proxy.is_set()) return MakeSession(link, session_host);
+  return MakeTunnel(
+      session_host, options.proxy,
+      {.target = HostPort(host, port),
+       .timeout = options.connect_timeout,
+       .make_inner = [this, link](SessionHost& tunnel) { return MakeSession(link, tunnel); },
+       .on_failure =
+           [weak = std::weak_ptr(link->call)](absl::Status error) {
+             if (const std::shared_ptr<HttpClientCall> call = weak.lock())
+               call->End(std::move(error));
+           }});
 }
 
 void HttpClient::Impl::OnIdle(Http1ClientSession& session) {

@@ -23,10 +23,15 @@
 namespace pintle::net {
 
 struct HttpProxy {
-  std::string host{};  // empty: none
+  std::string host{};
   uint16_t port = 0;
-  std::string authorization{};  // the value of Proxy-Authorization
+  std::string authorization{};       // the value of Proxy-Authorization
+  std::string socket_path{};         // of a Unix socket, instead of the host and port
+  std::shared_ptr<TlsPolicy> tls{};  // to the proxy itself; null: plain
+  std::string server_name{};         // that its certificate must be for; empty: the host
+  bool speaks_grpc = false;          // Konnectivity's protocol instead of CONNECT
 
+  bool is_set() const { return !host.empty() || !socket_path.empty(); }
   bool operator==(const HttpProxy&) const = default;
 };
 

@@ -1,6 +1,10 @@
 #include "net/io/dial.h"
 
+#include <sys/un.h>
+
+#include <asio/ip/tcp.hpp>
 #include <asio/ip/udp.hpp>
+#include <asio/local/stream_protocol.hpp>
 #include <cerrno>
 #include <utility>
 #include <vector>
@@ -14,17 +18,23 @@ namespace {
 using asio::ip::tcp;
 
 struct State : std::enable_shared_from_this<State> {
-  State(EventLoop& event_loop, const std::string& host, uint16_t port, Dialed dialed)
-      : address(HostPort(host, port)), socket(event_loop.io()), done(std::move(dialed)) {}
+  State(EventLoop& loop, std::string name, absl::Duration timeout, Dialed dialed)
+      : address(std::move(name)), socket(loop.io()), done(std::move(dialed)) {
+    timer = loop.After(timeout, [this] {
+      const std::shared_ptr<State> self = shared_from_this();
+      Fail("", "i/o timeout");
+      Cancel();
+    });
+  }
 
-  void End(absl::StatusOr<tcp::socket> result) {
+  void End(absl::StatusOr<Socket> result) {
     timer.reset();
     if (Dialed callback = std::exchange(done, nullptr)) callback(std::move(result));
   }
   void Fail(std::string_view call, std::string_view reason) {
     End(absl::Status(
         is_exhausted ? absl::StatusCode::kResourceExhausted : absl::StatusCode::kUnavailable,
-        Concat("dial tcp ", address, ": ", call, reason)));
+        Concat("dial ", address, ": ", call, reason)));
   }
   void Cancel() {
     done = nullptr;
@@ -61,15 +71,26 @@ struct State : std::enable_shared_from_this<State> {
     const bool is_out_of_ports = error.value() == EADDRNOTAVAIL && HasSourceAddress(position);
     is_exhausted = is_exhausted || is_out_of_ports || IsOutOfResources(error.value());
     if (position + 1 < endpoints.size()) return Connect(position + 1);
+    FailToConnect(error);
+  }
+  void ConnectToPath(std::string path) {
+    if (path.starts_with('@')) path.front() = '\0';
+    socket.async_connect(asio::local::stream_protocol::endpoint(path),
+                         [self = shared_from_this()](const asio::error_code& error) {
+                           self->is_exhausted = IsOutOfResources(error.value());
+                           error ? self->FailToConnect(error) : self->End(std::move(self->socket));
+                         });
+  }
+  void FailToConnect(const asio::error_code& error) {
     const bool refused = error == asio::error::connection_refused;
     Fail("connect: ", refused ? "connection refused" : error.message());
   }
 
-  const std::string address;
+  const std::string address;  // "tcp host:port"
   std::unique_ptr<Lookup> lookup;
   std::vector<tcp::endpoint> endpoints;
   bool is_exhausted = false;  // an address could not be tried
-  tcp::socket socket;
+  Socket socket;
   Dialed done;
   std::unique_ptr<Executor::Timer> timer;
 };
@@ -87,16 +108,23 @@ class Attempt final : public DialAttempt {
 
 std::unique_ptr<DialAttempt> Dial(EventLoop& loop, const std::string& host, uint16_t port,
                                   absl::Duration timeout, Dialed done) {
-  const auto state = std::make_shared<State>(loop, host, port, std::move(done));
-  state->timer = loop.After(timeout, [raw = state.get()] {
-    const std::shared_ptr<State> self = raw->shared_from_this();
-    self->Fail("", "i/o timeout");
-    self->Cancel();
-  });
+  const auto state =
+      std::make_shared<State>(loop, "tcp " + HostPort(host, port), timeout, std::move(done));
   state->lookup =
       LookUp(loop.io().get_executor(), host, [raw = state.get(), port](const auto& found) {
         if (raw->done) raw->shared_from_this()->OnLookedUp(found, port);
       });
+  return std::make_unique<Attempt>(state);
+}
+
+std::unique_ptr<DialAttempt> DialUnix(EventLoop& loop, const std::string& path,
+                                      absl::Duration timeout, Dialed done) {
+  const auto state = std::make_shared<State>(loop, "unix " + path, timeout, std::move(done));
+  if (path.size() < sizeof(sockaddr_un::sun_path)) {
+    state->ConnectToPath(path);
+  } else {
+    loop.Post([state] { state->Fail("", "the path is too long"); });
+  }
   return std::make_unique<Attempt>(state);
 }
 

@@ -1,7 +1,7 @@
 // Dial: resolves a host and connects, within a time. Private to net/.
 #pragma once
 
-#include <asio/ip/tcp.hpp>
+#include <asio/generic/stream_protocol.hpp>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -13,9 +13,11 @@
 
 namespace pintle::net {
 
+using Socket = asio::generic::stream_protocol::socket;
+
 // UNAVAILABLE "dial tcp 127.0.0.1:2379: connect: connection refused", in Go's words.
 // RESOURCE_EXHAUSTED: this machine lacks a file descriptor, a port or memory for the attempt.
-using Dialed = absl::AnyInvocable<void(absl::StatusOr<asio::ip::tcp::socket>)>;
+using Dialed = absl::AnyInvocable<void(absl::StatusOr<Socket>)>;
 
 class DialAttempt {
  public:
@@ -25,6 +27,10 @@ class DialAttempt {
 // On the loop's thread; `done` runs there, never from inside Dial.
 [[nodiscard]] std::unique_ptr<DialAttempt> Dial(EventLoop& loop, const std::string& host,
                                                 uint16_t port, absl::Duration timeout, Dialed done);
+
+// The same for a Unix socket. A path that begins with '@' is an abstract name.
+[[nodiscard]] std::unique_ptr<DialAttempt> DialUnix(EventLoop& loop, const std::string& path,
+                                                    absl::Duration timeout, Dialed done);
 
 // "host:port", with brackets around an IPv6 address.
 std::string HostPort(const std::string& host, uint16_t port);

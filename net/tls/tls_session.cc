@@ -272,7 +272,8 @@ void TlsSession::Produce(std::string& out, size_t limit_bytes) {
 
 void TlsSession::WritePlain(std::string& out, size_t limit_bytes) {
   if (out.size() >= limit_bytes || close_sent_) return;
-  thread_local std::string plain;  // not one per idle connection
+  thread_local std::string spare;                // not one per idle connection
+  std::string plain = std::exchange(spare, {});  // through a proxy, the inner session is TLS too
   plain.clear();
   inner_->Produce(plain, limit_bytes - out.size());
   wire_->out = &out;
@@ -284,6 +285,7 @@ void TlsSession::WritePlain(std::string& out, size_t limit_bytes) {
     SSL_shutdown(tls_->ssl());
   }
   wire_->out = &unsent_;
+  spare = std::move(plain);
 }
 
 bool TlsSession::done() const {
