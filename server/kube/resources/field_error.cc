@@ -71,13 +71,14 @@ void AddNotFound(FieldErrors& errors, std::string field, const Json& value) {
 
 void AddTooLong(FieldErrors& errors, std::string field, int max_bytes) {
   AddFieldError(errors, FieldError::Type::kTooLong, std::move(field),
-                "Too long: may not be more than " + std::to_string(max_bytes) + " bytes");
+                "Too long: may not be more than " + std::to_string(max_bytes) +
+                    (max_bytes == 1 ? " byte" : " bytes"));
 }
 
 void AddTooMany(FieldErrors& errors, std::string field, size_t items, size_t most) {
   AddFieldError(errors, FieldError::Type::kTooMany, std::move(field),
                 "Too many: " + std::to_string(items) + ": must have at most " +
-                    std::to_string(most) + " items");
+                    std::to_string(most) + (most == 1 ? " item" : " items"));
 }
 
 std::string Indexed(std::string_view field, size_t index) {

@@ -64,7 +64,7 @@ TEST(CustomValues, AreRefusedInKubernetesWords) {
       {R"({"type":"string","format":"date-time"})", R"("soon")",
        R"(a: Invalid value: "soon": a in body must be of type date-time: "soon")"},
       {R"({"type":"array","items":{"type":"string"},"maxItems":1})", R"(["x","y"])",
-       "a: Too many: 2: must have at most 1 items"},
+       "a: Too many: 2: must have at most 1 item"},
       {R"({"type":"array","items":{"type":"string"},"minItems":1})", "[]",
        "a: Invalid value: 0: a in body should have at least 1 items"},
       {R"({"type":"array","items":{"type":"string"}})", R"(["x",1])",
@@ -89,6 +89,21 @@ TEST(CustomValues, AreRefusedInKubernetesWords) {
     EXPECT_THAT(Complaints(schema.c_str(), value.c_str()), ElementsAre(test.complaint))
         << test.schema;
   }
+}
+
+TEST(CustomValues, ErrorsComeInUpstreamsOrder) {
+  using ::testing::HasSubstr;
+  EXPECT_THAT(
+      Complaints(R"({"type":"object","properties":{"a":{"type":"string","minLength":3,
+    "pattern":"^a","enum":["abc"],"allOf":[{"pattern":"^b"},{"pattern":"c$"}]}}})",
+                 R"({"a":"x"})"),
+      ElementsAre(HasSubstr("'^b'"), HasSubstr("'c$'"), HasSubstr("(allOf). None validated"),
+                  HasSubstr("3 chars"), HasSubstr("Unsupported")));
+  EXPECT_THAT(Complaints(R"({"type":"object","required":["b"],"properties":{"a":{"type":"array",
+    "maxItems":0,"items":{"type":"integer","maximum":1,"multipleOf":2}}}})",
+                         R"({"a":[5]})"),
+              ElementsAre(HasSubstr("multiple of"), HasSubstr("less than"), HasSubstr("Too many"),
+                          HasSubstr("Required")));
 }
 
 TEST(CustomValues, ThatFitAreTaken) {

@@ -90,13 +90,8 @@ class ValueChecker {
 
 void ValueChecker::CheckNumber(const ValueRules& rules, const Json& value, const std::string& at) {
   const auto number = value.get<long double>();  // holds every int64
-  if (rules.maximum) {
-    if (rules.exclusive_maximum && number >= *rules.maximum) {
-      Refuse(at, value, "should be less than " + NumberText(*rules.maximum));
-    } else if (number > *rules.maximum) {
-      Refuse(at, value, "should be less than or equal to " + NumberText(*rules.maximum));
-    }
-  }
+  if (rules.multiple_of && (*rules.multiple_of <= 0 || !IsMultiple(value, *rules.multiple_of)))
+    Refuse(at, value, "should be a multiple of " + NumberText(*rules.multiple_of));
   if (rules.minimum) {
     if (rules.exclusive_minimum && number <= *rules.minimum) {
       Refuse(at, value, "should be greater than " + NumberText(*rules.minimum));
@@ -104,19 +99,26 @@ void ValueChecker::CheckNumber(const ValueRules& rules, const Json& value, const
       Refuse(at, value, "should be greater than or equal to " + NumberText(*rules.minimum));
     }
   }
-  if (rules.multiple_of && (*rules.multiple_of <= 0 || !IsMultiple(value, *rules.multiple_of)))
-    Refuse(at, value, "should be a multiple of " + NumberText(*rules.multiple_of));
+  if (rules.maximum) {
+    if (rules.exclusive_maximum && number >= *rules.maximum) {
+      Refuse(at, value, "should be less than " + NumberText(*rules.maximum));
+    } else if (number > *rules.maximum) {
+      Refuse(at, value, "should be less than or equal to " + NumberText(*rules.maximum));
+    }
+  }
 }
 
 void ValueChecker::CheckText(const ValueRules& rules, const Json& value, const std::string& at) {
   const std::string& text = value.get_ref<const std::string&>();
-  if (rules.max_length && static_cast<int64_t>(cel::CountCodePoints(text)) > *rules.max_length)
+  const auto length = [&text] { return static_cast<int64_t>(cel::CountCodePoints(text)); };
+  if (rules.max_length && length() > *rules.max_length) {
     AddTooLong(errors_, at, static_cast<int>(*rules.max_length));
-  if (rules.min_length && static_cast<int64_t>(cel::CountCodePoints(text)) < *rules.min_length)
+  } else if (rules.min_length && length() < *rules.min_length) {
     Refuse(at, value, "should be at least " + std::to_string(*rules.min_length) + " chars long");
-  if (!rules.pattern.empty() &&
-      (rules.expression == nullptr || !re2::RE2::PartialMatch(text, *rules.expression)))
+  } else if (!rules.pattern.empty() &&
+             (rules.expression == nullptr || !re2::RE2::PartialMatch(text, *rules.expression))) {
     Refuse(at, value, "should match '" + rules.pattern + "'");
+  }
   if (rules.format_check != nullptr && !rules.format_check(text))
     RefuseType(at, rules.format, text);
 }
@@ -131,10 +133,6 @@ void ValueChecker::CheckSizes(const ValueRules& rules, const Json& value, const 
     Refuse(at, size,
            "should have at least " + std::to_string(*least) +
                (value.is_array() ? " items" : " properties"));
-  if (!value.is_object()) return;
-  for (const std::string& name : rules.required) {
-    if (!value.contains(name)) AddRequired(errors_, at.empty() ? name : at + "." + name);
-  }
 }
 
 void ValueChecker::CheckAllowed(const ValueRules& rules, const Json& value, const std::string& at) {
@@ -186,18 +184,22 @@ void ValueChecker::CheckJunctors(const ValueRules& rules, const Json& value,
              " valid alternatives");
     }
   }
-  why = {};
-  if (!rules.all_of.empty() &&
-      CountMatches(rules.all_of, value, correlation, at, why) < rules.all_of.size()) {
-    refuse("must validate all the schemas (allOf)");
+  size_t valid = 0;
+  for (const StructuralSchemaPtr& schema : rules.all_of) {
+    why = {};
+    ValueChecker(why).Check(*schema, value, correlation, at);
+    if (why.empty()) ++valid;
     errors_.Append(why);
   }
+  if (valid < rules.all_of.size())
+    refuse(StrCat("must validate all the schemas (allOf)", valid == 0 ? ". None validated" : ""));
   if (rules.negated == nullptr) return;
   FieldErrors errors;
   ValueChecker(errors).Check(*rules.negated, value, {}, at);
   if (errors.empty()) refuse("must not validate the schema (not)");
 }
 
+// In upstream's order, since tests of operators compare whole messages.
 void ValueChecker::Check(const StructuralSchema& schema, const Json& value,
                          const Correlation& correlation, const std::string& at) {
   // Each further error could quote a long path or a large enum.
@@ -205,19 +207,22 @@ void ValueChecker::Check(const StructuralSchema& schema, const Json& value,
   const ValueRules& rules = schema.rules();
   if (value.is_null() && schema.nullable) return CheckAllowed(rules, value, at);
   if (schema.int_or_string ? !value.is_number_integer() && !value.is_string()
-                           : !HasType(schema.type, value))
-    return RefuseType(at, schema.int_or_string ? "integer,string" : schema.type_name(),
-                      TypeNameOf(value));
+                           : !HasType(schema.type, value)) {
+    RefuseType(at, schema.int_or_string ? "integer,string" : schema.type_name(), TypeNameOf(value));
+    return CheckAllowed(rules, value, at);
+  }
+  if (!value.is_null()) CheckJunctors(rules, value, correlation, at);
   if (value.is_number()) CheckNumber(rules, value, at);
   if (value.is_string()) CheckText(rules, value, at);
-  if (value.is_structured()) CheckSizes(rules, value, at);
-  CheckAllowed(rules, value, at);
-  if (!value.is_null()) CheckJunctors(rules, value, correlation, at);
-  if (value.is_array() && schema.items != nullptr) {
-    for (size_t i = 0; i < value.size(); ++i)
+  if (value.is_array()) {
+    for (size_t i = 0; schema.items != nullptr && i < value.size(); ++i)
       Check(*schema.items, value[i], correlation.Item(i), Indexed(at, i));
+    CheckSizes(rules, value, at);
   }
-  for (auto it = value.begin(); value.is_object() && it != value.end(); ++it) {
+  CheckAllowed(rules, value, at);
+  if (!value.is_object()) return;
+  CheckSizes(rules, value, at);
+  for (auto it = value.begin(); it != value.end(); ++it) {
     const std::string member_at = ChildPath(at, it.key());
     if (const StructuralSchema* member = schema.FindMember(it.key())) {
       // The old object was converted to this version, so its type excuses nothing.
@@ -226,6 +231,9 @@ void ValueChecker::Check(const StructuralSchema& schema, const Json& value,
     } else if (schema.any_additional == false) {
       AddInvalid(errors_, at, it.key(), member_at + " in body is a forbidden property");
     }
+  }
+  for (const std::string& name : rules.required) {
+    if (!value.contains(name)) AddRequired(errors_, at.empty() ? name : at + "." + name);
   }
 }
 
