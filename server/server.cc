@@ -55,6 +55,7 @@ constexpr int kApiWorkers = 2;
 constexpr absl::Duration kHandedOverBy = absl::Milliseconds(600);
 constexpr absl::Duration kAnsweredBy = absl::Milliseconds(800);
 constexpr absl::Duration kClosedBy = absl::Milliseconds(1100);
+constexpr absl::Duration kAuditedWithin = absl::Seconds(2);     // after that
 constexpr absl::Duration kArchivedWithin = absl::Seconds(2);    // after that
 constexpr absl::Duration kStopGrace = absl::Milliseconds(400);  // for streams that do not end
 
@@ -391,11 +392,16 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   if (encryption_file != nullptr && config.api.encryption_provider_config_automatic_reload) {
     reloader.Add("the encryption configuration", config.api.encryption_provider_config,
                  [this] { return encryption_file->Reload(); });
-    PINTLE_RETURN_IF_ERROR(
-        encryption_file->Reload());  // it may have changed while the store opened
+    // It may have changed while the store opened. The reloader waits for a new KMS plugin.
+    if (absl::Status loaded = encryption_file->Reload();
+        !loaded.ok() && !absl::IsUnavailable(loaded))
+      return loaded;
   }
   PINTLE_ASSIGN_OR_RETURN(kube::KubeOptions kube_options, KubeOptionsOf(config));
   if (encryption_file != nullptr) kube_options.encryption = encryption_file->encryption();
+  for (const auto& each : kube_options.admission.manifest_directories)
+    reloader.Add("static admission manifests", each.second,
+                 [this, plugin = each.first] { return kube_face->ReloadManifests(plugin); });
   serves_page_to_anybody = kube_options.authentication.AllowsAnonymous("/");
   kube_options.connections = connections;
   kube_options.records_authors = archiving.thread != nullptr;
@@ -494,8 +500,10 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   PINTLE_RETURN_IF_ERROR(CheckKeyringFitsData(config));
   PINTLE_RETURN_IF_ERROR(KeepCertificates(config));
   PINTLE_ASSIGN_OR_RETURN(TlsPolicies tls, MakeTlsPolicies(config));
-  PINTLE_ASSIGN_OR_RETURN(std::shared_ptr<EncryptionFile> encryption,
-                          EncryptionFile::Open(config.api.encryption_provider_config));
+  PINTLE_ASSIGN_OR_RETURN(
+      std::shared_ptr<EncryptionFile> encryption,
+      EncryptionFile::Open(config.api.encryption_provider_config, config.api.host_paths));
+  if (encryption != nullptr && !config.api_listen_urls.empty()) encryption->PrepareWrites();
   PINTLE_ASSIGN_OR_RETURN(Archiving archiving,
                           PrepareArchiving(config, tools::ProcessEnvironment()));
   PINTLE_ASSIGN_OR_RETURN(const OwnFiles own, WithOwnFiles(config, tls, wait));
@@ -601,6 +609,7 @@ void Server::Stop() {
     if (*listener != nullptr) (*listener)->Stop(left_until(closed_by));
   }
   if (impl_->etcd_face != nullptr) impl_->etcd_face->Stop();
+  if (impl_->kube_face != nullptr) impl_->kube_face->FlushAudit(kAuditedWithin);
   if (impl_->archiving.thread != nullptr) impl_->archiving.thread->Stop(kArchivedWithin);
   // Answers everybody who still waits (their posts find the I/O threads), then the threads end.
   if (impl_->node != nullptr) impl_->node->Stop();

@@ -8,6 +8,7 @@ pintle_sources(pintle_server
     config.cc
     config_file.cc
     default_host.cc
+    feature_gates.cc
     flag_setters.cc
     flag_table.cc
     flag_table_api.cc

@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "net/tls/tls_policy.h"
 #include "server/config/log_rotation_options.h"
+#include "server/kube/audit/audit_webhook_options.h"
 #include "server/kube/authentication/options.h"
 
 namespace pintle::server {
@@ -72,6 +73,10 @@ struct ApiConfig {
   std::string audit_log_path;  // empty: none
   LogRotation audit_log_rotation;
   std::string audit_policy_file;
+  std::string audit_webhook_config_file;  // empty: none
+  std::string audit_webhook_mode = "batch";
+  kube::AuditWebhookOptions audit_webhook;
+  std::string egress_selector_config_file;
   kube::OidcOptions oidc;                      // without an issuer: none
   std::vector<std::string> oidc_signing_algs;  // empty: those of `oidc`
 

@@ -18,12 +18,18 @@ constexpr FlagGroup kFlagGroups[] = {
     {kWorks, "as the api- flag of the same name",
      "admission-control-config-file advertise-address allow-privileged anonymous-auth "
      "api-audiences audit-log-maxage audit-log-maxbackup audit-log-maxsize audit-log-path "
-     "audit-policy-file authentication-config authentication-token-webhook-cache-ttl "
+     "audit-policy-file audit-webhook-batch-buffer-size audit-webhook-batch-max-size "
+     "audit-webhook-batch-max-wait audit-webhook-batch-throttle-enable "
+     "audit-webhook-batch-throttle-qps audit-webhook-config-file audit-webhook-initial-backoff "
+     "audit-webhook-mode audit-webhook-truncate-enabled audit-webhook-truncate-max-batch-size "
+     "audit-webhook-truncate-max-event-size "
+     "authentication-config authentication-token-webhook-cache-ttl "
      "authentication-token-webhook-config-file authentication-token-webhook-version "
      "authorization-config authorization-mode authorization-webhook-cache-authorized-ttl "
      "authorization-webhook-cache-unauthorized-ttl authorization-webhook-config-file "
      "authorization-webhook-version client-ca-file default-not-ready-toleration-seconds "
      "default-unreachable-toleration-seconds disable-admission-plugins "
+     "egress-selector-config-file "
      "enable-admission-plugins enable-aggregator-routing enable-bootstrap-token-auth "
      "enable-priority-and-fairness "
      "encryption-provider-config encryption-provider-config-automatic-reload "
@@ -43,7 +49,9 @@ constexpr FlagGroup kFlagGroups[] = {
      "tls-private-key-file token-auth-file"},
     {kWorks, "", "bind-address external-hostname secure-port"},
     {kWorks, "must hold the certificate that kube-apiserver has made", "cert-dir"},
-    {kWorks, "must name this cluster", "etcd-servers etcd-servers-overrides"},
+    {kWorks, "must name this cluster, except in an override for Events",
+     "etcd-servers etcd-servers-overrides"},
+    {kWorks, "each gate is in one of the three classes", "feature-gates"},
     {kNoMeaning, "the store is in the same process",
      "etcd-cafile etcd-certfile etcd-count-metric-poll-period etcd-db-metric-poll-interval "
      "etcd-healthcheck-timeout etcd-keyfile etcd-readycheck-timeout "
@@ -71,12 +79,7 @@ constexpr FlagGroup kFlagGroups[] = {
      "audit-log-truncate-enabled audit-log-truncate-max-batch-size "
      "audit-log-truncate-max-event-size"},
     {kNoMeaning, "it only tunes a feature that is absent",
-     "apiserver-count audit-webhook-batch-buffer-size audit-webhook-batch-initial-backoff "
-     "audit-webhook-batch-max-size audit-webhook-batch-max-wait "
-     "audit-webhook-batch-throttle-burst audit-webhook-batch-throttle-enable "
-     "audit-webhook-batch-throttle-qps audit-webhook-initial-backoff audit-webhook-mode "
-     "audit-webhook-truncate-enabled audit-webhook-truncate-max-batch-size "
-     "audit-webhook-truncate-max-event-size audit-webhook-version "
+     "apiserver-count audit-webhook-batch-initial-backoff audit-webhook-batch-throttle-burst "
      "coordinated-leadership-lease-duration coordinated-leadership-renew-deadline "
      "coordinated-leadership-retry-period kubelet-read-only-port "
      "peer-advertise-ip peer-advertise-port peer-ca-file permit-address-sharing "
@@ -84,12 +87,12 @@ constexpr FlagGroup kFlagGroups[] = {
     {kStops, "Pintle is one release",
      "emulated-version emulation-forward-compatible=false min-compatibility-version "
      "runtime-config-emulation-forward-compatible=false"},
-    {kStops, "accepted if every gate has its default of 1.36", "feature-gates"},
     {kStops, "batch is accepted too", "audit-log-mode=blocking"},
     {kStops, "",
      "admission-control aggregator-reject-forwarding-redirect=true audit-log-format=json "
-     "audit-log-version=audit.k8s.io/v1 audit-webhook-config-file authorization-policy-file "
-     "cors-allowed-origins disable-http2-serving=false egress-selector-config-file "
+     "audit-log-version=audit.k8s.io/v1 audit-webhook-version=audit.k8s.io/v1 "
+     "authorization-policy-file "
+     "cors-allowed-origins disable-http2-serving=false "
      "enable-garbage-collector=true enable-logs-handler=false etcd-prefix=/registry "
      "insecure-port=0 kubelet-port=10250 kubernetes-service-node-port=0 "
      "service-account-lookup=true service-account-signing-endpoint storage-backend=etcd3 "
@@ -103,68 +106,6 @@ constexpr std::string_view kListFlags =
     "requestheader-extra-headers-prefix requestheader-group-headers requestheader-uid-headers "
     "requestheader-username-headers runtime-config service-account-issuer "
     "service-account-key-file tls-cipher-suites";
-
-constexpr std::string_view kGatesThatAreOn =
-    "AggregatedDiscoveryRemoveBetaType AllowParsingUserUIDFromCertAuth "
-    "AllowServiceExternalIPs AnonymousAuthConfigurableEndpoints AnyVolumeDataSource "
-    "APIResponseCompression APIServerIdentity APIServerTracing AuthorizeNodeWithSelectors "
-    "AuthorizePodWebsocketUpgradeCreatePermission AuthorizeWithSelectors BtreeWatchCache "
-    "ClearingNominatedNodeNameAfterBinding ComponentFlagz ComponentStatusz "
-    "ConsistentListFromCache ConstrainedImpersonation ContainerCheckpoint "
-    "ContainerRestartRules ContextualLogging CPUCFSQuotaPeriod CPUManagerPolicyBetaOptions "
-    "CPUManagerPolicyOptions CRDObservedGenerationTracking CRDValidationRatcheting "
-    "CSIServiceAccountTokenSecrets CustomResourceFieldSelectors DeclarativeValidation "
-    "DeclarativeValidationBeta DeploymentReplicaSetTerminatingReplicas "
-    "DetectCacheInconsistency DisableAllocatorDualWrite DisableCPUQuotaWithExclusiveCPUs "
-    "DisableNodeKubeProxyVersion DRAAdminAccess DRAConsumableCapacity "
-    "DRADeviceBindingConditions DRADeviceTaints DRAExtendedResource DRAPartitionableDevices "
-    "DRAPrioritizedList DRAResourceClaimDeviceStatus "
-    "DRAResourceClaimGranularStatusAuthorization DRASchedulerFilterTimeout "
-    "DynamicResourceAllocation EnvFiles ExecProbeTimeout ExtendWebSocketsToKubelet "
-    "ExternalServiceAccountTokenSigner GracefulNodeShutdown "
-    "GracefulNodeShutdownBasedOnPodPriority HostnameOverride HPAConfigurableTolerance "
-    "ImageMaximumGCAge ImageVolume InPlacePodLevelResourcesVerticalScaling "
-    "InPlacePodVerticalScaling InPlacePodVerticalScalingInitContainers "
-    "JobBackoffLimitPerIndex JobManagedBy JobPodReplacementPolicy JobSuccessPolicy "
-    "KubeletCgroupDriverFromCRI KubeletCrashLoopBackOffMax KubeletEnsureSecretPulledImages "
-    "KubeletFineGrainedAuthz KubeletPodResourcesDynamicResources KubeletPodResourcesGet "
-    "KubeletPodResourcesListUseActivePods KubeletPSI KubeletSeparateDiskGC "
-    "KubeletServiceAccountTokenForCredentialProviders KubeletTracing ListFromCacheSnapshot "
-    "LogarithmicScaleDown LoggingBetaOptions MatchLabelKeysInPodAffinity "
-    "MatchLabelKeysInPodTopologySpread MatchLabelKeysInPodTopologySpreadSelectorMerge "
-    "MultiCIDRServiceAllocator MutableCSINodeAllocatableCount "
-    "MutablePodResourcesForSuspendedJobs MutableSchedulingDirectivesForSuspendedJobs "
-    "MutatingAdmissionPolicy NFTablesProxyMode NodeDeclaredFeatures "
-    "NodeInclusionPolicyInPodTopologySpread NodeLogQuery NodeSwap "
-    "NominatedNodeNameForExpectation OpenAPIEnums OpportunisticBatching "
-    "OrderedNamespaceDeletion PLEGOnDemandRelist PodDeletionCost PodLevelResources "
-    "PodLifecycleSleepAction PodLifecycleSleepActionAllowZero PodObservedGenerationTracking "
-    "PodReadyToStartContainersCondition PodSchedulingReadiness PodTopologyLabelsAdmission "
-    "PortForwardWebsockets PreferSameTrafficDistribution PreventStaticPodAPIReferences "
-    "ProcMountType RecoverVolumeExpansionFailure RecursiveReadOnlyMounts "
-    "RelaxedDNSSearchValidation RelaxedEnvironmentVariableValidation "
-    "RelaxedServiceNameValidation ReloadKubeletClientCAFile "
-    "ReloadKubeletServerCertificateFile RemoteRequestHeaderUID "
-    "ResilientWatchCacheInitialization ResourceHealthStatus ResourceHealthStatusMessage "
-    "RestartAllContainersOnContainerExits RetryGenerateName RotateKubeletServerCertificate "
-    "SchedulerAsyncPreemption SchedulerPopFromBackoffQ SchedulerQueueingHints "
-    "SELinuxChangePolicy SELinuxMountReadWriteOncePod SeparateTaintEvictionController "
-    "ServiceAccountNodeAudienceRestriction ServiceAccountTokenJTI "
-    "ServiceAccountTokenNodeBinding ServiceAccountTokenNodeBindingValidation "
-    "ServiceAccountTokenPodNodeInfo ServiceCIDRStatusFieldWiping SidecarContainers "
-    "SizeBasedListCostEstimate StaleControllerConsistencyDaemonSet "
-    "StaleControllerConsistencyJob StaleControllerConsistencyReplicaSet "
-    "StaleControllerConsistencyStatefulSet StatefulSetSemanticRevisionComparison "
-    "StorageNamespaceIndex StorageVersionHash StreamingCollectionEncodingToJSON "
-    "StreamingCollectionEncodingToProtobuf StrictIPCIDRValidation "
-    "StructuredAuthenticationConfiguration "
-    "StructuredAuthenticationConfigurationEgressSelector "
-    "StructuredAuthenticationConfigurationJWKSMetrics SupplementalGroupsPolicy "
-    "SystemdWatchdog TokenRequestServiceAccountUIDValidation TopologyManagerPolicyBetaOptions "
-    "TopologyManagerPolicyOptions TranslateStreamCloseWebsocketRequests "
-    "UnauthenticatedHTTP2DOSMitigation UnknownVersionInteroperabilityProxy "
-    "UserNamespacesSupport VolumeAttributesClass WatchCacheInitializationPostStartHook "
-    "WatchList WindowsGracefulNodeShutdown WinDSR WinOverlay";
 
 bool HasWord(std::string_view words, std::string_view word) {
   return std::ranges::count(object::Split(words, ' '), word) > 0;
@@ -194,8 +135,6 @@ const ApiServerFlag* FindApiServerFlag(std::string_view name) {
 }
 
 bool IsApiServerListFlag(std::string_view name) { return HasWord(kListFlags, name); }
-
-bool IsFeatureGateOn(std::string_view name) { return HasWord(kGatesThatAreOn, name); }
 
 std::string ApiServerFlagsAsMarkdown() {
   constexpr std::string_view kClasses[] = {"Works", "Logged and ignored", "Stops the start"};

@@ -1,4 +1,4 @@
-// Every flag of kube-apiserver 1.36, and a few that older installers still pass, with what becomes
+// Every flag of kube-apiserver, and a few that older installers still pass, with what becomes
 // of it. The translator, envtest's --help and the table in docs/from-kube-apiserver.md all come
 // from here.
 #pragma once
@@ -25,7 +25,6 @@ const std::vector<ApiServerFlag>& ApiServerFlagTable();
 const ApiServerFlag* FindApiServerFlag(std::string_view name);  // null: there is none
 // Repeating it adds to it; otherwise the last value wins.
 bool IsApiServerListFlag(std::string_view name);
-bool IsFeatureGateOn(std::string_view name);  // by default
 
 std::string ApiServerFlagsAsMarkdown();
 

@@ -4,12 +4,12 @@
 #include <string_view>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "base/status_macros.h"
 #include "server/config/apiserver_file.h"
 #include "server/config/apiserver_flag_table.h"
+#include "server/config/feature_gates.h"
 #include "server/config/flags.h"
 #include "server/kube/audit/audit_policy.h"
 #include "server/kube/request/runtime_config.h"
@@ -112,22 +112,16 @@ void SetImpliedSettings(Use use, Config& config) {
   config.service_cluster_ip_range = "10.0.0.0/24";
 }
 
-absl::Status CheckFeatureGates(const std::string& gates) {
-  for (const std::string& gate : SplitList(absl::StrReplaceAll(gates, {{"kube:", ""}}))) {
-    const size_t equals = std::min(gate.find('='), gate.size() - 1);
-    const std::string name(absl::StripAsciiWhitespace(gate.substr(0, equals)));
-    const absl::StatusOr<bool> on =
-        ParseGoTruth(std::string(absl::StripAsciiWhitespace(gate.substr(equals + 1))));
-    if (!on.ok() || *on != IsFeatureGateOn(name) || name == "AllBeta")
-      return absl::InvalidArgumentError(
-          absl::StrCat("--feature-gates ", gate,
-                       " is not supported: every gate keeps its default of Kubernetes 1.36"));
-  }
-  return absl::OkStatus();
+// "/events#https://a;https://b"
+bool IsEventOverride(const std::string& text) {
+  return text.starts_with("/events#") || text.starts_with("events.k8s.io/events#");
+}
+
+std::vector<std::string> ServersOfOverride(const std::string& text) {
+  return SplitList(absl::StrReplaceAll(text.substr(text.find('#') + 1), {{";", ","}}));
 }
 
 absl::Status CheckHarmless(const ApiServerFlag& flag, const std::string& value) {
-  if (flag.name == "feature-gates") return CheckFeatureGates(value);
   if (flag.name == "audit-log-mode" && value == "batch") return absl::OkStatus();
   const std::string harmless(flag.harmless_value);
   const absl::StatusOr<bool> truth = ParseGoTruth(value);
@@ -160,6 +154,7 @@ absl::Status TranslateFlag(const std::string& name, const std::string& value, Us
                            Config& config) {
   const ApiServerFlag* flag = FindApiServerFlag(name);
   if (flag == nullptr) return absl::InvalidArgumentError(absl::StrCat("--", name, " is unknown"));
+  if (name == "feature-gates") return ApplyFeatureGates(value, config);
   if (flag->kind == ApiServerFlag::Class::kStops) return CheckHarmless(*flag, value);
   if (flag->kind == ApiServerFlag::Class::kNoMeaning) {
     config.warnings.push_back(absl::StrCat("--", name, "=", value,
@@ -190,9 +185,18 @@ absl::StatusOr<ApiServerFlags> ApiServerFlags::Read(
 std::vector<std::vector<std::string>> ApiServerFlags::Stores() const {
   FlagValues rest = values;
   std::vector<std::vector<std::string>> stores = {SplitList(TakeFlag(rest, "etcd-servers", ""))};
-  for (const std::string& each : SplitList(TakeFlag(rest, "etcd-servers-overrides", "")))
-    stores.push_back(SplitList(absl::StrReplaceAll(each.substr(each.find('#') + 1), {{";", ","}})));
+  for (const std::string& each : SplitList(TakeFlag(rest, "etcd-servers-overrides", ""))) {
+    if (!IsEventOverride(each)) stores.push_back(ServersOfOverride(each));
+  }
   return stores;
+}
+
+std::vector<std::string> ApiServerFlags::EventStore() const {
+  FlagValues rest = values;
+  for (const std::string& each : SplitList(TakeFlag(rest, "etcd-servers-overrides", ""))) {
+    if (IsEventOverride(each)) return ServersOfOverride(each);
+  }
+  return {};
 }
 
 absl::Status ApiServerFlags::ApplyTo(Config& config) const {
@@ -205,13 +209,18 @@ absl::Status ApiServerFlags::ApplyTo(Config& config) const {
     rest.erase("authorization-config");
     rest.emplace("authorization-mode", "AlwaysAllow");
   }
+  const bool has_audit_webhook = !rest["audit-webhook-config-file"].empty();
+  if (!has_audit_webhook) rest.erase("audit-webhook-config-file");
   SetImpliedSettings(use, config);
   config.api.host_paths = host_paths;
   PINTLE_RETURN_IF_ERROR(TranslateServing(rest, config));
   for (const auto& [name, value] : rest) {
     absl::Status status = TranslateFlag(name, value, use, config);
     if (status.ok()) continue;
-    if (use == Use::kMember || std::ranges::count(kOnceIgnoredByEnvtest, name) == 0) return status;
+    const bool tunes_nothing = name.starts_with("audit-webhook-") && !has_audit_webhook;
+    if (!tunes_nothing &&
+        (use == Use::kMember || std::ranges::count(kOnceIgnoredByEnvtest, name) == 0))
+      return status;
     config.warnings.push_back(
         absl::StrCat("--", name, "=", value, " has no effect in Pintle: ", status.message()));
   }

@@ -23,8 +23,9 @@ struct ApiServerFlags {
                                              const std::map<std::string, std::string>& variables);
 
   bool wants_help() const { return values.contains("help") || values.contains("h"); }
-  // The servers of --etcd-servers, then those of each override.
+  // The servers of --etcd-servers, then those of each override that is not for Events.
   std::vector<std::vector<std::string>> Stores() const;
+  std::vector<std::string> EventStore() const;
   absl::Status ApplyTo(Config& config) const;
 
   Use use = Use::kMember;

@@ -100,4 +100,13 @@ absl::Status CheckSameStore(const ApiServerFlags& flags, const Config& config) {
   return absl::OkStatus();
 }
 
+void WarnOfEventStore(const ApiServerFlags& flags, Config& config) {
+  const std::vector<std::string> servers = flags.EventStore();
+  if (servers.empty() || IsOwnStore(servers, config)) return;
+  config.warnings.push_back(
+      absl::StrCat("--etcd-servers-overrides has no effect in Pintle: Events are kept in this "
+                   "cluster, and those in ",
+                   absl::StrJoin(servers, ","), " are not served"));
+}
+
 }  // namespace pintle::server

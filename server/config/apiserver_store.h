@@ -10,5 +10,7 @@ namespace pintle::server {
 
 // `config` is complete. May look up a name.
 absl::Status CheckSameStore(const ApiServerFlags& flags, const Config& config);
+// Events may have another one: they expire, and nothing depends on them.
+void WarnOfEventStore(const ApiServerFlags& flags, Config& config);
 
 }  // namespace pintle::server

@@ -22,6 +22,7 @@
 #include "server/config/default_host.h"
 #include "server/config/flags.h"
 #include "server/config/keyring_config.h"
+#include "server/kube/request/runtime_config.h"
 
 namespace pintle::server {
 namespace {
@@ -405,6 +406,10 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
   PINTLE_RETURN_IF_ERROR(ApplyKeyring(config, keyring));
   PINTLE_RETURN_IF_ERROR(FillInAndCheck(config, !line.config_file.empty()));
   if (base) PINTLE_RETURN_IF_ERROR(CheckSameStore(*base, config));
+  if (base) WarnOfEventStore(*base, config);
+  // An error stops the API's start.
+  if (!config.api.runtime_config.empty())
+    kube::ServedResources(config.api.runtime_config, &config.warnings).IgnoreError();
   if (config.unsafe_no_fsync) {
     config.warnings.push_back(
         "--unsafe-no-fsync: fsync is disabled, so a power failure can lose acknowledged writes");

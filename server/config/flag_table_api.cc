@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "server/config/flags.h"
@@ -160,6 +161,9 @@ std::vector<Flag> ServingFlags() {
       DurationFlag("api-shutdown-delay-duration", "0s",
                    "Time to keep serving after SIGTERM, while the API's /readyz fails.",
                    Api(&ApiConfig::shutdown_delay_duration)),
+      {"api-egress-selector-config-file", "",
+       "EgressSelectorConfiguration file: proxies for connections to nodes and webhooks.", false,
+       Text(Api(&ApiConfig::egress_selector_config_file))},
       {"api-enable-aggregator-routing", "false",
        "Call webhooks and aggregated APIs at an endpoint of their Service, not at its cluster IP.",
        true, Truth(Api(&ApiConfig::enable_aggregator_routing))},
@@ -347,6 +351,19 @@ FlagField<int64_t> Rotation(int64_t LogRotation::*field) {
   return [field](Config& config) -> int64_t& { return config.api.audit_log_rotation.*field; };
 }
 
+using kube::AuditWebhookOptions;
+
+template <typename T>
+FlagField<T> AuditHook(T AuditWebhookOptions::*field) {
+  return [field](Config& config) -> T& { return config.api.audit_webhook.*field; };
+}
+
+absl::Status SetAuditWebhookRate(Config& config, std::string_view value) {
+  double& qps = config.api.audit_webhook.throttle_qps;
+  if (absl::SimpleAtod(std::string(value), &qps) && qps >= 0) return absl::OkStatus();
+  return absl::InvalidArgumentError("expected a positive number");
+}
+
 std::vector<Flag> AuditFlags() {
   return {
       {"api-audit-log-path", "",
@@ -361,6 +378,36 @@ std::vector<Flag> AuditFlags() {
        Number(Rotation(&LogRotation::max_age_days), 0, 36500)},
       {"api-audit-log-maxbackup", "0", "Number of rotated audit log files to keep; 0: unlimited.",
        false, Number(Rotation(&LogRotation::max_backups), 0, 1 << 20)},
+      {"api-audit-webhook-config-file", "",
+       "Kubeconfig file of a webhook that gets the audit events.", false,
+       Text(Api(&ApiConfig::audit_webhook_config_file))},
+      {"api-audit-webhook-mode", "batch",
+       "batch, or blocking to send each event at once. Requests never wait.", false,
+       OneOf(Api(&ApiConfig::audit_webhook_mode), {"batch", "blocking"})},
+      {"api-audit-webhook-batch-buffer-size", "10000",
+       "Audit events that may wait for the webhook; further ones are dropped.", false,
+       Number(AuditHook(&AuditWebhookOptions::buffer_size), 1, INT32_MAX)},
+      {"api-audit-webhook-batch-max-size", "400", "Audit events in one batch.", false,
+       Number(AuditHook(&AuditWebhookOptions::batch_max_size), 1, INT32_MAX)},
+      DurationFlag("api-audit-webhook-batch-max-wait", "30s",
+                   "Time after which a batch is sent that is not full.",
+                   AuditHook(&AuditWebhookOptions::batch_max_wait)),
+      {"api-audit-webhook-batch-throttle-enable", "true", "Limit the rate of batches.", true,
+       Truth(AuditHook(&AuditWebhookOptions::throttles))},
+      {"api-audit-webhook-batch-throttle-qps", "10", "Batches per second.", false,
+       SetAuditWebhookRate},
+      DurationFlag("api-audit-webhook-initial-backoff", "10s",
+                   "Time before a failed batch is first sent again.",
+                   AuditHook(&AuditWebhookOptions::initial_backoff)),
+      {"api-audit-webhook-truncate-enabled", "false",
+       "Drop the request and response bodies of large audit events.", true,
+       Truth(AuditHook(&AuditWebhookOptions::truncates))},
+      {"api-audit-webhook-truncate-max-batch-size", "10485760",
+       "With truncation, the bytes in one batch.", false,
+       Number(AuditHook(&AuditWebhookOptions::truncate_max_batch_bytes), 0, INT64_MAX)},
+      {"api-audit-webhook-truncate-max-event-size", "102400",
+       "With truncation, the bytes in one event.", false,
+       Number(AuditHook(&AuditWebhookOptions::truncate_max_event_bytes), 0, INT64_MAX)},
   };
 }
 

@@ -4,6 +4,7 @@ pintle_sources(pintle_etcd
     value_cipher.cc
   COLD
     certificate_request.cc
+    pem_certificates.cc
     public_keys.cc
     sealed.cc
     signatures.cc

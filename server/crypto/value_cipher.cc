@@ -2,6 +2,7 @@
 
 #include <openssl/err.h>
 #include <openssl/evp.h>
+#include <openssl/hmac.h>
 #include <openssl/rand.h>
 #include <sodium/core.h>
 #include <sodium/crypto_secretbox.h>
@@ -90,6 +91,37 @@ class AesGcm final : public ValueCipher {
  private:
   const std::string key_;
   const EVP_CIPHER* const cipher_;
+};
+
+class SeededAesGcm final : public ValueCipher {
+ public:
+  explicit SeededAesGcm(std::string seed) : seed_(std::move(seed)) {}
+
+  std::string Encrypt(std::string_view value, std::string_view place) const override {
+    const std::string info = BeginWithRandom(kInfoBytes, 0);
+    return info + AesGcm(KeyFor(info)).Encrypt(value, place);
+  }
+
+  absl::StatusOr<std::string> Decrypt(std::string_view bytes,
+                                      std::string_view place) const override {
+    if (bytes.size() < kInfoBytes) return TooShort();
+    return AesGcm(KeyFor(bytes.substr(0, kInfoBytes))).Decrypt(bytes.substr(kInfoBytes), place);
+  }
+
+ private:
+  static constexpr size_t kInfoBytes = 32;
+
+  // The first block of HKDF-Expand (RFC 5869 §2.3) is the whole key.
+  std::string KeyFor(std::string_view info) const {
+    const std::string message = std::string(info) + '\1';
+    std::string key(32, '\0');
+    PINTLE_CHECK(HMAC(EVP_sha256(), seed_.data(), static_cast<int>(seed_.size()), Bytes(message),
+                      message.size(), Bytes(key), nullptr) != nullptr,
+                 "key derivation failed");
+    return key;
+  }
+
+  const std::string seed_;
 };
 
 // Whether it ends in as many bytes of one value as that value says.
@@ -193,6 +225,12 @@ std::unique_ptr<const ValueCipher> MakeAesCbc(std::string key) {
 }
 std::unique_ptr<const ValueCipher> MakeSecretbox(std::string key) {
   return std::make_unique<Secretbox>(std::move(key));
+}
+
+std::string NewSeed() { return BeginWithRandom(kSeedBytes, 0); }
+
+std::unique_ptr<const ValueCipher> MakeSeededAesGcm(std::string seed) {
+  return std::make_unique<SeededAesGcm>(std::move(seed));
 }
 
 }  // namespace pintle::server::crypto

@@ -31,4 +31,10 @@ std::unique_ptr<const ValueCipher> MakeAesGcm(std::string key);
 std::unique_ptr<const ValueCipher> MakeAesCbc(std::string key);
 std::unique_ptr<const ValueCipher> MakeSecretbox(std::string key);
 
+// For KMS v2: 32 random bytes, then AES-GCM with the key that HKDF-Expand (SHA-256) derives from
+// the seed and those bytes.
+inline constexpr size_t kSeedBytes = 32;
+std::string NewSeed();
+std::unique_ptr<const ValueCipher> MakeSeededAesGcm(std::string seed);
+
 }  // namespace pintle::server::crypto

@@ -78,9 +78,9 @@ void DiagnoseArchive(const Survey& survey, std::vector<Finding>& found) {
   const Details* const best = survey.BestArchive();
   if (best == nullptr) {
     if (!is_wanted) return;
-    return found.push_back(
-        Warning("offsite", "there is no archive, so writes are lost with the machines",
-                "Set `archive`; see docs/backup.md. If you have other backups, set it to `none`."));
+    return found.push_back(Warning(
+        "offsite", "there is no archive, so writes are lost with the machines",
+        "Set `archive`; see docs/archive.md. If you have other backups, set it to `none`."));
   }
   DiagnoseRestorableTimes(survey, *best, found);
   if (!others.empty()) {

@@ -124,6 +124,7 @@ pintle_sources(pintle_kube
     selection/selected_watch.cc
     selection/selector_values.cc
     storage/conforming_values.cc
+    storage/decrypted_subscription.cc
     storage/encryption/encryption.cc
     storage/encryption/plaintext_guard.cc
     storage/encryption/sealed.cc
@@ -140,6 +141,15 @@ pintle_sources(pintle_kube
     subresources/binding.cc
   COLD
     admission/admission_config.cc
+    admission/node_pod_certificates.cc
+    admission/static_manifests.cc
+    audit/audit_webhook.cc
+    handlers/filters/missing_keys.cc
+    registry/pod_certificates.cc
+    storage/encryption/kms_envelope.cc
+    storage/encryption/kms_plugin.cc
+    storage/feature_levels.cc
+    webhook/egress_selector.cc
     admission/amounts.cc
     admission/certificate_requests.cc
     admission/claim_resize.cc

@@ -9,6 +9,7 @@
 #include "server/kube/handlers/filters/flow_control.h"
 #include "server/kube/handlers/filters/impersonation.h"
 #include "server/kube/handlers/filters/large_body.h"
+#include "server/kube/handlers/filters/missing_keys.h"
 #include "server/kube/handlers/filters/offload.h"
 #include "server/kube/handlers/filters/resolve.h"
 #include "server/kube/metrics/measured_exchange.h"
@@ -26,6 +27,7 @@ void AuthorizeAgain(const PassPtr& pass);
 
 // clang-format off
 constexpr Filter kFilters[] = {
+    DeferErrorsForKeys,
     Resolve,
     HoldBody,
     AwaitServing,
@@ -42,6 +44,7 @@ constexpr Filter kFilters[] = {
     AwaitPodIndex,
     AwaitDefaultRoles,
     Authorize,
+    RejectPartialDiscovery,
     RejectLargeBody,
     TakeSeat,
     AwaitDefaultObjects,

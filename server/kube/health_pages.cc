@@ -9,11 +9,14 @@
 
 #include "object/text.h"
 #include "server/admin/page.h"
+#include "server/kube/audit/audit_webhook.h"
 #include "server/kube/controlplane/control_plane.h"
 #include "server/kube/handlers/await.h"
+#include "server/kube/handlers/filters/missing_keys.h"
 #include "server/kube/metrics/api_metrics.h"
 #include "server/kube/metrics/measured_exchange.h"
 #include "server/kube/selection/index_set.h"
+#include "server/kube/storage/encryption/encryption.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -21,7 +24,15 @@ namespace {
 constexpr std::string_view kPlainText = "text/plain; charset=utf-8";
 
 // What a check requires beyond a member that serves requests. Each includes kQuorum.
-enum class Condition { kServing, kQuorum, kVote, kBootstrapped, kNotStopping, kHasMemory };
+enum class Condition {
+  kServing,
+  kQuorum,
+  kVote,
+  kBootstrapped,
+  kNotStopping,
+  kHasMemory,
+  kHasKeys
+};
 
 struct HealthCheck {
   std::string_view name;
@@ -29,11 +40,12 @@ struct HealthCheck {
 };
 
 // Liveness does not depend on a quorum, which restarting members would not bring back.
-std::vector<HealthCheck> ChecksOf(std::string_view page) {
+std::vector<HealthCheck> ChecksOf(std::string_view page, bool uses_kms) {
   using enum Condition;
   if (page == "livez") return {{"ping", kServing}, {"etcd", kServing}};
   std::vector<HealthCheck> checks = {{"ping", kServing}, {"etcd", kQuorum}};
   if (page == "readyz") checks.push_back({"etcd-readiness", kVote});
+  if (uses_kms) checks.push_back({"kms-providers", kHasKeys});
   for (const char* hook :
        {"poststarthook/start-system-namespaces-controller", "poststarthook/rbac/bootstrap-roles",
         "poststarthook/bootstrap-controller"})
@@ -99,6 +111,7 @@ class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
   std::string_view ErrorOf(Condition condition) const {
     if (condition == Condition::kQuorum) return quorum_error_;
     if (condition == Condition::kVote) return vote_error_;
+    if (condition == Condition::kHasKeys) return keys_error_;
     if (condition == Condition::kNotStopping && face_.is_stopping)
       return "process is shutting down";
     if (condition == Condition::kHasMemory && face_.flow.is_out_of_memory())
@@ -106,7 +119,17 @@ class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
     return condition == Condition::kBootstrapped ? bootstrap_error_ : std::string_view();
   }
 
+  void CheckKeys() {
+    if (LacksServerState(*call_)) keys_error_ = "roles, CRDs or APIServices are not decrypted yet";
+    const Encryption::RulesPtr rules = face_.options.encryption->rules();
+    for (KmsPlugin* plugin : rules->kms_plugins()) {
+      if (const absl::Status health = plugin->CheckHealth(); !health.ok())
+        keys_error_ = std::string(health.message());
+    }
+  }
+
   void Respond() {
+    if (Needs(Condition::kHasKeys)) CheckKeys();
     std::string lines;
     std::string_view failure;
     for (const HealthCheck& check : checks_) {
@@ -139,28 +162,53 @@ class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
   const std::vector<HealthCheck> checks_;
   const bool single_, verbose_;
   std::set<std::string, std::less<>> excluded_;
-  std::string quorum_error_, vote_error_, bootstrap_error_;
+  std::string quorum_error_, vote_error_, bootstrap_error_, keys_error_;
 };
+
+void AddAuditMetrics(const KubeOptions& options, admin::Page& page) {
+  const AuditSink* audit = options.audit.get();
+  page.Counter("apiserver_audit_event_total", "Audit events that were sent to the log.",
+               audit == nullptr ? 0 : static_cast<double>(audit->events));
+  page.Counter("apiserver_audit_requests_rejected_total",
+               "Requests that failed because of the audit log.", 0);
+  if (audit == nullptr) return;
+  const AuditWebhook* const webhook = options.audit_webhook.get();
+  const AuditSink* const log = webhook == nullptr ? audit : webhook->log();
+  for (const auto& [plugin, sink] :
+       {std::pair<const char*, const AuditSink*>("log", log), {"webhook", webhook}}) {
+    if (sink == nullptr) continue;
+    page.Counter("apiserver_audit_error_total", "Audit events that could not be written.",
+                 static_cast<double>(sink->lost_events), {{"plugin", plugin}});
+  }
+  for (const AuditLevel level :
+       {AuditLevel::kMetadata, AuditLevel::kRequest, AuditLevel::kRequestResponse}) {
+    page.Counter("apiserver_audit_level_total", "Requests by their level in the audit policy.",
+                 static_cast<double>(audit->requests_by_level.at(static_cast<size_t>(level))),
+                 {{"level", std::string(AuditLevelName(level))}});
+  }
+  if (webhook != nullptr)
+    page.Gauge("pintle_audit_webhook_buffer_bytes",
+               "Audit events that the webhook has yet to accept.",
+               static_cast<double>(webhook->held_bytes()));
+}
+
+void AddKmsMetrics(const EncryptionRules& rules, admin::Page& page) {
+  for (const KmsPlugin* plugin : rules.kms_plugins()) {
+    const KmsPlugin::LastStatus last = plugin->last_status();
+    if (last.key_id_hash.empty()) continue;
+    page.Gauge("apiserver_envelope_encryption_key_id_hash_status_last_timestamp_seconds",
+               "When a KMS plugin last reported its key ID.",
+               static_cast<double>(absl::ToUnixSeconds(last.time)),
+               {{"key_id_hash", last.key_id_hash}, {"provider_name", plugin->settings().name}});
+  }
+}
 
 void SendMetrics(FaceContext& face, const Reply& reply) {
   admin::Page page;
   face.metrics->AddTo(page, *face.kinds.registry(), face.store.view());
   face.flow.AddTo(page);
-  const AuditSink* audit = face.options.audit.get();
-  page.Counter("apiserver_audit_event_total", "Audit events that were sent to the log.",
-               audit == nullptr ? 0 : static_cast<double>(audit->events));
-  page.Counter("apiserver_audit_requests_rejected_total",
-               "Requests that failed because of the audit log.", 0);
-  if (audit != nullptr) {
-    page.Counter("apiserver_audit_error_total", "Audit events that could not be written.",
-                 static_cast<double>(audit->lost_events), {{"plugin", "log"}});
-    for (const AuditLevel level :
-         {AuditLevel::kMetadata, AuditLevel::kRequest, AuditLevel::kRequestResponse}) {
-      page.Counter("apiserver_audit_level_total", "Requests by their level in the audit policy.",
-                   static_cast<double>(audit->requests_by_level.at(static_cast<size_t>(level))),
-                   {{"level", std::string(AuditLevelName(level))}});
-    }
-  }
+  AddAuditMetrics(face.options, page);
+  if (face.options.encryption != nullptr) AddKmsMetrics(*face.options.encryption->rules(), page);
   page.Gauge("pintle_selector_index_bytes", "Estimated memory of the label and field indexes.",
              static_cast<double>(face.indexes->budget().used_bytes));
   if (face.options.add_process_metrics != nullptr) face.options.add_process_metrics(page);
@@ -180,7 +228,8 @@ bool HandleHealthPage(const CallPtr& call) {
   const std::string_view path = std::string_view(request.path).substr(1);
   const std::string_view page = path.substr(0, path.find('/'));
   if (page != "healthz" && page != "livez" && page != "readyz") return false;
-  std::vector<HealthCheck> checks = ChecksOf(page);
+  std::vector<HealthCheck> checks =
+      ChecksOf(page, call->face.store.uses_kms() && !call->face.options.is_read_only);
   const bool single = page != path;
   if (single) {
     std::erase_if(checks, [&](const HealthCheck& check) {

@@ -8,7 +8,9 @@
 #include "base/status_macros.h"
 #include "object/text.h"
 #include "server/kube/admission/image_policy.h"
+#include "server/kube/admission/static_manifests.h"
 #include "server/kube/allocator/service_ranges.h"
+#include "server/kube/audit/audit_webhook.h"
 #include "server/kube/authentication/request_authenticator.h"
 #include "server/kube/authorization/authorizer_chain.h"
 #include "server/kube/authorization/default_policy.h"
@@ -20,6 +22,7 @@
 #include "server/kube/metrics/api_metrics.h"
 #include "server/kube/request/runtime_config.h"
 #include "server/kube/selection/index_set.h"
+#include "server/kube/storage/encryption/encryption.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -59,7 +62,7 @@ class KubeFace::Impl final : public net::HttpHandler {
               admission,
               WebhookSet(*store_),
               CalleeClient(options.proxy_client_cert_file, options.proxy_client_key_file,
-                           options.routes_to_endpoints),
+                           options.routes_to_endpoints, options.egress),
               PolicySet(*store_),
               RemoteApis(*store_),
               std::move(nodes),
@@ -105,6 +108,7 @@ class KubeFace::Impl final : public net::HttpHandler {
     face_.address_lock.DropWaiting();
     for (FairSemaphore& lock : face_.quota_locks) lock.DropWaiting();
     face_.indexes->DropWaiters();
+    if (face_.options.encryption != nullptr) face_.options.encryption->kms().Stop();
   }
 
   void ConfigureListener(net::ServerOptions& options) {
@@ -193,18 +197,24 @@ absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(
   PINTLE_ASSIGN_OR_RETURN(const AdmissionPlugins admission, PluginsOf(options));
   PINTLE_ASSIGN_OR_RETURN(std::vector<const Resource*> served,
                           ServedResources(options.runtime_config));
-  PINTLE_ASSIGN_OR_RETURN(NodeClients nodes, NodeClients::Create(options.kubelet));
+  PINTLE_ASSIGN_OR_RETURN(NodeClients nodes,
+                          NodeClients::Create(options.kubelet, options.egress.cluster));
   options.flow.knows_users = authenticator != nullptr || options.authentication.enabled;
   auto impl = std::make_unique<Impl>(std::move(store), std::move(options), std::move(addresses),
                                      std::move(served), admission, std::move(nodes));
   PINTLE_RETURN_IF_ERROR(impl->SetUpAccess(std::move(authenticator)));
-  return std::unique_ptr<KubeFace>(new KubeFace(std::move(impl)));
+  std::unique_ptr<KubeFace> face(new KubeFace(std::move(impl)));
+  for (const auto& [plugin, directory] : admission.config().manifest_directories)
+    PINTLE_RETURN_IF_ERROR(face->ReloadManifests(plugin));
+  return face;
 }
 
 absl::Status KubeFace::Check(const KubeOptions& options) {
   PINTLE_RETURN_IF_ERROR(AddressesOf(options, nullptr).status());
   PINTLE_RETURN_IF_ERROR(PluginsOf(options).status());
   PINTLE_RETURN_IF_ERROR(ServedResources(options.runtime_config).status());
+  for (const auto& [plugin, directory] : options.admission.manifest_directories)
+    PINTLE_RETURN_IF_ERROR(StaticManifests::Read(plugin, directory).status());
   return NodeClients::Create(options.kubelet).status();
 }
 
@@ -227,12 +237,29 @@ absl::Status KubeFace::ReloadAuthorizers(const std::vector<AuthorizerOptions>& a
   return impl_->ReloadAuthorizers(authorizers);
 }
 
+absl::Status KubeFace::ReloadManifests(const std::string& plugin) {
+  FaceContext& face = impl_->face();
+  PINTLE_ASSIGN_OR_RETURN(
+      const StaticManifests manifests,
+      StaticManifests::Read(plugin, face.admission.config().manifest_directories.at(plugin)));
+  const bool mutating = plugin.starts_with("Mutating");
+  plugin.ends_with("Webhook") ? face.webhooks.SetStatic(mutating, manifests)
+                              : face.policies.SetStatic(mutating, manifests);
+  return absl::OkStatus();
+}
+
+void KubeFace::FlushAudit(absl::Duration timeout) {
+  if (const auto& webhook = impl_->face().options.audit_webhook) webhook->Flush(timeout);
+}
+
 void KubeFace::Publish(PublishedCas cas) { impl_->face().control_plane->Publish(std::move(cas)); }
 
 void KubeFace::BeginStop() {
   impl_->face().is_stopping = true;
   impl_->face().control_plane->RunSoon();
 }
+
+const EgressSelector& KubeFace::egress() const { return impl_->face().options.egress; }
 
 const ResponseTotals& KubeFace::response_totals() const { return impl_->face().metrics->totals(); }
 

@@ -15,6 +15,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "absl/status/statusor.h"
 #include "net/http/http.h"
@@ -52,9 +53,13 @@ class KubeFace : public net::HttpHandler {
   // From files that have changed; after KeepUp, on any thread. An error changes nothing.
   absl::Status ReloadAuthentication(const AuthenticationOptions& options);
   absl::Status ReloadAuthorizers(const std::vector<AuthorizerOptions>& authorizers);
+  absl::Status ReloadManifests(const std::string& plugin);  // admission/static_manifests.h
   void Publish(PublishedCas cas);
   // /readyz fails and the Service default/kubernetes drops this member, which goes on serving.
   void BeginStop();
+  // Once no more requests come: sends the audit events that wait for a webhook.
+  void FlushAudit(absl::Duration timeout);
+  const EgressSelector& egress() const;
   const ResponseTotals& response_totals() const;
   // After all executors have stopped, and before any is destroyed: queued requests refer to them.
   void DropQueuedRequests();

@@ -12,6 +12,8 @@
 //   3   kTakenOver
 //   4   kTakenOver keeps the auth revision; the Kubernetes API records cluster IPs as IPAddress
 //       objects alone
+//   5   the Kubernetes API has the kinds and fields with level=5 in its schema. The cluster's level
+//       stays at 4, so a member can still be downgraded; they are served while no member is older
 #pragma once
 
 #include <cstdint>
@@ -21,7 +23,9 @@
 namespace pintle::server::replica {
 
 // What this binary knows.
-inline constexpr uint32_t kFeatureLevel = 4;
+inline constexpr uint32_t kFeatureLevel = 5;
+// What the cluster's level is raised to at most.
+inline constexpr uint32_t kMaxClusterFeatureLevel = 4;
 
 // A member below this level does not understand such an entry. UINT32_MAX: nor does this binary.
 constexpr uint32_t FeatureLevelOf(RequestKind kind) {

@@ -7,9 +7,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "server/config/api_urls.h"
 #include "server/kube/admission/plugins.h"
+#include "server/kube/audit/audit_webhook.h"
 #include "server/kube/authentication/authentication_config.h"
 #include "server/kube/webhook/kubeconfig.h"
 #include "server/logging/audit_file.h"
@@ -28,12 +30,20 @@ absl::Status Excludes(const char* flag, const char* others) {
       absl::StrCat("--api-", flag, " cannot be used with --api-", others));
 }
 
-absl::StatusOr<kube::ReviewWebhookOptions> WebhookOf(const ApiConfig& api, const char* flag,
+absl::StatusOr<kube::Callee> CalleeOf(const ApiConfig& api, const kube::EgressSelector& egress,
+                                      const char* flag, const std::string& path) {
+  absl::StatusOr<kube::Callee> callee = kube::ReadWebhookKubeconfig({path, api.host_paths});
+  PINTLE_RETURN_IF_ERROR(OfFlag(flag, path, callee.status()));
+  callee->proxy = egress.control_plane;
+  return callee;
+}
+
+absl::StatusOr<kube::ReviewWebhookOptions> WebhookOf(const ApiConfig& api,
+                                                     const kube::EgressSelector& egress,
+                                                     const char* flag,
                                                      const ApiConfig::Webhook& webhook) {
-  absl::StatusOr<kube::Callee> callee =
-      kube::ReadWebhookKubeconfig({webhook.config_file, api.host_paths});
-  PINTLE_RETURN_IF_ERROR(OfFlag(flag, webhook.config_file, callee.status()));
-  return kube::ReviewWebhookOptions{.callee = *std::move(callee),
+  PINTLE_ASSIGN_OR_RETURN(kube::Callee callee, CalleeOf(api, egress, flag, webhook.config_file));
+  return kube::ReviewWebhookOptions{.callee = std::move(callee),
                                     .version = webhook.version,
                                     .positive_ttl = webhook.positive_ttl,
                                     .negative_ttl = webhook.negative_ttl};
@@ -49,7 +59,7 @@ absl::Status SetAuthorization(const Config& config, kube::KubeOptions& options) 
         "other");
   if (!api.authorization_config.empty()) {
     if (!modes.empty()) return Excludes("authorization-config", "authorization-mode");
-    auto chain = kube::ReadAuthorizationConfig({api.authorization_config, api.host_paths});
+    auto chain = ReadAuthorizers(api, options.egress);
     PINTLE_RETURN_IF_ERROR(
         OfFlag("authorization-config", api.authorization_config, chain.status()));
     options.authorizers = *std::move(chain);
@@ -62,9 +72,9 @@ absl::Status SetAuthorization(const Config& config, kube::KubeOptions& options) 
     for (const std::string& mode : modes) {
       options.authorizers.push_back({*kube::ParseAuthorizerType(mode)});
       if (mode != "Webhook") continue;
-      PINTLE_ASSIGN_OR_RETURN(
-          options.authorizers.back().webhook,
-          WebhookOf(api, "authorization-webhook-config-file", api.authorization_webhook));
+      PINTLE_ASSIGN_OR_RETURN(options.authorizers.back().webhook,
+                              WebhookOf(api, options.egress, "authorization-webhook-config-file",
+                                        api.authorization_webhook));
     }
   }
   options.authorization = kube::Authorization::kRbac;
@@ -99,15 +109,41 @@ absl::Status SetAudit(const ApiConfig& api, kube::KubeOptions& options) {
     PINTLE_RETURN_IF_ERROR(OfFlag("audit-policy-file", api.audit_policy_file, policy.status()));
     options.audit_policy = std::make_shared<const kube::AuditPolicy>(*std::move(policy));
   }
-  if (api.audit_log_path.empty()) return absl::OkStatus();
-  PINTLE_ASSIGN_OR_RETURN(options.audit,
-                          AuditFile::Open(api.audit_log_path, api.audit_log_rotation));
+  if (!api.audit_log_path.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(options.audit,
+                            AuditFile::Open(api.audit_log_path, api.audit_log_rotation));
+  }
+  if (api.audit_webhook_config_file.empty()) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(
+      kube::Callee callee,
+      CalleeOf(api, options.egress, "audit-webhook-config-file", api.audit_webhook_config_file));
+  kube::AuditWebhookOptions batching = api.audit_webhook;
+  if (api.audit_webhook_mode == "blocking") {
+    base::LogWarning(
+        "--api-audit-webhook-mode=blocking: events are sent at once, but requests do not wait for "
+        "that");
+    batching.batch_max_wait = absl::ZeroDuration();
+    batching.throttles = false;
+  }
+  options.audit = options.audit_webhook =
+      std::make_shared<kube::AuditWebhook>(std::move(callee), batching, options.audit);
   return absl::OkStatus();
 }
 
 }  // namespace
 
-absl::Status SetAuthentication(const ApiConfig& api, kube::AuthenticationOptions& options) {
+absl::StatusOr<std::vector<kube::AuthorizerOptions>> ReadAuthorizers(
+    const ApiConfig& api, const kube::EgressSelector& egress) {
+  PINTLE_ASSIGN_OR_RETURN(
+      std::vector<kube::AuthorizerOptions> chain,
+      kube::ReadAuthorizationConfig({api.authorization_config, api.host_paths}));
+  for (kube::AuthorizerOptions& authorizer : chain)
+    authorizer.webhook.callee.proxy = egress.control_plane;
+  return chain;
+}
+
+absl::Status SetAuthentication(const ApiConfig& api, const kube::EgressSelector& egress,
+                               kube::AuthenticationOptions& options) {
   // As kube-apiserver, which never lets anonymous requests do everything.
   const bool allows_all = std::ranges::count(api.authorization_modes, "AlwaysAllow") > 0;
   options.anonymous = api.anonymous_auth && !(api.is_from_kube_apiserver && allows_all);
@@ -125,7 +161,7 @@ absl::Status SetAuthentication(const ApiConfig& api, kube::AuthenticationOptions
   if (!api.token_webhook.config_file.empty()) {
     PINTLE_ASSIGN_OR_RETURN(
         options.token_webhook,
-        WebhookOf(api, "authentication-token-webhook-config-file", api.token_webhook));
+        WebhookOf(api, egress, "authentication-token-webhook-config-file", api.token_webhook));
     options.token_webhook->negative_ttl = options.token_webhook->positive_ttl;
   }
   if (!api.oidc.issuer_url.empty()) {
@@ -135,14 +171,29 @@ absl::Status SetAuthentication(const ApiConfig& api, kube::AuthenticationOptions
   }
   if (api.authentication_config.empty()) return absl::OkStatus();
   if (!options.oidc.empty()) return Excludes("authentication-config", "oidc-*");
-  return OfFlag("authentication-config", api.authentication_config,
-                kube::ReadAuthenticationConfig(api.authentication_config, options));
+  PINTLE_RETURN_IF_ERROR(
+      OfFlag("authentication-config", api.authentication_config,
+             kube::ReadAuthenticationConfig(api.authentication_config, options)));
+  for (kube::OidcOptions& issuer : options.oidc) {
+    if (issuer.egress_selector_type.empty()) continue;
+    if (api.egress_selector_config_file.empty())
+      return absl::FailedPreconditionError(
+          "issuer.egressSelectorType needs --api-egress-selector-config-file");
+    issuer.proxy = issuer.egress_selector_type == "cluster" ? egress.cluster : egress.control_plane;
+  }
+  return absl::OkStatus();
 }
 
 absl::Status SetAccessOptions(const Config& config, kube::KubeOptions& options) {
   options.authentication.enabled = KnowsUsers(config);
   options.has_own_roles = !config.api.is_from_kube_apiserver;
-  PINTLE_RETURN_IF_ERROR(SetAuthentication(config.api, options.authentication));
+  if (const std::string& path = config.api.egress_selector_config_file; !path.empty()) {
+    absl::StatusOr<kube::EgressSelector> egress =
+        kube::EgressSelector::Read({path, config.api.host_paths});
+    PINTLE_RETURN_IF_ERROR(OfFlag("egress-selector-config-file", path, egress.status()));
+    options.egress = *std::move(egress);
+  }
+  PINTLE_RETURN_IF_ERROR(SetAuthentication(config.api, options.egress, options.authentication));
   PINTLE_RETURN_IF_ERROR(SetAuthorization(config, options));
   PINTLE_RETURN_IF_ERROR(SetAdmission(config.api, options));
   return SetAudit(config.api, options);

@@ -1,6 +1,8 @@
 // Reads the files of the API's authentication, authorization, admission and audit settings.
 #pragma once
 
+#include <vector>
+
 #include "absl/status/status.h"
 #include "server/config/config.h"
 #include "server/kube/handlers/options.h"
@@ -10,6 +12,10 @@ namespace pintle::server {
 // After the service account options. Errors name the flag and its file.
 absl::Status SetAccessOptions(const Config& config, kube::KubeOptions& options);
 // The part of that which a reload repeats.
-absl::Status SetAuthentication(const ApiConfig& api, kube::AuthenticationOptions& options);
+absl::Status SetAuthentication(const ApiConfig& api, const kube::EgressSelector& egress,
+                               kube::AuthenticationOptions& options);
+// Of --api-authorization-config.
+absl::StatusOr<std::vector<kube::AuthorizerOptions>> ReadAuthorizers(
+    const ApiConfig& api, const kube::EgressSelector& egress);
 
 }  // namespace pintle::server

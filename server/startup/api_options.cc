@@ -170,11 +170,11 @@ void AddApiFiles(const Config& config, const std::unique_ptr<kube::KubeFace>& fa
     kube::AuthenticationOptions options;
     if (!api.service_account_issuers.empty())
       options.service_accounts.issuers = api.service_account_issuers;
-    PINTLE_RETURN_IF_ERROR(SetAuthentication(api, options));
+    PINTLE_RETURN_IF_ERROR(SetAuthentication(api, face->egress(), options));
     return face->ReloadAuthentication(options);
   });
   reloader.Add("the authorization configuration", api.authorization_config, [api, &face] {
-    const auto chain = kube::ReadAuthorizationConfig({api.authorization_config, api.host_paths});
+    const auto chain = ReadAuthorizers(api, face->egress());
     return chain.ok() ? face->ReloadAuthorizers(*chain) : chain.status();
   });
   for (const std::string& path : {api.tls.trusted_ca_file, api.requestheader_client_ca_file})

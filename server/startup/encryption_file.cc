@@ -2,10 +2,12 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <fstream>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
@@ -32,8 +34,11 @@ absl::StatusOr<std::string> ReadConfig(const std::string& path) {
 }
 
 absl::StatusOr<kube::EncryptionRules> ParseConfig(const std::string& path,
-                                                  const std::string& text) {
-  absl::StatusOr<kube::EncryptionRules> rules = kube::EncryptionRules::Parse(text);
+                                                  std::shared_ptr<kube::KmsPlugins> kms,
+                                                  const kube::HostPaths& host_paths) {
+  PINTLE_ASSIGN_OR_RETURN(const std::string text, ReadConfig(path));
+  absl::StatusOr<kube::EncryptionRules> rules =
+      kube::EncryptionRules::Parse(text, std::move(kms), host_paths);
   if (!rules.ok()) return About(path, rules.status().code(), std::string(rules.status().message()));
   return rules;
 }
@@ -48,21 +53,39 @@ void WarnOfReaders(const std::string& path) {
 
 }  // namespace
 
-EncryptionFile::EncryptionFile(std::string path, kube::EncryptionRules rules)
-    : path_(std::move(path)), encryption_(std::make_shared<kube::Encryption>(std::move(rules))) {}
+EncryptionFile::EncryptionFile(std::string path, kube::HostPaths host_paths,
+                               kube::EncryptionRules rules)
+    : path_(std::move(path)),
+      host_paths_(std::move(host_paths)),
+      encryption_(std::make_shared<kube::Encryption>(std::move(rules))) {}
 
-absl::StatusOr<std::shared_ptr<EncryptionFile>> EncryptionFile::Open(const std::string& path) {
+absl::StatusOr<std::shared_ptr<EncryptionFile>> EncryptionFile::Open(
+    const std::string& path, const kube::HostPaths& host_paths) {
   if (path.empty()) return std::shared_ptr<EncryptionFile>();
-  PINTLE_ASSIGN_OR_RETURN(const std::string text, ReadConfig(path));
-  PINTLE_ASSIGN_OR_RETURN(kube::EncryptionRules rules, ParseConfig(path, text));
+  PINTLE_ASSIGN_OR_RETURN(kube::EncryptionRules rules,
+                          ParseConfig(path, std::make_shared<kube::KmsPlugins>(), host_paths));
   WarnOfReaders(path);
-  return std::shared_ptr<EncryptionFile>(new EncryptionFile(path, std::move(rules)));
+  return std::shared_ptr<EncryptionFile>(new EncryptionFile(path, host_paths, std::move(rules)));
+}
+
+void EncryptionFile::PrepareWrites() {
+  encryption_->kms().PollOnly(encryption_->rules()->kms_plugins());
 }
 
 absl::Status EncryptionFile::Reload() {
-  PINTLE_ASSIGN_OR_RETURN(const std::string text, ReadConfig(path_));
-  PINTLE_ASSIGN_OR_RETURN(kube::EncryptionRules rules, ParseConfig(path_, text));
+  const kube::Encryption::RulesPtr current = encryption_->rules();
+  PINTLE_ASSIGN_OR_RETURN(kube::EncryptionRules rules,
+                          ParseConfig(path_, current->kms(), host_paths_));
+  std::vector<kube::KmsPlugin*> both = current->kms_plugins();
+  both.insert(both.end(), rules.kms_plugins().begin(), rules.kms_plugins().end());
+  encryption_->kms().PollOnly(both);
+  for (kube::KmsPlugin* plugin : rules.kms_plugins()) {
+    const absl::Status health = plugin->CheckHealth();
+    if (!health.ok() && std::ranges::count(current->kms_plugins(), plugin) == 0)
+      return About(path_, absl::StatusCode::kUnavailable, std::string(health.message()));
+  }
   encryption_->Replace(std::move(rules));
+  PrepareWrites();
   WarnOfReaders(path_);
   return absl::OkStatus();
 }

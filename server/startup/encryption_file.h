@@ -15,15 +15,20 @@ namespace pintle::server {
 class EncryptionFile {
  public:
   // Null without a path. Errors: one line for the operator, with the flag and the file.
-  static absl::StatusOr<std::shared_ptr<EncryptionFile>> Open(const std::string& path);
+  static absl::StatusOr<std::shared_ptr<EncryptionFile>> Open(
+      const std::string& path, const kube::HostPaths& host_paths = {});
 
   std::shared_ptr<const kube::Encryption> encryption() const { return encryption_; }
-  absl::Status Reload();  // on an error the previous rules stay
+  // Starts asking its KMS plugins for keys to write with. A command that only reads needs none.
+  void PrepareWrites();
+  // On an error the previous rules stay. UNAVAILABLE: a new KMS plugin is not healthy yet.
+  absl::Status Reload();
 
  private:
-  EncryptionFile(std::string path, kube::EncryptionRules rules);
+  EncryptionFile(std::string path, kube::HostPaths host_paths, kube::EncryptionRules rules);
 
   const std::string path_;
+  const kube::HostPaths host_paths_;
   const std::shared_ptr<kube::Encryption> encryption_;
 };
 

@@ -1,10 +1,12 @@
 #include "server/startup/reloader.h"
 
 #include <filesystem>
+#include <set>
 #include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "server/kube/request/config_object.h"
 #include "server/logging/logging.h"
@@ -16,10 +18,21 @@ constexpr absl::Duration kReloadInterval = absl::Seconds(2), kRetryInterval = ab
 constexpr int64_t kRetriesBeforeError = 3;
 
 // A file that is gone counts as empty. So does a pipe, which can be read only once.
-std::string TextOrEmpty(const std::string& path) {
+std::string TextOfFile(const std::string& path) {
   std::error_code ignored;
   if (!std::filesystem::is_regular_file(path, ignored)) return {};
   return kube::ReadConfigText(path).value_or("");
+}
+
+// Of a directory: the names and hashes of its files.
+std::string TextOrEmpty(const std::string& path) {
+  std::set<std::string> files;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(path, error), end; !error && entry != end;
+       entry.increment(error))
+    files.insert(absl::StrCat(entry->path().string(), ":",
+                              std::hash<std::string>()(TextOfFile(entry->path()))));
+  return files.empty() ? TextOfFile(path) : absl::StrJoin(files, "\n");
 }
 
 }  // namespace

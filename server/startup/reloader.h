@@ -16,8 +16,8 @@ namespace pintle::server {
 
 class Reloader {
  public:
-  // Before the start reads the file, so that no change is missed. An empty path is ignored.
-  // `what` is for the log: "the encryption configuration".
+  // Before the start reads the file or directory, so that no change is missed. An empty path is
+  // ignored. `what` is for the log: "the encryption configuration".
   void Add(std::string what, const std::string& path, std::function<absl::Status()> reload);
   // Once. The executor stops before this is destroyed.
   void Start(net::Executor& executor);

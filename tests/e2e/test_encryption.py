@@ -194,7 +194,7 @@ class EncryptionTest(ClusterTest):
         for text, says in (("", "the file is empty"),
                            (rule(self.first).replace("keys", "kyes"), 'unknown field \\"kyes\\"'),
                            (rule("{name: a, secret: c2hvcnQ=}"), "is a key of 5 bytes"),
-                           (HEAD + "- {resources: [secrets], providers: [{kms: {name: a}}]}", "kms is unimplemented")):
+                           (HEAD + "- {resources: [secrets], providers: [{kms: {name: a}}]}", "apiVersion")):
             done = self.start_with(text)
             self.assertEqual(done.returncode, 1, done.stderr)
             fatal = [line for line in done.stderr.splitlines() if '"level":"fatal"' in line]

@@ -61,10 +61,12 @@ pintle_test(kube_selection_test
     selection/change_feed_test.cc
     selection/face_selection_test.cc
     selection/projection_test.cc
+    storage/face_feature_levels_test.cc
   THREADED
     authorization/role_rules_test.cc
     document/frozen_test.cc
     flowcontrol/heavy_users_test.cc
     handlers/face_frozen_test.cc
     selection/index_model_test.cc
+    storage/kms_plugin_test.cc
   DEPS pintle_kube)

@@ -97,13 +97,13 @@ spec:
 
 TEST(ApiServerFlags, WhatWouldChangeBehaviourStopsTheStartByName) {
   for (const std::string flag :
-       {"--etcd-prefix=/tenant", "--egress-selector-config-file=f", "--audit-webhook-config-file=f",
+       {"--etcd-prefix=/tenant", "--feature-gates=Misspelt=true", "--feature-gates=WatchList",
         "--tls-sni-cert-key=a,b", "--service-account-lookup=false", "--feature-gates=AllAlpha=true",
         "--feature-gates=kube:InPlacePodVerticalScaling=false", "--authorization-mode=ABAC",
         "--no-such-flag=1", "--audit-log-mode=blocking-strict", "--secure-port=0",
         "--endpoint-reconciler-type=master-count", "--etcd-servers=http://127.0.0.1:4001",
         "--etcd-servers=https://192.0.2.9:2379",
-        "--etcd-servers-overrides=/events#http://127.0.0.1:4002"}) {
+        "--etcd-servers-overrides=/events#http://127.0.0.1:4002,/pods#http://127.0.0.1:4002"}) {
     EXPECT_THAT(std::string(FromFile(kOnLoopback + flag).status().message()),
                 HasSubstr(flag.substr(0, flag.find('='))));
   }
@@ -114,6 +114,32 @@ TEST(ApiServerFlags, WhatWouldChangeBehaviourStopsTheStartByName) {
         "--etcd-servers-overrides=/events#http://localhost:2379"})
     EXPECT_TRUE(FromFile(kOnLoopback + flag).ok())
         << flag << ": " << FromFile(kOnLoopback + flag).status();
+}
+
+TEST(ApiServerFlags, WhatInstallersPassStartsWithAWarningThatNamesIt) {
+  const std::pair<std::string, std::string> cases[] = {
+      {"--feature-gates=StrictCostEnforcementForVAP=true", "the feature is stable"},
+      {"--feature-gates=ConsistentListFromCache=false", "machinery that Pintle does not have"},
+      {"--feature-gates=KubeletInUserNamespace=true", "other components"},
+      {"--feature-gates=Misspelt=false", "Misspelt=false has no effect in Pintle: the gate is unk"},
+      {"--feature-gates=HPAScaleToZero=false", "the feature stays on"},
+      {"--runtime-config=api/all=true", "Pintle does not serve"},
+      {"--runtime-config=admissionregistration.k8s.io/v1alpha1=true", "k8s.io/v1alpha1"},
+      {"--etcd-servers-overrides=/events#http://127.0.0.1:4002", "Events are kept in this cluster"},
+      {"--audit-webhook-version=audit.k8s.io/v1beta1", "--audit-webhook-version"}};
+  for (const auto& [flag, warning] : cases) {
+    const absl::StatusOr<Config> config = FromFile(kOnLoopback + flag);
+    ASSERT_TRUE(config.ok()) << config.status();
+    EXPECT_THAT(config->warnings, ElementsAre(HasSubstr(warning)));
+  }
+}
+
+TEST(ApiServerFlags, TheGateOfAKindSwitchesItOff) {
+  const absl::StatusOr<Config> config = FromFile(
+      std::string(kOnLoopback) + "--feature-gates=HPAScaleToZero=true,DRADeviceTaintRules=false");
+  ASSERT_TRUE(config.ok()) << config.status();
+  EXPECT_THAT(config->api.runtime_config, ElementsAre("resource.k8s.io/v1/devicetaintrules=false"));
+  EXPECT_THAT(config->warnings, ElementsAre());
 }
 
 }  // namespace

@@ -34,7 +34,8 @@ MAY_INCLUDE = [
     ("server/etcd/", ["base/", "kv/", "watch/", "proto/", "net/", "server/replica/", "server/backup/", "server/crypto/",
                       "server/etcd/"]),
     # Pure functions of objects: no store and no network.
-    ("server/kube/resources/auth/", ["base/", "object/", "server/kube/", "server/crypto/certificate_request.h"]),
+    ("server/kube/resources/auth/", ["base/", "object/", "server/kube/", "server/crypto/certificate_request.h",
+                                     "server/crypto/pem_certificates.h"]),
     *((f"server/kube/{pure}/", ["base/", "object/", "server/kube/"])
       for pure in ("document", "formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership")),
     ("server/kube/", ["base/", "object/", "kv/", "watch/", "proto/", "net/", "server/crypto/", "server/replica/", "server/kube/",
@@ -52,7 +53,8 @@ MAY_INCLUDE = [
     # kube-apiserver's flags and manifest are parsed by the API server's own parsers.
     ("server/config/", ["base/", "object/", "net/", "server/config/", "server/keyring/", "server/kube/document/", "server/kube/request/",
                         "server/kube/authentication/options.h", "server/kube/authentication/claims.h",
-                        "server/kube/audit/audit_policy.h", "server/kube/authorization/authorization_config.h"]),
+                        "server/kube/audit/audit_policy.h", "server/kube/audit/audit_webhook_options.h",
+                        "server/kube/authorization/authorization_config.h"]),
     ("server/logging/", ["base/", "net/", "server/config/", "server/logging/", "server/kube/audit/audit.h"]),
     ("server/startup/", ["base/", "kv/", "raft/", "net/", "server/config/", "server/logging/", "server/startup/",
                          "server/archive/", "server/conversion/", "server/keyring/", "server/kube/", "server/replica/",

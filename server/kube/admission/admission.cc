@@ -83,6 +83,8 @@ constexpr AdmissionStep<const Json> kValidatingSteps[] = {
      CheckApproval, SubresourceHandler::kApproval},
     {Plugin::kCertificateSigning, "certificates.k8s.io", "certificatesigningrequests", CheckSigning,
      SubresourceHandler::kStatus},
+    {Plugin::kClusterTrustBundleAttest, "certificates.k8s.io", "clustertrustbundles",
+     CheckAttestation},
     {Plugin::kCertificateSubjectRestriction, "certificates.k8s.io", "certificatesigningrequests",
      CheckCertificateSubject},
     {Plugin::kDenyServiceExternalIPs, "", "services", DenyNewExternalIps},

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "object/text.h"
+#include "server/kube/admission/static_manifests.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
@@ -214,6 +215,13 @@ absl::Status ReadPluginConfig(const ConfigFile& origin, const Json& plugin,
   if (name == "PodTolerationRestriction") return ReadTolerations(std::move(document), config);
   if (name == "PodNodeSelector") return ReadNodeSelectors(std::move(document), config);
   if (name == "ImagePolicyWebhook") return ReadImagePolicy(origin, std::move(document), config);
+  if (const std::string directory = StringAt(document, {"staticManifestsDir"});
+      !directory.empty() && !StaticKindOf(name).empty()) {
+    if (!directory.starts_with('/'))
+      return absl::InvalidArgumentError("staticManifestsDir must be an absolute file path");
+    config.manifest_directories[name] = origin.Named(directory).path;
+    document.erase("staticManifestsDir");
+  }
   for (const auto& [field, value] : document.items()) {
     if (field != "apiVersion" && field != "kind" && !value.empty() && value != "")
       return absl::InvalidArgumentError(field + " is not supported");

@@ -48,6 +48,8 @@ struct AdmissionConfig {
   std::map<std::string, std::string> node_selectors{};
   Json default_tolerations{}, allowed_tolerations{};  // PodTolerationRestriction; null: none, all
 
+  std::map<std::string, std::string> manifest_directories{};  // by plugin (static_manifests.h)
+
   int64_t not_ready_toleration_seconds = 300, unreachable_toleration_seconds = 300;
   bool allows_privileged = true;
 };

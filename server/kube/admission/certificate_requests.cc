@@ -1,5 +1,5 @@
-// CertificateApproval, CertificateSigning, CertificateSubjectRestriction: who may say yes to a
-// certificate, who may write it, and which none may be asked for.
+// CertificateApproval, CertificateSigning, ClusterTrustBundleAttest, CertificateSubjectRestriction:
+// who may approve a certificate, issue it or publish its CAs, and which none may be asked for.
 // Source: kube-apiserver, plugin/pkg/admission/certificates.
 #include <algorithm>
 #include <string>
@@ -18,27 +18,29 @@ namespace {
 
 constexpr std::string_view kClientSigner = "kubernetes.io/kube-apiserver-client";
 
-// Rights on signers are given one by one, or for all of a domain: "example.com/*".
 Result<Done> CheckMayUseSigner(const AdmissionRequest& request, const char* verb) {
-  const PlanContext& context = request.context;
-  if (context.authorizer == nullptr || context.info.user == nullptr) return Done{};
   const std::string signer = StringAt(*request.old, {"spec", "signerName"});
-  const auto may_use = [&](std::string name) {
-    const Attributes wanted{.user = context.info.user,
-                            .verb = verb,
-                            .group = context.info.resource->group,
-                            .version = "*",
-                            .resource = "signers",
-                            .name = std::move(name)};
-    return context.authorizer->Authorize(wanted).allowed;
-  };
-  if (may_use(signer) || may_use(StrCat(signer.substr(0, signer.find('/')), "/*"))) return Done{};
+  if (MayUseSigner(request.context, verb, signer)) return Done{};
   return RefusedByAdmission(
       request, *request.old,
       StrCat("user not permitted to ", verb, " requests with signerName ", Quoted(signer)));
 }
 
 }  // namespace
+
+bool MayUseSigner(const PlanContext& context, const char* verb, const std::string& signer) {
+  if (context.authorizer == nullptr || context.info.user == nullptr) return true;
+  const auto may_use = [&](std::string name) {
+    const Attributes wanted{.user = context.info.user,
+                            .verb = verb,
+                            .group = "certificates.k8s.io",
+                            .version = "*",
+                            .resource = "signers",
+                            .name = std::move(name)};
+    return context.authorizer->Authorize(wanted).allowed;
+  };
+  return may_use(signer) || may_use(StrCat(signer.substr(0, signer.find('/')), "/*"));
+}
 
 absl::StatusOr<crypto::CertificateRequest> ReadSigningRequest(const Json& object) {
   const std::string encoded = StringAt(object, {"spec", "request"});
@@ -70,6 +72,22 @@ Result<Done> CheckSigning(AdmissionRequest& request, const Json& object) {
   };
   if (is_same("certificate") && is_same("conditions")) return Done{};
   return CheckMayUseSigner(request, "sign");
+}
+
+Result<Done> CheckAttestation(AdmissionRequest& request, const Json& bundle) {
+  const std::string signer = StringAt(bundle, {"spec", "signerName"});
+  // The garbage collector may change these on any object.
+  const auto without_gc_fields = [](Json object) {
+    for (const char* name : {"ownerReferences", "finalizers", "managedFields"})
+      object["metadata"].erase(name);
+    return object;
+  };
+  if (signer.empty() ||
+      (request.old != nullptr && without_gc_fields(bundle) == without_gc_fields(*request.old)) ||
+      MayUseSigner(request.context, "attest", signer))
+    return Done{};
+  return RefusedByAdmission(request, bundle,
+                            StrCat("user not permitted to attest for signerName ", Quoted(signer)));
 }
 
 Result<Done> CheckCertificateSubject(AdmissionRequest& request, const Json& object) {

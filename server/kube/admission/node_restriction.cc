@@ -19,6 +19,7 @@ namespace {
 
 constexpr std::string_view kNodePrefix = "system:node:";
 constexpr std::string_view kClaimKind = "persistentvolumeclaims";
+constexpr std::string_view kPodCertificateKind = "podcertificaterequests.certificates.k8s.io";
 constexpr std::string_view kSliceKind = "resourceslices.resource.k8s.io";
 // Kubernetes' own labels that a node may set, besides those of two domains.
 constexpr std::string_view kLabelsOfNodes[] = {"beta.kubernetes.io/arch",
@@ -241,6 +242,7 @@ std::string AgainstAct(const std::string& node, const PlanContext& context, cons
     return StrCat("node ", evicts ? node : Quoted(node), " can only ", evicts ? "evict" : "delete",
                   " pods with spec.nodeName set to itself");
   if (kind == kClaimKind) return "may only update PVC status";
+  if (kind == kPodCertificateKind) return "unexpected operation DELETE";
   if (kind == kSliceKind && !is_its_own)
     return "can only delete ResourceSlice with the same NodeName as the requesting node";
   return AgainstName(node, context, Name(stored));
@@ -262,6 +264,8 @@ Result<Done> CheckOwnerUid(const AdmissionRequest& request, const std::string& n
 }
 
 Result<Done> CheckNodeWrite(const AdmissionRequest& request, const std::string& node) {
+  if (request.context.info.resource->qualified() == kPodCertificateKind)
+    return CheckNodePodCertificate(request, node);
   const std::string why = AgainstWrite(node, request, request.object);
   if (!why.empty()) return RefusedByAdmission(request, request.object, why);
   const bool is_new_pod =

@@ -35,6 +35,7 @@ constexpr NamedPlugin kNamedPlugins[] = {
     {"RuntimeClass", AdmissionPlugin::kRuntimeClass, ByDefault::kOn},
     {"CertificateApproval", AdmissionPlugin::kCertificateApproval, ByDefault::kOn},
     {"CertificateSigning", AdmissionPlugin::kCertificateSigning, ByDefault::kOn},
+    {"ClusterTrustBundleAttest", AdmissionPlugin::kClusterTrustBundleAttest, ByDefault::kOn},
     {"CertificateSubjectRestriction", AdmissionPlugin::kCertificateSubjectRestriction,
      ByDefault::kOn},
     {"DefaultIngressClass", AdmissionPlugin::kDefaultIngressClass, ByDefault::kOn},
@@ -62,7 +63,6 @@ constexpr NamedPlugin kNamedPlugins[] = {
      ByDefault::kOff},
     {"AlwaysAdmit", AdmissionPlugin::kNothing, ByDefault::kOff},
     // These are about resources behind feature gates that are off.
-    {"ClusterTrustBundleAttest", AdmissionPlugin::kNothing, ByDefault::kOff},
     {"JobValidation", AdmissionPlugin::kNothing, ByDefault::kOff},
     {"PodGroupProtection", AdmissionPlugin::kNothing, ByDefault::kOff},
     {"PodGroupWorkloadExists", AdmissionPlugin::kNothing, ByDefault::kOff},

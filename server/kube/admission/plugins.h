@@ -29,6 +29,7 @@ enum class AdmissionPlugin {
   kRuntimeClass,
   kCertificateApproval,
   kCertificateSigning,
+  kClusterTrustBundleAttest,
   kCertificateSubjectRestriction,
   kDefaultIngressClass,
   kPodTopologyLabels,

@@ -231,7 +231,9 @@ RuleResult CheckSysctls(const PodToCheck& pod) {
                                          {"net.ipv4.tcp_keepalive_intvl", 29},
                                          {"net.ipv4.tcp_keepalive_probes", 29},
                                          {"net.ipv4.tcp_rmem", 32},
-                                         {"net.ipv4.tcp_wmem", 32}};
+                                         {"net.ipv4.tcp_wmem", 32},
+                                         {"net.ipv4.tcp_slow_start_after_idle", 37},
+                                         {"net.ipv4.tcp_notsent_lowat", 37}};
   Names bad;
   for (const Json& sysctl : At(pod.spec, {"securityContext", "sysctls"})) {
     const std::string name = StringAt(sysctl, {"name"});

@@ -26,9 +26,12 @@ Result<Done> RestrictNode(AdmissionRequest& request, Json& object);
 // node_tokens.cc
 Result<Done> CheckNodeToken(const PlanContext& context, const std::string& node, const Json& spec,
                             const StoreView& view);
+// node_pod_certificates.cc
+Result<Done> CheckNodePodCertificate(const AdmissionRequest& request, const std::string& node);
 // certificate_requests.cc
 Result<Done> CheckApproval(AdmissionRequest& request, const Json& object);
 Result<Done> CheckSigning(AdmissionRequest& request, const Json& object);
+Result<Done> CheckAttestation(AdmissionRequest& request, const Json& bundle);
 Result<Done> CheckCertificateSubject(AdmissionRequest& request, const Json& object);
 // pod_classes.cc
 Result<Done> SetPodPriority(AdmissionRequest& request, Json& pod);
@@ -90,6 +93,9 @@ const Json& TemplateOf(const Resource& resource, const Json& object);
 
 // Of a static pod, which a node runs by itself and only shows here.
 bool IsMirror(const Json& pod);
+
+// Rights on signers are given one by one, or for all of a domain: "example.com/*".
+bool MayUseSigner(const PlanContext& context, const char* verb, const std::string& signer);
 
 // What a CertificateSigningRequest asks for.
 absl::StatusOr<crypto::CertificateRequest> ReadSigningRequest(const Json& object);

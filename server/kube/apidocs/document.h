@@ -55,7 +55,7 @@ class OpenApiDocuments {
 
   const std::vector<const Resource*> resources_;
   const Schema& schema_;
-  const std::string version_;  // of the API server, "v1.36.0"
+  const std::string version_;  // of the API server, "v1.37.0"
 
   // Guards the bodies' first making; they are constant afterwards.
   std::mutex mutex_;

@@ -10,6 +10,7 @@
 #include "server/kube/custom/custom_rows.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/structural/custom_shape.h"
+#include "server/kube/storage/feature_levels.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
@@ -44,8 +45,10 @@ CustomKinds::CustomKinds(Store& store, std::vector<const Resource*> built_in)
       registry_(std::make_shared<const Registry>(built_in_, Registry::Resources())) {}
 
 RegistryPtr CustomKinds::registry() {
+  const uint32_t level = store_.shared_feature_level();
   const std::lock_guard lock(mutex_);
-  if (!follower_.has_news()) return registry_;
+  changed_ = std::exchange(level_, level) != level || changed_;
+  if (!follower_.has_news() && !changed_) return registry_;
   follower_.CatchUp();
   if (std::exchange(changed_, false)) {
     MakeRegistry();
@@ -79,7 +82,9 @@ void CustomKinds::MakeRegistry() {
   // Groups in the alphabet's order, as discovery shows them.
   std::stable_sort(rows.begin(), rows.end(),
                    [](const auto& a, const auto& b) { return a->group < b->group; });
-  registry_ = std::make_shared<const Registry>(built_in_, std::move(rows));
+  std::vector<const Resource*> built_in = built_in_;
+  std::erase_if(built_in, [this](const Resource* row) { return !IsServedAtLevel(*row, level_); });
+  registry_ = std::make_shared<const Registry>(std::move(built_in), std::move(rows));
 }
 
 void CustomKinds::OfferFreedNames() {

@@ -151,8 +151,9 @@ absl::StatusOr<OidcOptions> OptionsOfIssuer(const Json& jwt) {
               "issuer.audiences: at least one is required, and none may be empty"));
   PINTLE_RETURN_IF_ERROR(Require(policy == "MatchAny" || (policy.empty() && audiences.size() == 1),
                                  "issuer.audienceMatchPolicy must be MatchAny"));
-  PINTLE_RETURN_IF_ERROR(Require(!HasText(issuer, "egressSelectorType"),
-                                 "issuer.egressSelectorType is not supported"));
+  const std::string egress = StringAt(issuer, {"egressSelectorType"});
+  PINTLE_RETURN_IF_ERROR(Require(egress.empty() || egress == "controlplane" || egress == "cluster",
+                                 "issuer.egressSelectorType must be controlplane or cluster"));
   PINTLE_RETURN_IF_ERROR(CheckMappings(jwt));
   const Json& mappings = At(jwt, {"claimMappings"});
   const std::string prefix = StringAt(mappings, {"username", "prefix"});
@@ -169,7 +170,8 @@ absl::StatusOr<OidcOptions> OptionsOfIssuer(const Json& jwt) {
                       .other_audiences = {audiences.begin() + 1, audiences.end()},
                       .discovery_url = StringAt(issuer, {"discoveryURL"}),
                       .ca_bundle = StringAt(issuer, {"certificateAuthority"}),
-                      .uid_claim = StringAt(mappings, {"uid", "claim"})};
+                      .uid_claim = StringAt(mappings, {"uid", "claim"}),
+                      .egress_selector_type = egress};
   for (const Json& rule : At(jwt, {"claimValidationRules"})) {
     if (!HasText(rule, "claim")) continue;
     PINTLE_RETURN_IF_ERROR(

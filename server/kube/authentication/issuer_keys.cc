@@ -167,11 +167,11 @@ void IssuerKeys::Fetch(net::Executor& keeper, uint64_t round) {
           StrCat("its discovery document has a different issuer: ", Quoted(issuer))));
     }
     const std::string url = StringAt(*discovery, {"jwks_uri"});
-    FetchProviderDocument(keeper, self->tls_, url, [self, url](const absl::StatusOr<Json>& set) {
+    FetchProviderDocument(keeper, self->route(), url, [self, url](const absl::StatusOr<Json>& set) {
       self->Finish(set.ok() ? self->UseKeySet(url, *set) : set.status());
     });
   };
-  FetchProviderDocument(keeper, tls_, DiscoveryUrlOf(source_), std::move(fetch_keys));
+  FetchProviderDocument(keeper, route(), DiscoveryUrlOf(source_), std::move(fetch_keys));
 }
 
 // As upstream, the flag alone decides on the algorithms: a key's own "alg" does not narrow them.

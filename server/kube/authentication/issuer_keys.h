@@ -19,6 +19,7 @@
 #include "net/io/executor.h"
 #include "net/tls/tls_policy.h"
 #include "server/kube/authentication/jwt.h"
+#include "server/kube/authentication/provider_document.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/webhook/call_shares.h"
 #include "server/kube/webhook/waiter.h"
@@ -44,6 +45,7 @@ class IssuerKeys : public std::enable_shared_from_this<IssuerKeys> {
     std::string discovery_url;  // empty: under the issuer's URL
     std::string ca_file, ca_bundle;
     std::vector<std::string> algorithms;
+    net::HttpProxy proxy{};
 
     bool operator==(const Source&) const = default;
   };
@@ -52,7 +54,7 @@ class IssuerKeys : public std::enable_shared_from_this<IssuerKeys> {
   static absl::StatusOr<std::shared_ptr<IssuerKeys>> Create(Source source);
 
   const Source& source() const { return source_; }
-  const std::shared_ptr<net::TlsPolicy>& tls() const { return tls_; }
+  ProviderRoute route() const { return {tls_, source_.proxy}; }
   bool has_keys() { return !verifiers()->empty(); }
   // Only the first call counts. It fetches until this is destroyed.
   void KeepUp(net::Executor& executor);

@@ -49,8 +49,8 @@ struct OidcTokens::Pending {
 absl::StatusOr<std::shared_ptr<OidcTokens>> OidcTokens::Create(OidcOptions options,
                                                                std::function<absl::Time()> now,
                                                                const OidcTokens* previous) {
-  IssuerKeys::Source source{options.issuer_url, options.discovery_url, options.ca_file,
-                            options.ca_bundle, options.signing_algorithms};
+  IssuerKeys::Source source{options.issuer_url, options.discovery_url,      options.ca_file,
+                            options.ca_bundle,  options.signing_algorithms, options.proxy};
   std::shared_ptr<IssuerKeys> keys = previous == nullptr ? nullptr : previous->keys_;
   if (keys == nullptr || keys->source() != source) {
     PINTLE_ASSIGN_OR_RETURN(keys, IssuerKeys::Create(std::move(source)));
@@ -89,7 +89,7 @@ void OidcTokens::ReadClaims(const std::shared_ptr<Pending>& pending) {
   if (UserPtr user = FindResolved(*pending->token)) return pending->done(std::move(user));
   std::shared_ptr<void> share = claim_fetches_.Take(pending->client);
   if (share == nullptr) return pending->done(Overloaded());
-  FetchFromProvider(*pending->executor, keys_->tls(), StringAt(*source, {"endpoint"}),
+  FetchFromProvider(*pending->executor, keys_->route(), StringAt(*source, {"endpoint"}),
                     StringAt(*source, {"access_token"}),
                     [self = shared_from_this(), pending,
                      share = std::move(share)](const absl::StatusOr<std::string>& text) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "net/client/http_client.h"
 #include "server/kube/webhook/review_webhook_options.h"
 
 namespace pintle::server::kube {
@@ -51,6 +52,8 @@ struct OidcOptions {
   std::string discovery_url{};                 // empty: under the issuer's URL
   std::string ca_bundle{};                     // PEM, instead of ca_file
   std::string uid_claim{};
+  std::string egress_selector_type{};                     // "controlplane", "cluster" or empty
+  net::HttpProxy proxy{};                                 // that it selects
   bool requires_verified_email = false;                   // as with the username claim "email"
   std::shared_ptr<const ClaimExpressions> expressions{};  // null: none
 };

@@ -25,10 +25,9 @@ bool IsRedirectStatus(int status) {
 
 class DocumentFetch : public std::enable_shared_from_this<DocumentFetch> {
  public:
-  DocumentFetch(net::Executor& executor, std::shared_ptr<net::TlsPolicy> tls, std::string token,
-                TextDone done)
+  DocumentFetch(net::Executor& executor, ProviderRoute route, std::string token, TextDone done)
       : executor_(executor.Share()),
-        tls_(std::move(tls)),
+        route_(std::move(route)),
         token_(std::move(token)),
         done_(std::move(done)) {}
 
@@ -52,10 +51,11 @@ class DocumentFetch : public std::enable_shared_from_this<DocumentFetch> {
         *executor_,
         {.host = parsed->host,
          .port = parsed->port,
-         .tls = tls_,
+         .tls = route_.tls,
          .max_body_bytes = kMaxProviderDocumentBytes,
          .keep_alive = false,
-         .proxy = ProxyFromEnvironment(parsed->host, parsed->port)},
+         .proxy = route_.proxy.is_set() ? route_.proxy
+                                        : ProxyFromEnvironment(parsed->host, parsed->port)},
         std::move(request),
         [self = shared_from_this()](const absl::StatusOr<net::HttpClientResponse>& got) {
           if (!got.ok())
@@ -80,7 +80,7 @@ class DocumentFetch : public std::enable_shared_from_this<DocumentFetch> {
   }
 
   const std::shared_ptr<net::Executor> executor_;
-  const std::shared_ptr<net::TlsPolicy> tls_;
+  const ProviderRoute route_;
   std::string token_;
   TextDone done_;
   const std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
@@ -90,15 +90,15 @@ class DocumentFetch : public std::enable_shared_from_this<DocumentFetch> {
 
 }  // namespace
 
-void FetchFromProvider(net::Executor& executor, std::shared_ptr<net::TlsPolicy> tls,
-                       std::string url, std::string token, TextDone done) {
-  std::make_shared<DocumentFetch>(executor, std::move(tls), std::move(token), std::move(done))
+void FetchFromProvider(net::Executor& executor, ProviderRoute route, std::string url,
+                       std::string token, TextDone done) {
+  std::make_shared<DocumentFetch>(executor, std::move(route), std::move(token), std::move(done))
       ->Get(std::move(url));
 }
 
-void FetchProviderDocument(net::Executor& executor, std::shared_ptr<net::TlsPolicy> tls,
-                           const std::string& url, DocumentDone done) {
-  FetchFromProvider(executor, std::move(tls), url, "",
+void FetchProviderDocument(net::Executor& executor, ProviderRoute route, const std::string& url,
+                           DocumentDone done) {
+  FetchFromProvider(executor, std::move(route), url, "",
                     [url, done = std::move(done)](const absl::StatusOr<std::string>& text) mutable {
                       if (!text.ok()) return done(text.status());
                       Json document = ParseBoundedJson(*text);

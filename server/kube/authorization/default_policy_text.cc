@@ -1,4 +1,4 @@
-// The roles and bindings that every cluster has, as Kubernetes 1.36 has them with its features as
+// The roles and bindings that every cluster has, as Kubernetes 1.37 has them with its features as
 // they come. How to read it: default_policy.h.
 #include "server/kube/authorization/default_policy.h"
 
@@ -25,6 +25,9 @@ system:public-info-viewer
   to group:system:authenticated,group:system:unauthenticated
 system:service-account-issuer-discovery
   get /.well-known/openid-configuration,/.well-known/openid-configuration/,/openid/v1/jwks,/openid/v1/jwks/
+  to group:system:serviceaccounts
+system:cluster-trust-bundle-discovery
+  read certificates.k8s.io clustertrustbundles
   to group:system:serviceaccounts
 
 admin gathers admin
@@ -96,7 +99,9 @@ system:node
   read node.k8s.io runtimeclasses
   get resource.k8s.io resourceclaims
   deletecollection resource.k8s.io resourceslices
+  read certificates.k8s.io clustertrustbundles
   get core serviceaccounts
+  create,read certificates.k8s.io podcertificaterequests
   to nobody
 system:node-problem-detector
   get core nodes
@@ -192,6 +197,7 @@ system:kube-scheduler
   update core pods/finalizers
   read resource.k8s.io resourceslices
   create,delete resource.k8s.io resourceclaims
+  read resource.k8s.io devicetaintrules
   update,patch resource.k8s.io resourceclaims/binding
   to user:system:kube-scheduler
   to user:system:kube-controller-manager as pintle:scheduler
@@ -291,6 +297,8 @@ controller device-taint-eviction-controller
   read resource.k8s.io resourceslices
   read resource.k8s.io deviceclasses
   events
+  update,patch resource.k8s.io devicetaintrules/status
+  read resource.k8s.io devicetaintrules
 controller generic-garbage-collector
   read,patch,update,delete * *
   events
@@ -392,6 +400,17 @@ controller certificate-controller
                                    kubernetes.io/kube-apiserver-client-kubelet,kubernetes.io/kubelet-serving
   create authorization.k8s.io subjectaccessreviews
   events
+controller podcertificaterequestcleaner
+  read,delete certificates.k8s.io podcertificaterequests
+controller kube-apiserver-serving-clustertrustbundle-publisher
+  attest certificates.k8s.io signers kubernetes.io/kube-apiserver-serving
+  create,update,delete,list,watch certificates.k8s.io clustertrustbundles
+  events
+controller storage-version-migrator-controller
+  list,create,patch * *
+  get apiextensions.k8s.io customresourcedefinitions
+  patch apiextensions.k8s.io customresourcedefinitions/status
+  update storagemigration.k8s.io storageversionmigrations/status
 controller pvc-protection-controller
   read,update core persistentvolumeclaims
   update core persistentvolumeclaims/status
@@ -441,10 +460,12 @@ kube-system/system:controller:token-cleaner
 kube-system/system::leader-locking-kube-controller-manager
   watch core configmaps
   get,update core configmaps kube-controller-manager
-  to user:system:kube-controller-manager,account:kube-controller-manager
+  read,create,update coordination.k8s.io leases,leasecandidates
+  to user:system:kube-controller-manager,account:kube-controller-manager,account:leader-election-controller
 kube-system/system::leader-locking-kube-scheduler
   watch core configmaps
   get,update core configmaps kube-scheduler
+  read,create,update coordination.k8s.io leases,leasecandidates
   to user:system:kube-scheduler,account:kube-scheduler
 kube-public/system:controller:bootstrap-signer
   read core configmaps

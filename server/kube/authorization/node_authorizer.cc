@@ -64,9 +64,10 @@ Decision NodeAuthorizer::Authorize(const std::string& node, const Attributes& wa
       return Refused("can only access leases in the \"kube-node-lease\" system namespace");
     return creates ? Decision{.allowed = true} : ItsOwn(node, wanted);
   }
-  if (!creates && IsOneOf(kind, {"configmaps", "persistentvolumeclaims", "persistentvolumes",
-                                 "pods", "resourceclaims", "resourceslices", "secrets",
-                                 "serviceaccounts", "volumeattachments"}))
+  if (!creates &&
+      IsOneOf(kind, {"configmaps", "persistentvolumeclaims", "persistentvolumes",
+                     "podcertificaterequests", "pods", "resourceclaims", "resourceslices",
+                     "secrets", "serviceaccounts", "volumeattachments"}))
     return OfItsPods(node, wanted);
   return {.allowed = true};
 }
@@ -84,7 +85,8 @@ Decision NodeAuthorizer::ItsOwn(const std::string& node, const Attributes& wante
 }
 
 Decision NodeAuthorizer::OfItsPods(const std::string& node, const Attributes& wanted) {
-  const bool is_of_node = IsOneOf(wanted.resource, {"pods", "resourceslices"});
+  const bool is_of_node =
+      IsOneOf(wanted.resource, {"podcertificaterequests", "pods", "resourceslices"});
   if (wanted.name.empty() && is_of_node && wanted.node == node) return {.allowed = true};
   if (wanted.name.empty() && is_of_node)
     return Refused(
@@ -96,10 +98,9 @@ Decision NodeAuthorizer::OfItsPods(const std::string& node, const Attributes& wa
 
 bool NodeAuthorizer::IsRelated(const std::string& node, const Attributes& wanted) {
   const std::string place = StrCat(wanted.name_space, "/", wanted.name);
-  if (IsOneOf(wanted.resource, {"volumeattachments", "resourceslices"})) {
-    const bool is_slice = wanted.resource == "resourceslices";
-    const Json object = Read(is_slice ? "resource.k8s.io" : "storage.k8s.io",
-                             wanted.resource.c_str(), "", wanted.name);
+  if (IsOneOf(wanted.resource, {"podcertificaterequests", "resourceslices", "volumeattachments"})) {
+    const Json object =
+        Read(wanted.group.c_str(), wanted.resource.c_str(), wanted.name_space, wanted.name);
     return StringAt(object, {"spec", "nodeName"}) == node;
   }
   if (wanted.resource == "persistentvolumes") {

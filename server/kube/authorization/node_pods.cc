@@ -133,6 +133,7 @@ std::shared_ptr<const NodePods::Pod> NodePods::Read(const StoreView& view, const
   kv::KeyValueView pair;
   if (!found.ok() || *found == nullptr || !kv::ParseKeyValue(**found, pair)) return nullptr;
   const Json object = ParseStored(pair.value);
+  if (!object.is_object()) return nullptr;  // not cached: its key may be there next time
   std::vector<std::string> used = UsedBy(object);
   // A node writes its mirror pods itself, so they give it access to nothing else.
   if (!At(object, {"metadata", "annotations", kMirrorAnnotation}).is_null())

@@ -24,6 +24,7 @@ struct Variable {
 struct Environment {
   std::vector<Variable> variables;  // evaluation takes their values in this order
   bool has_patch_types = false;     // Object{}, JSONPatch{} and jsonpatch.escapeKey()
+  bool has_bindings = false;        // cel.bind()
   // The expression was accepted once, perhaps by an older release or a newer kube-apiserver. It may
   // have mixed lists, a result of type dyn, and a quantity's sign() as a method.
   bool is_stored = false;

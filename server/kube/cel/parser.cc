@@ -309,6 +309,27 @@ std::optional<CompileError> Parse(std::span<const Token> tokens, Node& root) {
   return Parser(tokens).Run(root);
 }
 
+void ExpandBindings(Node& node) {
+  for (Node& child : node.children) ExpandBindings(child);
+  if (node.op != Op::kCall || !node.is_method || node.name != "bind" || node.children.size() != 4 ||
+      QualifiedName(node.children[0]) != "cel" || node.children[1].op != Op::kIdentifier)
+    return;
+  std::vector<Node> parts = std::exchange(node.children, {});
+  Node wrapped{.op = Op::kCall, .is_method = true, .offset = node.offset, .name = "of"};
+  wrapped.children.push_back({.op = Op::kIdentifier, .offset = node.offset, .name = "optional"});
+  wrapped.children.push_back(std::move(parts[2]));
+  Node mapped{.op = Op::kMacro,
+              .macro = Macro::kOptMap,
+              .is_method = true,
+              .offset = node.offset,
+              .name = "optMap",
+              .names = {parts[1].name}};
+  mapped.children.push_back(std::move(wrapped));
+  mapped.children.push_back(std::move(parts[3]));
+  node.name = "value";
+  node.children.push_back(std::move(mapped));
+}
+
 std::string QualifiedName(const Node& node) {
   if (node.op == Op::kIdentifier) return node.name;
   if (node.op != Op::kSelect) return {};

@@ -15,6 +15,9 @@ inline constexpr uint32_t kMaxExpressionDepth = 250;
 
 std::optional<CompileError> Parse(std::span<const Token> tokens, Node& root);
 
+// Rewrites each cel.bind(name, value, body) as optional.of(value).optMap(name, body).value().
+void ExpandBindings(Node& node);
+
 // "a.b.c" for a chain of selections on an identifier; else empty.
 std::string QualifiedName(const Node& node);
 

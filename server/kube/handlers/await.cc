@@ -92,6 +92,16 @@ std::optional<int64_t> CurrentCrdRevision(const Call& call) {
   return crd.revision;
 }
 
+void AwaitKeys(const CallPtr& call, Wait wait, absl::AnyInvocable<void()> next) {
+  Await<Done>(
+      call, wait,
+      [&call](auto resume) {
+        call->face.store.WhenKeysSettled(
+            [resume = std::move(resume)]() mutable { resume(Done{}); });
+      },
+      [next = std::move(next)](Done) mutable { next(); });
+}
+
 void AwaitRoom(const CallPtr& call, size_t bytes, absl::AnyInvocable<void()> next) {
   Await<Done>(
       call, Wait::kClient,

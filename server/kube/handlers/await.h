@@ -83,6 +83,9 @@ void AwaitView(const CallPtr& call, Next next, Wait wait = Wait::kRead) {
       std::move(next));
 }
 
+// Until the keys that KMS plugins are being asked for have arrived, or failed.
+void AwaitKeys(const CallPtr& call, Wait wait, absl::AnyInvocable<void()> next);
+
 // Until the connection can take a response of `bytes`; 0: that is not known yet (net/io/room.h).
 void AwaitRoom(const CallPtr& call, size_t bytes, absl::AnyInvocable<void()> next);
 

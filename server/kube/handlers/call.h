@@ -69,6 +69,9 @@ struct Call {
   Verdicts verdicts{};
   Rechecks rechecks = Rechecks::kEverything;
   int restarts = 0;
+  int key_waits = 0;                 // restarts for a KMS plugin (filters/missing_keys.h)
+  Store::KeyMisses key_misses{};     // at its last start
+  bool has_requester = false;        // the audit log and the metrics have been told of its user
   bool is_gathered = false;          // it has waited to share a Raft round
   bool is_confirmed = false;         // it has restarted after a linearizable read
   bool has_documents = false;        // their memory is reserved, and it is on its final thread

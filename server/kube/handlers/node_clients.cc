@@ -11,10 +11,12 @@ constexpr int64_t kDefaultKubeletPort = 10250;
 
 }  // namespace
 
-absl::StatusOr<NodeClients> NodeClients::Create(const KubeletOptions& options) {
+absl::StatusOr<NodeClients> NodeClients::Create(const KubeletOptions& options,
+                                                const net::HttpProxy& proxy) {
   const auto ignore_events = [](net::TlsPolicy::Event, std::string_view) {};
   NodeClients clients;
   clients.address_types_ = options.address_types;
+  clients.proxy_ = proxy;
   net::TlsOptions tls;
   tls.http2 = false;
   tls.verify_server = false;
@@ -39,7 +41,8 @@ Result<net::HttpOrigin> NodeClients::Kubelet(const Json& node, bool skip_verify)
       if (StringAt(address, {"type"}) != type) continue;
       return net::HttpOrigin{.host = StringAt(address, {"address"}),
                              .port = static_cast<uint16_t>(port),
-                             .tls = skip_verify ? unverified_kubelet_ : kubelet_};
+                             .tls = skip_verify ? unverified_kubelet_ : kubelet_,
+                             .proxy = proxy_};
     }
   }
   std::vector<std::string> known;

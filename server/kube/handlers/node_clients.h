@@ -17,17 +17,24 @@ namespace pintle::server::kube {
 class NodeClients {
  public:
   // Reads the files.
-  static absl::StatusOr<NodeClients> Create(const KubeletOptions& options);
+  static absl::StatusOr<NodeClients> Create(const KubeletOptions& options,
+                                            const net::HttpProxy& proxy = {});
 
   // Presents the member's client certificate. `skip_verify`: also if a CA is configured.
   Result<net::HttpOrigin> Kubelet(const Json& node, bool skip_verify = false) const;
 
   // For whatever else the proxies lead to. It presents no certificate, and verifies none, as there
   // is no CA for pods.
-  const std::shared_ptr<net::TlsPolicy>& anonymous_tls() const { return anonymous_; }
+  net::HttpOrigin Anonymous(const std::string& address, int64_t port, bool https) const {
+    return {.host = address,
+            .port = static_cast<uint16_t>(port),
+            .tls = https ? anonymous_ : nullptr,
+            .proxy = proxy_};
+  }
 
  private:
   std::vector<std::string> address_types_;
+  net::HttpProxy proxy_;
   std::shared_ptr<net::TlsPolicy> kubelet_, unverified_kubelet_, anonymous_;
 };
 

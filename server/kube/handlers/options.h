@@ -17,6 +17,7 @@
 #include "server/kube/authorization/authorization_config.h"
 #include "server/kube/flowcontrol/flow_controller.h"
 #include "server/kube/storage/stored_decoder.h"
+#include "server/kube/webhook/egress_selector.h"
 
 namespace pintle::server::admin {
 class Page;
@@ -24,6 +25,7 @@ class Page;
 
 namespace pintle::server::kube {
 
+class AuditWebhook;
 class Encryption;
 
 // Who may do what: everybody everything, or what KubeOptions::authorizers say.
@@ -58,6 +60,7 @@ struct KubeOptions {
   bool secure = false;  // it is to be reached by HTTPS
   AuthenticationOptions authentication{};
   std::shared_ptr<AuditSink> audit{};                 // null: no audit log
+  std::shared_ptr<AuditWebhook> audit_webhook{};      // `audit`, if that is one
   std::shared_ptr<const AuditPolicy> audit_policy{};  // null: the built-in one (audit.h)
   Authorization authorization = Authorization::kAlwaysAllow;
   std::vector<AuthorizerOptions> authorizers = {{AuthorizerOptions::Type::kNode},
@@ -89,6 +92,8 @@ struct KubeOptions {
   std::string proxy_client_cert_file{}, proxy_client_key_file{};
   PublishedCas published_cas{};  // at the start
   KubeletOptions kubelet{};
+  // For admission, conversion, aggregated APIs and nodes. Other webhooks carry their proxy.
+  EgressSelector egress{};
   // Shared with the listeners, so that proxied connections cannot use up the store's file
   // descriptors. Null: no limit.
   std::shared_ptr<net::ConnectionBound> connections{};

@@ -16,6 +16,7 @@ namespace {
 // Up to so many objects are scanned: always, and instead of waiting for an index to load.
 constexpr int64_t kAlwaysScanned = 32;
 constexpr int64_t kScannedWhileLoading = 2000;
+constexpr int64_t kMaxKeyWaitsPerPage = 1000;
 
 }  // namespace
 
@@ -31,6 +32,26 @@ int64_t PageReader::ObjectsIn(const kv::KeyRange& range) {
 }
 
 void PageReader::Read(Request request, Finished done) {
+  if (call_->reply.defer_error == nullptr) return ReadOnce(std::move(request), std::move(done));
+  // Candidates of an index are read one by one, and each may have a seed of its own.
+  const int64_t waits = std::min(request.max_read, kMaxKeyWaitsPerPage) + 1;
+  ReadAwaitingKeys(std::move(request), static_cast<int>(waits), std::move(done));
+}
+
+void PageReader::ReadAwaitingKeys(Request request, int waits_left, Finished done) {
+  Request again = request;
+  ReadOnce(std::move(request), [this, again = std::move(again), waits_left,
+                                arrived = call_->face.store.arrived_keys(),
+                                done = std::move(done)](Result<SelectedPage> page) mutable {
+    if (page.ok() || !page.error().awaits_key || waits_left == 0) return done(std::move(page));
+    AwaitKeys(call_, Wait::kOutside, [=, this, done = std::move(done)]() mutable {
+      const bool has_progress = call_->face.store.arrived_keys() != arrived;
+      ReadAwaitingKeys(std::move(again), has_progress ? waits_left - 1 : 0, std::move(done));
+    });
+  });
+}
+
+void PageReader::ReadOnce(Request request, Finished done) {
   if (matcher_.matches_all() || ObjectsIn(request.range) <= kAlwaysScanned)
     return Scan(request, std::move(done));
   net::Executor& executor = call_->reply.exchange->executor();
@@ -56,7 +77,7 @@ void PageReader::Read(Request request, Finished done) {
         index->NotifyAt(revision, [resume = std::move(resume)]() mutable { resume(Done{}); });
       },
       [this, index, request = std::move(request), done = std::move(done)](Done) mutable {
-        Read(std::move(request), std::move(done));
+        ReadOnce(std::move(request), std::move(done));
       });
 }
 

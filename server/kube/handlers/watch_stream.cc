@@ -197,7 +197,7 @@ void WatchStream::CheckDefinition() {
 }
 
 std::unique_ptr<watch::Subscription> WatchStream::SubscribeTo(watch::SubscribeOptions options) {
-  return call_->face.store.Watch(std::move(options), Waker());
+  return call_->face.store.Watch(std::move(options), Waker(), OnPendingKey::kWait);
 }
 
 std::function<void()> WatchStream::Waker() {

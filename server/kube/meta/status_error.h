@@ -26,6 +26,7 @@ struct StatusError {
   bool lease_gone = false;        // the write's lease is not known (any more): another may do
   bool unreadable_guard = false;  // see UnreadableGuard
   std::string cause{};            // of a 401: for the log and a TokenReview, never for the client
+  bool awaits_key = false;        // a KMS plugin has been asked for it; nothing was written
 
   Json ToJson() const;
 };

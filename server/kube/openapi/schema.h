@@ -54,6 +54,15 @@ struct FieldNumber {
   bool StartsWith(const FieldNumber& outer) const;
 };
 
+// Which releases have a field or a kind, by their minor versions; 0: it does not apply.
+struct History {
+  int16_t since = 0;      // the first that has it at all
+  int16_t on = 0;         // the first that has its feature gate on by default
+  int16_t removed = 0;    // the first that lacks it
+  int16_t level = 0;      // the Pintle feature level that a member needs to know it
+  bool is_alpha = false;  // no release has its gate on, but Pintle keeps it
+};
+
 struct Field {
   std::string name;
   FieldKind kind = FieldKind::kString;
@@ -75,6 +84,7 @@ struct Field {
   // Of a custom resource: every value is kept as it is, null and empty ones too.
   bool is_custom = false;
   std::shared_ptr<const Field> element{};  // of its list or map, which may be one again
+  History history{};
 
   bool merges() const { return patch_strategy.starts_with("merge"); }
   bool retains_keys() const { return patch_strategy.ends_with("retainKeys"); }
@@ -98,6 +108,10 @@ struct Definition {
   std::vector<const Field*> by_number{};  // those that have one, sorted
   // As a protobuf message (message_table.h); null: it has no such form.
   std::shared_ptr<const MessageTable> message{};
+  History history{};
+  std::vector<Field> removed_fields{};  // that stored objects may still have
+  // Versions that are not served, but in which kube-apiserver has stored this kind: "v1beta1".
+  std::vector<std::string> stored_versions{};
 
   // After each change of the fields, or of one's name.
   void SortFields();

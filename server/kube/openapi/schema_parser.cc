@@ -79,7 +79,27 @@ absl::Status ParseFieldNumber(std::string_view text, Field& field) {
   return Malformed("no field number", text);
 }
 
+// False: `word` is not about the history.
+absl::StatusOr<bool> ParseHistory(std::string_view word, History& history) {
+  static constexpr std::pair<std::string_view, int16_t History::*> kNumbers[] = {
+      {"since=", &History::since},
+      {"on=", &History::on},
+      {"removed=", &History::removed},
+      {"level=", &History::level}};
+  for (const auto& [name, number] : kNumbers) {
+    if (!word.starts_with(name)) continue;
+    const char* const end = word.data() + word.size();
+    const auto read = std::from_chars(word.data() + name.size(), end, history.*number);
+    if (read.ec != std::errc() || read.ptr != end) return Malformed("not a number", word);
+    return true;
+  }
+  if (word == "alpha") return history.is_alpha = true;
+  return word.starts_with("gate=");
+}
+
 absl::Status ParseAttribute(std::string_view word, Field& field) {
+  PINTLE_ASSIGN_OR_RETURN(const bool is_history, ParseHistory(word, field.history));
+  if (is_history) return absl::OkStatus();
   const size_t at = word.find('=');
   if (at == std::string_view::npos) return Malformed("unknown attribute", word);
   const std::string_view name = word.substr(0, at);
@@ -193,7 +213,11 @@ absl::Status SchemaParser::ParseType(const std::vector<std::string>& words,
   definition->name = package_ + "." + words[1];
   definition->description = std::move(description);
   for (size_t i = 2; i < words.size(); ++i) {
-    if (words[i] == "kind") {
+    PINTLE_ASSIGN_OR_RETURN(const bool is_history, ParseHistory(words[i], definition->history));
+    if (is_history) continue;
+    if (constexpr std::string_view kStored = "stored="; words[i].starts_with(kStored)) {
+      definition->stored_versions = SplitAt(words[i].substr(kStored.size()), ',');
+    } else if (words[i] == "kind") {
       definition->group = group_;
       definition->version = version_;
       definition->kind = words[1];
@@ -238,7 +262,8 @@ absl::Status SchemaParser::ParseField(const std::vector<std::string>& words,
     i += std::max<size_t>(taken, 1);
   }
   if (has_rules) field.rules = std::make_shared<const FieldRules>(std::move(rules));
-  current_->fields.push_back(std::move(field));
+  (field.history.removed == 0 ? current_->fields : current_->removed_fields)
+      .push_back(std::move(field));
   return absl::OkStatus();
 }
 
@@ -336,6 +361,8 @@ void SchemaParser::AddListKinds() {
     list->short_name += "List";
     list->kind += "List";
     list->map_type.clear();
+    list->removed_fields.clear();
+    list->stored_versions.clear();
     list->description = "A list of objects of kind " + item->kind + ".";
     Field items = MakeField("items", FieldKind::kObject, "The objects.");
     items.shape = FieldShape::kList;

@@ -1,4 +1,6 @@
+#include "object/text.h"
 #include "server/kube/admission/admission.h"
+#include "server/kube/admission/static_manifests.h"
 #include "server/kube/allocator/service_addresses.h"
 #include "server/kube/apiextensions/definition_status.h"
 #include "server/kube/meta/object_meta.h"
@@ -7,6 +9,7 @@
 #include "server/kube/registry/param_access.h"
 #include "server/kube/registry/plans.h"
 #include "server/kube/request/object_body.h"
+#include "server/kube/resources/field_error.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
@@ -46,6 +49,11 @@ Result<Done> PrepareCreate(WriteAttempt& attempt, Json& object) {
   FieldErrors errors;
   ValidateObjectMeta(object, resource, errors);
   resource.validate(object, nullptr, errors);
+  if (resource.group == kAdmissionGroup && Name(object).ends_with(kStaticSuffix))
+    AddInvalid(errors, "metadata.name", Name(object),
+               StrCat("names ending with ", Quoted(kStaticSuffix),
+                      " are reserved for static manifest-based configurations and cannot be "
+                      "managed via the API"));
   KUBE_RETURN_IF_ERROR(CheckAdminAccess(attempt, object, nullptr, errors));
   if (!errors.empty()) return Invalid(resource, Name(object), errors);
 

@@ -164,7 +164,9 @@ Result<Done> ReadStored(WriteAttempt& attempt) {
   Result<Json> object = DecodeStored(resource, pair, parsing);
   if (!object.ok()) {
     const bool deletes = info.verb == Verb::kDelete || info.verb == Verb::kDeleteCollection;
-    if (!IsAdmissionRule(resource) && (!deletes || IsSealed(pair.value)))
+    const bool is_forced = info.verb == Verb::kDelete && info.options.deletion.ignores_read_error;
+    if (IsAwaitingKey(pair.value) || (IsMissingKey(pair.value) && !is_forced) ||
+        (!IsAdmissionRule(resource) && !is_forced && (!deletes || IsSealed(pair.value))))
       return std::move(object).error();
     attempt.unreadable = {pair.mod_revision, std::move(object).error()};
     return Done{};

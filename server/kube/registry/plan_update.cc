@@ -12,6 +12,7 @@
 #include "server/kube/registry/owners.h"
 #include "server/kube/registry/param_access.h"
 #include "server/kube/registry/plans.h"
+#include "server/kube/registry/pod_certificates.h"
 #include "server/kube/request/object_body.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/validation.h"
@@ -60,7 +61,9 @@ void KeepOutsideScope(const RequestInfo& info, absl::Time now, Json& object, con
   const Resource& resource = *info.resource;
   if (info.scope() == UpdateScope::kMain) {
     if (resource.has_status) Keep(object, old, "status");
-    return resource.prepare_for_update(object, old);
+    resource.prepare_for_update(object, old);
+    if (resource.date_update != nullptr) resource.date_update(object, old, now);
+    return;
   }
   if (info.scope() == UpdateScope::kPart) {
     Json sent = std::move(object["metadata"]);
@@ -157,6 +160,7 @@ Result<Done> PrepareUpdate(WriteAttempt& attempt, Json& object, UpdateKind kind)
   KeepOutsideScope(info, context.now, object, old);
   FieldErrors errors;
   CheckClaimStatusAccess(context, object, old, errors);
+  CheckPodCertificateDecision(context, object, old, errors);
   KUBE_RETURN_IF_ERROR(CheckAdminAccess(attempt, object, &old, errors));
   if (owners != old_owners) ValidateSentOwners(owners, errors);
   KUBE_RETURN_IF_ERROR(ValidateUpdate(info, object, old, std::move(errors)));

@@ -11,7 +11,7 @@
 
 namespace pintle::server::kube {
 
-std::string GitVersion();  // "v1.36.0+pintle"
+std::string GitVersion();  // "v1.37.0+pintle"
 Json VersionDocument();
 Json ApiVersions(std::string_view advertised_address);  // GET /api
 using ResourceList = std::vector<const Resource*>;      // in discovery order

@@ -17,10 +17,28 @@ std::vector<std::string> RuntimeKeysOf(const Resource& row) {
           StrCat(version, "/", row.plural)};
 }
 
+// The alpha and beta APIs that a key which is not Pintle's asks for. Empty: it asks for another.
+std::string UnservedPreviews(const std::string& key) {
+  constexpr std::string_view kAlpha =
+      "alpha versions (of coordination.k8s.io, internal.apiserver.k8s.io, lifecycle.k8s.io, "
+      "resource.k8s.io and scheduling.k8s.io)";
+  constexpr std::string_view kBeta =
+      "the beta versions of admissionregistration.k8s.io, certificates.k8s.io, "
+      "coordination.k8s.io, "
+      "resource.k8s.io, scheduling.k8s.io and storagemigration.k8s.io";
+  if (key == "api/all") return StrCat(kAlpha, ", nor ", kBeta);
+  if (key == "api/alpha") return std::string(kAlpha);
+  if (key == "api/beta") return std::string(kBeta);
+  const std::vector<std::string_view> parts = Split(key, '/');
+  const bool is_preview = parts.size() > 1 && parts[1].starts_with('v') &&
+                          (Contains(parts[1], "alpha") || Contains(parts[1], "beta"));
+  return is_preview ? key : "";
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<const Resource*>> ServedResources(
-    const std::vector<std::string>& settings) {
+    const std::vector<std::string>& settings, std::vector<std::string>* warnings) {
   std::map<std::string, bool> chosen;
   for (const std::string& setting : settings) {
     const size_t equals = std::min(setting.find('='), setting.size());
@@ -45,9 +63,14 @@ absl::StatusOr<std::vector<const Resource*>> ServedResources(
     if (is_served) served.push_back(&row);
   }
   for (const auto& [key, is_on] : chosen) {
-    if (is_on && !known.contains(key))
+    if (!is_on || known.contains(key)) continue;
+    const std::string unserved = UnservedPreviews(key);
+    if (unserved.empty())
       return absl::InvalidArgumentError(
           StrCat("runtime-config ", key, "=true asks for an API that Pintle does not have"));
+    if (warnings != nullptr)
+      warnings->push_back(
+          StrCat("runtime-config ", key, "=true: Pintle does not serve ", unserved));
   }
   return served;
 }

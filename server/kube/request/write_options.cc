@@ -12,6 +12,8 @@
 namespace pintle::server::kube {
 namespace {
 
+constexpr char kIgnoreReadError[] = "ignoreStoreReadErrorWithClusterBreakingPotential";
+
 constexpr std::string_view kMetaGroup = "meta.k8s.io";
 constexpr size_t kMaxFieldManager = 128;  // bytes
 
@@ -76,6 +78,7 @@ Result<Json> DeleteOptionsInQuery(const QueryParameters& query) {
   if (const std::string_view policy = query.Get("propagationPolicy"); !policy.empty())
     sent["propagationPolicy"] = policy;
   if (query.Has("orphanDependents")) sent["orphanDependents"] = query.Flag("orphanDependents");
+  if (query.Has(kIgnoreReadError)) sent[kIgnoreReadError] = query.Flag(kIgnoreReadError);
   return sent;
 }
 
@@ -147,6 +150,15 @@ Result<DeleteOptions> DeleteOptionsOf(Json& body) {
   DeleteOptions options;
   if (body.contains("gracePeriodSeconds"))
     options.grace_period_seconds = IntAt(body, {"gracePeriodSeconds"});
+  options.ignores_read_error = At(body, {kIgnoreReadError}) == true;
+  for (const char* other :
+       {"gracePeriodSeconds", "orphanDependents", "preconditions", "propagationPolicy"}) {
+    if (!options.ignores_read_error || !body.contains(other)) continue;
+    FieldErrors errors;
+    AddInvalid(errors, kIgnoreReadError, true,
+               std::string("cannot be set together with .") + other);
+    return InvalidKind(kMetaGroup, "DeleteOptions", "", errors);
+  }
   const Json& orphan = At(body, {"orphanDependents"});
   KUBE_ASSIGN_OR_RETURN(
       options.propagation,

@@ -22,6 +22,7 @@ struct DeleteOptions {
   Propagation propagation = Propagation::kUnspecified;
   std::string uid_precondition;
   std::string resource_version_precondition;
+  bool ignores_read_error = false;  // ignoreStoreReadErrorWithClusterBreakingPotential
 };
 
 struct WriteOptions {

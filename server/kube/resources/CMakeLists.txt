@@ -90,6 +90,12 @@ pintle_sources(pintle_kube
     pod/storage_systems.cc
     pod/windows_options.cc
     rule_plan.cc
+    signers.cc
+    expression_formats.cc
+    auth/cluster_trust_bundle.cc
+    auth/pod_certificate_request.cc
+    apiserver/storage_version_migration.cc
+    scheduling/device_taint_rule.cc
     scheduling/device_claims.cc
     scheduling/device_status.cc
     scheduling/devices.cc

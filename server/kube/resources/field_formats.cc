@@ -10,9 +10,11 @@
 #include "object/quantity.h"
 #include "re2/re2.h"
 #include "server/kube/document/path.h"
+#include "server/kube/resources/expression_formats.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/file_paths.h"
 #include "server/kube/resources/resource_names.h"
+#include "server/kube/resources/signers.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
@@ -207,6 +209,7 @@ constexpr FieldFormat kFormats[] = {
     {"count-or-percent", ValidateCountOrPercent},
     {"count-or-share", CountOrShare},
     {"counter-names", CounterNames, /*of_whole_map=*/true},
+    {"device-selector", ValidateDeviceSelector},
     {"dns-label", Named<CheckDns1123Label>},
     {"dns-subdomain", Named<CheckDns1123Subdomain>},
     {"dns1035-label", Named<CheckDns1035Label>},
@@ -224,6 +227,7 @@ constexpr FieldFormat kFormats[] = {
     {"interface-address", Named<InterfaceAddress>},
     {"ip", OfText<ValidateIpAddress>},
     {"json-object", JsonObject},
+    {"json-path", ValidateJsonPathSyntax},
     {"label-selector", ValidateLabelSelector},
     {"label-value", Named<CheckLabelValue>},
     {"labels", ValidateLabels, /*of_whole_map=*/true},
@@ -241,8 +245,10 @@ constexpr FieldFormat kFormats[] = {
     {"routable-ip", OfText<ValidateRoutableIp>},
     {"secret-reference", SecretReference},
     {"semver", Named<Semver>},
+    {"signer-name", OfText<ValidateSignerName>},
     {"token-lifetime", TokenLifetime},
     {"url-pattern", Named<UrlPattern>},
+    {"user-annotations", ValidateUserAnnotations, /*of_whole_map=*/true},
     {"uuid", Named<Uuid>},
     {"wildcard-subdomain", Named<HostOrWildcard>},
 };

@@ -157,6 +157,8 @@ struct Resource {
   // Update of the main resource: carries over what it may not change (beyond status and
   // metadata, which the machinery handles).
   std::function<void(Json& object, const Json& old)> prepare_for_update = [](Json&, const Json&) {};
+  // After that, for times that the server sets; may be null.
+  std::function<void(Json& object, const Json& old, absl::Time now)> date_update;
   // `old` is null on create.
   std::function<void(const Json& object, const Json* old, FieldErrors& errors)> validate =
       [](const Json&, const Json*, FieldErrors&) {};

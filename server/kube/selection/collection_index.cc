@@ -80,6 +80,10 @@ void CollectionIndex::BlockUntil(int64_t revision) {
 }
 
 bool CollectionIndex::Advance() {
+  // Objects that it could not read match every selector. A new index will know them.
+  if (status_.ok() && subscription_ != nullptr && keys_at_miss_ &&
+      store_.arrived_keys() != *keys_at_miss_)
+    End(absl::AbortedError("a KMS plugin has returned a key"));
   if (!status_.ok()) return false;
   absl::Cleanup half_updated = [this] { End(absl::InternalError("unexpected exception")); };
   bool more = true;
@@ -95,6 +99,7 @@ bool CollectionIndex::Advance() {
 }
 
 void CollectionIndex::LoadPage() {
+  const uint64_t keys = store_.arrived_keys();
   const absl::StatusOr<kv::RangeResult> page =
       store_.view().Range({.range = unloaded_,
                            .limit = kLoadedPerStep,
@@ -105,6 +110,7 @@ void CollectionIndex::LoadPage() {
   for (const kv::EncodedKeyValue& encoded : page->kvs) {
     kv::KeyValueView pair;
     if (!kv::ParseKeyValue(*encoded, pair)) return End(absl::DataLossError("unreadable pair"));
+    if (!keys_at_miss_ && IsMissingKey(pair.value)) keys_at_miss_ = keys;
     ValuesPtr values = ValuesOf(pair);
     table_.Put(pair.key, pair.mod_revision, values);
     unloaded_.key = kv::KeyAfter(pair.key);

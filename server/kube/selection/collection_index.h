@@ -107,6 +107,8 @@ class CollectionIndex : public std::enable_shared_from_this<CollectionIndex> {
   std::unique_ptr<watch::Subscription> subscription_;  // null: loading, or ended
   std::vector<Waiter> waiters_;  // bounded by the requests and watches that the server admits
   size_t charged_bytes_ = 0;
+  // Store::arrived_keys when the load met a value whose key a KMS plugin owed.
+  std::optional<uint64_t> keys_at_miss_;
 };
 
 }  // namespace pintle::server::kube

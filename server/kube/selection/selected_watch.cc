@@ -85,7 +85,7 @@ class SelectedSubscription final : public watch::Subscription {
   void FollowStore(int64_t revision) {
     watcher_.next_revision = left_at_ = revision;
     own_ = store_.Watch({.range = watcher_.range, .start_revision = revision, .prev_kv = true},
-                        watcher_.wake);
+                        watcher_.wake, OnPendingKey::kWait);
   }
 
   watch::Batch NextFromStore(size_t max_bytes) {
@@ -140,7 +140,7 @@ class SelectedSubscription final : public watch::Subscription {
     const auto read = [&](bool needed, kv::Revision revision, kv::EncodedKeyValue& pair) {
       if (needed) pair = view.Record(revision);
       bytes += pair == nullptr ? 0 : pair->size();
-      return !needed || pair != nullptr;
+      return !needed || (pair != nullptr && !IsAwaitingKey(pair));
     };
     kv::Event event{.type = change.after.exists ? kv::EventType::kPut : kv::EventType::kDelete,
                     .revision = change.revision,

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "absl/strings/ascii.h"
+#include "object/release.h"
 #include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/openapi/schema.h"
@@ -11,57 +12,16 @@
 namespace pintle::server::kube {
 namespace {
 
-struct NewerField {
-  std::string_view type;
-  std::string_view name;
-  int minor;  // of the first release that keeps it by default
-};
-constexpr NewerField kNewerFields[] = {
-    {"CSIDriverSpec", "nodeAllocatableUpdatePeriodSeconds", 35},
-    {"CSIDriverSpec", "preventPodSchedulingIfMissing", 37},
-    {"CSIDriverSpec", "serviceAccountTokenInSecrets", 35},
-    {"Container", "restartPolicyRules", 35},
-    {"Device", "allowMultipleAllocations", 36},
-    {"Device", "bindingConditions", 36},
-    {"Device", "bindingFailureConditions", 36},
-    {"Device", "bindsToNode", 36},
-    {"Device", "consumesCounters", 36},
-    {"Device", "nodeAllocatableResourceMappings", 37},
-    {"Device", "taints", 36},
-    {"DeviceAttribute", "bools", 37},
-    {"DeviceAttribute", "ints", 37},
-    {"DeviceAttribute", "strings", 37},
-    {"DeviceAttribute", "versions", 37},
-    {"DeviceCapacity", "requestPolicy", 36},
-    {"DeviceClassSpec", "extendedResourceName", 36},
-    {"DeviceConstraint", "distinctAttribute", 36},
-    {"DeviceSubRequest", "capacity", 36},
-    {"DeviceSubRequest", "tolerations", 36},
-    {"EnvVarSource", "fileKeyRef", 35},
-    {"ExactDeviceRequest", "capacity", 36},
-    {"ExactDeviceRequest", "tolerations", 36},
-    {"HPAScalingRules", "tolerance", 35},
-    {"PodSpec", "hostnameOverride", 35},
-    {"ResourceSliceSpec", "perDeviceNodeSelection", 36},
-    {"ResourceSliceSpec", "sharedCounters", 36},
-    {"Volume", "image", 35},
-};
-constexpr int kStillAlpha = 37;
-
 bool BeginsWithDigit(const std::string& name) {
   return !name.empty() && absl::ascii_isdigit(static_cast<unsigned char>(name.front()));
 }
 
-void NoteNewerField(const Definition& owner, const std::string& name, const Json& value,
+void NoteNewerField(const Definition& owner, const Field& field, const Json& value,
                     const std::string& path, std::vector<std::string>& found) {
-  const auto* newer = std::ranges::find_if(kNewerFields, [&](const NewerField& each) {
-    return each.name == name && each.type == owner.short_name;
-  });
-  if (newer != std::end(kNewerFields)) {
-    found.push_back(newer->minor == kStillAlpha
-                        ? path + " is dropped without its feature gate"
-                        : StrCat(path, " is dropped before 1.", newer->minor));
-  }
+  const std::string& name = field.name;
+  if (field.history.is_alpha) found.push_back(path + " is dropped without its feature gate");
+  if (field.history.on > kOldestKubernetesMinor && value != field.default_value)
+    found.push_back(StrCat(path, " is dropped before 1.", field.history.on));
   if (name == "containers" && owner.short_name == "PodSpec" &&
       std::ranges::any_of(value, [](const Json& each) { return each.contains("restartPolicy"); }))
     found.push_back(path + "[].restartPolicy is rejected before 1.35");
@@ -77,7 +37,7 @@ void FindNewerFields(const Definition& definition, const Json& object, const std
     const Field* field = definition.FindField(name);
     if (field == nullptr || (prefix.empty() && (name == "status" || name == "metadata"))) continue;
     const std::string path = prefix + name;
-    NoteNewerField(definition, name, value, path, found);
+    NoteNewerField(definition, *field, value, path, found);
     if (field->definition == nullptr) continue;
     if (field->shape == FieldShape::kSingle) {
       FindNewerFields(*field->definition, value, path + ".", found);
@@ -94,11 +54,13 @@ std::vector<std::string> NewerFeaturesOf(const Json& object) {
   const std::string kind = StringAt(object, {"kind"});
   const Definition* definition = BuiltInSchema().FindByKind(StringAt(object, {"apiVersion"}), kind);
   if (definition == nullptr) return {};
-  if (kind.starts_with("MutatingAdmissionPolicy"))
-    return {"its kind is neither served nor enforced before 1.36"};
+  if (definition->history.on > kOldestKubernetesMinor)
+    return {StrCat("its kind is neither served nor enforced before 1.", definition->history.on)};
   std::vector<std::string> found;
   if (kind == "Service" && BeginsWithDigit(StringAt(object, {"metadata", "name"})))
     found.emplace_back("its name begins with a digit, which is rejected before 1.36");
+  if (kind == "HorizontalPodAutoscaler" && At(object, {"spec", "minReplicas"}) == 0)
+    found.emplace_back("spec.minReplicas is 0, which needs HPAScaleToZero before 1.37");
   FindNewerFields(*definition, object, "", found);
   return found;
 }

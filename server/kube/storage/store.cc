@@ -4,56 +4,23 @@
 #include <string>
 #include <variant>
 
+#include "base/status_macros.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/storage/encryption/encryption.h"
-#include "server/kube/storage/encryption/sealed.h"
 #include "server/replica/local_member.h"
 
 namespace pintle::server::kube {
 namespace {
 
-class DecryptedSubscription final : public watch::Subscription {
- public:
-  DecryptedSubscription(std::unique_ptr<watch::Subscription> subscription, std::string range_begin,
-                        std::shared_ptr<const Encryption> encryption)
-      : subscription_(std::move(subscription)),
-        range_begin_(std::move(range_begin)),
-        encryption_(std::move(encryption)) {}
-
-  watch::Batch Next(size_t max_bytes) override {
-    watch::Batch batch = subscription_->Next(max_bytes);
-    if (batch.events.empty()) return batch;
-    const Encryption::RulesPtr rules = encryption_->rules();
-    const ValueKeys* const keys = rules->For(range_begin_);
-    if (keys == nullptr) return batch;
-    for (watch::Delivered& each : batch.events) {
-      each.prev_kv = DecryptPair(*keys, std::move(each.prev_kv));
-      if (each.event->type == kv::EventType::kDelete) continue;
-      auto event = std::make_shared<kv::Event>(*each.event);
-      event->kv = DecryptPair(*keys, std::move(event->kv));
-      each.event = std::move(event);
-    }
-    return batch;
-  }
-
-  bool behind() const override { return subscription_->behind(); }
-  int64_t synced_revision() const override { return subscription_->synced_revision(); }
-  void StandFor(int64_t watches) override { subscription_->StandFor(watches); }
-
- private:
-  const std::unique_ptr<watch::Subscription> subscription_;
-  const std::string range_begin_;
-  const std::shared_ptr<const Encryption> encryption_;
-};
-
-std::string EncodeEncrypted(const StoreTxn& txn, std::string_view author,
-                            const EncryptionRules& rules) {
+absl::StatusOr<std::string> EncodeEncrypted(const StoreTxn& txn, std::string_view author,
+                                            const EncryptionRules& rules) {
   const auto is_encrypted = [&](const StoreTxn::Put& put) { return rules.For(put.key) != nullptr; };
   if (std::ranges::none_of(txn.puts, is_encrypted)) return EncodeTxn(txn, author);
   StoreTxn encrypted = txn;
   for (StoreTxn::Put& put : encrypted.puts) {
-    if (const ValueKeys* const keys = rules.For(put.key))
-      put.value = keys->Seal(put.value, put.key);
+    const ValueKeys* const keys = rules.For(put.key);
+    if (keys == nullptr) continue;
+    PINTLE_ASSIGN_OR_RETURN(put.value, keys->Seal(put.value, put.key));
   }
   return EncodeTxn(encrypted, author);
 }
@@ -74,14 +41,13 @@ void Store::Read(Callback<StoreView> done) {
 }
 
 std::unique_ptr<watch::Subscription> Store::Watch(watch::SubscribeOptions options,
-                                                  std::function<void()> wake) {
+                                                  std::function<void()> wake,
+                                                  OnPendingKey on_pending) {
   int64_t revision = 0;
   if (encryption_ == nullptr)
     return member_.hub().Subscribe(std::move(options), std::move(wake), revision);
-  std::string begin(options.range.key);
-  return std::make_unique<DecryptedSubscription>(
-      member_.hub().Subscribe(std::move(options), std::move(wake), revision), std::move(begin),
-      encryption_);
+  return SubscribeDecrypted(member_.hub(), std::move(options), std::move(wake), encryption_,
+                            on_pending);
 }
 
 void Store::Commit(const StoreTxn& txn, Callback<Committed> done, std::string_view author) {
@@ -93,9 +59,14 @@ void Store::Commit(const StoreTxn& txn, Callback<Committed> done, std::string_vi
     if (done != nullptr) done(allowed);
     return;
   }
+  const absl::StatusOr<std::string> encoded =
+      rules == nullptr ? EncodeTxn(txn, author) : EncodeEncrypted(txn, author, *rules);
+  if (!encoded.ok()) {
+    if (done != nullptr) done(encoded.status());
+    return;
+  }
   member_.Propose(
-      replica::RequestKind::kTxn,
-      rules == nullptr ? EncodeTxn(txn, author) : EncodeEncrypted(txn, author, *rules),
+      replica::RequestKind::kTxn, *encoded,
       [done = std::move(done)](const absl::StatusOr<replica::Applied>& applied) mutable {
         if (done == nullptr) return;
         if (!applied.ok()) return done(applied.status());
@@ -131,6 +102,22 @@ void Store::RunInBackground(std::function<void()> work) {
   member_.RunInBackground(std::move(work));
 }
 
+bool Store::uses_kms() const {
+  return encryption_ != nullptr && !encryption_->rules()->kms_plugins().empty();
+}
+
+Store::KeyMisses Store::key_misses() const {
+  return {encryption_ == nullptr ? 0 : encryption_->kms().pending_reads(), follower_misses_};
+}
+
+uint64_t Store::arrived_keys() const {
+  return encryption_ == nullptr ? 0 : encryption_->kms().arrived_seeds();
+}
+
+void Store::WhenKeysSettled(absl::AnyInvocable<void()> post) {
+  encryption_ == nullptr ? post() : encryption_->kms().WhenSettled(std::move(post));
+}
+
 bool Store::Serves(replica::Access access) const { return member_.Serves(access); }
 
 void Store::WhenServing(replica::Access access, StatusCallback done) {
@@ -143,6 +130,7 @@ bool Store::has_leader() const { return member_.has_leader(); }
 int64_t Store::leader_changes() const { return member_.status().leader_changes; }
 bool Store::has_etcd_authentication() const { return member_.auth_enabled(); }
 uint32_t Store::feature_level() const { return member_.feature_level(); }
+uint32_t Store::shared_feature_level() const { return member_.shared_feature_level(); }
 
 bool Store::awaits_promotion() const {
   const uint64_t id = member_.identity().member_id;

@@ -5,6 +5,7 @@
 // with Await (handlers/await.h), other code with ResumeOn. Errors are the member's (FromMember).
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -13,6 +14,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "net/io/executor.h"
+#include "server/kube/storage/decrypted_subscription.h"
 #include "server/kube/storage/encryption/plaintext_guard.h"
 #include "server/kube/storage/store_txn.h"
 #include "server/kube/storage/store_view.h"
@@ -48,7 +50,8 @@ class Store {
   void Read(Callback<StoreView> done);
   // `wake` must only post.
   std::unique_ptr<watch::Subscription> Watch(watch::SubscribeOptions options,
-                                             std::function<void()> wake);
+                                             std::function<void()> wake,
+                                             OnPendingKey on_pending = OnPendingKey::kDeliver);
   // After an error it may still take effect. `done` may be null.
   void Commit(const StoreTxn& txn, Callback<Committed> done, std::string_view author = {});
 
@@ -59,6 +62,18 @@ class Store {
   void Compact(int64_t revision, StatusCallback done);
   // For reads that no request waits for. Dropped when the member stops first.
   void RunInBackground(std::function<void()> work);
+
+  // --- KMS (encryption/kms_plugin.h)
+  // Counts that only grow, of what could not be read.
+  struct KeyMisses {
+    uint64_t pending = 0;       // values whose key had been asked for
+    uint64_t of_followers = 0;  // uses of a StoreFollower that lacks a key
+  };
+  bool uses_kms() const;
+  KeyMisses key_misses() const;
+  void NoteFollowerMiss() { ++follower_misses_; }
+  uint64_t arrived_keys() const;
+  void WhenKeysSettled(absl::AnyInvocable<void()> post);
 
   // --- The member's state, as in LocalMember
   bool Serves(replica::Access access) const;
@@ -71,6 +86,7 @@ class Store {
   bool awaits_promotion() const;
   bool has_etcd_authentication() const;
   uint32_t feature_level() const;
+  uint32_t shared_feature_level() const;
 
  private:
   StoreView ViewOf(std::shared_ptr<const kv::ReadView> view) const;
@@ -78,6 +94,7 @@ class Store {
   replica::LocalMember& member_;
   const std::shared_ptr<const Encryption> encryption_;
   PlaintextGuard plaintext_guard_;
+  std::atomic<uint64_t> follower_misses_ = 0;
 };
 
 // A callback for any thread, which passes its value to `next` on the executor's.

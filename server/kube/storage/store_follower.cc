@@ -28,7 +28,10 @@ bool StoreFollower::CatchUp() {
     subscription_.reset();
     has_news_.store(true, std::memory_order_release);
   };
-  const bool current = (subscription_ != nullptr && !WantsSealed() && TakeEvents()) || Load();
+  const bool current =
+      (subscription_ != nullptr && !WantsSealed() && !HasKeyArrived() && TakeEvents()) || Load();
+  lacks_key_ = !key_of_missing_.empty();
+  if (lacks_key_) store_.NoteFollowerMiss();
   if (current) std::move(reload_later).Cancel();
   return current;
 }
@@ -38,14 +41,26 @@ bool StoreFollower::WantsSealed() const {
   return sealed_at != 0 && absl::GetCurrentTimeNanos() - sealed_at >= kSealedNanoseconds;
 }
 
+bool StoreFollower::HasKeyArrived() {
+  if (key_of_missing_.empty()) return false;
+  const Result<kv::EncodedKeyValue> found = ReadPair(store_.view(), key_of_missing_);
+  kv::KeyValueView pair;
+  return !found.ok() || *found == nullptr || !kv::ParseKeyValue(**found, pair) ||
+         !IsMissingKey(pair.value);
+}
+
 void StoreFollower::Put(const kv::KeyValueView& pair) {
   if (IsSealed(pair.value))
     sealed_at_.store(absl::GetCurrentTimeNanos(), std::memory_order_relaxed);
+  // A pending one takes precedence, so that requests wait for it.
+  if (IsAwaitingKey(pair.value) || (key_of_missing_.empty() && IsMissingKey(pair.value)))
+    key_of_missing_ = pair.key;
   listener_.put(pair);
 }
 
 bool StoreFollower::TellAll(const StoreView& view) {
   listener_.forget();
+  key_of_missing_.clear();
   sealed_at_.store(0, std::memory_order_relaxed);
   kv::RangeRequest request;
   request.range = range_;

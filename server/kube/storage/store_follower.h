@@ -2,14 +2,17 @@
 //
 // There is no thread for it. A subscription says that something has changed, and whoever needs the
 // newest takes the changes in first: a load when there are none. Where a value cannot be decrypted
-// everything is loaded again every second: the keys may be there by then. Threads: has_news() from
-// any; CatchUp() one at a time, which its owner sees to, and the listener's functions within it.
+// everything is loaded again every second: the keys may be there by then. While a KMS plugin
+// owes one, each use reads that value again, and counts in Store::key_misses. Threads: has_news()
+// from any; CatchUp() one at a time, which its owner sees to, and the listener's functions within
+// it.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
 
 #include "kv/types.h"
@@ -30,7 +33,9 @@ class StoreFollower {
   StoreFollower(Store& store, kv::KeyRange range, Listener listener);
 
   // False: all that this member has applied has been told.
-  bool has_news() const { return has_news_.load(std::memory_order_acquire) || WantsSealed(); }
+  bool has_news() const {
+    return has_news_.load(std::memory_order_acquire) || lacks_key_ || WantsSealed();
+  }
   // False: the store could not be read, and the listener may have missed changes.
   bool CatchUp();
 
@@ -40,12 +45,15 @@ class StoreFollower {
   bool TakeEvents();  // false: the subscription has ended
   void Put(const kv::KeyValueView& pair);
   bool WantsSealed() const;
+  bool HasKeyArrived();
 
   Store& store_;
   const kv::KeyRange range_;
   const Listener listener_;
   std::atomic<bool> has_news_ = true;
   std::atomic<int64_t> sealed_at_ = 0;  // when a value was told that is still encrypted; 0: none is
+  std::atomic<bool> lacks_key_ = false;
+  std::string key_of_missing_;  // a value whose key a KMS plugin has not returned; empty: none
   std::unique_ptr<watch::Subscription> subscription_;
 };
 

@@ -1,6 +1,6 @@
 // StoreView: the store at one revision, with plain values. stored_form.h decodes them.
 //
-// A value that no key decrypts is read as SealedBecause (encryption/sealed.h): a request that needs
+// A value that no key decrypts is read as sealed (encryption/sealed.h): a request that needs
 // that object fails, and all others go on. A cheap, immutable value; any thread.
 #pragma once
 

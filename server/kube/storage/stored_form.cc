@@ -98,8 +98,11 @@ void SetResourceVersion(Json& object, int64_t revision) {
 
 StatusError SealedError(const kv::KeyValueView& pair, bool for_list) {
   const std::string_view why = WhySealed(pair.value);
-  if (!for_list) return InternalError(std::string(why));
-  return InternalError(StrCat("unable to transform key ", Quoted(pair.key), ": ", why));
+  StatusError error =
+      InternalError(for_list ? StrCat("unable to transform key ", Quoted(pair.key), ": ", why)
+                             : std::string(why));
+  error.awaits_key = IsAwaitingKey(pair.value);
+  return error;
 }
 
 StatusError UndecodableError(const kv::KeyValueView& pair) {

@@ -178,19 +178,9 @@ void UpgradePriorityLevel(Json& level) {
   if (annotations->empty()) level["metadata"].erase("annotations");
 }
 
-constexpr std::string_view kPolicies =
-    "MutatingAdmissionPolicy MutatingAdmissionPolicyBinding ValidatingAdmissionPolicy "
-    "ValidatingAdmissionPolicyBinding";
-
-constexpr StoredVersion kStoredVersions[] = {
-    {"admissionregistration.k8s.io/v1alpha1", kPolicies},
-    {"admissionregistration.k8s.io/v1beta1", kPolicies},
-    {"admissionregistration.k8s.io/v1beta1",
-     "MutatingWebhookConfiguration ValidatingWebhookConfiguration"},
+// Those that differ from v1. The others are on their kind's schema line.
+constexpr StoredVersion kConvertedVersions[] = {
     {"apiextensions.k8s.io/v1beta1", "CustomResourceDefinition", UpgradeCrd},
-    {"apiregistration.k8s.io/v1beta1", "APIService"},
-    {"certificates.k8s.io/v1beta1", "CertificateSigningRequest"},
-    {"coordination.k8s.io/v1beta1", "Lease"},
     {"flowcontrol.apiserver.k8s.io/v1alpha1", "FlowSchema PriorityLevelConfiguration",
      UpgradePriorityLevel},
     {"flowcontrol.apiserver.k8s.io/v1beta1", "FlowSchema PriorityLevelConfiguration",
@@ -199,17 +189,9 @@ constexpr StoredVersion kStoredVersions[] = {
      UpgradePriorityLevel},
     {"flowcontrol.apiserver.k8s.io/v1beta3", "FlowSchema PriorityLevelConfiguration",
      UpgradePriorityLevel},
-    {"networking.k8s.io/v1alpha1", "IPAddress ServiceCIDR"},
-    {"networking.k8s.io/v1beta1", "IPAddress IngressClass ServiceCIDR"},
     {"networking.k8s.io/v1beta1", "Ingress", UpgradeIngress, true},
-    {"node.k8s.io/v1beta1", "RuntimeClass"},
-    {"resource.k8s.io/v1beta1", "DeviceClass"},
     {"resource.k8s.io/v1beta1", "ResourceClaim ResourceClaimTemplate", UpgradeRequests, true},
     {"resource.k8s.io/v1beta1", "ResourceSlice", UpgradeDevices, true},
-    {"resource.k8s.io/v1beta2", "DeviceClass ResourceClaim ResourceClaimTemplate ResourceSlice"},
-    {"storage.k8s.io/v1alpha1", "CSIStorageCapacity VolumeAttributesClass"},
-    {"storage.k8s.io/v1beta1",
-     "CSIDriver CSINode StorageClass VolumeAttachment VolumeAttributesClass"},
 };
 
 Schema ParseStoredVersionSchema() {
@@ -223,11 +205,19 @@ Schema ParseStoredVersionSchema() {
 }  // namespace
 
 const StoredVersion* FindStoredVersion(std::string_view api_version, std::string_view kind) {
-  for (const StoredVersion& each : kStoredVersions) {
+  for (const StoredVersion& each : kConvertedVersions) {
     if (each.api_version == api_version && std::ranges::count(Split(each.kinds, ' '), kind) > 0)
       return &each;
   }
-  return nullptr;
+  static constexpr StoredVersion kSameAsV1;
+  const size_t slash = api_version.find('/');
+  const Definition* const v1 =
+      slash == std::string_view::npos
+          ? nullptr
+          : BuiltInSchema().FindByKind(api_version.substr(0, slash), "v1", kind);
+  const bool is_listed =
+      v1 != nullptr && std::ranges::count(v1->stored_versions, api_version.substr(slash + 1)) > 0;
+  return is_listed ? &kSameAsV1 : nullptr;
 }
 
 const Schema& StoredVersionSchema() {

@@ -1,4 +1,4 @@
-// The API versions in which kube-apiserver 1.20 to 1.36 stores a kind, and that Pintle does not
+// The API versions in which kube-apiserver 1.20 or later stores a kind, and that Pintle does not
 // serve. An upgrade rewrites nothing, so a store can hold any of them. Pure; any thread.
 #pragma once
 
@@ -10,8 +10,8 @@
 namespace pintle::server::kube {
 
 struct StoredVersion {
-  std::string_view api_version;
-  std::string_view kinds;  // separated by spaces
+  std::string_view api_version{};
+  std::string_view kinds{};  // separated by spaces
   // Turns the object into v1, apart from its apiVersion. Null: the fields are the same.
   void (*upgrade)(Json& object) = nullptr;
   // False: its protobuf message has v1's field numbers. True: it is in StoredVersionSchema().

@@ -1,7 +1,6 @@
 #include "server/kube/storage/unknown_fields.h"
 
 #include <algorithm>
-#include <cstdint>
 #include <string_view>
 
 #include "object/text.h"
@@ -10,29 +9,8 @@
 namespace pintle::server::kube {
 namespace {
 
-struct RemovedField {
-  std::string_view type;
-  uint32_t number;
-  std::string_view name;
-};
-constexpr RemovedField kRemovedFields[] = {
-    {"EphemeralVolumeSource", 2, "readOnly"},
-    {"NetworkPolicy", 3, "status"},
-    {"ObjectMeta", 15, "clusterName"},
-    {"ObjectMeta", 16, "initializers"},
-    {"ParentReference", 5, "uid"},
-    {"PersistentVolumeClaimStatus", 6, "resizeStatus"},
-    {"PodResourceClaim", 2, "source"},
-    {"PodSpec", 42, "workloadRef"},
-    {"ServiceSpec", 15, "ipFamily"},
-    {"ServiceSpec", 16, "topologyKeys"},
-    {"VolumeResourceRequirements", 3, "claims"},
-};
-
 bool WasRemoved(const Definition& owner, std::string_view name) {
-  return std::ranges::any_of(kRemovedFields, [&](const RemovedField& each) {
-    return each.type == owner.short_name && each.name == name;
-  });
+  return std::ranges::count(owner.removed_fields, name, &Field::name) > 0;
 }
 
 // These build `path` on the way back, so that an object without such a field costs no string.
@@ -71,9 +49,7 @@ bool FindInObject(const Definition& definition, const Json& object, std::string&
 }  // namespace
 
 bool IsRemovedField(const UnknownNumber& field) {
-  return std::ranges::any_of(kRemovedFields, [&](const RemovedField& each) {
-    return each.type == field.owner->short_name && field.number == FieldNumber{{each.number}};
-  });
+  return std::ranges::count(field.owner->removed_fields, field.number, &Field::number) > 0;
 }
 
 std::string FindUnknownField(const Definition& definition, const Json& object) {

@@ -61,9 +61,7 @@ class ProxyResolver {
   }
 
   net::HttpOrigin Anonymous(const std::string& address, int64_t port) const {
-    return {.host = address,
-            .port = static_cast<uint16_t>(port),
-            .tls = target_.https ? clients_.anonymous_tls() : nullptr};
+    return clients_.Anonymous(address, port, target_.https);
   }
 
   // A simulated pod's address is made up, and may be some machine's.

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "net/client/http_client.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
@@ -26,6 +27,7 @@ struct Callee {
   std::string client_cert_file, client_key_file;
   std::vector<std::shared_ptr<void>> memory_files;  // that those paths may name
   std::shared_ptr<WebhookToken> token;              // may be null
+  net::HttpProxy proxy;  // of the egress selector, instead of the client's
 
   // Of a clientConfig, or of an APIService's spec.
   static Callee Of(const Json& client);

@@ -161,12 +161,13 @@ net::CancelRequest PostReview(const Callee& callee, absl::StatusOr<CalleeClient:
     request.headers.Add("authorization", "Bearer " + token);
   std::string url =
       StrCat(to->origin.tls == nullptr ? "http://" : "https://", to->authority, *target);
-  return net::SendPooled(executor, std::move(to->origin), std::move(request),
-                         [url = std::move(url), done = std::move(done)](
-                             const absl::StatusOr<net::HttpClientResponse>& response) mutable {
-                           done({AnswerOf(url, response), IsTransient(response),
-                                 RedirectOf(response), RetryAfterOf(response)});
-                         });
+  return net::SendPooled(
+      executor, std::move(to->origin), std::move(request),
+      [url = std::move(url),
+       done = std::move(done)](const absl::StatusOr<net::HttpClientResponse>& response) mutable {
+        done({AnswerOf(url, response), IsTransient(response), RedirectOf(response),
+              RetryAfterOf(response), response.ok() && response->status / 100 == 2});
+      });
 }
 
 }  // namespace
@@ -216,6 +217,8 @@ absl::StatusOr<CalleeClient::Destination> CalleeClient::Resolve(const Callee& ca
   PINTLE_ASSIGN_OR_RETURN(net::HttpOrigin origin,
                           OriginOfService(callee, routes_to_endpoints_, view));
   PINTLE_ASSIGN_OR_RETURN(origin.tls, PolicyFor(callee, shows_certificate));
+  // As upstream, the API server calls itself directly.
+  if (origin.server_name != "kubernetes.default.svc") origin.proxy = egress_.cluster;
   std::string authority = StrCat(origin.server_name, ":", callee.service_port);
   return Destination{std::move(origin), std::move(authority),
                      callee.service_path.empty() ? "/" : callee.service_path};
@@ -233,6 +236,9 @@ absl::StatusOr<CalleeClient::Destination> CalleeClient::ResolveUrl(const Callee&
     PINTLE_ASSIGN_OR_RETURN(origin.tls, PolicyFor(callee, shows_certificate));
     origin.proxy = ProxyFromEnvironment(url->host, url->port);
   }
+  if (const net::HttpProxy& selected = callee.proxy.is_set() ? callee.proxy : egress_.control_plane;
+      selected.is_set())
+    origin.proxy = selected;
   std::string authority = Contains(url->host, ":") ? StrCat("[", url->host, "]") : url->host;
   if (url->port != 443) StrAppend(&authority, ":", int{url->port});
   return Destination{std::move(origin), std::move(authority), url->path};
@@ -283,6 +289,15 @@ net::CancelRequest CalleeClient::Ask(const Callee& callee, absl::Duration timeou
                                      ReviewDone done) {
   return PostReview(callee, ResolveUrl(callee, /*shows_certificate=*/false), timeout,
                     Dump(question), executor, nullptr, std::move(done));
+}
+
+void CalleeClient::Post(const Callee& callee, absl::Duration timeout, std::string body,
+                        net::Executor& executor,
+                        absl::AnyInvocable<void(const absl::Status&)> done) {
+  PostReview(callee, ResolveUrl(callee, /*shows_certificate=*/false), timeout, std::move(body),
+             executor, nullptr, [done = std::move(done)](const ReviewResponse& response) mutable {
+               done(response.is_accepted ? absl::OkStatus() : response.review.status());
+             });
 }
 
 }  // namespace pintle::server::kube

@@ -21,6 +21,7 @@
 #include "server/kube/formats/https_url.h"
 #include "server/kube/storage/store_view.h"
 #include "server/kube/webhook/callee.h"
+#include "server/kube/webhook/egress_selector.h"
 
 namespace pintle::server::kube {
 
@@ -35,10 +36,11 @@ class CalleeClient {
   // What is shown to those that Resolve is told to show it to: two files, or none.
   // `routes_to_endpoints`: a Service is called at one of its endpoints, not at its cluster IP.
   explicit CalleeClient(std::string certificate_file = {}, std::string key_file = {},
-                        bool routes_to_endpoints = false)
+                        bool routes_to_endpoints = false, EgressSelector egress = {})
       : certificate_file_(std::move(certificate_file)),
         key_file_(std::move(key_file)),
-        routes_to_endpoints_(routes_to_endpoints) {}
+        routes_to_endpoints_(routes_to_endpoints),
+        egress_(std::move(egress)) {}
 
   // Before the first call. Every call then fails.
   void Isolate() { is_isolated_ = true; }
@@ -56,10 +58,15 @@ class CalleeClient {
     bool is_transient = false;  // it has failed in a way that is worth a retry
     std::string redirect{};     // where to repeat it
     absl::Duration retry_after{};
+    bool is_accepted = false;  // by its status, whatever its body
   };
   using ReviewDone = absl::AnyInvocable<void(ReviewResponse)>;
   net::CancelRequest Ask(const Callee& callee, absl::Duration timeout, const Json& question,
                          net::Executor& executor, ReviewDone done);
+
+  // Posts JSON to a callee with a URL, of whose response only the status counts.
+  void Post(const Callee& callee, absl::Duration timeout, std::string body, net::Executor& executor,
+            absl::AnyInvocable<void(const absl::Status&)> done);
 
   // Any request, on a new connection; without a target it goes where the callee is.
   using Answered = absl::AnyInvocable<void(const absl::StatusOr<net::HttpClientResponse>&)>;
@@ -87,6 +94,7 @@ class CalleeClient {
 
   const std::string certificate_file_, key_file_;
   const bool routes_to_endpoints_;
+  const EgressSelector egress_;
   bool is_isolated_ = false;
   std::mutex mutex_;  // guards the rest
   std::map<std::string, std::shared_ptr<net::TlsPolicy>> policies_;

@@ -137,6 +137,7 @@ class Member final : public LocalMember {
   // Whether a client waits for a proposal or a read.
   bool has_waiting_requests() const;
   uint32_t feature_level() const override { return cluster_.list()->feature_level; }
+  uint32_t shared_feature_level() const override;
   bool is_member() const { return !cluster_.list()->WasRemoved(options_->member_id); }
   const storage::Wal::Stats& wal_stats() const { return files_.wal->stats(); }
   const MemberCounters& counters() const { return *counters_; }

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "base/status_macros.h"
+#include "server/replica/feature_level.h"
 
 namespace pintle::server::replica {
 
@@ -45,7 +46,7 @@ void MembershipDuties::RecordFirstMembers(Replica& replica) {
 }
 
 void MembershipDuties::RaiseFeatureLevel(const MemberList& list, Replica& replica) {
-  const uint32_t common = CommonFeatureLevel(list);
+  const uint32_t common = std::min(CommonFeatureLevel(list), kMaxClusterFeatureLevel);
   if (common <= list.feature_level || !deps_.cluster.downgrade_target().empty()) return;
   base::FaultPoint("member.feature_level_proposed");
   (void)replica.node().Propose(

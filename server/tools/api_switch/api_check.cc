@@ -22,8 +22,6 @@ namespace {
 
 using health::Finding;
 
-constexpr int kOldestMinor = kKubernetesMinor - 2;
-
 class Report {
  public:
   void Add(Finding::Level level, const char* topic, std::string text) {
@@ -39,12 +37,13 @@ class Report {
     const std::string version =
         response.ok() ? StringAt(kube::ParseJsonText(response->body), {"gitVersion"}) : "";
     const std::vector<std::string> parts = absl::StrSplit(version, '.');
-    const std::string supported = absl::StrCat("1.", kOldestMinor, " to 1.", kKubernetesMinor);
+    const std::string supported =
+        absl::StrCat("1.", kOldestKubernetesMinor, " to 1.", kKubernetesMinor);
     int minor = 0;
     if (parts.size() < 2 || !absl::SimpleAtoi(parts[1], &minor))
       return Add(Finding::Level::kWarning, "release",
                  "the API server's /version cannot be read here; it must be " + supported);
-    if (minor >= kOldestMinor && minor <= kKubernetesMinor)
+    if (minor >= kOldestKubernetesMinor && minor <= kKubernetesMinor)
       return Add(Finding::Level::kOk, "release", "Kubernetes " + version);
     Add(Finding::Level::kProblem, "release",
         absl::StrCat("Kubernetes ", version, " is not one of ", supported));
@@ -73,8 +72,8 @@ class Report {
     if (Require("files", options.status())) Require("flags", kube::KubeFace::Check(*options));
   }
 
-  kube::Encryption::RulesPtr Keys(const std::string& path) {
-    const auto file = EncryptionFile::Open(path);
+  kube::Encryption::RulesPtr Keys(const std::string& path, const kube::HostPaths& host_paths = {}) {
+    const auto file = EncryptionFile::Open(path, host_paths);
     if (!Require("files", file.status()) || *file == nullptr) return nullptr;
     return (*file)->encryption()->rules();
   }
@@ -92,6 +91,10 @@ std::string EncryptionFileOf(const absl::StatusOr<ApiServer>& server) {
   return server.ok() ? server->Flag("encryption-provider-config") : "";
 }
 
+kube::HostPaths HostPathsOf(const absl::StatusOr<ApiServer>& server) {
+  return server.ok() ? server->flags.host_paths : kube::HostPaths();
+}
+
 }  // namespace
 
 std::vector<Finding> CheckApiSwitch(const MemberProcess& member, Client& client,
@@ -102,7 +105,8 @@ std::vector<Finding> CheckApiSwitch(const MemberProcess& member, Client& client,
     report.Release(*server);
     report.Settings(member, *server);
   }
-  ObjectSurvey survey(ObjectSurvey::Reader::kPintle, report.Keys(EncryptionFileOf(server)));
+  ObjectSurvey survey(ObjectSurvey::Reader::kPintle,
+                      report.Keys(EncryptionFileOf(server), HostPathsOf(server)));
   if (report.Require("objects", survey.Read(client)))
     report.Add(Finding::Level::kOk, "objects", absl::StrCat(survey.values(), " were examined"));
   if (absl::IsNotFound(server.status()) && !survey.is_kubernetes()) return {};
@@ -111,10 +115,12 @@ std::vector<Finding> CheckApiSwitch(const MemberProcess& member, Client& client,
 
 std::vector<Finding> CheckApiRollback(const MemberProcess& member, Client& client) {
   Report report;
-  std::string keys = EncryptionFileOf(ApiServer::Find(member, ""));
+  const absl::StatusOr<ApiServer> server = ApiServer::Find(member, "");
+  std::string keys = EncryptionFileOf(server);
   if (keys.empty())
     keys = member.Resolve(member.ReadConfig().value_or(Config()).api.encryption_provider_config);
-  ObjectSurvey survey(ObjectSurvey::Reader::kOlderApiServer, report.Keys(keys));
+  ObjectSurvey survey(ObjectSurvey::Reader::kOlderApiServer,
+                      report.Keys(keys, HostPathsOf(server)));
   report.Require("objects", survey.Read(client));
   return std::move(report).With(survey);
 }

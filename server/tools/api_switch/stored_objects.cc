@@ -94,7 +94,7 @@ void ObjectSurvey::Examine(const std::string& key, std::string_view stored) {
   std::string value(stored);
   const kube::ValueKeys* keys = encryption_ == nullptr ? nullptr : encryption_->For(key);
   if (keys != nullptr) {
-    absl::StatusOr<kube::ValueKeys::Opened> opened = keys->Open(stored, key);
+    absl::StatusOr<kube::ValueKeys::Opened> opened = encryption_->OpenBlocking(*keys, stored, key);
     if (!opened.ok())
       return Add(Finding::Level::kProblem, key,
                  absl::StrCat("cannot be decrypted: ", opened.status().message()));

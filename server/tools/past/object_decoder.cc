@@ -25,11 +25,14 @@ absl::StatusOr<ObjectDecoder::Decoded> ObjectDecoder::Decode(const std::string& 
     const auto rules = encryption_ == nullptr ? nullptr : encryption_->encryption()->rules();
     const kube::ValueKeys* const keys = rules == nullptr ? nullptr : rules->For(key);
     absl::StatusOr<kube::ValueKeys::Opened> opened = absl::NotFoundError("no key is given for it");
-    if (keys != nullptr) opened = keys->Open(value, key);
+    if (keys != nullptr) opened = rules->OpenBlocking(*keys, value, key);
     if (!opened.ok()) {
-      return base::WithAdvice(absl::PermissionDeniedError(
-                                  absl::StrCat(key, " is encrypted: ", opened.status().message())),
-                              "Give --encryption-provider-config the keys of that time.");
+      return base::WithAdvice(
+          absl::PermissionDeniedError(
+              absl::StrCat(key, " is encrypted: ", opened.status().message())),
+          kube::IsSeedMissing(opened.status())
+              ? "Run this where the KMS plugin listens, with the key of that time."
+              : "Give --encryption-provider-config the keys of that time.");
     }
     value = std::move(opened->value);
   }

@@ -47,7 +47,7 @@ TEST(DefaultPolicy, IsSound) {
   }
   EXPECT_EQ(kinds["Role"], 7);
   EXPECT_EQ(kinds["RoleBinding"], 7);
-  EXPECT_EQ(kinds["ClusterRole"], 71);
+  EXPECT_EQ(kinds["ClusterRole"], 75);
 }
 
 TEST_F(PolicyTest, EveryClusterHasIt) {

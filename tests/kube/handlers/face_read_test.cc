@@ -442,7 +442,7 @@ TEST_F(FaceTest, DiscoveryShowsTheTable) {
   Must(404, "GET", "/apis/nothing");
   Must(404, "GET", "/apis/apps/v9");
   Must(404, "GET", "/nothing");
-  EXPECT_EQ(Must(200, "GET", "/version")["minor"], "36");
+  EXPECT_EQ(Must(200, "GET", "/version")["minor"], "37");
   auto aggregated = Do("GET", "/apis", nullptr,
                        {{"accept",
                          "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,"

@@ -37,7 +37,7 @@ TEST(Defaults, OfThePod) {
 }
 
 TEST(Defaults, OfWhatContainersShare) {
-  const Json spec = Arrive("Pod", R"({"metadata":{"name":"p"},"spec":{
+  const Json spec = Created("Pod", R"({"metadata":{"name":"p"},"spec":{
       "terminationGracePeriodSeconds":-5,"resources":{"limits":{"cpu":"2","memory":"1Gi"}},
       "containers":[{"name":"c","image":"i","resources":{"requests":{"cpu":"200m"}}},
                     {"name":"d","image":"i","resources":{"requests":{"cpu":"300m"}}}]}})")["spec"];
@@ -121,7 +121,7 @@ TEST(Defaults, OfWorkloads) {
                 {"StatefulSet",
                  R"({"replicas":1,"revisionHistoryLimit":10,"podManagementPolicy":"OrderedReady",
            "persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Retain","whenScaled":"Retain"},
-           "updateStrategy":{"type":"RollingUpdate","rollingUpdate":{"partition":0}}})",
+           "updateStrategy":{"type":"RollingUpdate","rollingUpdate":{"partition":0,"maxUnavailable":1}}})",
                  R"({"replicas":0,"availableReplicas":0})"}};
   for (const auto& test : kCases) {
     Json kept = Json::parse(kSentWorkload);

@@ -9,7 +9,7 @@ namespace {
 TEST(CsiDrivers, AreCheckedAndPrinted) {
   ExpectDefaults("CSIDriver", R"({"spec":{}})", R"({"spec":{"attachRequired":true,
       "podInfoOnMount":false,"storageCapacity":false,"requiresRepublish":false,
-      "seLinuxMount":false,"fsGroupPolicy":"ReadWriteOnceWithFSType",
+      "preventPodSchedulingIfMissing":false,"seLinuxMount":false,"fsGroupPolicy":"ReadWriteOnceWithFSType",
       "volumeLifecycleModes":["Persistent"]}})");
   ExpectProblems(
       "CSIDriver", R"({"spec":{}})",

@@ -149,7 +149,10 @@ TEST(StatusRules, OfJobs) {
       StatusProblems(
           "Job", job,
           R"({"completionTime":"2030-01-02T00:00:00Z","conditions":[{"type":"Complete","status":"True"}]})"),
-      Lines{});
+      Lines{"status.conditions"});
+  EXPECT_EQ(StatusProblems("Job", job, R"({"completionTime":"2030-01-02T00:00:00Z","conditions":[
+    {"type":"SuccessCriteriaMet","status":"True"},{"type":"Complete","status":"True"}]})"),
+            Lines{});
   EXPECT_EQ(StatusProblems("Job", job, R"({"failed":0})"), Lines{"status.failed"});
   EXPECT_EQ(StatusProblems("Job", job, R"({"ready":1})"), Lines{"status.ready"});
   EXPECT_EQ(StatusProblems("Job", job, R"({"startTime":null})"), Lines{"status.startTime"});

@@ -166,6 +166,8 @@ TEST(Table, TellsWhatIsNotObeyed) {
   }
   EXPECT_EQ(silent, (std::set<std::string>{"APIService",
                                            "Binding",
+                                           "ClusterTrustBundle",
+                                           "PodCertificateRequest",
                                            "ComponentStatus",
                                            "ConfigMap",
                                            "ControllerRevision",

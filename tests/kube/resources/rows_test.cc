@@ -61,11 +61,11 @@ TEST(Table, KnowsWhichKindsAreAnsweredWhenTheyAreDeleted) {
     if (row.answers_deleted) kinds.insert(row.kind);
   }
   EXPECT_EQ(kinds,
-            (std::set<std::string>{"CSIDriver", "CSINode", "DeviceClass", "PersistentVolume",
-                                   "PersistentVolumeClaim", "Pod", "PodTemplate", "ResourceClaim",
-                                   "ResourceClaimTemplate", "ResourceQuota", "ResourceSlice",
-                                   "Service", "ServiceAccount", "StorageClass", "VolumeAttachment",
-                                   "VolumeAttributesClass"}));
+            (std::set<std::string>{"CSIDriver", "CSINode", "DeviceClass", "DeviceTaintRule",
+                                   "PersistentVolume", "PersistentVolumeClaim", "Pod",
+                                   "PodTemplate", "ResourceClaim", "ResourceClaimTemplate",
+                                   "ResourceQuota", "ResourceSlice", "Service", "ServiceAccount",
+                                   "StorageClass", "VolumeAttachment", "VolumeAttributesClass"}));
 }
 
 std::vector<std::string> Cells(std::string_view kind, const char* text) {

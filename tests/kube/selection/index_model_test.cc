@@ -131,7 +131,7 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
       pod = last->second;
     latest_[key] = pod;
     std::string value = Below(random, 5) == 0 ? pod.dump(2) : EncodeStored(pod);
-    if (encryption_ != nullptr) value = encryption_->rules()->For(key)->Seal(value, key);
+    if (encryption_ != nullptr) value = *encryption_->rules()->For(key)->Seal(value, key);
     return {.key = key, .value = value};
   }
 

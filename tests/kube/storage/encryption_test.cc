@@ -94,9 +94,9 @@ TEST(Encryption, RoundTripsEveryKeyLengthAndSize) {
       const ValueKeys& values = *rules.For("/registry/secrets/a/b");
       for (const size_t size : {0, 12, 13, 14, 100'000}) {
         const std::string value = "{" + std::string(size, 'x') + "}\n";
-        const std::string sealed = values.Seal(value, "/registry/secrets/a/b");
+        const std::string sealed = *values.Seal(value, "/registry/secrets/a/b");
         EXPECT_THAT(sealed, StartsWith("k8s:enc:" + sort + ":v1:k:"));
-        EXPECT_NE(sealed, values.Seal(value, "/registry/secrets/a/b")) << "the same nonce twice";
+        EXPECT_NE(sealed, *values.Seal(value, "/registry/secrets/a/b")) << "the same nonce twice";
         const auto opened = values.Open(sealed, "/registry/secrets/a/b");
         ASSERT_TRUE(opened.ok()) << opened.status();
         EXPECT_EQ(opened->value, value);
@@ -109,7 +109,7 @@ TEST(Encryption, NoticesWhatWasChangedAsFarAsTheCipherCan) {
   for (const std::string sort : {"aesgcm", "secretbox"}) {
     const EncryptionRules rules = RulesOf(Rule("secrets", Provider(sort, "k")));
     const ValueKeys& values = *rules.For("/registry/secrets/a/b");
-    const std::string sealed = values.Seal("{\"a\":1}", "/registry/secrets/a/b");
+    const std::string sealed = *values.Seal("{\"a\":1}", "/registry/secrets/a/b");
     for (size_t i = std::string("k8s:enc:" + sort + ":v1:k:").size(); i < sealed.size(); ++i) {
       std::string changed = sealed;
       changed[i] = static_cast<char>(changed[i] ^ 1);
@@ -147,16 +147,17 @@ TEST(Encryption, NoiseOfAWrongKeyIsNoObject) {
   // Some ten of them end as if they were padded. The longer the noise, the surer it is none.
   const std::string value = "{" + std::string(100, 'x') + "}";
   for (int i = 0; i < 2500; ++i)
-    ASSERT_FALSE(wrong.For(place)->Open(before.For(place)->Seal(value, place), place).ok());
+    ASSERT_FALSE(wrong.For(place)->Open(*before.For(place)->Seal(value, place), place).ok());
   // What such noise may look like.
   for (const std::string noise : {"{\x02\x9cq}", "{\x9cq", "\x9cq}", "k8s", ""})
-    EXPECT_FALSE(wrong.For(place)->Open(wrong.For(place)->Seal(noise, place), place).ok()) << noise;
+    EXPECT_FALSE(wrong.For(place)->Open(*wrong.For(place)->Seal(noise, place), place).ok())
+        << noise;
 }
 
 TEST(Encryption, OldKeysReadAndTheFirstWrites) {
   const std::string place = "/registry/secrets/a/b";
   const auto sealed_with = [&](const std::string& providers) {
-    return RulesOf(Rule("secrets", providers)).For(place)->Seal("{value}", place);
+    return *RulesOf(Rule("secrets", providers)).For(place)->Seal("{value}", place);
   };
   const std::string old = sealed_with(Provider("aescbc", "old", kOther));
   const std::string plain = sealed_with("{identity: {}}");
@@ -172,7 +173,7 @@ TEST(Encryption, OldKeysReadAndTheFirstWrites) {
     EXPECT_EQ(opened->value, "{value}");
     EXPECT_TRUE(opened->is_stale);
   }
-  const auto fresh = keys.Open(keys.Seal("{value}", place), place);
+  const auto fresh = keys.Open(*keys.Seal("{value}", place), place);
   ASSERT_TRUE(fresh.ok());
   EXPECT_FALSE(fresh->is_stale);
   // Back to plain text: what is encrypted is still read.
@@ -192,7 +193,7 @@ TEST(Encryption, TheNarrowestRuleCounts) {
   const auto key_for = [&](std::string_view place) -> std::string {
     const ValueKeys* const keys = rules.For(place);
     if (keys == nullptr) return "none";
-    const std::string sealed = keys->Seal("", place);
+    const std::string sealed = *keys->Seal("", place);
     const std::string rest = sealed.substr(std::string_view("k8s:enc:aesgcm:v1:").size());
     return rest.substr(0, rest.find(':'));
   };

@@ -4,6 +4,8 @@
 #include <map>
 #include <utility>
 
+#include "server/kube/meta/object_meta.h"
+
 namespace pintle::server::kube {
 
 namespace {
@@ -19,13 +21,24 @@ PolicySet::OneSort::OneSort(Store& store, const char* policies, const char* bind
     : policies_(store, kAdmissionGroup, policies, SharePolicyObject<AdmissionPolicy>),
       bindings_(store, kAdmissionGroup, bindings, SharePolicyObject<PolicyBinding>) {}
 
-void PolicySet::OneSort::CatchUp() {
-  const bool policies_changed = policies_.CatchUp();
-  const bool bindings_changed = bindings_.CatchUp();
-  if (!policies_changed && !bindings_changed) return;
+void PolicySet::OneSort::SetStatic(const StaticManifests& manifests) {
+  std::map<std::string, std::shared_ptr<const AdmissionPolicy>> by_name;
+  for (const Json& object : manifests.objects)
+    by_name[Name(object)] = SharePolicyObject<AdmissionPolicy>(object);
+  List bound;
+  for (const Json& object : manifests.bindings) {
+    const auto binding = SharePolicyObject<PolicyBinding>(object);
+    bound.push_back({by_name.at(binding->policy), binding});
+  }
+  const std::lock_guard lock(mutex_);
+  static_ = std::make_shared<const List>(std::move(bound));
+  Bind();
+}
+
+void PolicySet::OneSort::Bind() {
   std::map<std::string_view, std::shared_ptr<const AdmissionPolicy>> by_name;
   for (const auto& each : policies_.all()) by_name[each.second->name] = each.second;
-  List bound;
+  List bound = *static_;
   for (const auto& each : bindings_.all()) {
     const auto found = by_name.find(each.second->policy);
     if (found != by_name.end()) bound.push_back({found->second, each.second});
@@ -33,21 +46,22 @@ void PolicySet::OneSort::CatchUp() {
   bound_ = std::make_shared<const List>(std::move(bound));
 }
 
-Result<PolicySet::ListPtr> PolicySet::OneSort::For(const RequestInfo& info) {
+Result<PolicySet::ListPtr> PolicySet::OneSort::Current(const RequestInfo& info) {
+  const std::lock_guard lock(mutex_);
   // Nobody can lock the cluster by a policy that refuses its own removal.
   const bool configures_admission = info.resource->group == kAdmissionGroup;
   if (configures_admission && !info.resource->kind.ends_with("WebhookConfiguration"))
-    return ListPtr();
-  ListPtr bound;
-  {
-    const std::lock_guard lock(mutex_);
-    CatchUp();
-    if (!configures_admission) {
-      KUBE_RETURN_IF_ERROR(policies_.CheckComplete());
-      KUBE_RETURN_IF_ERROR(bindings_.CheckComplete());
-    }
-    bound = bound_;
-  }
+    return static_;
+  const bool policies_changed = policies_.CatchUp();
+  if (bindings_.CatchUp() || policies_changed) Bind();
+  if (configures_admission) return bound_;
+  KUBE_RETURN_IF_ERROR(policies_.CheckComplete());
+  KUBE_RETURN_IF_ERROR(bindings_.CheckComplete());
+  return bound_;
+}
+
+Result<PolicySet::ListPtr> PolicySet::OneSort::For(const RequestInfo& info) {
+  KUBE_ASSIGN_OR_RETURN(ListPtr bound, Current(info));
   const auto may_match = [&](const BoundPolicy& each) {
     return each.policy->matcher.MayMatch(info);
   };

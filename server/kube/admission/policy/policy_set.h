@@ -1,7 +1,7 @@
 // PolicySet: the admission policies that are bound to something, in step with the store.
 //
-// In the order of their bindings' names. Owner: FaceContext. Threads: any. Without policies a
-// question costs two loads and an empty list.
+// Static ones first, then in the order of their bindings' names. Owner: FaceContext. Threads: any.
+// Without policies a question costs two loads and an empty list.
 #pragma once
 
 #include <memory>
@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "server/kube/admission/policy/policy.h"
+#include "server/kube/admission/static_manifests.h"
 #include "server/kube/storage/kept_objects.h"
 
 namespace pintle::server::kube {
@@ -31,19 +32,25 @@ class PolicySet {
   Result<ListPtr> Validating(const RequestInfo& info) { return validating_.For(info); }
   Result<ListPtr> Mutating(const RequestInfo& info) { return mutating_.For(info); }
 
+  void SetStatic(bool mutating, const StaticManifests& manifests) {
+    (mutating ? mutating_ : validating_).SetStatic(manifests);
+  }
+
  private:
   class OneSort {
    public:
     OneSort(Store& store, const char* policies, const char* bindings);
     Result<ListPtr> For(const RequestInfo& info);
+    void SetStatic(const StaticManifests& manifests);
 
    private:
-    void CatchUp();
+    Result<ListPtr> Current(const RequestInfo& info);
+    void Bind();  // needs the mutex
 
     std::mutex mutex_;  // guards the rest
     KeptObjects<std::shared_ptr<const AdmissionPolicy>> policies_;
     KeptObjects<std::shared_ptr<const PolicyBinding>> bindings_;
-    ListPtr bound_ = std::make_shared<const List>();
+    ListPtr static_ = std::make_shared<const List>(), bound_ = static_;
   };
 
   OneSort validating_;

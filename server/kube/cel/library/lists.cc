@@ -221,6 +221,12 @@ Library ListLibrary() {
        [](const Call& call) { return Sum(call, Value::Duration(0)); }, Traverses},
       {"indexOf", "list<A>.(A) int", IndexOfItem<false>, Traverses},
       {"lastIndexOf", "list<A>.(A) int", IndexOfItem<true>, Traverses},
+      // New expressions may use it from Kubernetes 1.38.
+      {"includes", "list<A>.(A) bool",
+       [](const Call& call) {
+         return Value::Bool(IndexInList<false>(call[0], call[1], call.budget) >= 0);
+       },
+       Traverses, "", Availability::kStored},
       {"sets.contains", "(list<A>, list<A>) bool",
        [](const Call& call) { return Value::Bool(!AnyItem(false, call[0], call[1], call.budget)); },
        ComparesPairs<1>},

@@ -47,6 +47,7 @@ absl::StatusOr<ProgramPtr> Program::Compile(std::string_view text, const Environ
   const std::shared_ptr<Program> program(new Program);
   Node& root = *program->root_;
   if (const auto error = Parse(tokens, root)) return DescribeCompileError(text, *error);
+  if (environment.has_bindings) ExpandBindings(root);
   CheckResult checked = Check(environment, tokens.size(), root);
   if (checked.error) return DescribeCompileError(text, *checked.error);
   if (const auto error = CheckLiterals(environment, budget, root))

@@ -54,7 +54,7 @@ void Authenticate(const PassPtr& pass) {
 
 void NoteRequester(const PassPtr& pass) {
   Call& call = *pass->call;
-  if (call.restarts > 0) return Continue(pass);
+  if (std::exchange(call.has_requester, true)) return Continue(pass);
   if (call.audit != nullptr) {
     call.audit->user = pass->user;
     NoteReceived(*call.audit, *call.face.options.audit);
@@ -70,7 +70,7 @@ void AdoptUser(const PassPtr& pass) {
   Call& call = *pass->call;
   call.info.user = call.attributes.user = pass->user;
   call.verdicts.authenticated = call.now();
-  if (call.audit != nullptr && call.restarts == 0 && pass->user != call.audit->user)
+  if (call.audit != nullptr && call.restarts == call.key_waits && pass->user != call.audit->user)
     call.audit->impersonated = pass->user;
   Continue(pass);
 }

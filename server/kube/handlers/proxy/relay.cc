@@ -49,7 +49,8 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
         net::HttpClientOptions{.connect_timeout = kRelayConnectTimeout,
                                .max_connections = 1,
                                .tls = backend.tls,
-                               .server_name = backend.server_name});
+                               .server_name = backend.server_name,
+                               .proxy = backend.proxy});
     stream_ =
         client_->Stream(std::move(request), {.on_head = Weak(&RelayedRequest::OnHead),
                                              .on_piece = Weak(&RelayedRequest::OnPiece),

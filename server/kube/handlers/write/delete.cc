@@ -1,14 +1,42 @@
 // Delete of one object.
+#include "server/kube/authorization/authorizer.h"
 #include "server/kube/document/path.h"
 #include "server/kube/handlers/write/operation.h"
+#include "server/kube/resources/field_error.h"
 
 namespace pintle::server::kube {
 namespace {
+
+// It skips finalizers, so it needs a permission of its own, and an object that cannot be read.
+Result<Done> CheckUnsafeDelete(const WriteAttempt& attempt) {
+  const RequestInfo& info = attempt.context.info;
+  const Resource& resource = *info.resource;
+  const Attributes wanted{.user = info.user,
+                          .verb = "unsafe-delete-ignore-read-errors",
+                          .group = resource.group,
+                          .version = resource.version,
+                          .resource = resource.plural,
+                          .name_space = info.name_space,
+                          .name = info.name};
+  if (info.verb != Verb::kDelete)
+    return BadRequest(
+        "ignoreStoreReadErrorWithClusterBreakingPotential is not allowed with DELETECOLLECTION");
+  if (attempt.context.authorizer != nullptr &&
+      !attempt.context.authorizer->Authorize(wanted).allowed)
+    return Forbidden(resource, info.name,
+                     "not permitted to do \"unsafe-delete-ignore-read-errors\"");
+  if (!attempt.stored) return Done{};
+  FieldErrors errors;
+  AddInvalid(errors, "ignoreStoreReadErrorWithClusterBreakingPotential", true,
+             "is exclusively used to delete corrupt object(s), try again by removing this option");
+  return Invalid(resource, info.name, errors);
+}
 
 class DeleteOperation final : public WriteOperation {
  public:
   Result<Done> Begin(WriteAttempt& attempt) override {
     const RequestInfo& info = attempt.context.info;
+    if (info.options.deletion.ignores_read_error) KUBE_RETURN_IF_ERROR(CheckUnsafeDelete(attempt));
     if (attempt.unreadable) {  // its key is all that is known of it
       Json metadata = {{"name", info.name}};
       if (info.resource->namespaced) metadata["namespace"] = info.name_space;

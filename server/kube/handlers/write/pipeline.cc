@@ -24,6 +24,7 @@
 #include "server/kube/metrics/measured_exchange.h"
 #include "server/kube/registry/server_write.h"
 #include "server/kube/request/object_body.h"
+#include "server/kube/storage/feature_levels.h"
 #include "server/kube/storage/server_leases.h"
 
 namespace pintle::server::kube {
@@ -146,6 +147,16 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     Continue(Done{});
   }
 
+  void DropNewerFields() {
+    const Definition* const type = context_.definition;
+    const uint32_t level = face_.store.shared_feature_level();
+    if (level >= kSchemaFeatureLevel || type == nullptr || info_.resource->crd != nullptr)
+      return Continue(Done{});
+    for (std::string& warning : DropFieldsAboveLevel(*type, level, attempt_->object, attempt_->old))
+      attempt_->warnings.push_back(std::move(warning));
+    Continue(Done{});
+  }
+
   void ValidateObject() { Continue(operation_.Validate(*attempt_)); }
 
   void ValidateByPlugins() {
@@ -239,16 +250,27 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   using Step = void (WritePipeline::*)();
   static constexpr Step kSteps[] = {
-      &WritePipeline::AcquireLease,       &WritePipeline::AwaitAddressRepair,
-      &WritePipeline::OpenView,           &WritePipeline::ReadObject,
-      &WritePipeline::BeginOperation,     &WritePipeline::MutateByPlugins,
-      &WritePipeline::MutateByPolicies,   &WritePipeline::MutateByWebhooks,
-      &WritePipeline::Reinvoke,           &WritePipeline::ValidateObject,
-      &WritePipeline::ValidateByPlugins,  &WritePipeline::ValidateImages,
-      &WritePipeline::ValidateByPolicies, &WritePipeline::ValidateByWebhooks,
-      &WritePipeline::PlanOperation,      &WritePipeline::LockAddresses,
-      &WritePipeline::LockQuotas,         &WritePipeline::RecheckBeforeWrite,
-      &WritePipeline::PlanTransaction,    &WritePipeline::Commit,
+      &WritePipeline::AcquireLease,
+      &WritePipeline::AwaitAddressRepair,
+      &WritePipeline::OpenView,
+      &WritePipeline::ReadObject,
+      &WritePipeline::BeginOperation,
+      &WritePipeline::MutateByPlugins,
+      &WritePipeline::MutateByPolicies,
+      &WritePipeline::MutateByWebhooks,
+      &WritePipeline::Reinvoke,
+      &WritePipeline::DropNewerFields,
+      &WritePipeline::ValidateObject,
+      &WritePipeline::ValidateByPlugins,
+      &WritePipeline::ValidateImages,
+      &WritePipeline::ValidateByPolicies,
+      &WritePipeline::ValidateByWebhooks,
+      &WritePipeline::PlanOperation,
+      &WritePipeline::LockAddresses,
+      &WritePipeline::LockQuotas,
+      &WritePipeline::RecheckBeforeWrite,
+      &WritePipeline::PlanTransaction,
+      &WritePipeline::Commit,
   };
 
   // --- After the last step

@@ -297,6 +297,17 @@ void SetDefinitionDefaults(Json& object) {
   });
 }
 
+std::string ServedVersionsCell(const Json& crd) {
+  std::vector<std::string> names;
+  for (const Json& version : At(crd, {"spec", "versions"})) {
+    if (At(version, {"served"}) == true)
+      names.push_back(StringAt(version, {"name"}) +
+                      (At(version, {"storage"}) == true ? "(storage)" : ""));
+  }
+  std::ranges::sort(names);
+  return Join(names, ",");
+}
+
 }  // namespace
 
 Resource CustomResourceDefinitionRow() {
@@ -313,6 +324,17 @@ Resource CustomResourceDefinitionRow() {
   row.set_defaults = SetDefinitionDefaults;
   row.validate = ValidateCustomDefinition;
   PrintCreationTime(row);
+  row.columns.insert(
+      row.columns.begin() + 1,
+      {TextColumn("Group", "API group."), TextColumn("Scope", "Cluster or Namespaced."),
+       TextColumn("Versions", "The versions that are served.")});
+  row.row = [cells_of = std::move(row.row)](const Json& crd, absl::Time now) {
+    std::vector<Json> cells = cells_of(crd, now);
+    cells.insert(cells.begin() + 1,
+                 {Json(StringAt(crd, {"spec", "group"})), Json(StringAt(crd, {"spec", "scope"})),
+                  Json(ServedVersionsCell(crd))});
+    return cells;
+  };
   return row;
 }
 

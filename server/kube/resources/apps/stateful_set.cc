@@ -4,6 +4,7 @@
 #include "server/kube/resources/apps/stored_template.h"
 #include "server/kube/resources/apps/workload.h"
 #include "server/kube/resources/field_error.h"
+#include "server/kube/resources/field_formats.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/pod_spec.h"
@@ -21,6 +22,8 @@ void SetStatefulSetDefaults(Json& object) {
   if (SetDefault(strategy, "type", "RollingUpdate")) MakeObject(strategy, "rollingUpdate");
   if (strategy["type"] == "RollingUpdate" && At(strategy, {"rollingUpdate"}).is_object()) {
     SetDefault(strategy["rollingUpdate"], "partition", 0);
+    SetFieldDefaults("io.k8s.api.apps.v1.RollingUpdateStatefulSetStrategy",
+                     strategy["rollingUpdate"]);
   }
   SetFieldDefaults("io.k8s.api.apps.v1.StatefulSetPersistentVolumeClaimRetentionPolicy",
                    MakeObject(spec, "persistentVolumeClaimRetentionPolicy"));
@@ -67,6 +70,10 @@ void ValidateSetStrategy(const Json& spec, FieldErrors& errors) {
   } else if (type == "OnDelete" && !rolling.is_null()) {
     AddInvalid(errors, "spec.updateStrategy.rollingUpdate", rolling,
                "only allowed for updateStrategy 'RollingUpdate'");
+  } else if (const Json& most = At(rolling, {"maxUnavailable"}); !most.is_null()) {
+    const std::string field = "spec.updateStrategy.rollingUpdate.maxUnavailable";
+    FindFieldFormat("count-or-share")->validate(most, field, errors);
+    if (most == 0 || most == "0%") AddInvalid(errors, field, most, "cannot be 0");
   }
 }
 

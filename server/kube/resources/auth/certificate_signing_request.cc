@@ -4,49 +4,19 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "absl/strings/str_split.h"
 #include "object/durations.h"
-#include "object/names.h"
 #include "object/times.h"
 #include "server/crypto/certificate_request.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/signers.h"
 
 namespace pintle::server::kube {
 namespace {
 
 constexpr const char* kDecisions[] = {"Approved", "Denied"};
-
-void ValidateSignerName(const std::string& name, FieldErrors& errors) {
-  const std::string field = "spec.signerName";
-  if (name.empty()) return AddRequired(errors, field, "signerName must be provided");
-  const std::vector<std::string> segments = absl::StrSplit(name, '/');
-  if (segments.size() != 2) {
-    return AddInvalid(errors, field, name,
-                      "must be a fully qualified domain and path of the form "
-                      "'example.com/signer-name'");
-  }
-  if (segments[0].size() > 253) AddTooLong(errors, field, 253);
-  const auto check = [&](const std::string& segment, Complaints (*complaints)(std::string_view)) {
-    const std::vector<std::string> labels = absl::StrSplit(segment, '.');
-    for (const std::string& label : labels) {
-      const Complaints found = complaints(label);
-      for (const std::string& complaint : found) {
-        AddInvalid(errors, field, segment, "validating label \"" + label + "\": " + complaint);
-      }
-      if (!found.empty()) break;
-    }
-    return labels.size();
-  };
-  if (check(segments[0], CheckDns1123Label) < 2) {
-    AddInvalid(errors, field, segments[0],
-               "should be a domain with at least two segments separated by dots");
-  }
-  check(segments[1], CheckDns1123Subdomain);
-  if (name.size() > 571) AddTooLong(errors, field, 571);
-}
 
 const std::initializer_list<std::string_view> kUsages = {"any",
                                                          "cert sign",
@@ -133,7 +103,7 @@ void ValidateSigningRequest(const Json& object, const Json* old, FieldErrors& er
   const Json& spec = At(object, {"spec"});
   if (old == nullptr) ValidateRequestSignature(StringAt(spec, {"request"}), errors);
   ValidateUsages(At(spec, {"usages"}), errors);
-  ValidateSignerName(StringAt(spec, {"signerName"}), errors);
+  ValidateSignerName(StringAt(spec, {"signerName"}), "spec.signerName", errors);
   ValidateDecisions(At(object, {"status", "conditions"}), errors);
   if (old == nullptr) return;
   for (const char* type : {"Approved", "Denied", "Failed"}) {

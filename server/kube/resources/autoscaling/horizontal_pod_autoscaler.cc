@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <string>
 #include <string_view>
 
@@ -58,6 +59,13 @@ void ValidateAutoscaler(const Json& object, const Json*, FieldErrors& errors) {
   for (size_t i = 0; i < metrics.size(); ++i) {
     ValidateMetric(metrics[i], Indexed("spec.metrics", i), errors);
   }
+  const auto needs_no_pods = [](const Json& metric) {
+    return At(metric, {"type"}) == "Object" || At(metric, {"type"}) == "External";
+  };
+  if (least == 0 && std::none_of(metrics.begin(), metrics.end(), needs_no_pods))
+    AddForbidden(
+        errors, "spec.metrics",
+        "must specify at least one Object or External metric to support scaling to zero replicas");
   for (const char* direction : {"scaleUp", "scaleDown"}) {
     ValidateScalingRules(At(spec, {"behavior", direction}),
                          std::string("spec.behavior.") + direction, errors);
@@ -87,6 +95,7 @@ Resource HorizontalPodAutoscalerRow() {
   row.unobeyed = "Pintle stores HorizontalPodAutoscalers, but its controllers do not act on them";
   row.reconciler = Reconciler::kControllerManager;
   GiveStatus(row, {{"currentMetrics", nullptr}, {"desiredReplicas", 0}});
+  row.has_generation = true;
   row.set_defaults = SetAutoscalerDefaults;
   row.validate = ValidateAutoscaler;
   row.columns = {NameColumn(),

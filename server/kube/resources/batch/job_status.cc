@@ -3,6 +3,7 @@
 // controller managers before 1.31.
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "server/kube/document/path.h"
 #include "server/kube/resources/batch/job_spec.h"
@@ -31,6 +32,33 @@ class JobStatusUpdate {
                  std::string("cannot set ") + good + "=True and " + bad + "=true conditions");
       }
     }
+  }
+
+  void ValidateEnd() {
+    const auto is_finished = [](const Json& job) {
+      return HasCondition(job, "Complete") || HasCondition(job, "Failed");
+    };
+    if (!is_finished(job_)) return;
+    for (const auto& [end, interim] :
+         {std::pair("Failed", "FailureTarget"), std::pair("Complete", "SuccessCriteriaMet")}) {
+      if (HasCondition(job_, end) && !HasCondition(old_, end) && !HasCondition(job_, interim))
+        Reject("conditions", std::string("cannot set ") + end + "=True condition without the " +
+                                 interim + "=true condition");
+    }
+    const auto is_new = [&](std::string_view name) {
+      return !is_finished(old_) || Changes({name});
+    };
+    for (const std::string name : {"active", "terminating"}) {
+      if (is_new(name) && Count(name) > 0) Reject(name, name + ">0 is invalid for finished job");
+    }
+    const bool never_starts =
+        At(job_, {"spec", "suspend"}) == true && At(job_, {"spec", "completions"}) == 0;
+    if (is_new("startTime") && Now("startTime").is_null() && !never_starts)
+      AddRequired(errors_, "status.startTime", "startTime is required for finished job");
+    const Json& uncounted = Now("uncountedTerminatedPods");
+    if (is_new("uncountedTerminatedPods") &&
+        !(At(uncounted, {"failed"}).empty() && At(uncounted, {"succeeded"}).empty()))
+      Reject("uncountedTerminatedPods", "must be empty for finished job");
   }
 
   void ValidateTimes() {
@@ -105,6 +133,7 @@ class JobStatusUpdate {
 void ValidateJobStatusUpdate(const Json& job, const Json& old, FieldErrors& errors) {
   JobStatusUpdate update(job, old, errors);
   update.ValidateConditions();
+  update.ValidateEnd();
   update.ValidateTimes();
   update.ValidateCounts();
   update.ValidateIndexes();

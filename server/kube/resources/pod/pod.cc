@@ -3,6 +3,7 @@
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_addresses.h"
+#include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/pod_row.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/row_parts.h"
@@ -48,6 +49,7 @@ void CopyAppArmorAnnotations(Json& pod) {
 void PreparePodForCreate(Json& object, absl::Time now) {
   CopyAppArmorAnnotations(object);
   MergeLabelKeys(object);
+  SetPodResourceDefaults(object["spec"]);
   object["status"] = {{"phase", "Pending"}, {"qosClass", QosClass(At(object, {"spec"}))}};
   if (At(object, {"spec", "schedulingGates"}).empty()) return;
   object["status"]["conditions"] =
@@ -56,6 +58,20 @@ void PreparePodForCreate(Json& object, absl::Time now) {
                     {"reason", "SchedulingGated"},
                     {"lastTransitionTime", Rfc3339Seconds(now)},
                     {"message", "Scheduling is blocked due to non-empty scheduling gates"}}});
+}
+
+// These two are for clients that are older than the fields.
+void KeepOmittedResources(Json& pod, const Json& old) {
+  if (const Json& before = At(old, {"spec", "resources"}); !before.is_null())
+    SetDefault(MakeObject(pod, "spec"), "resources", before);
+}
+
+void KeepOmittedStatus(Json& pod, const Json& old, absl::Time /*now*/) {
+  for (const char* name : {"qosClass", "resourceClaimStatuses", "extendedResourceClaimStatus",
+                           "nodeAllocatableResourceClaimStatuses"}) {
+    if (const Json& before = At(old, {"status", name}); !before.is_null())
+      SetDefault(MakeObject(pod, "status"), name, before);
+  }
 }
 
 // These annotations act like fields of the spec, and are as immutable.
@@ -152,10 +168,7 @@ Resource PodRow() {
       ProxySubresource("PodProxyOptions"),
       ResizeSubresource(),
       StatusSubresource({"ownerReferences", "deletionTimestamp"})};
-  row.subresources.back().keep = [](Json& pod, const Json& old, absl::Time) {
-    if (const Json& before = At(old, {"status", "qosClass"}); !before.is_null())
-      SetDefault(MakeObject(pod, "status"), "qosClass", before);
-  };
+  row.subresources.back().keep = KeepOmittedStatus;
   row.answers_deleted = true;
   row.storage_prefix = "/registry/pods";
   row.definition = "io.k8s.api.core.v1.Pod";
@@ -166,6 +179,7 @@ Resource PodRow() {
   row.set_defaults = SetPodDefaults;
   row.set_status_defaults = SetPodStatusDefaults;
   row.prepare_for_create = PreparePodForCreate;
+  row.prepare_for_update = KeepOmittedResources;
   row.validate = ValidatePod;
   row.columns = PodColumns();
   row.row = PodCells;

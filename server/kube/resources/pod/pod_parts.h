@@ -41,6 +41,7 @@ void ValidateResources(const Json& resources, const std::string& field, const Po
 void ValidateRequestsWithinLimits(const Json& resources, const std::string& field,
                                   FieldErrors& errors);
 // What all containers of a pod share.
+// For a new pod, once admission has added its containers.
 void SetPodResourceDefaults(Json& spec);  // pod_resources.cc
 void ValidatePodResources(const Json& spec, const std::string& field, FieldErrors& errors);
 void ValidateContainerRestart(const Json& container, bool is_init, const std::string& field,

@@ -72,6 +72,15 @@ bool HasAmounts(const Json& resources) {
   return !At(resources, {"limits"}).empty() || !At(resources, {"requests"}).empty();
 }
 
+bool AllContainersLimit(const Json& spec, const std::string& resource) {
+  for (const char* list : {"initContainers", "containers"}) {
+    for (const Json& container : At(spec, {list})) {
+      if (!At(container, {"resources", "limits"}).contains(resource)) return false;
+    }
+  }
+  return true;
+}
+
 void CheckSharedNames(const Json& amounts, const std::string& field, FieldErrors& errors) {
   if (!amounts.is_object()) return;
   for (const auto& [name, value] : amounts.items()) {
@@ -121,17 +130,23 @@ void SetPodResourceDefaults(Json& spec) {
   const auto found = spec.find("resources");
   if (found == spec.end() || !found->is_object() || !HasAmounts(*found)) return;
   for (const auto& [name, amount] : OfAllContainers(spec, "limits")) {
-    if (IsHugePages(name)) {
+    if (IsHugePages(name) && !At(*found, {"requests"}).contains(name))
       SetDefault(MakeObject(*found, "limits"), name.c_str(), amount.Canonical());
-    }
   }
   for (const auto& [name, amount] : OfAllContainers(spec, "requests")) {
-    SetDefault(MakeObject(*found, "requests"), name.c_str(), amount.Canonical());
+    if (!IsHugePages(name))
+      SetDefault(MakeObject(*found, "requests"), name.c_str(), amount.Canonical());
   }
   const Json limits = At(*found, {"limits"});
-  if (!limits.is_object()) return;
   for (const auto& [name, limit] : limits.items()) {
     if (IsSharedResource(name)) SetDefault(MakeObject(*found, "requests"), name.c_str(), limit);
+  }
+  const AmountsByResource sums = OfAllContainers(spec, "limits");
+  for (const auto& [name, request] : SharedAmounts(spec, "requests")) {
+    const auto sum = sums.find(name);
+    if (sum != sums.end() && AllContainersLimit(spec, name))
+      SetDefault(MakeObject(*found, "limits"), name.c_str(),
+                 std::max(request, sum->second).Canonical());
   }
 }
 

@@ -104,7 +104,6 @@ void SetPodOnlyDefaults(Json& spec) {
     ForEach(spec, list, SetRequestsFromLimits);
     if (At(spec, {"hostNetwork"}) == true) ForEach(spec, list, SetHostPorts);
   }
-  SetPodResourceDefaults(spec);
   if (IntAt(spec, {"terminationGracePeriodSeconds"}) < 0) spec["terminationGracePeriodSeconds"] = 1;
 }
 

@@ -29,6 +29,74 @@ void ValidateClaimStatuses(const Json& pod, FieldErrors& errors) {
   }
 }
 
+// Null: there is none.
+const Json* FindContainer(const Json& pod, const char* list, const Json& name) {
+  for (const Json& container : At(pod, {"spec", list})) {
+    if (At(container, {"name"}) == name) return &container;
+  }
+  return nullptr;
+}
+
+void ValidateExtendedClaimStatus(const Json& pod, FieldErrors& errors) {
+  const std::string field = "status.extendedResourceClaimStatus";
+  const Json& mappings = At(pod, {"status", "extendedResourceClaimStatus", "requestMappings"});
+  std::set<Json> seen;
+  for (size_t i = 0; i < mappings.size(); ++i) {
+    const std::string at = Indexed(field + ".requestMappings", i);
+    const Json name = StringAt(mappings[i], {"containerName"});
+    const std::string resource = StringAt(mappings[i], {"resourceName"});
+    const std::string request = StringAt(mappings[i], {"requestName"});
+    const Json* container = FindContainer(pod, "containers", name);
+    if (container == nullptr) container = FindContainer(pod, "initContainers", name);
+    if (container == nullptr) {
+      AddInvalid(
+          errors, at + ".containerName", name,
+          "must match the name of an entry in spec.initContainers.name or spec.containers.name");
+    } else if (!At(*container, {"resources", "requests"}).contains(resource)) {
+      AddInvalid(errors, at + ".resourceName", resource,
+                 "must match the extended resource name of an entry in "
+                 "spec.initContainers.resources.requests or spec.containers.resources.requests");
+    }
+    AddComplaints(errors, field + ".requestName", request, CheckDns1123Label(request));
+    if (!seen.insert(mappings[i]).second) AddDuplicate(errors, at + ".containerName", name);
+  }
+}
+
+void ValidateAllocatedResource(const Json& container, const std::string& name,
+                               const std::string& field, FieldErrors& errors) {
+  if (!name.starts_with("claim:")) {
+    if (!At(container, {"resources", "requests"}).contains(name))
+      AddInvalid(errors, field, name, "must match one of the container's resource requests");
+    return;
+  }
+  for (const Json& claim : At(container, {"resources", "claims"})) {
+    const std::string request = StringAt(claim, {"request"});
+    if (name == "claim:" + StringAt(claim, {"name"}) + (request.empty() ? "" : "/") + request)
+      return;
+  }
+  AddInvalid(errors, field, name,
+             "must match one of the container's resource claims in a format "
+             "'claim:<claimName>/<request>' or 'claim:<claimName>' if request is empty");
+}
+
+void ValidateAllocatedResources(const Json& pod, const Json& old, const char* statuses_name,
+                                const char* list, FieldErrors& errors) {
+  const Json& statuses = At(pod, {"status", statuses_name});
+  const Json& before = At(old, {"status", statuses_name});
+  for (size_t i = 0; i < statuses.size(); ++i) {
+    const Json& resources = At(statuses[i], {"allocatedResourcesStatus"});
+    if (resources.empty() ||
+        (i < before.size() && resources == At(before[i], {"allocatedResourcesStatus"})))
+      continue;
+    const Json* container = FindContainer(pod, list, At(statuses[i], {"name"}));
+    const std::string field =
+        Indexed(std::string("status.") + statuses_name, i) + ".allocatedResourcesStatus";
+    for (size_t j = 0; container != nullptr && j < resources.size(); ++j)
+      ValidateAllocatedResource(*container, StringAt(resources[j], {"name"}),
+                                Indexed(field, j) + ".name", errors);
+  }
+}
+
 }  // namespace
 
 void ValidatePodStatusUpdate(const Json& pod, const Json& old, FieldErrors& errors) {
@@ -45,6 +113,10 @@ void ValidatePodStatusUpdate(const Json& pod, const Json& old, FieldErrors& erro
                  "may not be set on pods that are already bound to a node");
   if (At(status, {"resourceClaimStatuses"}) != At(before, {"resourceClaimStatuses"}))
     ValidateClaimStatuses(pod, errors);
+  if (At(status, {"extendedResourceClaimStatus"}) != At(before, {"extendedResourceClaimStatus"}))
+    ValidateExtendedClaimStatus(pod, errors);
+  ValidateAllocatedResources(pod, old, "containerStatuses", "containers", errors);
+  ValidateAllocatedResources(pod, old, "initContainerStatuses", "initContainers", errors);
 }
 
 }  // namespace pintle::server::kube

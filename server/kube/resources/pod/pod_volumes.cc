@@ -1,6 +1,8 @@
 #include <set>
 #include <string>
+#include <string_view>
 
+#include "absl/strings/str_replace.h"
 #include "object/names.h"
 #include "object/quantity.h"
 #include "server/kube/document/path.h"
@@ -8,6 +10,8 @@
 #include "server/kube/resources/file_paths.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/storage_systems.h"
+#include "server/kube/resources/signers.h"
+#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -37,18 +41,60 @@ void ValidateDownwardFiles(const Json& source, const std::string& field, FieldEr
   }
 }
 
+void ValidateTrustBundleSource(const Json& source, const std::string& field, FieldErrors& errors) {
+  const bool has_name = source.contains("name"), has_signer = source.contains("signerName");
+  const Json& selector = At(source, {"labelSelector"});
+  if (has_name && has_signer)
+    return AddInvalid(errors, field, source, "only one of name and signerName may be used");
+  if (has_signer) {
+    ValidateSignerName(StringAt(source, {"signerName"}), field + ".signerName", errors);
+    return ValidateLabelSelector(selector, field + ".labelSelector", errors);
+  }
+  if (!has_name) return AddRequired(errors, field, "either name or signerName must be specified");
+  const std::string name = StringAt(source, {"name"});
+  const size_t colon = name.rfind(':');
+  const std::string signer =
+      colon == std::string::npos ? "" : absl::StrReplaceAll(name.substr(0, colon), {{":", "/"}});
+  for (const std::string& complaint : CheckTrustBundleName(name, signer))
+    AddInvalid(errors, field + ".name", name, "not a valid clustertrustbundlename: " + complaint);
+  if (!selector.is_null())
+    AddInvalid(errors, field + ".labelSelector", selector,
+               "labelSelector must be unset if name is specified");
+}
+
+constexpr const char* kCertificateFiles[] = {"credentialBundlePath", "keyPath",
+                                             "certificateChainPath"};
+
+void ValidateCertificateSource(const Json& source, const std::string& field, FieldErrors& errors) {
+  const int64_t most = MaxPodCertificateSeconds(StringAt(source, {"signerName"}));
+  if (const int64_t seconds = IntAt(source, {"maxExpirationSeconds"}); seconds > most)
+    AddInvalid(errors, field + ".maxExpirationSeconds", seconds,
+               "if provided, maxExpirationSeconds must be <= " + std::to_string(most));
+  bool has_file = false;
+  for (const char* name : kCertificateFiles) {
+    const std::string path = StringAt(source, {name});
+    if (!path.empty()) ValidateFilePath(path, field + "." + name, errors);
+    has_file = has_file || !path.empty();
+  }
+  if (!has_file)
+    AddRequired(errors, field,
+                "specify at least one of credentialBundlePath, keyPath, and certificateChainPath");
+}
+
 void ValidateProjection(const Json& source, const std::string& field, FieldErrors& errors) {
   int kinds = 0;
-  for (const char* kind :
-       {"secret", "configMap", "downwardAPI", "serviceAccountToken", "clusterTrustBundle"}) {
+  for (const std::string_view kind : {"secret", "configMap", "downwardAPI", "serviceAccountToken",
+                                      "clusterTrustBundle", "podCertificate"}) {
     const Json& projection = At(source, {kind});
     if (projection.is_null()) continue;
-    const std::string at = field + "." + kind;
+    const std::string at = field + "." + std::string(kind);
     if (++kinds > 1) {
       AddForbidden(errors, at, "may not specify more than 1 volume type per source");
       continue;
     }
-    if (std::string_view(kind) == "downwardAPI") ValidateDownwardFiles(projection, at, errors);
+    if (kind == "downwardAPI") ValidateDownwardFiles(projection, at, errors);
+    if (kind == "clusterTrustBundle") ValidateTrustBundleSource(projection, at, errors);
+    if (kind == "podCertificate") ValidateCertificateSource(projection, at, errors);
   }
 }
 
@@ -58,13 +104,16 @@ void ValidateProjected(const Json& projected, const std::string& field, FieldErr
   for (size_t i = 0; i < sources.size(); ++i) {
     ValidateProjection(sources[i], Indexed(field + ".sources", i), errors);
     for (const auto& [kind, projection] : sources[i].items()) {
-      const auto take = [&, name = StringAt(projection, {"name"})](const Json& file) {
-        const std::string path = StringAt(file, {"path"});
+      const auto take = [&, name = StringAt(projection, {"name"})](const Json& file,
+                                                                   const char* member) {
+        const std::string path = StringAt(file, {member});
         if (path.empty() || paths.insert(path).second) return;
         AddInvalid(errors, field, name, "conflicting duplicate paths");
       };
-      take(projection);
-      for (const Json& item : At(projection, {"items"})) take(item);
+      take(projection, "path");
+      for (const Json& item : At(projection, {"items"})) take(item, "path");
+      if (kind != "podCertificate") continue;
+      for (const char* member : kCertificateFiles) take(projection, member);
     }
   }
 }
@@ -144,11 +193,6 @@ void ValidateVolumes(const Json& spec, const std::string& field, PodContext& pod
     const std::string name = StringAt(volumes[i], {"name"});
     const size_t before = errors.size();
     const std::string source = ValidateVolumeSource(volumes[i], kVolumeSources, at, errors);
-    // A template may leave the image to whoever makes a pod of it.
-    if (source == "image" && !pod.is_template &&
-        StringAt(volumes[i], {"image", "reference"}).empty()) {
-      AddRequired(errors, at + ".image.reference");
-    }
     if (errors.size() == before) pod.volumes.emplace(name, source);
   }
 }

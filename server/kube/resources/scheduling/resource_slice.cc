@@ -132,6 +132,9 @@ Resource ResourceSliceRow() {
                                   return StringAt(object, {"spec", name});
                                 }});
   }
+  row.field_labels.push_back({"spec.pool.name", [](const Json& object) {
+                                return StringAt(object, {"spec", "pool", "name"});
+                              }});
   return row;
 }
 

@@ -130,6 +130,10 @@ Resource CSINodeRow() {
   Resource row = CsiRow("CSINode", "csinodes");
   row.answers_deleted = true;
   row.namespaced = false;
+  // Clients of 1.37 send an empty one, which older members could not rewrite.
+  row.set_defaults = [](Json& node) {
+    if (At(node, {"status"}).empty()) node.erase("status");
+  };
   row.validate = ValidateCsiNode;
   row.columns = {
       NameColumn(), {"Drivers", "integer", "", "Number of CSI drivers.", 0}, AgeColumn()};

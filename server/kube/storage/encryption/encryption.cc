@@ -1,6 +1,7 @@
 #include "server/kube/storage/encryption/encryption.h"
 
 #include <functional>
+#include <future>
 #include <utility>
 
 #include "object/text.h"
@@ -64,6 +65,19 @@ const ValueKeys* EncryptionRules::For(std::string_view key) const {
     if (const auto found = keys_.find(rule); found != keys_.end()) return &found->second;
   }
   return nullptr;
+}
+
+absl::StatusOr<ValueKeys::Opened> EncryptionRules::OpenBlocking(const ValueKeys& keys,
+                                                                std::string_view stored,
+                                                                std::string_view place) const {
+  for (;;) {
+    absl::StatusOr<ValueKeys::Opened> opened = keys.Open(stored, place);
+    if (!IsSeedPending(opened.status())) return opened;
+    std::promise<void> settled;
+    const std::future<void> future = settled.get_future();
+    kms_->WhenSettled([settled = std::move(settled)]() mutable { settled.set_value(); });
+    future.wait();
+  }
 }
 
 void Encryption::Replace(EncryptionRules rules) {

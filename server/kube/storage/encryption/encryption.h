@@ -14,6 +14,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "kv/guarded.h"
+#include "server/kube/request/config_object.h"
+#include "server/kube/storage/encryption/kms_plugin.h"
 #include "server/kube/storage/encryption/value_keys.h"
 
 namespace pintle::server::kube {
@@ -31,14 +33,25 @@ std::string_view ResourcePrefixOf(std::string_view key);
 class EncryptionRules {
  public:
   // YAML or JSON. INVALID_ARGUMENT, UNIMPLEMENTED: one line that names the field; no secrets.
-  static absl::StatusOr<EncryptionRules> Parse(std::string_view text);  // encryption_config.cc
+  // `kms` gets the plugins that it names; `host_paths` is for their sockets. encryption_config.cc.
+  static absl::StatusOr<EncryptionRules> Parse(
+      std::string_view text, std::shared_ptr<KmsPlugins> kms = std::make_shared<KmsPlugins>(),
+      const HostPaths& host_paths = {});
 
   // For what is stored at `key`, or in a range that begins there. Null: it is stored as it is.
   const ValueKeys* For(std::string_view key) const;
   // By resource, as the file names it.
   std::map<std::string, std::vector<std::string>> KeyIds() const;
+  // For commands: as ValueKeys::Open, but blocks while a KMS plugin is asked.
+  absl::StatusOr<ValueKeys::Opened> OpenBlocking(const ValueKeys& keys, std::string_view stored,
+                                                 std::string_view place) const;
+
+  const std::shared_ptr<KmsPlugins>& kms() const { return kms_; }
+  const std::vector<KmsPlugin*>& kms_plugins() const { return kms_plugins_; }  // that it names
 
  private:
+  std::shared_ptr<KmsPlugins> kms_;
+  std::vector<KmsPlugin*> kms_plugins_;
   std::map<GroupResource, ValueKeys> keys_;
 };
 
@@ -47,14 +60,17 @@ class Encryption {
   using RulesPtr = std::shared_ptr<const EncryptionRules>;
 
   explicit Encryption(EncryptionRules rules)
-      : rules_(std::make_shared<const EncryptionRules>(std::move(rules))) {}
+      : kms_(rules.kms()), rules_(std::make_shared<const EncryptionRules>(std::move(rules))) {}
 
+  KmsPlugins& kms() const { return *kms_; }
+  // `rules` must have been parsed with the same KmsPlugins, if it names any.
   void Replace(EncryptionRules rules);
   RulesPtr rules() const {
     return rules_.With([](const RulesPtr& rules) { return rules; });
   }
 
  private:
+  const std::shared_ptr<KmsPlugins> kms_;
   kv::Guarded<RulesPtr> rules_;
 };
 

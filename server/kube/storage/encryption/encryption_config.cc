@@ -142,18 +142,57 @@ absl::StatusOr<ValueProvider::Key> KeyOf(const std::string& where, Json object,
                             StrCat(name, "/", absl::BytesToHexString(digest))};
 }
 
-absl::StatusOr<ValueProvider> ProviderOf(const std::string& where, Json object) {
+// The KMS providers of one file.
+struct KmsProviders {
+  KmsPlugins& all;
+  const HostPaths& host_paths;
+  std::vector<KmsPlugin*>& named;
+};
+
+absl::StatusOr<ValueProvider> KmsProviderOf(const std::string& where, Json& settings,
+                                            KmsProviders& kms) {
+  constexpr std::string_view kScheme = "unix://";
+  PINTLE_RETURN_IF_ERROR(
+      CheckFields(where, settings, {"apiVersion", "name", "endpoint", "timeout", "cachesize"}));
+  const std::string version = ConfigText(settings, "apiVersion"),
+                    name = ConfigText(settings, "name");
+  if (version.empty() || version == "v1")
+    return AtField(where, absl::UnimplementedError(
+                              StrCat(where, ": KMS v1 is not supported: set apiVersion: v2")));
+  if (version != "v2") return Wrong(where + ".apiVersion", "must be v2");
+  if (settings.contains("cachesize")) return Wrong(where + ".cachesize", "is not supported in v2");
+  if (name.empty() || Contains(name, ":"))
+    return Wrong(where + ".name", "is required, and must have no colon");
+  const std::string endpoint = ConfigText(settings, "endpoint");
+  if (!endpoint.starts_with("unix:///") || endpoint.size() < kScheme.size() + 2)
+    return Wrong(where + ".endpoint", "must be unix:///PATH or unix:///@NAME");
+  absl::Duration timeout = absl::Seconds(3);
+  if (settings.contains("timeout") &&
+      (!absl::ParseDuration(ConfigText(settings, "timeout"), &timeout) ||
+       timeout <= absl::ZeroDuration()))
+    return Wrong(where + ".timeout", "must be a positive duration, such as 3s");
+  if (std::ranges::any_of(kms.named,
+                          [&](const KmsPlugin* each) { return each->settings().name == name; }))
+    return Wrong(where + ".name",
+                 StrCat("duplicate KMS provider name ", name, ", names must be unique"));
+  const std::string path = endpoint.substr(kScheme.size());
+  KmsPlugin& plugin = kms.all.FindOrAdd(
+      {name, path.starts_with("/@") ? path.substr(1) : PathOnHost(kms.host_paths, path), timeout});
+  kms.named.push_back(&plugin);
+  return ValueProvider{
+      .prefix = StrCat("k8s:enc:kms:v2:", name, ":"), .keys = {}, .no_key = {}, .kms = &plugin};
+}
+
+absl::StatusOr<ValueProvider> ProviderOf(const std::string& where, Json object, KmsProviders& kms) {
   PINTLE_RETURN_IF_ERROR(
       CheckFields(where, object, {"aesgcm", "aescbc", "secretbox", "identity", "kms"}));
   if (object.size() != 1)
     return Wrong(where,
-                 "each element must have exactly one of identity, aesgcm, aescbc, secretbox");
+                 "each element must have exactly one of identity, aesgcm, aescbc, secretbox, kms");
   const std::string name = object.begin().key();
   const std::string inner = StrCat(where, ".", name);
   Json& settings = *object.begin();
-  if (name == "kms")
-    return AtField(inner, absl::UnimplementedError(
-                              StrCat(inner, " is unimplemented: use secretbox, aescbc or aesgcm")));
+  if (name == "kms") return KmsProviderOf(inner, settings, kms);
   ValueProvider provider;
   if (name == "identity") {
     PINTLE_RETURN_IF_ERROR(CheckFields(inner, settings, {}));
@@ -244,7 +283,7 @@ absl::StatusOr<Json> ReadDocument(std::string_view text) {
 
 // Fills `by_kind`, which is EncryptionRules' own map.
 template <typename KeysByKind>
-absl::Status ReadEncryptionRules(std::string_view text, KeysByKind& by_kind) {
+absl::Status ReadEncryptionRules(std::string_view text, KmsProviders kms, KeysByKind& by_kind) {
   PINTLE_ASSIGN_OR_RETURN(const Json document, ReadDocument(text));
   PINTLE_ASSIGN_OR_RETURN(Json all, ListAt(kTopLevel, document, "resources"));
   for (size_t i = 0; i < all.size(); ++i) {
@@ -257,7 +296,7 @@ absl::Status ReadEncryptionRules(std::string_view text, KeysByKind& by_kind) {
     std::vector<ValueProvider> providers;
     for (size_t j = 0; j < listed.size(); ++j) {
       PINTLE_ASSIGN_OR_RETURN(ValueProvider provider,
-                              ProviderOf(StrCat(where, ".providers[", j, "]"), listed[j]));
+                              ProviderOf(StrCat(where, ".providers[", j, "]"), listed[j], kms));
       providers.push_back(std::move(provider));
     }
     for (const GroupResource& kind : kinds) {
@@ -275,9 +314,13 @@ absl::Status ReadEncryptionRules(std::string_view text, KeysByKind& by_kind) {
 
 }  // namespace
 
-absl::StatusOr<EncryptionRules> EncryptionRules::Parse(std::string_view text) {
+absl::StatusOr<EncryptionRules> EncryptionRules::Parse(std::string_view text,
+                                                       std::shared_ptr<KmsPlugins> kms,
+                                                       const HostPaths& host_paths) {
   EncryptionRules rules;
-  const absl::Status status = ReadEncryptionRules(text, rules.keys_);
+  rules.kms_ = std::move(kms);
+  const absl::Status status =
+      ReadEncryptionRules(text, {*rules.kms_, host_paths, rules.kms_plugins_}, rules.keys_);
   if (!status.ok()) return WithLineOfField(text, status);
   return rules;
 }

@@ -52,7 +52,9 @@ absl::StatusOr<DecryptionSample> SampleDecryption(const kv::ReadView& view, std:
     PINTLE_ASSIGN_OR_RETURN(const kv::RangeResult found, view.Range({.range = {key, ""}}));
     kv::KeyValueView pair;
     if (found.kvs.empty() || !kv::ParseKeyValue(*found.kvs.front(), pair)) continue;
-    if (keys == nullptr ? IsSealed(pair.value) : !keys->Open(pair.value, pair.key).ok())
+    const absl::Status opened =
+        keys == nullptr ? absl::OkStatus() : keys->Open(pair.value, pair.key).status();
+    if (keys == nullptr ? IsSealed(pair.value) : !opened.ok() && !IsSeedPending(opened))
       ++sample.unreadable;
   }
   return sample;

@@ -12,11 +12,14 @@ class ValueKeys;
 
 // Above the Store, only a value that could not be decrypted is.
 bool IsSealed(std::string_view stored);
-// Such a value, and its reason.
-std::string SealedBecause(std::string_view reason);
 std::string_view WhySealed(std::string_view sealed);
+// A KMS plugin has been asked for its key.
+bool IsAwaitingKey(std::string_view stored);
+bool IsAwaitingKey(const kv::EncodedKeyValue& pair);  // which may be null
+// That, or the plugin has failed. Either may be over soon, so nothing may be concluded from it.
+bool IsMissingKey(std::string_view stored);
 
-// With its plain value, or a SealedBecause. `pair` may be null.
+// With its plain value, or a sealed one that has the reason. `pair` may be null.
 kv::EncodedKeyValue DecryptPair(const ValueKeys& keys, kv::EncodedKeyValue pair);
 
 }  // namespace pintle::server::kube

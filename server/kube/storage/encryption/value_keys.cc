@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "object/text.h"
 #include "server/kube/openapi/protobuf_objects.h"
+#include "server/kube/storage/encryption/kms_plugin.h"
 #include "server/kube/storage/encryption/sealed.h"
 
 namespace pintle::server::kube {
@@ -33,6 +35,10 @@ bool MayBeObject(std::string_view value) {
 
 absl::StatusOr<ValueKeys::Opened> OpenWith(const ValueProvider& provider, std::string_view stored,
                                            std::string_view place) {
+  if (provider.kms != nullptr) {
+    PINTLE_ASSIGN_OR_RETURN(KmsPlugin::Opened opened, provider.kms->Open(stored, place));
+    return ValueKeys::Opened{std::move(opened.value), opened.is_stale};
+  }
   std::vector<std::string> reasons;
   for (const ValueProvider::Key& key : provider.keys) {
     if (!stored.starts_with(key.prefix)) continue;
@@ -58,15 +64,20 @@ void ValueKeys::Append(const std::vector<ValueProvider>& more) {
 std::vector<std::string> ValueKeys::KeyIds() const {
   std::vector<std::string> ids;
   for (const ValueProvider& provider : providers_) {
-    if (provider.keys.empty()) ids.emplace_back("identity");
+    if (provider.prefix.empty()) ids.emplace_back("identity");
+    if (provider.kms != nullptr) ids.push_back("kms/" + provider.kms->settings().name);
     for (const ValueProvider::Key& key : provider.keys) ids.push_back(key.id);
   }
   return ids;
 }
 
-std::string ValueKeys::Seal(std::string value, std::string_view place) const {
+absl::StatusOr<std::string> ValueKeys::Seal(std::string value, std::string_view place) const {
   const ValueProvider& provider = providers_.front();
-  if (provider.keys.empty()) return value;
+  if (provider.prefix.empty()) return value;
+  if (provider.kms != nullptr) {
+    PINTLE_ASSIGN_OR_RETURN(const std::string envelope, provider.kms->Seal(value, place));
+    return provider.prefix + envelope;
+  }
   const ValueProvider::Key& key = provider.keys.front();
   return StrCat(provider.prefix, key.prefix, key.cipher->Encrypt(value, place));
 }
@@ -76,7 +87,7 @@ absl::StatusOr<ValueKeys::Opened> ValueKeys::Open(std::string_view stored,
   std::vector<std::string> reasons;
   for (const ValueProvider& provider : providers_) {
     const bool is_first = &provider == &providers_.front();
-    if (provider.keys.empty()) {
+    if (provider.prefix.empty()) {
       if (!IsSealed(stored)) return Opened{std::string(stored), !is_first};
       continue;
     }
@@ -88,6 +99,7 @@ absl::StatusOr<ValueKeys::Opened> ValueKeys::Open(std::string_view stored,
       opened->is_stale = opened->is_stale || !is_first;
       return opened;
     }
+    if (provider.kms != nullptr) return opened;  // no other provider has its prefix
     reasons.emplace_back(opened.status().message());
   }
   if (reasons.empty()) reasons.emplace_back("no matching prefix found");

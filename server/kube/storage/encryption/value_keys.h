@@ -16,6 +16,8 @@
 
 namespace pintle::server::kube {
 
+class KmsPlugin;
+
 struct ValueProvider {
   struct Key {
     std::string prefix;  // "key1:"
@@ -23,9 +25,10 @@ struct ValueProvider {
     std::string id{};  // the same on every member that has this key; it does not reveal the key
   };
 
-  std::string prefix;     // "k8s:enc:aescbc:v1:"; empty: identity
-  std::vector<Key> keys;  // none for identity
-  std::string no_key;     // what is said when none of them has the value's name
+  std::string prefix;        // "k8s:enc:aescbc:v1:"; empty: identity
+  std::vector<Key> keys;     // none for identity and KMS
+  std::string no_key;        // what is said when none of them has the value's name
+  KmsPlugin* kms = nullptr;  // outlives this
 };
 
 class ValueKeys {
@@ -34,14 +37,15 @@ class ValueKeys {
 
   void Append(const std::vector<ValueProvider>& more);
 
-  // `place`: the key in the store.
-  std::string Seal(std::string value, std::string_view place) const;
+  // `place`: the key in the store. Only a KMS provider can fail, and no other then takes its place.
+  absl::StatusOr<std::string> Seal(std::string value, std::string_view place) const;
 
   struct Opened {
     std::string value;
     bool is_stale = false;  // Seal would do it in another way, or with another key
   };
-  // INVALID_ARGUMENT: no key opens it; the message is kube-apiserver's.
+  // INVALID_ARGUMENT: no key opens it; the message is kube-apiserver's. With a KMS provider, also
+  // IsSeedPending and IsSeedMissing (kms_plugin.h).
   absl::StatusOr<Opened> Open(std::string_view stored, std::string_view place) const;
 
   // The first one writes.

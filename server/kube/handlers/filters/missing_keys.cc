@@ -1,0 +1,80 @@
+#include "server/kube/handlers/filters/missing_keys.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "server/kube/handlers/await.h"
+#include "server/kube/metrics/measured_exchange.h"
+
+namespace pintle::server::kube {
+namespace {
+
+constexpr int kMaxKeyWaits =
+    5;  // credentials, roles, a CRD, rules and the object may each need one
+
+StatusError KeysUnavailable() {
+  StatusError error = ServiceUnavailable(
+      "the KMS provider has not decrypted the roles, CRDs or rules of the cluster");
+  error.retry_after_seconds = 1;
+  error.awaits_key = true;
+  return error;
+}
+
+// These come from code that takes what it cannot read for absent. None follows a write.
+bool IsVerdict(const Call& call, const StatusError& error) {
+  return error.code == 401 || error.code == 403 || (error.code == 404 && !call.has_resource());
+}
+
+// False: the error is to be sent.
+bool DeferError(const CallPtr& call, const StatusError& error) {
+  if (call->measured->has_started() || call->rechecks == Rechecks::kNothing) return false;
+  const bool is_verdict = IsVerdict(*call, error);
+  if (!is_verdict && !error.awaits_key && !error.unreadable_guard) return false;
+  const Store::KeyMisses now = call->face.store.key_misses();
+  const bool has_met_pending = now.pending != call->key_misses.pending;
+  if (has_met_pending && call->key_waits < kMaxKeyWaits) {
+    const auto again = std::make_shared<Call>(*call);
+    call->is_ended = true;
+    again->is_ended = false;
+    ++again->key_waits;
+    AwaitKeys(again, Wait::kFilter, [again] { Restart(again); });
+    return true;
+  }
+  if (!is_verdict || error.code == 401 || now.of_followers == call->key_misses.of_followers)
+    return false;
+  Reply reply = call->reply;
+  reply.defer_error = nullptr;
+  reply.SendError(KeysUnavailable());
+  return true;
+}
+
+}  // namespace
+
+void DeferErrorsForKeys(const PassPtr& pass) {
+  Call& call = *pass->call;
+  if (!call.face.store.uses_kms()) return Continue(pass);
+  call.key_misses = call.face.store.key_misses();
+  call.reply.defer_error = [weak = std::weak_ptr(pass->call)](const StatusError& error) {
+    const CallPtr alive = weak.lock();
+    return alive != nullptr && DeferError(alive, error);
+  };
+  Continue(pass);
+}
+
+bool LacksServerState(const Call& call) {
+  if (call.reply.defer_error == nullptr) return false;
+  call.face.kinds.registry();
+  call.face.apis.kinds();
+  return call.face.store.key_misses().of_followers != call.key_misses.of_followers;
+}
+
+void RejectPartialDiscovery(const PassPtr& pass) {
+  Call& call = *pass->call;
+  const std::string& path = call.request.path;
+  const bool is_discovery = !call.has_resource() && call.remote == nullptr &&
+                            (path.starts_with("/apis") || path.starts_with("/openapi"));
+  is_discovery&& LacksServerState(call) ? call.Fail(KeysUnavailable()) : Continue(pass);
+}
+
+}  // namespace pintle::server::kube

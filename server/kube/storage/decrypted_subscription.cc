@@ -1,0 +1,106 @@
+#include "server/kube/storage/decrypted_subscription.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "kv/guarded.h"
+#include "server/kube/storage/encryption/encryption.h"
+#include "server/kube/storage/encryption/sealed.h"
+
+namespace pintle::server::kube {
+namespace {
+
+class DecryptedSubscription final : public watch::Subscription {
+ public:
+  DecryptedSubscription(watch::Hub& hub, watch::SubscribeOptions options,
+                        std::function<void()> wake, std::shared_ptr<const Encryption> encryption,
+                        OnPendingKey on_pending)
+      : range_begin_(options.range.key),
+        encryption_(std::move(encryption)),
+        on_pending_(on_pending) {
+    waker_->With([&wake](Waker& waker) { waker.wake = wake; });
+    int64_t revision = 0;
+    subscription_ = hub.Subscribe(std::move(options), std::move(wake), revision);
+  }
+  ~DecryptedSubscription() override {
+    waker_->With([](Waker& waker) { waker.wake = nullptr; });
+  }
+
+  watch::Batch Next(size_t max_bytes) override {
+    constexpr int kMaxWaits = 3;  // several seeds can fail in turn
+    if (held_ && waker_->With([](const Waker& waker) { return waker.is_waiting; })) return {};
+    const bool was_held = held_.has_value();
+    watch::Batch stored =
+        was_held ? *std::exchange(held_, std::nullopt) : subscription_->Next(max_bytes);
+    if (stored.events.empty()) return stored;
+    watch::Batch batch = stored;
+    if (Decrypt(batch) || on_pending_ == OnPendingKey::kDeliver || waits_ == kMaxWaits) {
+      waits_ = 0;
+      batch.more = batch.more || was_held;  // a wake-up may have been used up meanwhile
+      return batch;
+    }
+    ++waits_;
+    held_ = std::move(stored);
+    WakeWhenSettled();
+    return {};
+  }
+
+  bool behind() const override { return subscription_->behind(); }
+  int64_t synced_revision() const override { return held_ ? -1 : subscription_->synced_revision(); }
+  void StandFor(int64_t watches) override { subscription_->StandFor(watches); }
+
+ private:
+  struct Waker {
+    std::function<void()> wake;  // null: the subscription is gone
+    bool is_waiting = false;
+  };
+
+  // False: a key is pending.
+  bool Decrypt(watch::Batch& batch) const {
+    const Encryption::RulesPtr rules = encryption_->rules();
+    const ValueKeys* const keys = rules->For(range_begin_);
+    if (keys == nullptr) return true;
+    bool is_whole = true;
+    for (watch::Delivered& each : batch.events) {
+      each.prev_kv = DecryptPair(*keys, std::move(each.prev_kv));
+      is_whole = is_whole && !IsAwaitingKey(each.prev_kv);
+      if (each.event->type == kv::EventType::kDelete) continue;
+      auto event = std::make_shared<kv::Event>(*each.event);
+      event->kv = DecryptPair(*keys, std::move(event->kv));
+      is_whole = is_whole && !IsAwaitingKey(event->kv);
+      each.event = std::move(event);
+    }
+    return is_whole;
+  }
+
+  void WakeWhenSettled() {
+    waker_->With([](Waker& waker) { waker.is_waiting = true; });
+    encryption_->kms().WhenSettled([shared = waker_] {
+      shared->With([](Waker& waker) {
+        waker.is_waiting = false;
+        if (waker.wake != nullptr) waker.wake();
+      });
+    });
+  }
+
+  const std::string range_begin_;
+  const std::shared_ptr<const Encryption> encryption_;
+  const OnPendingKey on_pending_;
+  const std::shared_ptr<kv::Guarded<Waker>> waker_ = std::make_shared<kv::Guarded<Waker>>();
+  std::unique_ptr<watch::Subscription> subscription_;
+  std::optional<watch::Batch> held_;  // as it is stored
+  int waits_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<watch::Subscription> SubscribeDecrypted(
+    watch::Hub& hub, watch::SubscribeOptions options, std::function<void()> wake,
+    std::shared_ptr<const Encryption> encryption, OnPendingKey on_pending) {
+  return std::make_unique<DecryptedSubscription>(hub, std::move(options), std::move(wake),
+                                                 std::move(encryption), on_pending);
+}
+
+}  // namespace pintle::server::kube
