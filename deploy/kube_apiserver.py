@@ -11,18 +11,16 @@ import urllib.request
 from collections.abc import Sequence
 
 from cluster import ROOT, ClusterError, Process, fetch_etcd, free_ports, http_get, wait_for
+from field_history import gates_to_enable
 from upstream_controllers import PACKAGE, VERSION
 
 NAME = "kube-apiserver"
 TOKEN = "admin"
 START_TIMEOUT_SECONDS = 240
-# On by default in the release that Pintle implements. 1.34 has them, but off.
-NEWER_FEATURES = (
-    "ClearingNominatedNodeNameAfterBinding", "ContainerRestartRules", "DeploymentReplicaSetTerminatingReplicas",
-    "DRAConsumableCapacity", "DRADeviceBindingConditions", "DRADeviceTaints", "DRAExtendedResource", "DRAPartitionableDevices",
-    "EnvFiles", "HostnameOverride", "HPAConfigurableTolerance", "ImageVolume", "MutableCSINodeAllocatableCount",
-    "NominatedNodeNameForExpectation", "PodTopologyLabelsAdmission", "RelaxedServiceNameValidation", "ResourceHealthStatus",
-    "StrictIPCIDRValidation")
+# The gates that change behaviour but guard no field, with the release that turns each on. 1.34 has them all.
+GATES_WITHOUT_FIELDS = {
+    "ClearingNominatedNodeNameAfterBinding": 35, "NominatedNodeNameForExpectation": 35, "PodTopologyLabelsAdmission": 35,
+    "RelaxedServiceNameValidation": 36, "StrictIPCIDRValidation": 36, "HPAScaleToZero": 37}
 
 
 def find_program(given: str | None = None, version: str = VERSION) -> str:
@@ -42,7 +40,11 @@ def minor_version(program: str) -> int:
 
 def feature_flags(program: str) -> list[str]:
     """What brings the program as close to Pintle's release as it gets."""
-    return [f"--feature-gates={','.join(name + '=true' for name in NEWER_FEATURES)}"] if minor_version(program) == 34 else []
+    minor = minor_version(program)
+    gates = gates_to_enable(minor) | {gate for gate, on in GATES_WITHOUT_FIELDS.items() if minor < on}
+    # With the gate PodCertificateRequest, the server is not ready until it can list that kind.
+    versions = ["--runtime-config=certificates.k8s.io/v1beta1=true"] if "PodCertificateRequest" in gates else []
+    return [f"--feature-gates={','.join(gate + '=true' for gate in sorted(gates))}", *versions]
 
 
 def required_flags(etcd_url: str, port: int, cert_dir: str, public_key: str, private_key: str) -> list[str]:

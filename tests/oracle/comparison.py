@@ -44,6 +44,9 @@ def leaves(value, path=""):
 
 def compare_objects(aspect, upstream, pintle):
     theirs, ours = dict(leaves(upstream)), dict(leaves(pintle))
+    for at in [path.removesuffix(".spec.maxReplicas") for path in ours if path.endswith(".spec.maxReplicas")]:
+        for fields in (theirs, ours):
+            fields.pop(at + ".metadata.generation", None)  # an autoscaler's is counted only since 1.37
     return [Difference(aspect, theirs.get(path), ours.get(path), path) for path in sorted(theirs | ours)
             if theirs.get(path) != ours.get(path)]
 

@@ -2,16 +2,6 @@
 
 import re
 
-# Pintle keeps these fields. Upstream drops them, as their feature gates are off or gone, so they are not generated.
-DROPPED_BY_UPSTREAM = {
-    "LeaseSpec": ("strategy", "preferredHolder"), "Lifecycle": ("stopSignal",), "ContainerStatus": ("stopSignal",),
-    "TypedObjectReference": ("namespace",), "NodeStatus": ("config",), "NodeSpec": ("configSource",),
-    "RollingUpdateStatefulSetStrategy": ("maxUnavailable",), "VolumeProjection": ("clusterTrustBundle",),
-    "PodStatus": ("nodeAllocatableResourceClaimStatuses",), "Device": ("nodeAllocatableResourceMappings",),
-    "VolumeStatus": ("image",), "DeviceAttribute": ("bools", "ints", "strings", "versions"),
-    "CSIDriverSpec": ("preventPodSchedulingIfMissing",),
-}
-
 
 def statuses(difference):
     return (difference.upstream, difference.pintle) if difference.aspect == "status" else (0, 0)
@@ -67,15 +57,10 @@ def stores(field):
 
 # Differences in single fields, in the sweep and in sequences.
 KNOWN_FIELDS = {
-    "Pintle does not compare a container's allocatedResourcesStatus with the pod's spec.":
-        accepts(r"Statuses\[\d+\]\.allocatedResourcesStatus\["),
-    "Pintle does not validate a pod's status.extendedResourceClaimStatus.": accepts(r"status\.extendedResourceClaimStatus"),
-    "Pintle does not compile the CEL expression of a device selector.": accepts(r"cel\.expression: .*compilation failed"),
-    "Pintle does not parse the fieldRef of a policy's type checking warning.": accepts(r"fieldRef: .*invalid JSONPath"),
-    "A Job may finish without the interim conditions or with pods left, as under controller managers before 1.31.":
-        accepts(r"status\.\w+: .*(without the (FailureTarget|SuccessCriteriaMet)=true condition|for finished job)"),
     "Since 1.35, a device may consume counters that another slice of its pool defines.":
         accepts(r"consumesCounters\[\d+\]\.counterSet: .*must reference a counterSet defined in the ResourceSlice"),
+    "A CSIDriver's preventPodSchedulingIfMissing, which defaults to false, is newer than 1.35.":
+        lambda difference: difference.path.endswith(".preventPodSchedulingIfMissing") and difference.upstream is None,
     "Upstream prints a resourceFieldRef's divisor of 0.": stores(r"resourceFieldRef\.divisor$"),
     "Pintle leaves out the currentAverageValue of 0 that upstream adds to a utilization.": stores(r"\.currentAverageValue$"),
     "Pintle keeps an endpoint's deprecatedTopology also when it is written through v1.": stores(r"\.deprecatedTopology\."),

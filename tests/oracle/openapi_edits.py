@@ -2,7 +2,8 @@
 
 import functools
 
-from differences import DROPPED_BY_UPSTREAM
+import servers  # noqa: F401 (puts deploy/ on the path)
+from field_history import dropped_by
 
 SCALARS = {"boolean": [True, False, False], "integer": [0, 0, 1, 2], "number": [0, 1], "string": ["", "x", "y"]}
 BY_TYPE_NAME = {"Quantity": ["0", "1", "500m"], "IntOrString": [0, 1, "x"], "Time": ["2030-01-01T00:00:00Z"],
@@ -14,9 +15,11 @@ KEYS = ("a", "b")
 def definitions(server, api_version):
     root = "apis" if "/" in api_version else "api"
     schemas = server.request("GET", f"/openapi/v3/{root}/{api_version}").json["components"]["schemas"]
-    for name, schema in schemas.items():
-        for field in DROPPED_BY_UPSTREAM.get(name.rpartition(".")[2], ()):
-            schema["properties"].pop(field, None)  # some are newer than 1.34
+    # Pintle keeps what this release drops, so those fields are not generated.
+    for field in dropped_by(server.minor):
+        for name, schema in schemas.items():
+            if name.rpartition(".")[2] == field.type_name:
+                schema["properties"].pop(field.name, None)
     return schemas
 
 
