@@ -65,7 +65,7 @@ class ApiServer(contextlib.ExitStack):
         return self.write("admission", {"apiVersion": CONFIG, "kind": "AdmissionConfiguration",
                                         "plugins": [{"name": plugin, "configuration": configuration}]})
 
-    def start(self, *flags, etcd_flags=(), environment=None, wrapper=()):
+    def start(self, *flags, etcd_flags=(), environment=None, wrapper=(), ready=True):
         """`flags` replace the defaults of the same name. `wrapper` is a command that executes its arguments."""
         defaults = [
             "--bind-address=127.0.0.1", f"--secure-port={self.port}", f"--tls-cert-file={self.certificate}",
@@ -88,7 +88,7 @@ class ApiServer(contextlib.ExitStack):
         self.callback(self.stop)
         for process in self.processes:
             process.start(environment)
-        wait_for("the API", self.is_ready, 240)
+        wait_for("the API", self.is_ready if ready else lambda: self.status("/livez") == 200, 240)
 
     def stop(self):
         for process in reversed(self.processes):
@@ -108,10 +108,10 @@ class ApiServer(contextlib.ExitStack):
         else:
             wait_for(f"the log to say {text!r}", lambda: self.log().count(text) >= times, 60)
 
-    def request(self, method, path, body=None, token="admin", certificate=None, headers=None):
+    def request(self, method, path, body=None, token="admin", certificate=None, headers=None, raw=False):
         """The status and the decoded body. A certificate replaces the token."""
         credentials = {"Authorization": "Bearer " + token} if token and not certificate else {}
-        return send(self.url, method, path, body, {**credentials, **(headers or {})}, client_tls(certificate), timeout=60)
+        return send(self.url, method, path, body, {**credentials, **(headers or {})}, client_tls(certificate), 60, raw)
 
     def status(self, path, token="admin", **more):
         return self.request("GET", path, token=token, **more)[0]

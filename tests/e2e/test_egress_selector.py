@@ -1,0 +1,105 @@
+#!/usr/bin/env python3
+"""Kubelets and webhooks are reached through the egress selector's proxies, and never without them."""
+
+import os
+import socketserver
+import ssl
+import threading
+import unittest
+
+from api_client import CORE
+from api_server import ApiServer
+from grpc_peers import Konnectivity
+from harness import main, wait_for
+from review_webhooks import ReviewWebhooks, respond
+from test_https_proxy import Tunnel
+
+NODE = "node.invalid"  # only the proxy can reach it
+LOG = os.urandom(1 << 20).hex()
+WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
+
+
+class EgressSelector(unittest.TestCase):
+    def setUp(self):
+        self.api = self.enterContext(ApiServer())
+        self.hooks = ReviewWebhooks(self.api)
+        self.hooks.pages["/containerLogs"] = lambda request, _: respond(request, 200, LOG.encode())
+        self.hooks.pages["/admit"] = lambda _, review: {**review, "request": None, "response": {
+            "uid": review["request"]["uid"], "allowed": False, "status": {"message": "the webhook was reached"}}}
+        self.path = self.api.directory + "/proxy.sock"
+
+    def serve_connect(self, server):
+        server.daemon_threads, server.hosts, server.authorization = True, set(), None
+        threading.Thread(target=self.enterContext(server).serve_forever, args=(0.01,), daemon=True).start()
+        self.addCleanup(server.shutdown)
+        return server
+
+    def start(self, name, protocol, transport, *flags):
+        self.api.start("--egress-selector-config-file=" + self.api.write("egress", {
+            "apiVersion": "apiserver.k8s.io/v1beta1", "kind": "EgressSelectorConfiguration", "egressSelections": [
+                {"name": name, "connection": {"proxyProtocol": protocol, "transport": transport}}]}), *flags)
+
+    def add_webhook(self, resource, **client):
+        self.api.create(WEBHOOKS, {"metadata": {"name": resource}, "webhooks": [{
+            "name": "a.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"],
+            "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "resources": [resource], "operations": ["CREATE"]}],
+            "clientConfig": {"caBundle": self.hooks.bundle(), **client}}]})
+
+    def rejection(self, resource):
+        return wait_for("a rejection", lambda: self.api.request(
+            "POST", f"{CORE}/{resource}?dryRun=All", {"metadata": {"name": "a"}, "data": {"k": LOG[:800_000]}})[1].get("message"))
+
+    def check_cluster_traffic(self, proxy):
+        self.api.create("/api/v1/nodes", {"metadata": {"name": "n"}, "status": {
+            "addresses": [{"type": "Hostname", "address": NODE}],
+            "daemonEndpoints": {"kubeletEndpoint": {"Port": self.hooks.port}}}})
+        self.api.create(CORE + "/pods", {"metadata": {"name": "p"}, "spec": {
+            "nodeName": "n", "containers": [{"name": "c", "image": "i"}]}})
+        status, log = self.api.request("GET", CORE + "/pods/p/log")
+        self.assertTrue((status, log) == (200, LOG), str(log)[:500])
+        service = self.api.create(CORE + "/services", {"metadata": {"name": "hooks"}, "spec": {
+            "ports": [{"port": self.hooks.port}]}})
+        self.add_webhook("configmaps", service={"namespace": "default", "name": "hooks", "port": self.hooks.port,
+                                                "path": "/admit"})
+        self.add_webhook("secrets", url=self.hooks.url + "/admit")
+        for resource in ("configmaps", "secrets"):
+            self.assertIn("the webhook was reached", self.rejection(resource))
+        self.assertEqual(proxy.hosts, {NODE, service["spec"]["clusterIP"]})
+
+    def test_grpc_on_a_unix_socket(self):
+        proxy = Konnectivity(self.path)
+        self.addCleanup(proxy.close)
+        self.start("cluster", "GRPC", {"uds": {"udsName": self.path}})
+        self.check_cluster_traffic(proxy)
+
+    def test_connect_on_a_unix_socket(self):
+        proxy = self.serve_connect(socketserver.ThreadingUnixStreamServer(self.path, Tunnel))
+        self.start("cluster", "HTTPConnect", {"uds": {"udsName": self.path}})
+        self.check_cluster_traffic(proxy)
+
+    def test_connect_with_client_certificates(self):
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(self.api.certificate, self.api.key)
+        context.load_verify_locations(self.api.users.ca)
+        context.verify_mode = ssl.CERT_REQUIRED
+        proxy = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Tunnel)
+        proxy.socket = context.wrap_socket(proxy.socket, server_side=True)
+        certificate, key = self.api.users.sign("egress", "egress")
+        self.start("cluster", "HTTPConnect", {"tcp": {"url": f"https://127.0.0.1:{proxy.server_address[1]}", "tlsConfig": {
+            "caBundle": self.api.users.ca, "clientCert": certificate, "clientKey": key}}})
+        self.check_cluster_traffic(self.serve_connect(proxy))
+
+    def test_a_proxy_that_is_gone_is_not_bypassed(self):
+        self.hooks.serve("tokens", lambda *_: {"authenticated": True, "user": {"username": "ann"}})
+        self.start("controlplane", "GRPC", {"uds": {"udsName": self.path}}, *self.hooks.token_flags("tokens"))
+        self.add_webhook("secrets", url=self.hooks.url + "/admit")
+        self.assertIn("failed calling webhook", self.rejection("secrets"))
+        proxy = Konnectivity(self.path)
+        self.addCleanup(proxy.close)
+        self.assertEqual(self.api.username("ann"), "ann")
+        self.assertEqual(proxy.hosts, {"localhost"})
+        self.assertIn("the webhook was reached", self.rejection("secrets"))
+
+
+if __name__ == "__main__":
+    main()

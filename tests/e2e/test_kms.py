@@ -1,0 +1,149 @@
+#!/usr/bin/env python3
+"""KMS v2, with a plugin that is late, hangs, is gone, or has a new key."""
+
+import base64
+import concurrent.futures
+import json
+import os
+import unittest
+
+from api_client import BINDINGS, BOXES, CORE, CRDS, box, box_crd, encoded, send
+from api_server import CONFIG, ApiServer
+from grpc_peers import KmsPlugin, read_fields
+from harness import main, wait_for
+
+SECRETS, MAPS = CORE + "/secrets", CORE + "/configmaps"
+PREFIX = b"k8s:enc:kms:v2:test:"
+
+
+def secret(name):
+    return {"metadata": {"name": name}, "stringData": {"password": "hunter2"}}
+
+
+class Kms(unittest.TestCase):
+    def setUp(self):
+        self.api = self.enterContext(ApiServer())
+        self.plugin = KmsPlugin(self.api.directory + "/kms.sock")
+        self.addCleanup(self.plugin.stop)
+
+    def configure(self, *providers, resources=("secrets",)):
+        return self.api.write("encryption", {"apiVersion": CONFIG, "kind": "EncryptionConfiguration", "resources": [
+            {"resources": resources, "providers": [*providers, {"identity": {}}]}]})
+
+    def start(self, *providers, ready=True, **more):
+        """Again, if it is running."""
+        self.api.stop()
+        path = self.configure(*providers or [self.plugin.provider()], **more)
+        self.api.start(f"--encryption-provider-config={path}", "--encryption-provider-config-automatic-reload", ready=ready)
+
+    def stored(self, name):
+        response = send(self.api.etcd_url, "POST", "/v3/kv/range", {"key": encoded("/registry/secrets/default/" + name)})[1]
+        return base64.b64decode(response["kvs"][0]["value"]) if "kvs" in response else None
+
+    def key_id_of(self, name):
+        self.assertTrue(self.stored(name).startswith(PREFIX))
+        return read_fields(self.stored(name).removeprefix(PREFIX))[2]
+
+    def password(self, name):
+        status, found = self.api.request("GET", f"{SECRETS}/{name}")
+        return base64.b64decode(found["data"]["password"]).decode() if status == 200 else status
+
+    def start_with_old_secret(self, **more):
+        """Its seed is not in the cache."""
+        self.plugin.start()
+        self.start()
+        self.api.create(SECRETS, secret("old"))
+        self.start(**more)
+
+    def test_a_secret_is_rewritten_with_a_new_key(self):
+        self.start_with_old_secret()
+        old_key = self.key_id_of("old")
+        self.assertNotIn(b"aHVudGVyMg", self.stored("old"))
+        self.plugin.rotate()
+        self.start()
+        self.assertEqual(self.password("old"), "hunter2")
+        self.assertEqual(self.key_id_of("old"), old_key)
+        self.assertEqual(self.api.request("PATCH", SECRETS + "/old", {})[0], 200)
+        self.assertEqual(self.key_id_of("old"), self.plugin.key_id)
+        self.assertIn("apiserver_envelope_encryption_key_id_hash_status_last_timestamp_seconds{",
+                      self.api.request("GET", "/metrics")[1])
+        self.assertNotIn(self.plugin.key_id.decode(), self.api.log())
+
+    def test_without_the_plugin_nothing_is_written_in_plaintext(self):
+        self.start(ready=False)
+        self.api.create(MAPS, {"metadata": {"name": "plain"}})
+        self.assertEqual(self.api.request("POST", SECRETS, secret("a"))[0], 500)
+        self.assertIsNone(self.stored("a"))
+        self.assertIn("[-]kms-providers failed", self.api.request("GET", "/readyz")[1])
+        self.assertEqual(self.api.status("/livez"), 200)
+        self.plugin.start()
+        wait_for("readiness", self.api.is_ready, 60)
+        self.api.create(SECRETS, secret("a"))
+        self.assertEqual(self.key_id_of("a"), self.plugin.key_id)
+
+    def test_a_plugin_that_hangs_delays_only_those_who_need_it(self):
+        self.plugin.start()
+        self.start()
+        self.api.create(SECRETS, secret("old"))
+        self.start(self.plugin.provider(timeout="50s"))
+        self.plugin.responds.clear()
+        with concurrent.futures.ThreadPoolExecutor(20) as pool:
+            reads = [pool.submit(self.password, "old") for _ in range(18)]
+            listed = pool.submit(self.api.request, "GET", SECRETS)
+            watched = pool.submit(self.api.request, "GET", SECRETS + "?watch&resourceVersion=1&timeoutSeconds=5", raw=True)
+            wait_for("the call", lambda: self.plugin.calls["decrypt"], 30)
+            self.api.create(MAPS, {"metadata": {"name": "plain"}})
+            self.api.create(SECRETS, secret("new"))
+            self.assertEqual(self.password("new"), "hunter2")
+            self.assertIsNotNone(self.stored("old"))
+            self.assertFalse(any(each.done() for each in [*reads, listed]))
+            self.plugin.responds.set()
+            self.assertEqual({each.result() for each in reads}, {"hunter2"})
+            self.assertIn("old", [each["metadata"]["name"] for each in listed.result()[1]["items"]])
+            self.assertEqual([json.loads(line)["object"]["metadata"]["name"] for line in watched.result()[1].splitlines()],
+                             ["old", "new"])
+        self.assertEqual(self.plugin.calls["decrypt"], 1)
+
+    def test_a_failure_is_not_remembered_and_deletes_nothing(self):
+        self.start_with_old_secret()
+        self.plugin.stop()
+        self.assertEqual(self.password("old"), 500)
+        for method, path in (("GET", SECRETS), ("GET", SECRETS + "?labelSelector=!a"), ("DELETE", SECRETS + "/old"),
+                             ("DELETE", SECRETS)):
+            self.assertEqual(self.api.request(method, path)[0], 500, (method, path))
+        self.plugin.start()
+        wait_for("the secret", lambda: self.password("old") == "hunter2", 30)
+        self.assertEqual(len(self.api.request("GET", SECRETS + "?fieldSelector=type=Opaque")[1]["items"]), 1)
+
+    def test_roles_and_crds_count_once_a_late_plugin_has_come(self):
+        self.plugin.start()
+        self.start(resources=["*.*"])
+        self.api.create(CRDS, box_crd("color"))
+        wait_for("the CRD", lambda: self.api.request("POST", BOXES, box("a", color="red"))[0] == 201, 30)
+        self.api.create(BINDINGS, {"metadata": {"name": "jane"}, "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"},
+                                   "subjects": [{"kind": "User", "name": "jane"}]})
+        self.plugin.stop()
+        self.start(resources=["*.*"], ready=False)
+        for path, token in ((BOXES + "/a", "admin"), (CORE, "jane"), ("/apis", "admin"), ("/readyz", "admin")):
+            self.assertIn(self.api.status(path, token), (500, 503), path)
+        self.plugin.start()
+        wait_for("readiness", self.api.is_ready, 60)
+        self.assertEqual(self.api.status(BOXES + "/a", "jane"), 200)
+        self.assertEqual(self.api.status(BOXES + "/a", "bob"), 403)
+
+    def test_a_new_provider_is_used_once_it_is_healthy(self):
+        self.start({"aescbc": {"keys": [{"name": "k", "secret": encoded(32 * "k")}]}})
+        self.plugin = KmsPlugin("@pintle-test-" + os.urandom(8).hex())
+        self.addCleanup(self.plugin.stop)
+        self.configure(self.plugin.provider())
+        self.api.wait_for_log("the KMS provider test is not healthy")
+        self.api.create(SECRETS, secret("a"))
+        self.assertTrue(self.stored("a").startswith(b"k8s:enc:aescbc:"))
+        self.plugin.start()
+        self.api.wait_for_log("reloaded the encryption configuration")
+        self.api.create(SECRETS, secret("b"))
+        self.assertEqual(self.key_id_of("b"), self.plugin.key_id)
+
+
+if __name__ == "__main__":
+    main()
