@@ -19,7 +19,8 @@ constexpr FlagGroup kFlagGroups[] = {
      "admission-control-config-file advertise-address allow-privileged anonymous-auth "
      "api-audiences audit-log-maxage audit-log-maxbackup audit-log-maxsize audit-log-path "
      "audit-policy-file audit-webhook-batch-buffer-size audit-webhook-batch-max-size "
-     "audit-webhook-batch-max-wait audit-webhook-batch-throttle-enable "
+     "audit-webhook-batch-max-wait audit-webhook-batch-throttle-burst "
+     "audit-webhook-batch-throttle-enable "
      "audit-webhook-batch-throttle-qps audit-webhook-config-file audit-webhook-initial-backoff "
      "audit-webhook-mode audit-webhook-truncate-enabled audit-webhook-truncate-max-batch-size "
      "audit-webhook-truncate-max-event-size "
@@ -51,6 +52,7 @@ constexpr FlagGroup kFlagGroups[] = {
     {kWorks, "must hold the certificate that kube-apiserver has made", "cert-dir"},
     {kWorks, "must name this cluster, except in an override for Events",
      "etcd-servers etcd-servers-overrides"},
+    {kWorks, "as audit-webhook-initial-backoff", "audit-webhook-batch-initial-backoff"},
     {kWorks, "each gate is in one of the three classes", "feature-gates"},
     {kNoMeaning, "the store is in the same process",
      "etcd-cafile etcd-certfile etcd-count-metric-poll-period etcd-db-metric-poll-interval "
@@ -79,7 +81,7 @@ constexpr FlagGroup kFlagGroups[] = {
      "audit-log-truncate-enabled audit-log-truncate-max-batch-size "
      "audit-log-truncate-max-event-size"},
     {kNoMeaning, "it only tunes a feature that is absent",
-     "apiserver-count audit-webhook-batch-initial-backoff audit-webhook-batch-throttle-burst "
+     "apiserver-count "
      "coordinated-leadership-lease-duration coordinated-leadership-renew-deadline "
      "coordinated-leadership-retry-period kubelet-read-only-port "
      "peer-advertise-ip peer-advertise-port peer-ca-file permit-address-sharing "

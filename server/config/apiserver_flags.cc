@@ -209,6 +209,8 @@ absl::Status ApiServerFlags::ApplyTo(Config& config) const {
     rest.erase("authorization-config");
     rest.emplace("authorization-mode", "AlwaysAllow");
   }
+  if (auto older = rest.extract("audit-webhook-batch-initial-backoff"))
+    rest.emplace("audit-webhook-initial-backoff", std::move(older.mapped()));
   const bool has_audit_webhook = !rest["audit-webhook-config-file"].empty();
   if (!has_audit_webhook) rest.erase("audit-webhook-config-file");
   SetImpliedSettings(use, config);

@@ -64,7 +64,7 @@ constexpr std::string_view kGatesOff =
     "PodGroupPreemptionPolicy PodLogsQuerySplitStreams ShardedListAndWatch "
     "StatefulSetRecreateStrategy StorageVersionAPI TaintTolerationComparisonOperators "
     "TopologyAwareWorkloadScheduling UserNamespacesHostNetworkSupport "
-    "UserNamespacesPodSecurityStandards VolumeBindMountOptions WorkloadAwarePreemption "
+    "VolumeBindMountOptions WorkloadAwarePreemption "
     "WorkloadWithJob";
 
 // On too, but off by default before 1.37: a command line that sets one to false has always started.
@@ -92,6 +92,7 @@ constexpr std::string_view kGatesOfOtherComponents =
     "GitRepoVolumeDriver GracefulNodeShutdown GracefulNodeShutdownBasedOnPodPriority "
     "HPAOptimizedSelectorStore HugepageAwareEviction ImageMaximumGCAge "
     "InPlacePodVerticalScalingExclusiveCPUs InPlacePodVerticalScalingExclusiveMemory "
+    "InTreePluginPortworxUnregister "
     "InterPodAffinityHostnameFastPath KubeletAllocatedPodsEndpoint KubeletCgroupDriverFromCRI "
     "KubeletCrashLoopBackOffMax KubeletEnsureSecretPulledImages KubeletFineGrainedAuthz "
     "KubeletInUserNamespace KubeletPodResourcesDynamicResources KubeletPodResourcesGet "
@@ -166,6 +167,7 @@ constexpr std::string_view kGatesGoneAsStable =
     "StatefulSetMinReadySeconds StatefulSetStartOrdinal StrictCostEnforcementForVAP "
     "StrictCostEnforcementForWebhooks StructuredAuthorizationConfiguration SuspendJob "
     "TopologyAwareHints TopologyManager TTLAfterFinished ValidatingAdmissionPolicy "
+    "UserNamespacesPodSecurityStandards "
     "WatchBookmark WindowsHostProcessContainers ZeroLimitedNominalConcurrencyShares";
 
 constexpr std::pair<std::string_view, std::string_view> kGatesWithoutMeaning[] = {

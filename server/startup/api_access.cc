@@ -124,7 +124,13 @@ absl::Status SetAudit(const ApiConfig& api, kube::KubeOptions& options) {
         "that");
     batching.batch_max_wait = absl::ZeroDuration();
     batching.throttles = false;
+    batching.buffer_size = kube::AuditWebhookOptions().buffer_size;
+    batching.batch_max_size = kube::AuditWebhookOptions().batch_max_size;
   }
+  if (batching.buffer_size == 0 || batching.batch_max_size == 0)
+    return absl::InvalidArgumentError(
+        "--api-audit-webhook-batch-buffer-size and --api-audit-webhook-batch-max-size must be "
+        "positive");
   options.audit = options.audit_webhook =
       std::make_shared<kube::AuditWebhook>(std::move(callee), batching, options.audit);
   return absl::OkStatus();

@@ -54,9 +54,10 @@ class AuditWebhook(unittest.TestCase):
         self.assertEqual([len(batch) for batch in self.batches], [2, 2, 1])
 
     def test_a_batch_is_sent_again_and_a_large_event_loses_its_body(self):
-        failures = iter([500, 429])
+        failures = iter([500, 400, 307])
         self.hooks.pages["/audit"] = lambda request, batch: (
-            respond(request, status) if (status := next(failures, None)) else self.receive(request, batch))
+            respond(request, status, headers=[("Location", "/audit")]) if (status := next(failures, None))
+            else self.receive(request, batch))
         self.start("--audit-webhook-batch-max-size=2", "--audit-webhook-initial-backoff=50ms", "--audit-webhook-truncate-enabled")
         self.create("small")
         self.create("large", size=200_000)

@@ -65,6 +65,9 @@ class EgressSelector(unittest.TestCase):
         for resource in ("configmaps", "secrets"):
             self.assertIn("the webhook was reached", self.rejection(resource))
         self.assertEqual(proxy.hosts, {NODE, service["spec"]["clusterIP"]})
+        self.hooks.pages["/admit?"] = lambda *_: (307, self.hooks.url + "/admitted")
+        self.assertIn("the webhook was reached", self.rejection("configmaps"))
+        self.assertIn("localhost", proxy.hosts)
 
     def test_grpc_on_a_unix_socket(self):
         proxy = Konnectivity(self.path)
@@ -89,9 +92,13 @@ class EgressSelector(unittest.TestCase):
             "caBundle": self.api.users.ca, "clientCert": certificate, "clientKey": key}}})
         self.check_cluster_traffic(self.serve_connect(proxy))
 
+    def test_a_misspelt_file_stops_the_start(self):
+        with self.assertRaisesRegex(AssertionError, "unknown field"):
+            self.start("cluster", "GRPC", {"uds": {"udsName": self.path}, "UDS": {}})
+
     def test_a_proxy_that_is_gone_is_not_bypassed(self):
         self.hooks.serve("tokens", lambda *_: {"authenticated": True, "user": {"username": "ann"}})
-        self.start("controlplane", "GRPC", {"uds": {"udsName": self.path}}, *self.hooks.token_flags("tokens"))
+        self.start("master", "GRPC", {"uds": {"udsName": self.path}}, *self.hooks.token_flags("tokens"))
         self.add_webhook("secrets", url=self.hooks.url + "/admit")
         self.assertIn("failed calling webhook", self.rejection("secrets"))
         proxy = Konnectivity(self.path)

@@ -159,7 +159,7 @@ class ProgramsTest(EnvtestCase):
         self.assertEqual(self.create(CORE + "/serviceaccounts/robot/token", {"spec": {}})["spec"]["audiences"], ["suite"])
         self.assertEqual(self.status_of("/apis/batch/v1beta1"), 200)
         for warning in (
-            "--runtime-config=api/all=true has no effect",
+            "runtime-config api/all=true: Pintle does not serve",
             "--feature-gates=A=true,B=false has no effect",
             "--v=4 has no effect",
         ):

@@ -8,9 +8,10 @@ import os
 import unittest
 
 from api_client import BINDINGS, BOXES, CORE, CRDS, box, box_crd, encoded, send
-from api_server import CONFIG, ApiServer
+from api_server import CONFIG, TOKEN_REVIEWS, ApiServer
 from grpc_peers import KmsPlugin, read_fields
 from harness import main, wait_for
+from review_webhooks import ReviewWebhooks
 
 SECRETS, MAPS = CORE + "/secrets", CORE + "/configmaps"
 PREFIX = b"k8s:enc:kms:v2:test:"
@@ -20,7 +21,7 @@ def secret(name):
     return {"metadata": {"name": name}, "stringData": {"password": "hunter2"}}
 
 
-class Kms(unittest.TestCase):
+class KmsTest(unittest.TestCase):
     def setUp(self):
         self.api = self.enterContext(ApiServer())
         self.plugin = KmsPlugin(self.api.directory + "/kms.sock")
@@ -48,6 +49,8 @@ class Kms(unittest.TestCase):
         status, found = self.api.request("GET", f"{SECRETS}/{name}")
         return base64.b64decode(found["data"]["password"]).decode() if status == 200 else status
 
+
+class Kms(KmsTest):
     def start_with_old_secret(self, **more):
         """Its seed is not in the cache."""
         self.plugin.start()
@@ -93,6 +96,7 @@ class Kms(unittest.TestCase):
             watched = pool.submit(self.api.request, "GET", SECRETS + "?watch&resourceVersion=1&timeoutSeconds=5", raw=True)
             wait_for("the call", lambda: self.plugin.calls["decrypt"], 30)
             self.api.create(MAPS, {"metadata": {"name": "plain"}})
+            self.assertEqual(self.api.status(MAPS, "bob"), 403)
             self.api.create(SECRETS, secret("new"))
             self.assertEqual(self.password("new"), "hunter2")
             self.assertIsNotNone(self.stored("old"))
@@ -143,6 +147,79 @@ class Kms(unittest.TestCase):
         self.api.wait_for_log("reloaded the encryption configuration")
         self.api.create(SECRETS, secret("b"))
         self.assertEqual(self.key_id_of("b"), self.plugin.key_id)
+
+
+class NothingIsConcludedFromAMissingSeed(KmsTest):
+    """Each test writes, restarts, and then meets its objects' seed for the first time."""
+
+    def encrypt(self, resource):
+        self.resource = resource
+        self.plugin.start()
+        self.restart()
+
+    def restart(self, ready=True):
+        self.start(resources=[self.resource], ready=ready)
+
+    def test_a_namespace_survives_a_new_rule(self):
+        self.encrypt("namespaces")
+        self.api.create("/api/v1/namespaces", {"metadata": {"name": "n"}})
+        ranges = "/api/v1/namespaces/n/limitranges"
+        self.api.create(ranges, {"metadata": {"name": "l"}, "spec": {"limits": []}})
+        self.restart()
+        self.api.request("PATCH", "/api/v1/namespaces/n", {"metadata": {"labels": {"seed": "second"}}})
+        self.restart()
+        self.assertEqual(self.api.request("PATCH", ranges + "/l", {"spec": {"limits": [{"type": "Container"}]}})[0], 200)
+        self.assertEqual(self.api.status("/api/v1/namespaces/n"), 200)
+
+    def test_a_finalizer_holds_its_crd(self):
+        self.encrypt("boxes.t.example")
+        self.api.create(CRDS, box_crd("color"))
+        held = {**box("a"), "metadata": {"name": "a", "finalizers": ["t.example/hold"]}}
+        wait_for("the CRD", lambda: self.api.request("POST", BOXES, held)[0] == 201, 30)
+        self.restart()
+        self.api.request("DELETE", CRDS + "/boxes.t.example")
+        wait_for("the plugin's call", lambda: self.plugin.calls["decrypt"], 30)
+        wait_for("the deletion", lambda: "deletionTimestamp" in self.api.request("GET", BOXES + "/a")[1]["metadata"], 60)
+
+    def test_a_quota_counts_every_pod(self):
+        self.encrypt("pods")
+        self.api.create(CORE + "/pods", {"metadata": {"name": "p"}, "spec": {"containers": [{"name": "c", "image": "i"}]}})
+        self.restart()
+        self.api.create(CORE + "/resourcequotas", {"metadata": {"name": "q"}, "spec": {"hard": {"pods": "1"}}})
+        self.assertEqual(wait_for("the count", lambda: self.api.request("GET", CORE + "/resourcequotas/q")[1].get(
+            "status", {}).get("used"), 60), {"pods": "1"})
+
+    def test_a_token_is_valid_or_the_review_fails(self):
+        self.encrypt("serviceaccounts")
+        self.api.create(CORE + "/serviceaccounts", {"metadata": {"name": "s"}})
+        token = self.api.create(CORE + "/serviceaccounts/s/token", {"spec": {}})["status"]["token"]
+        self.restart()
+        self.assertTrue(self.api.create(TOKEN_REVIEWS, {"spec": {"token": token}})["status"]["authenticated"])
+        self.plugin.stop()
+        self.restart(ready=False)
+        self.assertEqual([self.api.status("/api", token), self.api.request("POST", TOKEN_REVIEWS, {"spec": {"token": token}})[0]],
+                         [500, 500])
+
+    def test_an_access_review_denies_nothing(self):
+        self.encrypt("clusterrolebindings.rbac.authorization.k8s.io")
+        self.plugin.stop()
+        self.restart(ready=False)
+        self.assertEqual(self.api.request("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", {"spec": {
+            "user": "system:kube-scheduler", "resourceAttributes": {"verb": "get", "resource": "pods"}}})[0], 503)
+
+    def test_no_failure_policy_skips_a_webhook(self):
+        self.encrypt("services")
+        hooks = ReviewWebhooks(self.api)
+        self.api.create(CORE + "/services", {"metadata": {"name": "hooks"}, "spec": {
+            "type": "ExternalName", "externalName": "localhost"}})
+        self.api.create("/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations", {
+            "metadata": {"name": "a"}, "webhooks": [{
+                "name": "a.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"], "failurePolicy": "Ignore",
+                "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "resources": ["secrets"], "operations": ["CREATE"]}],
+                "clientConfig": {"service": {"namespace": "default", "name": "hooks", "port": hooks.port}}}]})
+        self.plugin.stop()
+        self.restart(ready=False)
+        self.assertEqual(self.api.request("POST", SECRETS, secret("a"))[0], 429)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ import unittest
 from pathlib import Path
 
 from api_client import BINDINGS, CORE
-from api_server import UPSTREAM, ApiServer
+from api_server import UPSTREAM, ApiServer, pintle_only
 from harness import main, wait_for
 
 GATES = "ClusterTrustBundle ClusterTrustBundleProjection PodCertificateRequest DRADeviceTaintRules StorageVersionMigrator".split()
@@ -116,6 +116,20 @@ class NewestKinds(unittest.TestCase):
         self.allow_jane("sign", "signers", SIGNER)
         self.assertEqual(wait_for("the role", lambda: decide()[1].get("spec"))["maxExpirationSeconds"], 86400)
         self.assertIn("immutable", decide(conditions=[condition("Failed")])[1]["message"])
+
+    @pintle_only
+    def test_a_pod_keeps_what_an_update_omits(self):
+        path = CORE + "/pods/shared"
+        manifest = named("shared", spec={"resources": {"limits": {"cpu": "1"}}, "containers": [{"name": "c", "image": "i"}],
+                                         "resourceClaims": [{"name": "a", "resourceClaimTemplateName": "t"}]})
+        spec = self.api.create(CORE + "/pods", manifest)["spec"]
+        self.assertEqual(self.api.request("PUT", path, named("shared", spec=spec | manifest["spec"]))[1]["spec"], spec)
+        resized = self.api.request("PATCH", path + "/resize", {"spec": {"resources": {"limits": {"memory": "1Gi"}}}})[1]
+        self.assertEqual(resized["spec"]["resources"]["requests"], {"cpu": "1", "memory": "1Gi"})
+        statuses = [{"name": "a", "resourceClaimName": "c"}]
+        for sent, kept in ((statuses, statuses), (None, statuses), ([], None)):
+            status = self.api.request("PATCH", path + "/status", {"status": {"resourceClaimStatuses": sent}})[1]["status"]
+            self.assertEqual(status.get("resourceClaimStatuses"), kept)
 
     def test_a_taint_is_dated_again_when_its_effect_changes(self):
         rules, long_ago = RESOURCE + "devicetaintrules", "2020-01-01T00:00:00Z"

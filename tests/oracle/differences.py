@@ -163,6 +163,7 @@ def reason_in_sweep(probe, difference):
 # Reason → the kind and the paths of the fields.
 KNOWN_IN_STORE = {
     "Pintle aggregates ClusterRoles itself, and no controller manager runs here": ("ClusterRole", ".rules["),
+    "This default is newer than 1.35": ("CSIDriver", ".spec.preventPodSchedulingIfMissing"),
     "v1beta1 had no default scope; upstream adds it with the next write, Pintle on read":
         ("IngressClass", ".spec.parameters.scope", ".metadata.generation"),
 }

@@ -121,6 +121,9 @@ BESIDE = {
 }
 
 ADMISSION = "admissionregistration.k8s.io/v1"
+# A PKCS #10 request for an Ed25519 key, without a subject.
+KEY_REQUEST = ("MH8wMwIBADAAMCowBQYDK2VwAyEAkkpshht8wFtR+rHet1jGxesyi30EdPvvVKBFQ3MLjtmgADAFBgMrZXADQQABJwKn9WD9plrPZlZlKHEA"
+               "54IHOax3y9sWcYqAub3yu9kMk1ZM/AfhG9lhnBJswjfwpaU/je9rEFYZsLfUIG8O")
 VOLUMES = [{"name": "empty", "emptyDir": {}}, {"name": "claim", "persistentVolumeClaim": {"claimName": "c"}}]
 
 
@@ -139,6 +142,9 @@ def swept_kinds():
         kind("v1", "PodTemplate", "podtemplates", {"template": TEMPLATE}, namespaced=True),
         kind("v1", "ResourceQuota", "resourcequotas", {"spec": {}}, namespaced=True),
         kind("apps/v1", "ControllerRevision", "controllerrevisions", {"revision": 1, "data": {"a": 1}}, namespaced=True),
+        kind("certificates.k8s.io/v1", "PodCertificateRequest", "podcertificaterequests", {"spec": {
+            "signerName": "example.com/signer", "stubPKCS10Request": KEY_REQUEST,
+            **{owner + field: "a" for owner in ("pod", "node", "serviceAccount") for field in ("Name", "UID")}}}, True, True),
         kind("discovery.k8s.io/v1", "EndpointSlice", "endpointslices", {"addressType": "IPv4"}, namespaced=True),
         kind("networking.k8s.io/v1", "IngressClass", "ingressclasses", {"spec": {"controller": "example.com/c"}}),
         kind("networking.k8s.io/v1", "IPAddress", "ipaddresses", {

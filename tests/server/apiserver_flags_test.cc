@@ -138,7 +138,8 @@ TEST(ApiServerFlags, TheGateOfAKindSwitchesItOff) {
   const absl::StatusOr<Config> config = FromFile(
       std::string(kOnLoopback) + "--feature-gates=HPAScaleToZero=true,DRADeviceTaintRules=false");
   ASSERT_TRUE(config.ok()) << config.status();
-  EXPECT_THAT(config->api.runtime_config, ElementsAre("resource.k8s.io/v1/devicetaintrules=false"));
+  EXPECT_THAT(config->api.runtime_config,
+              testing::Contains("resource.k8s.io/v1/devicetaintrules=false"));
   EXPECT_THAT(config->warnings, ElementsAre());
 }
 

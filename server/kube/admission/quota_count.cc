@@ -44,7 +44,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
     for (const auto& [name, amount] : At(quota_.object, {"spec", "hard"}).items())
       used_.emplace(name, Quantity::Whole(0));
     ChooseKinds();
-    CountKinds();
+    registry_->is_complete() ? CountKinds() : done_();
   }
 
  private:

@@ -159,6 +159,7 @@ Result<Done> ChargeQuotas(const PlanContext& context, const StoreView& view, con
   Result<std::vector<Stored>> quotas =
       ReadRange(view, row, CollectionRange(row, context.info.name_space));
   if (!quotas.ok()) {
+    if (quotas.error().awaits_key) return std::move(quotas).error();
     // A removal exceeds nothing, and unreadable quotas must be replaceable. The next count corrects
     // the usage in the readable ones.
     if (next == nullptr || (context.info.resource == &row && !context.info.name.empty()))

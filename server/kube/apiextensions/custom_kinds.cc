@@ -64,7 +64,8 @@ void CustomKinds::Take(const kv::KeyValueView& pair) {
   definition = {pair.create_revision,
                 {},
                 !At(object, {"metadata", "deletionTimestamp"}).is_null(),
-                !HasCondition(object, "NamesAccepted")};
+                !HasCondition(object, "NamesAccepted"),
+                IsMissingKey(pair.value)};
   if (!HasCondition(object, "Established")) return;
   for (Resource& row : MakeCustomRows(object, std::string(pair.key), pair.mod_revision))
     definition.rows.push_back(std::make_shared<const Resource>(std::move(row)));
@@ -84,11 +85,13 @@ void CustomKinds::MakeRegistry() {
                    [](const auto& a, const auto& b) { return a->group < b->group; });
   std::vector<const Resource*> built_in = built_in_;
   std::erase_if(built_in, [this](const Resource* row) { return !IsServedAtLevel(*row, level_); });
-  registry_ = std::make_shared<const Registry>(std::move(built_in), std::move(rows));
+  const bool is_complete = std::ranges::none_of(oldest_first, &Definition::lacks_key);
+  registry_ = std::make_shared<const Registry>(std::move(built_in), std::move(rows), is_complete);
 }
 
 void CustomKinds::OfferFreedNames() {
-  if (!store_.in_step()) return;  // a name that is free here may have been taken since
+  // A name that is free here may have been taken.
+  if (!store_.in_step() || !registry_->is_complete()) return;
   std::vector<std::string> waiting;
   for (const auto& [name, definition] : definitions_) {
     if (definition.waits_for_names && !definition.is_ending) waiting.push_back(name);

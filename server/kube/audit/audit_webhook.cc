@@ -18,7 +18,7 @@ namespace pintle::server::kube {
 namespace {
 
 constexpr size_t kMaxAuditBatchBytes = size_t{2} << 20;  // a larger event goes alone
-constexpr size_t kMaxAuditBatchesAtOnce = 8;
+constexpr size_t kMaxAuditBatchesAtOnce = 256;
 constexpr int kMaxAuditAttempts = 5;
 constexpr absl::Duration kAuditTimeout = absl::Seconds(30);
 
@@ -115,8 +115,10 @@ void AuditWebhook::SendDueBatches() {
         timer_ = executor.After(wait, [this] { SendDueBatches(); });
         return;
       }
-      if (options_.throttles && options_.throttle_qps > 0)
-        next_batch_ = now + absl::Seconds(1) / options_.throttle_qps;
+      if (options_.throttles && options_.throttle_qps > 0) {
+        const absl::Duration step = absl::Seconds(1) / options_.throttle_qps;
+        next_batch_ = std::max(next_batch_, now - step * (options_.throttle_burst - 1)) + step;
+      }
       sending_.push_back(TakeBatch());
     }
     Send(std::prev(sending_.end()));

@@ -13,6 +13,7 @@ struct AuditWebhookOptions {
   absl::Duration batch_max_wait = absl::Seconds(30);
   bool throttles = true;
   double throttle_qps = 10;  // batches a second
+  int64_t throttle_burst = 15;
   absl::Duration initial_backoff = absl::Seconds(10);
   bool truncates = false;
   int64_t truncate_max_batch_bytes = 10 << 20, truncate_max_event_bytes = 100 << 10;

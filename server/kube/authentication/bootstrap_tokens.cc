@@ -45,11 +45,12 @@ bool LooksLikeBootstrapToken(std::string_view token) {
          std::ranges::all_of(token.substr(kTokenIdLength + 1), IsLowerAlphanumeric);
 }
 
-UserPtr BootstrapUser(std::string_view token, const StoreView& view, absl::Time now) {
+Result<UserPtr> BootstrapUser(std::string_view token, const StoreView& view, absl::Time now) {
   const std::string_view id = token.substr(0, kTokenIdLength);
   const Result<std::optional<Stored>> found = ReadObject(
       view, *FindResource("", "v1", "secrets"), {"kube-system", StrCat("bootstrap-token-", id)});
-  if (!found.ok() || !*found) return nullptr;
+  if (!found.ok() && found.error().lacks_key) return found.error();
+  if (!found.ok() || !*found) return UserPtr();
   const Json& secret = (*found)->object;
   // Digests are compared, so that the time it takes says nothing about the secret.
   const bool matches = crypto::Sha256(SecretValue(secret, "token-secret")) ==
@@ -59,17 +60,17 @@ UserPtr BootstrapUser(std::string_view token, const StoreView& view, absl::Time 
       SecretValue(secret, "token-id") != id ||
       SecretValue(secret, "usage-bootstrap-authentication") != "true" ||
       HasExpired(SecretValue(secret, "expiration"), now))
-    return nullptr;
+    return UserPtr();
   std::set<std::string> groups = {"system:bootstrappers"};
   if (const std::string extra = SecretValue(secret, "auth-extra-groups"); !extra.empty()) {
     for (const std::string_view group : Split(extra, ',')) {
-      if (!IsBootstrapperGroup(group)) return nullptr;
+      if (!IsBootstrapperGroup(group)) return UserPtr();
       groups.emplace(group);
     }
   }
   User user{StrCat("system:bootstrap:", id), {}, {groups.begin(), groups.end()}};
   user.groups.emplace_back(kAuthenticatedGroup);
-  return std::make_shared<const User>(std::move(user));
+  return UserPtr(std::make_shared<const User>(std::move(user)));
 }
 
 }  // namespace pintle::server::kube

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "absl/time/time.h"
+#include "server/kube/meta/status_error.h"
 #include "server/kube/meta/user.h"
 #include "server/kube/storage/store_view.h"
 
@@ -13,6 +14,6 @@ namespace pintle::server::kube {
 bool LooksLikeBootstrapToken(std::string_view token);
 
 // Null: the token is not valid.
-UserPtr BootstrapUser(std::string_view token, const StoreView& view, absl::Time now);
+Result<UserPtr> BootstrapUser(std::string_view token, const StoreView& view, absl::Time now);
 
 }  // namespace pintle::server::kube

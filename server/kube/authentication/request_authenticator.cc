@@ -140,9 +140,11 @@ void RequestAuthenticator::ReviewBootstrapToken(std::string token,
   store_.Read(ResumeOn(executor, [this, token = std::move(token), audiences = std::move(audiences),
                                   done = std::move(done)](const auto& view) mutable {
     if (!view.ok()) return done(FromMember(view.status(), false));
-    UserPtr user = BootstrapUser(token, *view, now_());
-    if (user == nullptr) return done(InvalidToken("the bootstrap token is unknown or has expired"));
-    done(TokenOwner{std::move(user), std::move(audiences)});
+    Result<UserPtr> user = BootstrapUser(token, *view, now_());
+    if (!user.ok()) return done(std::move(user).error());
+    if (*user == nullptr)
+      return done(InvalidToken("the bootstrap token is unknown or has expired"));
+    done(TokenOwner{*std::move(user), std::move(audiences)});
   }));
 }
 

@@ -134,6 +134,7 @@ Json NodeAuthorizer::Read(const char* group, const char* plural, const std::stri
                           const std::string& name) const {
   const Resource& row = *FindResource(group, "v1", plural);
   const Result<std::optional<Stored>> found = ReadObject(store_.view(), row, {name_space, name});
+  if (!found.ok() && found.error().lacks_key) store_.NoteBlindVerdict();
   return found.ok() && *found ? (*found)->object : Json();
 }
 

@@ -130,6 +130,7 @@ std::shared_ptr<const NodePods::Pod> NodePods::Read(const StoreView& view, const
       return cached->second;
   }
   const Result<kv::EncodedKeyValue> found = ReadPair(view, key);
+  if (!found.ok() && found.error().lacks_key) store_.NoteBlindVerdict();
   kv::KeyValueView pair;
   if (!found.ok() || *found == nullptr || !kv::ParseKeyValue(**found, pair)) return nullptr;
   const Json object = ParseStored(pair.value);
@@ -175,6 +176,7 @@ bool NodePods::Uses(const std::string& node, std::string_view object) {
   if (constexpr std::string_view kPods = "pods/"; object.starts_with(kPods)) {
     const Result<kv::EncodedKeyValue> found = ReadPair(
         store_.view(), StrCat(ServedPods().storage_prefix, "/", object.substr(kPods.size())));
+    if (!found.ok() && found.error().lacks_key) store_.NoteBlindVerdict();
     kv::KeyValueView pair;
     return found.ok() && *found != nullptr && kv::ParseKeyValue(**found, pair) &&
            NodeOfPod(pair.value) == node;

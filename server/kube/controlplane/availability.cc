@@ -47,7 +47,9 @@ void Availability::DropIfUnserved(const RoundPtr& round, const RemoteApi& api) {
   };
   const StoreView view = face_.store.view();  // the registry is at least as new
   const RegistryPtr registry = face_.kinds.registry();
-  if (std::ranges::any_of(registry->resources(), serves) || HasKubeApiServer(view)) return;
+  if (!registry->is_complete() || std::ranges::any_of(registry->resources(), serves) ||
+      HasKubeApiServer(view))
+    return;
   const Resource& row = ApiServiceRowOfTable();
   const Result<std::optional<Stored>> found = ReadObject(view, row, {"", api.name});
   if (!found.ok() || !*found ||
@@ -83,6 +85,7 @@ void Availability::TakeResponse(const RemoteApi& api,
                                 const absl::StatusOr<net::HttpClientResponse>& response) {
   const absl::Status& status = response.status();
   std::string why(status.message());
+  if (FromMember(status, false).lacks_key) return;  // that says nothing about the Service
   if (absl::IsNotFound(status)) return Tell(api, false, "ServiceNotFound", why);
   const bool is_silent = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
   if (!status.ok() && !is_silent) return Tell(api, false, "ServiceAccessError", why);

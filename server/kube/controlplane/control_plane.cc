@@ -38,8 +38,9 @@ std::vector<Task> ControlPlane::Tasks() {
 
 Task ControlPlane::OnceInUse(std::function<void(const RoundPtr&)> run) {
   const auto run_if_in_use = [this, run = std::move(run)](const RoundPtr& round) {
-    const Result<kv::EncodedKeyValue> first = ReadPair(
-        face_.store.view(), StorageKey(*FindResource("", "v1", "namespaces"), {"", "default"}));
+    const Result<kv::EncodedKeyValue> first =
+        ReadPair(face_.store.view().WithMissingKeys(),
+                 StorageKey(*FindResource("", "v1", "namespaces"), {"", "default"}));
     if (first.ok() && *first != nullptr) run(round);
   };
   return {.interval = kTaskInterval, .run = run_if_in_use, .runs_on_demand = true};

@@ -49,7 +49,8 @@ std::vector<ObjectKey> QuotaKeeper::Unfinished(const StoreView& view) {
   std::vector<ObjectKey> quotas = QuotasUnder(view, kRecountPrefix, 0);
   for (ObjectKey& key : QuotasUnder(view, QuotaResource().storage_prefix, counted_up_to_)) {
     const Result<std::optional<Stored>> quota = ReadObject(view, QuotaResource(), key);
-    if (quota.ok() && *quota && !HasCount((*quota)->object)) quotas.push_back(std::move(key));
+    if (quota.ok() ? *quota && !HasCount((*quota)->object) : quota.error().lacks_key)
+      quotas.push_back(std::move(key));
   }
   if (quotas.empty()) counted_up_to_ = view.revision();
   return quotas;

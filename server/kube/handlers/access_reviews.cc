@@ -1,4 +1,5 @@
 // Who may do what, asked by POST: the same answer as the request itself would get.
+
 #include <utility>
 
 #include "object/text.h"
@@ -6,6 +7,7 @@
 #include "server/kube/authorization/policy_rule.h"
 #include "server/kube/document/path.h"
 #include "server/kube/handlers/access.h"
+#include "server/kube/handlers/filters/missing_keys.h"
 #include "server/kube/handlers/reviews.h"
 
 namespace pintle::server::kube {
@@ -92,6 +94,8 @@ void AnswerAccess(const CallPtr& call, Json review) {
   AwaitDecision(call, Wait::kOutside, std::move(wanted),
                 [call, review = std::move(review)](Result<Decision> decision) mutable {
                   if (!decision.ok()) return call->reply.SendError(decision.error());
+                  if (!decision->allowed && MayBeBlind(*call))
+                    return call->reply.SendError(KeysUnavailable());
                   review["status"] = {{"allowed", decision->allowed}};
                   if (decision->is_denied) review["status"]["denied"] = true;
                   if (decision->has_failed) review["status"]["evaluationError"] = decision->reason;
@@ -107,6 +111,7 @@ void AnswerRules(const CallPtr& call, Json review) {
       {{.verbs = {"*"}, .groups = {"*"}, .resources = {"*"}}, {.verbs = {"*"}, .paths = {"*"}}}};
   Authorizer* authorizer = call->face.authorizer.get();
   if (authorizer != nullptr) held = authorizer->RulesFor(*call->info.user, name_space);
+  if (MayBeBlind(*call)) return call->reply.SendError(KeysUnavailable());
   constexpr size_t kCopies = 5;  // the rules, their document and its text
   if (const Result<Done> charged = call->ticket->Hold(kCopies * held.bytes); !charged.ok())
     return call->reply.SendError(charged.error());

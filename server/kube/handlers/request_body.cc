@@ -33,6 +33,8 @@ void AuditPatch(const Call& call, const Json& patch) {
 }
 
 void AuditDeleteOptions(const Call& call) {
+  if (call.info.options.deletion.ignores_read_error)
+    Annotate(call.audit.get(), "apiserver.k8s.io/unsafe-delete-ignore-read-error", "");
   if (call.request.body.empty() || !WantsRequestObject(call.audit.get())) return;
   Json options = call.info.options.sent;
   options["kind"] = "DeleteOptions";

@@ -21,8 +21,9 @@ void AnswerTokenReview(const CallPtr& call, Json review) {
   if (token.empty())
     return call->reply.SendError(BadRequest("token is required for TokenReview in authentication"));
   auto answer = [call, review](Result<Authenticator::TokenOwner> owner) mutable {
-    // Callers cache a review's result, and an overload says nothing about the token.
-    if (!owner.ok() && owner.error().code == 429) return call->reply.SendError(owner.error());
+    // Callers cache a review's result, and these errors say nothing about the token.
+    if (!owner.ok() && (owner.error().code == 429 || owner.error().lacks_key))
+      return call->reply.SendError(owner.error());
     if (!owner.ok()) {
       review["status"] = {{"authenticated", false}};
       const StatusError& error = owner.error();

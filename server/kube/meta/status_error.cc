@@ -215,10 +215,23 @@ StatusError TooLargeResourceVersion(int64_t asked, int64_t current) {
   return error;
 }
 
+constexpr std::string_view kMissingKeyPrefix = "unable to transform key ";
+
+absl::Status MissingKeyStatus(std::string_view store_key, std::string_view why, bool is_pending) {
+  return {is_pending ? absl::StatusCode::kUnavailable : absl::StatusCode::kFailedPrecondition,
+          StrCat(kMissingKeyPrefix, Quoted(store_key), ": ", why)};
+}
+
 StatusError FromMember(const absl::Status& status, bool was_write) {
   if (kv::IsCompacted(status))
     return Expired("The resourceVersion for the provided list is too old.");
   const std::string message(status.message());
+  if (message.starts_with(kMissingKeyPrefix)) {
+    StatusError error = InternalError(message);
+    error.lacks_key = true;
+    error.awaits_key = absl::IsUnavailable(status);
+    return error;
+  }
   const auto says = [&](std::string_view text) { return message.find(text) != std::string::npos; };
   if (says("too many requests")) return TooManyRequests(message);
   if (says("request is too large"))

@@ -26,7 +26,8 @@ struct StatusError {
   bool lease_gone = false;        // the write's lease is not known (any more): another may do
   bool unreadable_guard = false;  // see UnreadableGuard
   std::string cause{};            // of a 401: for the log and a TokenReview, never for the client
-  bool awaits_key = false;        // a KMS plugin has been asked for it; nothing was written
+  bool lacks_key = false;         // a KMS plugin owes it, so the error is no verdict
+  bool awaits_key = false;        // and is being asked for it; nothing was written
 
   Json ToJson() const;
 };
@@ -61,6 +62,8 @@ StatusError TooLargeResourceVersion(int64_t asked, int64_t current);  // 504
 // What the member said (server/replica/local_member.h). Only what certainly did not happen is
 // answered with Retry-After: clients repeat such requests by themselves, writes included.
 StatusError FromMember(const absl::Status& status, bool was_write);
+// Of a read. FromMember gives it lacks_key.
+absl::Status MissingKeyStatus(std::string_view store_key, std::string_view why, bool is_pending);
 
 // The `status: Success` object that deletes and bindings answer. `code` 0 leaves it out.
 Json SuccessStatus(Json details, int code);

@@ -341,9 +341,10 @@ bool IsDecodedText(const Definition& definition, const Json& object) {
 }
 
 bool CountsAsAbsent(const Field& field, const Json& value) {
-  // An empty managedFields clears the list.
+  // These lists are kept if they are absent, and cleared if they are empty.
   if (field.shape != FieldShape::kSingle)
-    return value.empty() && !field.required && field.name != "managedFields";
+    return value.empty() && !field.required && field.name != "managedFields" &&
+           !field.name.ends_with("ClaimStatuses");
   const bool can_be = !field.keeps_zero && field.number.depth() > 0 &&
                       field.kind != FieldKind::kObject && field.kind != FieldKind::kRaw;
   if (!can_be) return false;

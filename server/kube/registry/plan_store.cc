@@ -154,8 +154,9 @@ Result<Done> ReadStored(WriteAttempt& attempt) {
   const RequestInfo& info = attempt.context.info;
   if (info.name.empty()) return Done{};
   const Resource& resource = *info.resource;
-  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found,
-                        ReadPair(attempt.view, StorageKey(resource, {info.name_space, info.name})));
+  KUBE_ASSIGN_OR_RETURN(
+      const kv::EncodedKeyValue found,
+      ReadPair(attempt.view.WithMissingKeys(), StorageKey(resource, {info.name_space, info.name})));
   if (found == nullptr) return Done{};
   kv::KeyValueView pair;
   if (!kv::ParseKeyValue(*found, pair))

@@ -7,8 +7,8 @@
 
 namespace pintle::server::kube {
 
-Registry::Registry(std::vector<const Resource*> built_in, Resources custom)
-    : custom_(std::move(custom)), resources_(std::move(built_in)) {
+Registry::Registry(std::vector<const Resource*> built_in, Resources custom, bool is_complete)
+    : custom_(std::move(custom)), is_complete_(is_complete), resources_(std::move(built_in)) {
   for (const std::shared_ptr<const Resource>& row : custom_) resources_.push_back(row.get());
   std::erase_if(resources_, [&](const Resource* row) {
     return !by_name_

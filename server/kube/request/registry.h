@@ -20,7 +20,7 @@ class Registry {
   using Resources = std::vector<std::shared_ptr<const Resource>>;
 
   // `built_in` and `custom`, of which the first has a name that several want.
-  Registry(std::vector<const Resource*> built_in, Resources custom);
+  Registry(std::vector<const Resource*> built_in, Resources custom, bool is_complete = true);
   Registry(const Registry&) = delete;
   Registry& operator=(const Registry&) = delete;
 
@@ -28,11 +28,14 @@ class Registry {
   const std::vector<const Resource*>& resources() const { return resources_; }
   const Resource* Find(std::string_view group, std::string_view version,
                        std::string_view plural) const;
+  // False: a KMS plugin owes the key of a CRD.
+  bool is_complete() const { return is_complete_; }
   // What /openapi answers; made when the first asks.
   OpenApiDocuments& documents() const { return *documents_; }
 
  private:
   const Resources custom_;
+  const bool is_complete_;
   std::vector<const Resource*> resources_;
   std::map<std::tuple<std::string_view, std::string_view, std::string_view>, const Resource*>
       by_name_;

@@ -8,6 +8,24 @@
 namespace pintle::server::kube {
 namespace {
 
+constexpr Resource (*kCoreRows[])() = {BindingRow,
+                                       ComponentStatusRow,
+                                       ConfigMapRow,
+                                       EndpointsRow,
+                                       EventRow,
+                                       LimitRangeRow,
+                                       NamespaceRow,
+                                       NodeRow,
+                                       PersistentVolumeClaimRow,
+                                       PersistentVolumeRow,
+                                       PodRow,
+                                       PodTemplateRow,
+                                       ReplicationControllerRow,
+                                       ResourceQuotaRow,
+                                       SecretRow,
+                                       ServiceAccountRow,
+                                       ServiceRow};
+
 // The core group first, then groups in alphabetical order: kubectl's short names prefer the
 // earlier. Older versions come last, so that clients without a preference get the newest.
 std::vector<Resource> KindRows() {
@@ -15,36 +33,12 @@ std::vector<Resource> KindRows() {
   const auto add = [&rows](std::initializer_list<Resource (*)()> makers) {
     for (const auto make : makers) rows.push_back(make());
   };
-  add({BindingRow,
-       ComponentStatusRow,
-       ConfigMapRow,
-       EndpointsRow,
-       EventRow,
-       LimitRangeRow,
-       NamespaceRow,
-       NodeRow,
-       PersistentVolumeClaimRow,
-       PersistentVolumeRow,
-       PodRow,
-       PodTemplateRow,
-       ReplicationControllerRow,
-       ResourceQuotaRow,
-       SecretRow,
-       ServiceAccountRow,
-       ServiceRow,
-       MutatingAdmissionPolicyRow,
-       MutatingAdmissionPolicyBindingRow,
-       MutatingWebhookConfigurationRow,
-       ValidatingAdmissionPolicyRow,
-       ValidatingAdmissionPolicyBindingRow,
-       ValidatingWebhookConfigurationRow,
-       CustomResourceDefinitionRow,
-       APIServiceRow,
-       ControllerRevisionRow,
-       DaemonSetRow,
-       DeploymentRow,
-       ReplicaSetRow,
-       StatefulSetRow});
+  for (const auto make : kCoreRows) rows.push_back(make());
+  add({MutatingAdmissionPolicyRow, MutatingAdmissionPolicyBindingRow,
+       MutatingWebhookConfigurationRow, ValidatingAdmissionPolicyRow,
+       ValidatingAdmissionPolicyBindingRow, ValidatingWebhookConfigurationRow,
+       CustomResourceDefinitionRow, APIServiceRow, ControllerRevisionRow, DaemonSetRow,
+       DeploymentRow, ReplicaSetRow, StatefulSetRow});
   for (Resource& row : AuthenticationReviewRows()) rows.push_back(std::move(row));
   for (Resource& row : AccessReviewRows()) rows.push_back(std::move(row));
   add({HorizontalPodAutoscalerRow,

@@ -101,11 +101,11 @@ bool CollectionIndex::Advance() {
 void CollectionIndex::LoadPage() {
   const uint64_t keys = store_.arrived_keys();
   const absl::StatusOr<kv::RangeResult> page =
-      store_.view().Range({.range = unloaded_,
-                           .limit = kLoadedPerStep,
-                           .revision = feed_.revision(),
-                           .skip_count = true,
-                           .max_bytes = kFollowedBytesPerStep});
+      store_.view().WithMissingKeys().Range({.range = unloaded_,
+                                             .limit = kLoadedPerStep,
+                                             .revision = feed_.revision(),
+                                             .skip_count = true,
+                                             .max_bytes = kFollowedBytesPerStep});
   if (!page.ok()) return End(page.status());
   for (const kv::EncodedKeyValue& encoded : page->kvs) {
     kv::KeyValueView pair;

@@ -6,6 +6,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "object/text.h"
+#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -27,6 +28,15 @@ void FilterByLevel(const Definition& definition, uint32_t level, Json& object,
   }
 }
 
+// A controller whose copy of a template lost a field would make one copy after another.
+bool IsCopyOfTemplate(const Json& object) {
+  return std::ranges::any_of(At(object, {"metadata", "ownerReferences"}), [](const Json& owner) {
+    const Json& version = At(owner, {"apiVersion"});
+    return At(owner, {"controller"}) == true &&
+           (version == "apps/v1" || version == "batch/v1" || version == "v1");
+  });
+}
+
 }  // namespace
 
 bool IsServedAtLevel(const Resource& built_in, uint32_t level) {
@@ -37,7 +47,9 @@ bool IsServedAtLevel(const Resource& built_in, uint32_t level) {
 std::vector<std::string> DropFieldsAboveLevel(const Definition& definition, uint32_t level,
                                               Json& object, const Json* old) {
   std::set<const Field*> in_use;
+  if (old == nullptr && IsCopyOfTemplate(object)) return {};
   Json before = old == nullptr ? Json() : *old;
+  if (before.is_object()) before.erase("status");  // its controller writes that again
   FilterByLevel(definition, level, before, [&](const Field& field) {
     in_use.insert(&field);
     return true;

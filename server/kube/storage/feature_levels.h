@@ -16,8 +16,8 @@ inline constexpr uint32_t kSchemaFeatureLevel = 5;
 
 bool IsServedAtLevel(const Resource& built_in, uint32_t level);
 
-// Removes the fields above `level`, as an older member does, except those that `old` already uses.
-// `old` may be null. Returns a warning for each.
+// Removes the fields above `level`, as an older member does, except those that `old` or its
+// controller already uses. `old` may be null. Returns a warning for each.
 std::vector<std::string> DropFieldsAboveLevel(const Definition& definition, uint32_t level,
                                               Json& object, const Json* old);
 

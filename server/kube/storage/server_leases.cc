@@ -10,7 +10,8 @@ namespace pintle::server::kube {
 kv::KeyRange ServerLeaseRange() { return {std::string(kServerLeases), "/registry/masterleases0"}; }
 
 bool HasKubeApiServer(const StoreView& view) {
-  const absl::StatusOr<kv::RangeResult> found = view.Range({.range = ServerLeaseRange()});
+  const absl::StatusOr<kv::RangeResult> found =
+      view.WithMissingKeys().Range({.range = ServerLeaseRange()});
   return found.ok() && std::ranges::any_of(found->kvs, [](const kv::EncodedKeyValue& encoded) {
            kv::KeyValueView pair;
            return kv::ParseKeyValue(*encoded, pair) && !IsOwnValue(pair.value);

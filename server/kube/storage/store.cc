@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/storage/encryption/encryption.h"
+#include "server/kube/storage/encryption/sealed.h"
 #include "server/replica/local_member.h"
 
 namespace pintle::server::kube {
@@ -20,6 +21,8 @@ absl::StatusOr<std::string> EncodeEncrypted(const StoreTxn& txn, std::string_vie
   for (StoreTxn::Put& put : encrypted.puts) {
     const ValueKeys* const keys = rules.For(put.key);
     if (keys == nullptr) continue;
+    if (IsSealed(put.value))  // the stand-in for a value that could not be decrypted
+      return absl::FailedPreconditionError(std::string(WhySealed(put.value)));
     PINTLE_ASSIGN_OR_RETURN(put.value, keys->Seal(put.value, put.key));
   }
   return EncodeTxn(encrypted, author);
@@ -107,7 +110,7 @@ bool Store::uses_kms() const {
 }
 
 Store::KeyMisses Store::key_misses() const {
-  return {encryption_ == nullptr ? 0 : encryption_->kms().pending_reads(), follower_misses_};
+  return {encryption_ == nullptr ? 0 : encryption_->kms().pending_reads(), blind_verdicts_};
 }
 
 uint64_t Store::arrived_keys() const {

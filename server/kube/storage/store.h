@@ -66,12 +66,12 @@ class Store {
   // --- KMS (encryption/kms_plugin.h)
   // Counts that only grow, of what could not be read.
   struct KeyMisses {
-    uint64_t pending = 0;       // values whose key had been asked for
-    uint64_t of_followers = 0;  // uses of a StoreFollower that lacks a key
+    uint64_t pending = 0;   // values whose key had been asked for
+    uint64_t verdicts = 0;  // times that roles, CRDs or a node's objects were taken for absent
   };
   bool uses_kms() const;
   KeyMisses key_misses() const;
-  void NoteFollowerMiss() { ++follower_misses_; }
+  void NoteBlindVerdict() { ++blind_verdicts_; }
   uint64_t arrived_keys() const;
   void WhenKeysSettled(absl::AnyInvocable<void()> post);
 
@@ -94,7 +94,7 @@ class Store {
   replica::LocalMember& member_;
   const std::shared_ptr<const Encryption> encryption_;
   PlaintextGuard plaintext_guard_;
-  std::atomic<uint64_t> follower_misses_ = 0;
+  std::atomic<uint64_t> blind_verdicts_ = 0;
 };
 
 // A callback for any thread, which passes its value to `next` on the executor's.

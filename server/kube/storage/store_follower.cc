@@ -31,7 +31,7 @@ bool StoreFollower::CatchUp() {
   const bool current =
       (subscription_ != nullptr && !WantsSealed() && !HasKeyArrived() && TakeEvents()) || Load();
   lacks_key_ = !key_of_missing_.empty();
-  if (lacks_key_) store_.NoteFollowerMiss();
+  if (lacks_key_) store_.NoteBlindVerdict();
   if (current) std::move(reload_later).Cancel();
   return current;
 }
@@ -43,7 +43,8 @@ bool StoreFollower::WantsSealed() const {
 
 bool StoreFollower::HasKeyArrived() {
   if (key_of_missing_.empty()) return false;
-  const Result<kv::EncodedKeyValue> found = ReadPair(store_.view(), key_of_missing_);
+  const Result<kv::EncodedKeyValue> found =
+      ReadPair(store_.view().WithMissingKeys(), key_of_missing_);
   kv::KeyValueView pair;
   return !found.ok() || *found == nullptr || !kv::ParseKeyValue(**found, pair) ||
          !IsMissingKey(pair.value);
@@ -53,8 +54,10 @@ void StoreFollower::Put(const kv::KeyValueView& pair) {
   if (IsSealed(pair.value))
     sealed_at_.store(absl::GetCurrentTimeNanos(), std::memory_order_relaxed);
   // A pending one takes precedence, so that requests wait for it.
-  if (IsAwaitingKey(pair.value) || (key_of_missing_.empty() && IsMissingKey(pair.value)))
+  if (IsAwaitingKey(pair.value) || (key_of_missing_.empty() && IsMissingKey(pair.value))) {
     key_of_missing_ = pair.key;
+    lacks_key_ = true;
+  }
   listener_.put(pair);
 }
 
@@ -80,7 +83,7 @@ bool StoreFollower::TellAll(const StoreView& view) {
 }
 
 bool StoreFollower::Load() {
-  const StoreView view = store_.view();
+  const StoreView view = store_.view().WithMissingKeys();
   if (!TellAll(view)) return false;
   watch::SubscribeOptions options;
   options.range = range_;

@@ -1,5 +1,6 @@
 #include "server/kube/storage/store_view.h"
 
+#include "server/kube/meta/status_error.h"
 #include "server/kube/storage/encryption/encryption.h"
 #include "server/kube/storage/encryption/sealed.h"
 
@@ -11,6 +12,12 @@ StoreView StoreView::At(int64_t revision) const {
   return past;
 }
 
+StoreView StoreView::WithMissingKeys() const {
+  StoreView view = *this;
+  view.shows_missing_keys_ = true;
+  return view;
+}
+
 absl::StatusOr<kv::RangeResult> StoreView::Range(const kv::RangeRequest& request) const {
   if (request.revision == 0 && past_revision_ != 0) {
     kv::RangeRequest past = request;
@@ -19,8 +26,15 @@ absl::StatusOr<kv::RangeResult> StoreView::Range(const kv::RangeRequest& request
   }
   absl::StatusOr<kv::RangeResult> found = view_->Range(request);
   if (rules_ == nullptr || !found.ok() || found->kvs.empty() || request.keys_only) return found;
-  if (const ValueKeys* const keys = rules_->For(request.range.key)) {
-    for (kv::EncodedKeyValue& pair : found->kvs) pair = DecryptPair(*keys, std::move(pair));
+  const ValueKeys* const keys = rules_->For(request.range.key);
+  if (keys == nullptr) return found;
+  // All of them first, so that their seeds are asked for together.
+  for (kv::EncodedKeyValue& pair : found->kvs) pair = DecryptPair(*keys, std::move(pair));
+  if (shows_missing_keys_ || rules_->kms_plugins().empty()) return found;
+  for (const kv::EncodedKeyValue& encoded : found->kvs) {
+    kv::KeyValueView pair;
+    if (kv::ParseKeyValue(*encoded, pair) && IsMissingKey(pair.value))
+      return MissingKeyStatus(pair.key, WhySealed(pair.value), IsAwaitingKey(pair.value));
   }
   return found;
 }

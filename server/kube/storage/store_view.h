@@ -1,7 +1,8 @@
 // StoreView: the store at one revision, with plain values. stored_form.h decodes them.
 //
 // A value that no key decrypts is read as sealed (encryption/sealed.h): a request that needs
-// that object fails, and all others go on. A cheap, immutable value; any thread.
+// that object fails, and all others go on. A value whose key a KMS plugin owes fails the read
+// itself, since nothing may be concluded from it. A cheap, immutable value; any thread.
 #pragma once
 
 #include <cstdint>
@@ -27,6 +28,8 @@ class StoreView {
   int64_t compact_revision() const { return view_->compact_revision(); }
   // The store as it was then. Reads fail with ErrCompacted once that is gone.
   StoreView At(int64_t revision) const;
+  // For a reader that checks IsMissingKey: such values are read as sealed too.
+  StoreView WithMissingKeys() const;
 
   // At this view's revision, unless the request names another. May wait for the disk.
   absl::StatusOr<kv::RangeResult> Range(const kv::RangeRequest& request) const;
@@ -39,6 +42,7 @@ class StoreView {
   std::shared_ptr<const kv::ReadView> view_;
   std::shared_ptr<const EncryptionRules> rules_;
   int64_t past_revision_ = 0;
+  bool shows_missing_keys_ = false;
 };
 
 }  // namespace pintle::server::kube

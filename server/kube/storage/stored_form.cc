@@ -101,6 +101,7 @@ StatusError SealedError(const kv::KeyValueView& pair, bool for_list) {
   StatusError error =
       InternalError(for_list ? StrCat("unable to transform key ", Quoted(pair.key), ": ", why)
                              : std::string(why));
+  error.lacks_key = IsMissingKey(pair.value);
   error.awaits_key = IsAwaitingKey(pair.value);
   return error;
 }

@@ -21,13 +21,17 @@ constexpr int kSecondsToBeSeen = 10;
 
 const Resource& Budgets() { return *FindResource("policy", "v1", "poddisruptionbudgets"); }
 
+StatusError WithBudgetCause(StatusError error, std::string why) {
+  error.details["causes"] =
+      Json::array({{{"reason", "DisruptionBudget"}, {"message", std::move(why)}}});
+  return error;
+}
+
 StatusError WouldViolate(std::string why, int retry_after_seconds) {
   StatusError error =
       TooManyRequests("Cannot evict pod as it would violate the pod's disruption budget.");
   error.retry_after_seconds = retry_after_seconds;
-  error.details["causes"] =
-      Json::array({{{"reason", "DisruptionBudget"}, {"message", std::move(why)}}});
-  return error;
+  return WithBudgetCause(std::move(error), std::move(why));
 }
 
 // Sets the condition of that type; the time stays while the status does.
@@ -92,9 +96,12 @@ Result<Done> Pay(Json& budget, const std::string& pod, absl::Time now) {
   if (At(status, {"disruptedPods"}).size() > kMostDisruptedPods) {
     Resource one = Budgets();
     one.plural = one.singular;  // upstream names it so here
-    return Forbidden(one, name,
-                     "DisruptedPods map too big - too many evictions not confirmed by PDB "
-                     "controller");
+    return WithBudgetCause(
+        Forbidden(one, name,
+                  "DisruptedPods map too big - too many evictions not confirmed by PDB controller"),
+        StrCat("The disruption budget ", name,
+               " does not allow evicting pods currently: too many pending evictions not confirmed "
+               "by PDB controller"));
   }
   const int64_t allowed = IntAt(status, {"disruptionsAllowed"});
   if (allowed <= 0) return WouldViolate(WhyNot(budget), 0);

@@ -24,6 +24,12 @@ namespace {
 
 constexpr size_t kMaxTlsPolicies = 100;
 
+// A key that a KMS plugin owes is not the callee's fault, so no failure policy may ignore it.
+absl::Status UnreadableService(const StatusError& error) {
+  return {error.lacks_key ? absl::StatusCode::kResourceExhausted : absl::StatusCode::kUnavailable,
+          error.message};
+}
+
 // One of the Service's ready endpoints, at random.
 absl::Status ChooseEndpoint(const Json& service, const StoreView& view, net::HttpOrigin& origin) {
   static const Resource& slices = *FindResource("discovery.k8s.io", "v1", "endpointslices");
@@ -45,7 +51,7 @@ absl::Status ChooseEndpoint(const Json& service, const StoreView& view, net::Htt
   for (const kv::KeyRange& range : {kv::KeyRange{stem, stem + "."}, all}) {
     if (!ready.empty() || port == ports.end()) break;
     const Result<std::vector<Stored>> found = ReadRange(view, slices, range);
-    if (!found.ok()) return absl::UnavailableError(found.error().message);
+    if (!found.ok()) return UnreadableService(found.error());
     for (const Stored& each : *found) {
       const Json& slice = each.object;
       if (At(slice, {"metadata", "labels", "kubernetes.io/service-name"}) != Name(service))
@@ -70,7 +76,8 @@ absl::StatusOr<net::HttpOrigin> OriginOfService(const Callee& callee, bool route
   const std::string name = StrCat(callee.service_name, ".", callee.service_namespace, ".svc");
   const Result<std::optional<Stored>> found = ReadObject(
       view, *FindResource("", "v1", "services"), {callee.service_namespace, callee.service_name});
-  if (!found.ok() || !found->has_value())
+  if (!found.ok()) return UnreadableService(found.error());
+  if (!found->has_value())
     return absl::NotFoundError(StrCat("service ", Quoted(callee.service_name), " not found"));
   const Json& service = (*found)->object;
   const bool is_external = StringAt(service, {"spec", "type"}) == "ExternalName";
@@ -178,7 +185,7 @@ struct CalleeClient::Review {
   absl::Time deadline;
   std::shared_ptr<net::Executor> executor;
   std::function<bool(size_t)> may_keep;
-  Done done;
+  ReviewDone done;
   int redirects = 0;
 };
 
@@ -258,9 +265,11 @@ void CalleeClient::Send(const Callee& callee, bool shows_certificate,
 void CalleeClient::Ask(const Callee& callee, absl::Duration timeout, const Json& question,
                        const StoreView& view, net::Executor& executor,
                        std::function<bool(size_t)> may_keep, Done done) {
-  const auto review =
-      std::make_shared<Review>(Review{callee, Dump(question), absl::Now() + timeout,
-                                      executor.Share(), std::move(may_keep), std::move(done)});
+  const auto review = std::make_shared<Review>(
+      Review{callee, Dump(question), absl::Now() + timeout, executor.Share(), std::move(may_keep),
+             [done = std::move(done)](ReviewResponse response) mutable {
+               done(std::move(response.review));
+             }});
   PostAndFollow(review, Resolve(callee, /*shows_certificate=*/false, view), timeout);
 }
 
@@ -271,9 +280,12 @@ void CalleeClient::PostAndFollow(const std::shared_ptr<Review>& review,
     const absl::Duration left = review->deadline - absl::Now();
     const std::string& location = response.redirect;
     if (location.empty() || ++review->redirects > kMaxRedirects || left <= absl::ZeroDuration())
-      return review->done(std::move(response.review));
+      return review->done(std::move(response));
     Callee next = review->callee;
-    next.url = ResolveLocation(StrCat("https://", to->authority, to->path), location);
+    // A workload must not lead the call out of its proxy, into the control plane's network.
+    if (next.url.empty()) next.proxy = egress_.cluster;
+    const char* const scheme = to->origin.tls == nullptr ? "http://" : "https://";
+    next.url = ResolveLocation(StrCat(scheme, to->authority, to->path), location);
     absl::StatusOr<Destination> there = ResolveUrl(next, /*shows_certificate=*/false);
     if (there.ok() &&
         (there->authority == to->authority || there->authority + ":443" == to->authority))
@@ -294,10 +306,12 @@ net::CancelRequest CalleeClient::Ask(const Callee& callee, absl::Duration timeou
 void CalleeClient::Post(const Callee& callee, absl::Duration timeout, std::string body,
                         net::Executor& executor,
                         absl::AnyInvocable<void(const absl::Status&)> done) {
-  PostReview(callee, ResolveUrl(callee, /*shows_certificate=*/false), timeout, std::move(body),
-             executor, nullptr, [done = std::move(done)](const ReviewResponse& response) mutable {
+  const auto review = std::make_shared<Review>(
+      Review{callee, std::move(body), absl::Now() + timeout, executor.Share(), nullptr,
+             [done = std::move(done)](const ReviewResponse& response) mutable {
                done(response.is_accepted ? absl::OkStatus() : response.review.status());
-             });
+             }});
+  PostAndFollow(review, ResolveUrl(callee, /*shows_certificate=*/false), timeout);
 }
 
 }  // namespace pintle::server::kube

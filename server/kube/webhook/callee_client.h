@@ -25,8 +25,9 @@
 
 namespace pintle::server::kube {
 
-// Whether a call failed at a limit of this member: calls in flight, sockets or memory. The request
-// then gets 429 whatever the failure policy, or a client could skip a webhook by causing load.
+// Whether a call failed at a limit of this member: calls in flight, sockets, memory or a KMS key.
+// The request then gets 429 whatever the failure policy, or a client could skip a webhook by
+// causing load.
 inline bool IsOverload(const absl::Status& call) { return absl::IsResourceExhausted(call); }
 
 class CalleeClient {

@@ -37,8 +37,7 @@ type Tls
   tlsServerName string
 type Uds
   udsName string
-)",
-                                      /*is_lenient=*/true};
+)"};
 
 absl::StatusOr<net::HttpProxy> ProxyOverTcp(const ConfigFile& origin, const Json& tcp) {
   const std::optional<HttpsUrl> url = HttpsUrl::Parse(StringAt(tcp, {"url"}), /*allows_http=*/true);
@@ -87,7 +86,8 @@ absl::StatusOr<EgressSelector> EgressSelector::Read(const ConfigFile& origin) {
   EgressSelector selector;
   std::set<std::string> seen;
   for (const Json& selection : At(file, {"egressSelections"})) {
-    const std::string name = Lower(StringAt(selection, {"name"}));
+    std::string name = Lower(StringAt(selection, {"name"}));
+    if (name == "master") name = "controlplane";
     if ((name != "cluster" && name != "controlplane" && name != "etcd") ||
         !seen.insert(name).second)
       return absl::InvalidArgumentError(StrCat(

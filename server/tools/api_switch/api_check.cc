@@ -52,9 +52,10 @@ class Report {
   // A member stops at the first flag that it rejects, so each is tried alone.
   void Settings(const MemberProcess& member, ApiServer server) {
     const size_t before = findings_.size();
-    std::erase_if(server.flags.values, [this](const auto& flag) {
+    const std::string audit_webhook = server.Flag("audit-webhook-config-file");
+    std::erase_if(server.flags.values, [&](const auto& flag) {
       ApiServerFlags alone;
-      alone.values = {flag};
+      alone.values = {flag, {"audit-webhook-config-file", audit_webhook}};  // its flags need it
       Config scratch;
       return !Require("flags", alone.ApplyTo(scratch));
     });

@@ -118,9 +118,13 @@ std::string UndoMoment::Describe(const Target& target, absl::Time time) const {
 absl::StatusOr<UndoMoment> FindUndoMoment(Past& past, const UndoRequest& request,
                                           const ObjectDecoder& decoder, const LiveRevision& live) {
   PINTLE_ASSIGN_OR_RETURN(const int64_t before, live());
-  const bool is_chosen = request.names_cluster && request.when &&
-                         (request.when->time || request.when->revision) &&
-                         past.Find(*request.when).ok();
+  UndoMoment found;
+  bool is_chosen = false;
+  if (request.names_cluster && request.when && (request.when->time || request.when->revision)) {
+    auto moment = past.Find(*request.when);
+    is_chosen = moment.ok();
+    if (is_chosen) found.moment = *std::move(moment);
+  }
   PINTLE_ASSIGN_OR_RETURN(const bool is_current, is_chosen ? true : past.AwaitRevision(before));
   PINTLE_ASSIGN_OR_RETURN(const int64_t after, live());
   // A restored copy of a cluster has the same UIDs, but other revisions.
@@ -133,11 +137,10 @@ absl::StatusOr<UndoMoment> FindUndoMoment(Past& past, const UndoRequest& request
   if (!is_current && !request.when)
     return Obstacle(doubt + ", so it may lack the deletion",
                     "Choose the state with --at, which also takes `latest`.");
-  UndoMoment found;
-  if (request.when) {
-    PINTLE_ASSIGN_OR_RETURN(found.moment, past.Find(*request.when));
-  } else {
+  if (!request.when) {
     PINTLE_ASSIGN_OR_RETURN(found, FindBeforeDeletion(past, request.target, decoder));
+  } else if (!is_chosen) {
+    PINTLE_ASSIGN_OR_RETURN(found.moment, past.Find(*request.when));
   }
   found.doubt = std::move(doubt);
   return found;

@@ -38,6 +38,11 @@ TEST_F(FaceTest, ANewFieldWaitsForEveryMemberUnlessTheObjectHasIt) {
   EXPECT_FALSE(has_field(created->json()));
   EXPECT_THAT(std::string(created->headers().Get("warning")),
               ::testing::HasSubstr("podCertificate"));
+  Json copy = with_volume("copy");
+  copy["kind"] = "ReplicaSet";
+  copy["metadata"]["ownerReferences"] = Json::parse(
+      R"([{"apiVersion":"apps/v1","kind":"Deployment","name":"before","uid":"u","controller":true}])");
+  EXPECT_TRUE(has_field(Must(201, "POST", "/apis/apps/v1/namespaces/default/replicasets", copy)));
   EXPECT_TRUE(has_field(
       Patch(200, std::string(kDeployments) + "/before", "merge", {{"spec", {{"replicas", 1}}}})));
 }

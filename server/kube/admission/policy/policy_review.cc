@@ -100,6 +100,8 @@ class PolicyReview {
     if (bound.policy->param_kind.empty()) return std::vector<Json>(1);
     const std::string name = StringAt(wanted, {"name"});
     const Resource* kind = KindOfParams(*bound.policy);
+    if (kind == nullptr && context_.registry != nullptr && !context_.registry->is_complete())
+      return UnreadableGuard("the CRD of a policy's parameters", "the KMS provider owes its key");
     if (kind == nullptr) {
       KUBE_RETURN_IF_ERROR(Misconfigured(
           bound, StrCat("failed to find resource referenced by paramKind: '",

@@ -222,8 +222,10 @@ Library ListLibrary() {
       {"indexOf", "list<A>.(A) int", IndexOfItem<false>, Traverses},
       {"lastIndexOf", "list<A>.(A) int", IndexOfItem<true>, Traverses},
       // New expressions may use it from Kubernetes 1.38.
-      {"includes", "list<A>.(A) bool",
+      {"includes", "A.(B) bool",
        [](const Call& call) {
+         if (call[0].kind() != Kind::kList)
+           return Value::Bool(Equal(call[0], call[1], call.budget));
          return Value::Bool(IndexInList<false>(call[0], call[1], call.budget) >= 0);
        },
        Traverses, "", Availability::kStored},

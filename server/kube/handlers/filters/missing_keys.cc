@@ -10,29 +10,17 @@
 namespace pintle::server::kube {
 namespace {
 
-constexpr int kMaxKeyWaits =
-    5;  // credentials, roles, a CRD, rules and the object may each need one
-
-StatusError KeysUnavailable() {
-  StatusError error = ServiceUnavailable(
-      "the KMS provider has not decrypted the roles, CRDs or rules of the cluster");
-  error.retry_after_seconds = 1;
-  error.awaits_key = true;
-  return error;
-}
-
-// These come from code that takes what it cannot read for absent. None follows a write.
-bool IsVerdict(const Call& call, const StatusError& error) {
-  return error.code == 401 || error.code == 403 || (error.code == 404 && !call.has_resource());
-}
+// Credentials, roles, a CRD, admission rules and the object may each need one.
+constexpr int kMaxKeyWaits = 5;
 
 // False: the error is to be sent.
 bool DeferError(const CallPtr& call, const StatusError& error) {
   if (call->measured->has_started() || call->rechecks == Rechecks::kNothing) return false;
-  const bool is_verdict = IsVerdict(*call, error);
-  if (!is_verdict && !error.awaits_key && !error.unreadable_guard) return false;
-  const Store::KeyMisses now = call->face.store.key_misses();
-  const bool has_met_pending = now.pending != call->key_misses.pending;
+  // These come from code that takes what it cannot read for absent. Neither follows a write.
+  const bool is_blind =
+      (error.code == 403 || (error.code == 404 && !call->has_resource())) && MayBeBlind(*call);
+  if (!is_blind && !error.awaits_key && !error.unreadable_guard) return false;
+  const bool has_met_pending = call->face.store.key_misses().pending != call->key_misses.pending;
   if (has_met_pending && call->key_waits < kMaxKeyWaits) {
     const auto again = std::make_shared<Call>(*call);
     call->is_ended = true;
@@ -41,8 +29,7 @@ bool DeferError(const CallPtr& call, const StatusError& error) {
     AwaitKeys(again, Wait::kFilter, [again] { Restart(again); });
     return true;
   }
-  if (!is_verdict || error.code == 401 || now.of_followers == call->key_misses.of_followers)
-    return false;
+  if (!is_blind) return false;
   Reply reply = call->reply;
   reply.defer_error = nullptr;
   reply.SendError(KeysUnavailable());
@@ -50,6 +37,19 @@ bool DeferError(const CallPtr& call, const StatusError& error) {
 }
 
 }  // namespace
+
+StatusError KeysUnavailable() {
+  StatusError error = ServiceUnavailable(
+      "the KMS provider has not decrypted the roles, CRDs or rules of the cluster");
+  error.retry_after_seconds = 1;
+  error.lacks_key = error.awaits_key = true;
+  return error;
+}
+
+bool MayBeBlind(const Call& call) {
+  return call.reply.defer_error != nullptr &&
+         call.face.store.key_misses().verdicts != call.key_misses.verdicts;
+}
 
 void DeferErrorsForKeys(const PassPtr& pass) {
   Call& call = *pass->call;
@@ -66,7 +66,7 @@ bool LacksServerState(const Call& call) {
   if (call.reply.defer_error == nullptr) return false;
   call.face.kinds.registry();
   call.face.apis.kinds();
-  return call.face.store.key_misses().of_followers != call.key_misses.of_followers;
+  return MayBeBlind(call);
 }
 
 void RejectPartialDiscovery(const PassPtr& pass) {
@@ -74,7 +74,8 @@ void RejectPartialDiscovery(const PassPtr& pass) {
   const std::string& path = call.request.path;
   const bool is_discovery = !call.has_resource() && call.remote == nullptr &&
                             (path.starts_with("/apis") || path.starts_with("/openapi"));
-  is_discovery&& LacksServerState(call) ? call.Fail(KeysUnavailable()) : Continue(pass);
+  if (is_discovery && LacksServerState(call)) return call.Fail(KeysUnavailable());
+  Continue(pass);
 }
 
 }  // namespace pintle::server::kube

@@ -151,7 +151,7 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
     if (stream_ != nullptr) stream_->SetReadingPaused(false);
   }
 
-  // The backend still gets what the client sent before it closed.
+  // The backend still gets what the client sent before it closed. Konnectivity may lose the end.
   void OnClientClose() {
     state_ = State::kEnded;
     if (stream_ == nullptr || stream_->unsent_bytes() == 0) return Release();

@@ -18,9 +18,6 @@ Result<Done> CheckUnsafeDelete(const WriteAttempt& attempt) {
                           .resource = resource.plural,
                           .name_space = info.name_space,
                           .name = info.name};
-  if (info.verb != Verb::kDelete)
-    return BadRequest(
-        "ignoreStoreReadErrorWithClusterBreakingPotential is not allowed with DELETECOLLECTION");
   if (attempt.context.authorizer != nullptr &&
       !attempt.context.authorizer->Authorize(wanted).allowed)
     return Forbidden(resource, info.name,

@@ -1,4 +1,5 @@
 // deletecollection: the collection page by page, and a delete through the pipeline for each object.
+
 #include <memory>
 #include <string>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/metrics/measured_exchange.h"
 #include "server/kube/openapi/json_write.h"
+#include "server/kube/resources/field_error.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -163,6 +165,12 @@ void HandleDeleteCollection(const CallPtr& call) {
   if (!options.ok()) return call->reply.SendError(options.error());
   call->info.options = *std::move(options);
   AuditDeleteOptions(*call);
+  if (call->info.options.deletion.ignores_read_error) {
+    FieldErrors errors;
+    AddInvalid(errors, "ignoreStoreReadErrorWithClusterBreakingPotential", true,
+               "is not allowed with DELETECOLLECTION, try again after removing the option");
+    return call->reply.SendError(Invalid(call->resource(), "", errors));
+  }
   Result<ListOptions> list_options = ParseListOptions(call->resource(), call->info.query);
   if (!list_options.ok()) return call->reply.SendError(list_options.error());
   std::make_shared<CollectionDeletion>(call, *std::move(list_options))->Start();

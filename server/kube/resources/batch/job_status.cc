@@ -1,6 +1,4 @@
-// Rules for a change of a Job's status. Unlike upstream, a Job may finish without the interim
-// conditions SuccessCriteriaMet and FailureTarget, and while it still counts pods, as it does under
-// controller managers before 1.31.
+// Rules for a change of a Job's status.
 #include <algorithm>
 #include <string>
 #include <utility>

@@ -60,17 +60,29 @@ void PreparePodForCreate(Json& object, absl::Time now) {
                     {"message", "Scheduling is blocked due to non-empty scheduling gates"}}});
 }
 
-// These two are for clients that are older than the fields.
-void KeepOmittedResources(Json& pod, const Json& old) {
-  if (const Json& before = At(old, {"spec", "resources"}); !before.is_null())
-    SetDefault(MakeObject(pod, "spec"), "resources", before);
+Json DefaultedResources(Json spec) {
+  SetPodResourceDefaults(spec);
+  return At(spec, {"resources"});
 }
 
+// For clients that are older than the field, and those that send their manifest again.
+void KeepOmittedResources(Json& pod, const Json& old) {
+  const Json& before = At(old, {"spec", "resources"});
+  if (before.is_null()) return;
+  Json& spec = MakeObject(pod, "spec");
+  if (!spec.contains("resources") || DefaultedResources(spec) == DefaultedResources(old["spec"]))
+    spec["resources"] = before;
+}
+
+// An older client omits these. An empty list clears one.
 void KeepOmittedStatus(Json& pod, const Json& old, absl::Time /*now*/) {
   for (const char* name : {"qosClass", "resourceClaimStatuses", "extendedResourceClaimStatus",
                            "nodeAllocatableResourceClaimStatuses"}) {
-    if (const Json& before = At(old, {"status", name}); !before.is_null())
+    if (At(pod, {"status", name}).is_array() && At(pod, {"status", name}).empty()) {
+      pod["status"].erase(name);
+    } else if (const Json& before = At(old, {"status", name}); !before.is_null()) {
       SetDefault(MakeObject(pod, "status"), name, before);
+    }
   }
 }
 

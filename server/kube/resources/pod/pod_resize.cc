@@ -1,4 +1,5 @@
 // pods/resize: changes the CPU and memory of a pod or its containers in place.
+
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -6,6 +7,7 @@
 #include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
+#include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/typed_equal.h"
 
@@ -27,7 +29,9 @@ void KeepAllButResources(Json& pod, const Json& old, absl::Time /*now*/) {
   const Json sent = At(pod, {"spec"});
   pod = old;
   Json& spec = MakeObject(pod, "spec");
-  CopyOrErase(sent, "resources", spec);
+  const bool resizes_pod =
+      sent.contains("resources") && sent["resources"] != At(spec, {"resources"});
+  if (resizes_pod) spec["resources"] = sent["resources"];
   for (const char* list : kResizableLists) {
     const Json& containers = At(sent, {list});
     if (containers.size() != At(spec, {list}).size()) {
@@ -39,6 +43,7 @@ void KeepAllButResources(Json& pod, const Json& old, absl::Time /*now*/) {
         CopyOrErase(containers[i], name, spec[list][i]);
     }
   }
+  if (resizes_pod) SetPodResourceDefaults(spec);
 }
 
 // A kubelet that can resize reports the resources of running containers.
