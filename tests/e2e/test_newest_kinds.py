@@ -124,7 +124,8 @@ class NewestKinds(unittest.TestCase):
                                          "resourceClaims": [{"name": "a", "resourceClaimTemplateName": "t"}]})
         spec = self.api.create(CORE + "/pods", manifest)["spec"]
         self.assertEqual(self.api.request("PUT", path, named("shared", spec=spec | manifest["spec"]))[1]["spec"], spec)
-        resized = self.api.request("PATCH", path + "/resize", {"spec": {"resources": {"limits": {"memory": "1Gi"}}}})[1]
+        resized = self.api.request("PATCH", path + "/resize", {"spec": {"resources": {
+            "limits": {"cpu": "2", "memory": "1Gi"}}}})[1]
         self.assertEqual(resized["spec"]["resources"]["requests"], {"cpu": "1", "memory": "1Gi"})
         statuses = [{"name": "a", "resourceClaimName": "c"}]
         for sent, kept in ((statuses, statuses), (None, statuses), ([], None)):

@@ -7,7 +7,6 @@
 #include "server/kube/authorization/policy_rule.h"
 #include "server/kube/document/path.h"
 #include "server/kube/handlers/access.h"
-#include "server/kube/handlers/filters/missing_keys.h"
 #include "server/kube/handlers/reviews.h"
 
 namespace pintle::server::kube {
@@ -94,7 +93,7 @@ void AnswerAccess(const CallPtr& call, Json review) {
   AwaitDecision(call, Wait::kOutside, std::move(wanted),
                 [call, review = std::move(review)](Result<Decision> decision) mutable {
                   if (!decision.ok()) return call->reply.SendError(decision.error());
-                  if (!decision->allowed && MayBeBlind(*call))
+                  if (!decision->allowed && call->may_be_blind())
                     return call->reply.SendError(KeysUnavailable());
                   review["status"] = {{"allowed", decision->allowed}};
                   if (decision->is_denied) review["status"]["denied"] = true;
@@ -111,7 +110,7 @@ void AnswerRules(const CallPtr& call, Json review) {
       {{.verbs = {"*"}, .groups = {"*"}, .resources = {"*"}}, {.verbs = {"*"}, .paths = {"*"}}}};
   Authorizer* authorizer = call->face.authorizer.get();
   if (authorizer != nullptr) held = authorizer->RulesFor(*call->info.user, name_space);
-  if (MayBeBlind(*call)) return call->reply.SendError(KeysUnavailable());
+  if (call->may_be_blind()) return call->reply.SendError(KeysUnavailable());
   constexpr size_t kCopies = 5;  // the rules, their document and its text
   if (const Result<Done> charged = call->ticket->Hold(kCopies * held.bytes); !charged.ok())
     return call->reply.SendError(charged.error());

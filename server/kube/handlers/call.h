@@ -82,6 +82,10 @@ struct Call {
   const Resource& resource() const { return *info.resource; }
   net::Executor& executor() const { return reply.exchange->executor(); }
   absl::Time now() const { return face.options.now(); }
+  // Whether something has been taken for absent since it began, because a KMS plugin owes its key.
+  bool may_be_blind() const {
+    return reply.defer_error != nullptr && face.store.key_misses().verdicts != key_misses.verdicts;
+  }
   // Only the first error is sent.
   void Fail(const StatusError& error) {
     if (!std::exchange(is_ended, true)) reply.SendError(error);

@@ -197,6 +197,14 @@ StatusError ServiceUnavailable(std::string message) {
   return {.code = 503, .reason = "ServiceUnavailable", .message = std::move(message)};
 }
 
+StatusError KeysUnavailable() {
+  StatusError error = ServiceUnavailable(
+      "the KMS provider has not decrypted the roles, CRDs or rules of the cluster");
+  error.retry_after_seconds = 1;
+  error.lacks_key = error.awaits_key = true;
+  return error;
+}
+
 StatusError UnreadableGuard(std::string_view what, std::string_view why) {
   StatusError error =
       InternalError(StrCat("admission cannot read ", what, " (", why,

@@ -56,6 +56,8 @@ StatusError InternalError(std::string message);       // 500
 StatusError ServiceUnavailable(std::string message);  // 503
 // A webhook, policy, quota or limit range cannot be read, so a write that it may cover is rejected.
 StatusError UnreadableGuard(std::string_view what, std::string_view why);  // 500
+// In place of a denial that a missing KMS key may have caused.
+StatusError KeysUnavailable();  // 503
 // A resourceVersion that this cluster has not reached: reflectors know the cause and relist.
 StatusError TooLargeResourceVersion(int64_t asked, int64_t current);  // 504
 

@@ -18,7 +18,7 @@ bool DeferError(const CallPtr& call, const StatusError& error) {
   if (call->measured->has_started() || call->rechecks == Rechecks::kNothing) return false;
   // These come from code that takes what it cannot read for absent. Neither follows a write.
   const bool is_blind =
-      (error.code == 403 || (error.code == 404 && !call->has_resource())) && MayBeBlind(*call);
+      (error.code == 403 || (error.code == 404 && !call->has_resource())) && call->may_be_blind();
   if (!is_blind && !error.awaits_key && !error.unreadable_guard) return false;
   const bool has_met_pending = call->face.store.key_misses().pending != call->key_misses.pending;
   if (has_met_pending && call->key_waits < kMaxKeyWaits) {
@@ -38,19 +38,6 @@ bool DeferError(const CallPtr& call, const StatusError& error) {
 
 }  // namespace
 
-StatusError KeysUnavailable() {
-  StatusError error = ServiceUnavailable(
-      "the KMS provider has not decrypted the roles, CRDs or rules of the cluster");
-  error.retry_after_seconds = 1;
-  error.lacks_key = error.awaits_key = true;
-  return error;
-}
-
-bool MayBeBlind(const Call& call) {
-  return call.reply.defer_error != nullptr &&
-         call.face.store.key_misses().verdicts != call.key_misses.verdicts;
-}
-
 void DeferErrorsForKeys(const PassPtr& pass) {
   Call& call = *pass->call;
   if (!call.face.store.uses_kms()) return Continue(pass);
@@ -66,7 +53,7 @@ bool LacksServerState(const Call& call) {
   if (call.reply.defer_error == nullptr) return false;
   call.face.kinds.registry();
   call.face.apis.kinds();
-  return MayBeBlind(call);
+  return call.may_be_blind();
 }
 
 void RejectPartialDiscovery(const PassPtr& pass) {

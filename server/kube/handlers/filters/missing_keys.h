@@ -14,9 +14,5 @@ void RejectPartialDiscovery(const PassPtr& pass);
 
 // Whether a role, CRD or APIService that this request has looked for cannot be decrypted yet.
 bool LacksServerState(const Call& call);
-// Whether something has been taken for absent since the request began, for want of its key. A
-// denial is then no verdict, and KeysUnavailable is sent in its place.
-bool MayBeBlind(const Call& call);
-StatusError KeysUnavailable();
 
 }  // namespace pintle::server::kube
