@@ -77,7 +77,7 @@ std::vector<PemBlock> ReadPemBlocks(std::string_view text) {
       encoded.clear();
     } else if (open && absl::StartsWith(line, "-----END ")) {
       if (line == "-----END " + open->type + "-----" && absl::Base64Unescape(encoded, &open->der))
-        blocks.push_back(*std::move(open));
+        blocks.push_back(*open);
       open.reset();
     } else if (open && encoded.empty() && absl::StrContains(line, ':')) {
       open->has_headers = true;

@@ -1,6 +1,7 @@
 """The namespaced resources that a member serves, and for each list and map in their schemas an object in which it is long."""
 
 import json
+import math
 import os
 import sys
 import types
@@ -128,6 +129,8 @@ def discover(admin):
 
 class Schemas:
     """What Prober needs of a server."""
+
+    minor = math.inf  # Pintle has the fields of every release
 
     def __init__(self, admin):
         self.admin = admin

@@ -6,12 +6,14 @@ import concurrent.futures
 import json
 import os
 import unittest
+from pathlib import Path
 
 from api_client import BINDINGS, BOXES, CORE, CRDS, box, box_crd, encoded, send
 from api_server import CONFIG, TOKEN_REVIEWS, ApiServer
 from grpc_peers import KmsPlugin, read_fields
 from harness import main, wait_for
 from review_webhooks import ReviewWebhooks
+from tls_cluster import Authority
 
 SECRETS, MAPS = CORE + "/secrets", CORE + "/configmaps"
 PREFIX = b"k8s:enc:kms:v2:test:"
@@ -19,6 +21,10 @@ PREFIX = b"k8s:enc:kms:v2:test:"
 
 def secret(name):
     return {"metadata": {"name": name}, "stringData": {"password": "hunter2"}}
+
+
+def pod(name):
+    return {"metadata": {"name": name}, "spec": {"containers": [{"name": "c", "image": "i"}]}}
 
 
 class KmsTest(unittest.TestCase):
@@ -183,11 +189,36 @@ class NothingIsConcludedFromAMissingSeed(KmsTest):
 
     def test_a_quota_counts_every_pod(self):
         self.encrypt("pods")
-        self.api.create(CORE + "/pods", {"metadata": {"name": "p"}, "spec": {"containers": [{"name": "c", "image": "i"}]}})
+        self.api.create(CORE + "/pods", pod("first"))
         self.restart()
         self.api.create(CORE + "/resourcequotas", {"metadata": {"name": "q"}, "spec": {"hard": {"pods": "1"}}})
-        self.assertEqual(wait_for("the count", lambda: self.api.request("GET", CORE + "/resourcequotas/q")[1].get(
-            "status", {}).get("used"), 60), {"pods": "1"})
+        self.assertEqual(self.api.request("POST", CORE + "/pods", pod("second"))[0], 403)
+
+    def test_a_quota_that_cannot_be_counted_admits_nothing(self):
+        self.encrypt("pods")
+        self.api.create(CORE + "/pods", pod("first"))
+        self.plugin.keys.clear()
+        self.plugin.rotate()
+        self.restart()
+        self.api.create(CORE + "/resourcequotas", {"metadata": {"name": "q"}, "spec": {"hard": {"pods": "1"}}})
+        self.assertEqual(self.api.request("POST", CORE + "/pods", pod("second"))[0], 500)
+
+    def test_a_crd_takes_no_names_while_another_is_unreadable(self):
+        self.encrypt("customresourcedefinitions.apiextensions.k8s.io")
+        self.api.create(CRDS, box_crd("color"))
+        self.plugin.keys.clear()
+        self.plugin.rotate()
+        self.restart(ready=False)
+        rival = json.loads(json.dumps(box_crd("color")).replace("boxes", "crates"))
+        self.assertEqual(self.api.request("POST", CRDS, rival)[0], 503)
+
+    def test_a_new_ca_is_published(self):
+        self.encrypt("configmaps")
+        self.api.users = Authority(self.api.directory, "second")
+        self.restart()
+        path = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
+        ca = Path(self.api.users.ca).read_text().strip()
+        wait_for("the CA", lambda: ca in self.api.request("GET", path)[1]["data"]["client-ca-file"], 60)
 
     def test_a_token_is_valid_or_the_review_fails(self):
         self.encrypt("serviceaccounts")

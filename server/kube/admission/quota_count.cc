@@ -22,7 +22,7 @@ constexpr int64_t kObjectsAtOnce = 50;
 class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
  public:
   QuotaCount(Store& store, CustomKinds& kinds, net::Executor& executor, ObjectKey quota,
-             absl::AnyInvocable<void()> done)
+             absl::AnyInvocable<void(Result<Done>)> done)
       : store_(store),
         custom_kinds_(kinds),
         executor_(executor.Share()),
@@ -33,7 +33,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
     view_ = store_.view();
     Result<std::optional<Stored>> found = ReadObject(view_, QuotaResource(), key_);
     const Result<kv::EncodedKeyValue> recount = ReadPair(view_, recount_key_);
-    if (!found.ok() || !recount.ok() || ++counts_ > kMostCounts) return done_();
+    if (!found.ok() || !recount.ok() || ++counts_ > kMostCounts) return done_(Done{});
     has_recount_key_ = *recount != nullptr;
     if (!*found) return Commit({});
     // A correction has lost to writers, which do not wait for a quota that has a count.
@@ -44,7 +44,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
     for (const auto& [name, amount] : At(quota_.object, {"spec", "hard"}).items())
       used_.emplace(name, Quantity::Whole(0));
     ChooseKinds();
-    registry_->is_complete() ? CountKinds() : done_();
+    MayLackKind() ? done_(KeysUnavailable()) : CountKinds();
   }
 
  private:
@@ -61,11 +61,18 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
     }
   }
 
+  bool MayLackKind() const {
+    return !registry_->is_complete() && std::ranges::any_of(used_, [this](const auto& each) {
+      const auto uses = [&](const Resource* row) { return MayUse(*row, each.first); };
+      return each.first.starts_with("count/") && std::ranges::none_of(registry_->resources(), uses);
+    });
+  }
+
   void CountKinds() {
     while (!kinds_.empty()) {
       rest_ = CollectionRange(*kinds_.back(), key_.name_space);
       if (!CountsObjectsOnly(*kinds_.back())) return Step();
-      if (!CountPlain()) return done_();
+      if (!CountPlain()) return done_(Done{});
       kinds_.pop_back();
     }
     Write();
@@ -94,7 +101,10 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
     wanted.limit = kObjectsAtOnce;
     wanted.skip_count = true;
     const absl::StatusOr<kv::RangeResult> page = view_.Range(wanted);
-    if (!page.ok()) return done_();
+    if (!page.ok()) {
+      const StatusError error = FromMember(page.status(), false);
+      return error.lacks_key ? done_(error) : done_(Done{});
+    }
     for (const kv::EncodedKeyValue& encoded : page->kvs) {
       kv::KeyValueView pair;
       if (!kv::ParseKeyValue(*encoded, pair)) continue;
@@ -125,7 +135,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
 
   void Commit(StoreTxn txn) {
     if (has_recount_key_) txn.deletes.push_back(recount_key_);
-    if (txn.empty()) return done_();
+    if (txn.empty()) return done_(Done{});
     Propose(txn, /*then_count=*/false);
   }
 
@@ -134,7 +144,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
     store_.Commit(txn, ResumeOn(*executor_, [self = shared_from_this(),
                                              then_count](const absl::StatusOr<Committed>& outcome) {
                     const bool again = outcome.ok() && (then_count || !outcome->succeeded);
-                    again ? self->Start() : self->done_();
+                    again ? self->Start() : self->done_(Done{});
                   }));
   }
 
@@ -142,7 +152,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
   CustomKinds& custom_kinds_;
   const std::shared_ptr<net::Executor> executor_;
   const ObjectKey key_;
-  absl::AnyInvocable<void()> done_;
+  absl::AnyInvocable<void(Result<Done>)> done_;
   const std::string recount_key_ = RecountKey(key_.name_space, key_.name);
   bool has_recount_key_ = false;
   bool correcting_ = false;  // the last write was to replace a wrong count
@@ -158,7 +168,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
 }  // namespace
 
 void CountQuota(Store& store, CustomKinds& kinds, net::Executor& executor, ObjectKey quota,
-                absl::AnyInvocable<void()> done) {
+                absl::AnyInvocable<void(Result<Done>)> done) {
   std::make_shared<QuotaCount>(store, kinds, executor, std::move(quota), std::move(done))->Start();
 }
 

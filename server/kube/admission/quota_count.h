@@ -16,7 +16,8 @@
 namespace pintle::server::kube {
 
 // `done` is also called if it fails. The next writer or the QuotaKeeper then counts again.
+// Its error is only that of a key which a KMS plugin owes, for which counting again is too early.
 void CountQuota(Store& store, CustomKinds& kinds, net::Executor& executor, ObjectKey quota,
-                absl::AnyInvocable<void()> done);
+                absl::AnyInvocable<void(Result<Done>)> done);
 
 }  // namespace pintle::server::kube

@@ -99,6 +99,11 @@ StoreTxn PlanChangedCas(const FaceContext& face, const PublishedCas& cas, const 
   return plan.ok() ? std::move(plan->txn) : StoreTxn();
 }
 
+bool CanReadPublishedCas(const StoreView& view) {
+  const Resource& maps = *FindResource("", "v1", "configmaps");
+  return ReadPair(view, StorageKey(maps, {"kube-system", kExtensionAuthentication})).ok();
+}
+
 StoreTxn PlanLastUsed(const FaceContext& face, const std::string& key, const StoreView& view) {
   const Resource& secrets = *FindResource("", "v1", "secrets");
   const std::string path = key.substr(secrets.storage_prefix.size() + 1);

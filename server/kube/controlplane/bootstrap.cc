@@ -173,8 +173,9 @@ void Bootstrap::Make(net::Executor& executor, int rounds, Finished next) {
 void Bootstrap::PlanAndCommit(const StoreView& view, net::Executor& executor, int rounds,
                               Finished next) {
   const CasPtr planned = cas();
+  const bool can_compare = CanReadPublishedCas(view);
   std::vector<StoreTxn> txns = Plan(view, planned);
-  if (txns.empty()) {
+  if (txns.empty() && can_compare) {
     const std::lock_guard lock(mutex_);
     published_ = planned;
   }

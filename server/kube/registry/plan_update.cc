@@ -166,8 +166,10 @@ Result<Done> PrepareUpdate(WriteAttempt& attempt, Json& object, UpdateKind kind)
   KUBE_RETURN_IF_ERROR(ValidateUpdate(info, object, old, std::move(errors)));
 
   const bool is_main = info.scope() == UpdateScope::kMain;
-  if (IsDefinitionKind(resource) && !IsBeingDeleted(old))
+  if (IsDefinitionKind(resource) && !IsBeingDeleted(old)) {
+    if (!context.registry->is_complete()) return KeysUnavailable();
     SettleDefinitionStatus(*context.registry, object, context.now);
+  }
   const bool finalized = IsBeingDeleted(object) && NothingHoldsIt(object);
   if (ServiceAddresses::Concerns(resource) && is_main && !finalized)
     KUBE_RETURN_IF_ERROR(ChooseAddresses(attempt, object, &old));

@@ -25,7 +25,7 @@ void ValidateSignerName(const std::string& name, const std::string& field, Field
     for (const std::string& label : labels) {
       const Complaints found = complaints(label);
       for (const std::string& complaint : found) {
-        AddInvalid(errors, field, segment, "validating label \"" + label + "\": " + complaint);
+        AddInvalid(errors, field, segment, StrCat("validating label \"", label, "\": ", complaint));
       }
       if (!found.empty()) break;
     }

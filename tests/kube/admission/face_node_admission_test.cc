@@ -64,8 +64,9 @@ TEST_F(NodeAdmissionTest, NewKindsOfResizeNeedADeclaredFeature) {
       "InPlacePodLevelResourcesVerticalScaling","InPlacePodVerticalScalingInitContainers"]}})"));
   Resize(200, of_pod);
   Resize(200, of_init);
-  EXPECT_THAT(Resize(422, R"({"resources":null})"),
-              HasSubstr("pod-level resources cannot be removed"));
+  Resize(200, R"({"resources":null})");  // as a client that is older than the field
+  EXPECT_EQ(Must(200, "GET", std::string(kPods) + "/p")["spec"]["resources"]["requests"]["cpu"],
+            "2");
 }
 
 }  // namespace

@@ -60,12 +60,13 @@ class FakeKms final : net::HttpHandler {
     base::WireField field;
     return base::NextField(reader, field) ? std::string(field.bytes) : "";
   }
-  void Serve(const std::string& method, std::function<std::string(std::string_view)> respond) {
-    router_.Unary("/v2.KeyManagementService/" + method,
-                  [this, respond](std::string_view request, std::shared_ptr<net::GrpcCall> call) {
-                    fails ? call->Finish(absl::UnavailableError("down"))
-                          : call->Reply(respond(request));
-                  });
+  void Serve(const std::string& method,
+             const std::function<std::string(std::string_view)>& respond) {
+    router_.Unary(
+        "/v2.KeyManagementService/" + method,
+        [this, respond](std::string_view request, const std::shared_ptr<net::GrpcCall>& call) {
+          fails ? call->Finish(absl::UnavailableError("down")) : call->Reply(respond(request));
+        });
   }
   void Handle(net::HttpRequest, std::shared_ptr<net::HttpExchange> exchange) override {
     exchange->Respond(404, {}, "");
@@ -151,9 +152,9 @@ TEST_F(KmsPluginTest, AValueOpensOnlyWholeAndInItsPlace) {
 // The simple version is the plaintext that each thread remembers.
 TEST_F(KmsPluginTest, ThreadsReadWhatWasWrittenThroughRotationsFailuresAndExpiry) {
   std::atomic<int> opened_values = 0;
-  std::vector<std::jthread> threads;
-  for (int t = 0; t < 4; ++t) {
-    threads.emplace_back([&, random = std::mt19937(std::random_device()())]() mutable {
+  std::vector<std::jthread> threads(4);
+  for (std::jthread& thread : threads) {
+    thread = std::jthread([&, random = std::mt19937(std::random_device()())]() mutable {
       std::vector<std::pair<std::string, std::string>> written;
       while (opened_values < 2000 || kms_.key < 100'020) {
         if (random() % 50 == 0) ++kms_.key;

@@ -299,9 +299,8 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     quota_permit_.reset();
     ObjectKey key{info_.name_space, Name(plan.object)};
     AwaitQuotaCount(Wait::kCommit, std::move(key),
-                    [self = shared_from_this(), plan = std::move(plan)](Done) mutable {
-                      self->Finish(std::move(plan));
-                    });
+                    [self = shared_from_this(), plan = std::move(plan)](
+                        const Result<Done>&) mutable { self->Finish(std::move(plan)); });
   }
 
   // Only the last attempt's warnings and audit annotations count.
@@ -382,12 +381,11 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   // --- What the steps share
 
-  void AwaitQuotaCount(Wait wait, ObjectKey quota, absl::AnyInvocable<void(Done)> next) {
+  void AwaitQuotaCount(Wait wait, ObjectKey quota, absl::AnyInvocable<void(Result<Done>)> next) {
     const auto count = [&](auto resume) {
-      CountQuota(face_.store, face_.kinds, executor(), std::move(quota),
-                 [resume = std::move(resume)]() mutable { resume(Done{}); });
+      CountQuota(face_.store, face_.kinds, executor(), std::move(quota), std::move(resume));
     };
-    Await<Done>(call_, wait, count, std::move(next));
+    Await<Result<Done>>(call_, wait, count, std::move(next));
   }
 
   // Under the namespace's lock, so that only one write of this member counts.
@@ -396,7 +394,8 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     address_permit_.reset();
     WhenLocked(quota_lock(), quota_permit_, [self = shared_from_this()] {
       self->AwaitQuotaCount(Wait::kRead, {self->info_.name_space, self->attempt_->uncounted_quota},
-                            [self](Done) {
+                            [self](Result<Done> counted) {
+                              if (!counted.ok()) return self->Finish(std::move(counted).error());
                               if (self->allocates())
                                 self->Unlock();  // the address lock is taken first
                               self->Retry();

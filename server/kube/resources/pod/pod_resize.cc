@@ -87,8 +87,6 @@ Json WithNewCpuAndMemory(const Json& holder, Json old) {
 
 void ValidatePodLevelResize(const Json& spec, const Json& old, FieldErrors& errors) {
   if (At(spec, {"resources"}) == At(old, {"resources"})) return;
-  if (At(spec, {"resources"}).is_null())
-    return AddForbidden(errors, "spec.resources", "pod-level resources cannot be removed");
   ValidateNothingRemoved(spec, old, "spec", "pod-level resource", errors);
   if (!TypedEqual("core.v1.ResourceRequirements", At(spec, {"resources"}),
                   At(WithNewCpuAndMemory(spec, old), {"resources"})))
