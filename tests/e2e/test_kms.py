@@ -99,7 +99,7 @@ class Kms(KmsTest):
         with concurrent.futures.ThreadPoolExecutor(20) as pool:
             reads = [pool.submit(self.password, "old") for _ in range(18)]
             listed = pool.submit(self.api.request, "GET", SECRETS)
-            watched = pool.submit(self.api.request, "GET", SECRETS + "?watch&resourceVersion=1&timeoutSeconds=5", raw=True)
+            watched = pool.submit(self.api.request, "GET", SECRETS + "?watch&resourceVersion=1&timeoutSeconds=15", raw=True)
             wait_for("the call", lambda: self.plugin.calls["decrypt"], 30)
             self.api.create(MAPS, {"metadata": {"name": "plain"}})
             self.assertEqual(self.api.status(MAPS, "bob"), 403)

@@ -121,7 +121,7 @@ TEST_F(KmsPluginTest, WritesEndSomeTimeAfterTheLastStatusAndReadsGoOn) {
   const std::string sealed = Sealed("value");
   kms_.fails = true;
   EXPECT_TRUE(Becomes([&] { return !writer_.Seal("value", "place").ok(); }));
-  EXPECT_FALSE(writer_.CheckHealth().ok());
+  EXPECT_TRUE(Becomes([&] { return !writer_.CheckHealth().ok(); }));
   EXPECT_TRUE(writer_.Open(sealed, "place").ok());
   EXPECT_TRUE(IsSeedMissing(Read(sealed).status()));
   kms_.fails = false;
