@@ -148,7 +148,9 @@ def why(result):
 def found(result):
     code, out, err = result
     lines = [line for line in (err or out).splitlines() if line and not line.startswith("[WARNING]")]
-    for line in reversed(lines):
+    # etcd's other goroutines go on logging between the fatal line and the exit.
+    fatal = [line for line in lines if line.startswith('{"level":"fatal"')]
+    for line in reversed(fatal or lines):
         if line.startswith("{"):
             entry = json.loads(line)
             return code, entry.get("error", entry["msg"])

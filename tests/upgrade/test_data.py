@@ -47,7 +47,8 @@ class DataTest(unittest.TestCase):
         # These follow the running members' ports or gain the rules of a newer Kubernetes, and a GET is always current.
         # The lists cover them at the old revision.
         objects = told.get("content", {}).get("objects", {})
-        for path in [path for path in objects if re.search("/default/endpoint(slice)?s/kubernetes|/clusterroles/system:", path)]:
+        reconciled = re.compile("/default/endpoint(slice)?s/kubernetes|/clusterroles/system:|/role(binding)?s/system::leader-locking-")
+        for path in list(filter(reconciled.search, objects)):
             del objects[path]
         return folder, told
 
