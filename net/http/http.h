@@ -54,6 +54,12 @@ class Headers {
   const std::vector<std::pair<std::string, std::string>>& fields() const { return fields_; }
   // Memory without the fields' text. It dominates when there are many short fields.
   size_t table_bytes() const { return fields_.capacity() * sizeof(fields_[0]); }
+  // With the text.
+  size_t memory_bytes() const {
+    size_t bytes = table_bytes();
+    for (const auto& [name, value] : fields_) bytes += name.size() + value.size();
+    return bytes;
+  }
 
  private:
   std::vector<std::pair<std::string, std::string>> fields_;

@@ -5,8 +5,7 @@
 namespace pintle::net {
 
 void BacklogPart::ChargeBudget(size_t bytes) {
-  budget_->Add(static_cast<int64_t>(bytes) - static_cast<int64_t>(reported_bytes_));
-  reported_bytes_ = bytes;
+  charge_.Set(bytes);
   if (host_ != nullptr && bytes > kShareBytes && timer_ == nullptr) WatchTaking();
 }
 
@@ -14,8 +13,8 @@ void BacklogPart::WatchTaking() {
   taken_bytes_ = 0;
   timer_ = host_->executor().After(kPatience, [this] {
     timer_.reset();
-    if (reported_bytes_ <= kShareBytes) return;
-    if (budget_->full() && taken_bytes_ < kLeastTakenBytes) return host_->Abort();
+    if (charge_.amount() <= kShareBytes) return;
+    if (full() && taken_bytes_ < kLeastTakenBytes) return host_->Abort();
     WatchTaking();
   });
 }
@@ -25,20 +24,15 @@ void BacklogPart::End() {
   Report(0, 0);
 }
 
-void BacklogPart::MoveTo(Budget& budget) {
-  budget.Add(static_cast<int64_t>(reported_bytes_));
-  std::exchange(budget_, &budget)->Add(-static_cast<int64_t>(reported_bytes_));
-}
-
 Backlog::Backlog(const std::shared_ptr<Account>& account, SessionHost& host,
                  const FindAccount* find)
     : host_(host),
       connection_(account, &Account::connections),
       find_(find),
-      responses(account->responses, &host),
-      requests(account->requests, &host),
-      heads(account->heads, nullptr),
-      partial_head(account->partial_heads, nullptr) {
+      responses(account, &Account::responses, &host),
+      requests(account, &Account::requests, &host),
+      heads(account, &Account::heads, nullptr),
+      partial_head(account, &Account::partial_heads, nullptr) {
   connection_.Set(1);
   if (account->parent != nullptr) WatchConnections(BacklogPart::kPatience);
 }
@@ -46,10 +40,7 @@ Backlog::Backlog(const std::shared_ptr<Account>& account, SessionHost& host,
 void Backlog::AssignTo(const std::shared_ptr<Account>& account) {
   if (std::exchange(is_assigned_, true)) return;
   if (on_assigned_) std::exchange(on_assigned_, nullptr)();
-  responses.MoveTo(account->responses);
-  requests.MoveTo(account->requests);
-  heads.MoveTo(account->heads);
-  partial_head.MoveTo(account->partial_heads);
+  for (BacklogPart* part : {&responses, &requests, &heads, &partial_head}) part->MoveTo(account);
   connection_.MoveTo(account);
   timer_.reset();
   // Time enough to tell the client why.

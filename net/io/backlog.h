@@ -32,41 +32,38 @@ class BacklogPart {
   static constexpr absl::Duration kLookAgain = absl::Milliseconds(50);
 
   // `host`: is closed when it takes nothing; null: is not.
-  BacklogPart(Budget& budget, SessionHost* host) : budget_(&budget), host_(host) {}
-  ~BacklogPart() { End(); }
-  BacklogPart(const BacklogPart&) = delete;
-  BacklogPart& operator=(const BacklogPart&) = delete;
+  BacklogPart(std::shared_ptr<Account> account, Budget Account::*kind, SessionHost* host)
+      : charge_(std::move(account), kind), host_(host) {}
 
   // So much is kept now, after `taken_bytes` have gone.
   void Report(size_t bytes, size_t taken_bytes) {
     taken_bytes_ += taken_bytes;
     if (bytes < kWorthReporting) bytes = 0;
-    if (bytes != reported_bytes_) ChargeBudget(bytes);
+    if (bytes != charge_.amount()) ChargeBudget(bytes);
   }
   // The same, of what has grown since: only when it is worth a word before the batch ends.
   void ReportGrowth(size_t bytes) {
-    if (bytes >= reported_bytes_ + kShareBytes) Report(bytes, 0);
+    if (bytes >= charge_.amount() + kShareBytes) Report(bytes, 0);
   }
   // Whether a connection that keeps so much may keep `more_bytes` beside it.
   bool MayGrow(size_t bytes, size_t more_bytes) const {
-    return (bytes <= kShareBytes && more_bytes <= kShareBytes) || !budget_->full();
+    return (bytes <= kShareBytes && more_bytes <= kShareBytes) || !charge_.budget().full();
   }
   // A stream's next piece may be large, and one client may have thousands of connections.
   bool MayStream(size_t bytes) const { return !is_over_share() && MayGrow(bytes, 0); }
-  bool full() const { return budget_->full(); }
-  bool is_over_share() const { return budget_->over_share(); }
+  bool full() const { return charge_.budget().full(); }
+  bool is_over_share() const { return charge_.budget().over_share(); }
   // For a request that does not fit.
-  int http_status() const { return budget_->is_share() ? 429 : 503; }
-  void MoveTo(Budget& budget);
+  int http_status() const { return charge_.budget().is_share() ? 429 : 503; }
+  void MoveTo(const std::shared_ptr<Account>& account) { charge_.MoveTo(account); }
   void End();  // the connection keeps nothing any more
 
  private:
   void ChargeBudget(size_t bytes);
   void WatchTaking();
 
-  Budget* budget_;
+  Charge charge_;
   SessionHost* const host_;
-  size_t reported_bytes_ = 0;
   size_t taken_bytes_ = 0;                  // since timer_ began
   std::unique_ptr<Executor::Timer> timer_;  // while more than a share is kept
 };
@@ -95,7 +92,7 @@ class Backlog {
   void WatchConnections(absl::Duration delay);
 
   SessionHost& host_;
-  Charge connection_;  // before the parts: it keeps their account alive
+  Charge connection_;
   const FindAccount* const find_;
   std::shared_ptr<Backlog*> finding_;  // what `find_` may still call back
   bool is_assigned_ = false;

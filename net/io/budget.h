@@ -93,6 +93,8 @@ class Charge {
   void Set(size_t amount);
   void MoveTo(std::shared_ptr<Account> account);
   const std::shared_ptr<Account>& account() const { return account_; }
+  size_t amount() const { return amount_; }
+  const Budget& budget() const { return *account_.*kind_; }  // needs an account
 
  private:
   std::shared_ptr<Account> account_;

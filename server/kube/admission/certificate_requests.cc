@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/escaping.h"
 #include "object/text.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/authorizer.h"
@@ -43,10 +42,7 @@ bool MayUseSigner(const PlanContext& context, const char* verb, const std::strin
 }
 
 absl::StatusOr<crypto::CertificateRequest> ReadSigningRequest(const Json& object) {
-  const std::string encoded = StringAt(object, {"spec", "request"});
-  std::string pem;
-  absl::Base64Unescape({encoded.data(), encoded.size()}, &pem);
-  return crypto::ReadCertificateRequest(pem);
+  return crypto::ReadCertificateRequest(BytesAt(object, {"spec", "request"}));
 }
 
 void NameRequester(const PlanContext& context, Json& object) {

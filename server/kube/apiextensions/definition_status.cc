@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/escaping.h"
 #include "net/tls/certificates.h"
 #include "object/text.h"
 #include "server/kube/document/path.h"
@@ -76,9 +75,8 @@ void RememberStoredVersion(Json& definition) {
 }
 
 bool HasInvalidCaBundle(const Json& definition) {
-  std::string pem;
-  absl::Base64Unescape(
-      StringAt(definition, {"spec", "conversion", "webhook", "clientConfig", "caBundle"}), &pem);
+  const std::string pem =
+      BytesAt(definition, {"spec", "conversion", "webhook", "clientConfig", "caBundle"});
   return !pem.empty() && net::EndOf(pem) == absl::InfinitePast();
 }
 

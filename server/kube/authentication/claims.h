@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/escaping.h"
 #include "server/kube/document/path.h"
 #include "server/kube/meta/user.h"
 #include "server/kube/resources/resource.h"
@@ -33,8 +32,7 @@ inline Json UserInfoOf(const User& user) {
 
 // Decoded; empty if the Secret lacks it.
 inline std::string SecretValue(const Json& secret, std::string_view key) {
-  std::string value;
-  return absl::Base64Unescape(StringAt(secret, {"data", key}), &value) ? value : "";
+  return BytesAt(secret, {"data", key});
 }
 
 }  // namespace pintle::server::kube

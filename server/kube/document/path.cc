@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "object/times.h"
 
 namespace pintle::server::kube {
@@ -30,6 +31,11 @@ const Json& At(const Json& object, std::initializer_list<std::string_view> path)
 std::string StringAt(const Json& object, std::initializer_list<std::string_view> path) {
   const Json& value = At(object, path);
   return value.is_string() ? value.get_ref<const std::string&>() : std::string();
+}
+
+std::string BytesAt(const Json& object, std::initializer_list<std::string_view> path) {
+  std::string bytes;
+  return absl::Base64Unescape(StringAt(object, path), &bytes) ? bytes : std::string();
 }
 
 int64_t IntAt(const Json& object, std::initializer_list<std::string_view> path, int64_t otherwise) {

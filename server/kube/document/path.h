@@ -21,6 +21,8 @@ const Json& At(const Json& object, std::initializer_list<std::string_view> path)
 std::string StringAt(const Json& object, std::initializer_list<std::string_view> path);
 int64_t IntAt(const Json& object, std::initializer_list<std::string_view> path,
               int64_t otherwise = 0);
+// A field of bytes, decoded from base64; empty if it is missing or not base64.
+std::string BytesAt(const Json& object, std::initializer_list<std::string_view> path);
 // Sets object[name] = value unless a value is there; true when it did.
 bool SetDefault(Json& object, const char* name, Json value);
 // object[name] as an object, made when absent.

@@ -61,12 +61,8 @@ void PageReader::ReadOnce(Request request, Finished done) {
   CollectionIndex::Lookup lookup =
       index->Find(matcher_.requirements(), request.range, request.revision,
                   static_cast<size_t>(std::min(request.max_read, request.wanted)));
-  if (lookup.candidates && call_->resource().converter != nullptr)
-    return ReadCandidates(request, *lookup.candidates, std::move(done));
   if (lookup.candidates)
-    return done(PageOfCandidates(matcher_, call_->face.store.view(), request.revision,
-                                 *std::move(lookup.candidates), static_cast<size_t>(request.wanted),
-                                 request.find_cached));
+    return ReadCandidates(request, *std::move(lookup.candidates), std::move(done));
   if (!lookup.worth_waiting || ObjectsIn(request.range) <= kScannedWhileLoading)
     return Scan(request, std::move(done));
   const int64_t revision = request.revision;
@@ -95,22 +91,20 @@ void PageReader::Scan(const Request& request, Finished done) {
   ConvertAndSelect(*std::move(scanned), request.wanted, std::nullopt, std::move(done));
 }
 
-void PageReader::ReadCandidates(const Request& request, const Candidates& candidates,
-                                Finished done) {
-  const StoreView view = call_->face.store.view().At(request.revision);
-  if (request.revision < view.compact_revision())
-    return done(FromMember(kv::ErrCompacted(), false));
-  kv::RangeResult found;
-  size_t bytes = 0;
-  for (const Candidates::Candidate& candidate : candidates.sorted) {
-    found.more = bytes >= kMaxPageBytes;
-    if (found.more) break;
-    const auto one = view.Range({.range = {std::string(candidate.key), ""}});
-    if (!one.ok()) return done(FromMember(one.status(), false));
-    if (one->kvs.empty()) continue;  // created after the revision
-    bytes += found.kvs.emplace_back(one->kvs.front())->size();
+void PageReader::ReadCandidates(const Request& request, Candidates candidates, Finished done) {
+  const StoreView view = call_->face.store.view();
+  if (call_->resource().converter == nullptr) {
+    return done(PageOfCandidates(matcher_, view, request.revision, std::move(candidates),
+                                 static_cast<size_t>(request.wanted), request.find_cached));
   }
-  ConvertAndSelect(std::move(found), request.wanted, candidates.next_key, std::move(done));
+  // The selector must see the objects as the conversion webhook returns them.
+  Result<SelectedPage> all =
+      PageOfCandidates(Matcher(call_->resource(), {}), view, request.revision,
+                       std::move(candidates), SIZE_MAX, nullptr);
+  if (!all.ok()) return done(std::move(all));
+  kv::RangeResult read;
+  read.kvs = std::move(all->pairs);
+  ConvertAndSelect(std::move(read), request.wanted, std::move(all->next_key), std::move(done));
 }
 
 void PageReader::ConvertAndSelect(kv::RangeResult read, int64_t wanted,

@@ -40,8 +40,7 @@ class PageReader {
   void ReadOnce(Request request, Finished done);
   int64_t ObjectsIn(const kv::KeyRange& range);
   void Scan(const Request& request, Finished done);
-  // For a resource with a conversion webhook, whose selector sees the converted objects.
-  void ReadCandidates(const Request& request, const Candidates& candidates, Finished done);
+  void ReadCandidates(const Request& request, Candidates candidates, Finished done);
   // `next_key`: where to go on if all of `read` is used.
   void ConvertAndSelect(kv::RangeResult read, int64_t wanted, std::optional<std::string> next_key,
                         Finished done);

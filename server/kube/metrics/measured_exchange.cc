@@ -39,13 +39,13 @@ MeasuredExchange::~MeasuredExchange() {
   Complete(inner().executor().failed() ? 500 : status_.load());
 }
 
-void MeasuredExchange::Label(const net::HttpRequest& request, const RequestInfo& info) {
+void MeasuredExchange::Label(const net::HttpRequest& request, const RequestInfo& info,
+                             bool long_running) {
   if (metrics_ == nullptr || !labels_.empty()) return;
   const Resource& resource = *info.resource;
   labels_ = LabelValues({"apiserver", resource.group, resource.version, resource.plural,
                          info.subresource_name(), ScopeLabel(info), VerbLabel(request, info)});
   is_dry_run_ = info.query.Get("dryRun") == "All";
-  const bool long_running = info.verb == Verb::kWatch || IsRelayed(info.handler());
   const bool reads = info.verb == Verb::kGet || info.verb == Verb::kList;
   if (long_running) kind_ = ResponseTotals::Kind::kStream;
   gauge_ = long_running ? &metrics_->long_running_ : &metrics_->in_flight_;

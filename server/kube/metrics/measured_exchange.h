@@ -21,7 +21,7 @@ class MeasuredExchange final : public net::ForwardingExchange {
                    const net::HttpRequest& request);
   ~MeasuredExchange() override;
 
-  void Label(const net::HttpRequest& request, const RequestInfo& info);
+  void Label(const net::HttpRequest& request, const RequestInfo& info, bool long_running);
   void LabelPath(std::string_view path);  // one of a few: "/readyz"
   // The server gives up on the request: it has waited too long, or too many others wait.
   void NoteTerminated() { is_terminated_ = true; }

@@ -2,6 +2,7 @@
 // order.
 #pragma once
 
+#include <span>
 #include <vector>
 
 #include "server/kube/resources/resource.h"
@@ -30,10 +31,10 @@ Resource DeviceTaintRuleRow();
 Resource EndpointSliceRow();
 Resource EndpointsRow();
 Resource EventRow();
-Resource EventV1Row();
+Resource EventV1Row(const Resource& stored);
 Resource FlowSchemaRow();
 Resource HorizontalPodAutoscalerRow();
-Resource HorizontalPodAutoscalerV1Row();
+Resource HorizontalPodAutoscalerV1Row(const Resource& stored);
 Resource IPAddressRow();
 Resource IngressRow();
 Resource IngressClassRow();
@@ -78,6 +79,6 @@ Resource VolumeAttachmentRow();
 Resource VolumeAttributesClassRow();
 
 // Further versions of kinds above, for clients of Kubernetes 1.20 to 1.24.
-std::vector<Resource> OlderVersionRows();
+std::vector<Resource> OlderVersionRows(std::span<const Resource> rows);
 
 }  // namespace pintle::server::kube

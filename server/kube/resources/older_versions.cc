@@ -73,15 +73,15 @@ void SliceToStored(Json& slice) {
 
 }  // namespace
 
-std::vector<Resource> OlderVersionRows() {
+std::vector<Resource> OlderVersionRows(std::span<const Resource> rows) {
   return {
-      OtherVersion(HorizontalPodAutoscalerRow(), "io.k8s.api.autoscaling.v2beta2"),
-      OtherVersion(CronJobRow(), "io.k8s.api.batch.v1beta1"),
-      OtherVersion(EndpointSliceRow(), "io.k8s.api.discovery.v1beta1", SliceFromStored,
-                   SliceToStored),
-      OtherVersion(PodDisruptionBudgetRow(), "io.k8s.api.policy.v1beta1", BudgetFromStored,
-                   BudgetToStored),
-      OtherVersion(CSIStorageCapacityRow(), "io.k8s.api.storage.v1beta1"),
+      OtherVersion(StoredRow(rows, "HorizontalPodAutoscaler"), "io.k8s.api.autoscaling.v2beta2"),
+      OtherVersion(StoredRow(rows, "CronJob"), "io.k8s.api.batch.v1beta1"),
+      OtherVersion(StoredRow(rows, "EndpointSlice"), "io.k8s.api.discovery.v1beta1",
+                   SliceFromStored, SliceToStored),
+      OtherVersion(StoredRow(rows, "PodDisruptionBudget"), "io.k8s.api.policy.v1beta1",
+                   BudgetFromStored, BudgetToStored),
+      OtherVersion(StoredRow(rows, "CSIStorageCapacity"), "io.k8s.api.storage.v1beta1"),
   };
 }
 

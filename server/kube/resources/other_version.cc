@@ -1,8 +1,9 @@
 #include "server/kube/resources/other_version.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "server/kube/resources/rule_walker.h"
+#include "base/check.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -48,9 +49,15 @@ void WrapFunctions(Resource& row, TurnObject from, TurnObject to) {
 
 }  // namespace
 
+const Resource& StoredRow(std::span<const Resource> rows, std::string_view kind) {
+  const auto found = std::ranges::find(rows, kind, &Resource::kind);
+  PINTLE_CHECK(found != rows.end(), "a further version comes before the stored one");
+  return *found;
+}
+
 Resource OtherVersion(const Resource& stored, const std::string& package, TurnObject from_stored,
                       TurnObject to_stored) {
-  Resource row = WithFieldRules(stored);
+  Resource row = stored;
   row.stored_api_version = stored.group_version();
   row.version = package.substr(package.rfind('.') + 1);
   row.definition = package + "." + row.kind;

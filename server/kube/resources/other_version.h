@@ -7,13 +7,18 @@
 // then those of the stored form, and errors name its fields, as upstream's do. Pure; any thread.
 #pragma once
 
+#include <span>
 #include <string>
+#include <string_view>
 
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
 
 using TurnObject = void (*)(Json& object);
+
+// The first row of that kind, which must exist.
+const Resource& StoredRow(std::span<const Resource> rows, std::string_view kind);
 
 // `package` is "io.k8s.api.policy.v1beta1".
 Resource OtherVersion(const Resource& stored, const std::string& package,

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "server/kube/resources/kinds.h"
+#include "server/kube/resources/other_version.h"
 #include "server/kube/resources/rule_walker.h"
 
 namespace pintle::server::kube {
@@ -28,12 +29,12 @@ constexpr Resource (*kCoreRows[])() = {BindingRow,
 
 // The core group first, then groups in alphabetical order: kubectl's short names prefer the
 // earlier. Older versions come last, so that clients without a preference get the newest.
-std::vector<Resource> KindRows() {
+std::vector<Resource> MakeTable() {
   std::vector<Resource> rows;
   const auto add = [&rows](std::initializer_list<Resource (*)()> makers) {
-    for (const auto make : makers) rows.push_back(make());
+    for (const auto make : makers) rows.push_back(WithFieldRules(make()));
   };
-  for (const auto make : kCoreRows) rows.push_back(make());
+  for (const auto make : kCoreRows) rows.push_back(WithFieldRules(make()));
   add({MutatingAdmissionPolicyRow, MutatingAdmissionPolicyBindingRow,
        MutatingWebhookConfigurationRow, ValidatingAdmissionPolicyRow,
        ValidatingAdmissionPolicyBindingRow, ValidatingWebhookConfigurationRow,
@@ -41,17 +42,12 @@ std::vector<Resource> KindRows() {
        DeploymentRow, ReplicaSetRow, StatefulSetRow});
   for (Resource& row : AuthenticationReviewRows()) rows.push_back(std::move(row));
   for (Resource& row : AccessReviewRows()) rows.push_back(std::move(row));
-  add({HorizontalPodAutoscalerRow,
-       HorizontalPodAutoscalerV1Row,
-       CronJobRow,
-       JobRow,
-       CertificateSigningRequestRow,
-       ClusterTrustBundleRow,
-       PodCertificateRequestRow,
-       LeaseRow,
-       EndpointSliceRow,
-       EventV1Row,
-       FlowSchemaRow,
+  add({HorizontalPodAutoscalerRow});
+  rows.push_back(HorizontalPodAutoscalerV1Row(StoredRow(rows, "HorizontalPodAutoscaler")));
+  add({CronJobRow, JobRow, CertificateSigningRequestRow, ClusterTrustBundleRow,
+       PodCertificateRequestRow, LeaseRow, EndpointSliceRow});
+  rows.push_back(EventV1Row(StoredRow(rows, "Event")));
+  add({FlowSchemaRow,
        PriorityLevelConfigurationRow,
        IPAddressRow,
        IngressClassRow,
@@ -77,16 +73,7 @@ std::vector<Resource> KindRows() {
        VolumeAttachmentRow,
        VolumeAttributesClassRow,
        StorageVersionMigrationRow});
-  for (Resource& row : OlderVersionRows()) rows.push_back(std::move(row));
-  return rows;
-}
-
-std::vector<Resource> MakeTable() {
-  std::vector<Resource> rows = KindRows();
-  for (Resource& row : rows) {
-    // Further versions have the rules of the stored one.
-    if (row.stored_api_version.empty() && !row.is_review) row = WithFieldRules(std::move(row));
-  }
+  for (Resource& row : OlderVersionRows(rows)) rows.push_back(std::move(row));
   return rows;
 }
 

@@ -6,13 +6,12 @@
 #include "base/hash64.h"
 #include "object/text.h"
 #include "server/kube/openapi/protobuf_objects.h"
+#include "server/kube/storage/cache_slot.h"
 
 namespace pintle::server::kube {
 namespace {
 
 constexpr size_t kSpareBytes = 128;  // for resourceVersion and the transcoder's padding
-// Of two keys that were written at one revision.
-constexpr uint64_t kKeyBits = (uint64_t{1} << 48) - 1;
 
 }  // namespace
 
@@ -26,17 +25,13 @@ ObjectMessages::ObjectMessages(const Resource& resource, const ResponseForm& for
       seed_(base::Hash64(StrCat(resource.group_version(), kind_), 0)),
       kept_(kept) {}
 
-kv::Revision ObjectMessages::PlaceOf(std::string_view key, int64_t mod_revision) const {
-  return {mod_revision, static_cast<int64_t>(base::Hash64(key, seed_) & kKeyBits)};
-}
-
 kv::EncodedKeyValue ObjectMessages::Cached(std::string_view key, int64_t mod_revision) const {
-  return kept_.Get(PlaceOf(key, mod_revision));
+  return kept_.Get(CacheSlot(seed_, key, mod_revision));
 }
 
 Result<kv::EncodedKeyValue> ObjectMessages::Of(const kv::KeyValueView& pair,
                                                std::optional<int64_t> replaced) {
-  const kv::Revision place = PlaceOf(pair.key, pair.mod_revision);
+  const kv::Revision place = CacheSlot(seed_, pair.key, pair.mod_revision);
   if (kv::EncodedKeyValue known = kept_.Get(place)) return known;
   json_.clear();
   json_.reserve(pair.value.size() + kSpareBytes);
@@ -49,7 +44,7 @@ Result<kv::EncodedKeyValue> ObjectMessages::Of(const kv::KeyValueView& pair,
   } else {
     kv::ValueCache::Written written{.revision = place,
                                     .pair = made,
-                                    .outdated = PlaceOf(pair.key, *replaced),
+                                    .outdated = CacheSlot(seed_, pair.key, *replaced),
                                     .outdated_bytes = made->size()};
     kept_.Put({&written, 1});
   }

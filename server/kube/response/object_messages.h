@@ -37,8 +37,6 @@ class ObjectMessages {
                                  std::optional<int64_t> replaced = std::nullopt);
 
  private:
-  kv::Revision PlaceOf(std::string_view key, int64_t mod_revision) const;
-
   const std::string api_version_, kind_;  // as the client is told
   const ObjectText text_;
   const Definition* const definition_;

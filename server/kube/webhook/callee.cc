@@ -1,6 +1,5 @@
 #include "server/kube/webhook/callee.h"
 
-#include "absl/strings/escaping.h"
 #include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
@@ -13,7 +12,7 @@ Callee Callee::Of(const Json& client) {
   callee.service_path = StringAt(client, {"service", "path"});
   callee.service_port = IntAt(client, {"service", "port"}, 443);
   callee.takes_any_certificate = At(client, {"insecureSkipTLSVerify"}) == true;
-  absl::Base64Unescape(StringAt(client, {"caBundle"}), &callee.authorities);
+  callee.authorities = BytesAt(client, {"caBundle"});
   return callee;
 }
 

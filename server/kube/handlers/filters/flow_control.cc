@@ -108,10 +108,8 @@ size_t BytesOfRequest(const net::HttpRequest& request) {
   constexpr size_t kFixedBytes = 4096, kTermBytes = 512;
   const auto terms = static_cast<size_t>(std::ranges::count_if(
       request.query, [](char c) { return c == ',' || c == '%' || c == '&'; }));
-  size_t bytes = kFixedBytes + request.body.capacity() + request.headers.table_bytes() +
-                 4 * (request.path.size() + request.query.size()) + terms * kTermBytes;
-  for (const auto& [name, value] : request.headers.fields()) bytes += name.size() + value.size();
-  return bytes;
+  return kFixedBytes + request.body.capacity() + request.headers.memory_bytes() +
+         4 * (request.path.size() + request.query.size()) + terms * kTermBytes;
 }
 
 bool IsLongRunning(const Attributes& request) {
@@ -185,7 +183,8 @@ void GatherHeartbeats(const PassPtr& pass) {
 
 void TakeSeat(const PassPtr& pass) {
   Call& call = *pass->call;
-  if (call.has_resource() && !call.has_documents) call.measured->Label(call.request, call.info);
+  if (call.has_resource() && !call.has_documents)
+    call.measured->Label(call.request, call.info, IsLongRunning(call.attributes));
   const absl::Duration timeout = call.face.options.request_timeout;
   const absl::Duration max_wait = (timeout > absl::ZeroDuration() ? timeout : absl::Minutes(1)) / 4;
   Await<Result<Done>>(

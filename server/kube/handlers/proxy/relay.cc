@@ -80,8 +80,7 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
     headers_ = headers;
     const Result<RelayPolicy::Body> body = policy_->OnHead(status, headers_);
     if (!body.ok()) return Fail(body.error());
-    size_t bytes = headers_.table_bytes();
-    for (const auto& [name, value] : headers_.fields()) bytes += name.size() + value.size();
+    const size_t bytes = headers_.memory_bytes();
     // For as long as the relay lasts: a client that does not read leaves them with the connection.
     if (bytes <= net::BacklogPart::kWorthReporting) {
       head_bytes_.Add(bytes);

@@ -3,7 +3,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/escaping.h"
 #include "object/durations.h"
 #include "object/times.h"
 #include "server/crypto/certificate_request.h"
@@ -84,24 +83,23 @@ std::vector<Json> ConditionsOf(const Json& request, std::string_view type) {
   return found;
 }
 
-void ValidateRequestSignature(const std::string& encoded, FieldErrors& errors) {
-  std::string pem;
-  absl::Base64Unescape({encoded.data(), encoded.size()}, &pem);
-  if (const absl::Status verified = crypto::VerifyCertificateRequest(pem); !verified.ok())
-    AddInvalid(errors, "spec.request", encoded, std::string(verified.message()));
+void ValidateRequestSignature(const Json& spec, FieldErrors& errors) {
+  const absl::Status verified = crypto::VerifyCertificateRequest(BytesAt(spec, {"request"}));
+  if (!verified.ok())
+    AddInvalid(errors, "spec.request", StringAt(spec, {"request"}),
+               std::string(verified.message()));
 }
 
-void ValidateIssuedCertificate(const std::string& encoded, FieldErrors& errors) {
-  std::string pem;
-  absl::Base64Unescape({encoded.data(), encoded.size()}, &pem);
-  if (!encoded.empty() && pem.find("-----BEGIN CERTIFICATE-----") == std::string::npos)
+void ValidateIssuedCertificate(const Json& status, FieldErrors& errors) {
+  if (!StringAt(status, {"certificate"}).empty() &&
+      BytesAt(status, {"certificate"}).find("-----BEGIN CERTIFICATE-----") == std::string::npos)
     AddInvalid(errors, "status.certificate", "<certificate data>",
                "must contain at least one CERTIFICATE PEM block");
 }
 
 void ValidateSigningRequest(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
-  if (old == nullptr) ValidateRequestSignature(StringAt(spec, {"request"}), errors);
+  if (old == nullptr) ValidateRequestSignature(spec, errors);
   ValidateUsages(At(spec, {"usages"}), errors);
   ValidateSignerName(StringAt(spec, {"signerName"}), "spec.signerName", errors);
   ValidateDecisions(At(object, {"status", "conditions"}), errors);
@@ -148,8 +146,7 @@ Subresource SignerPart() {
       AddForbidden(errors, "status.certificate",
                    "updates may not modify existing certificate content");
     }
-    if (before.empty())
-      ValidateIssuedCertificate(StringAt(object, {"status", "certificate"}), errors);
+    if (before.empty()) ValidateIssuedCertificate(At(object, {"status"}), errors);
   };
   return part;
 }

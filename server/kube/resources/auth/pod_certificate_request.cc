@@ -7,7 +7,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/escaping.h"
 #include "absl/time/time.h"
 #include "object/text.h"
 #include "object/times.h"
@@ -26,8 +25,7 @@ constexpr char kChainField[] = "status.certificateChain";
 
 absl::StatusOr<std::string> RequestedKey(const Json& request) {
   constexpr size_t kMaxStubBytes = 10240;
-  std::string der;
-  absl::Base64Unescape(StringAt(request, {"spec", "stubPKCS10Request"}), &der);
+  const std::string der = BytesAt(request, {"spec", "stubPKCS10Request"});
   if (der.size() > kMaxStubBytes)
     return absl::InvalidArgumentError(StrCat("may not be more than ", kMaxStubBytes, " bytes"));
   return crypto::ReadPodKey(der);

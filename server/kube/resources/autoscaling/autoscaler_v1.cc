@@ -220,9 +220,9 @@ void AutoscalerToStored(Json& autoscaler) {
 
 }  // namespace
 
-Resource HorizontalPodAutoscalerV1Row() {
-  return OtherVersion(HorizontalPodAutoscalerRow(), "io.k8s.api.autoscaling.v1",
-                      AutoscalerFromStored, AutoscalerToStored);
+Resource HorizontalPodAutoscalerV1Row(const Resource& stored) {
+  return OtherVersion(stored, "io.k8s.api.autoscaling.v1", AutoscalerFromStored,
+                      AutoscalerToStored);
 }
 
 }  // namespace pintle::server::kube

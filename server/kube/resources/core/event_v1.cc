@@ -75,8 +75,8 @@ void ValidateChangedEvent(const Json& event, const Json& old, FieldErrors& error
 
 }  // namespace
 
-Resource EventV1Row() {
-  Resource row = OtherVersion(EventRow(), "io.k8s.api.events.v1", EventFromStored, EventToStored);
+Resource EventV1Row(const Resource& stored) {
+  Resource row = OtherVersion(stored, "io.k8s.api.events.v1", EventFromStored, EventToStored);
   row.group = "events.k8s.io";
   row.validate = [core = row.validate](const Json& object, const Json* old, FieldErrors& errors) {
     core(object, old, errors);
