@@ -232,12 +232,13 @@ constexpr Command kCommands[] = {
     {"kubeconfig", commands::KubeconfigMain},
     {"member", MemberCommand},
     {"migrate", commands::MigrateMain},
-    {"page", commands::PageMain},
+    {"page", commands::PageMain},  // web-ui's name in 1.0.0
     {"rollback", commands::RollbackMain},
     {"snapshot", commands::SnapshotMain},
     {"status", commands::StatusMain},
     {"undo", commands::UndoMain},
     {"version", Version},
+    {"web-ui", commands::PageMain},
 };
 
 // argv[0] is the command's name.

@@ -52,7 +52,7 @@ constexpr char kAboutCerts[] =
     "  pintle certs --keyring m3.keyring --small-member --out m3\n"
     "\n"
     "To lock out a lost machine, rotate the CAs and keys in three steps, each followed by a\n"
-    "rolling restart with the new keyrings (docs/keys.md):\n"
+    "rolling restart with the new keyrings (docs/certificates.md):\n"
     "\n"
     "  pintle certs --keyring m1.keyring --rotate=start --out 1 m1=10.0.0.1 m2=10.0.0.2\n"
     "  pintle certs --keyring 1/m1.keyring --rotate=switch --out 2\n"
@@ -72,8 +72,8 @@ constexpr char kAboutPage[] =
     "starts\n"
     "an eight-hour read-only session with the user's permissions:\n"
     "\n"
-    "  pintle page --keyring m1.keyring                           as an administrator\n"
-    "  pintle page --keyring m1.keyring --user jane --group dev   as another user\n"
+    "  pintle web-ui --keyring m1.keyring                           as an administrator\n"
+    "  pintle web-ui --keyring m1.keyring --user jane --group dev   as another user\n"
     "\n"
     "Exit status: 0 success, 1 failure, 2 usage error.";
 
@@ -361,7 +361,7 @@ int KubeconfigMain(int argc, char** argv) {
 }
 
 int PageMain(int argc, char** argv) {
-  CLI::App app(kAboutPage, "pintle page");
+  CLI::App app(kAboutPage, "pintle web-ui");
   Arguments arguments;
   AddUserOptions(app, arguments);
   app.get_option("--keyring")->required();

@@ -1,5 +1,5 @@
-// pintle certs, pintle kubeconfig, pintle page: what members, etcd's clients, users of the API and
-// their browsers show. Each ends with the exit status: 0 done, 1 failed, 2 usage.
+// pintle certs, pintle kubeconfig, pintle web-ui: what members, etcd's clients, users of the API
+// and their browsers show. Each ends with the exit status: 0 done, 1 failed, 2 usage.
 #pragma once
 
 namespace pintle::server::commands {

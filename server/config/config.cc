@@ -425,7 +425,7 @@ void PrintUsage(std::ostream& out) {
          "  pintle certs           create keyrings and certificates for members and users\n"
          "  pintle kubeconfig      print a kubeconfig for kubectl\n"
          "  pintle join-command    print the kubeadm command that joins a node\n"
-         "  pintle page            print a sign-in link for the web UI\n"
+         "  pintle web-ui          print a sign-in link for the web UI\n"
          "  pintle controllers     run the controllers against a cluster's API (--help for its "
          "flags)\n"
          "  pintle inspect         inspect a member's WAL, store or snapshot files\n"

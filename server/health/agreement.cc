@@ -183,7 +183,7 @@ void CompareRotation(const Survey& survey, std::vector<Finding>& found) {
       "rotation",
       absl::StrCat("a key rotation is in progress (step by member: ", GroupsText(steps), ")"),
       is_rolled_out
-          ? next + " (docs/keys.md)."
+          ? next + " (docs/certificates.md)."
           : RolloutAdvice(survey, "Finish rolling out the newest keyrings before the next step.")));
 }
 

@@ -1,5 +1,5 @@
 // Rotation: replaces a running cluster's CAs and sealing key in three steps. Members whose keyrings
-// are one step apart accept each other, so each step is a rolling restart (docs/keys.md).
+// are one step apart accept each other, so each step is a rolling restart (docs/certificates.md).
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The procedure of docs/keys.md, while clients write and watch: afterwards a lost machine's keyring opens nothing."""
+"""The procedure of docs/certificates.md, while clients write and watch: afterwards a lost machine's keyring opens nothing."""
 
 import base64
 import http.client

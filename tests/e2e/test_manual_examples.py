@@ -11,7 +11,7 @@ from harness import ROOT, ClusterTest, deploy, main
 
 # These run on the host. Sections that manage services or reach other machines belong to tests/package/guides.
 SECTIONS = (("operations", "Check the cluster's health"), ("operations", "No space"), ("backup", "Take a backup"),
-            ("kubernetes-api", None), ("page", None))
+            ("kubernetes-api", None), ("web-ui", None))
 
 
 class Manual(ClusterTest):

@@ -458,7 +458,7 @@ class SignInTest(BrowserTest):
     members = 1
 
     def link(self, *arguments):
-        done = subprocess.run([deploy.BINARY, "page", f"--keyring={self.cluster.keyring(0)}", f"--server={self.cluster.api_url(0)}",
+        done = subprocess.run([deploy.BINARY, "web-ui", f"--keyring={self.cluster.keyring(0)}", f"--server={self.cluster.api_url(0)}",
                                *arguments], capture_output=True, text=True, timeout=30, check=False)
         self.assertEqual((done.returncode, done.stderr), (0, ""))
         return done.stdout.strip()
@@ -481,7 +481,7 @@ class SignInTest(BrowserTest):
     def test_a_link_signs_in_once(self):
         url = self.cluster.api_url(0)
         stranger = self.open(url)
-        self.reads(stranger, "#sign-in", "pintle page --keyring")
+        self.reads(stranger, "#sign-in", "pintle web-ui --keyring")
         self.assertEqual(stranger.text("#view") + stranger.text("#tabs"), "")
 
         link = self.link()

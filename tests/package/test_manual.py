@@ -41,7 +41,7 @@ class ManualTest(unittest.TestCase):
     def test_pages_have_every_flag_and_render(self) -> None:
         pages: dict[str, list[list[str]]] = {
             "pintle": [[]], "pintle-certs": [["certs"]], "pintle-kubeconfig": [["kubeconfig"]],
-            "pintle-join-command": [["join-command"]], "pintle-page": [["page"]], "pintle-rollback": [["rollback"]],
+            "pintle-join-command": [["join-command"]], "pintle-web-ui": [["web-ui"]], "pintle-rollback": [["rollback"]],
             "pintle-migrate": [["migrate"]], "pintle-status": [["status"]], "pintle-downgrade": [["downgrade"]],
             "pintle-member": [["member", verb] for verb in ("add", "replace", "remove", "sync", "recover")],
             "pintle-controllers": [["controllers"]], "pintle-envtest": [["envtest"]],
@@ -71,7 +71,7 @@ class ManualTest(unittest.TestCase):
                 self.assertLess(len(entry.names), 5, entry.names)
 
     def test_bash_completes(self) -> None:
-        self.assertEqual(self.complete(""), ["status", "member", "certs", "kubeconfig", "join-command", "page", "controllers",
+        self.assertEqual(self.complete(""), ["status", "member", "certs", "kubeconfig", "join-command", "web-ui", "controllers",
                                              "inspect", "snapshot", "archive", "history", "undo", "migrate", "rollback",
                                              "downgrade", "envtest"])
         self.assertEqual(self.complete("member", "re"), ["replace", "remove", "recover", "resume"])

@@ -52,9 +52,9 @@ class PackageTest(unittest.TestCase):
         cls.release = os.path.basename(cls.package).split("_")[1]
         cls.machine.run("apt-get update", network=True)
 
-    def follow(self, heading: str) -> str:
+    def follow(self, heading: str, page: str = "install.md") -> str:
         """Runs a chapter's commands; what they print."""
-        return "".join(self.machine.shell(block) for block in guide.blocks("install.md", heading))
+        return "".join(self.machine.shell(block) for block in guide.blocks(page, heading))
 
     def show(self, setting: str) -> str:
         return self.machine.run(f"systemctl show --value --property {setting} pintle").strip()
@@ -217,11 +217,11 @@ class PackageTest(unittest.TestCase):
 
     def test_09_image_runs_kubeadms_manifest(self) -> None:
         """What kubelet would do of it: command, folders of the host, the host's network, and then the probes."""
-        image, = re.findall(r"(?m)^localhost/\S+$", self.follow("Run it in place of kubeadm's etcd"))
+        image, = re.findall(r"(?m)^localhost/\S+$", self.follow("Run it in place of kubeadm's etcd", "containers.md"))
         self.assertRegex(image, rf"^localhost/pintle/etcd:3\.\d+\.\d+-pintle\.{re.escape(self.release)}$")
         with open(os.path.join(ROOT, "deploy", "chart", "Chart.yaml"), encoding="utf-8") as file:
             self.assertIn(f"\nversion: {self.release}\nappVersion: {image.split(':')[1]} ", file.read())
-        self.assertIn(image, guide.read("install.md"))
+        self.assertIn(image, guide.read("containers.md"))
         with open(os.path.join(HERE, "etcd.yaml"), encoding="utf-8") as file:
             manifest = file.read()
         command = re.findall(r"^    - (etcd|--\S+)$", manifest, re.M)

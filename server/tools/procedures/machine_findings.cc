@@ -16,7 +16,7 @@ const char* RenewalAdvice(CertificateReport::Renewal renewal) {
     case CertificateReport::Renewal::kByMember:
       return "Restart the member, which renews it.";
     case CertificateReport::Renewal::kByRotation:
-      return "Rotate the keys (docs/keys.md).";
+      return "Rotate the keys (docs/certificates.md).";
     case CertificateReport::Renewal::kByOperator:
       break;
   }
