@@ -4,10 +4,10 @@
 #include <chrono>
 #include <climits>
 #include <list>
-#include <mutex>
 #include <optional>
 #include <utility>
 
+#include "base/mutex.h"
 #include "net/client/http1_client_session.h"
 #include "net/io_threads.h"
 
@@ -22,20 +22,22 @@ struct PoolDescriptors {
 
   // Null: none is left.
   std::shared_ptr<void> Take() {
-    const std::lock_guard lock(mutex);
+    const base::MutexLock lock(mutex);
     const bool is_spare = used_spare < spare;
     if (!is_spare && (used_shared >= shared->most() / 2 || !shared->Take())) return nullptr;
     ++(is_spare ? used_spare : used_shared);
     return {this, [this, bound = is_spare ? nullptr : shared](void*) {
-              const std::lock_guard held(mutex);
+              const base::MutexLock held(mutex);
               --(bound == nullptr ? used_spare : used_shared);
               if (bound != nullptr) bound->Give();
             }};
   }
 
-  std::mutex mutex;
-  int spare = INT_MAX / 2, used_spare = 0, used_shared = 0;
-  std::shared_ptr<ConnectionBound> shared = std::make_shared<ConnectionBound>(0);
+  base::Mutex mutex;
+  int spare ABSL_GUARDED_BY(mutex) = INT_MAX / 2, used_spare ABSL_GUARDED_BY(mutex) = 0,
+            used_shared ABSL_GUARDED_BY(mutex) = 0;
+  std::shared_ptr<ConnectionBound> shared ABSL_GUARDED_BY(mutex) =
+      std::make_shared<ConnectionBound>(0);
 };
 
 // Each HttpClient here carries one request at a time, and so stands for one connection.
@@ -173,14 +175,14 @@ CancelRequest SendPooled(Executor& executor, HttpOrigin origin, HttpClientReques
 
 void LimitPooledConnections(int spare, std::shared_ptr<ConnectionBound> shared) {
   PoolDescriptors& all = PoolDescriptors::Get();
-  const std::lock_guard lock(all.mutex);
+  const base::MutexLock lock(all.mutex);
   all.spare = std::min(spare, INT_MAX / 2);
   all.shared = std::move(shared);
 }
 
 int MaxPooledConnections() {
   PoolDescriptors& all = PoolDescriptors::Get();
-  const std::lock_guard lock(all.mutex);
+  const base::MutexLock lock(all.mutex);
   return all.spare + all.shared->most() / 2;
 }
 

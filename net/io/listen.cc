@@ -9,13 +9,13 @@
 #include <cctype>
 #include <cerrno>
 #include <cstring>
-#include <mutex>
 #include <optional>
 #include <system_error>
 #include <utility>
 #include <vector>
 
 #include "base/advice.h"
+#include "base/mutex.h"
 #include "base/status_macros.h"
 #include "net/io/concat.h"
 #include "net/io/dial.h"
@@ -97,8 +97,8 @@ absl::Status BindAndListen(int file, const BindAddress& address, bool reuse_port
 }
 
 struct InheritedSockets {
-  std::mutex mutex;
-  std::vector<int> files;
+  base::Mutex mutex;
+  std::vector<int> files ABSL_GUARDED_BY(mutex);
 };
 
 InheritedSockets& Inherited() {
@@ -109,7 +109,7 @@ InheritedSockets& Inherited() {
 // -1: there is none.
 int TakeInherited(const BindAddress& address) {
   InheritedSockets& inherited = Inherited();
-  const std::lock_guard lock(inherited.mutex);
+  const base::MutexLock lock(inherited.mutex);
   for (int& file : inherited.files) {
     sockaddr_storage bound{};
     socklen_t size = sizeof bound;
@@ -159,13 +159,15 @@ absl::StatusOr<ListeningSocket> ListenTcp(const std::string& host, uint16_t port
 }
 
 void InheritListeningSocket(int file) {
-  const std::lock_guard lock(Inherited().mutex);
-  Inherited().files.push_back(file);
+  InheritedSockets& inherited = Inherited();
+  const base::MutexLock lock(inherited.mutex);
+  inherited.files.push_back(file);
 }
 
 void CloseInheritedSockets() {
-  const std::lock_guard lock(Inherited().mutex);
-  for (const int file : std::exchange(Inherited().files, {})) {
+  InheritedSockets& inherited = Inherited();
+  const base::MutexLock lock(inherited.mutex);
+  for (const int file : std::exchange(inherited.files, {})) {
     if (file >= 0) close(file);
   }
 }

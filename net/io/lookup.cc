@@ -5,10 +5,11 @@
 #include <asio/post.hpp>
 #include <cerrno>
 #include <map>
-#include <mutex>
 #include <set>
 #include <thread>
 #include <utility>
+
+#include "base/mutex.h"
 
 namespace pintle::net {
 namespace {
@@ -25,8 +26,8 @@ struct LookupTable {
     return table;
   }
 
-  std::mutex mutex;
-  std::map<std::string, std::set<PendingLookup*>> by_name;
+  base::Mutex mutex;
+  std::map<std::string, std::set<PendingLookup*>> by_name ABSL_GUARDED_BY(mutex);
 };
 
 class PendingLookup final : public Lookup {
@@ -37,7 +38,7 @@ class PendingLookup final : public Lookup {
         done_(std::make_shared<LookedUp>(std::move(done))) {}
   ~PendingLookup() override {
     LookupTable& table = LookupTable::Get();
-    const std::lock_guard lock(table.mutex);
+    const base::MutexLock lock(table.mutex);
     if (const auto name = table.by_name.find(host_); name != table.by_name.end())
       name->second.erase(this);
   }
@@ -74,7 +75,7 @@ LookupResult ResolveName(const std::string& host) {
 void ResolveAndDeliver(const std::string& host) {
   const LookupResult addresses = ResolveName(host);
   LookupTable& table = LookupTable::Get();
-  const std::lock_guard lock(table.mutex);
+  const base::MutexLock lock(table.mutex);
   for (const PendingLookup* lookup : table.by_name[host]) lookup->Deliver(addresses);
   table.by_name.erase(host);
 }
@@ -90,7 +91,7 @@ std::unique_ptr<Lookup> LookUp(const asio::any_io_executor& executor, const std:
     return lookup;
   }
   LookupTable& table = LookupTable::Get();
-  const std::lock_guard lock(table.mutex);
+  const base::MutexLock lock(table.mutex);
   if (!table.by_name.contains(host)) {
     if (table.by_name.size() == kMaxNamesAtOnce) {
       lookup->Deliver(absl::ResourceExhaustedError("too many names are being resolved"));

@@ -87,7 +87,7 @@ ClientChain::~ClientChain() {
 ClientVerdict ClientChain::Current() {
   const absl::Time now = absl::Now();
   std::shared_ptr<const TlsMaterial> material = policy_->Recent(now);
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   if (material == judged_by_ && now <= verdict_.expiry) return verdict_;
   const StoreContextPtr check = ClientCheck(material->server.get(), leaf_, sent_);
   if (check == nullptr) return {.refusal = "out of memory"};

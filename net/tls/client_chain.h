@@ -5,11 +5,11 @@
 #include <openssl/x509.h>
 
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "absl/time/time.h"
+#include "base/mutex.h"
 #include "net/io/peer_identity.h"
 #include "net/tls/tls_material.h"
 
@@ -42,9 +42,9 @@ class ClientChain final : public ClientTrust {
   X509* const leaf_;
   STACK_OF(X509) * const sent_;  // may be null
   const std::string address_;
-  std::mutex mutex_;  // guards the rest
-  std::shared_ptr<const TlsMaterial> judged_by_;
-  ClientVerdict verdict_;
+  base::Mutex mutex_;
+  std::shared_ptr<const TlsMaterial> judged_by_ ABSL_GUARDED_BY(mutex_);
+  ClientVerdict verdict_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace pintle::net

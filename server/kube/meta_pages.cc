@@ -47,19 +47,18 @@ std::shared_ptr<const MetaPages::Document> MetaPages::Cached(const RegistryPtr& 
                                                              const RemoteApis::Kinds& remote,
                                                              const std::string& name,
                                                              absl::FunctionRef<Json()> make) {
-  const auto is_current = [&] {
-    return documents_.registry == registry && documents_.remote == remote;
+  const auto is_current = [&](const Documents& documents) {
+    return documents.registry == registry && documents.remote == remote;
   };
-  std::unique_lock lock(mutex_);
-  if (const auto known = documents_.by_name.find(name);
-      is_current() && known != documents_.by_name.end())
-    return known->second;
-  lock.unlock();
+  if (const base::MutexLock lock(mutex_); is_current(documents_)) {
+    const auto known = documents_.by_name.find(name);
+    if (known != documents_.by_name.end()) return known->second;
+  }
   std::string json = Dump(make());
   std::string etag = StrCat("\"", absl::BytesToHexString(crypto::Sha256(json)), "\"");
   auto document = std::make_shared<const Document>(Document{std::move(json), std::move(etag)});
-  lock.lock();
-  if (!is_current()) documents_ = {registry, remote, {}};
+  const base::MutexLock lock(mutex_);
+  if (!is_current(documents_)) documents_ = {registry, remote, {}};
   return documents_.by_name[name] = std::move(document);
 }
 

@@ -4,10 +4,10 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "absl/functional/function_ref.h"
+#include "base/mutex.h"
 #include "server/kube/handlers/call.h"
 #include "server/kube/openapi_pages.h"
 
@@ -39,8 +39,8 @@ class MetaPages {
   bool HandleIssuer(const net::HttpRequest& request, const Reply& reply);  // authentication/
 
   FaceContext& face_;
-  std::mutex mutex_;
-  Documents documents_;  // under the mutex
+  base::Mutex mutex_;
+  Documents documents_ ABSL_GUARDED_BY(mutex_);
   OpenApiPages openapi_{face_};
 };
 

@@ -50,7 +50,7 @@ void SendDocument(const std::shared_ptr<DocumentRequest>& request) {
 
 const OpenApiDocuments::Body& OpenApiPages::Build(const RegistryPtr& registry,
                                                   const std::string& path, bool as_protobuf) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   OpenApiDocuments& documents = registry->documents();
   if (last_ != nullptr && last_ != registry) documents.Reuse(last_->documents());
   last_ = registry;

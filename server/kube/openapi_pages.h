@@ -2,9 +2,9 @@
 // has changed only its group's v3 document is built again. Threads: any.
 #pragma once
 
-#include <mutex>
 #include <string>
 
+#include "base/mutex.h"
 #include "server/kube/handlers/call.h"
 
 namespace pintle::server::kube {
@@ -21,8 +21,8 @@ class OpenApiPages {
                                       bool as_protobuf);
 
   FaceContext& face_;
-  std::mutex mutex_;
-  RegistryPtr last_;  // whose documents were last asked for
+  base::Mutex mutex_;
+  RegistryPtr last_ ABSL_GUARDED_BY(mutex_);  // whose documents were last asked for
 };
 
 }  // namespace pintle::server::kube

@@ -74,7 +74,7 @@ void ClusterSignIns::CatchUp(net::Executor& executor, absl::AnyInvocable<void()>
 std::optional<Credentials> ClusterSignIns::Find(const std::string& cookie) {
   const std::optional<SignInRecord> session = Unexpired(Kind::kSession, cookie);
   if (!session) return local_.Find(cookie);
-  if (const std::lock_guard lock(mutex_); signed_out_.contains(session->key())) return std::nullopt;
+  if (const base::MutexLock lock(mutex_); signed_out_.contains(session->key())) return std::nullopt;
   const std::optional<Stored> stored = Read(*session);
   return stored ? DecodeCredentials(stored->credentials, tls_) : std::nullopt;
 }
@@ -85,7 +85,7 @@ void ClusterSignIns::SignOut(const std::string& cookie, net::Executor& executor,
   const std::optional<SignInRecord> session = Unexpired(Kind::kSession, cookie);
   if (!session || !Read(*session)) return executor.Post(std::move(done));
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     // A store that is being rebuilt may lack a record that it will hold again.
     if (signed_out_.size() >= kMaxSessions && member_.store_usable())
       std::erase_if(signed_out_, [this](const auto& entry) { return !Read(entry.second); });
@@ -103,7 +103,7 @@ bool ClusterSignIns::HasLeader() const {
 
 bool ClusterSignIns::TakeLinkAllowance() {
   const absl::Time now = now_();
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   if (absl::AbsDuration(now - minute_start_) >= absl::Minutes(1)) {
     minute_start_ = now;
     links_this_minute_ = 0;

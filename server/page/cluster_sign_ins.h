@@ -13,13 +13,13 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "base/mutex.h"
 #include "net/io/executor.h"
 #include "net/tls/tls_policy.h"
 #include "server/kube/storage/store_txn.h"
@@ -77,10 +77,11 @@ class ClusterSignIns {
   const std::shared_ptr<net::TlsPolicy> tls_;
   const std::function<absl::Time()> now_;
   SignIns local_;
-  std::mutex mutex_;  // guards the rest
-  absl::Time minute_start_ = absl::InfinitePast();
-  int links_this_minute_ = 0;
-  std::map<std::string, SignInRecord> signed_out_;  // by key; only those still in the store
+  base::Mutex mutex_;
+  absl::Time minute_start_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
+  int links_this_minute_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::map<std::string, SignInRecord> signed_out_
+      ABSL_GUARDED_BY(mutex_);  // by key; only those still in the store
 };
 
 }  // namespace pintle::server::page

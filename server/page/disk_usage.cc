@@ -5,9 +5,10 @@
 #include <chrono>
 #include <filesystem>
 #include <map>
-#include <mutex>
 #include <system_error>
 #include <utility>
+
+#include "base/mutex.h"
 
 namespace pintle::server::page {
 namespace {
@@ -41,10 +42,10 @@ bool AddDirectory(const std::string& directory, BytesByInode& files) {
 struct DiskUsage::State {
   std::vector<std::string> directories;
 
-  std::mutex mutex;  // guards the rest
-  bool measuring = false;
-  std::optional<Space> space;
-  std::optional<std::chrono::steady_clock::time_point> measured;
+  base::Mutex mutex;
+  bool measuring ABSL_GUARDED_BY(mutex) = false;
+  std::optional<Space> space ABSL_GUARDED_BY(mutex);
+  std::optional<std::chrono::steady_clock::time_point> measured ABSL_GUARDED_BY(mutex);
 };
 
 std::optional<DiskUsage::Space> DiskUsage::Measure(std::span<const std::string> directories) {
@@ -69,14 +70,14 @@ DiskUsage::DiskUsage(replica::LocalMember& member, std::vector<std::string> dire
 }
 
 std::optional<DiskUsage::Space> DiskUsage::Read() {
-  const std::lock_guard lock(state_->mutex);
+  const base::MutexLock lock(state_->mutex);
   const absl::Duration age =
       state_->measured ? absl::FromChrono(std::chrono::steady_clock::now() - *state_->measured)
                        : absl::InfiniteDuration();
   if (age >= kInterval && !std::exchange(state_->measuring, true)) {
     member_.RunInBackground([state = state_] {
       const std::optional<Space> space = Measure(state->directories);
-      const std::lock_guard done(state->mutex);
+      const base::MutexLock done(state->mutex);
       state->measuring = false;
       state->space = space;
       state->measured = std::chrono::steady_clock::now();

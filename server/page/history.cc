@@ -17,7 +17,7 @@ History::Traffic TrafficSince(std::span<const RequestTotals> now,
 }  // namespace
 
 void History::Add(Sample sample) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   // A new term shows a re-elected leader too. The first leader seen may have been elected long ago.
   const bool election = sample.leader_id != 0 && leader_term_ != 0 && sample.term != leader_term_;
   if (sample.leader_id != 0) leader_term_ = sample.term;
@@ -38,12 +38,12 @@ void History::Add(Sample sample) {
 }
 
 std::vector<History::Point> History::points() const {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   return {points_.begin(), points_.end()};
 }
 
 History::Window History::window() const {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   if (samples_.size() < 2) return {};
   const Sample& first = samples_.front();
   const Sample& last = samples_.back();

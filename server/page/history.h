@@ -7,11 +7,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <mutex>
 #include <optional>
 #include <vector>
 
 #include "absl/time/time.h"
+#include "base/mutex.h"
 #include "server/page/request_totals.h"
 
 namespace pintle::server::page {
@@ -63,10 +63,10 @@ class History {
   Window window() const;
 
  private:
-  mutable std::mutex mutex_;  // guards the rest
-  std::deque<Sample> samples_;
-  std::deque<Point> points_;
-  uint64_t leader_term_ = 0;  // of the last sample with a leader
+  mutable base::Mutex mutex_;
+  std::deque<Sample> samples_ ABSL_GUARDED_BY(mutex_);
+  std::deque<Point> points_ ABSL_GUARDED_BY(mutex_);
+  uint64_t leader_term_ ABSL_GUARDED_BY(mutex_) = 0;  // of the last sample with a leader
 };
 
 }  // namespace pintle::server::page

@@ -129,7 +129,7 @@ std::unique_ptr<FileSystem> DiskReserve::Wrap(FileSystem& inner, Share share) {
 uint64_t DiskReserve::size_bytes() const { return files_->FileSize(path_).value_or(0); }
 
 void DiskReserve::Resize(uint64_t target_bytes, uint64_t keep_free_bytes) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   target_bytes_ = target_bytes - target_bytes % kReserveChunkBytes;
   uint64_t size = size_bytes();
   if (size == target_bytes_) return;
@@ -144,7 +144,7 @@ void DiskReserve::Resize(uint64_t target_bytes, uint64_t keep_free_bytes) {
 }
 
 void DiskReserve::Release(uint64_t bytes, Share share) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   const uint64_t size = size_bytes();
   const uint64_t floor = share == Share::kHalf ? target_bytes_ / 2 : 0;
   // With that much free here, the write was to another disk.

@@ -10,9 +10,9 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 
+#include "base/mutex.h"
 #include "server/storage/file_system.h"
 
 namespace pintle::server::storage {
@@ -44,8 +44,8 @@ class DiskReserve {
   const std::shared_ptr<FileSystem> files_;
   const std::string path_;
   const std::unique_ptr<FileSystem> wrapped_;
-  std::mutex mutex_;  // held while the file changes
-  uint64_t target_bytes_ = 0;
+  base::Mutex mutex_;  // held while the file changes
+  uint64_t target_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace pintle::server::storage

@@ -1,12 +1,11 @@
 #include "server/archive/writer/archiver_thread.h"
 
 #include <chrono>
-#include <condition_variable>
-#include <mutex>
 #include <optional>
 #include <utility>
 
 #include "base/log.h"
+#include "base/mutex.h"
 #include "server/storage/background_thread.h"
 
 namespace pintle::server::archive {
@@ -20,7 +19,7 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
   }
 
   void Attach(replica::Member& member) {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     member_ = &member;
   }
 
@@ -35,36 +34,41 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
       const std::optional<Capture> capture = AwaitCapture(/*is_last=*/true);
       more = capture && archiver_.Flush(*capture);
     }
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     has_ended_ = true;
-    changed_.notify_all();
+    changed_.SignalAll();
   }
 
   // False: the thread still runs.
   bool Stop(absl::Duration patience) {
     constexpr std::chrono::milliseconds kCancellationTakes(1200);
-    std::unique_lock lock(mutex_);
+    const base::MutexLock lock(mutex_);
     is_stopping_ = true;
-    changed_.notify_all();
-    const auto has_ended = [this] { return has_ended_; };
-    if (!changed_.wait_for(lock, absl::ToChronoMilliseconds(patience), has_ended))
+    changed_.SignalAll();
+    if (!AwaitEnd(absl::ToChronoMilliseconds(patience)))
       base::LogWarning("stopping before the last writes are archived");
     member_ = nullptr;
     bucket_->Cancel();
-    changed_.notify_all();
-    return changed_.wait_for(lock, kCancellationTakes, has_ended);
+    changed_.SignalAll();
+    return AwaitEnd(kCancellationTakes);
   }
 
   Report report() const { return archiver_.report(); }
 
  private:
+  bool AwaitEnd(std::chrono::milliseconds patience) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    const auto deadline = base::CondVar::Clock::now() + patience;
+    while (!has_ended_ && changed_.WaitUntil(mutex_, deadline)) continue;
+    return has_ended_;
+  }
+
   // Polls, so that neither Raft nor apply has to wake this thread.
   bool AwaitWork(bool pauses) {
     constexpr std::chrono::milliseconds kPoll(250);
-    std::unique_lock lock(mutex_);
+    const base::MutexLock lock(mutex_);
     while (!is_stopping_ &&
            (std::exchange(pauses, false) || !archiver_.IsDue(member_->status().is_leader)))
-      changed_.wait_for(lock, kPoll);
+      changed_.WaitUntil(mutex_, base::CondVar::Clock::now() + kPoll);
     return !is_stopping_;
   }
 
@@ -74,16 +78,16 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
       std::optional<Capture> capture;
     };
     const auto slot = std::make_shared<Slot>();
-    std::unique_lock lock(mutex_);
+    const base::MutexLock lock(mutex_);
     if (member_ == nullptr) return std::nullopt;
     TakeCapture(*member_, clock_.WallTime(), /*asks_quorum=*/!is_last,
                 [self = shared_from_this(), slot](std::optional<Capture> capture) {
-                  const std::lock_guard held(self->mutex_);
+                  const base::MutexLock held(self->mutex_);
                   *slot = {true, std::move(capture)};
-                  self->changed_.notify_all();
+                  self->changed_.SignalAll();
                 });
-    changed_.wait(
-        lock, [&] { return slot->is_filled || member_ == nullptr || (is_stopping_ && !is_last); });
+    while (!slot->is_filled && member_ != nullptr && (!is_stopping_ || is_last))
+      changed_.Wait(mutex_);
     return std::move(slot->capture);
   }
 
@@ -91,11 +95,11 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
   const std::shared_ptr<Bucket> bucket_;
   Archiver archiver_;
 
-  std::mutex mutex_;  // guards the rest; never held during a step
-  std::condition_variable changed_;
-  replica::Member* member_ = nullptr;
-  bool is_stopping_ = false;
-  bool has_ended_ = false;
+  base::Mutex mutex_;  // never held during a step
+  base::CondVar changed_;
+  replica::Member* member_ ABSL_GUARDED_BY(mutex_) = nullptr;
+  bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;
+  bool has_ended_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 ArchiverThread::ArchiverThread(ArchiverOptions options, std::shared_ptr<Bucket> bucket, Keys keys,

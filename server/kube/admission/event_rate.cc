@@ -26,7 +26,7 @@ std::string EventKey(const std::string& type, const RequestInfo& info, const Jso
 
 Result<Done> EventRateLimiter::Admit(const RequestInfo& info, const Json& event, absl::Time now) {
   Result<Done> verdict = Done{};
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   for (size_t i = 0; i < limits_.size(); ++i) {
     const EventRateLimit& limit = limits_[i];
     std::map<std::string, Bucket>& buckets = buckets_[i];

@@ -2,12 +2,12 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
+#include "base/mutex.h"
 #include "server/kube/admission/admission_config.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/request/request.h"
@@ -29,8 +29,9 @@ class EventRateLimiter {
   };
 
   const std::vector<EventRateLimit> limits_;
-  std::mutex mutex_;
-  std::vector<std::map<std::string, Bucket>> buckets_;  // of each limit, by key
+  base::Mutex mutex_;
+  std::vector<std::map<std::string, Bucket>> buckets_
+      ABSL_GUARDED_BY(mutex_);  // of each limit, by key
 };
 
 }  // namespace pintle::server::kube

@@ -13,16 +13,17 @@ constexpr size_t kLargeRulesBytes = size_t{32} << 10;
 
 LargeRules::LargeRules(Store& store, std::string_view group, std::string_view plural)
     : range_(CollectionRange(*FindResource(group, "v1", plural), "")),
-      follower_(
-          store, range_,
-          {.forget =
-               [this] {
-                 by_key_.clear();
-                 by_namespace_.clear();
-                 large_namespaces_ = 0;
-               },
-           .put = [this](const kv::KeyValueView& pair) { SetSize(pair.key, pair.value.size()); },
-           .remove = [this](std::string_view key) { SetSize(key, 0); }}) {}
+      follower_(store, range_,
+                {.forget =
+                     [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+                       by_key_.clear();
+                       by_namespace_.clear();
+                       large_namespaces_ = 0;
+                     },
+                 .put = [this](const kv::KeyValueView& pair) ABSL_EXCLUSIVE_LOCKS_REQUIRED(
+                            mutex_) { SetSize(pair.key, pair.value.size()); },
+                 .remove = [this](std::string_view key)
+                               ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { SetSize(key, 0); }}) {}
 
 void LargeRules::SetSize(std::string_view key, size_t bytes) {
   const std::string_view path = key.substr(range_.key.size());
@@ -37,7 +38,7 @@ void LargeRules::SetSize(std::string_view key, size_t bytes) {
 
 bool LargeRules::AreIn(const std::string& name_space) {
   if (large_namespaces_ == 0 && !follower_.has_news()) return false;
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   follower_.CatchUp();
   const auto found = by_namespace_.find(name_space);
   return found != by_namespace_.end() && found->second >= kLargeRulesBytes;

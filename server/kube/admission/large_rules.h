@@ -5,10 +5,10 @@
 #include <atomic>
 #include <cstddef>
 #include <map>
-#include <mutex>
 #include <string>
 #include <string_view>
 
+#include "base/mutex.h"
 #include "server/kube/storage/store_follower.h"
 
 namespace pintle::server::kube {
@@ -22,14 +22,15 @@ class LargeRules {
   bool AreIn(const std::string& name_space);
 
  private:
-  // 0: it is gone. Needs the mutex.
-  void SetSize(std::string_view key, size_t bytes);
+  // 0: it is gone.
+  void SetSize(std::string_view key, size_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const kv::KeyRange range_;
   std::atomic<int> large_namespaces_ = 0;
-  std::mutex mutex_;  // guards the rest, but for has_news
-  std::map<std::string, size_t> by_key_, by_namespace_;
-  StoreFollower follower_;
+  base::Mutex mutex_;
+  std::map<std::string, size_t> by_key_ ABSL_GUARDED_BY(mutex_), by_namespace_
+      ABSL_GUARDED_BY(mutex_);
+  StoreFollower follower_;  // catches up under the mutex, which its listener therefore holds
 };
 
 }  // namespace pintle::server::kube

@@ -139,7 +139,7 @@ class AddressRepair::Run : public std::enable_shared_from_this<Run> {
   Result<Done> PlanNodePorts() {
     KUBE_ASSIGN_OR_RETURN(NodePorts ports, NodePorts::Load(view_, repair_.addresses_.node_ports));
     const absl::Time now = repair_.now_();
-    const std::lock_guard lock(repair_.mutex_);
+    const base::MutexLock lock(repair_.mutex_);
     const std::map<int64_t, absl::Time> before = std::exchange(repair_.unused_since_, {});
     for (int64_t port = ports.covered().first; port <= ports.covered().last; ++port) {
       if (!found_.is_complete || !ports.IsTaken(port) || found_.ports.contains(port)) continue;

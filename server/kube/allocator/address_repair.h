@@ -9,10 +9,10 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <utility>
 
 #include "absl/functional/any_invocable.h"
+#include "base/mutex.h"
 #include "net/io/executor.h"
 #include "server/kube/allocator/service_addresses.h"
 #include "server/kube/storage/round.h"
@@ -40,8 +40,9 @@ class AddressRepair {
   const std::function<absl::Time()> now_;
   std::atomic<bool> repaired_ = false;
 
-  std::mutex mutex_;
-  std::map<int64_t, absl::Time> unused_since_;  // node ports that are taken by no Service
+  base::Mutex mutex_;
+  std::map<int64_t, absl::Time> unused_since_
+      ABSL_GUARDED_BY(mutex_);  // node ports that are taken by no Service
 
   // RunIfDue's.
   absl::Time last_run_ = absl::InfinitePast();

@@ -3,30 +3,30 @@
 #include "base/hash64.h"
 #include "object/text.h"
 #include "server/kube/resources/structural/custom_shape.h"
+#include "server/kube/storage/cache_slot.h"
 
 namespace pintle::server::kube {
 namespace {
 
 // A change to the CRD's spec makes all earlier results unreachable.
-kv::Revision PlaceOfConverted(const Resource& resource, const kv::KeyValueView& stored) {
-  const uint64_t seed = base::Hash64(StrCat(resource.crd->identity, "/", resource.version), 0);
-  return {stored.mod_revision, static_cast<int64_t>(base::Hash64(stored.key, seed) >> 16)};
+uint64_t FormOf(const Resource& resource) {
+  return base::Hash64(StrCat(resource.crd->identity, "/", resource.version), 0);
 }
 
 }  // namespace
 
 kv::EncodedKeyValue ConvertedObjects::Find(const Resource& resource,
                                            const kv::KeyValueView& stored) {
-  return cache_.Get(PlaceOfConverted(resource, stored));
+  return cache_.Get(CacheSlot(FormOf(resource), stored.key, stored.mod_revision));
 }
 
 std::unique_ptr<ConvertedObjects::Duty> ConvertedObjects::Begin(const Resource& resource,
                                                                 const kv::KeyValueView& stored,
                                                                 Told told) {
-  const kv::Revision place = PlaceOfConverted(resource, stored);
-  std::unique_lock lock(mutex_);
+  const kv::Revision place = CacheSlot(FormOf(resource), stored.key, stored.mod_revision);
+  base::ReleasableMutexLock lock(mutex_);
   if (kv::EncodedKeyValue known = cache_.Get(place)) {
-    lock.unlock();
+    lock.Release();
     told(std::move(known));
     return nullptr;
   }
@@ -39,9 +39,9 @@ std::unique_ptr<ConvertedObjects::Duty> ConvertedObjects::Begin(const Resource& 
 void ConvertedObjects::Publish(kv::Revision place, const kv::EncodedKeyValue& result) {
   kv::ValueCache::Written converted{.revision = place, .pair = result};
   if (result != nullptr) cache_.Put({&converted, 1});
-  std::unique_lock lock(mutex_);
+  base::ReleasableMutexLock lock(mutex_);
   auto entry = under_way_.extract({place.main, place.sub});
-  lock.unlock();
+  lock.Release();
   for (Told& told : entry.mapped()) told(result);
 }
 

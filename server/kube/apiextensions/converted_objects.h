@@ -5,11 +5,11 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "base/mutex.h"
 #include "kv/record/value_cache.h"
 #include "server/kube/resources/resource.h"
 
@@ -45,8 +45,8 @@ class ConvertedObjects {
   void Publish(kv::Revision place, const kv::EncodedKeyValue& result);
 
   kv::ValueCache& cache_;
-  std::mutex mutex_;
-  std::map<std::pair<int64_t, int64_t>, std::vector<Told>> under_way_;
+  base::Mutex mutex_;
+  std::map<std::pair<int64_t, int64_t>, std::vector<Told>> under_way_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace pintle::server::kube

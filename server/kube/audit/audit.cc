@@ -46,7 +46,7 @@ Json AuditedNotes(const AuditNotes& notes) {
   return kept;
 }
 
-Json ObjectReference(const AuditRecord& record) {
+Json ObjectReference(const AuditRecord& record) ABSL_EXCLUSIVE_LOCKS_REQUIRED(record.mutex) {
   const Attributes& wanted = record.wanted;
   Json reference = Json::object();
   const std::pair<const char*, const std::string*> parts[] = {
@@ -84,7 +84,8 @@ void AddStatus(std::string_view response, Json& line) {
 }
 
 // As text, since they may be large. `line` ends with its brace.
-void AddBodies(const AuditRecord& record, std::string response, std::string& line) {
+void AddBodies(const AuditRecord& record, std::string response, std::string& line)
+    ABSL_EXCLUSIVE_LOCKS_REQUIRED(record.mutex) {
   line.pop_back();
   if (!record.request_object.empty())
     StrAppend(&line, R"(,"requestObject":)", record.request_object);
@@ -95,7 +96,7 @@ void AddBodies(const AuditRecord& record, std::string response, std::string& lin
 }
 
 // The query holds an exec's command. Only what could not run is cut, or anybody could fill the log.
-std::string UriOf(const AuditRecord& record) {
+std::string UriOf(const AuditRecord& record) ABSL_EXCLUSIVE_LOCKS_REQUIRED(record.mutex) {
   const bool is_known = record.user != nullptr && record.user->name != User::Anonymous().name;
   return is_known || record.is_allowed ? record.uri : record.uri.substr(0, kMostTextBytes);
 }
@@ -105,8 +106,14 @@ bool Logs(const AuditRule& rule, std::string_view stage) {
 }
 
 void ChooseRule(AuditRecord& record, AuditSink& sink) {
+  const base::MutexLock lock(record.mutex);
   record.rule = &record.policy->RuleFor(record.user.get(), record.wanted);
   ++sink.requests_by_level.at(static_cast<size_t>(record.rule->level));
+}
+
+bool IsDeletion(const AuditRecord& record) {
+  const base::MutexLock lock(record.mutex);
+  return record.wanted.verb == "delete";
 }
 
 class AuditedExchange final : public net::ForwardingExchange {
@@ -201,8 +208,7 @@ class AuditedExchange final : public net::ForwardingExchange {
     if (record_->policy == nullptr) return Log("ResponseComplete", status);
     // Upstream has this one event for a request that is not authenticated.
     const char* stage = record_->rule == nullptr ? "ResponseStarted" : "ResponseComplete";
-    const bool is_status =
-        status >= 400 || (record_->wanted.verb == "delete" && body.size() < kMostTextBytes);
+    const bool is_status = status >= 400 || (IsDeletion(*record_) && body.size() < kMostTextBytes);
     const bool is_kept = body.data() == body_.data() ? wants_response() : KeepsChunk(body.size());
     if (!is_kept && (!is_status || body.size() > kMaxPartBytes)) body = {};
     if (record_->is_long_running && record_->rule != nullptr && stream_status_ == 0)
@@ -266,7 +272,7 @@ std::shared_ptr<AuditRecord> BeginAudit(const net::HttpRequest& request, const A
 }
 
 void NoteObjectMeta(AuditRecord& record, const Json& object) {
-  const std::lock_guard lock(record.mutex);
+  const base::MutexLock lock(record.mutex);
   const auto take = [&object](const char* field, std::string& value) {
     if (value.empty()) value = StringAt(object, {"metadata", field}).substr(0, kMostTextBytes);
   };
@@ -278,14 +284,14 @@ void NoteObjectMeta(AuditRecord& record, const Json& object) {
 
 void Annotate(AuditRecord* record, const std::string& key, std::string value) {
   if (record == nullptr) return;
-  const std::lock_guard lock(record->mutex);
+  const base::MutexLock lock(record->mutex);
   record->notes[key] = std::move(value);
 }
 
 size_t NoteRequestObject(AuditRecord& record, BodyKind kind, const Json& object) {
   std::string text = object.is_structured() ? Dump(object) : "";
   if (kind == BodyKind::kObject) text = AuditedObject(*record.rule, std::move(text));
-  const std::lock_guard lock(record.mutex);
+  const base::MutexLock lock(record.mutex);
   record.request_object = std::move(text);
   return record.request_object.size();
 }
@@ -298,7 +304,7 @@ void NoteReceived(AuditRecord& record, AuditSink& sink) {
 }
 
 void NoteAuthorization(AuditRecord& record, bool allowed, const std::string& reason) {
-  const std::lock_guard lock(record.mutex);
+  const base::MutexLock lock(record.mutex);
   record.is_allowed = allowed;
   if (record.policy == nullptr) return;
   record.notes["authorization.k8s.io/decision"] = allowed ? "allow" : "forbid";
@@ -307,6 +313,7 @@ void NoteAuthorization(AuditRecord& record, bool allowed, const std::string& rea
 
 bool IsWorthALine(const AuditRecord& record, int status) {
   if (status == 401 || status == 403 || record.relayed) return true;
+  const base::MutexLock lock(record.mutex);
   const Attributes& wanted = record.wanted;
   if (wanted.resource.empty()) return false;
   if (wanted.resource == "leases" || wanted.resource == "events") return false;
@@ -316,7 +323,7 @@ bool IsWorthALine(const AuditRecord& record, int status) {
 
 std::string AuditLine(const AuditRecord& record, std::string_view stage, int status, absl::Time now,
                       std::string response) {
-  const std::lock_guard lock(record.mutex);
+  const base::MutexLock lock(record.mutex);
   Json sources = record.forwarded_for;
   if (const std::string peer = WithoutPort(record.source);
       sources.empty() || sources.back() != peer)

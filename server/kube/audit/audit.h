@@ -12,11 +12,11 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "absl/time/time.h"
+#include "base/mutex.h"
 #include "net/http/http.h"
 #include "server/kube/audit/audit_policy.h"
 #include "server/kube/authorization/attributes.h"
@@ -41,12 +41,6 @@ struct AuditRecord {
   absl::Time received;
   UserPtr user;          // whose credentials were shown; null: they were not good
   UserPtr impersonated;  // as whom it was done; null: as oneself
-  Attributes wanted;
-  AuditNotes notes;
-  std::string uid, resource_version;  // that the request's object names
-  // Guards these, is_allowed and request_object: a write on a worker changes them, maybe while its
-  // deadline is logged.
-  mutable std::mutex mutex;
   bool relayed = false;  // to a kubelet or a pod: logged when it starts and when it ends
   bool is_long_running = false;
 
@@ -54,8 +48,17 @@ struct AuditRecord {
   const AuditPolicy* policy = nullptr;
   const AuditRule* rule = nullptr;           // null: the request is not authenticated yet
   std::vector<std::string> forwarded_for{};  // as the client or a proxy claims
-  bool is_allowed = false;
-  std::string request_object{};  // as it was decoded, in JSON, if the rule asks for it
+
+  // A write on a worker changes these, maybe while its deadline is logged.
+  mutable base::Mutex mutex;
+  Attributes wanted ABSL_GUARDED_BY(mutex);
+  AuditNotes notes ABSL_GUARDED_BY(mutex);
+  // That the request's object names.
+  std::string uid ABSL_GUARDED_BY(mutex), resource_version ABSL_GUARDED_BY(mutex);
+  bool is_allowed ABSL_GUARDED_BY(mutex) = false;
+  // As it was decoded, in JSON, if the rule asks for it.
+  std::string request_object ABSL_GUARDED_BY(mutex);
+};  // as it was decoded, in JSON, if the rule asks for it
 };
 
 // `policy` may be null.

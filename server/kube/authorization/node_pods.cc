@@ -124,7 +124,7 @@ std::vector<std::string> UsedBy(const Json& pod) { return UsesOfPod(pod).Collect
 std::shared_ptr<const NodePods::Pod> NodePods::Read(const StoreView& view, const std::string& key,
                                                     int64_t mod_revision) {
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     const auto cached = cache_.find(key);
     if (cached != cache_.end() && cached->second->mod_revision == mod_revision)
       return cached->second;
@@ -141,7 +141,7 @@ std::shared_ptr<const NodePods::Pod> NodePods::Read(const StoreView& view, const
     std::erase_if(used, [](const std::string& each) { return !each.starts_with("pods/"); });
   auto pod = std::make_shared<const Pod>(
       Pod{pair.mod_revision, StringAt(object, {"spec", "nodeName"}), std::move(used)});
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   if (cache_.size() >= kMaxCachedPods) cache_.clear();
   return cache_[key] = std::move(pod);
 }

@@ -4,13 +4,13 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
+#include "base/mutex.h"
 #include "server/kube/resources/resource.h"
 #include "server/kube/storage/store.h"
 
@@ -45,8 +45,9 @@ class NodePods {
 
   Store& store_;
   IndexSet& indexes_;
-  std::mutex mutex_;
-  absl::flat_hash_map<std::string, std::shared_ptr<const Pod>> cache_;  // by key
+  base::Mutex mutex_;
+  absl::flat_hash_map<std::string, std::shared_ptr<const Pod>> cache_
+      ABSL_GUARDED_BY(mutex_);  // by key
 };
 
 // spec.nodeName of a pod as it is stored.

@@ -117,17 +117,17 @@ void Bootstrap::Run(const RoundPtr& round) {
 }
 
 void Bootstrap::Publish(PublishedCas cas) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   cas_ = std::make_shared<const PublishedCas>(std::move(cas));
 }
 
 Bootstrap::CasPtr Bootstrap::cas() {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   return cas_;
 }
 
 bool Bootstrap::is_published() {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   return published_ == cas_;
 }
 
@@ -176,7 +176,7 @@ void Bootstrap::PlanAndCommit(const StoreView& view, net::Executor& executor, in
   const bool can_compare = CanReadPublishedCas(view);
   std::vector<StoreTxn> txns = Plan(view, planned);
   if (txns.empty() && can_compare) {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     published_ = planned;
   }
   if (txns.empty() || rounds == 0) return next(Done{});

@@ -9,10 +9,10 @@
 
 #include <atomic>
 #include <memory>
-#include <mutex>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "base/mutex.h"
 #include "server/kube/controlplane/compactor.h"
 #include "server/kube/controlplane/policy_keeper.h"
 #include "server/kube/handlers/face_context.h"
@@ -51,9 +51,9 @@ class Bootstrap {
   PolicyKeeper policy_;
   Compactor& compactor_;
   std::atomic<bool> done_ = false;
-  std::mutex mutex_;  // guards the next two
+  base::Mutex mutex_;
   // Once per start or change, or members would overwrite each other throughout a rolling restart.
-  CasPtr cas_, published_;
+  CasPtr cas_ ABSL_GUARDED_BY(mutex_), published_ ABSL_GUARDED_BY(mutex_);
   bool compared_ranges_ = false;  // Run's
 };
 

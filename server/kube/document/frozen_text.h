@@ -68,6 +68,8 @@ class FrozenText {
   std::string text_;
   std::unique_ptr<Node[]> nodes_;
   mutable std::atomic<uint32_t> owners_ = 0;
+  // Not for ABSL_GUARDED_BY: a thawed object is published by its atomic flag, and read without
+  // this.
   mutable std::mutex thawing_;
 };
 

@@ -20,7 +20,7 @@ constexpr size_t kMaxLoggedOwnerBytes = 256;
 
 void CpuHistory::AddAt(Clock::time_point now, std::chrono::nanoseconds used, bool is_on_worker) {
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     paid_at_ = std::min(std::max(paid_at_, now) + kCoreFraction * used, now + kMaxDebt);
     if (used >= kLongStep && !is_on_worker) long_steps_until_ = now + kLongStepMemory;
     if (paid_at_ <= now + kAllowedDebt || now < quiet_until_) return;
@@ -34,17 +34,17 @@ void CpuHistory::AddAt(Clock::time_point now, std::chrono::nanoseconds used, boo
 }
 
 bool CpuHistory::IsHeavy(Clock::time_point now) const {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   return paid_at_ > now + kAllowedDebt || now < long_steps_until_;
 }
 
 bool CpuHistory::HasLongSteps(Clock::time_point now) const {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   return now < long_steps_until_;
 }
 
 bool CpuHistory::IsIdle(Clock::time_point now) const {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   return now >= std::max(paid_at_, long_steps_until_);
 }
 

@@ -2,10 +2,10 @@
 #pragma once
 
 #include <chrono>
-#include <mutex>
 #include <string>
 #include <utility>
 
+#include "base/mutex.h"
 #include "net/io/cpu_meter.h"
 
 namespace pintle::server::kube {
@@ -41,9 +41,10 @@ class CpuHistory final : public net::CpuMeter {
 
   WorkerMeter worker_meter_{*this};
   const std::string owner_;
-  mutable std::mutex mutex_;
-  Clock::time_point paid_at_;  // when its allowance will have covered what it has used
-  Clock::time_point long_steps_until_, quiet_until_;
+  mutable base::Mutex mutex_;
+  Clock::time_point paid_at_
+      ABSL_GUARDED_BY(mutex_);  // when its allowance will have covered what it has used
+  Clock::time_point long_steps_until_ ABSL_GUARDED_BY(mutex_), quiet_until_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace pintle::server::kube

@@ -9,7 +9,7 @@ bool FairSemaphore::Acquire(net::Executor& executor, const std::string& user, si
                             absl::AnyInvocable<void(PermitPtr)> go) {
   Waiter waiter{&executor, weight, std::move(go)};
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     if (waiting_ > 0 || !Fits(weight)) {
       if (waiting_ == kMaxWaiting) return false;
       const auto [queue, is_new] = queues_.try_emplace(user);
@@ -27,7 +27,7 @@ bool FairSemaphore::Acquire(net::Executor& executor, const std::string& user, si
 
 void FairSemaphore::DropWaiting() {
   Queues dropped;  // outlives the lock: waiting work may hold permits
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   dropped.swap(queues_);
   order_.clear();
   waiting_ = 0;
@@ -36,7 +36,7 @@ void FairSemaphore::DropWaiting() {
 void FairSemaphore::Release(size_t weight) {
   std::vector<Waiter> granted;
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     used_ -= weight;
     while (waiting_ > 0 && Fits(order_.front()->second.front().weight)) {
       const auto queue = order_.front();

@@ -8,10 +8,10 @@
 #include <deque>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "absl/functional/any_invocable.h"
+#include "base/mutex.h"
 #include "net/io/executor.h"
 
 namespace pintle::server::kube {
@@ -51,16 +51,18 @@ class FairSemaphore {
   };
   using Queues = std::map<std::string, std::deque<Waiter>>;
 
-  bool Fits(size_t weight) const { return used_ == 0 || used_ + weight <= capacity_; }
+  bool Fits(size_t weight) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return used_ == 0 || used_ + weight <= capacity_;
+  }
   void Release(size_t weight);
   void Grant(Waiter waiter);
 
   const size_t capacity_ = 1;
-  std::mutex mutex_;
-  size_t used_ = 0;
-  size_t waiting_ = 0;
-  Queues queues_;                       // none is empty
-  std::deque<Queues::iterator> order_;  // whose queue is next
+  base::Mutex mutex_;
+  size_t used_ ABSL_GUARDED_BY(mutex_) = 0;
+  size_t waiting_ ABSL_GUARDED_BY(mutex_) = 0;
+  Queues queues_ ABSL_GUARDED_BY(mutex_);                       // none is empty
+  std::deque<Queues::iterator> order_ ABSL_GUARDED_BY(mutex_);  // whose queue is next
 };
 
 }  // namespace pintle::server::kube

@@ -25,7 +25,7 @@ FlowController::FlowController(Store& store, const Options& options)
 
 // An object that cannot be read is left out: its requests fall to the next schema.
 std::shared_ptr<const FlowRules> FlowController::Rules() {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   const bool schemas_changed = options_.uses_priorities && schemas_.CatchUp();
   const bool levels_changed = options_.uses_priorities && levels_.CatchUp();
   if (rules_ != nullptr && !schemas_changed && !levels_changed) return rules_;

@@ -5,8 +5,8 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 
+#include "base/mutex.h"
 #include "server/kube/flowcontrol/ticket.h"
 #include "server/kube/storage/kept_objects.h"
 
@@ -47,9 +47,9 @@ class FlowController {
   const std::shared_ptr<FlowState> state_ = std::make_shared<FlowState>();
   UserShares shares_;
   std::atomic<bool> has_changed_ = false;
-  std::mutex mutex_;  // guards the rest
-  KeptObjects<FlowObject> schemas_, levels_;
-  std::shared_ptr<const FlowRules> rules_;
+  base::Mutex mutex_;
+  KeptObjects<FlowObject> schemas_ ABSL_GUARDED_BY(mutex_), levels_ ABSL_GUARDED_BY(mutex_);
+  std::shared_ptr<const FlowRules> rules_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace pintle::server::kube

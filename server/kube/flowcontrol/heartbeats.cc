@@ -8,7 +8,7 @@ namespace pintle::server::kube {
 absl::Duration Heartbeats::DelayOf(std::string_view user, absl::Time now) {
   const size_t writer = std::hash<std::string_view>()(user);
   const int64_t second = absl::ToUnixSeconds(now);
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   // Another thread may have read the clock a moment later.
   if (second != second_ && second != second_ - 1) {
     previous_writers_ = std::exchange(writers_, {});

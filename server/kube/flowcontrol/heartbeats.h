@@ -8,11 +8,11 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
 #include <string_view>
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/time/time.h"
+#include "base/mutex.h"
 
 namespace pintle::server::kube {
 
@@ -25,9 +25,10 @@ class Heartbeats {
   absl::Duration DelayOf(std::string_view user, absl::Time now);
 
  private:
-  std::mutex mutex_;
-  int64_t second_ = 0;
-  absl::flat_hash_set<size_t> writers_, previous_writers_;  // of that second and the one before
+  base::Mutex mutex_;
+  int64_t second_ ABSL_GUARDED_BY(mutex_) = 0;
+  absl::flat_hash_set<size_t> writers_ ABSL_GUARDED_BY(mutex_), previous_writers_
+      ABSL_GUARDED_BY(mutex_);  // of that second and the one before
 };
 
 }  // namespace pintle::server::kube

@@ -7,7 +7,7 @@ namespace pintle::server::kube {
 void LastQueue::Add(net::Executor& executor, const void* user, absl::AnyInvocable<void()> step) {
   ++total_;
   net::Executor& loop = executor.loop();
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   Lane& lane = lanes_[&loop];
   std::deque<Step>& steps = lane.steps[user];
   if (steps.empty()) lane.order.push_back(user);
@@ -17,7 +17,7 @@ void LastQueue::Add(net::Executor& executor, const void* user, absl::AnyInvocabl
 }
 
 std::optional<LastQueue::Step> LastQueue::Take(Lane& lane) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   lane.is_scheduled = !lane.order.empty();
   if (!lane.is_scheduled) return std::nullopt;
   const auto steps = lane.steps.find(lane.order.front());
@@ -48,7 +48,7 @@ void LastQueue::RunSlice(net::Executor& loop, Lane& lane) {
 
 void LastQueue::DropWaiting() {
   std::map<net::Executor*, Lane> dropped;  // outlives the lock
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   dropped.swap(lanes_);
 }
 

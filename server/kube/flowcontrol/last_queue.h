@@ -12,10 +12,10 @@
 #include <deque>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 
 #include "absl/functional/any_invocable.h"
+#include "base/mutex.h"
 #include "net/io/executor.h"
 
 namespace pintle::server::kube {
@@ -44,8 +44,8 @@ class LastQueue {
   std::optional<Step> Take(Lane& lane);
 
   std::atomic<uint64_t> total_ = 0;
-  std::mutex mutex_;
-  std::map<net::Executor*, Lane> lanes_;
+  base::Mutex mutex_;
+  std::map<net::Executor*, Lane> lanes_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace pintle::server::kube

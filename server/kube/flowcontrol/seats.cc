@@ -8,7 +8,7 @@ namespace pintle::server::kube {
 void Seats::Configure(const std::map<std::string, LevelLimits>& levels) {
   Woken woken;
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     for (auto& [name, level] : levels_) level->is_configured = false;
     for (const auto& [name, limits] : levels) {
       std::shared_ptr<Level>& level = levels_[name];
@@ -102,7 +102,7 @@ Seats::Woken Seats::Dispatch() {
 
 Seats::Outcome Seats::Enter(Claim& claim, const std::string& level_name,
                             const std::string& flow_name, OnSeated& on_seated) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   const auto found = levels_.find(level_name);
   if (found == levels_.end()) return Outcome::kConcurrencyLimit;  // it has just been deleted
   Level& level = *found->second;
@@ -131,7 +131,7 @@ Seats::Outcome Seats::Enter(Claim& claim, const std::string& level_name,
 
 bool Seats::Cancel(Claim& claim) {
   OnSeated dropped;  // outlives the lock: it owns the request
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   if (claim.level_ == nullptr || claim.is_seated_) return false;
   dropped = std::move(claim.place_->second);
   claim.flow_->queue.erase(claim.place_);
@@ -144,7 +144,7 @@ int64_t Seats::Adjust(Claim& claim, int more_pauses, int64_t more_width) {
   Woken woken;
   int64_t change = 0;
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     const int64_t before = claim.seats();
     claim.pauses_ += more_pauses;
     claim.width_ += more_width;
@@ -160,7 +160,7 @@ int64_t Seats::Leave(Claim& claim) {
   Woken woken;
   int64_t seats = 0;
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     if (!claim.is_seated_) return 0;
     seats = claim.seats();
     claim.is_seated_ = false;
@@ -176,7 +176,7 @@ int64_t Seats::Leave(Claim& claim) {
 
 void Seats::DropWaiting() {
   Woken dropped;  // outlives the lock
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   for (auto& [name, level] : levels_) {
     level->queued = 0;
     for (auto& [key, flow] : level->flows) {

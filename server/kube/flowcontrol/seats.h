@@ -11,12 +11,12 @@
 #include <list>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "absl/container/node_hash_map.h"
 #include "absl/functional/any_invocable.h"
+#include "base/mutex.h"
 
 namespace pintle::server::kube {
 
@@ -87,15 +87,15 @@ class Seats {
   using Woken = std::vector<OnSeated>;
 
   // The rest needs the mutex.
-  bool HasFreeSeat(const Level& level) const;
+  bool HasFreeSeat(const Level& level) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   static bool IsAtLimit(const Level& level, const Flow& flow);
   static void Seat(Claim& claim);
   static void Review(Level& level, Flow& flow);
   static void SeatNext(Level& level, Woken& woken);
-  Woken Dispatch();
+  Woken Dispatch() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
-  std::mutex mutex_;
-  std::map<std::string, std::shared_ptr<Level>> levels_;
+  base::Mutex mutex_;
+  std::map<std::string, std::shared_ptr<Level>> levels_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace pintle::server::kube

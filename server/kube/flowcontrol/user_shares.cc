@@ -77,12 +77,13 @@ std::shared_ptr<CpuHistory> UserShares::CpuHistoryOf(const User& user) {
 std::shared_ptr<UserShare> UserShares::Of(const User& user) {
   const bool is_admin = !knows_users_ || user.InGroup(kMastersGroup);
   const std::string key = (is_admin ? "a" : "u") + user.name;
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   bool is_new = false;
-  std::shared_ptr<UserShare> share = Find(key, [&] {
-    is_new = true;
-    return is_admin ? total_ : NewAccount(user);
-  });
+  std::shared_ptr<UserShare> share =
+      Find(key, [&]() ABSL_NO_THREAD_SAFETY_ANALYSIS {  // runs under the lock
+        is_new = true;
+        return is_admin ? total_ : NewAccount(user);
+      });
   if (is_new && !is_admin) share->cpu = CpuHistoryOf(user);
   return share;
 }
@@ -90,7 +91,7 @@ std::shared_ptr<UserShare> UserShares::Of(const User& user) {
 void UserShares::DropWaiting() {
   std::vector<std::shared_ptr<UserShare>> all;
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     for (const auto& [key, share] : shares_) all.push_back(share.lock());
   }
   for (const std::shared_ptr<UserShare>& share : all) {

@@ -13,10 +13,10 @@
 
 #include <cstddef>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/mutex.h"
 #include "net/io/budget.h"
 #include "server/kube/flowcontrol/cpu_history.h"
 #include "server/kube/flowcontrol/fair_semaphore.h"
@@ -46,19 +46,20 @@ class UserShares {
   void DropWaiting();
 
  private:
-  // These need the mutex.
-  std::shared_ptr<net::Account> NewAccount(const User& user);
-  std::shared_ptr<CpuHistory> CpuHistoryOf(const User& user);
+  std::shared_ptr<net::Account> NewAccount(const User& user) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  std::shared_ptr<CpuHistory> CpuHistoryOf(const User& user) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   template <typename Make>
-  std::shared_ptr<UserShare> Find(const std::string& key, Make make_account);
+  std::shared_ptr<UserShare> Find(const std::string& key, Make make_account)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const std::shared_ptr<net::Account> total_, tenants_;
   const bool knows_users_, meters_cpu_;
-  std::mutex mutex_;
-  absl::flat_hash_map<std::string, std::weak_ptr<UserShare>> shares_;
+  base::Mutex mutex_;
+  absl::flat_hash_map<std::string, std::weak_ptr<UserShare>> shares_ ABSL_GUARDED_BY(mutex_);
   // These outlive the shares, or a new connection would start afresh.
-  absl::flat_hash_map<std::string, std::shared_ptr<CpuHistory>> cpu_histories_;
-  size_t sweep_at_ = 0, sweep_cpu_at_ = 0;
+  absl::flat_hash_map<std::string, std::shared_ptr<CpuHistory>> cpu_histories_
+      ABSL_GUARDED_BY(mutex_);
+  size_t sweep_at_ ABSL_GUARDED_BY(mutex_) = 0, sweep_cpu_at_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace pintle::server::kube

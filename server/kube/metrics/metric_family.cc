@@ -17,7 +17,7 @@ std::string LabelValues(std::initializer_list<std::string_view> values) {
 }
 
 void MetricFamily::Record(const std::string& label_values, double value) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   auto found = series_.find(label_values);
   if (found == series_.end())
     found = series_.try_emplace(series_.size() < kMaxSeries ? label_values : "").first;
@@ -30,14 +30,14 @@ void MetricFamily::Record(const std::string& label_values, double value) {
 }
 
 void MetricFamily::Set(const std::string& label_values, double value) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   if (series_.size() < kMaxSeries) series_[label_values].sum = value;
 }
 
 void MetricFamily::AddTo(admin::Page& page) const {
   std::map<std::string, Series> sorted;
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     sorted.insert(series_.begin(), series_.end());
   }
   const auto& [name, help, type, names, buckets] = definition_;

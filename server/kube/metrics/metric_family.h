@@ -4,13 +4,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <initializer_list>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/mutex.h"
 
 namespace pintle::server::admin {
 class Page;
@@ -49,8 +49,8 @@ class MetricFamily {
   };
 
   const Definition definition_;
-  mutable std::mutex mutex_;
-  absl::flat_hash_map<std::string, Series> series_;
+  mutable base::Mutex mutex_;
+  absl::flat_hash_map<std::string, Series> series_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace pintle::server::kube

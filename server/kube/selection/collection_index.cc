@@ -52,7 +52,7 @@ void CollectionIndex::Scheduler::Schedule(const std::shared_ptr<Scheduler>& self
 
 void CollectionIndex::RunOn(net::Executor& executor) {
   if (scheduler_->has_executor) return;
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   if (scheduler_->has_executor) return;
   scheduler_->index = weak_from_this();
   scheduler_->executor = std::make_shared<net::BackgroundExecutor>(
@@ -62,9 +62,9 @@ void CollectionIndex::RunOn(net::Executor& executor) {
 }
 
 void CollectionIndex::Step() {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   const bool more = Advance();
-  std::erase_if(waiters_, [&](Waiter& waiter) {
+  std::erase_if(waiters_, [&](Waiter& waiter) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     if (more && !HasReached(waiter.revision)) return false;
     waiter.post();
     return true;
@@ -73,7 +73,7 @@ void CollectionIndex::Step() {
 }
 
 void CollectionIndex::BlockUntil(int64_t revision) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   bool more = false;
   while (!HasReached(revision) && (more = Advance())) continue;
   if (more) scheduler_->Schedule(scheduler_);
@@ -85,7 +85,9 @@ bool CollectionIndex::Advance() {
       store_.arrived_keys() != *keys_at_miss_)
     End(absl::AbortedError("a KMS plugin has returned a key"));
   if (!status_.ok()) return false;
-  absl::Cleanup half_updated = [this] { End(absl::InternalError("unexpected exception")); };
+  absl::Cleanup half_updated = [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    End(absl::InternalError("unexpected exception"));
+  };
   bool more = true;
   if (subscription_ == nullptr) {
     LoadPage();
@@ -166,12 +168,12 @@ void CollectionIndex::End(absl::Status status) {
 }
 
 bool CollectionIndex::is_loading() const {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   return status_.ok() && subscription_ == nullptr;
 }
 
 absl::Status CollectionIndex::status() const {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   return status_;
 }
 
@@ -181,7 +183,7 @@ bool CollectionIndex::HasReached(int64_t revision) const {
 
 CollectionIndex::Lookup CollectionIndex::Find(Requirements requirements, const kv::KeyRange& range,
                                               int64_t revision, size_t limit) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   if (revision < feed_.base_revision()) return {};
   bool more = status_.ok();
   // While others wait it is far behind, and the loop must not be held up by each of them.
@@ -198,37 +200,37 @@ CollectionIndex::Lookup CollectionIndex::Find(Requirements requirements, const k
 }
 
 void CollectionIndex::NotifyAt(int64_t revision, absl::AnyInvocable<void()> post) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   waiters_.push_back({revision, std::move(post)});
   scheduler_->Schedule(scheduler_);
 }
 
 void CollectionIndex::DropWaiters() {
   std::vector<Waiter> dropped;  // destroyed after the mutex is released
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   dropped.swap(waiters_);
 }
 
 bool CollectionIndex::Attach(FeedWatcher& watcher) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   if (!status_.ok() || watcher.next_revision <= feed_.base_revision()) return false;
   feed_.Attach(watcher);
   return true;
 }
 
 void CollectionIndex::Detach(FeedWatcher& watcher) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   feed_.Detach(watcher);
 }
 
 CollectionIndex::Taken CollectionIndex::Take(FeedWatcher& watcher, std::deque<ChangePtr>& changes) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   if (!status_.ok() || !feed_.Take(watcher, changes)) return Taken::kLost;
   return watcher.live ? Taken::kAll : Taken::kSome;
 }
 
 int64_t CollectionIndex::SyncedRevision(FeedWatcher& watcher) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   // Writes to other resources advance the revision without waking the index.
   if (subscription_ != nullptr) feed_.AdvanceTo(subscription_->synced_revision());
   const bool synced = status_.ok() && watcher.live && watcher.queue.empty() &&

@@ -11,12 +11,12 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "base/mutex.h"
 #include "net/io/executor.h"
 #include "server/kube/resources/resource.h"
 #include "server/kube/selection/change_feed.h"
@@ -84,14 +84,14 @@ class CollectionIndex : public std::enable_shared_from_this<CollectionIndex> {
   };
 
   void Step();
-  // The rest needs the mutex. Advance does a bounded piece of work; false: there is nothing to do.
-  bool Advance();
-  void LoadPage();
-  bool FollowBatch();
-  void Apply(const kv::Event& event);
-  ValuesPtr ValuesOf(const kv::KeyValueView& pair) const;
-  void End(absl::Status status);
-  bool HasReached(int64_t revision) const;
+  // Advance does a bounded piece of work; false: there is nothing to do.
+  bool Advance() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void LoadPage() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool FollowBatch() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Apply(const kv::Event& event) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  ValuesPtr ValuesOf(const kv::KeyValueView& pair) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void End(absl::Status status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool HasReached(int64_t revision) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   Store& store_;
   const Resource resource_;
@@ -99,16 +99,18 @@ class CollectionIndex : public std::enable_shared_from_this<CollectionIndex> {
   const std::shared_ptr<IndexBudget> budget_;
   const std::shared_ptr<Scheduler> scheduler_ = std::make_shared<Scheduler>();
 
-  mutable std::mutex mutex_;
-  absl::Status status_;
-  kv::KeyRange unloaded_;
-  ObjectTable table_;
-  ChangeFeed feed_;
-  std::unique_ptr<watch::Subscription> subscription_;  // null: loading, or ended
-  std::vector<Waiter> waiters_;  // bounded by the requests and watches that the server admits
-  size_t charged_bytes_ = 0;
+  mutable base::Mutex mutex_;
+  absl::Status status_ ABSL_GUARDED_BY(mutex_);
+  kv::KeyRange unloaded_ ABSL_GUARDED_BY(mutex_);
+  ObjectTable table_ ABSL_GUARDED_BY(mutex_);
+  ChangeFeed feed_ ABSL_GUARDED_BY(mutex_);
+  std::unique_ptr<watch::Subscription> subscription_
+      ABSL_GUARDED_BY(mutex_);  // null: loading, or ended
+  std::vector<Waiter> waiters_
+      ABSL_GUARDED_BY(mutex_);  // bounded by the requests and watches that the server admits
+  size_t charged_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   // Store::arrived_keys when the load met a value whose key a KMS plugin owed.
-  std::optional<uint64_t> keys_at_miss_;
+  std::optional<uint64_t> keys_at_miss_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace pintle::server::kube

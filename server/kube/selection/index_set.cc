@@ -13,16 +13,19 @@ std::shared_ptr<CollectionIndex> IndexSet::Of(const Resource& resource) {
   constexpr absl::Duration kRetryAfterError = absl::Seconds(1);
   const std::string name = StrCat(resource.group_version(), "/", resource.plural, "/",
                                   resource.crd == nullptr ? "" : resource.crd->identity);
-  std::unique_lock lock(mutex_);
-  Entry known = entries_[name];
-  entries_[name].used = true;
-  if (known.index != nullptr) {
-    lock.unlock();  // a busy index must not hold up those of other resources
+  Entry known;
+  {
+    const base::MutexLock lock(mutex_);
+    Entry& entry = entries_[name];
+    entry.used = true;
+    known = entry;
+  }
+  if (known.index != nullptr) {  // without the lock: a busy index must not hold up the others
     const absl::Status status = known.index->status();
     if (status.ok() || (!kv::IsCompacted(status) && absl::Now() < known.created + kRetryAfterError))
       return known.index;
-    lock.lock();
   }
+  const base::MutexLock lock(mutex_);
   Entry& entry = entries_[name];
   if (entry.index == known.index || entry.index == nullptr)
     entry = {std::make_shared<CollectionIndex>(store_, resource, budget_), absl::Now(), true};
@@ -31,7 +34,7 @@ std::shared_ptr<CollectionIndex> IndexSet::Of(const Resource& resource) {
 
 void IndexSet::Sweep() {
   std::vector<std::shared_ptr<CollectionIndex>> dropped;  // destroyed after the mutex is released
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   for (auto each = entries_.begin(); each != entries_.end();) {
     Entry& entry = each->second;
     if (std::exchange(entry.used, false) || entry.index.use_count() > 1) {
@@ -44,7 +47,7 @@ void IndexSet::Sweep() {
 }
 
 void IndexSet::DropWaiters() {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   for (auto& [name, entry] : entries_) entry.index->DropWaiters();
 }
 

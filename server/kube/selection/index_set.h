@@ -5,11 +5,11 @@
 #include <atomic>
 #include <cstddef>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/time/time.h"
+#include "base/mutex.h"
 #include "server/kube/resources/resource.h"
 #include "server/kube/selection/collection_index.h"
 
@@ -51,8 +51,8 @@ class IndexSet {
   Store& store_;
   const std::shared_ptr<IndexBudget> budget_ = std::make_shared<IndexBudget>();
   std::atomic<net::Executor*> home_ = nullptr;
-  std::mutex mutex_;
-  absl::flat_hash_map<std::string, Entry> entries_;
+  base::Mutex mutex_;
+  absl::flat_hash_map<std::string, Entry> entries_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace pintle::server::kube

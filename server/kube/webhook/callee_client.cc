@@ -194,7 +194,7 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> CalleeClient::PolicyFor(const Ca
   const std::string name =
       StrCat(callee.takes_any_certificate ? "any" : "", shows_certificate ? "/shown/" : "//",
              callee.client_cert_file, "/", callee.authorities);
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   const auto known = policies_.find(name);
   if (known != policies_.end()) return known->second;
   net::TlsOptions options;

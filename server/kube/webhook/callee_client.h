@@ -8,12 +8,12 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "base/mutex.h"
 #include "net/client/http_client.h"
 #include "net/client/http_pool.h"
 #include "net/io/executor.h"
@@ -97,8 +97,8 @@ class CalleeClient {
   const bool routes_to_endpoints_;
   const EgressSelector egress_;
   bool is_isolated_ = false;
-  std::mutex mutex_;  // guards the rest
-  std::map<std::string, std::shared_ptr<net::TlsPolicy>> policies_;
+  base::Mutex mutex_;
+  std::map<std::string, std::shared_ptr<net::TlsPolicy>> policies_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace pintle::server::kube

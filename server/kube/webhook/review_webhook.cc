@@ -107,7 +107,7 @@ class ReviewWebhook::SharedCall : public std::enable_shared_from_this<SharedCall
 
 std::optional<Json> ReviewWebhook::Cached(const Json& spec) {
   const std::string key = Dump(spec);
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   return Find(key);
 }
 
@@ -170,9 +170,9 @@ void ReviewWebhook::Ask(const Json& spec, const std::string& client, net::Execut
   const absl::Status overload =
       absl::ResourceExhaustedError("too many requests are waiting for the webhook");
   std::string key = Dump(spec);
-  std::unique_lock lock(mutex_);
+  base::ReleasableMutexLock lock(mutex_);
   if (std::optional<Json> status = Find(key)) {
-    lock.unlock();
+    lock.Release();
     return done(*std::move(status));
   }
   const auto known = in_flight_.find(key);
@@ -182,7 +182,7 @@ void ReviewWebhook::Ask(const Json& spec, const std::string& client, net::Execut
     std::shared_ptr<void> share = shares_.Take(client);
     if (share == nullptr) {
       LogFailure(overload);
-      lock.unlock();
+      lock.Release();
       return done(overload);
     }
     call = std::make_shared<SharedCall>(shared_from_this(), spec, key, executor, std::move(share));
@@ -190,12 +190,12 @@ void ReviewWebhook::Ask(const Json& spec, const std::string& client, net::Execut
   }
   call->waiters.emplace_back(executor, patience, overload, std::move(done));
   if (!is_first) return call.reset();  // under the lock, so that the call ends on its own thread
-  lock.unlock();
+  lock.Release();
   call->Start();
 }
 
 bool ReviewWebhook::ForgetIfAbandoned(SharedCall& call) {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   std::erase_if(call.waiters, [](const auto& waiter) { return waiter.has_ended(); });
   if (call.waiters.empty()) in_flight_.erase(call.key);
   return call.waiters.empty();
@@ -204,7 +204,7 @@ bool ReviewWebhook::ForgetIfAbandoned(SharedCall& call) {
 void ReviewWebhook::Finish(SharedCall& call, const absl::StatusOr<Json>& review) {
   const absl::StatusOr<Json> status = review.ok() ? StatusOf(*review) : review;
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     status.ok() ? Remember(call.key, *status) : LogFailure(status.status());
     in_flight_.erase(call.key);
   }

@@ -4,12 +4,12 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/mutex.h"
 #include "server/kube/webhook/call_shares.h"
 #include "server/kube/webhook/callee_client.h"
 #include "server/kube/webhook/review_webhook_options.h"
@@ -48,10 +48,9 @@ class ReviewWebhook : public std::enable_shared_from_this<ReviewWebhook> {
   absl::StatusOr<Json> StatusOf(const Json& review) const;
   bool ForgetIfAbandoned(SharedCall& call);
   void Finish(SharedCall& call, const absl::StatusOr<Json>& review);
-  // These need the mutex.
-  std::optional<Json> Find(const std::string& key) const;
-  void Remember(const std::string& key, const Json& status);
-  void LogFailure(const absl::Status& status);
+  std::optional<Json> Find(const std::string& key) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Remember(const std::string& key, const Json& status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void LogFailure(const absl::Status& status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const ReviewWebhookOptions options_;
   const std::string api_version_, kind_, verdict_;
@@ -59,11 +58,11 @@ class ReviewWebhook : public std::enable_shared_from_this<ReviewWebhook> {
   CalleeClient client_;
   CallShares shares_{kMaxCallsAtOnce};
 
-  std::mutex mutex_;  // guards the rest
-  absl::flat_hash_map<std::string, Entry> cache_;
-  absl::flat_hash_map<std::string, std::weak_ptr<SharedCall>> in_flight_;
-  size_t cached_bytes_ = 0;
-  absl::Time logged_at_ = absl::InfinitePast();
+  base::Mutex mutex_;
+  absl::flat_hash_map<std::string, Entry> cache_ ABSL_GUARDED_BY(mutex_);
+  absl::flat_hash_map<std::string, std::weak_ptr<SharedCall>> in_flight_ ABSL_GUARDED_BY(mutex_);
+  size_t cached_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  absl::Time logged_at_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
 };
 
 }  // namespace pintle::server::kube

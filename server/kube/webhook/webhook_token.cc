@@ -35,7 +35,7 @@ absl::StatusOr<std::shared_ptr<WebhookToken>> WebhookToken::Create(std::string t
 
 std::string WebhookToken::Current() {
   constexpr absl::Duration kRereadAfter = absl::Seconds(2);
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   if (file_.empty() || absl::Now() - read_at_ < kRereadAfter) return token_;
   read_at_ = absl::Now();
   absl::StatusOr<std::string> token = CheckedWebhookToken("", file_);

@@ -3,11 +3,11 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "base/mutex.h"
 
 namespace pintle::server::kube {
 
@@ -23,10 +23,10 @@ class WebhookToken {
   WebhookToken(std::string token, std::string file);
 
   const std::string file_;
-  std::mutex mutex_;
-  std::string token_;
-  absl::Time read_at_;
-  bool is_readable_ = true;
+  base::Mutex mutex_;
+  std::string token_ ABSL_GUARDED_BY(mutex_);
+  absl::Time read_at_ ABSL_GUARDED_BY(mutex_);
+  bool is_readable_ ABSL_GUARDED_BY(mutex_) = true;
 };
 
 }  // namespace pintle::server::kube

@@ -11,7 +11,7 @@ void ContentCheck::Begin(std::shared_ptr<const kv::BackendReader> content, raft:
   auto check =
       std::make_shared<Check>(Check{kv::ContentHash(std::move(content)), {.index = index}});
   base::FaultPoint("check.begun");
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   std::swap(check_, check);
   busy_ = true;
 }
@@ -19,13 +19,13 @@ void ContentCheck::Begin(std::shared_ptr<const kv::BackendReader> content, raft:
 absl::StatusOr<std::optional<Checkpoint>> ContentCheck::Step() {
   std::shared_ptr<Check> check;
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     check = check_;
   }
   if (check == nullptr) return std::nullopt;
   const absl::Status read = check->hash.Step(kBytesPerStep);
   base::FaultPoint("check.slice_read");
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   if (check_ != check) return std::nullopt;  // dropped: it says nothing about the new store
   ++check->progress.steps;
   if (read.ok() && !check->hash.done()) return std::nullopt;
@@ -36,14 +36,14 @@ absl::StatusOr<std::optional<Checkpoint>> ContentCheck::Step() {
 }
 
 std::optional<ContentCheck::Progress> ContentCheck::progress() const {
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   if (check_ == nullptr) return std::nullopt;
   return check_->progress;
 }
 
 void ContentCheck::Drop() {
   std::shared_ptr<Check> dropped;  // freed outside the lock
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   std::swap(dropped, check_);
   busy_ = false;
 }

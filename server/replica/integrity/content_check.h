@@ -10,10 +10,10 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 
 #include "absl/status/statusor.h"
+#include "base/mutex.h"
 #include "kv/hash/content_hash.h"
 #include "raft/types.h"
 #include "server/replica/integrity/checkpoint.h"
@@ -46,8 +46,8 @@ class ContentCheck {
     Progress progress;  // under the mutex
   };
 
-  mutable std::mutex mutex_;  // not held while reading
-  std::shared_ptr<Check> check_;
+  mutable base::Mutex mutex_;  // not held while reading
+  std::shared_ptr<Check> check_ ABSL_GUARDED_BY(mutex_);
   std::atomic<bool> busy_{false};
 };
 

@@ -71,7 +71,7 @@ void PeerLink::Stop() {
   timer_.cancel();
   lookup_.reset();
   if (connection_ != nullptr) connection_->stream.Close();
-  const std::lock_guard lock(mutex_);
+  const base::MutexLock lock(mutex_);
   accepting_ = false;
   queued_.clear();
 }
@@ -172,7 +172,7 @@ bool PeerLink::OnFrame(const ConnectionPtr& connection, const Frame& frame) {
   base::LogInfo("established TCP streaming connection with remote peer {:x} at {}", peer_.value(),
                 address().text());
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     accepting_ = true;
   }
   callbacks_.on_connected();
@@ -201,7 +201,7 @@ void PeerLink::Lose(const ConnectionPtr& connection, const std::string& reason) 
   if (std::exchange(connected_, false)) quick_dials_ = kQuickDials + 1;
   writing_ = false;
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     accepting_ = false;
     full_ = false;
     queued_.clear();
@@ -246,7 +246,7 @@ bool PeerLink::Enqueue(std::string_view frames) {
   bool wake = false;
   bool became_full = false;
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     frames.remove_prefix(WriteAtOnce(frames));
     if (frames.empty()) return true;
     const bool fits =
@@ -277,7 +277,7 @@ bool PeerLink::Enqueue(std::string_view frames) {
 
 void PeerLink::WakeUp() {
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     woken_ = false;
   }
   Flush();
@@ -287,7 +287,7 @@ void PeerLink::Flush() {
   if (stopped_ || !connected_ || writing_) return;
   const auto frames = std::make_shared<std::vector<std::string>>();
   {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     frames->swap(queued_);
   }
   if (frames->empty()) return;
@@ -303,7 +303,7 @@ void PeerLink::Flush() {
                       if (!self->current(connection)) return;
                       if (error) return self->Lose(connection, "write: " + error.message());
                       {
-                        const std::lock_guard lock(self->mutex_);
+                        const base::MutexLock lock(self->mutex_);
                         self->queued_bytes_ -= count;
                         self->full_ = self->full_ && self->queued_bytes_ > 0;
                       }

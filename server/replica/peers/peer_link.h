@@ -12,12 +12,12 @@
 #include <atomic>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <random>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "net/io/event_loop.h"
 #include "net/io/lookup.h"
 #include "server/replica/peers/peer_frame_reader.h"
@@ -86,7 +86,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   bool OnFrame(const ConnectionPtr& connection, const Frame& frame);
   void Lose(const ConnectionPtr& connection, const std::string& reason);
   void DialLater(absl::Duration wait);
-  size_t WriteAtOnce(std::string_view frames);
+  size_t WriteAtOnce(std::string_view frames) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void WakeUp();
   void Flush();
   bool current(const ConnectionPtr& connection) const {
@@ -116,12 +116,12 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::minstd_rand random_;
   std::atomic<uint32_t> version_{kLowestPeerProtocol};
 
-  std::mutex mutex_;  // guards what follows; held for a few words, or a write that cannot block
-  bool accepting_ = false;
-  bool woken_ = false;
-  bool full_ = false;
-  size_t queued_bytes_ = 0;  // with what is being written
-  std::vector<std::string> queued_;
+  base::Mutex mutex_;  // held for a few words, or a write that cannot block
+  bool accepting_ ABSL_GUARDED_BY(mutex_) = false;
+  bool woken_ ABSL_GUARDED_BY(mutex_) = false;
+  bool full_ ABSL_GUARDED_BY(mutex_) = false;
+  size_t queued_bytes_ ABSL_GUARDED_BY(mutex_) = 0;  // with what is being written
+  std::vector<std::string> queued_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace pintle::server::replica

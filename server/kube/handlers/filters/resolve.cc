@@ -104,7 +104,7 @@ void Resolve(const PassPtr& pass) {
   Call& call = *pass->call;
   call.attributes = ResolveTarget(call);
   if (call.audit != nullptr) {
-    const std::lock_guard lock(call.audit->mutex);
+    const base::MutexLock lock(call.audit->mutex);
     call.audit->wanted = call.attributes;
     call.audit->is_long_running = IsLongRunning(call.attributes);
   }

@@ -63,7 +63,7 @@ class CreateOperation final : public WriteOperation {
 Result<OperationPtr> MakeCreate(Call& call) {
   KUBE_ASSIGN_OR_RETURN(Json object, NewObjectOf(call, DecodeRequestObject(call)));
   if (call.audit != nullptr) {
-    const std::lock_guard lock(call.audit->mutex);
+    const base::MutexLock lock(call.audit->mutex);
     call.audit->wanted.name = StringAt(object, {"metadata", "name"});
   }
   return OperationPtr(std::make_unique<CreateOperation>(call, std::move(object)));

@@ -312,7 +312,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
       ReportUnreadableGuard(face_, outcome.error());
     if (attempt_ != nullptr) AddWarnings(attempt_->warnings);
     if (AuditRecord* audit = call_->audit.get()) {
-      const std::lock_guard lock(audit->mutex);
+      const base::MutexLock lock(audit->mutex);
       audit->notes.merge(audit_notes_);
       if (audit->policy != nullptr && audit->wanted.name.empty() && info_.verb == Verb::kCreate &&
           attempt_ != nullptr)
