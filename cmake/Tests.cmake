@@ -23,9 +23,16 @@ if(TARGET test_headers)
   target_link_libraries(test_headers PRIVATE GTest::gmock)  # for its definitions
 endif()
 
+if(PINTLE_SANITIZER STREQUAL "")
+  pintle_join(files unlisted_threads ${CMAKE_SOURCE_DIR}/tests/base/unlisted_threads.cc)
+  add_library(unlisted_threads OBJECT ${files})
+  pintle_compile_as_test(unlisted_threads)
+endif()
+
 # pintle_test(<name> SOURCES … DEPS … [ARGS …] [TIMEOUT <seconds>] [THREADED …]): one GoogleTest program and its ctest
 # entry, labelled unit and short. THREADED lists further sources, whose tests run several threads. Only those are
-# built for the ThreadSanitizer round, since it can find nothing in the others; SUPPORT sources are always built.
+# built for the ThreadSanitizer round, since it can find nothing in the others; SUPPORT sources are always built. A test
+# of SOURCES that starts a thread fails.
 function(pintle_test name)
   cmake_parse_arguments(ARG "" "TIMEOUT" "SOURCES;THREADED;SUPPORT;DEPS;ARGS" ${ARGN})
   if(ARG_THREADED AND PINTLE_SANITIZER STREQUAL "thread")
@@ -41,6 +48,9 @@ function(pintle_test name)
   add_executable(${name} ${files})
   pintle_compile_as_test(${name})
   target_link_libraries(${name} PRIVATE ${ARG_DEPS} GTest::gtest_main)
+  if(TARGET unlisted_threads)
+    target_link_libraries(${name} PRIVATE unlisted_threads)
+  endif()
   add_test(NAME ${name} COMMAND ${name} ${ARG_ARGS} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set(labels unit short)
   add_dependencies(unit_tests ${name})
@@ -48,8 +58,10 @@ function(pintle_test name)
     list(APPEND labels threaded)
     add_dependencies(threaded_tests ${name})
   endif()
+  list(TRANSFORM ARG_THREADED PREPEND /)
+  list(JOIN ARG_THREADED , threaded)
   set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${labels}"
-    ENVIRONMENT TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp)
+    ENVIRONMENT "PINTLE_THREADED=,${threaded};TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp")
 endfunction()
 
 # pintle_microbench(<name> SOURCES … DEPS …): a google-benchmark program.

@@ -2,7 +2,7 @@
 if(PINTLE_SANITIZER STREQUAL "thread")
   add_dependencies(threaded_tests pintle)
   pintle_process_test(mixed_traffic LABELS threaded COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/mixed_traffic.py)
-  set_property(TEST mixed_traffic APPEND PROPERTY ENVIRONMENT TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/tsan.supp)
+  set_property(TEST mixed_traffic APPEND PROPERTY ENVIRONMENT TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp)
   set_tests_properties(mixed_traffic PROPERTIES PROCESSORS 2)
 endif()
 # The others are not in the sanitizer presets, which do not build pintle-bench.
