@@ -49,7 +49,9 @@ absl::Status ApplyKeyring(Config& config, const keyring::Keyring* contents) {
   if (config.listen_client_urls.empty() && config.advertise_client_urls.empty()) {
     config.advertise_client_urls = {UrlOf(host, kClientPort)};
   }
-  const bool own_peers = !config.listen_peer_urls.empty() || !config.initial_cluster.empty() ||
+  // An address to listen on does not replace a list of members: each would found a cluster alone.
+  const bool own_peers = (!config.listen_peer_urls.empty() && keyring.members.size() == 1) ||
+                         !config.initial_cluster.empty() ||
                          !config.initial_advertise_peer_urls.empty();
   if (!own_peers) {
     config.initial_advertise_peer_urls = {PeerUrlOf(host)};

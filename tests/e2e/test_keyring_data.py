@@ -5,6 +5,7 @@ import glob
 import os
 import re
 import signal
+import time
 import unittest
 
 import harness
@@ -47,6 +48,23 @@ class KeyringDataTest(ServerTest):
         self.assertRegex(done.stderr, "unrelated single member.*pintle snapshot save")
         self.assertEqual(files_in(self.path(data)), before)
         return done.stderr
+
+    def test_members_that_listen_on_one_address_form_one_cluster(self):
+        for n in (1, 2, 3):
+            process = deploy.Process(f"m{n}", self.folder, [
+                deploy.BINARY, "--data-dir=" + self.path(f"m{n}"), "--keyring=" + self.path(f"m{n}.keyring"),
+                f"--listen-peer-urls=https://127.0.0.{n}:2380", f"--listen-metrics-urls=http://127.0.0.{n}:2381",
+                f"--listen-client-urls=https://127.0.0.{n}:2379", f"--advertise-client-urls=https://127.0.0.{n}:2379",
+                f"--api-listen-url=https://127.0.0.{n}:6443"])
+            process.start()
+            self.addCleanup(process.stop)
+        wait_for("a leader", lambda: deploy.http_get("http://127.0.0.1:2381/health")[0] == 200, 60)
+        metrics = deploy.http_get("http://127.0.0.1:2381/metrics")[1]
+        self.assertEqual(metrics.count("\netcd_network_known_peers{"), 3)
+        expiries = re.findall(r'(?m)^pintle_certificate_expiration_timestamp_seconds{certificate="(.*)"} (\S+)$', metrics)
+        self.assertEqual({name: round((float(at) - time.time()) / (365 * 86400)) for name, at in expiries},
+                         {"etcd CA": 10, "Kubernetes CA": 10, "client port certificate": 1, "peer port certificate": 1,
+                          "API port certificate": 1})
 
     def test_unrelated_data_is_rejected_and_can_be_kept_as_advised(self):
         self.start("data").stop(signal.SIGKILL)
