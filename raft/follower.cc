@@ -62,7 +62,11 @@ Transition Follower::Tick(Core& core) {
   // learner's vote may be what a configuration that it does not hold yet is waiting for.
   // If it is doubtful, it has to lower its floor before it can give that vote.
   const bool asks = core.promotable() || (core.conf_known() && core.doubtful());
-  if (elapsed_ticks_ < timeout_ticks_ || !asks) return Transition::kStay;
+  if (elapsed_ticks_ < timeout_ticks_) return Transition::kStay;
+  if (!asks) {
+    LeaderGone(leader_);  // or it would report a leader throughout a loss of quorum
+    return Transition::kStay;
+  }
   elapsed_ticks_ = 0;
   return Transition::kPreCampaign;
 }

@@ -30,8 +30,8 @@ class Follower {
   void Hurry() { elapsed_ticks_ = timeout_ticks_; }
   // A message of this term's leader.
   void Follow(Core& core, MemberId leader);
-  // `peer`'s process is gone. If it leads, nothing holds us back from electing another, until it is
-  // heard again.
+  // `peer`'s process is gone, or silent. If it leads, nothing holds us back from electing another,
+  // until it is heard again.
   void LeaderGone(MemberId peer);
   bool leader_gone() const { return leader_gone_; }
   // The store has just been installed from a snapshot: acknowledges it, when durable.

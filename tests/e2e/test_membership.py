@@ -208,6 +208,18 @@ class Change(MembershipTest):
         self.assertFalse(self.listed()["m4"].get("isLearner", False))
         self.eventually("m4 to lead", lambda: self.may_lead("m4", new))
 
+    def test_a_learner_notices_a_lost_quorum(self):
+        new = self.extra("m4")
+        self.ctl("member", "add", "m4", "--learner", f"--peer-urls={new.peer_url}")
+        new.start()
+        self.ctl("put", "key", "1")
+        self.wait_has(new.client_url, "key", "1")
+        leader = self.wait_leader(self.cluster.client_urls())
+        for i in {0, 1, 2} - {leader}:  # the leader's process stays, so no connection tells the learner
+            self.cluster.members[i].stop(signal.SIGKILL)
+        self.eventually("m4 to have no leader",
+                        lambda: "\netcd_server_has_leader 0\n" in deploy.http_get(new.client_url + "/metrics")[1])
+
     def test_the_leader_removes_itself(self):
         writer = self.writer()
         urls = self.cluster.client_urls()

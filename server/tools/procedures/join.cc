@@ -301,6 +301,8 @@ absl::StatusOr<Plan> PlanJoin(const Installation& installation, const Connector&
       plan.notes.emplace_back("To rebuild its data from the others, stop it first.");
     return plan;
   }
+  if (old != nullptr && old->member.is_learner && !old->member.promotes_itself)
+    plan.notes.push_back(absl::StrCat(old->label(), " was a learner, but its replacement votes."));
   plan.is_dangerous = old != nullptr || (!has_data && IdentityOf(installation.config));
   if (!has_data)
     PINTLE_RETURN_IF_ERROR(PlanNewData(installation, connector, survey, request, plan));
@@ -309,9 +311,12 @@ absl::StatusOr<Plan> PlanJoin(const Installation& installation, const Connector&
   PINTLE_RETURN_IF_ERROR(PlanMembership(connector, survey, self, old, plan));
   PINTLE_RETURN_IF_ERROR(PlanNewKeyring(installation, survey, self, old, plan));
   if (installation.supervisor == nullptr || installation.config_file.empty()) {
-    plan.notes.push_back(
-        absl::StrCat("Start ", name,
-                     " now. It gets its vote once it has caught up, which `pintle status` shows."));
+    const bool stays_learner =
+        own != nullptr && own != old && own->member.is_learner && !own->member.promotes_itself;
+    plan.notes.push_back(absl::StrCat(
+        "Start ", name, " now. ",
+        stays_learner ? "It stays a learner."
+                      : "It gets its vote once it has caught up, which `pintle status` shows."));
     return plan;
   }
   plan.steps.push_back(StartStep(installation));
