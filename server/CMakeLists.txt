@@ -41,6 +41,6 @@ add_subdirectory(tools)
 add_subdirectory(envtest)
 add_subdirectory(commands)
 pintle_library(pintle_server
-  COLD own_facts.cc process_host.cc server.cc
+  COLD certificate_metrics.cc own_facts.cc process_host.cc server.cc
   DEPS pintle_kube pintle_archive pintle_controllers spdlog::spdlog
   PRIVATE_DEPS pintle_asio CLI11::CLI11 yaml-cpp)

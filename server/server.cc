@@ -17,6 +17,7 @@
 #include "net/server.h"
 #include "server/admin/archive_metrics.h"
 #include "server/admin/metrics.h"
+#include "server/certificate_metrics.h"
 #include "server/config/api_urls.h"
 #include "server/config/flags.h"
 #include "server/etcd/etcd_face.h"
@@ -280,6 +281,7 @@ struct Server::Impl {
   std::shared_ptr<OwnFacts> facts;
   std::unique_ptr<replica::ReplicaNode> node;
   Archiving archiving;
+  CertificateMetrics certificate_metrics;
   std::unique_ptr<etcd::EtcdFace> etcd_face;
   std::unique_ptr<kube::KubeFace> kube_face;
   std::unique_ptr<etcd::CleanPaths> clean_paths;  // before the face's HTTP, and before metrics_only
@@ -378,8 +380,9 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   options.on_backup = [this](absl::Time taken) { facts->BackupSent(taken); };
   options.metrics_text = [this, config] {
     admin::MetricsSources sources = Sources(config);
-    sources.add_health = [this](admin::Page& metrics_page) {
+    sources.add_health = [this, &config](admin::Page& metrics_page) {
       overview->AddMetrics(metrics_page);
+      certificate_metrics.AddTo(config, metrics_page);
       if (archiving.thread != nullptr)
         admin::AddArchive(archiving.thread->report(), archiving.feed->held_bytes(), metrics_page);
     };

@@ -166,6 +166,13 @@ groups:
         annotations:
           summary: The archive has a new gap.
           description: Some times cannot be restored. Run pintle archive list.
+      - alert: pintleCertificateExpiring
+        expr: pintle_certificate_expiration_timestamp_seconds{job=~".*(etcd|pintle).*"} - time() < 30 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: A member's certificate or CA expires within 30 days.
+          description: '{{ $labels.instance }}: {{ $labels.certificate }}. Run pintle status on that machine.'
       # The diagnosis of `pintle status`.
       - alert: pintleProblem
         expr: max by (job, topic) (pintle_health_findings{job=~".*(etcd|pintle).*", severity="problem"}) > 0
@@ -181,3 +188,33 @@ groups:
         annotations:
           summary: The cluster needs attention.
           description: 'Topic: {{ $labels.topic }}. Run pintle status for the finding and its remedy.'
+  # For the Kubernetes API's port, in a job whose name contains "apiserver" or "pintle".
+  - name: kubernetes-api
+    rules:
+      - alert: pintleAPIErrors
+        expr: |
+          sum by (job, instance) (rate(apiserver_request_total{job=~".*(apiserver|pintle).*", code=~"5.."}[5m]))
+            / sum by (job, instance) (rate(apiserver_request_total{job=~".*(apiserver|pintle).*"}[5m])) > 0.05
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: Kubernetes API requests are failing.
+          description: '{{ $labels.instance }}: {{ $value | humanizePercentage }} of the requests get a server error.'
+      - alert: pintleAPISlow
+        expr: |
+          histogram_quantile(0.99, sum by (job, instance, le) (
+            rate(apiserver_request_duration_seconds_bucket{job=~".*(apiserver|pintle).*", verb!~"LIST|WATCH|CONNECT", subresource!~"log|proxy"}[5m]))) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Kubernetes API requests are slow.
+          description: '{{ $labels.instance }}: 99th percentile latency is {{ $value }} s.'
+      - alert: pintleClientCertificateExpiring
+        expr: |
+          histogram_quantile(0.01, sum by (job, le) (
+            rate(apiserver_client_certificate_expiration_seconds_bucket{job=~".*(apiserver|pintle).*"}[5m]))) < 7 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: A client's certificate expires within a week.
+          description: Issue new kubeconfigs, or check the kubelets' certificate rotation.

@@ -11,8 +11,33 @@
 
 namespace pintle::server::tools {
 
-MachineReport ExamineMachine(const Installation& installation) {
+std::vector<CertificateReport> ExamineCertificates(const Config& config,
+                                                   const std::optional<keyring::Keyring>& keys) {
   using Renewal = CertificateReport::Renewal;
+  std::vector<CertificateReport> found;
+  const auto add = [&found](const std::string& name, const std::string& pem, Renewal renewal) {
+    const absl::Time expires = net::EndOf(pem);
+    if (expires != absl::InfinitePast()) found.push_back({name, expires, renewal});
+  };
+  if (keys) {
+    add("etcd CA", keys->current.etcd_authority.certificate, Renewal::kByRotation);
+    add("Kubernetes CA", keys->current.kubernetes_authority.certificate, Renewal::kByRotation);
+  }
+  for (const auto& [port, tls] : std::vector<std::pair<std::string, const net::TlsOptions*>>{
+           {"client port", &config.client_tls},
+           {"peer port", &config.peer_tls},
+           {"API port", &config.api.tls}}) {
+    const bool issued = keyring::IsMemberCertificate(tls->cert_file);
+    add(port + " certificate", kube::ReadConfigText(tls->cert_file).value_or(""),
+        issued ? Renewal::kByMember : Renewal::kByOperator);
+    if (!issued)
+      add(port + " CA", kube::ReadConfigText(tls->trusted_ca_file).value_or(""),
+          Renewal::kByOperator);
+  }
+  return found;
+}
+
+MachineReport ExamineMachine(const Installation& installation) {
   const Config& config = installation.config;
   MachineReport report{
       .name = config.name,
@@ -27,27 +52,7 @@ MachineReport ExamineMachine(const Installation& installation) {
     const absl::StatusOr<uint64_t> free = storage::MakePosixFileSystem()->FreeBytes(path);
     if (!path.empty() && free.ok()) report.disks.push_back({name, *free});
   }
-
-  const auto add = [&report](const std::string& name, const std::string& pem, Renewal renewal) {
-    const absl::Time expires = net::EndOf(pem);
-    if (expires != absl::InfinitePast()) report.certificates.push_back({name, expires, renewal});
-  };
-  if (installation.keyring) {
-    add("etcd CA", installation.keyring->current.etcd_authority.certificate, Renewal::kByRotation);
-    add("Kubernetes CA", installation.keyring->current.kubernetes_authority.certificate,
-        Renewal::kByRotation);
-  }
-  for (const auto& [port, tls] : std::vector<std::pair<std::string, const net::TlsOptions*>>{
-           {"client port", &config.client_tls},
-           {"peer port", &config.peer_tls},
-           {"API port", &config.api.tls}}) {
-    const bool issued = keyring::IsMemberCertificate(tls->cert_file);
-    add(port + " certificate", kube::ReadConfigText(tls->cert_file).value_or(""),
-        issued ? Renewal::kByMember : Renewal::kByOperator);
-    if (!issued)
-      add(port + " CA", kube::ReadConfigText(tls->trusted_ca_file).value_or(""),
-          Renewal::kByOperator);
-  }
+  report.certificates = ExamineCertificates(config, installation.keyring);
   return report;
 }
 

@@ -37,6 +37,8 @@ struct MachineReport {
   std::vector<CertificateReport> certificates;
 };
 
+std::vector<CertificateReport> ExamineCertificates(const Config& config,
+                                                   const std::optional<keyring::Keyring>& keys);
 MachineReport ExamineMachine(const Installation& installation);
 
 }  // namespace pintle::server::tools
