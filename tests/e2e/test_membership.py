@@ -12,7 +12,7 @@ import urllib.error
 import urllib.request
 
 import harness
-from cluster import BINARY, Cluster, Process, free_ports, wait_for  # noqa: E402
+from cluster import BINARY, Cluster, Process, free_ports, http_get, wait_for  # noqa: E402
 
 TOKEN = "pintle-local"
 
@@ -218,7 +218,7 @@ class Change(MembershipTest):
         for i in {0, 1, 2} - {leader}:  # the leader's process stays, so no connection tells the learner
             self.cluster.members[i].stop(signal.SIGKILL)
         self.eventually("m4 to have no leader",
-                        lambda: "\netcd_server_has_leader 0\n" in deploy.http_get(new.client_url + "/metrics")[1])
+                        lambda: "\netcd_server_has_leader 0\n" in http_get(new.client_url + "/metrics")[1])
 
     def test_the_leader_removes_itself(self):
         writer = self.writer()
