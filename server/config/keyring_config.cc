@@ -28,6 +28,22 @@ void ListenEverywhere(std::vector<Url>& urls, uint16_t port) {
   if (urls.empty()) urls.push_back(*ParseUrl(UrlOf("0.0.0.0", port)));
 }
 
+// With listen-peer-urls, but no other peer setting. Without the list, each member founds a cluster
+// alone. Earlier releases started like that, so it is warned about and not rejected.
+bool KeepsMemberList(Config& config, const keyring::Keyring& keyring) {
+  if (keyring.members.size() == 1) return false;
+  const auto is_as_listed = [](const Url& url) {
+    return url.scheme == "https" && url.port == kPeerPort;
+  };
+  if (config.name == keyring.member && std::ranges::any_of(config.listen_peer_urls, is_as_listed))
+    return true;
+  config.warnings.emplace_back(
+      "the keyring's member list is ignored, because --name or --listen-peer-urls does not match "
+      "it: without data, this member "
+      "founds a cluster of its own; set --initial-cluster and --initial-advertise-peer-urls");
+  return false;
+}
+
 void UsePair(net::TlsOptions& tls, const std::string& stem) {
   if (!tls.cert_file.empty()) return;  // the operator's own
   tls.cert_file = stem + ".crt";
@@ -49,10 +65,9 @@ absl::Status ApplyKeyring(Config& config, const keyring::Keyring* contents) {
   if (config.listen_client_urls.empty() && config.advertise_client_urls.empty()) {
     config.advertise_client_urls = {UrlOf(host, kClientPort)};
   }
-  // An address to listen on does not replace a list of members: each would found a cluster alone.
-  const bool own_peers = (!config.listen_peer_urls.empty() && keyring.members.size() == 1) ||
-                         !config.initial_cluster.empty() ||
-                         !config.initial_advertise_peer_urls.empty();
+  const bool own_peers = !config.initial_cluster.empty() ||
+                         !config.initial_advertise_peer_urls.empty() ||
+                         (!config.listen_peer_urls.empty() && !KeepsMemberList(config, keyring));
   if (!own_peers) {
     config.initial_advertise_peer_urls = {PeerUrlOf(host)};
     for (const auto& [name, hosts] : keyring.members) {

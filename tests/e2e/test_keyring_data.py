@@ -66,6 +66,13 @@ class KeyringDataTest(ServerTest):
                          {"etcd CA": 10, "Kubernetes CA": 10, "client port certificate": 1, "peer port certificate": 1,
                           "API port certificate": 1})
 
+    def test_a_member_list_that_cannot_apply_is_warned_about(self):
+        for data, flags in (("port", ["--listen-peer-urls=https://127.0.0.1:12380"]),
+                            ("name", ["--listen-peer-urls=" + PEER, "--name=a"])):
+            process = self.start(data, self.keyring, *flags)
+            self.assertIn("the keyring's member list is ignored", process.log_tail(1000))
+            process.stop()
+
     def test_unrelated_data_is_rejected_and_can_be_kept_as_advised(self):
         self.start("data").stop(signal.SIGKILL)
         self.rejected("data")
