@@ -193,7 +193,7 @@ groups:
     rules:
       - alert: pintleAPIErrors
         expr: |
-          sum by (job, instance) (rate(apiserver_request_total{job=~".*(apiserver|pintle).*", code=~"5.."}[5m]))
+          sum by (job, instance) (rate(apiserver_request_total{job=~".*(apiserver|pintle).*", code=~"5..", verb!="CONNECT"}[5m]))
             / sum by (job, instance) (rate(apiserver_request_total{job=~".*(apiserver|pintle).*"}[5m])) > 0.05
         for: 10m
         labels: {severity: critical}
@@ -203,7 +203,7 @@ groups:
       - alert: pintleAPISlow
         expr: |
           histogram_quantile(0.99, sum by (job, instance, le) (
-            rate(apiserver_request_duration_seconds_bucket{job=~".*(apiserver|pintle).*", verb!~"LIST|WATCH|CONNECT", subresource!~"log|proxy"}[5m]))) > 1
+            rate(apiserver_request_sli_duration_seconds_bucket{job=~".*(apiserver|pintle).*", verb!~"LIST|WATCH|CONNECT", subresource!~"log|proxy"}[5m]))) > 1
         for: 10m
         labels: {severity: warning}
         annotations:
