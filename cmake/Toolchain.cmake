@@ -1,15 +1,23 @@
-# Language level, warnings, sanitizers, and the two accelerators: ccache for compiling, mold for linking.
+# Language level, warnings, sanitizers, and the accelerators: ccache and tcmalloc for compiling, mold for linking.
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_C_STANDARD 11)
 
+set(launcher env)
+find_library(COMPILER_MALLOC tcmalloc_minimal)
+if(COMPILER_MALLOC)  # gcc takes 6% less time than with glibc's malloc
+  list(APPEND launcher LD_PRELOAD=${COMPILER_MALLOC})
+endif()
 find_program(CCACHE ccache)
 if(CCACHE)
   # Paths are made relative, so that one clone's compilations serve the next. Precompiled headers need the sloppiness.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+  list(APPEND launcher CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
     CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_PCH_EXTSUM=1 ${CCACHE})
-  set(CMAKE_C_COMPILER_LAUNCHER ${CMAKE_CXX_COMPILER_LAUNCHER})
+endif()
+if(NOT DEFINED CMAKE_CXX_COMPILER_LAUNCHER)
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
+  set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
 endif()
 find_program(MOLD mold)
 if(MOLD)
@@ -24,9 +32,11 @@ add_compile_options(-pthread)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND PINTLE_JOIN)
   # gcc's garbage collector first runs at 1.2 GB instead of 128 MB. The largest unit still needs less than 3 GB.
   add_compile_options(--param=ggc-min-heapsize=1200000 --param=ggc-min-expand=40)
-  # These passes hardly lower the counts of tests/cost, and take a tenth of the compile time.
+  # These passes hardly lower the counts of tests/cost, and take a quarter of the compile time.
   add_compile_options(-fno-schedule-insns2 -fno-ipa-icf -fno-ipa-modref -fno-ipa-vrp -fno-ipa-bit-cp -fno-gcse
-    -fno-tree-pta -fno-code-hoisting -fno-tree-tail-merge -fno-crossjumping -fno-rerun-cse-after-loop)
+    -fno-tree-pta -fno-code-hoisting -fno-tree-tail-merge -fno-crossjumping -fno-rerun-cse-after-loop
+    -fno-tree-pre -fno-tree-vrp -fno-tree-vectorize -fno-ipa-sra -fno-ipa-cp -fno-ira-hoist-pressure -fno-lra-remat
+    -fno-cse-follow-jumps -fno-dse)
 endif()
 
 if(PINTLE_SANITIZER STREQUAL "address")

@@ -16,8 +16,9 @@ pintle_test(sim_test
 # The fixed seeds 1 to 400, in parts that can use several cores; one in twenty is run twice, and must give the same history.
 foreach(from 1 101 201 301)
   add_test(NAME sim_seeds_from_${from} COMMAND pintle-sim --seeds 100 --from ${from})
-  set_tests_properties(sim_seeds_from_${from} PROPERTIES TIMEOUT 900 COST 55 LABELS "sim;short")
+  set_tests_properties(sim_seeds_from_${from} PROPERTIES TIMEOUT 900 COST 55 LABELS sim)
 endforeach()
+set_property(TEST sim_seeds_from_1 APPEND PROPERTY LABELS short)
 # The same seed in two processes.
 add_test(NAME sim_same_seed_same_hash
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/same_seed_same_hash $<TARGET_FILE:pintle-sim>)
