@@ -11,6 +11,7 @@
 #include "client/controllers/deployment/rolling_update.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/base/rounds.h"
 
 namespace pintle::client::controllers {
 namespace {
@@ -233,7 +234,7 @@ TEST(Deployment, UndoFindsTheOldSetByItsTemplate) {
 TEST(Deployment, EveryStepKeepsItsBounds) {
   std::mt19937 random(11);
   const std::vector<Json> choices = {0, 1, 2, 5, "0%", "10%", "25%", "50%", "100%"};
-  for (int round = 0; round < 80; ++round) {
+  for (int round = 0; round < base::Rounds(80); ++round) {
     const int replicas = static_cast<int>(random() % 13);
     const Json surge = choices[random() % choices.size()];
     const Json unavailable = choices[random() % choices.size()];

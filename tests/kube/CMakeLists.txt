@@ -27,7 +27,6 @@ pintle_test(kube_test
     custom/custom_values_test.cc
     document/selectors_test.cc
     flowcontrol/fair_semaphore_test.cc
-    flowcontrol/flow_control_test.cc
     flowcontrol/heartbeats_test.cc
     handlers/face_access_test.cc
     handlers/face_delete_test.cc
@@ -53,6 +52,7 @@ pintle_test(kube_test
     subresources/face_eviction_test.cc
     subresources/pod_changes_test.cc
     subresources/proxy_test.cc
+  THREADED flowcontrol/flow_control_test.cc
   DEPS pintle_kube)
 
 pintle_test(kube_selection_test

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "kv/validate.h"
+#include "tests/base/rounds.h"
 #include "tests/kv/model_store.h"
 #include "tests/kv/store_fixture.h"
 
@@ -204,7 +205,7 @@ TEST_P(StoreModel, AgreesWithTheModel) {
   EXPECT_GT(model_.compact_revision, 100);
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, StoreModel, ::testing::Range(1, 9));
+INSTANTIATE_TEST_SUITE_P(Seeds, StoreModel, ::testing::Range(1, 1 + base::Rounds(8)));
 
 }  // namespace
 }  // namespace pintle::kv::testing

@@ -32,6 +32,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/sanitizer.h"
 #include "gtest/gtest.h"
 #include "tests/raft/cluster.h"
 
@@ -303,6 +304,8 @@ TEST(GraphsTest, AllDirectedGraphsOfThree) {
 }
 
 TEST(GraphsTest, AllUndirectedGraphsOfFive) {
+  if (base::kAddressSanitizer)
+    GTEST_SKIP() << "takes minutes; the graphs of three run the same code";
   const std::vector<Graph> graphs = UndirectedGraphsOfFive();
   ASSERT_EQ(graphs.size(), 34U);
   const Found found = RunAll(graphs);

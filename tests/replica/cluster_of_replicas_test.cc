@@ -8,6 +8,7 @@
 
 #include "server/replica/codec/proposal_codec.h"
 #include "server/storage/fatal.h"
+#include "tests/base/rounds.h"
 #include "tests/replica/virtual_cluster.h"
 
 namespace pintle::server::replica {
@@ -374,7 +375,7 @@ TEST(ClusterOfReplicas, FullDisksAreWaitedForAndNothingIsAcknowledgedMeanwhile) 
 TEST(ClusterOfReplicas, ChaosLosesNothingAndNeverLies) {
   size_t acknowledged = 0;
   size_t answered = 0;
-  for (uint64_t seed = 100; seed < 150; ++seed) {
+  for (uint64_t seed = 100; seed < 100 + base::Rounds(50); ++seed) {
     SeededRandom random(seed);
     VirtualCluster cluster(seed, seed % 2 == 0 ? TinyLog() : LogRetention{});
     const auto any = [&random] { return random.Below(VirtualCluster::kMembers); };
@@ -408,8 +409,8 @@ TEST(ClusterOfReplicas, ChaosLosesNothingAndNeverLies) {
     for (const auto& read : cluster.reads()) answered += read.answered;
   }
   // The chaos leaves room for work: otherwise the checks had nothing to look at.
-  EXPECT_GT(acknowledged, 500u);
-  EXPECT_GT(answered, 300u);
+  EXPECT_GT(acknowledged, size_t{base::Rounds(500)});
+  EXPECT_GT(answered, size_t{base::Rounds(300)});
 }
 
 }  // namespace

@@ -8,12 +8,13 @@
 #include <string>
 #include <vector>
 
+#include "tests/base/rounds.h"
 #include "tests/watch/apply_loop.h"
 
 namespace pintle::watch::testing {
 namespace {
 
-constexpr int kSeeds = 30;
+constexpr int kSeeds = base::Rounds(30);
 constexpr int kSteps = 400;
 
 struct Modelled {

@@ -11,6 +11,8 @@
 #include <random>
 #include <string>
 
+#include "tests/base/rounds.h"
+
 namespace pintle::kv {
 namespace {
 
@@ -146,7 +148,7 @@ TEST_P(CowTreeModel, AgreesWithMapAndKeepsOldRoots) {
   EXPECT_EQ(entries_alive, 0);
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, CowTreeModel, ::testing::Range(1, 5));
+INSTANTIATE_TEST_SUITE_P(Seeds, CowTreeModel, ::testing::Range(1, 1 + base::Rounds(4)));
 
 TEST(CowTree, TakesKeysInOrderIntoFullLeaves) {
   Reclaimer reclaimer;

@@ -5,6 +5,7 @@
 #include <random>
 
 #include "kv/record/record.h"
+#include "tests/base/rounds.h"
 #include "tests/kv/store_fixture.h"
 
 namespace pintle::kv::testing {
@@ -156,7 +157,7 @@ TEST_F(IndexFileTest, MakesNoDifference) {
   std::string file;
   int64_t file_revision = 0;
   Ask(LeaseGrantRequest{LeaseId(5), 60});
-  for (int i = 0; i < 3000; ++i) {
+  for (int i = 0; i < base::Rounds(3000); ++i) {
     const std::string key = "/registry/" + std::to_string(random() % 40);
     const int64_t revision = store_->view()->revision();
     switch (random() % 12) {
