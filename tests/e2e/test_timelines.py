@@ -44,6 +44,8 @@ class Timelines(HostsTest):
             self.assertEqual(host.process.child.returncode, 0)
 
     def recover(self, host, *flags):
+        wait_for(f"{host.name} to listen",
+                 lambda: "is not running" not in host.pintle("member", "recover", "--dry-run", status=None), 60)
         wait_for("the loss of quorum", lambda: not host.status()["quorum"], 60)
         host.pintle("member", "recover", *flags)
         host.process.stop()
