@@ -28,7 +28,7 @@ class ReadMostly {
 
  private:
   struct alignas(64) Shard {
-    mutable std::mutex mutex;
+    mutable std::mutex mutex;  // ABSL_GUARDED_BY cannot say "any one to read, all to write"
   };
   using Shards = std::array<Shard, kShards>;
 

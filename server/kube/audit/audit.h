@@ -58,7 +58,6 @@ struct AuditRecord {
   bool is_allowed ABSL_GUARDED_BY(mutex) = false;
   // As it was decoded, in JSON, if the rule asks for it.
   std::string request_object ABSL_GUARDED_BY(mutex);
-};  // as it was decoded, in JSON, if the rule asks for it
 };
 
 // `policy` may be null.

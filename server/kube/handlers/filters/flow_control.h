@@ -23,6 +23,6 @@ void TakeSeat(const PassPtr& pass);
 size_t BytesOfRequest(const net::HttpRequest& request);
 
 // Watches, logs, exec sessions and proxied requests: they have no deadline, and keep no seat.
-bool IsLongRunning(const Attributes& request);
+bool IsLongRunning(const Attributes& request);  // by name: an aggregated API has no Resource
 
 }  // namespace pintle::server::kube
