@@ -32,7 +32,7 @@ archive:
 # While bootstrap is true, members with empty volumes start from this. It uses the archive's two Secrets.
 restore:
   from: ""               # an archive's URL, or the path of a Pintle or etcd backup in one of extraVolumeMounts
-  at: ""                 # required for an archive: a revision or an RFC 3339 time, from `pintle archive list`
+  at: ""                 # required for an archive and several replicas: a revision or an RFC 3339 time, from `pintle archive list`
   series: ""             # if the archive holds several clusters
   allowUnencrypted: false  # read an archive without a key, although archive.keySecret is set
 
