@@ -4,21 +4,25 @@
 add_custom_target(unit_tests)
 add_custom_target(threaded_tests)
 
+# Optimized, a test's own code takes twice as long to compile and saves nothing when it runs.
+set(PINTLE_TEST_FLAGS -O0)
+if(PINTLE_FUZZ)
+  # Only fuzz targets need the coverage counters. UBSan's checks of pointers would double the size of a test's own code.
+  list(APPEND PINTLE_TEST_FLAGS -fno-sanitize=fuzzer-no-link,null,alignment,vptr,pointer-overflow,function)
+endif()
+
 # pintle_compile_as_test(<target>): for code that uses GoogleTest. Tests run in the repository's root, which they find as
 # PINTLE_SOURCE_DIR; the path is relative so that every clone's compilations are the same to ccache.
 function(pintle_compile_as_test target)
   pintle_compile_as_ours(${target})
   target_compile_definitions(${target} PRIVATE PINTLE_SOURCE_DIR=".")
-  # Optimized, a test's own code takes twice as long to compile and saves nothing when it runs.
-  target_compile_options(${target} PRIVATE -O0)
-  if(PINTLE_FUZZ)  # only fuzz targets need the coverage counters
-    target_compile_options(${target} PRIVATE -fno-sanitize=fuzzer-no-link)
-  endif()
+  target_compile_options(${target} PRIVATE ${PINTLE_TEST_FLAGS})
   target_link_libraries(${target} PRIVATE GTest::gmock)
   pintle_use_precompiled(${target} test_headers)
 endfunction()
 
-pintle_precompile(test_headers -O0 gmock/gmock.h gtest/gtest.h filesystem fstream future ${PINTLE_COMMON_HEADERS})
+pintle_precompile(test_headers "${PINTLE_TEST_FLAGS}"
+  gmock/gmock.h gtest/gtest.h filesystem fstream future ${PINTLE_COMMON_HEADERS})
 if(TARGET test_headers)
   target_link_libraries(test_headers PRIVATE GTest::gmock)  # for its definitions
 endif()

@@ -44,6 +44,9 @@ if(PINTLE_SANITIZER STREQUAL "address")
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")  # one build for the unit tests and the fuzz targets
     set(PINTLE_FUZZ ON)
     string(APPEND sanitizers ,fuzzer-no-link)
+    if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 15)  # it would generate this check, and leave it off at run time
+      add_compile_options(-fsanitize-address-use-after-return=never)
+    endif()
   endif()
   add_compile_options(-fsanitize=${sanitizers} -fno-sanitize-recover=undefined -fno-omit-frame-pointer)
   add_link_options(-fsanitize=address,undefined)
