@@ -50,6 +50,14 @@ class Undo(Archived, harness.ClusterTest):
     def get(self, namespace, name):
         return json.loads(self.kubectl("-n", namespace, "get", name, "-o", "json"))
 
+    def define(self, kind, owner=None):
+        """Returns the name of the new CRD."""
+        name = f"{kind.lower()}s.example.com"
+        self.create("default", item(DEFINITION["kind"], name, DEFINITION["apiVersion"], owner, spec={
+            **DEFINITION["spec"], "names": {"plural": f"{kind.lower()}s", "kind": kind}}))
+        self.kubectl("wait", "--for=condition=Established", f"crd/{name}")
+        return name
+
     def test_a_namespace_returns_with_new_uids_and_rewritten_references(self):
         self.create("default", DEFINITION)
         self.kubectl("create", "namespace", "shop")
@@ -145,6 +153,17 @@ class Undo(Archived, harness.ClusterTest):
         self.pintle("undo", "clusterrole/tenant")
         self.assertEqual(self.get("default", "configmap/tenant")["metadata"]["ownerReferences"][0]["uid"],
                          self.get("default", "clusterrole/tenant")["metadata"]["uid"])
+
+    def test_an_owned_namespace_and_crd_return_with_their_objects(self):
+        owner = self.create("default", item("ClusterRole", "team", "rbac.authorization.k8s.io/v1"))
+        self.create("default", item("Namespace", "team", owner=owner))
+        self.create("team", item("ConfigMap", "data", data={"a": "b"}))
+        tools = self.define("Tool", owner)
+        self.create("default", item("Tool", "saw", "example.com/v1", size=3))
+        self.kubectl("delete", "clusterrole", "team")
+        self.pintle("undo", "clusterrole/team")
+        self.assertEqual(self.get("team", "configmap/data")["data"], {"a": "b"})
+        self.assertEqual(self.get("default", f"{tools}/saw")["size"], 3)
 
     def test_what_users_have_pinned_stays_pinned(self):
         self.kubectl("create", "namespace", "pinned")

@@ -23,6 +23,11 @@ namespace {
 
 using ObjectAction = PlannedObject::Action;
 using ObjectsByUid = std::map<std::string_view, const nlohmann::json*>;
+using NamespaceAndName = std::pair<std::string_view, std::string_view>;
+
+NamespaceAndName NamespaceAndNameOf(const nlohmann::json& object) {
+  return {Str(object, "metadata.namespace"), Str(object, "metadata.name")};
+}
 
 // Its longest chain of owners among those that are restored.
 int OwnerDepth(const nlohmann::json& object, const ObjectsByUid& all, int limit) {
@@ -36,10 +41,10 @@ int OwnerDepth(const nlohmann::json& object, const ObjectsByUid& all, int limit)
 }
 
 std::string WhySkippedAmong(const nlohmann::json& object, const ObjectsByUid& all,
-                            const std::set<std::string_view>& services_with_selector) {
+                            const std::set<NamespaceAndName>& services_with_selector) {
   if (std::string reason = WhySkipped(object); !reason.empty()) return reason;
   // Older controllers do not label these.
-  if (IsKind(object, "Endpoints") && services_with_selector.contains(Str(object, "metadata.name")))
+  if (IsKind(object, "Endpoints") && services_with_selector.contains(NamespaceAndNameOf(object)))
     return "created again by controllers";
   const nlohmann::json& owners = Array(object, "metadata.ownerReferences");
   const auto is_skipped = [&](const nlohmann::json& reference) {
@@ -57,11 +62,11 @@ class ObjectPlanner {
 
   absl::StatusOr<ObjectPlan> Run() {
     ObjectsByUid all;
-    std::set<std::string_view> services;
+    std::set<NamespaceAndName> services;
     for (const nlohmann::json& object : past_.objects) {
       all[Str(object, "metadata.uid")] = &object;
       if (IsKind(object, "Service") && !At(object, "spec.selector").empty())
-        services.insert(Str(object, "metadata.name"));
+        services.insert(NamespaceAndNameOf(object));
     }
     for (const auto& [name, definition] : past_.definitions) {
       if (!all.contains(Str(definition, "metadata.uid")))

@@ -1,6 +1,8 @@
 #include "server/tools/undo/past_objects.h"
 
+#include <algorithm>
 #include <deque>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -11,6 +13,7 @@
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "server/tools/plan.h"
+#include "server/tools/undo/object_rules.h"
 
 namespace pintle::server::tools {
 namespace {
@@ -43,40 +46,62 @@ bool HasNamespace(std::string_view key) {
   return parts.size() > (parts.front().find('.') == std::string::npos ? 2U : 3U);
 }
 
+// Meaningless for a key that has none.
+std::string_view NamespaceInKey(std::string_view key) {
+  const std::string_view directory = key.substr(0, key.rfind('/'));
+  return directory.substr(directory.rfind('/') + 1);
+}
+
+std::string PrefixOfDefinition(const std::string& name) {
+  const std::pair<std::string, std::string> parts = absl::StrSplit(name, absl::MaxSplits('.', 1));
+  return absl::StrCat("/registry/", parts.second, "/", parts.first, "/");
+}
+
 // Which keys may belong to the target's objects. The objects themselves decide later.
 class KeyScope {
  public:
   explicit KeyScope(const Target& target) : target_(target), name_space_(target.ScopeNamespace()) {
-    if (target.key() == kDefinitionKeys) {
-      const std::pair<std::string, std::string> parts =
-          absl::StrSplit(target.name(), absl::MaxSplits('.', 1));
-      prefix_ = absl::StrCat("/registry/", parts.second, "/", parts.first, "/");
-    }
+    if (target.key() == kDefinitionKeys) prefix_ = PrefixOfDefinition(target.name());
+  }
+
+  // A dependent that is a namespace or a CRD was deleted with its objects. True: the scope grew.
+  bool AddContentsOf(const nlohmann::json& dependent) {
+    const std::string name(Str(dependent, "metadata.name"));
+    if (IsKind(dependent, "Namespace")) return dependent_namespaces_.insert(name).second;
+    return IsKind(dependent, "CustomResourceDefinition") &&
+           dependent_prefixes_.insert(PrefixOfDefinition(name)).second;
   }
 
   bool Contains(std::string_view key) const {
     if (!key.starts_with(kObjectsPrefix) || key.starts_with(kEventKeys)) return false;
     if (!prefix_.empty()) return key.starts_with(prefix_);
-    const std::string_view directory = key.substr(0, key.rfind('/'));
-    return directory.substr(directory.rfind('/') + 1) == name_space_;
+    return NamespaceInKey(key) == name_space_;
+  }
+  bool IsInDependent(std::string_view key) const {
+    if (!key.starts_with(kObjectsPrefix) || key.starts_with(kEventKeys)) return false;
+    return (dependent_namespaces_.contains(NamespaceInKey(key)) && HasNamespace(key)) ||
+           std::ranges::any_of(dependent_prefixes_,
+                               [&](const std::string& each) { return key.starts_with(each); });
   }
   // Owners without a namespace may have dependents anywhere. Controllers replace pods.
   bool MayDepend(std::string_view key) const {
     if (!key.starts_with(kObjectsPrefix) || key.starts_with(kEventKeys) ||
         key.starts_with("/registry/pods/"))
       return false;
-    if (target_.is_namespace()) return !HasNamespace(key);
+    if (target_.is_namespace()) return !dependent_prefixes_.empty() || !HasNamespace(key);
     return target_.may_be_cluster_scoped();
   }
   bool IsWanted(std::string_view key) const {
-    return Contains(key) || MayDepend(key) || target_.Matches(key) || key == kClusterKey ||
-           key.starts_with(kVolumeKeys) || key.starts_with(kDefinitionKeys);
+    return Contains(key) || IsInDependent(key) || MayDepend(key) || target_.Matches(key) ||
+           key == kClusterKey || key.starts_with(kVolumeKeys) || key.starts_with(kDefinitionKeys);
   }
 
  private:
   const Target& target_;
   std::string name_space_;
   std::string prefix_;
+  std::set<std::string, std::less<>> dependent_namespaces_;
+  std::set<std::string> dependent_prefixes_;
 };
 
 absl::StatusOr<StoredPast> ReadStoredPast(const Past& past, const archive::Moment& moment,
@@ -131,16 +156,18 @@ class PastObjectsReader {
     for (const auto& [key, value] : stored_.values) {
       const bool is_inside = scope.Contains(key) && (takes_all || !name_space.empty());
       const bool may_depend = scope.MayDepend(key) && (is_namespace || name_space.empty());
-      if (key == target_key || !(is_inside || may_depend)) continue;
+      const bool is_in_dependent = scope.IsInDependent(key);
+      if (key == target_key || !(is_inside || is_in_dependent || may_depend)) continue;
       absl::StatusOr<nlohmann::json> object = Decode(key);
       const bool is_sealed = absl::IsPermissionDenied(object.status());
-      if (is_sealed && is_inside && takes_all) return object.status();
+      if (is_sealed && (is_in_dependent || (is_inside && takes_all))) return object.status();
       if (!object.ok()) {
         // Elsewhere, there are also keys that hold no object.
-        if ((is_inside || is_sealed) && found_.warnings.size() < kMaxWarnings)
+        if ((is_inside || is_in_dependent || is_sealed) && found_.warnings.size() < kMaxWarnings)
           found_.warnings.push_back(absl::StrCat("left out: ", object.status().message()));
-      } else if (is_inside && takes_all &&
-                 (name_space.empty() || Str(*object, "metadata.namespace") == name_space)) {
+      } else if (is_in_dependent ||
+                 (is_inside && takes_all &&
+                  (name_space.empty() || Str(*object, "metadata.namespace") == name_space))) {
         found_.objects.push_back(*std::move(object));
       } else if (!Array(*object, "metadata.ownerReferences").empty()) {
         others.push_back(*std::move(object));
@@ -204,11 +231,9 @@ class PastObjectsReader {
   PastObjects found_;
 };
 
-}  // namespace
-
-absl::StatusOr<PastObjects> ReadPastObjects(const Past& past, const archive::Moment& moment,
-                                            const Target& target, const ObjectDecoder& decoder) {
-  const KeyScope scope(target);
+absl::StatusOr<PastObjects> ReadObjectsInScope(const Past& past, const archive::Moment& moment,
+                                               const Target& target, const ObjectDecoder& decoder,
+                                               const KeyScope& scope) {
   PINTLE_ASSIGN_OR_RETURN(const StoredPast stored, ReadStoredPast(past, moment, scope));
   std::vector<std::string> keys;
   for (const auto& [key, value] : stored.values) {
@@ -222,6 +247,22 @@ absl::StatusOr<PastObjects> ReadPastObjects(const Past& past, const archive::Mom
     return Obstacle("several objects match: " + absl::StrJoin(keys, ", "),
                     "Use PLURAL.GROUP/NAME.");
   return PastObjectsReader(target, decoder, stored).Read(keys.front(), scope);
+}
+
+}  // namespace
+
+absl::StatusOr<PastObjects> ReadPastObjects(const Past& past, const archive::Moment& moment,
+                                            const Target& target, const ObjectDecoder& decoder) {
+  KeyScope scope(target);
+  while (true) {
+    PINTLE_ASSIGN_OR_RETURN(PastObjects found,
+                            ReadObjectsInScope(past, moment, target, decoder, scope));
+    bool has_grown = false;
+    for (size_t i = 1; i < found.objects.size(); ++i) {
+      if (WhySkipped(found.objects[i]).empty()) has_grown |= scope.AddContentsOf(found.objects[i]);
+    }
+    if (!has_grown) return found;
+  }
 }
 
 }  // namespace pintle::server::tools
