@@ -165,6 +165,16 @@ class Undo(Archived, harness.ClusterTest):
         self.assertEqual(self.get("team", "configmap/data")["data"], {"a": "b"})
         self.assertEqual(self.get("default", f"{tools}/saw")["size"], 3)
 
+    def test_a_status_that_is_no_subresource_is_kept(self):
+        name = f"{self.define('Task')}/once"
+        task = self.create("default", item("Task", "once", "example.com/v1", size=1, status={"phase": "New"}))
+        self.kubectl("patch", name, "--type=merge", "-p", '{"size": 2, "status": {"phase": "Done"}}')
+        self.pintle("undo", name, f"--at={task['metadata']['resourceVersion']}", "--overwrite")
+        self.assertEqual([self.get("default", name).get(field) for field in ("size", "status")], [1, {"phase": "Done"}])
+        self.kubectl("delete", name)
+        self.pintle("undo", name)
+        self.assertEqual(self.get("default", name).get("status"), {"phase": "Done"})
+
     def test_what_users_have_pinned_stays_pinned(self):
         self.kubectl("create", "namespace", "pinned")
         self.eventually("the ServiceAccount", lambda: "default" in self.kubectl("-n", "pinned", "get", "sa"))

@@ -196,6 +196,10 @@ nlohmann::json ForCreation(nlohmann::json object) {
   return object;
 }
 
+void CopyCustomStatus(const nlohmann::json& from, nlohmann::json& to) {
+  if (!IsBuiltInObject(from) && from.contains("status")) to["status"] = from["status"];
+}
+
 bool ReleaseClusterIps(nlohmann::json& service) {
   const std::string_view address = Str(service, "spec.clusterIP");
   if (address.empty() || address == "None") return false;

@@ -97,6 +97,7 @@ class ObjectWriter {
   absl::Status Create(PlannedObject& planned) {
     if (!planned.released_volume.is_null()) PINTLE_RETURN_IF_ERROR(ReleaseVolume(planned));
     nlohmann::json object = planned.wanted;
+    CopyCustomStatus(planned.past, object);
     // At once where that is possible: a controller may ignore or replace what is not its own.
     const absl::StatusOr<nlohmann::json> owners = LiveOwners(planned, /*reports=*/false);
     if (owners.ok() && !owners->empty()) object["metadata"]["ownerReferences"] = *owners;
@@ -183,6 +184,7 @@ class ObjectWriter {
     if (live.is_null() || ForCreation(live) != ForCreation(planned.live))
       return absl::AbortedError("it has changed since the plan was made");
     nlohmann::json object = planned.wanted;
+    CopyCustomStatus(live, object);
     if (IsKind(object, "Service")) ReleaseClusterIps(object);  // it keeps those that it has
     for (const char* field : {"uid", "resourceVersion", "ownerReferences", "finalizers"}) {
       object["metadata"].erase(field);
