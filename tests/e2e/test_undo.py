@@ -175,6 +175,14 @@ class Undo(Archived, harness.ClusterTest):
         self.pintle("undo", name)
         self.assertEqual(self.get("default", name).get("status"), {"phase": "Done"})
 
+    def test_a_field_that_the_server_drops_is_named(self):
+        gears = self.define("Gear")
+        self.create("default", item("Gear", "g", "example.com/v1", size=3))
+        self.kubectl("delete", f"{gears}/g")
+        self.kubectl("patch", "crd", gears, "--type=json", "-p", json.dumps([
+            {"op": "replace", "path": "/spec/versions/0/schema/openAPIV3Schema", "value": {"type": "object"}}]))
+        self.assertIn("warning: Gear/g: unknown field size", self.pintle("undo", f"{gears}/g"))
+
     def test_what_users_have_pinned_stays_pinned(self):
         self.kubectl("create", "namespace", "pinned")
         self.eventually("the ServiceAccount", lambda: "default" in self.kubectl("-n", "pinned", "get", "sa"))

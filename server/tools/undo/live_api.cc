@@ -3,12 +3,16 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "base/bounded_json.h"
 #include "base/percent.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
+#include "server/tools/plan.h"
+#include "server/tools/undo/object_rules.h"
 
 namespace pintle::server::tools {
 namespace {
@@ -21,6 +25,16 @@ absl::Status ErrorOfResponse(int status, const nlohmann::json& body) {
   if (status == 409 || status == 429 || status >= 500) return absl::UnavailableError(message);
   if (status == 401 || status == 403) return absl::PermissionDeniedError(message);
   return absl::InvalidArgumentError(message);
+}
+
+// They are the only sign that the server has dropped a field. Each is `299 - "TEXT"`.
+void PrintServerWarnings(const nlohmann::json& object, const net::Headers& headers) {
+  for (const auto& [name, value] : headers.fields()) {
+    if (name != "warning") continue;
+    const std::string text =
+        absl::StrReplaceAll(value.substr(value.find('"') + 1), {{"\\\"", ""}, {"\"", ""}});
+    PrintProgress(absl::StrCat("warning: ", LabelOf(object), ": ", absl::CHexEscape(text)));
+  }
 }
 
 }  // namespace
@@ -49,6 +63,7 @@ absl::StatusOr<nlohmann::json> LiveApi::Send(const char* method, const std::stri
   nlohmann::json document = base::ParseJson(response->body);
   if (response->status / 100 != 2) return ErrorOfResponse(response->status, document);
   if (!document.is_object()) return absl::InvalidArgumentError(target + " returned no JSON object");
+  if (body.contains("kind")) PrintServerWarnings(body, response->headers);
   return document;
 }
 

@@ -31,6 +31,7 @@ class LiveApi {
 
   // A null: the object or its kind does not exist.
   absl::StatusOr<nlohmann::json> Get(const ObjectReference& reference);
+  // Create and Replace print the server's warnings.
   absl::StatusOr<nlohmann::json> Create(const nlohmann::json& object);
   absl::StatusOr<nlohmann::json> Replace(const nlohmann::json& object);
   absl::StatusOr<nlohmann::json> MergePatch(const ObjectReference& reference,
