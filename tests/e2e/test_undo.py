@@ -183,6 +183,17 @@ class Undo(Archived, harness.ClusterTest):
             {"op": "replace", "path": "/spec/versions/0/schema/openAPIV3Schema", "value": {"type": "object"}}]))
         self.assertIn("warning: Gear/g: unknown field size", self.pintle("undo", f"{gears}/g"))
 
+    def test_an_object_returns_whose_stored_version_is_not_served(self):
+        relics = self.define("Relic")
+        self.create("default", item("Relic", "r", "example.com/v1", size=3))
+        first, = DEFINITION["spec"]["versions"]
+        self.kubectl("patch", "crd", relics, "--type=merge", "-p", json.dumps({"spec": {"versions": [
+            {**first, "served": False, "storage": False}, {**first, "name": "v2"}]}}))
+        path = "/apis/example.com/v2/namespaces/default/relics/r"
+        self.eventually("the deletion", lambda: self.cluster.kubectl("delete", "--raw", path, check=False).returncode == 0)
+        self.pintle("undo", f"{relics}/r", "--timeout=5s")
+        self.assertEqual(json.loads(self.kubectl("get", "--raw", path))["size"], 3)
+
     def test_what_users_have_pinned_stays_pinned(self):
         self.kubectl("create", "namespace", "pinned")
         self.eventually("the ServiceAccount", lambda: "default" in self.kubectl("-n", "pinned", "get", "sa"))

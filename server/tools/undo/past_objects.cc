@@ -141,6 +141,21 @@ void AddDependents(std::vector<nlohmann::json> candidates, std::vector<nlohmann:
   }
 }
 
+// An object stays stored in a version that is no longer served. Without a conversion webhook, the
+// versions differ only in name.
+void UseServedVersion(const nlohmann::json& definition, nlohmann::json& object) {
+  if (Str(definition, "spec.conversion.strategy") == "Webhook") return;
+  std::string chosen;
+  for (const nlohmann::json& version : Array(definition, "spec.versions")) {
+    if (!Bool(version, "served")) continue;
+    const std::string name =
+        std::string(Str(definition, "spec.group")).append("/").append(Str(version, "name"));
+    if (name == Str(object, "apiVersion")) return;
+    if (chosen.empty() || Bool(version, "storage")) chosen = name;
+  }
+  if (!chosen.empty()) object["apiVersion"] = chosen;
+}
+
 class PastObjectsReader {
  public:
   PastObjectsReader(const Target& target, const ObjectDecoder& decoder, const StoredPast& stored)
@@ -201,15 +216,17 @@ class PastObjectsReader {
       if (!object.is_null()) objects[name] = std::move(object);
       return absl::OkStatus();
     };
-    for (const nlohmann::json& object : found_.objects) {
+    for (nlohmann::json& object : found_.objects) {
       if (Str(object, "kind") == "PersistentVolumeClaim")
         PINTLE_RETURN_IF_ERROR(
             add(kVolumeKeys, std::string(Str(object, "spec.volumeName")), found_.volumes));
       // /registry/GROUP/PLURAL/...
       const std::vector<std::string> parts =
           absl::StrSplit(key_of_uid_[std::string(Str(object, "metadata.uid"))], '/');
-      if (parts.size() > 4)
-        PINTLE_RETURN_IF_ERROR(add(kDefinitionKeys, parts[3] + "." + parts[2], found_.definitions));
+      if (parts.size() <= 4) continue;
+      const std::string type = parts[3] + "." + parts[2];
+      PINTLE_RETURN_IF_ERROR(add(kDefinitionKeys, type, found_.definitions));
+      if (found_.definitions.contains(type)) UseServedVersion(found_.definitions[type], object);
     }
     return absl::OkStatus();
   }
