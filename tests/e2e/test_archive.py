@@ -145,6 +145,21 @@ class OneMember(ArchiveTest):
                                ([f"--archive={self.archive}", f"--archive-key-file={self.folder}/short.key"], "is not a key")):
             self.assertIn(problem, run_pintle(*flags, *wrong, status=1, environment=without_aws))
 
+    def test_a_new_base_does_not_merge_deletions_under_a_prefix(self):
+        keys = Path(new_key(self.folder))
+        self.start(f"--archive-key-file={keys}")
+        for name in ("revoked", "wanted"):
+            put(self.cluster, f"/app/{name}")
+        self.cluster.etcdctl("del", "/app/revoked")
+        time.sleep(2.5)
+        self.cluster.etcdctl("del", "/app/wanted")
+        self.cluster.stop()
+        keys.write_text(Path(new_key(self.folder, "next.key")).read_text() + keys.read_text())
+        self.cluster.start()
+        self.eventually("a base with the new key", lambda: sum(path.is_file() for path in self.archive.glob("*/base/[!.]*")) > 1)
+        self.pintle("undo", "--prefix=/app/")
+        self.assertEqual(self.cluster.etcdctl("get", "--prefix", "/app/", "--keys-only").stdout.split(), ["/app/wanted"])
+
     def test_if_new_restores_once(self):
         self.start()
         self.wait_archived(put(self.cluster, "key"))

@@ -56,6 +56,17 @@ std::optional<int64_t> StartOfLastDeletion(const TargetChanges& changes, bool is
   return is_complete ? std::optional(start->first.main) : std::nullopt;
 }
 
+// All changes in a base have the base's time, and a compaction has removed some. Only the segments
+// before it can tell where a burst of deletions began.
+bool BurstNeedsEarlierGeneration(const std::vector<archive::Moment>& generations,
+                                 absl::Time start) {
+  if (generations.size() < 2) return false;
+  const archive::Moment& last = generations.back();
+  const archive::Moment& earlier = generations[generations.size() - 2];
+  return earlier.series == last.series && earlier.revision == last.base.last &&
+         start <= last.base.time + kMaxPauseInDeletion;
+}
+
 absl::Status AddTargetChanges(const Past& past, const archive::Moment& generation,
                               const Target& target, const ObjectDecoder& decoder,
                               std::set<std::string>& keys, TargetChanges& changes) {
@@ -99,6 +110,8 @@ absl::StatusOr<UndoMoment> FindBeforeDeletion(const Past& past, const Target& ta
         (!target.is_single() || changes.rbegin()->second.kind == TargetChange::Kind::kLive))
       return UndoMoment{rest.back()};
     if (const auto start = StartOfLastDeletion(changes, !target.is_single(), rest.size() == 1)) {
+      const absl::Time time = changes.lower_bound({*start, 0})->second.time;
+      if (!target.is_single() && BurstNeedsEarlierGeneration(rest, time)) continue;
       PINTLE_ASSIGN_OR_RETURN(archive::Moment moment, past.Find({.revision = *start - 1}));
       return UndoMoment{std::move(moment), /*is_before_deletion=*/true};
     }
