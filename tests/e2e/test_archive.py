@@ -160,6 +160,17 @@ class OneMember(ArchiveTest):
         self.pintle("undo", "--prefix=/app/")
         self.assertEqual(self.cluster.etcdctl("get", "--prefix", "/app/", "--keys-only").stdout.split(), ["/app/wanted"])
 
+    def test_a_thousand_deletions_do_not_hide_the_one_before(self):
+        self.start()
+        self.cluster.kubectl("create", "namespace", "shop")
+        self.cluster.kubectl("-n", "shop", "create", "configmap", "precious")
+        for batch in range(11):
+            self.cluster.etcdctl("txn", stdin="\n" + "".join(
+                f"put /registry/example.com/crumbs/shop/{batch}-{i} x\n" for i in range(100)) + "\n\n")
+        self.cluster.kubectl("-n", "shop", "delete", "configmap", "precious")
+        self.cluster.etcdctl("del", "--prefix", "/registry/example.com/")
+        self.assertIn("ConfigMap/precious had been deleted", self.pintle("undo", "namespace/shop", "--at=latest"))
+
     def test_if_new_restores_once(self):
         self.start()
         self.wait_archived(put(self.cluster, "key"))

@@ -194,6 +194,16 @@ class Undo(Archived, harness.ClusterTest):
         self.pintle("undo", f"{relics}/r", "--timeout=5s")
         self.assertEqual(json.loads(self.kubectl("get", "--raw", path))["size"], 3)
 
+    def test_keys_deleted_before_a_write_that_splits_the_burst_are_named(self):
+        for name in "abc":
+            put(self.cluster, f"/split/{name}")
+        self.cluster.etcdctl("del", "/split/a", "/split/c")
+        put(self.cluster, "/split/c", "by the application")
+        self.cluster.etcdctl("del", "/split/c")
+        output = self.pintle("undo", "--prefix=/split/")
+        self.assertRegex(output, r"/split/a and 1 more had been deleted.*--at \d+")
+        self.assertIn("put 2 keys", self.pintle("undo", "--prefix=/split/", "--at", output.split("--at ")[1].split()[0]))
+
     def test_what_users_have_pinned_stays_pinned(self):
         self.kubectl("create", "namespace", "pinned")
         self.eventually("the ServiceAccount", lambda: "default" in self.kubectl("-n", "pinned", "get", "sa"))

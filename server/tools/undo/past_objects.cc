@@ -13,6 +13,7 @@
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "server/tools/plan.h"
+#include "server/tools/undo/deletion.h"
 #include "server/tools/undo/object_rules.h"
 
 namespace pintle::server::tools {
@@ -23,8 +24,6 @@ constexpr std::string_view kDefinitionKeys =
     "/registry/apiextensions.k8s.io/customresourcedefinitions/";
 constexpr std::string_view kEventKeys = "/registry/events/";
 constexpr std::string_view kClusterKey = "/registry/namespaces/kube-system";
-constexpr absl::Duration kShortlyBefore = absl::Minutes(1);
-constexpr size_t kMaxDeletedBefore = 1000;
 constexpr size_t kMaxWarnings = 20;
 
 struct StoredPast {
@@ -112,10 +111,12 @@ absl::StatusOr<StoredPast> ReadStoredPast(const Past& past, const archive::Momen
     const std::string key(change.pair.key);
     if (!change.id.tombstone) {
       stored.values[key] = change.pair.value;
-    } else if (auto removed = stored.values.extract(key); removed && change.is_time_known) {
+    } else if (auto removed = stored.values.extract(key);
+               removed && change.is_time_known && scope.Contains(key)) {
       stored.removals.push_back(
           {key, std::move(removed.mapped()), change.id.revision.main, change.time});
-      if (stored.removals.size() > kMaxDeletedBefore) stored.removals.pop_front();
+      while (stored.removals.front().time < change.time - kShortlyBefore)
+        stored.removals.pop_front();
     }
     return absl::OkStatus();
   };
@@ -190,7 +191,7 @@ class PastObjectsReader {
     }
     AddDependents(std::move(others), found_.objects);
     PINTLE_RETURN_IF_ERROR(AddNeeded());
-    if (is_namespace) AddDeletedBefore(scope);
+    if (is_namespace) AddDeletedBefore();
     found_.time = stored_.time;
     return std::move(found_);
   }
@@ -231,10 +232,9 @@ class PastObjectsReader {
     return absl::OkStatus();
   }
 
-  void AddDeletedBefore(const KeyScope& scope) {
+  void AddDeletedBefore() {
     for (const StoredPast::Removal& removal : stored_.removals) {
-      if (removal.time < stored_.time - kShortlyBefore || !scope.Contains(removal.key) ||
-          stored_.values.contains(removal.key))
+      if (removal.time < stored_.time - kShortlyBefore || stored_.values.contains(removal.key))
         continue;
       if (auto decoded = decoder_.Decode(removal.key, removal.value); decoded.ok())
         found_.deleted_before.push_back({std::move(decoded->object), removal.revision});

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "absl/status/status.h"
@@ -30,6 +32,40 @@ struct PastKey {
   bool is_written() const { return action == Action::kCreate || action == Action::kOverwrite; }
 };
 using PastKeys = std::map<std::string, PastKey>;
+
+// A pause, or a write to a key that is then deleted, splits what the operator saw as one deletion.
+class EarlierKeyDeletions {
+ public:
+  void Add(const archive::Change& change) {
+    if (!change.is_time_known) return;
+    recent_.push_back({std::string(change.pair.key), change.id.revision.main, change.time});
+    while (recent_.front().time < change.time - kShortlyBefore) recent_.pop_front();
+  }
+
+  void AddWarning(const PastKeys& restored, absl::Time time, Plan& plan) const {
+    const Deleted* first = nullptr;
+    std::set<std::string_view> missed;
+    for (const Deleted& each : recent_) {
+      if (each.time < time - kShortlyBefore || restored.contains(each.key)) continue;
+      if (first == nullptr) first = &each;
+      missed.insert(each.key);
+    }
+    if (first == nullptr) return;
+    plan.warnings.push_back(
+        absl::StrCat(inspect::Printable(first->key),
+                     missed.size() > 1 ? absl::StrCat(" and ", missed.size() - 1, " more") : "",
+                     " had been deleted in the minute before. To include that, use --at ",
+                     first->revision - 1, " or earlier."));
+  }
+
+ private:
+  struct Deleted {
+    std::string key;
+    int64_t revision = 0;
+    absl::Time time;
+  };
+  std::deque<Deleted> recent_;
+};
 
 // Without its lease, a lock or a registration would stay for ever.
 absl::Status SkipEndedLeases(Client& live, PastKeys& keys) {
@@ -142,12 +178,14 @@ absl::StatusOr<Plan> PlanKeyUndo(Past& past, const UndoRequest& request, Client&
   };
   PINTLE_ASSIGN_OR_RETURN(UndoMoment found, FindUndoMoment(past, request, {}, live_revision));
   const auto keys = std::make_shared<PastKeys>();
+  EarlierKeyDeletions earlier;
   const auto visit = [&](const archive::Change& change) {
     const kv::KeyValueView& pair = change.pair;
     if (!target.Matches(pair.key)) return absl::OkStatus();
     if (pair.key.starts_with(kObjectsPrefix))
       return Obstacle(target.text() + " includes Kubernetes objects", "Use a longer prefix.");
-    keys->erase(std::string(pair.key));
+    const auto before = keys->extract(std::string(pair.key));
+    if (change.id.tombstone && before && !before.mapped().lease) earlier.Add(change);
     if (!change.id.tombstone) keys->emplace(pair.key, PastKey{std::string(pair.value), pair.lease});
     return absl::OkStatus();
   };
@@ -160,6 +198,7 @@ absl::StatusOr<Plan> PlanKeyUndo(Past& past, const UndoRequest& request, Client&
     found.doubt = "the keys come from a cluster with another ID";
   Plan plan;
   PINTLE_RETURN_IF_ERROR(CheckDoubt(found.doubt, request, "--endpoint", plan));
+  earlier.AddWarning(*keys, state.time, plan);
   PINTLE_RETURN_IF_ERROR(DecideKeys(request, live, *keys));
   Say(absl::StrCat(found.Describe(target, state.time), "\n\n", KeyPlanTable(*keys)));
 
