@@ -80,6 +80,7 @@ class OneMember(ArchiveTest):
         middle.unlink()
         self.assertIn(f"{name} is missing", self.export(status=1))
         self.assertIn(f"{name} is missing", self.pintle("archive", "verify", "--offline", status=1))
+        self.assertIn(f"{name} is missing", self.pintle("history", "--etcd-key=key"))
         self.assertIn(f"revision {last - 2}", self.export(f"--at={last - 2}"))
         # The store still has the revision, so the member writes it again.
         self.cluster.start()

@@ -115,6 +115,9 @@ absl::StatusOr<Histories> ReadHistories(const Past& past, const Target& target,
                             past.Replay(generation, continues, visit));
     end_base();
     if (&generation == &generations.back()) {
+      // A note, not an error: the versions before a missing file are still of use.
+      if (const absl::Status rest = past.CheckNothingFollows(generation); !rest.ok())
+        found.notes.push_back(absl::StrCat("Later changes are not shown: ", rest.message(), "."));
       found.notes.push_back(absl::StrCat("The ", past.is_backup() ? "backup" : "archive",
                                          " ends with ",
                                          DescribeState(generation.revision, state.time), "."));
