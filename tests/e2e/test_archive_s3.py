@@ -1,10 +1,12 @@
 """--archive with a real S3 server, SeaweedFS, in a network namespace. Exit status 77: skipped, without root or conda."""
 
+import http.server
 import os
 import shutil
 import signal
 import sys
 import tempfile
+import threading
 import time
 import unittest
 from pathlib import Path
@@ -70,6 +72,22 @@ class S3(Archived, unittest.TestCase):
         self.eventually("the first base to go", lambda: self.status()["archive"]["oldest"] != oldest, 90)
         self.cluster.stop()
         self.assertIn("equal those of the archive's files", self.pintle("archive", "verify", "--offline"))
+
+    def test_a_throttled_request_is_repeated(self):
+        statuses = [429, 503, 429, 500, 200]
+
+        class Throttling(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.send_response(statuses.pop(0))
+                self.end_headers()
+                self.wfile.write(b"<ListBucketResult/>")
+
+        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Throttling))
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        url = f"s3://backups?endpoint=http://127.0.0.1:{server.server_port}"
+        self.assertIn("there is no archive at this location",
+                      run_pintle("archive", "list", "--", f"--archive={url}", self.credentials(SECRET), status=1))
 
     def test_an_untrusted_certificate_is_rejected(self):
         self.assertIn("certificate", run_pintle("archive", "list", "--", "--archive=s3://backups?endpoint=https://127.0.0.1:8334",

@@ -137,15 +137,24 @@ class S3Bucket final : public Bucket {
   }
 
   // Each request may be repeated, and S3 asks its clients to do so.
-  absl::StatusOr<std::string> Send(const CurlClient::Request& request) {
-    constexpr int kAttempts = 3;
-    PINTLE_ASSIGN_OR_RETURN(const S3Credentials credentials, options_.credentials());
-    absl::StatusOr<CurlClient::Response> response;
-    for (int attempt = 0; attempt < kAttempts; ++attempt) {
+  absl::StatusOr<CurlClient::Response> SendWithRetries(const CurlClient::Request& request,
+                                                       const S3Credentials& credentials) {
+    constexpr int kAttemptsWhenBusy = 10;
+    constexpr int kAttemptsWithoutResponse = 3;  // each may take a whole timeout
+    for (int attempt = 1;; ++attempt) {
+      absl::StatusOr<CurlClient::Response> response = client_->Send(request, credentials);
+      const bool is_transient = response.ok() ? response->status >= 500 || response->status == 429
+                                              : !absl::IsCancelled(response.status());
+      if (!is_transient ||
+          attempt >= (response.ok() ? kAttemptsWhenBusy : kAttemptsWithoutResponse))
+        return response;
       absl::SleepFor(attempt * absl::Milliseconds(100));
-      response = client_->Send(request, credentials);
-      if (response.ok() ? response->status < 500 : absl::IsCancelled(response.status())) break;
     }
+  }
+
+  absl::StatusOr<std::string> Send(const CurlClient::Request& request) {
+    PINTLE_ASSIGN_OR_RETURN(const S3Credentials credentials, options_.credentials());
+    absl::StatusOr<CurlClient::Response> response = SendWithRetries(request, credentials);
     const std::string what =
         absl::StrCat(request.method, " ", request.url.substr(0, request.url.find('?')), ": ");
     if (!response.ok())
