@@ -173,8 +173,10 @@ absl::StatusOr<std::unique_ptr<tools::Scratch>> ExportForRestore(PastOptions opt
   PINTLE_ASSIGN_OR_RETURN(request.name,
                           tools::ExportState(*past, moment, scratch->files(), request.file));
   absl::StrAppend(&request.name, " of the archive");
-  request.for_others = absl::StrCat(
-      "with --at ", when.time ? archive::TimeText(*when.time) : absl::StrCat(moment.revision));
+  // Members that do not share their archive can have different revisions for one time.
+  request.for_others = when.time ? absl::StrCat("to revision ", moment.revision, " with --at ",
+                                                archive::TimeText(*when.time))
+                                 : absl::StrCat("with --at ", moment.revision);
   return scratch;
 }
 

@@ -64,6 +64,7 @@ void DiagnoseRestorableTimes(const Survey& survey, const Details& best,
 
 void DiagnoseArchive(const Survey& survey, std::vector<Finding>& found) {
   bool is_wanted = false;
+  bool is_location_known = false;
   bool leaves_machine = false;
   bool leaves_unencrypted = false;
   std::set<std::string> others;
@@ -72,6 +73,9 @@ void DiagnoseArchive(const Survey& survey, std::vector<Finding>& found) {
     is_wanted = is_wanted || (details != nullptr && details->wants_archive);
     if (details == nullptr || !details->archive) continue;
     DiagnoseArchivingMember(member, others, found);
+    // Until then, as without a leader, the member may not have examined its location.
+    if (details->archive->series.empty() && details->archive->error.empty()) continue;
+    is_location_known = true;
     leaves_machine = leaves_machine || details->archive->leaves_machine;
     leaves_unencrypted |= details->archive->leaves_machine && !details->archive->is_encrypted;
   }
@@ -89,7 +93,7 @@ void DiagnoseArchive(const Survey& survey, std::vector<Finding>& found) {
         "another cluster has written to the archive's location: " + absl::StrJoin(others, ", "),
         "Their files do not mix, but a restore must name the series. Give each its own location."));
   }
-  if (!leaves_machine) {
+  if (is_location_known && !leaves_machine) {
     found.push_back(Warning("offsite", "the archive stays on the machine, and is lost with it",
                             "Use an S3 bucket or a network file system."));
   }

@@ -27,7 +27,7 @@ class ThreeMembers(ArchiveTest):
         self.cluster.wait_healthy(leader)
         self.cluster.etcdctl("compact", "--physical", str(put(self.cluster, "a", "2")))
         self.wait_archived(early + 1)
-        put(self.cluster, "b", "1")
+        last = put(self.cluster, "b", "1")
         moment, expected = now(), pairs(self.cluster)
         self.cluster.etcdctl("del", "", "--prefix")
         self.cluster.etcdctl("compact", "--physical", str(put(self.cluster, "c", "1")))
@@ -41,6 +41,8 @@ class ThreeMembers(ArchiveTest):
             member.stop(signal.SIGKILL)
 
         self.assertEqual(self.read_with_etcd(f"{self.folder}/export.db"), at_early)
+        self.assertIn(f"restored to revision {last} with --at",
+                      self.pintle("snapshot", "restore", str(self.archive), f"--at={moment}", key, cluster=self.new_cluster(3)))
         self.cluster = self.restored(f"--at={moment}", key, members=3, extra=[f"--archive={self.archive}", key])
         self.assertEqual(pairs(self.cluster), expected)
         self.assertIn("granted with TTL(600s)", self.cluster.etcdctl("lease", "timetolive", lease).stdout)
@@ -51,6 +53,15 @@ class ThreeMembers(ArchiveTest):
         self.assertRegex(self.pintle("history", "--etcd-key=a"),
                          r"(?s)created.*\n    1\n.*changed.*\n    2\n.*changed.*\n    3\n")
         self.assertIn("equal those of the running cluster", self.pintle("archive", "verify"))
+
+    def test_a_restored_member_without_a_leader_does_not_say_that_secrets_leave(self):
+        self.start()
+        self.cluster.stop()
+        self.cluster = self.new_cluster(3, [f"--archive={self.archive}"])
+        self.pintle("snapshot", "restore", str(self.archive))
+        self.cluster.members[0].start()
+        status = self.eventually("its report", lambda: (found := self.status())["archive"] and found)
+        self.assertNotIn("Secrets leave", str(status["findings"]))
 
     def read_with_etcd(self, backup):
         tools, cluster = deploy.fetch_etcd("3.5"), self.new_cluster()
