@@ -9,9 +9,10 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from api_client import BINDINGS, CORE
+from api_client import BINDINGS, CORE, encoded, send
 from api_server import UPSTREAM, ApiServer, pintle_only
 from harness import main, wait_for
+from test_apiserver import bytes_field, number_field
 
 GATES = "ClusterTrustBundle ClusterTrustBundleProjection PodCertificateRequest DRADeviceTaintRules StorageVersionMigrator".split()
 BETAS = {"certificates": "v1beta1", "resource": "v1beta2", "storagemigration": "v1beta1"}
@@ -150,6 +151,23 @@ class NewestKinds(unittest.TestCase):
         self.assertEqual(self.code("PATCH", migrations + "/a", {"spec": {"resource": {"resource": "pods"}}}), 422)
         for kind, status in (("Succeeded", 200), ("Failed", 422)):
             self.assertEqual(self.code("PATCH", migrations + "/a/status", {"status": {"conditions": [condition(kind)]}}), status)
+
+    @pintle_only
+    def test_a_node_that_the_newest_release_stored_can_be_updated(self):
+        node = bytes_field(1, bytes_field(1, "stored")) + bytes_field(3, bytes_field(7, number_field(12, 0)))
+        value = b"k8s\0" + bytes_field(1, bytes_field(1, "v1") + bytes_field(2, "Node")) + bytes_field(2, node)
+        send(self.api.etcd_url, "POST", "/v3/kv/put", {"key": encoded("/registry/minions/stored"),
+                                                       "value": base64.b64encode(value).decode()})
+        status, updated = self.api.request("PATCH", "/api/v1/nodes/stored/status", {"status": {"phase": "Running"}})
+        self.assertEqual(status, 200, updated)
+        self.assertIs(updated["status"]["nodeInfo"]["runningInUserNamespace"], False)
+
+    @pintle_only
+    def test_a_container_may_report_any_linux_user(self):
+        self.api.create(CORE + "/pods", named("user", spec={"containers": [{"name": "c", "image": "i"}]}))
+        for uid, status in ((2**32 - 1, 200), (2**32, 422)):
+            self.assertEqual(self.code("PATCH", CORE + "/pods/user/status", {"status": {"containerStatuses": [
+                {"name": "c", "user": {"linux": {"uid": uid, "gid": 0}}}]}}), status)
 
 
 if __name__ == "__main__":
