@@ -25,6 +25,11 @@ def named(name, **fields):
     return {"metadata": {"name": name}, **fields}
 
 
+def resource_slice(**device):
+    return named("a", spec={"driver": "d.example.com", "allNodes": True, "pool": {"name": "p", "resourceSliceCount": 1},
+                            "devices": [{"name": "d", **device}]})
+
+
 def condition(kind):
     return {"type": kind, "status": "True", "reason": "Test", "message": "", "lastTransitionTime": "2030-01-01T00:00:00Z"}
 
@@ -168,6 +173,15 @@ class NewestKinds(unittest.TestCase):
         for uid, status in ((2**32 - 1, 200), (2**32, 422)):
             self.assertEqual(self.code("PATCH", CORE + "/pods/user/status", {"status": {"containerStatuses": [
                 {"name": "c", "user": {"linux": {"uid": uid, "gid": 0}}}]}}), status)
+
+    def test_the_taints_of_a_device_are_dated(self):
+        slices, long_ago = RESOURCE + "resourceslices", "2020-01-01T00:00:00Z"
+        body = resource_slice(taints=[{"key": "old", "effect": "NoExecute", "timeAdded": long_ago},
+                                      {"key": "new", "effect": "NoExecute"}])
+        for stored in (self.api.create(slices, body), self.api.request("PATCH", slices + "/a", body)[1]):
+            old, new = (taint.get("timeAdded", "") for taint in stored["spec"]["devices"][0]["taints"])
+            self.assertEqual(old, long_ago)
+            self.assertGreater(new, long_ago)
 
 
 if __name__ == "__main__":

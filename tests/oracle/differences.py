@@ -64,7 +64,7 @@ KNOWN_FIELDS = {
     "Upstream prints a resourceFieldRef's divisor of 0.": stores(r"resourceFieldRef\.divisor$"),
     "Pintle leaves out the currentAverageValue of 0 that upstream adds to a utilization.": stores(r"\.currentAverageValue$"),
     "Pintle keeps an endpoint's deprecatedTopology also when it is written through v1.": stores(r"\.deprecatedTopology\."),
-    "Upstream dates a device's taint.": stores(r"devices\[\d+\]\.taints\[\d+\]\.timeAdded$"),
+    "Each server dates a device's taint by its own clock.": stores(r"devices\[\d+\]\.taints\[\d+\]\.timeAdded$"),
     "Upstream gives a new VolumeAttributesClass the finalizer that its controller would add.":
         lambda difference: difference.upstream == "kubernetes.io/vac-protection",
     "Upstream fails with 500 when it looks up a runtimeClassName that is no name.":

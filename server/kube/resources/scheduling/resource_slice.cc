@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_join.h"
 #include "object/names.h"
+#include "object/times.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
@@ -108,6 +109,15 @@ void ValidateResourceSlice(const Json& object, const Json*, FieldErrors& errors)
   ValidateDevices(spec, errors);
 }
 
+// kube-controller-manager counts from this time. Without it, it evicts nothing, or crashes.
+void DateDeviceTaints(Json& slice, absl::Time now) {
+  if (!At(slice, {"spec", "devices"}).is_array()) return;
+  for (Json& device : slice["spec"]["devices"]) {
+    if (!At(device, {"taints"}).is_array()) continue;
+    for (Json& taint : device["taints"]) SetDefault(taint, "timeAdded", Rfc3339Seconds(now));
+  }
+}
+
 }  // namespace
 
 Resource ResourceSliceRow() {
@@ -118,6 +128,8 @@ Resource ResourceSliceRow() {
   row.unobeyed = "Pintle stores ResourceSlices, but its scheduler does not allocate devices";
   row.reconciler = Reconciler::kControllerManager;
   row.answers_deleted = true;
+  row.prepare_for_create = DateDeviceTaints;
+  row.date_update = [](Json& slice, const Json&, absl::Time now) { DateDeviceTaints(slice, now); };
   row.validate = ValidateResourceSlice;
   row.columns = {NameColumn(), TextColumn("Node", "The node that has the devices."),
                  TextColumn("Driver", "Driver of the devices."),
