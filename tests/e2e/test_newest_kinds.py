@@ -183,6 +183,20 @@ class NewestKinds(unittest.TestCase):
             self.assertEqual(old, long_ago)
             self.assertGreater(new, long_ago)
 
+    @pintle_only
+    def test_a_request_policy_fits_its_capacity(self):
+        def code(**policy):
+            body = resource_slice(allowMultipleAllocations=True, capacity={
+                "memory": {"value": "8", "requestPolicy": {"default": "2", **policy}}})
+            return self.code("POST", RESOURCE + "resourceslices?dryRun=All", body | named("policy"))
+        for valid in ({"min": "2"}, {"min": "2", "max": "8", "step": "3"}, {"min": 0, "step": "500m"}):
+            self.assertEqual(code(validRange=valid), 201, valid)
+        for invalid in ({"min": "2", "step": "0"}, {"max": "4"}, {"min": "3"}, {"min": "0", "max": "1"}, {"min": "2", "max": "9"},
+                        {"min": "1", "step": "2"}, {"min": "2", "step": "7"}, {"min": "2", "max": "7", "step": "2"}):
+            self.assertEqual(code(validRange=invalid), 422, invalid)
+        self.assertEqual([code(validValues=[*each]) for each in ("", "128", "21", "22", "29", "13")], 2 * [201] + 4 * [422])
+        self.assertEqual([code(validValues=["2"], validRange={"min": "2"}), code(validValues=["2"], default=None)], [422, 422])
+
 
 if __name__ == "__main__":
     main()

@@ -1,9 +1,11 @@
+#include <algorithm>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_join.h"
 #include "object/names.h"
+#include "object/quantity.h"
 #include "object/times.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
@@ -65,12 +67,84 @@ void ValidateDeviceNodes(const Json& spec, const Json& device, const std::string
   ValidateNodeSelector(At(device, {"nodeSelector"}), field + ".nodeSelector", errors);
 }
 
+// Zero if it is absent. Decoding has rejected what is no quantity.
+Quantity CapacityAmount(const Json& value) {
+  return Quantity::Parse(StringAt(value, {})).value_or(Quantity());
+}
+
+void ValidateRequestValues(const Json& policy, const Quantity& capacity, const std::string& field,
+                           FieldErrors& errors) {
+  const Json& values = At(policy, {"validValues"});
+  const Json& fallback = At(policy, {"default"});
+  for (size_t i = 0; i < values.size(); ++i) {
+    const Quantity amount = CapacityAmount(values[i]);
+    if (i > 0 && !(CapacityAmount(values[i - 1]) < amount))
+      AddInvalid(errors, Indexed(field, i), values[i], "values must be sorted in ascending order");
+    if (capacity < amount)
+      AddInvalid(errors, Indexed(field, i), values[i],
+                 "option is larger than capacity value: " + capacity.Canonical());
+  }
+  if (std::ranges::count(values, CapacityAmount(fallback), CapacityAmount) == 0)
+    AddInvalid(errors, field, fallback,
+               "default value is not valid according to the requestPolicy");
+}
+
+// The scheduler divides by the step.
+void ValidateRequestRange(const Json& policy, const Quantity& capacity, const std::string& field,
+                          FieldErrors& errors) {
+  const Json& range = At(policy, {"validRange"});
+  if (!range.contains("min"))
+    return AddRequired(errors, field + ".min", "required when validRange is defined");
+  const auto reject = [&](const char* name, const Quantity& value, const std::string& why) {
+    AddInvalid(errors, field + "." + name, value.Canonical(), why);
+  };
+  const std::string too_large = " is larger than capacity value: " + capacity.Canonical();
+  const Quantity min = CapacityAmount(range["min"]);
+  const Quantity fallback = CapacityAmount(At(policy, {"default"}));
+  std::vector<Quantity> on_steps = {fallback};
+  if (capacity < min) reject("min", min, "min" + too_large);
+  if (fallback < min) reject("default", fallback, "default is less than min: " + min.Canonical());
+  if (range.contains("max")) {
+    const Quantity max = on_steps.emplace_back(CapacityAmount(range["max"]));
+    if (capacity < max) reject("max", max, "max" + too_large);
+    if (max < fallback) reject("default", fallback, "default is more than max: " + max.Canonical());
+  }
+  if (!range.contains("step")) return;
+  const Quantity step = CapacityAmount(range["step"]);
+  if (!(Quantity() < step)) return reject("step", step, "must be greater than zero");
+  if (min.is_negative()) return reject("min", min, "must be greater than or equal to 0");
+  Quantity second = min;
+  second += step;
+  if (capacity < second) reject("step", step, "one step " + second.Canonical() + too_large);
+  for (const Quantity& amount : on_steps) {
+    Quantity distance = amount;
+    distance -= min;
+    if (!distance.is_zero() && !distance.IsMultipleOf(step))
+      reject("step", amount,
+             "value is not a multiple of a given step (" + step.Canonical() + ") from (" +
+                 min.Canonical() + ")");
+  }
+}
+
 void ValidateRequestPolicies(const Json& device, const std::string& field, FieldErrors& errors) {
-  if (At(device, {"allowMultipleAllocations"}) == true) return;
   for (const auto& [name, capacity] : At(device, {"capacity"}).items()) {
-    if (capacity.contains("requestPolicy"))
-      AddForbidden(errors, Keyed(field + ".capacity", name) + ".requestPolicy",
-                   "allowMultipleAllocations must be true");
+    const Json& policy = At(capacity, {"requestPolicy"});
+    if (policy.is_null()) continue;
+    const std::string at = Keyed(field + ".capacity", name) + ".requestPolicy";
+    const bool has_values = !At(policy, {"validValues"}).empty();
+    const bool has_range = policy.contains("validRange");
+    const Quantity total = CapacityAmount(At(capacity, {"value"}));
+    if (At(device, {"allowMultipleAllocations"}) != true) {
+      AddForbidden(errors, at, "allowMultipleAllocations must be true");
+    } else if (has_values && has_range) {
+      AddForbidden(errors, at, "only one of validValues and validRange may be specified");
+    } else if ((has_values || has_range) && !policy.contains("default")) {
+      AddRequired(errors, at + ".default", "required when validValues or validRange is defined");
+    } else if (has_values) {
+      ValidateRequestValues(policy, total, at + ".validValues", errors);
+    } else if (has_range) {
+      ValidateRequestRange(policy, total, at + ".validRange", errors);
+    }
   }
 }
 
