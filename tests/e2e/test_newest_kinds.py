@@ -197,6 +197,15 @@ class NewestKinds(unittest.TestCase):
         self.assertEqual([code(validValues=[*each]) for each in ("", "128", "21", "22", "29", "13")], 2 * [201] + 4 * [422])
         self.assertEqual([code(validValues=["2"], validRange={"min": "2"}), code(validValues=["2"], default=None)], [422, 422])
 
+    @pintle_only
+    def test_a_binding_leaves_a_valid_pod(self):
+        self.api.create(CORE + "/pods", named("bound", spec={"containers": [{"name": "c", "image": "i"}]}))
+        cases = (("n", "a"), ("Not a node", "a"), ("n", "not a key"), ("n", "kubernetes.io/config.mirror"),
+                 ("n", "container.apparmor.security.beta.kubernetes.io/c"))
+        self.assertEqual([self.code("POST", CORE + "/pods/bound/binding?dryRun=All", {
+            "metadata": {"annotations": {key: "unconfined"}}, "target": {"name": node}}) for node, key in cases],
+            [201] + 4 * [422])
+
 
 if __name__ == "__main__":
     main()

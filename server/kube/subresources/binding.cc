@@ -22,7 +22,9 @@ Result<Done> CheckBinding(const RequestInfo& info, const Json& binding) {
   const std::string kind = StringAt(binding, {"target", "kind"});
   if (!kind.empty() && kind != "Node")
     AddNotSupported(errors, "target.kind", kind, {"Node", "<empty>"});
-  if (StringAt(binding, {"target", "name"}).empty()) AddRequired(errors, "target.name");
+  const std::string node = StringAt(binding, {"target", "name"});
+  if (node.empty()) AddRequired(errors, "target.name");
+  if (!node.empty()) AddComplaints(errors, "target.name", node, CheckDns1123Subdomain(node));
   // They become the pod's.
   ValidateLabels(At(binding, {"metadata", "labels"}), "metadata.labels", errors);
   if (!errors.empty()) return InvalidKind("", "Binding", info.name, errors);
@@ -83,11 +85,18 @@ Result<Done> PlanBinding(WriteAttempt& attempt) {
   if (!At(pod, {"spec", "schedulingGates"}).empty())
     return BindingConflict(pods, name,
                            StrCat("pod ", name, " has non-empty .spec.schedulingGates"));
-  pod["spec"]["nodeName"] = StringAt(binding, {"target", "name"});
   for (const char* map : {"annotations", "labels"}) {
     for (const auto& [entry, value] : At(binding, {"metadata", map}).items())
       pod["metadata"][map][entry] = value;
   }
+  // As in an update, which may not make it a mirror pod or change an AppArmor profile.
+  if (!At(binding, {"metadata", "annotations"}).empty()) {
+    FieldErrors errors;
+    ValidateAnnotations(At(pod, {"metadata", "annotations"}), "metadata.annotations", errors);
+    pods.validate(pod, &attempt.stored->object, errors);
+    if (!errors.empty()) return InvalidKind("", "Binding", name, errors);
+  }
+  pod["spec"]["nodeName"] = StringAt(binding, {"target", "name"});
   SetScheduled(pod, context.now);
   pod["status"].erase("nominatedNodeName");
   KUBE_RETURN_IF_ERROR(AddRewrite(pods, *attempt.stored, pod, attempt.plan.txn));
