@@ -9,7 +9,7 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from api_client import BINDINGS, CORE, encoded, send
+from api_client import BINDINGS, CORE, CRDS, box_crd, encoded, send
 from api_server import UPSTREAM, ApiServer, pintle_only
 from harness import main, wait_for
 from test_apiserver import bytes_field, number_field
@@ -205,6 +205,14 @@ class NewestKinds(unittest.TestCase):
         self.assertEqual([self.code("POST", CORE + "/pods/bound/binding?dryRun=All", {
             "metadata": {"annotations": {key: "unconfined"}}, "target": {"name": node}}) for node, key in cases],
             [201] + 4 * [422])
+
+    @pintle_only
+    def test_a_rule_on_the_name_is_estimated_by_the_longest_name(self):
+        crd = box_crd("color")
+        for field, status in (("metadata.name", 201), ("metadata.generateName", 201), ("spec.color", 422)):
+            crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["x-kubernetes-validations"] = [
+                {"rule": f"!format.dns1123Label().validate(self.{field}).hasValue()"}]
+            self.assertEqual(self.code("POST", CRDS + "?dryRun=All", crd), status, field)
 
 
 if __name__ == "__main__":

@@ -163,10 +163,19 @@ class RuleCompiler {
         fields["metadata"]->fields.contains("name") &&
         fields["metadata"]->fields.contains("generateName"))
       return;
-    const cel::TypePtr text = StringType({}).type;
-    fields["kind"] = fields["apiVersion"] = text;
+    constexpr uint64_t kMaxNameLength = 253;
+    const cel::TypePtr stated = fields["metadata"];
+    const auto name_type = [&stated](const std::string& field, uint64_t max_length) {
+      uint64_t bytes = 4 * max_length;
+      if (stated != nullptr && stated->fields.contains(field))
+        bytes = std::min(bytes, stated->fields.at(field)->max_size);
+      return Sized({Kind::kString}, bytes).type;
+    };
+    fields["kind"] = fields["apiVersion"] = StringType({}).type;
     fields["metadata"] =
-        cel::ObjectOf(object.name + ".metadata", {{"name", text}, {"generateName", text}});
+        cel::ObjectOf(object.name + ".metadata",
+                      {{"name", name_type("name", kMaxNameLength)},
+                       {"generateName", name_type("generateName", kMaxNameLength - 1)}});
   }
 
   const StructuralSchema& root_;
