@@ -8,7 +8,7 @@ import threading
 import unittest
 
 from api_client import CORE
-from api_server import ApiServer
+from api_server import ApiServer, pintle_only
 from grpc_peers import Konnectivity
 from harness import main, wait_for
 from review_webhooks import ReviewWebhooks, respond
@@ -106,6 +106,13 @@ class EgressSelector(unittest.TestCase):
         self.assertEqual(self.api.username("ann"), "ann")
         self.assertEqual(proxy.hosts, {"localhost"})
         self.assertIn("the webhook was reached", self.rejection("secrets"))
+
+    @pintle_only
+    def test_the_kubernetes_service_leads_nowhere_around_the_proxy(self):
+        self.start("cluster", "GRPC", {"uds": {"udsName": self.path}})
+        self.api.request("PATCH", CORE + "/services/kubernetes", {"spec": {"type": "ExternalName", "externalName": "localhost"}})
+        self.add_webhook("secrets", service={"namespace": "default", "name": "kubernetes", "port": self.hooks.port})
+        self.assertIn("proxyconnect", self.rejection("secrets"))
 
 
 if __name__ == "__main__":

@@ -224,8 +224,8 @@ absl::StatusOr<CalleeClient::Destination> CalleeClient::Resolve(const Callee& ca
   PINTLE_ASSIGN_OR_RETURN(net::HttpOrigin origin,
                           OriginOfService(callee, routes_to_endpoints_, view));
   PINTLE_ASSIGN_OR_RETURN(origin.tls, PolicyFor(callee, shows_certificate));
-  // As upstream, the API server calls itself directly.
-  if (origin.server_name != "kubernetes.default.svc") origin.proxy = egress_.cluster;
+  // Also for the Service kubernetes, since the cluster's users can make it lead anywhere.
+  origin.proxy = egress_.cluster;
   std::string authority = StrCat(origin.server_name, ":", callee.service_port);
   return Destination{std::move(origin), std::move(authority),
                      callee.service_path.empty() ? "/" : callee.service_path};
