@@ -3,6 +3,7 @@
 
 import re
 import signal
+import socket
 import threading
 import unittest
 
@@ -27,11 +28,11 @@ class AuditWebhook(unittest.TestCase):
         self.batches.append(batch["items"])
         return {}
 
-    def start(self, *flags):
+    def start(self, *flags, **more):
         policy = self.api.write("policy", {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"],
                                            "rules": [{"level": "Request", "users": ["admin"], "verbs": ["create"]}]})
         self.api.start(f"--audit-policy-file={policy}",
-                       "--audit-webhook-config-file=" + self.hooks.kubeconfig("audit", token="auditor"), *flags)
+                       "--audit-webhook-config-file=" + self.hooks.kubeconfig("audit", token="auditor"), *flags, **more)
 
     def create(self, *names, size=0):
         for name in names:
@@ -80,6 +81,16 @@ class AuditWebhook(unittest.TestCase):
         lost = self.metric('apiserver_audit_error_total{plugin="webhook"}')
         self.assertGreater(lost, 0)
         self.assertEqual(len(set(self.names())) + lost, 60)
+
+    @pintle_only
+    def test_a_backend_that_hangs_leaves_connections_for_other_webhooks(self):
+        self.hooks.serve("tokens", lambda *_: {"authenticated": True, "user": {"username": "ann"}})
+        flags = self.hooks.token_flags("tokens")
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        self.hooks.origin = f"http://127.0.0.1:{silent.getsockname()[1]}"
+        self.start("--audit-webhook-mode=blocking", *flags, wrapper=["prlimit", "--nofile=400"])
+        self.create(*(f"n{number}" for number in range(50)))
+        self.assertEqual(self.api.username("ann"), "ann")
 
 
 if __name__ == "__main__":

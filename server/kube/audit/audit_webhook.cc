@@ -8,6 +8,7 @@
 
 #include "absl/time/clock.h"
 #include "base/log.h"
+#include "net/client/http_pool.h"
 #include "net/server.h"
 #include "server/kube/document/path.h"
 #include "server/kube/openapi/json_limits.h"
@@ -18,7 +19,7 @@ namespace pintle::server::kube {
 namespace {
 
 constexpr size_t kMaxAuditBatchBytes = size_t{2} << 20;  // a larger event goes alone
-constexpr size_t kMaxAuditBatchesAtOnce = 256;
+constexpr int kMaxAuditBatchesAtOnce = 256;
 constexpr int kMaxAuditAttempts = 5;
 constexpr absl::Duration kAuditTimeout = absl::Seconds(30);
 
@@ -104,7 +105,9 @@ absl::Duration AuditWebhook::TimeUntilDue(absl::Time now) const {
 
 void AuditWebhook::SendDueBatches() {
   net::Executor& executor = thread_->executor(0);
-  while (sending_.size() < kMaxAuditBatchesAtOnce) {
+  // A backend that hangs must leave connections for the other webhooks.
+  const int most = std::clamp(net::MaxPooledConnections() / 8, 1, kMaxAuditBatchesAtOnce);
+  while (std::ssize(sending_) < most) {
     {
       const base::MutexLock lock(mutex_);
       if (waiting_.empty()) return;
