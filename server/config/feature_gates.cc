@@ -51,7 +51,7 @@ constexpr std::string_view kGatesOn =
     "TokenRequestServiceAccountUIDValidation TranslateStreamCloseWebsocketRequests "
     "UserNamespacesSupport VolumeAttributesClass WatchList";
 constexpr std::string_view kGatesOff =
-    "AllAlpha AllowInsecureKubeletCertificateSigningRequests "
+    "AllAlpha AllowInsecureKubeletCertificateSigningRequests AllowServiceLBStatusOnNonLB "
     "APIServerWebhookAuthenticationToken AtomicWriteVolumeUserFields CBORServingAndStorage "
     "CompositePodGroup ContainerStopSignals CoordinatedLeaderElection "
     "CrossNamespaceVolumeDataSource CSIVolumeHealth DRADerivedAttributes "
@@ -92,7 +92,7 @@ constexpr std::string_view kGatesOfOtherComponents =
     "GitRepoVolumeDriver GracefulNodeShutdown GracefulNodeShutdownBasedOnPodPriority "
     "HPAOptimizedSelectorStore HugepageAwareEviction ImageMaximumGCAge "
     "InPlacePodVerticalScalingExclusiveCPUs InPlacePodVerticalScalingExclusiveMemory "
-    "InTreePluginPortworxUnregister "
+    "InPlacePodVerticalScalingAllocatedStatus InTreePluginPortworxUnregister "
     "InterPodAffinityHostnameFastPath KubeletAllocatedPodsEndpoint KubeletCgroupDriverFromCRI "
     "KubeletCrashLoopBackOffMax KubeletEnsureSecretPulledImages KubeletFineGrainedAuthz "
     "KubeletInUserNamespace KubeletPodResourcesDynamicResources KubeletPodResourcesGet "
@@ -167,7 +167,7 @@ constexpr std::string_view kGatesGoneAsStable =
     "StatefulSetMinReadySeconds StatefulSetStartOrdinal StrictCostEnforcementForVAP "
     "StrictCostEnforcementForWebhooks StructuredAuthorizationConfiguration SuspendJob "
     "TopologyAwareHints TopologyManager TTLAfterFinished ValidatingAdmissionPolicy "
-    "UserNamespacesPodSecurityStandards "
+    "ProbeHostPodSecurityStandards UserNamespacesPodSecurityStandards "
     "WatchBookmark WindowsHostProcessContainers ZeroLimitedNominalConcurrencyShares";
 
 constexpr std::pair<std::string_view, std::string_view> kGatesWithoutMeaning[] = {

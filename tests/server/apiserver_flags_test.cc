@@ -119,6 +119,7 @@ TEST(ApiServerFlags, WhatWouldChangeBehaviourStopsTheStartByName) {
 TEST(ApiServerFlags, WhatInstallersPassStartsWithAWarningThatNamesIt) {
   const std::pair<std::string, std::string> cases[] = {
       {"--feature-gates=StrictCostEnforcementForVAP=true", "the feature is stable"},
+      {"--feature-gates=ProbeHostPodSecurityStandards=true", "the feature is stable"},
       {"--feature-gates=ConsistentListFromCache=false", "machinery that Pintle does not have"},
       {"--feature-gates=KubeletInUserNamespace=true", "other components"},
       {"--feature-gates=Misspelt=false", "Misspelt=false has no effect in Pintle: the gate is unk"},
