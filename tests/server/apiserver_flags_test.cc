@@ -125,6 +125,7 @@ TEST(ApiServerFlags, WhatInstallersPassStartsWithAWarningThatNamesIt) {
       {"--feature-gates=Misspelt=false", "Misspelt=false has no effect in Pintle: the gate is unk"},
       {"--feature-gates=HPAScaleToZero=false", "the feature stays on"},
       {"--runtime-config=api/all=true", "Pintle does not serve"},
+      {"--runtime-config=batch/v1=0,api/alpha=1", "Pintle does not serve alpha"},
       {"--runtime-config=admissionregistration.k8s.io/v1alpha1=true", "k8s.io/v1alpha1"},
       {"--etcd-servers-overrides=/events#http://127.0.0.1:4002", "Events are kept in this cluster"},
       {"--audit-webhook-version=audit.k8s.io/v1beta1", "--audit-webhook-version"}};

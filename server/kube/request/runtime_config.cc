@@ -45,12 +45,13 @@ absl::StatusOr<std::vector<const Resource*>> ServedResources(
     std::string key(Trim(std::string_view(setting).substr(0, equals)));
     const std::string value =
         Lower(Trim(std::string_view(setting).substr(std::min(equals + 1, setting.size()))));
-    if (!value.empty() && value != "true" && value != "false")
+    const bool is_on = value.empty() || value == "true" || value == "t" || value == "1";
+    if (!is_on && value != "false" && value != "f" && value != "0")
       return absl::InvalidArgumentError(
           StrCat("runtime-config ", setting, ": expected true or false"));
     if (key == "v1" || key.starts_with("v1/")) key.insert(0, "api/");
     if (key == "/v1" || key.starts_with("/v1/")) key.insert(0, "api");
-    if (key != "api/legacy") chosen[key] = value != "false";
+    if (key != "api/legacy") chosen[key] = is_on;
   }
   std::set<std::string> known;
   std::vector<const Resource*> served;
