@@ -105,8 +105,7 @@ class ConnectTunnel final : public Tunnel {
   std::string head_, response_;
 };
 
-// One stream of ProxyService.Proxy on a connection of its own, so that a paused reader holds up
-// nobody else. Closing that connection closes the agent's.
+// One stream of ProxyService.Proxy on a connection of its own. Closing that closes the agent's.
 // Source: apiserver-network-proxy, konnectivity-client/proto/client/client.proto.
 class GrpcTunnel final : public Tunnel {
  public:
@@ -126,10 +125,14 @@ class GrpcTunnel final : public Tunnel {
     base::AppendVarintField(dial, 3, (uint64_t{random()} << 31) ^ random());
     SendPacket(kDialRequest, kDialRequestField, dial);
     grpc_.Submit(call_);
+    CheckPause();
   }
   ~GrpcTunnel() override { call_->callbacks = {}; }
 
-  void Receive(std::string_view bytes) override { grpc_.Receive(bytes); }
+  void Receive(std::string_view bytes) override {
+    paused_checks_ = 0;
+    grpc_.Receive(bytes);
+  }
   void ReceiveEnd() override {
     grpc_.ReceiveEnd();
     Tunnel::ReceiveEnd();
@@ -152,6 +155,7 @@ class GrpcTunnel final : public Tunnel {
   }
 
   void Closed() override {
+    pause_timer_.reset();
     call_->Cancel();
     grpc_.Closed();
     Tunnel::Closed();
@@ -167,6 +171,16 @@ class GrpcTunnel final : public Tunnel {
     kCloseResponseField = 6,
     kCloseDialField = 7,
   };
+
+  // The server has one stream per agent, so a paused reader blocks all of that agent's tunnels.
+  // Upstream's client has the same limit.
+  void CheckPause() {
+    constexpr absl::Duration kMaxPause = absl::Seconds(10);
+    constexpr int kChecks = 5;
+    paused_checks_ = WantsRead() ? 0 : paused_checks_ + 1;
+    if (paused_checks_ > kChecks) return Abort();
+    pause_timer_ = executor().After(kMaxPause / kChecks, [this] { CheckPause(); });
+  }
 
   void SendPacket(PacketType type, PacketField field, std::string_view payload) {
     std::string packet;
@@ -207,6 +221,8 @@ class GrpcTunnel final : public Tunnel {
       std::make_shared<GrpcClientCall>("/ProxyService/Proxy", absl::InfiniteDuration());
   GrpcClientSession grpc_;
   uint64_t connection_id_ = 0;
+  int paused_checks_ = 0;
+  std::unique_ptr<Executor::Timer> pause_timer_;
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Kubelets and webhooks are reached through the egress selector's proxies, and never without them."""
 
+import http.client
 import os
 import socketserver
 import ssl
@@ -8,7 +9,7 @@ import threading
 import unittest
 
 from api_client import CORE
-from api_server import ApiServer, pintle_only
+from api_server import ApiServer, client_tls, pintle_only
 from grpc_peers import Konnectivity
 from harness import main, wait_for
 from review_webhooks import ReviewWebhooks, respond
@@ -49,12 +50,15 @@ class EgressSelector(unittest.TestCase):
         return wait_for("a rejection", lambda: self.api.request(
             "POST", f"{CORE}/{resource}?dryRun=All", {"metadata": {"name": "a"}, "data": {"k": LOG[:800_000]}})[1].get("message"))
 
-    def check_cluster_traffic(self, proxy):
+    def add_pod(self):
         self.api.create("/api/v1/nodes", {"metadata": {"name": "n"}, "status": {
             "addresses": [{"type": "Hostname", "address": NODE}],
             "daemonEndpoints": {"kubeletEndpoint": {"Port": self.hooks.port}}}})
         self.api.create(CORE + "/pods", {"metadata": {"name": "p"}, "spec": {
             "nodeName": "n", "containers": [{"name": "c", "image": "i"}]}})
+
+    def check_cluster_traffic(self, proxy):
+        self.add_pod()
         status, log = self.api.request("GET", CORE + "/pods/p/log")
         self.assertTrue((status, log) == (200, LOG), str(log)[:500])
         service = self.api.create(CORE + "/services", {"metadata": {"name": "hooks"}, "spec": {
@@ -74,6 +78,31 @@ class EgressSelector(unittest.TestCase):
         self.addCleanup(proxy.close)
         self.start("cluster", "GRPC", {"uds": {"udsName": self.path}})
         self.check_cluster_traffic(proxy)
+
+    def test_a_grpc_tunnel_that_nobody_reads_is_closed(self):
+        closed = threading.Event()
+
+        def endless_log(request, _):
+            request.send_response(200)
+            request.end_headers()
+            try:
+                while True:
+                    request.wfile.write(LOG.encode())
+            finally:
+                closed.set()
+
+        self.hooks.pages["/containerLogs"] = endless_log
+        self.addCleanup(Konnectivity(self.path).close)
+        self.start("cluster", "GRPC", {"uds": {"udsName": self.path}})
+        self.add_pod()
+        reader = http.client.HTTPSConnection("127.0.0.1", self.api.port, context=client_tls(None), timeout=60)
+        self.addCleanup(reader.close)
+        reader.request("GET", CORE + "/pods/p/log", headers={"Authorization": "Bearer admin"})
+        response = reader.getresponse()
+        self.assertEqual(response.read(100), LOG[:100].encode())
+        self.assertTrue(closed.wait(45))
+        with self.assertRaises((http.client.IncompleteRead, OSError)):
+            response.read()
 
     def test_connect_on_a_unix_socket(self):
         proxy = self.serve_connect(socketserver.ThreadingUnixStreamServer(self.path, Tunnel))
