@@ -60,6 +60,7 @@ pintle_sources(pintle_server
     procedures/status_output.cc
     terminal.cc
     undo/deletion.cc
+    undo/earlier_deletions.cc
     undo/live_api.cc
     undo/object_plan.cc
     undo/object_rules.cc

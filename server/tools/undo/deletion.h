@@ -16,9 +16,6 @@
 
 namespace pintle::server::tools {
 
-// The plan warns of deletions that precede the restored state by less than this.
-inline constexpr absl::Duration kShortlyBefore = absl::Minutes(1);
-
 struct UndoRequest {
   Target target;
   std::optional<archive::When> when;  // nullopt: the last moment before the deletion began

@@ -16,6 +16,7 @@
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "server/tools/terminal.h"
+#include "server/tools/undo/earlier_deletions.h"
 #include "server/tools/undo/object_rules.h"
 
 namespace pintle::server::tools {
@@ -228,11 +229,8 @@ class ObjectPlanner {
       if (WhySkipped(object).empty()) missed.push_back(&each);
     }
     if (missed.empty()) return;
-    plan_.warnings.push_back(
-        absl::StrCat(LabelOf(missed.front()->object),
-                     missed.size() > 1 ? absl::StrCat(" and ", missed.size() - 1, " more") : "",
-                     " had been deleted in the minute before. To include that, use --at ",
-                     missed.front()->revision - 1, " or earlier."));
+    plan_.warnings.push_back(EarlierDeletions::Warning(LabelOf(missed.front()->object),
+                                                       missed.front()->revision, missed.size()));
   }
 
   const PastObjects& past_;

@@ -1,7 +1,6 @@
 #include "server/tools/undo/past_objects.h"
 
 #include <algorithm>
-#include <deque>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -13,7 +12,7 @@
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "server/tools/plan.h"
-#include "server/tools/undo/deletion.h"
+#include "server/tools/undo/earlier_deletions.h"
 #include "server/tools/undo/object_rules.h"
 
 namespace pintle::server::tools {
@@ -27,14 +26,8 @@ constexpr std::string_view kClusterKey = "/registry/namespaces/kube-system";
 constexpr size_t kMaxWarnings = 20;
 
 struct StoredPast {
-  struct Removal {
-    std::string key;
-    std::string value;
-    int64_t revision = 0;
-    absl::Time time;
-  };
   std::map<std::string, std::string> values;
-  std::deque<Removal> removals;
+  EarlierDeletions deletions;
   absl::Time time;
 };
 
@@ -111,12 +104,8 @@ absl::StatusOr<StoredPast> ReadStoredPast(const Past& past, const archive::Momen
     const std::string key(change.pair.key);
     if (!change.id.tombstone) {
       stored.values[key] = change.pair.value;
-    } else if (auto removed = stored.values.extract(key);
-               removed && change.is_time_known && scope.Contains(key)) {
-      stored.removals.push_back(
-          {key, std::move(removed.mapped()), change.id.revision.main, change.time});
-      while (stored.removals.front().time < change.time - kShortlyBefore)
-        stored.removals.pop_front();
+    } else if (auto removed = stored.values.extract(key); removed && scope.Contains(key)) {
+      stored.deletions.Add(change, std::move(removed.mapped()));
     }
     return absl::OkStatus();
   };
@@ -233,11 +222,10 @@ class PastObjectsReader {
   }
 
   void AddDeletedBefore() {
-    for (const StoredPast::Removal& removal : stored_.removals) {
-      if (removal.time < stored_.time - kShortlyBefore || stored_.values.contains(removal.key))
-        continue;
-      if (auto decoded = decoder_.Decode(removal.key, removal.value); decoded.ok())
-        found_.deleted_before.push_back({std::move(decoded->object), removal.revision});
+    for (const EarlierDeletions::Deleted* each : stored_.deletions.ShortlyBefore(stored_.time)) {
+      if (stored_.values.contains(each->key)) continue;
+      if (auto decoded = decoder_.Decode(each->key, each->last_value); decoded.ok())
+        found_.deleted_before.push_back({std::move(decoded->object), each->revision});
     }
   }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <memory>
 #include <set>
@@ -17,6 +16,7 @@
 #include "server/inspect/printable.h"
 #include "server/tools/client/live_keys.h"
 #include "server/tools/terminal.h"
+#include "server/tools/undo/earlier_deletions.h"
 
 namespace pintle::server::tools {
 namespace {
@@ -33,39 +33,19 @@ struct PastKey {
 };
 using PastKeys = std::map<std::string, PastKey>;
 
-// A pause, or a write to a key that is then deleted, splits what the operator saw as one deletion.
-class EarlierKeyDeletions {
- public:
-  void Add(const archive::Change& change) {
-    if (!change.is_time_known) return;
-    recent_.push_back({std::string(change.pair.key), change.id.revision.main, change.time});
-    while (recent_.front().time < change.time - kShortlyBefore) recent_.pop_front();
+void WarnOfMissedKeys(const EarlierDeletions& earlier, const PastKeys& restored, absl::Time time,
+                      Plan& plan) {
+  const EarlierDeletions::Deleted* first = nullptr;
+  std::set<std::string_view> missed;
+  for (const EarlierDeletions::Deleted* each : earlier.ShortlyBefore(time)) {
+    if (restored.contains(each->key)) continue;
+    if (first == nullptr) first = each;
+    missed.insert(each->key);
   }
-
-  void AddWarning(const PastKeys& restored, absl::Time time, Plan& plan) const {
-    const Deleted* first = nullptr;
-    std::set<std::string_view> missed;
-    for (const Deleted& each : recent_) {
-      if (each.time < time - kShortlyBefore || restored.contains(each.key)) continue;
-      if (first == nullptr) first = &each;
-      missed.insert(each.key);
-    }
-    if (first == nullptr) return;
-    plan.warnings.push_back(
-        absl::StrCat(inspect::Printable(first->key),
-                     missed.size() > 1 ? absl::StrCat(" and ", missed.size() - 1, " more") : "",
-                     " had been deleted in the minute before. To include that, use --at ",
-                     first->revision - 1, " or earlier."));
-  }
-
- private:
-  struct Deleted {
-    std::string key;
-    int64_t revision = 0;
-    absl::Time time;
-  };
-  std::deque<Deleted> recent_;
-};
+  if (first == nullptr) return;
+  plan.warnings.push_back(
+      EarlierDeletions::Warning(inspect::Printable(first->key), first->revision, missed.size()));
+}
 
 // Without its lease, a lock or a registration would stay for ever.
 absl::Status SkipEndedLeases(Client& live, PastKeys& keys) {
@@ -178,7 +158,7 @@ absl::StatusOr<Plan> PlanKeyUndo(Past& past, const UndoRequest& request, Client&
   };
   PINTLE_ASSIGN_OR_RETURN(UndoMoment found, FindUndoMoment(past, request, {}, live_revision));
   const auto keys = std::make_shared<PastKeys>();
-  EarlierKeyDeletions earlier;
+  EarlierDeletions earlier;
   const auto visit = [&](const archive::Change& change) {
     const kv::KeyValueView& pair = change.pair;
     if (!target.Matches(pair.key)) return absl::OkStatus();
@@ -198,7 +178,7 @@ absl::StatusOr<Plan> PlanKeyUndo(Past& past, const UndoRequest& request, Client&
     found.doubt = "the keys come from a cluster with another ID";
   Plan plan;
   PINTLE_RETURN_IF_ERROR(CheckDoubt(found.doubt, request, "--endpoint", plan));
-  earlier.AddWarning(*keys, state.time, plan);
+  WarnOfMissedKeys(earlier, *keys, state.time, plan);
   PINTLE_RETURN_IF_ERROR(DecideKeys(request, live, *keys));
   Say(absl::StrCat(found.Describe(target, state.time), "\n\n", KeyPlanTable(*keys)));
 
