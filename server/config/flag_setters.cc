@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "base/go_bool.h"
 #include "base/status_macros.h"
 #include "object/durations.h"
 
@@ -194,13 +195,9 @@ absl::StatusOr<absl::Duration> ParseGoDuration(std::string_view text) {
 }
 
 absl::StatusOr<bool> ParseGoTruth(std::string_view text) {
-  for (const std::string_view yes : {"1", "t", "T", "true", "TRUE", "True"}) {
-    if (text == yes) return true;
-  }
-  for (const std::string_view no : {"0", "f", "F", "false", "FALSE", "False"}) {
-    if (text == no) return false;
-  }
-  return ErrParse();
+  const std::optional<bool> truth = base::ParseGoBool(text);
+  if (!truth) return ErrParse();
+  return *truth;
 }
 
 }  // namespace pintle::server

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/go_bool.h"
 #include "object/text.h"
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/steps.h"
@@ -133,7 +134,7 @@ std::vector<SecretUse> SecretUsesIn(const Json& spec) {
 std::string AgainstSecrets(const Json& account, const Json& spec) {
   const std::string enforces =
       StringAt(account, {"metadata", "annotations", "kubernetes.io/enforce-mountable-secrets"});
-  if (enforces != "1" && Lower(enforces) != "t" && Lower(enforces) != "true") return {};
+  if (!base::ParseGoBool(Lower(enforces)).value_or(false)) return {};
   const std::string why = StrCat(" is not allowed because service account ", Name(account),
                                  " does not reference that ");
   const std::set<std::string> secrets = ValuesOf(At(account, {"secrets"}), "name");

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string_view>
 
+#include "base/go_bool.h"
 #include "object/text.h"
 
 namespace pintle::server::kube {
@@ -45,13 +47,13 @@ absl::StatusOr<std::vector<const Resource*>> ServedResources(
     std::string key(Trim(std::string_view(setting).substr(0, equals)));
     const std::string value =
         Lower(Trim(std::string_view(setting).substr(std::min(equals + 1, setting.size()))));
-    const bool is_on = value.empty() || value == "true" || value == "t" || value == "1";
-    if (!is_on && value != "false" && value != "f" && value != "0")
+    const std::optional<bool> is_on = value.empty() ? true : base::ParseGoBool(value);
+    if (!is_on.has_value())
       return absl::InvalidArgumentError(
           StrCat("runtime-config ", setting, ": expected true or false"));
     if (key == "v1" || key.starts_with("v1/")) key.insert(0, "api/");
     if (key == "/v1" || key.starts_with("/v1/")) key.insert(0, "api");
-    if (key != "api/legacy") chosen[key] = is_on;
+    if (key != "api/legacy") chosen[key] = *is_on;
   }
   std::set<std::string> known;
   std::vector<const Resource*> served;

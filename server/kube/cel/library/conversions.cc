@@ -1,9 +1,10 @@
-#include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <optional>
 #include <string>
 
 #include "absl/strings/numbers.h"
+#include "base/go_bool.h"
 #include "object/durations.h"
 #include "object/text.h"
 #include "server/kube/cel/library/overload.h"
@@ -55,11 +56,8 @@ Value ToDouble(const Call& call) {
 }
 
 Value ParseBool(const Call& call) {
-  constexpr std::string_view kWords[] = {"0", "f", "F", "false", "False", "FALSE",
-                                         "1", "t", "T", "true",  "True",  "TRUE"};
-  const auto* word = std::ranges::find(kWords, call[0].text());
-  if (word == std::end(kWords)) return ConversionError(call[0], Kind::kBool);
-  return Value::Bool(word - kWords >= 6);
+  const std::optional<bool> truth = base::ParseGoBool(call[0].text());
+  return truth ? Value::Bool(*truth) : ConversionError(call[0], Kind::kBool);
 }
 
 Value ParseDuration(const Call& call) {
