@@ -27,7 +27,7 @@ struct Report {
   std::string location{};
   std::string series{};  // empty: it has none yet
   bool is_encrypted = false;
-  bool leaves_machine = true;
+  std::optional<bool> leaves_machine{};  // nullopt: it has not examined the location yet
   bool is_writing_base = false;
   std::optional<Point> oldest{};
   std::optional<Point> newest{};

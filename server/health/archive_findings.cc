@@ -1,5 +1,6 @@
 #include "server/health/archive_findings.h"
 
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -73,11 +74,11 @@ void DiagnoseArchive(const Survey& survey, std::vector<Finding>& found) {
     is_wanted = is_wanted || (details != nullptr && details->wants_archive);
     if (details == nullptr || !details->archive) continue;
     DiagnoseArchivingMember(member, others, found);
-    // Until then, as without a leader, the member may not have examined its location.
-    if (details->archive->series.empty() && details->archive->error.empty()) continue;
+    const std::optional<bool> leaves = details->archive->leaves_machine;
+    if (!leaves.has_value()) continue;
     is_location_known = true;
-    leaves_machine = leaves_machine || details->archive->leaves_machine;
-    leaves_unencrypted |= details->archive->leaves_machine && !details->archive->is_encrypted;
+    leaves_machine |= *leaves;
+    leaves_unencrypted |= *leaves && !details->archive->is_encrypted;
   }
   const Details* const best = survey.BestArchive();
   if (best == nullptr) {

@@ -26,30 +26,33 @@ nlohmann::json ArchiveJson(const archive::Report& report) {
   nlohmann::json gaps = nlohmann::json::array();
   for (const archive::Gap& gap : report.gaps)
     gaps.push_back({{"from", PointJson(gap.from)}, {"to", PointJson(gap.to)}});
-  return {{"location", report.location},
-          {"series", report.series},
-          {"encrypted", report.is_encrypted},
-          {"leavesMachine", report.leaves_machine},
-          {"writingBase", report.is_writing_base},
-          {"oldest", PointJson(report.oldest)},
-          {"newest", PointJson(report.newest)},
-          {"gaps", gaps},
-          {"otherSeries", report.others},
-          {"error", report.error},
-          {"retentionError", report.retention_error}};
+  nlohmann::json object = {{"location", report.location},
+                           {"series", report.series},
+                           {"encrypted", report.is_encrypted},
+                           {"writingBase", report.is_writing_base},
+                           {"oldest", PointJson(report.oldest)},
+                           {"newest", PointJson(report.newest)},
+                           {"gaps", gaps},
+                           {"otherSeries", report.others},
+                           {"error", report.error},
+                           {"retentionError", report.retention_error}};
+  // Absent, because earlier releases cannot parse a null here.
+  if (report.leaves_machine.has_value()) object["leavesMachine"] = *report.leaves_machine;
+  return object;
 }
 
 archive::Report ParseArchive(const nlohmann::json& object) {
   archive::Report report{.location = object.value("location", ""),
                          .series = object.value("series", ""),
                          .is_encrypted = object.value("encrypted", false),
-                         .leaves_machine = object.value("leavesMachine", false),
                          .is_writing_base = object.value("writingBase", false),
                          .oldest = ParsePoint(object, "oldest"),
                          .newest = ParsePoint(object, "newest"),
                          .others = object.value("otherSeries", std::vector<std::string>()),
                          .error = object.value("error", ""),
                          .retention_error = object.value("retentionError", "")};
+  if (object.contains("leavesMachine"))
+    report.leaves_machine = object.at("leavesMachine").get<bool>();
   for (const nlohmann::json& gap : object.value("gaps", nlohmann::json::array())) {
     const std::optional<archive::Point> from = ParsePoint(gap, "from");
     const std::optional<archive::Point> to = ParsePoint(gap, "to");

@@ -312,7 +312,10 @@ void Archiver::Publish(const Capture& capture, const absl::Status& result) {
       draft_.others.push_back(other.series);
   }
   draft_.series = index == nullptr ? "" : index->series();
-  draft_.leaves_machine = files_.bucket().LeavesMachine();
+  // Before the first write, a directory may not exist, and would pass for a local one.
+  const bool is_examined = index != nullptr || !draft_.error.empty();
+  draft_.leaves_machine =
+      is_examined ? std::optional(files_.bucket().LeavesMachine()) : std::nullopt;
   draft_.is_writing_base = base_.has_value();
   draft_.written_bytes = files_.written_bytes();
   const base::MutexLock lock(mutex_);
