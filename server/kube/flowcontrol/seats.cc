@@ -42,7 +42,7 @@ bool Seats::HasFreeSeat(const Level& level) const {
   return spare > 0;
 }
 
-bool Seats::IsAtLimit(const Level& level, const Flow& flow) {
+bool Seats::IsAtLimit(const Level& level, const Flow& flow) const {
   const LevelLimits& limits = level.limits;
   return !limits.is_exempt &&
          flow.running >= std::max<int64_t>(limits.nominal + limits.borrowable, 1);

@@ -86,12 +86,12 @@ class Seats {
   };
   using Woken = std::vector<OnSeated>;
 
-  // The rest needs the mutex.
+  // None is static: clang cannot tie a Level's, Flow's or Claim's fields to the mutex, only these.
   bool HasFreeSeat(const Level& level) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  static bool IsAtLimit(const Level& level, const Flow& flow);
-  static void Seat(Claim& claim);
-  static void Review(Level& level, Flow& flow);
-  static void SeatNext(Level& level, Woken& woken);
+  bool IsAtLimit(const Level& level, const Flow& flow) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Seat(Claim& claim) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Review(Level& level, Flow& flow) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void SeatNext(Level& level, Woken& woken) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   Woken Dispatch() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   base::Mutex mutex_;
