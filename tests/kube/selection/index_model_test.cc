@@ -5,12 +5,11 @@
 
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <map>
-#include <mutex>
 #include <random>
 #include <thread>
 
+#include "base/mutex.h"
 #include "net/server.h"
 #include "object/text.h"
 #include "server/kube/document/selectors.h"
@@ -68,20 +67,23 @@ struct Query {
 class Doorbell {
  public:
   void Ring() {
-    const std::lock_guard lock(mutex_);
+    const base::MutexLock lock(mutex_);
     rung_ = true;
-    condition_.notify_one();
+    condition_.SignalAll();
   }
   bool Wait(std::chrono::milliseconds patience) {
-    std::unique_lock lock(mutex_);
-    condition_.wait_for(lock, patience, [this] { return rung_; });
+    const auto deadline = base::CondVar::Clock::now() + patience;
+    const base::MutexLock lock(mutex_);
+    while (!rung_) {
+      if (!condition_.WaitUntil(mutex_, deadline)) break;
+    }
     return std::exchange(rung_, false);
   }
 
  private:
-  std::mutex mutex_;
-  std::condition_variable condition_;
-  bool rung_ = false;
+  base::Mutex mutex_;
+  base::CondVar condition_;
+  bool rung_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 struct Scenario {
