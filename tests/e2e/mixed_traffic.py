@@ -1,15 +1,18 @@
 #!/usr/bin/env python3
 """For ThreadSanitizer: three members with four I/O threads each, under etcd and Kubernetes traffic and a restart. The API's
-users authenticate, and contend for few seats. Fails on any report in the members' logs, if one kind of traffic did not get
-through, and if no request waited for a seat."""
+users authenticate, and contend for few seats. The archive and an audit webhook run their own threads. Fails on any report in
+the members' logs, if one kind of traffic did not get through, and if no request waited for a seat."""
 
 import collections
 import concurrent.futures
+import http.server
 import itertools
+import json
 import os
 import re
 import subprocess
 import tempfile
+import threading
 import time
 
 from api_client import BINDINGS, BOXES, CORE, CRDS, box, box_crd, encoded, send
@@ -17,6 +20,16 @@ from harness import ClusterTest, main
 
 SECONDS = int(os.environ.get("PINTLE_SECONDS", "15"))  # before the restart, and again after it
 GLOBAL_DEFAULT = "/apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations/global-default"
+
+
+class AuditBackend(http.server.BaseHTTPRequestHandler):
+    has_events = threading.Event()
+
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.has_events.set()
+        self.send_response_only(204)
+        self.end_headers()
 
 
 class MixedTraffic(ClusterTest):
@@ -31,7 +44,21 @@ class MixedTraffic(ClusterTest):
         subprocess.run(["openssl", "genrsa", "-out", f"{directory}/key", "2048"], check=True, capture_output=True)
         cls.extra += (f"--api-token-auth-file={tokens.name}", f"--api-service-account-signing-key-file={directory}/key",
                       f"--api-service-account-key-file={directory}/key", "--api-service-account-issuer=https://api.example")
+        cls.extra += (f"--archive={directory}/archive", *cls.audit_flags(directory))
         super().setUpClass()
+
+    @classmethod
+    def audit_flags(cls, directory):
+        backend = cls.enterClassContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), AuditBackend))
+        threading.Thread(target=backend.serve_forever, daemon=True).start()
+        cls.addClassCleanup(backend.shutdown)
+        files = {"policy": {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [{"level": "Metadata"}]},
+                 "webhook-config": {"clusters": [{"name": "a", "cluster": {"server": f"http://127.0.0.1:{backend.server_port}"}}],
+                                    "contexts": [{"name": "a", "context": {"cluster": "a"}}], "current-context": "a"}}
+        for name, content in files.items():
+            with open(f"{directory}/{name}", "w", encoding="ascii") as file:
+                json.dump(content, file)
+        return ["--api-audit-webhook-batch-max-wait=1s", *(f"--api-audit-{name}-file={directory}/{name}" for name in files)]
 
     def api(self, n, method, path, body=None, token=None, raw=False):
         headers = {"Authorization": "Bearer " + (token or next(self.tokens))}
@@ -57,6 +84,10 @@ class MixedTraffic(ClusterTest):
     def seconds_in_queues(self):
         pages = "".join(self.api(i, "GET", "/metrics", token="admin")[1] for i in range(3))
         return sum(map(float, re.findall(r"^apiserver_flowcontrol_request_wait_duration_seconds_sum\S* (\S+)", pages, re.M)))
+
+    def has_archived(self):
+        pages = "".join(str(send(self.cluster.client_url(i), "GET", "/metrics")[1]) for i in range(3))
+        return re.search(r"^pintle_archive_written_bytes_total\S* [1-9]", pages, re.M)
 
     def etcd(self, n, method, **body):
         return send(self.cluster.client_url(n % 3), "POST", "/v3/" + method, body)
@@ -142,6 +173,8 @@ class MixedTraffic(ClusterTest):
         waited = self.seconds_in_queues()
         print(dict(succeeded), f"{waited:.1f} s in queues")
         self.assertEqual([member.name for member in self.cluster.members if member.pid() is None], [])
+        self.eventually("the archive", self.has_archived)
+        self.eventually("audit events", AuditBackend.has_events.is_set)
         self.cluster.stop()
         for member in self.cluster.members:
             log = member.log_tail(10**6)
