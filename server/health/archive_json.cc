@@ -36,7 +36,6 @@ nlohmann::json ArchiveJson(const archive::Report& report) {
                            {"otherSeries", report.others},
                            {"error", report.error},
                            {"retentionError", report.retention_error}};
-  // Absent, because earlier releases cannot parse a null here.
   if (report.leaves_machine.has_value()) object["leavesMachine"] = *report.leaves_machine;
   return object;
 }
