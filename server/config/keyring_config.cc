@@ -44,6 +44,16 @@ bool KeepsMemberList(Config& config, const keyring::Keyring& keyring) {
   return false;
 }
 
+// As in etcd, a certificate without a CA lets every client in. A keyring makes one expect
+// otherwise, but requiring its CA would lock out the clients of existing clusters.
+void WarnOfOpenPort(const net::TlsOptions& tls, const char* port, const char* prefix,
+                    Config& config) {
+  if (tls.cert_file.empty() || !tls.trusted_ca_file.empty() || tls.client_cert_auth) return;
+  config.warnings.push_back(absl::StrCat(
+      "the ", port, " port accepts clients without a certificate, because ", prefix,
+      "cert-file replaces the keyring's certificate and CA: set ", prefix, "trusted-ca-file"));
+}
+
 void UsePair(net::TlsOptions& tls, const std::string& stem) {
   if (!tls.cert_file.empty()) return;  // the operator's own
   tls.cert_file = stem + ".crt";
@@ -64,6 +74,10 @@ absl::Status ApplyKeyring(Config& config, const keyring::Keyring* contents) {
   const std::string& host = keyring.hosts().front();
   if (config.listen_client_urls.empty() && config.advertise_client_urls.empty()) {
     config.advertise_client_urls = {UrlOf(host, kClientPort)};
+  } else if (config.advertise_client_urls.empty()) {
+    config.warnings.emplace_back(
+        "with listen-client-urls, the keyring's address is not advertised, and other machines' "
+        "commands may not find this member: set advertise-client-urls");
   }
   const bool own_peers = !config.initial_cluster.empty() ||
                          !config.initial_advertise_peer_urls.empty() ||
@@ -118,6 +132,8 @@ std::string SmallMemberConfig(const keyring::Keyring& keyring, const std::string
 void UseKeyringCertificates(Config& config) {
   if (config.keyring.empty()) return;
   const std::string folder = keyring::CertificateFolder(config.data_dir);
+  WarnOfOpenPort(config.client_tls, "etcd", "--", config);
+  WarnOfOpenPort(config.peer_tls, "peer", "--peer-", config);
   UsePair(config.client_tls, folder + "/etcd");
   if (config.peer_tls.cert_file.empty() && config.peer_tls.allowed_hostnames.empty() &&
       config.peer_tls.allowed_common_names.empty()) {

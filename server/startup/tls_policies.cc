@@ -209,6 +209,11 @@ absl::StatusOr<TlsPolicies> MakeTlsPolicies(const Config& config) {
   PINTLE_ASSIGN_OR_RETURN(policies.peers, ForPeers(config));
   policies.api = policies.clients;
   if (!AnyTls(config.api_listen_urls) || !HasOwnApiTls(config)) return policies;
+  // Not fatal, because such a member still serves etcd clients.
+  if (config.api.tls.cert_file.empty() && config.client_tls.cert_file.empty()) {
+    Log(spdlog::level::err, "the Kubernetes API has no certificate, so its TLS handshakes fail",
+        {{"advice", "set --api-tls-cert-file and --api-tls-private-key-file"}});
+  }
   PINTLE_ASSIGN_OR_RETURN(policies.api, ForApi(config));
   return policies;
 }

@@ -2,6 +2,7 @@
 intended. Runs in a network namespace, because a keyring implies the default ports."""
 
 import glob
+import json
 import os
 import re
 import signal
@@ -72,6 +73,39 @@ class KeyringDataTest(ServerTest):
             process = self.start(data, self.keyring, *flags)
             self.assertIn("the keyring's member list is ignored", process.log_tail(1000))
             process.stop()
+
+    def log_of(self, *flags):
+        process = self.start("data", "--name=m1", *flags)
+        process.stop()
+        log = process.log_tail(1000)
+        os.remove(process.log_file)
+        return log
+
+    def own_certificate(self):
+        run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=own",
+            "-out", self.path("own.crt"), "-keyout", self.path("own.key"))
+        return self.path("own.crt"), self.path("own.key")
+
+    def test_a_port_that_loses_the_keyrings_ca_is_warned_about(self):
+        certificate, key = self.own_certificate()
+        for port, prefix in (("etcd", "--"), ("peer", "--peer-")):
+            flags = [self.keyring, "--initial-cluster=m1=" + PEER, "--initial-advertise-peer-urls=" + PEER,
+                     f"{prefix}cert-file={certificate}", f"{prefix}key-file={key}"]
+            self.assertEqual(re.findall(r"the (\w+) port accepts clients without", self.log_of(*flags)), [port])
+            self.assertNotIn("accepts clients without", self.log_of(*flags, f"{prefix}trusted-ca-file={certificate}"))
+
+    def test_an_api_without_a_certificate_is_reported(self):
+        certificate, key = self.own_certificate()
+        flags = ["--api-listen-url=https://127.0.0.1:6443", "--api-client-ca-file=" + certificate]
+        self.assertIn("API has no certificate", self.log_of(*flags))
+        self.assertNotIn("API has no certificate", self.log_of(*flags, "--cert-file=" + certificate, "--key-file=" + key))
+
+    def test_an_address_that_is_not_advertised_is_warned_about(self):
+        with open(self.path("pintle.yaml"), "w", encoding="utf-8") as file:
+            json.dump({"keyring": self.path("m1.keyring"), "data-dir": self.path("data"), "initial-cluster": "m1=" + PEER,
+                       "initial-advertise-peer-urls": PEER, "listen-metrics-urls": "http://127.0.0.1:2381",
+                       "listen-client-urls": "https://127.0.0.1:2379"}, file)
+        self.assertIn("set advertise-client-urls", self.log_of("--config-file=" + file.name))
 
     def test_unrelated_data_is_rejected_and_can_be_kept_as_advised(self):
         self.start("data").stop(signal.SIGKILL)
