@@ -89,7 +89,7 @@ constexpr FlagGroup kFlagGroups[] = {
     {kStops, "Pintle is one release",
      "emulated-version emulation-forward-compatible=false min-compatibility-version "
      "runtime-config-emulation-forward-compatible=false"},
-    {kStops, "batch is accepted too", "audit-log-mode=blocking"},
+    {kStops, "only blocking and batch work", "audit-log-mode=blocking"},
     {kStops, "",
      "admission-control aggregator-reject-forwarding-redirect=true audit-log-format=json "
      "audit-log-version=audit.k8s.io/v1 audit-webhook-version=audit.k8s.io/v1 "
