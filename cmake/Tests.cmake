@@ -6,9 +6,12 @@ add_custom_target(threaded_tests)
 
 # Optimized, a test's own code takes twice as long to compile and saves nothing when it runs.
 set(PINTLE_TEST_FLAGS -O0)
+if(NOT PINTLE_SANITIZER STREQUAL "")
+  list(APPEND PINTLE_TEST_FLAGS -DPINTLE_SANITIZED)  # tests/base/rounds.h
+endif()
 if(PINTLE_FUZZ)
-  # Only fuzz targets need the coverage counters. UBSan's checks of pointers would double the size of a test's own code.
-  list(APPEND PINTLE_TEST_FLAGS -fno-sanitize=fuzzer-no-link,null,alignment,vptr,pointer-overflow,function)
+  # Only fuzz targets need the coverage counters.
+  list(APPEND PINTLE_TEST_FLAGS -fno-sanitize=fuzzer-no-link)
 endif()
 
 # pintle_compile_as_test(<target>): for code that uses GoogleTest. Tests run in the repository's root, which they find as

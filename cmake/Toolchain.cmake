@@ -44,6 +44,11 @@ if(PINTLE_SANITIZER STREQUAL "address")
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")  # one build for the unit tests and the fuzz targets
     set(PINTLE_FUZZ ON)
     string(APPEND sanitizers ,fuzzer-no-link)
+    # ccache hashes the file only with this spelling of the flag, and shares results between clones only with a relative path.
+    file(RELATIVE_PATH ignorelist ${CMAKE_BINARY_DIR} ${CMAKE_CURRENT_LIST_DIR}/ubsan_ignorelist.txt)
+    if(CMAKE_GENERATOR STREQUAL "Ninja")  # Make runs the compiler in other directories
+      add_compile_options(-fsanitize-blacklist=${ignorelist})
+    endif()
     if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 15)  # it would generate this check, and leave it off at run time
       add_compile_options(-fsanitize-address-use-after-return=never)
     endif()
@@ -52,7 +57,7 @@ if(PINTLE_SANITIZER STREQUAL "address")
   add_link_options(-fsanitize=address,undefined)
 elseif(PINTLE_SANITIZER STREQUAL "thread")
   # -Wno-tsan: Asio uses fences, which TSan does not model; the warning is gcc's, the code is correct.
-  add_compile_options(-fsanitize=thread -Wno-tsan)
+  add_compile_options(-fsanitize=thread $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)
   add_link_options(-fsanitize=thread)
 elseif(NOT PINTLE_SANITIZER STREQUAL "")
   message(FATAL_ERROR "PINTLE_SANITIZER is '${PINTLE_SANITIZER}': use address, thread or nothing")

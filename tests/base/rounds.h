@@ -1,11 +1,13 @@
-// How many rounds a long randomized test runs. AddressSanitizer is ten times slower, and needs each
+// How many rounds a long randomized test runs. A sanitizer is ten times slower, and needs each
 // path once, so it gets a quarter. The release build runs them all.
 #pragma once
 
-#include "base/sanitizer.h"
-
 namespace pintle::base {
 
-constexpr int Rounds(int all) { return kAddressSanitizer ? (all + 3) / 4 : all; }
+#ifdef PINTLE_SANITIZED
+constexpr int Rounds(int all) { return (all + 3) / 4; }
+#else
+constexpr int Rounds(int all) { return all; }
+#endif
 
 }  // namespace pintle::base

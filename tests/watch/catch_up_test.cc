@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "tests/base/rounds.h"
 #include "tests/watch/apply_loop.h"
 
 namespace pintle::watch::testing {
@@ -104,7 +105,7 @@ void ExpectListEqualsScan(const kv::ReadView& view, RandomHistory& random) {
 }
 
 TEST(CatchUpTest, IndexListsWhatAScanFinds) {
-  for (uint32_t seed = 0; seed < 4; ++seed) {
+  for (uint32_t seed = 0; seed < uint32_t{base::Rounds(4)}; ++seed) {
     RandomHistory random(seed);
     ApplyLoop loop;
     for (int round = 0; round < 12; ++round) {
