@@ -12,5 +12,6 @@ foreach(series 3.4 3.5)
   pintle_process_test(${name} LABELS etcd TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run --release ${series} --requests 50000)
 endforeach()
+set_property(TEST differential_3_4 APPEND PROPERTY LABELS extended)
 pintle_process_test(differential_stopped LABELS etcd TIMEOUT 180
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/stopped_test.py)
