@@ -150,7 +150,7 @@ def wanted(cluster):
 def page_of(cluster):
     if not cluster.secure:
         return f"{cluster.api_url(0)}/            (the web UI)"
-    return (f"{os.path.relpath(BINARY, os.getcwd())} page --keyring {os.path.relpath(cluster.keyring(0), os.getcwd())} "
+    return (f"{os.path.relpath(BINARY, os.getcwd())} web-ui --keyring {os.path.relpath(cluster.keyring(0), os.getcwd())} "
             f"--server {cluster.api_url(0)}\n"
             "                                      (prints a sign-in link for the web UI)")
 
