@@ -13,6 +13,9 @@ from harness import deploy
 from machines import Machine
 
 MAPS = "/api/v1/namespaces/default/configmaps"
+RETRY_SECONDS = 5  # for clients that then try another member
+# For a request that is sent only once. The first token request generates an RSA key, which can take seconds on a busy machine.
+TIMEOUT_SECONDS = 60
 
 
 class Api:
@@ -26,9 +29,10 @@ class Api:
         raise NotImplementedError
 
     @contextlib.contextmanager
-    def open(self, method: str, path: str, body: object = None) -> Iterator[http.client.HTTPResponse]:
+    def open(self, method: str, path: str, body: object = None, timeout: float = TIMEOUT_SECONDS) -> Iterator[http.client.HTTPResponse]:
         """The answer, to be read; OSError or HTTPException, and then the next one goes to another member."""
         connection = self.connect(self.machines[self.next % len(self.machines)])
+        connection.timeout = timeout
         try:
             connection.request(method, path, json.dumps(body) if body else None, {"Content-Type": "application/json"})
             yield connection.getresponse()
@@ -38,8 +42,8 @@ class Api:
         finally:
             connection.close()
 
-    def ask(self, method: str, path: str, body: object = None) -> tuple[int, dict]:
-        with self.open(method, path, body) as answer:
+    def ask(self, method: str, path: str, body: object = None, timeout: float = TIMEOUT_SECONDS) -> tuple[int, dict]:
+        with self.open(method, path, body, timeout) as answer:
             text = answer.read()
         if answer.status >= 500 or answer.status == 429:
             self.next += 1
@@ -55,12 +59,12 @@ class SecureApi(Api):
         self.context.load_cert_chain(stem + ".crt", stem + ".key")
 
     def connect(self, machine: Machine) -> http.client.HTTPConnection:
-        return http.client.HTTPSConnection(machine.address, 6443, context=self.context, timeout=5)
+        return http.client.HTTPSConnection(machine.address, 6443, context=self.context)
 
 
 class LocalConnection(http.client.HTTPConnection):
     def __init__(self, machine: Machine) -> None:
-        super().__init__("127.0.0.1", 6443, timeout=5)
+        super().__init__("127.0.0.1", 6443)
         self.machine = machine
 
     def connect(self) -> None:
@@ -91,7 +95,7 @@ class Writer(threading.Thread):
         while not self.stopped:
             name = f"n{number}"
             try:
-                status, _ = self.api.ask("POST", MAPS, {"metadata": {"name": name, "labels": {"by": "writer"}}})
+                status, _ = self.api.ask("POST", MAPS, {"metadata": {"name": name, "labels": {"by": "writer"}}}, RETRY_SECONDS)
             except (OSError, ValueError, http.client.HTTPException):
                 continue
             if status in (201, 409):  # 409: an earlier attempt went through
@@ -116,11 +120,11 @@ class Informer(threading.Thread):
         while not self.stopped:
             try:
                 if not self.version:
-                    _, answer = self.api.ask("GET", MAPS + "?labelSelector=by%3Dwriter")
+                    _, answer = self.api.ask("GET", MAPS + "?labelSelector=by%3Dwriter", timeout=RETRY_SECONDS)
                     self.version = answer["metadata"]["resourceVersion"]
                     self.seen += [item["metadata"]["name"] for item in answer["items"]]
                 with self.api.open("GET", f"{MAPS}?watch=1&allowWatchBookmarks=1&labelSelector=by%3Dwriter"
-                                   f"&resourceVersion={self.version}") as stream:
+                                   f"&resourceVersion={self.version}", timeout=RETRY_SECONDS) as stream:
                     self.follow(stream)
             except (OSError, ValueError, KeyError, http.client.HTTPException):
                 self.api.next += 1

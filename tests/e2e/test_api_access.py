@@ -40,7 +40,7 @@ class AccessTest(ClusterTest):
         context = ssl.create_default_context(cafile=self.certs("user", "somebody") + "-ca.crt")
         if pair is not None:
             context.load_cert_chain(*pair)
-        connection = http.client.HTTPSConnection("127.0.0.1", self.cluster.layout["api"][member], context=context, timeout=10)
+        connection = http.client.HTTPSConnection("127.0.0.1", self.cluster.layout["api"][member], context=context, timeout=60)
         try:
             connection.request(method, path, None if body is None else json.dumps(body),
                                {"Content-Type": "application/json", **(headers or {})})
