@@ -46,12 +46,12 @@ bool KeepsMemberList(Config& config, const keyring::Keyring& keyring) {
 
 // As in etcd, a certificate without a CA lets every client in. A keyring makes one expect
 // otherwise, but requiring its CA would lock out the clients of existing clusters.
-void WarnOfOpenPort(const net::TlsOptions& tls, const char* port, const char* prefix,
-                    Config& config) {
+void WarnOfOpenPort(const net::TlsOptions& tls, const char* port, const char* cert_flag,
+                    const char* missing_flags, Config& config) {
   if (tls.cert_file.empty() || !tls.trusted_ca_file.empty() || tls.client_cert_auth) return;
   config.warnings.push_back(absl::StrCat(
-      "the ", port, " port accepts clients without a certificate, because ", prefix,
-      "cert-file replaces the keyring's certificate and CA: set ", prefix, "trusted-ca-file"));
+      "the ", port, " port accepts clients without a certificate: ", cert_flag,
+      " replaces the keyring's certificate and CA; use https URLs, and set ", missing_flags));
 }
 
 void UsePair(net::TlsOptions& tls, const std::string& stem) {
@@ -76,7 +76,7 @@ absl::Status ApplyKeyring(Config& config, const keyring::Keyring* contents) {
     config.advertise_client_urls = {UrlOf(host, kClientPort)};
   } else if (config.advertise_client_urls.empty()) {
     config.warnings.emplace_back(
-        "with listen-client-urls, the keyring's address is not advertised, and other machines' "
+        "with listen-client-urls, the keyring's address may not be advertised, and other machines' "
         "commands may not find this member: set advertise-client-urls");
   }
   const bool own_peers = !config.initial_cluster.empty() ||
@@ -132,8 +132,9 @@ std::string SmallMemberConfig(const keyring::Keyring& keyring, const std::string
 void UseKeyringCertificates(Config& config) {
   if (config.keyring.empty()) return;
   const std::string folder = keyring::CertificateFolder(config.data_dir);
-  WarnOfOpenPort(config.client_tls, "etcd", "--", config);
-  WarnOfOpenPort(config.peer_tls, "peer", "--peer-", config);
+  WarnOfOpenPort(config.client_tls, "etcd", "--cert-file", "--trusted-ca-file", config);
+  WarnOfOpenPort(config.peer_tls, "peer", "--peer-cert-file",
+                 "--peer-trusted-ca-file and --peer-cert-allowed-cn", config);
   UsePair(config.client_tls, folder + "/etcd");
   if (config.peer_tls.cert_file.empty() && config.peer_tls.allowed_hostnames.empty() &&
       config.peer_tls.allowed_common_names.empty()) {

@@ -91,7 +91,9 @@ class KeyringDataTest(ServerTest):
         for port, prefix in (("etcd", "--"), ("peer", "--peer-")):
             flags = [self.keyring, "--initial-cluster=m1=" + PEER, "--initial-advertise-peer-urls=" + PEER,
                      f"{prefix}cert-file={certificate}", f"{prefix}key-file={key}"]
-            self.assertEqual(re.findall(r"the (\w+) port accepts clients without", self.log_of(*flags)), [port])
+            log = self.log_of(*flags)
+            self.assertEqual(re.findall(r"the (\w+) port accepts clients without", log), [port])
+            self.assertEqual("--peer-cert-allowed-cn" in log, port == "peer")
             self.assertNotIn("accepts clients without", self.log_of(*flags, f"{prefix}trusted-ca-file={certificate}"))
 
     def test_an_api_without_a_certificate_is_reported(self):
