@@ -134,7 +134,9 @@ void UseKeyringCertificates(Config& config) {
   const std::string folder = keyring::CertificateFolder(config.data_dir);
   WarnOfOpenPort(config.client_tls, "etcd", "--cert-file", "--trusted-ca-file", config);
   WarnOfOpenPort(config.peer_tls, "peer", "--peer-cert-file",
-                 "--peer-trusted-ca-file and --peer-cert-allowed-cn", config);
+                 "--peer-trusted-ca-file, with either --peer-cert-allowed-cn or "
+                 "--peer-cert-allowed-hostname",
+                 config);
   UsePair(config.client_tls, folder + "/etcd");
   if (config.peer_tls.cert_file.empty() && config.peer_tls.allowed_hostnames.empty() &&
       config.peer_tls.allowed_common_names.empty()) {

@@ -149,7 +149,7 @@ void CommitKeysAndSendToken(const CallPtr& call, const Result<WritePlan>& renewa
       });
 }
 
-// Generating a key takes up to a second.
+// Generating a key can take seconds.
 void RenewKeysAndSendToken(const CallPtr& call, Json request) {
   const auto renewal = std::make_shared<Result<WritePlan>>(WritePlan{});
   AwaitWorker(
