@@ -9,13 +9,11 @@ import os
 import signal
 import statistics
 import subprocess
-import sys
 import time
 import urllib.parse
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "deploy"))
-import cluster as deploy  # noqa: E402
-from tails import most_bytes  # noqa: E402
+import cluster as deploy
+from tails import most_bytes
 
 KEYS = 1_000_000
 READ = json.dumps({"key": "YQ=="})  # linearizable is the default

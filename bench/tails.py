@@ -11,13 +11,11 @@ import json
 import os
 import statistics
 import subprocess
-import sys
 import time
 from collections.abc import Callable, Sequence
 from typing import Any
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "deploy"))
-import cluster as deploy  # noqa: E402
+import cluster as deploy
 
 RATE = 2000  # a second: less than half of what the slower server can do on two cores
 LOAD = ["put", f"--rate={RATE}", "--clients=64", "--connections=64", "--keys=100000", "--warmup=3", "--json"]

@@ -6,11 +6,10 @@ import os
 import sys
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import BINARY, FOLDER, Cluster, ClusterError, ROOT, wait_for  # noqa: E402
-from nodes import load_balancer, network, requirements  # noqa: E402
-from nodes.node_cluster import NodeCluster, node_count, set_node_count  # noqa: E402
-from upstream_controllers import UpstreamControllers, find_programs  # noqa: E402
+from cluster import BINARY, FOLDER, Cluster, ClusterError, ROOT, wait_for
+from nodes import load_balancer, network, requirements
+from nodes.node_cluster import NodeCluster, node_count, set_node_count
+from upstream_controllers import UpstreamControllers, find_programs
 
 EXAMPLE = os.path.join(ROOT, "deploy", "examples", "my-app.yaml")
 SIMULATED = """

@@ -1,10 +1,7 @@
 # pintle_process_test(<name> LABELS … COMMAND … [TIMEOUT <seconds>]): one ctest entry that runs real processes.
 # Exit status 77 skips it. The label `short` puts it into the short tests/run, where it must work with Debian's packages
 # alone, as an ordinary user and on a busy machine. CI may leave out those labelled `extended`. The other labels say what it covers.
-if(EXISTS /usr/bin/python3)
-  set(Python3_EXECUTABLE /usr/bin/python3)  # Debian's starts in half the time of a pyenv shim
-endif()
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
+set(PINTLE_PYTHON ${CMAKE_SOURCE_DIR}/tests/python)
 
 # Rough seconds of the long tests. ctest starts the highest COST first, and has no measurements in a fresh clone.
 set(pintle_test_seconds

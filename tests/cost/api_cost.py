@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../python" "$0" "$@"'
 """What the requests of bench/fleet cost a real member, with TLS, authorization, protobuf and Raft: README.md."""
 
 import argparse
@@ -6,20 +6,17 @@ import contextlib
 import json
 import os
 import shutil
-import sys
 from collections.abc import Callable, Iterator
 
-sys.dont_write_bytecode = True
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path[:0] = [os.path.join(ROOT, "deploy"), os.path.join(ROOT, "bench")]
-import cluster as deploy  # noqa: E402
+import cluster as deploy
 
 os.environ.setdefault("PINTLE_FLEET", os.path.join(os.path.dirname(deploy.BINARY), "pintle-fleet"))
-from callgrind import Profile  # noqa: E402
-from cluster_cost import CALLGRIND, PATIENT, control  # noqa: E402
-from control_plane import ControlPlane, sandbox  # noqa: E402
-from generator import start_generator  # noqa: E402
-from json_writes import JsonClient  # noqa: E402
+from callgrind import Profile
+from cluster_cost import CALLGRIND, PATIENT, control
+from control_plane import ControlPlane, sandbox
+from generator import start_generator
+from json_writes import JsonClient
 
 NODES = 16  # so few that the generator sends one request at a time, and no two share a Raft round
 FLEET = [f"--nodes={NODES}", "--pods-per-node=30", "--informers=1"]

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../python" "$0" "$@"'
 """What a request costs three members, over sockets and under load, by stage: README.md."""
 
 import argparse
@@ -8,15 +8,12 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 from typing import NamedTuple
 
-sys.dont_write_bytecode = True
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "deploy"))
-import cluster as deploy  # noqa: E402
-from callgrind import Profile  # noqa: E402
+import cluster as deploy
+from callgrind import Profile
 
 BENCH = os.path.join(os.path.dirname(deploy.BINARY), "pintle-bench")
 # A member writes its index file once the writes pause. Whether that falls into the count is a matter of timing.

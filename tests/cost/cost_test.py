@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../python" "$0" "$@"'
 """What a put, a get, an event and a pod cost, counted: README.md.
 
   tests/cost/cost_test.py           compares with expected.json
@@ -13,13 +13,11 @@ import subprocess
 import sys
 import tempfile
 
-sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
-sys.path.insert(0, os.path.join(ROOT, "deploy"))
-import api_cost  # noqa: E402
-import cluster as deploy  # noqa: E402
-import cluster_cost  # noqa: E402
+import api_cost
+import cluster as deploy
+import cluster_cost
 
 EXPECTED = os.path.join(HERE, "expected.json")
 BUILD = os.path.dirname(os.environ.get("PINTLE_BINARY", os.path.join(ROOT, "build", "release", "pintle")))

@@ -1,17 +1,14 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../python" "$0" "$@"'
 """SIGTERM to tests/differential/run ends what it has started. The other server is a second Pintle here: what does not
 differ from itself needs no etcd."""
 
 import os
 import signal
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
 FOLDER = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(FOLDER)), "deploy"))
-import cluster as deploy  # noqa: E402
+import cluster as deploy
 
 
 def is_built_here(pid):

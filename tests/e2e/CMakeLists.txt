@@ -1,7 +1,7 @@
 # Real processes, Debian's etcdctl and kubectl. Each file is one ctest entry and a cluster of its own.
 if(PINTLE_SANITIZER STREQUAL "thread")
   add_dependencies(threaded_tests pintle)
-  pintle_process_test(mixed_traffic LABELS threaded COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/mixed_traffic.py)
+  pintle_process_test(mixed_traffic LABELS threaded COMMAND ${PINTLE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/mixed_traffic.py)
   set_property(TEST mixed_traffic APPEND PROPERTY ENVIRONMENT TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp)
   set_tests_properties(mixed_traffic PROPERTIES PROCESSORS 2)
 endif()
@@ -25,9 +25,9 @@ set(short
   taken_for_granted webhooks
   envtest)
 
-file(GLOB names CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} test_*.py)
-list(TRANSFORM names REPLACE "^test_(.*)\\.py$" "\\1")
-foreach(name ${names})
+file(GLOB files CONFIGURE_DEPENDS */test_*.py ../nodes/test_*.py)
+foreach(file ${files})
+  string(REGEX REPLACE ".*/test_(.*)\\.py$" "\\1" name ${file})
   if(name MATCHES "^(faults_.*|disk_space|divergence|failover|watch_history)$")
     set(labels faults)
   elseif(name MATCHES "^(nodes|upstream_controllers)$")
@@ -42,7 +42,7 @@ foreach(name ${names})
   if(name IN_LIST short)
     list(APPEND labels short)
   endif()
-  pintle_process_test(e2e_${name} LABELS ${labels} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py)
+  pintle_process_test(e2e_${name} LABELS ${labels} COMMAND ${PINTLE_PYTHON} ${file})
 endforeach()
 # Kubelets and their containers keep more than a core busy.
 set_tests_properties(e2e_nodes PROPERTIES PROCESSORS 2 TIMEOUT 900)

@@ -8,10 +8,8 @@ import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "deploy"))
-import cluster as deploy  # noqa: E402
-from cluster import Cluster, ClusterError, wait_for  # noqa: E402,F401
+import cluster as deploy
+from cluster import Cluster, ClusterError, wait_for  # noqa: F401
 
 ROOT = deploy.ROOT
 WRITER = os.path.join(os.path.dirname(deploy.BINARY), "e2e_writer")

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """For ThreadSanitizer: three members with four I/O threads each, under etcd and Kubernetes traffic and a restart. The API's
 users authenticate, and contend for few seats. The archive and an audit webhook run their own threads. Fails on any report in
 the members' logs, if one kind of traffic did not get through, and if no request waited for a seat."""
@@ -15,8 +14,8 @@ import tempfile
 import threading
 import time
 
-from api_client import BINDINGS, BOXES, CORE, CRDS, box, box_crd, encoded, send
-from harness import ClusterTest, main
+from tests.e2e.api_client import BINDINGS, BOXES, CORE, CRDS, box, box_crd, encoded, send
+from tests.e2e.harness import ClusterTest, main
 
 SECONDS = int(os.environ.get("PINTLE_SECONDS", "15"))  # before the restart, and again after it
 GLOBAL_DEFAULT = "/apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations/global-default"

@@ -3,7 +3,7 @@
 import os
 import subprocess
 
-from harness import deploy
+from tests.e2e.harness import deploy
 
 
 class Authority:

@@ -2,4 +2,4 @@
 if(NOT PINTLE_BENCH OR NOT TARGET pintle)
   return()
 endif()
-pintle_process_test(judge_answers LABELS apiserver COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/answers)
+pintle_process_test(judge_answers LABELS apiserver COMMAND ${PINTLE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/answers)

@@ -7,13 +7,10 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "deploy"))
-import cluster as deploy  # noqa: E402
-from cluster import Cluster, Process, wait_for  # noqa: E402,F401
+import cluster as deploy
+from cluster import Cluster, Process, wait_for  # noqa: F401
 
 PROGRAMS = ("kube-controller-manager", "kube-scheduler")
 # klog: severity, month and day, time, thread, source] text

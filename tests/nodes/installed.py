@@ -2,15 +2,13 @@
 
 import functools
 import os
-import sys
 from pathlib import Path
 
-from support import NodesTest, conda, tools
+from tests.nodes.support import NodesTest, conda, tools
 from cluster import BINARY, ROOT
 from nodes.commands import run
 
-sys.path.insert(0, f"{ROOT}/tests/package")
-import guide  # noqa: E402
+from tests.package import guide
 
 
 @functools.cache

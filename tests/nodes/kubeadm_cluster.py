@@ -10,7 +10,7 @@ import tarfile
 import unittest
 from pathlib import Path
 
-from support import blank_machine, conda, http_get, is_ready, program_image, temporary_directory, tools
+from tests.nodes.support import blank_machine, conda, http_get, is_ready, program_image, temporary_directory, tools
 from cluster import BINARY, ROOT
 from nodes import images, load_balancer
 from nodes.commands import retry, run

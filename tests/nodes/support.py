@@ -1,20 +1,17 @@
-"""What the commands in this directory share, beyond tests/e2e/real_nodes.py."""
+"""What the commands in this directory share, beyond tests/nodes/real_nodes.py."""
 
 import json
 import re
 import shlex
 import subprocess
-import sys
 from pathlib import Path
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "e2e"))
-from real_nodes import NodesTest, conda, http_get, is_ready, main, temporary_directory, tools  # noqa: E402, F401
-from cluster import BINARY  # noqa: E402
-from nodes import images, load_balancer  # noqa: E402
-from nodes.commands import run  # noqa: E402
-from nodes.network import PODS  # noqa: E402
-from nodes.node import KUBELET_IN_NAMESPACES, PROXY_KUBECONFIG, Node  # noqa: E402
+from tests.nodes.real_nodes import NodesTest, conda, http_get, is_ready, main, temporary_directory, tools  # noqa:  F401
+from cluster import BINARY
+from nodes import images, load_balancer
+from nodes.commands import run
+from nodes.network import PODS
+from nodes.node import KUBELET_IN_NAMESPACES, PROXY_KUBECONFIG, Node
 
 
 def program_image(directory, name, program):

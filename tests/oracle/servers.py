@@ -6,13 +6,11 @@ import json
 import os
 import ssl
 import subprocess
-import sys
 import urllib.request
 from dataclasses import dataclass
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
-from harness import deploy  # noqa: E402
-from kube_apiserver import TOKEN, KubeApiserver, feature_flags, minor_version, write_token_file  # noqa: E402
+from tests.e2e.harness import deploy
+from kube_apiserver import TOKEN, KubeApiserver, feature_flags, minor_version, write_token_file
 
 JSON = "application/json"
 

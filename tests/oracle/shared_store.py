@@ -8,11 +8,11 @@ import ssl
 
 import audit_events
 import servers
-from https_server import HttpsServer
+from tests.lib.https_server import HttpsServer
 from kube_apiserver import write_token_file
-from oidc_provider import Provider
+from tests.e2e.security.oidc_provider import Provider
 from servers import deploy
-from tls_cluster import Authority
+from tests.e2e.tls_cluster import Authority
 
 CIPHER = "ECDHE-ECDSA-AES128-GCM-SHA256"
 PLUGINS = ("NodeRestriction,AlwaysPullImages,DenyServiceExternalIPs,EventRateLimit,ImagePolicyWebhook,PodNodeSelector,"

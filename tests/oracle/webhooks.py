@@ -5,7 +5,7 @@ import copy
 import json
 
 from servers import deploy
-from https_server import HttpsServer
+from tests.lib.https_server import HttpsServer
 
 SIDECAR = {"name": "sidecar", "image": "sidecar"}
 BEHAVIOURS = ("deny", "annotate", "sidecar", "privileged-sidecar", "resize", "move", "invalid", "broken-patch")

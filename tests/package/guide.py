@@ -5,7 +5,7 @@ import re
 import subprocess
 import tempfile
 
-from machine import ROOT
+from tests.package.machine import ROOT
 
 
 def read(page: str) -> str:

@@ -2,10 +2,8 @@
 
 import os
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "deploy"))
-from nodes.commands import run  # noqa: E402
+from nodes.commands import run
 
 
 class Lan:

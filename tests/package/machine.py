@@ -10,11 +10,9 @@ import platform
 import shlex
 import shutil
 import subprocess
-import sys
 import tempfile
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "deploy"))
-from cluster import ROOT, ClusterError, wait_for  # noqa: E402
+from cluster import ROOT, ClusterError, wait_for
 
 SUITES = {12: "bookworm", 13: "trixie"}
 ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root",

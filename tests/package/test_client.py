@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../python" "$0" "$@"'
 """The installed C++ client library: deploy/examples/site-controller is built outside the checkout, and survives the kill of
 its leader."""
 
@@ -10,11 +10,8 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
-from harness import ROOT, ClusterTest, deploy, main  # noqa: E402
+from tests.e2e.harness import ROOT, ClusterTest, deploy, main
 
 BUILD = os.environ.get("PINTLE_BUILD", os.path.join(ROOT, "build", "release"))
 EXAMPLE = os.path.join(ROOT, "deploy", "examples", "site-controller")

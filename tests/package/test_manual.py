@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../python" "$0" "$@"'
 """Manual pages and completion say what the program's --help says, and the settings that are shipped are flags."""
 
 import os
@@ -9,11 +9,9 @@ import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
-sys.path[:0] = [os.path.join(ROOT, "deploy"), os.path.join(ROOT, "deploy", "install")]
-import manual  # noqa: E402
-from cluster import BINARY  # noqa: E402
+from deploy.install import manual
+from cluster import BINARY
 
 COMPLETE = """
 source "$0"

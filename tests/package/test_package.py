@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../python" "$0" "$@"'
 """What docs/install.md promises, on a bare Debian with systemd as its first process: its commands are run as written.
 
 PINTLE_BUILD names the build that is packaged (default: build/release). Needs root and a package source; ends 77 without.
@@ -15,12 +15,10 @@ import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(HERE, "..", "e2e")]
-import guide  # noqa: E402
-from machine import ROOT, ClusterError, Machine, base, host_release, wait_for  # noqa: E402
-from tls_cluster import Authority  # noqa: E402
+from tests.package import guide
+from tests.package.machine import ROOT, ClusterError, Machine, base, host_release, wait_for
+from tests.e2e.tls_cluster import Authority
 
 BUILD = os.environ.get("PINTLE_BUILD", os.path.join(ROOT, "build", "release"))
 SKIPPED = 77  # ctest's SKIP_RETURN_CODE

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../python" "$0" "$@"'
 """deploy/up installs only what it needs, and does not send its own requests to a proxy."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../python" "$0" "$@"'
 """The patches of canary_bugs/ apply to the sources as they are, all together.
 
   tests/sim/canary_patches.py                 says which do not; exit status 1 if any
@@ -12,8 +12,7 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import canaries  # noqa: E402
+from tests.sim import canaries
 
 
 def complaints(root: str) -> list[str]:

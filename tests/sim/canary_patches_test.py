@@ -1,15 +1,13 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../python" "$0" "$@"'
 """Shows that canary_patches.py can fail, on a tree of its own with one source and two bugs side by side."""
 
 import os
 import subprocess
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import canaries  # noqa: E402
-import canary_patches  # noqa: E402
+from tests.sim import canaries
+from tests.sim import canary_patches
 
 SOURCE = "bool MayVote() {\n  Begin();\n  if (voted()) return false;\n  if (behind()) return false;\n  return true;\n}\n"
 BUGS = {"votes_twice": "  if (voted()) return false;\n", "votes_for_all": "  if (behind()) return false;\n"}

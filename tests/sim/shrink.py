@@ -10,7 +10,7 @@ import itertools
 import random
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
-from findings import Result, Run
+from tests.sim.findings import Result, Run
 
 LEAST_SECONDS = 0.5
 

@@ -10,7 +10,7 @@ import threading
 import time
 from collections.abc import Callable
 
-import findings
+from tests.sim import findings
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 # Of CPU time and address space, for one process. Few seeds take a second, and none a tenth of that space.

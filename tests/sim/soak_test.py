@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../python" "$0" "$@"'
 """tests/soak on a program that breaks in every way that pintle-sim could, and the grouping of what is found."""
 
 import contextlib
@@ -15,12 +15,10 @@ import tempfile
 import unittest
 from unittest import mock
 
-sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, HERE)
-import findings  # noqa: E402
-import shrink  # noqa: E402
-import simulator  # noqa: E402
+from tests.sim import findings
+from tests.sim import shrink
+from tests.sim import simulator
 
 SOAK = os.path.join(os.path.dirname(HERE), "soak")
 

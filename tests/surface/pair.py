@@ -8,13 +8,10 @@ import signal
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 
-sys.dont_write_bytecode = True
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "deploy"))
-import cluster as deploy  # noqa: E402
+import cluster as deploy
 
 MEMORY = "/dev/shm"
 TIMEOUT = 10.0  # nothing that is asked takes its time

@@ -3,11 +3,9 @@
 
 import itertools
 import os
-import sys
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import rules  # noqa: E402
+import rules
 
 
 def body(lines):

@@ -2,4 +2,4 @@
 if(NOT PINTLE_BENCH OR NOT TARGET pintle)
   return()
 endif()
-pintle_process_test(upgrade_data LABELS e2e COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_data.py)
+pintle_process_test(upgrade_data LABELS e2e COMMAND ${PINTLE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/test_data.py)

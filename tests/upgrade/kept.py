@@ -5,16 +5,13 @@ import base64
 import hashlib
 import json
 import os
-import sys
 import urllib.error
 import urllib.request
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "deploy"))
-import cluster as deploy  # noqa: E402
-from cluster import Cluster, ClusterError, wait_for  # noqa: E402
+import cluster as deploy
+from cluster import Cluster, ClusterError, wait_for
 
 DATA = os.path.join(os.path.dirname(os.path.abspath(__file__)), "data")
 ROOT_USER = ("root", "the root")  # of all that make_data writes

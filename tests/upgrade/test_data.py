@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../python" "$0" "$@"'
 """Data-dirs that released versions have left (data/<commit>, by make_data) open with this one: every answer is the one that was
 written down then, again after a restart, by when this version has written the files; and they can be written to."""
 
@@ -11,7 +11,6 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import unittest
 from collections.abc import Callable, Iterator
@@ -21,9 +20,8 @@ import kept
 import released
 from kept import ROOT_USER, KeptCluster, encoded, first_difference, member
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
-import harness  # noqa: E402
-from harness import ClusterError, deploy  # noqa: E402
+from tests.e2e import harness
+from tests.e2e.harness import ClusterError, deploy
 
 
 def downgrade(data_dir: str) -> subprocess.CompletedProcess[str]:

@@ -1,0 +1,85 @@
+"""Periodic compaction by members that serve the Kubernetes API, and the settings that govern it."""
+
+import json
+import os
+import re
+import tempfile
+import unittest
+
+from tests.e2e.harness import Cluster, deploy, main, wait_for
+
+OFTEN = "--api-etcd-compaction-interval=100ms"
+WARNING = "history is not compacted"
+
+
+class Compaction(unittest.TestCase):
+    def make(self, members, *flags):
+        self.cluster = Cluster(self.enterContext(tempfile.TemporaryDirectory(prefix="pintle-e2e-")), members, extra=flags)
+        self.addCleanup(self.cluster.stop)
+        return self.cluster
+
+    def use_api(self):
+        wait_for("the API", lambda: deploy.http_get(self.cluster.api_url(0) + "/api/v1/namespaces")[0] == 200)
+
+    def put(self, key, value="v"):
+        return json.loads(self.cluster.etcdctl("put", key, value, "-w", "json").stdout)["header"]["revision"]
+
+    def compacted(self, member=0):
+        metrics = deploy.http_get(self.cluster.client_url(member) + "/metrics", timeout=30)[1]
+        return float(re.search(r"^etcd_debugging_mvcc_compact_revision (\S+)", metrics, re.M)[1])
+
+    def test_an_existing_shared_store_warns_on_every_member_until_the_operator_decides(self):
+        cluster = self.make(3)
+        api_flags = [member.arguments.pop() for member in cluster.members]
+        cluster.start()
+        revision = self.put("app")
+        cluster.stop()
+        for member, flag in zip(cluster.members, api_flags):
+            member.arguments.append(flag)
+        cluster.start()
+        self.use_api()
+        cluster.stop()
+        cluster.start()
+        wait_for("the warnings", lambda: all(WARNING in member.log_tail(1000) for member in cluster.members))
+        cluster.members[1].stop()
+        cluster.members[1].arguments.append(OFTEN)
+        cluster.start()
+        wait_for("a compaction", lambda: all(self.compacted(i) > revision for i in range(3)))
+
+    def test_an_explicit_auto_compaction_setting_wins(self):
+        for source in ("flag", "environment", "file"):
+            with self.subTest(source):
+                cluster = self.make(1, OFTEN, "--api-event-ttl=1s")
+                member = cluster.members[0]
+                if source != "environment":
+                    member.arguments.append("--auto-compaction-retention=0")
+                if source == "file":
+                    with open(f"{cluster.folder}/config", "w", encoding="utf-8") as file:
+                        json.dump(dict(flag[2:].split("=", 1) for flag in member.arguments[1:]), file)
+                    member.arguments[1:] = [f"--config-file={file.name}"]
+                member.start({**os.environ, "ETCD_AUTO_COMPACTION_RETENTION": "0"} if source == "environment" else None)
+                self.use_api()
+                # The Event outlives many compaction intervals.
+                cluster.kubectl("create", "--raw=/api/v1/namespaces/default/events", "-f", "-",
+                                stdin=json.dumps({"metadata": {"name": "e"}, "involvedObject": {"namespace": "default"}}))
+                wait_for("the Event to expire", lambda: not cluster.etcdctl("get", "--prefix", "/registry/events/").stdout)
+                self.assertLessEqual(self.compacted(), 0)
+                self.assertIn("overrides --api-etcd-compaction-interval", member.log_tail(1000))
+                cluster.stop()
+
+    def test_a_store_over_its_quota_is_compacted(self):
+        cluster = self.make(1, "--quota-backend-bytes=400000")
+        cluster.start()
+        self.use_api()
+        revision = self.put("app")
+        wait_for("the quota", lambda: "space exceeded" in cluster.etcdctl("put", "app", "x" * 100_000, check=False).stderr)
+        wait_for("the alarm", lambda: "NOSPACE" in cluster.etcdctl("alarm", "list").stdout)
+        cluster.stop()
+        cluster.members[0].arguments.append(OFTEN)
+        cluster.start_member(0)
+        wait_for("the member", lambda: deploy.http_get(cluster.client_url(0) + "/metrics")[0] == 200)
+        wait_for("a compaction", lambda: self.compacted() > revision)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,110 @@
+"""Custom resources as an operator's users meet them: a definition, and objects of it, with a real kubectl on three members."""
+
+import json
+import time
+
+from tests.e2e.harness import ClusterTest, main
+
+DEFINITION = """
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: backups.storage.example.com}
+spec:
+  group: storage.example.com
+  scope: Namespaced
+  names: {plural: backups, kind: Backup, shortNames: [bk], categories: [all]}
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    subresources:
+      status: {}
+      scale: {specReplicasPath: .spec.copies, statusReplicasPath: .status.copies}
+    additionalPrinterColumns:
+    - {name: Schedule, type: string, jsonPath: .spec.schedule}
+    - {name: Ready, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status'}
+    - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+    schema:
+      openAPIV3Schema:
+        type: object
+        properties:
+          spec:
+            type: object
+            required: [schedule]
+            x-kubernetes-validations:
+            - {rule: "self.copies <= 5 || self.target.startsWith('s3://')", message: more than five copies need a bucket}
+            properties:
+              schedule: {type: string, description: When to run., pattern: '^\\S+ \\S+$'}
+              target: {type: string, default: /backup}
+              copies: {type: integer, minimum: 1, default: 1, enum: [1, 2, 5, 10]}
+          status:
+            type: object
+            x-kubernetes-preserve-unknown-fields: true
+"""
+
+
+def backup(name, **spec):
+    return json.dumps({"apiVersion": "storage.example.com/v1", "kind": "Backup", "metadata": {"name": name},
+                       "spec": {"schedule": "0 4", **spec}})
+
+
+class CustomResources(ClusterTest):
+    members = 3
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.cluster.kubectl("apply", "-f", "-", stdin=DEFINITION)
+        # Whichever member is asked, within a second.
+        start = time.monotonic()
+        for member in range(3):
+            while True:
+                asked = time.monotonic()  # a busy machine may make kubectl late, and that does not count
+                if cls.cluster.kubectl("get", "backups", member=member, check=False).returncode == 0:
+                    break
+                assert asked - start < 1 + 3 * 0.5, f"member {member} does not serve it"
+
+    def kubectl(self, *arguments, **options):
+        return self.cluster.kubectl(*arguments, **options)
+
+    def refused(self, manifest):
+        done = self.kubectl("apply", "-f", "-", stdin=manifest, check=False)
+        self.assertNotEqual(done.returncode, 0)
+        return done.stderr
+
+    def test_established_and_described(self):
+        self.kubectl("wait", "--for=condition=established", "crd/backups.storage.example.com", "--timeout=5s")
+        self.assertIn("When to run.", self.kubectl("explain", "backup.spec.schedule").stdout)
+        self.assertIn("bk", self.kubectl("api-resources", "--api-group=storage.example.com").stdout)
+
+    def test_life_of_an_object(self):
+        self.kubectl("apply", "-f", "-", stdin=backup("nightly"))
+        self.kubectl("patch", "bk", "nightly", "--type=merge", "-p", '{"metadata":{"labels":{"tier":"gold"}}}', member=1)
+        lines = self.kubectl("get", "bk", "-l", "tier=gold", member=2).stdout.splitlines()
+        self.assertEqual(lines[0].split(), ["NAME", "SCHEDULE", "READY", "AGE"])
+        self.assertTrue(lines[1].startswith("nightly"))
+        self.assertIn("unchanged", self.kubectl("apply", "-f", "-", stdin=backup("nightly")).stdout)
+        self.kubectl("scale", "bk/nightly", "--replicas=2")
+        found = json.loads(self.kubectl("get", "bk", "nightly", "-o", "json").stdout)
+        self.assertEqual(found["spec"], {"schedule": "0 4", "target": "/backup", "copies": 2})
+        self.assertEqual(found["metadata"]["generation"], 2)
+        self.kubectl("delete", "bk", "nightly")
+
+    def test_what_does_not_fit_is_refused(self):
+        self.assertIn('spec.copies: Unsupported value: 3: supported values: "1", "2", "5", "10"', self.refused(backup("b", copies=3)))
+        self.assertIn("more than five copies need a bucket", self.refused(backup("b", copies=10)))
+        self.kubectl("apply", "-f", "-", stdin=backup("b", copies=10, target="s3://x"))
+        self.kubectl("delete", "bk", "b")
+
+    def test_a_deleted_definition_takes_its_objects_along(self):
+        other = DEFINITION.replace("backups", "copies").replace("Backup", "Copy").replace("[bk]", "[cp]")
+        self.kubectl("apply", "-f", "-", stdin=other)
+        self.kubectl("apply", "-f", "-", stdin=backup("c").replace("Backup", "Copy"))
+        self.kubectl("delete", "crd", "copies.storage.example.com", "--timeout=10s")
+        self.assertRegex(self.kubectl("get", "copies", check=False).stderr, "could not find|doesn't have a resource type")
+        self.kubectl("apply", "-f", "-", stdin=other)
+        self.assertIn("No resources found", self.kubectl("get", "copies").stderr)
+
+
+if __name__ == "__main__":
+    main()

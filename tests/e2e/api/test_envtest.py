@@ -1,0 +1,287 @@
+"""`pintle envtest`: its two programs, started as controller-runtime's envtest starts them, and the simulated pods."""
+
+import base64
+import os
+import shutil
+import signal
+import subprocess
+import tempfile
+import unittest
+
+from tests.e2e.api.envtest_plane import TIMEOUT, ControlPlane
+from tests.e2e.harness import deploy, main, wait_for
+
+CORE = "/api/v1/namespaces/default"
+CONTAINERS = [{"name": "main", "image": "app:1"}]
+
+
+def envtest(*arguments, **environment):
+    return subprocess.run(
+        [deploy.BINARY, "envtest", *arguments],
+        env={**os.environ, **environment},
+        capture_output=True,
+        text=True,
+        timeout=TIMEOUT,
+        check=False,
+    )
+
+
+def named(name, **metadata):
+    return {"metadata": {"name": name, **metadata}}
+
+
+def condition(pod, kind):
+    return next((each for each in pod["status"].get("conditions", []) if each["type"] == kind), {})
+
+
+class EnvtestCase(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = tempfile.mkdtemp(prefix="pintle-envtest-")
+        cls.addClassCleanup(shutil.rmtree, cls.folder)
+        cls.assets = envtest(XDG_CACHE_HOME=cls.folder).stdout.strip()
+
+    def start(self, *flags, **environment):
+        self.plane = ControlPlane(self.assets, self.folder, environment)
+        self.addCleanup(self.plane.close)
+        self.plane.start_etcd()
+        self.plane.start_apiserver(*flags)
+
+    def create(self, path, body):
+        status, created = self.plane.request("POST", path, body)
+        self.assertEqual(status, 201, created)
+        return created
+
+    def status_of(self, path, user=None):
+        return self.plane.request("GET", path, user=user)[0]
+
+    def wait_until(self, path, check):
+        def ask():
+            status, found = self.plane.request("GET", path)
+            return found if status == 200 and check(found) else None
+
+        return wait_for(path, ask, TIMEOUT)
+
+    def wait_until_gone(self, path):
+        wait_for(f"the deletion of {path}", lambda: self.status_of(path) == 404, TIMEOUT)
+
+
+class AssetsTest(EnvtestCase):
+    def test_directory_is_reused_and_links_kubectl(self):
+        tools = tempfile.mkdtemp(dir=self.folder)
+        os.symlink("/bin/true", tools + "/kubectl")
+        for _ in range(2):
+            done = envtest(XDG_CACHE_HOME=tools, PATH=tools)
+            self.assertEqual((done.returncode, done.stderr), (0, ""))
+        (assets,) = os.listdir(tools + "/pintle")
+        self.assertEqual(done.stdout, f"{tools}/pintle/{assets}\n")
+        self.assertEqual(sorted(os.listdir(done.stdout.strip())), ["etcd", "kube-apiserver", "kubectl"])
+        self.assertEqual(os.readlink(done.stdout.strip() + "/kubectl"), tools + "/kubectl")
+
+    def test_other_programs_are_not_replaced(self):
+        directory = tempfile.mkdtemp(dir=self.folder)
+        shutil.copy("/bin/true", directory + "/etcd")
+        done = envtest("--dir", directory)
+        self.assertEqual((done.returncode, done.stdout), (1, ""))
+        self.assertIn("is another program", done.stderr)
+        self.assertEqual(os.path.getsize(directory + "/etcd"), os.path.getsize("/bin/true"))
+
+
+class ProgramsTest(EnvtestCase):
+    def stored_keys(self, key):
+        status, response = self.plane.etcd_request("POST", "/v3/kv/range", {"key": base64.b64encode(key.encode()).decode()})
+        return len(response.get("kvs", [])) if status == 200 else None
+
+    def assert_rejected(self, flags, text, **environment):
+        done = subprocess.run(
+            [self.assets + "/kube-apiserver", *self.plane.apiserver_arguments(), *flags],
+            capture_output=True,
+            env={**self.plane.environment, **environment},
+            text=True,
+            timeout=TIMEOUT,
+            check=False,
+        )
+        self.assertIn(done.returncode, (1, 2), done.stderr)
+        self.assertIn(text, done.stderr)
+
+    def test_defaults_are_upstreams(self):
+        self.start()
+        self.assertTrue(self.plane.has_flag("etcd", "unsafe-no-fsync"))
+        self.assertEqual(self.status_of(CORE + "/pods", self.plane.add_user("nobody")), 403)
+        self.assertEqual(self.status_of(CORE + "/pods", self.plane.anonymous), 403)
+        self.assertEqual(self.plane.request("GET", CORE + "/services/kubernetes")[1]["spec"]["clusterIP"], "10.0.0.1")
+        self.assertEqual(self.create("/api/v1/nodes", named("n"))["spec"]["taints"][0]["key"], "node.kubernetes.io/not-ready")
+        claim = {**named("c"), "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
+        self.assertEqual(
+            self.create(CORE + "/persistentvolumeclaims", claim)["metadata"]["finalizers"], ["kubernetes.io/pvc-protection"]
+        )
+        self.assertNotIn("volumes", self.create(CORE + "/pods", {**named("p"), "spec": {"containers": CONTAINERS}})["spec"])
+        self.create(CORE + "/serviceaccounts", named("robot"))
+        self.assertTrue(self.create(CORE + "/serviceaccounts/robot/token", {"spec": {}})["status"]["token"])
+        self.assertEqual(len(self.plane.pids()), 2, "no controllers, and one member")
+
+    def test_data_is_etcds_and_survives_restarts(self):
+        self.start()
+        uid = self.create(CORE + "/configmaps", named("kept"))["metadata"]["uid"]
+        key = "/registry/configmaps/default/kept"
+        self.assertEqual(self.stored_keys(key), 1)
+        for number in (signal.SIGTERM, signal.SIGKILL):
+            self.plane.stop("kube-apiserver", number)
+            wait_for("etcd to serve the object by itself", lambda: self.stored_keys(key) == 1, TIMEOUT)
+            self.plane.start_apiserver()
+            self.assertEqual(self.plane.request("GET", CORE + "/configmaps/kept")[1]["metadata"]["uid"], uid)
+        self.plane.stop("kube-apiserver")
+        self.plane.start_apiserver()
+        self.assertEqual(self.status_of(CORE + "/configmaps/kept"), 200)
+
+    def test_apiserver_exits_with_etcd(self):
+        self.start()
+        self.plane.stop("etcd")
+        self.assertEqual(self.plane.processes["kube-apiserver"].wait(TIMEOUT), -signal.SIGTERM)
+
+    def test_flags_of_a_suite_take_effect_or_warn(self):
+        self.start(
+            "--disable-admission-plugins=TaintNodesByCondition",
+            "--authorization-mode=Node",
+            "--v",
+            "4",
+            "--enable-admission-plugins=ValidatingAdmissionWebhook,PodTopologyLabels",
+            "--feature-gates=A=true",
+            "--feature-gates=B=false",
+            "--api-audiences=suite",
+            "--runtime-config=api/all=true",
+            "--audit-policy-file=/no/such/file",
+        )
+        self.assertNotIn("taints", self.create("/api/v1/nodes", named("n")).get("spec", {}))
+        self.assertNotIn("volumes", self.create(CORE + "/pods", {**named("p"), "spec": {"containers": CONTAINERS}})["spec"])
+        self.create(CORE + "/serviceaccounts", named("robot"))
+        self.assertEqual(self.create(CORE + "/serviceaccounts/robot/token", {"spec": {}})["spec"]["audiences"], ["suite"])
+        self.assertEqual(self.status_of("/apis/batch/v1beta1"), 200)
+        for warning in (
+            "runtime-config api/all=true: Pintle does not serve",
+            "--feature-gates=A=true,B=false has no effect",
+            "--v=4 has no effect",
+        ):
+            self.assertIn(warning, self.plane.log("kube-apiserver"))
+
+    def test_unsupported_setups_are_rejected(self):
+        self.start()
+        self.assert_rejected([], "in use by another kube-apiserver")
+        self.assertEqual(self.status_of(CORE), 200)
+        self.plane.stop("kube-apiserver")
+        for flag, text in {
+            "--no-such-flag=1": "--no-such-flag is unknown",
+            "--insecure=true": "--insecure is unknown",
+            "--tls-sni-cert-key=a,b": "--tls-sni-cert-key=a,b is not supported",
+            "--etcd-prefix=/other": "only /registry",
+            "--authorization-mode=ABAC": "is not one of Node, RBAC",
+            "--enable-admission-plugins=NoSuchPlugin": "NoSuchPlugin",
+            "word": "unexpected argument",
+        }.items():
+            with self.subTest(flag):
+                self.assert_rejected([flag], text)
+        self.assert_rejected([], "PINTLE_ENVTEST_CONTROLLERS", PINTLE_ENVTEST_CONTROLLERS="everything")
+        self.plane.start_apiserver()
+        self.plane.close()
+        self.assert_rejected([], "not served by the etcd of `pintle envtest`")
+
+
+class ControllersTest(EnvtestCase):
+    def create_pod(self, name, annotations=None, **spec):
+        self.create(CORE + "/pods", {**named(name, annotations=annotations or {}), "spec": {"containers": CONTAINERS, **spec}})
+        return f"{CORE}/pods/{name}"
+
+    def test_deployments_garbage_and_namespaces(self):
+        self.start(PINTLE_ENVTEST_CONTROLLERS="true")
+        self.create("/api/v1/namespaces", named("app"))
+        deployments = "/apis/apps/v1/namespaces/app/deployments"
+        template = {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": CONTAINERS}}
+        self.create(
+            deployments,
+            {**named("web"), "spec": {"replicas": 2, "selector": {"matchLabels": {"app": "web"}}, "template": template}},
+        )
+        self.wait_until(deployments + "/web", lambda found: found["status"].get("availableReplicas") == 2)
+        self.plane.stop("kube-apiserver")
+        self.plane.start_apiserver()
+        self.plane.request("DELETE", deployments + "/web")
+        self.wait_until("/api/v1/namespaces/app/pods", lambda found: not found["items"])
+        self.create(
+            "/api/v1/namespaces/app/persistentvolumeclaims",
+            {**named("c"), "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}},
+        )
+        self.plane.request("DELETE", "/api/v1/namespaces/app")
+        self.wait_until_gone("/api/v1/namespaces/app")
+        children = self.plane.pids() - {process.pid for process in self.plane.processes.values()}
+        self.plane.close()
+        self.assertEqual([os.path.exists(f"/proc/{pid}") for pid in children], [False])
+
+    def test_a_list_runs_only_those_controllers(self):
+        self.start(PINTLE_ENVTEST_CONTROLLERS="garbagecollector")
+        uid = self.create(CORE + "/configmaps", named("owner"))["metadata"]["uid"]
+        self.create(
+            CORE + "/secrets",
+            named("owned", ownerReferences=[{"apiVersion": "v1", "kind": "ConfigMap", "name": "owner", "uid": uid}]),
+        )
+        self.plane.request("DELETE", CORE + "/configmaps/owner")
+        self.wait_until_gone(CORE + "/secrets/owned")
+        self.assertEqual(self.plane.request("GET", "/api/v1/nodes")[1]["items"], [])
+
+    def test_readiness_gates_and_sidecars(self):
+        self.start(PINTLE_ENVTEST_CONTROLLERS="true")
+        path = self.create_pod(
+            "gated",
+            readinessGates=[{"conditionType": "example.com/gate"}],
+            initContainers=[
+                {"name": "setup", "image": "setup:1"},
+                {"name": "proxy", "image": "proxy:1", "restartPolicy": "Always"},
+            ],
+        )
+        pod = self.wait_until(path, lambda found: found["status"]["phase"] == "Running")
+        self.assertEqual([list(each["state"]) for each in pod["status"]["initContainerStatuses"]], [["terminated"], ["running"]])
+        self.assertEqual(condition(pod, "ContainersReady")["status"], "True")
+        self.assertEqual(
+            (condition(pod, "Ready")["status"], condition(pod, "Ready")["reason"]), ("False", "ReadinessGatesNotReady")
+        )
+        for value, reason in (("True", None), ("False", "ReadinessGatesNotReady")):
+            self.plane.request(
+                "PATCH", path + "/status", {"status": {"conditions": [{"type": "example.com/gate", "status": value}]}}
+            )
+            pod = self.wait_until(path, lambda found, value=value: condition(found, "Ready")["status"] == value)
+            self.assertEqual(condition(pod, "Ready").get("reason"), reason)
+        self.plane.request("PATCH", path, {"spec": {"initContainers": [{"name": "proxy", "image": "proxy:2"}]}})
+        self.wait_until(path, lambda found: any(each["restartCount"] == 1 for each in found["status"]["initContainerStatuses"]))
+
+    def test_pods_run_to_completion(self):
+        self.start(PINTLE_ENVTEST_CONTROLLERS="true")
+        ignored = {
+            "always": ({"pintle.dev/run-for": "0s"}, "Always"),
+            "retries": ({"pintle.dev/exit-code": "1"}, "OnFailure"),
+            "bad-time": ({"pintle.dev/run-for": "soon"}, "Never"),
+            "bad-code": ({"pintle.dev/exit-code": "256"}, "Never"),
+        }
+        for name, (annotations, policy) in ignored.items():
+            self.create_pod(name, annotations, restartPolicy=policy)
+        endless = self.create_pod("endless", {"helm.sh/hook": "test", "pintle.dev/run-for": "inf"}, restartPolicy="Never")
+        hook = self.create_pod("hook", {"helm.sh/hook": "test"}, restartPolicy="Never")
+        fails = self.create_pod(
+            "fails",
+            {"pintle.dev/run-for": "0s", "pintle.dev/exit-code": "3"},
+            restartPolicy="Never",
+            initContainers=[{"name": "proxy", "image": "proxy:1", "restartPolicy": "Always"}],
+        )
+        status = self.wait_until(fails, lambda found: found["status"]["phase"] == "Failed")["status"]
+        self.assertEqual(status["containerStatuses"][0]["state"]["terminated"]["exitCode"], 3)
+        self.assertEqual(status["initContainerStatuses"][0]["state"]["terminated"]["exitCode"], 0)
+        self.wait_until(hook, lambda found: found["status"]["phase"] == "Succeeded")
+        self.wait_until(
+            CORE + "/events?fieldSelector=reason=IgnoredAnnotation",
+            lambda found: {event["involvedObject"]["name"] for event in found["items"]} == set(ignored),
+        )
+        for path in (endless, *(f"{CORE}/pods/{name}" for name in ignored)):
+            self.wait_until(path, lambda found: found["status"]["phase"] == "Running")
+        self.plane.request("PATCH", endless, {"metadata": {"annotations": {"pintle.dev/run-for": "0s"}}})
+        self.wait_until(endless, lambda found: found["status"]["phase"] == "Succeeded")
+
+
+if __name__ == "__main__":
+    main()

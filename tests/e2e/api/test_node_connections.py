@@ -1,0 +1,444 @@
+"""Logs, exec and the proxies against a stand-in for a kubelet and a pod: what it is sent, who may ask, and backpressure.
+Expected requests and statuses are those of kube-apiserver 1.34. test_nodes.py has the real kubelet."""
+
+import base64
+import contextlib
+import http.client
+import json
+import os
+import queue
+import select
+import socket
+import ssl
+import subprocess
+import tempfile
+import threading
+import unittest
+
+from tests.lib import machines
+from tests.e2e.harness import deploy, main
+from tests.e2e.tls_cluster import Authority
+
+# The proxies reject loopback, so they are tested only where a network namespace can be made.
+ISOLATED = machines.can_make_them()
+ADDRESS = machines.NETWORK + "254" if ISOLATED else "127.0.0.1"
+PODS = "/api/v1/namespaces/default/pods/"
+SPDY = {"Connection": "Upgrade", "Upgrade": "SPDY/3.1"}
+WEBSOCKET = {
+    "Connection": "Upgrade",
+    "Upgrade": "websocket",
+    "Sec-WebSocket-Version": "13",
+    "Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ==",
+}
+SWITCHED = b"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\n\r\n"
+MIB = 1 << 20
+
+
+class Peer:
+    """One end of a connection, after the head of the other end's message."""
+
+    def __init__(self, connection):
+        self.socket = connection
+        self.file = connection.makefile("rb")
+
+    def read_head(self):
+        self.line = self.file.readline().decode().strip()
+        self.headers = http.client.parse_headers(self.file)
+        return self
+
+    def send(self, data):
+        self.socket.sendall(data)
+
+    def close(self):
+        self.file.close()
+        self.socket.close()
+
+    def send_until_blocked(self):
+        """How many bytes fit while the far end reads nothing."""
+        self.socket.settimeout(2)
+        sent = 0
+        with contextlib.suppress(TimeoutError):
+            while sent < 256 * MIB:
+                sent += self.socket.send(bytes(16384))
+        self.socket.settimeout(30)
+        return sent
+
+
+class Backend:
+    def __init__(self, tls=None):
+        self.listener = socket.create_server((ADDRESS, 0))
+        self.listener.settimeout(30)
+        self.port = self.listener.getsockname()[1]
+        self.tls = tls
+
+    def accept(self):
+        connection = self.listener.accept()[0]
+        connection.settimeout(30)
+        return Peer(self.tls.wrap_socket(connection, server_side=True) if self.tls else connection).read_head()
+
+
+class NodeConnections(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="pintle-e2e-"))
+        cls.ca, cls.other_ca = Authority(folder, "kubelets"), Authority(folder, "other")
+        cls.audit = folder + "/audit"
+        with open(folder + "/tokens", "w", encoding="ascii") as file:
+            file.write("admin,admin,1,system:masters\njane,jane,2\n")
+        cls.cluster = deploy.Cluster(
+            folder,
+            1,
+            secure=True,
+            extra=[
+                f"--api-token-auth-file={folder}/tokens",
+                f"--memory-limit-bytes={512 * MIB}",  # a quarter is for requests in progress
+                f"--api-audit-log-path={cls.audit}",
+                f"--api-kubelet-certificate-authority={cls.ca.ca}",
+            ],
+        )
+        cls.addClassCleanup(cls.cluster.stop)
+        cls.cluster.start()
+        cls.kubelet, cls.impostor, cls.app = Backend(cls.tls_of(cls.ca)), Backend(cls.tls_of(cls.other_ca)), Backend()
+        for backend in (cls.kubelet, cls.impostor, cls.app):
+            cls.addClassCleanup(backend.listener.close)
+        for name, backend in (("a", cls.kubelet), ("impostor", cls.impostor)):
+            cls.create(
+                {
+                    "apiVersion": "v1",
+                    "kind": "Node",
+                    "metadata": {"name": name},
+                    "status": {
+                        "addresses": [
+                            {"type": "Hostname", "address": "unused.invalid"},
+                            {"type": "InternalIP", "address": ADDRESS},
+                        ],
+                        "daemonEndpoints": {"kubeletEndpoint": {"Port": backend.port}},
+                    },
+                }
+            )
+            cls.create(
+                {
+                    "apiVersion": "v1",
+                    "kind": "Pod",
+                    "metadata": {"name": name},
+                    "spec": {
+                        "nodeName": name,
+                        "containers": [{"name": "c", "image": "i", "ports": [{"containerPort": cls.app.port}]}],
+                    },
+                }
+            )
+        pod = json.loads(cls.cluster.kubectl("get", "pod", "a", "-o", "json").stdout)
+        cls.cluster.kubectl(
+            "replace", "--raw", PODS + "a/status", "-f", "-", stdin=json.dumps({**pod, "status": {"podIP": ADDRESS}})
+        )
+
+    @classmethod
+    def tls_of(cls, ca):
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(*ca.sign("kubelet", "kubelet", f"IP:{ADDRESS},DNS:outside.default.svc"))
+        context.load_verify_locations(f"{cls.cluster.folder}/certs/{deploy.CONTROLLER_MANAGER}-ca.crt")
+        context.verify_mode = ssl.CERT_OPTIONAL
+        return context
+
+    @classmethod
+    def create(cls, thing):
+        cls.cluster.kubectl("create", "-f", "-", stdin=json.dumps(thing))
+
+    def ask(self, method, path, headers=(), token="admin", after=b""):
+        connection = socket.create_connection(("127.0.0.1", self.cluster.layout["api"][0]), timeout=30)
+        client = Peer(ssl._create_unverified_context().wrap_socket(connection))
+        self.addCleanup(client.close)
+        fields = {"Host": "api", "Authorization": "Bearer " + token, **dict(headers)}
+        lines = [f"{method} {path} HTTP/1.1", *(f"{name}: {value}" for name, value in fields.items() if value)]
+        client.send("\r\n".join([*lines, "", ""]).encode() + after)
+        return client
+
+    def accept(self, backend):
+        peer = backend.accept()
+        self.addCleanup(peer.close)
+        self.assertNotIn("admin", str(peer.headers).replace("x-remote-user: admin", ""))
+        return peer
+
+    def response(self, client):
+        response = http.client.HTTPResponse(client.socket)
+        response.begin()
+        return response.status, response.read().decode(), response.headers
+
+    def assert_sandboxed(self, headers):
+        policies = [policy.split() for policy in headers.get_all("Content-Security-Policy", [])]
+        self.assertTrue(any(words[0] == "sandbox" and "allow-same-origin" not in words for words in policies), policies)
+
+    def open_tunnel(self, path=PODS + "a/exec", after=b""):
+        client = self.ask("POST", path, SPDY, after=after)
+        kubelet = self.accept(self.kubelet)
+        kubelet.send(SWITCHED + b"early")
+        self.assertIn("101", client.read_head().line)
+        self.assertEqual(client.file.read(5), b"early")
+        return client, kubelet
+
+    def wait_for_audit(self, marker, expected):
+        def stages():
+            with open(self.audit, encoding="utf-8") as file:
+                lines = [json.loads(line) for line in file if marker in line and line.endswith("\n")]
+            return [(each["stage"], each["responseStatus"]["code"]) for each in lines]
+
+        deploy.wait_for(f"the audit lines {expected}", lambda: stages() == expected)
+
+    def test_a_request_is_audited_though_its_client_leaves_first(self):
+        client = self.ask("POST", PODS + "a/exec?command=abandoned", SPDY)
+        self.accept(self.kubelet)
+        client.close()
+        self.wait_for_audit("abandoned", [("ResponseComplete", 503)])
+
+    @unittest.skipUnless(ISOLATED, "needs root, for a network namespace")
+    def test_lengths_pass_through_a_proxy(self):
+        for method, status, body, length in (("GET", 200, b"four", "4"), ("HEAD", 200, b"", "4"), ("GET", 304, b"", None)):
+            client = self.ask(method, PODS + "a/proxy/", {"Connection": "close"})
+            self.accept(self.app).send(b"HTTP/1.1 %d X\r\nContent-Length: 4\r\n\r\n%s" % (status, body))
+            self.assertIn(str(status), client.read_head().line)
+            self.assertEqual((client.headers["Content-Length"], client.file.read()), (length, body))
+
+    def test_a_backends_page_cannot_share_the_web_uis_origin(self):
+        node = "/api/v1/nodes/a/proxy/page"
+        self.cluster.kubectl("create", "clusterrole", "pages", "--verb=get", "--resource=nodes/proxy")
+        self.cluster.kubectl("create", "clusterrolebinding", "pages", "--clusterrole=pages", "--user=system:anonymous")
+        self.addCleanup(self.cluster.kubectl, "delete", "clusterrolebinding", "pages")
+
+        def headers_of(method, path, headers, status=200, kind=b"text/html"):
+            client = self.ask(method, path, headers)
+            self.accept(self.kubelet).send(
+                b"HTTP/1.1 %d X\r\nContent-Type: %s\r\nContent-Length: 1\r\nConnection: content-security-policy\r\n"
+                b"Content-Security-Policy: sandbox allow-same-origin\r\n\r\nx" % (status, kind)
+            )
+            return self.response(client)[2]
+
+        self.assert_sandboxed(headers_of("GET", node, {}))
+        self.assert_sandboxed(headers_of("GET", node, {}, 404, b"image/svg+xml"))
+        self.assert_sandboxed(headers_of("POST", PODS + "a/exec", SPDY, 403))
+        forwarded = {"X-Forwarded-For": "127.0.0.1"}
+        self.assert_sandboxed(headers_of("GET", node, {**forwarded, "Authorization": ""}))  # a load balancer
+        self.assertIsNone(headers_of("GET", node, forwarded)["Content-Security-Policy"])  # kubectl proxy
+
+    def test_logs_arrive_as_they_are_written(self):
+        client = self.ask("GET", PODS + "a/log?follow=1&tailLines=3&junk=1", {"Accept": "application/json"})
+        kubelet = self.accept(self.kubelet)
+        self.assertEqual(kubelet.line, "GET /containerLogs/default/a/c?follow=true&tailLines=3 HTTP/1.1")
+        self.assertIsNone(kubelet.headers["Accept"])
+        user = dict(each[0] for each in kubelet.socket.getpeercert()["subject"])["commonName"]
+        self.assertEqual(
+            self.cluster.kubectl("auth", "can-i", "create", "nodes", "--subresource=proxy", "--as", user).stdout, "yes\n"
+        )
+        kubelet.send(b"HTTP/1.1 200 OK\r\n\r\nfirst\n")
+        client.read_head()
+        self.assertEqual([client.file.readline() for _ in range(2)], [b"6\r\n", b"first\n"])
+        self.assertLess(kubelet.send_until_blocked(), 64 * MIB)
+        client.close()
+        with contextlib.suppress(ConnectionResetError, ssl.SSLError):
+            self.assertEqual(kubelet.socket.recv(1), b"")
+
+    def test_logs_over_a_websocket_with_the_token_in_a_subprotocol(self):
+        token = "base64url.bearer.authorization.k8s.io." + base64.urlsafe_b64encode(b"admin").decode().rstrip("=")
+        for protocol, frame in (("binary.k8s.io", b"\x82\x02\xff\n"), ("base64.binary.k8s.io", b"\x81\x04/wo=")):
+            client = self.ask(
+                "GET", PODS + "a/log", {**WEBSOCKET, "Authorization": "", "Sec-WebSocket-Protocol": f"{token}, {protocol}"}
+            )
+            self.accept(self.kubelet).send(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n\xff\n")
+            self.assertEqual(client.read_head().headers["Sec-WebSocket-Protocol"], protocol)
+            self.assertEqual(client.file.read(len(frame)), frame)
+
+    def test_errors_of_logs(self):
+        for query, status in (("tailLines=-1", 422), ("tailLines=x", 400), ("container=x", 400), ("sinceTime=x", 400)):
+            self.assertEqual(self.response(self.ask("GET", PODS + "a/log?" + query))[0], status, query)
+        client = self.ask("GET", PODS + "a/log")
+        self.accept(self.kubelet).send(b"HTTP/1.1 400 Bad Request\r\nContent-Length: 7\r\n\r\nwaiting")
+        status, body, _ = self.response(client)
+        self.assertEqual((status, json.loads(body)["message"]), (400, "waiting"))
+
+    def test_a_kubelet_of_another_ca_is_rejected(self):
+        client = self.ask("GET", PODS + "impostor/log")
+        with self.assertRaises(OSError):
+            self.impostor.accept()
+        status, body, _ = self.response(client)
+        self.assertEqual(status, 500)
+        self.assertIn("certificate", body)
+
+    def test_what_the_kubelet_is_asked(self):
+        for path, target in (
+            ("exec?command=ls&command=-l%20a&stdin=true&tty=1", "/exec/default/a/c?command=ls&command=-l%20a&input=1&tty=1"),
+            ("attach?stdout=true&command=x", "/attach/default/a/c?output=1"),
+            ("portforward?ports=80,81&ports=82", "/portForward/default/a?port=80%2C81%2C82"),
+        ):
+            _, kubelet = self.open_tunnel(PODS + "a/" + path)
+            self.assertEqual((kubelet.line, kubelet.headers["Upgrade"]), (f"POST {target} HTTP/1.1", "SPDY/3.1"))
+        self.assertEqual(self.response(self.ask("POST", PODS + "a/exec"))[0], 400)
+
+    def test_bytes_are_copied_both_ways_until_one_side_closes(self):
+        client, kubelet = self.open_tunnel(PODS + "a/exec?command=audited", after=b"pipelined")
+        client.send(b"!")
+        self.assertEqual(kubelet.file.read(10), b"pipelined!")
+        kubelet.send(b"last")
+        kubelet.close()
+        self.assertEqual(client.file.read(), b"last")
+        self.wait_for_audit("audited", [("ResponseStarted", 101), ("ResponseComplete", 101)])
+        client, kubelet = self.open_tunnel()
+        client.send(b"last")
+        client.close()
+        self.assertEqual(kubelet.file.read(), b"last")
+
+    def test_a_side_that_does_not_read_pauses_the_other(self):
+        client, kubelet = self.open_tunnel()
+        up, down = client.send_until_blocked(), kubelet.send_until_blocked()
+        self.assertLess(max(up, down), 64 * MIB)
+        # Each direction goes on while the other is still blocked.
+        self.assertEqual(len(client.file.read(down)), down)
+        self.assertEqual(len(kubelet.file.read(up)), up)
+
+    def test_a_large_transfer_arrives_whole(self):
+        client, kubelet = self.open_tunnel()
+        data, received = os.urandom(48 * MIB), queue.Queue()
+        for sender, receiver in ((client, kubelet), (kubelet, client)):
+            threading.Thread(target=lambda peer=receiver: received.put(peer.file.read(len(data))), daemon=True).start()
+            sender.send(data)
+            self.assertTrue(received.get(timeout=60) == data)
+
+    def test_after_any_other_response_both_connections_close(self):
+        client = self.ask("POST", PODS + "a/exec", SPDY, after=b"GET /pods HTTP/1.1\r\nHost: a\r\n\r\n")
+        kubelet = self.accept(self.kubelet)
+        kubelet.send(b"HTTP/1.1 403 Forbidden\r\nContent-Length: 2\r\n\r\nno")
+        self.assertIn("403", client.read_head().line)
+        self.assertEqual((client.file.read(), kubelet.file.read()), (b"no", b""))
+
+    def test_a_websocket_needs_create(self):
+        resources = ["pods/exec", "pods/attach", "pods/portforward", "nodes/proxy"]
+        self.create(
+            {
+                "apiVersion": "rbac.authorization.k8s.io/v1",
+                "kind": "ClusterRole",
+                "metadata": {"name": "reader"},
+                "rules": [{"apiGroups": [""], "resources": resources, "verbs": ["get"]}],
+            }
+        )
+        self.cluster.kubectl("create", "clusterrolebinding", "reader", "--clusterrole=reader", "--user=jane")
+        for path in (PODS + "a/exec", PODS + "a/attach", PODS + "a/portforward", "/api/v1/nodes/a/proxy/exec/default/a/c"):
+            status, body, _ = self.response(self.ask("GET", path, WEBSOCKET, token="jane"))
+            self.assertEqual(status, 403, path)
+            self.assertIn("cannot create resource", body)
+
+    def test_upgrades_reach_an_aggregated_api(self):
+        self.cluster.kubectl("create", "service", "externalname", "outside", "--external-name=localhost")
+        listener = socket.create_server(("127.0.0.1", 0))
+        listener.settimeout(30)
+        self.addCleanup(listener.close)
+        self.create(
+            {
+                "apiVersion": "apiregistration.k8s.io/v1",
+                "kind": "APIService",
+                "metadata": {"name": "v1.example.com"},
+                "spec": {
+                    "group": "example.com",
+                    "version": "v1",
+                    "groupPriorityMinimum": 1,
+                    "versionPriority": 1,
+                    "insecureSkipTLSVerify": True,
+                    "service": {"namespace": "default", "name": "outside", "port": listener.getsockname()[1]},
+                },
+            }
+        )
+        self.addCleanup(self.cluster.kubectl, "delete", "--raw", "/apis/apiregistration.k8s.io/v1/apiservices/v1.example.com")
+        client = self.ask("GET", "/apis/example.com/v1/things/a/console", SPDY)
+        while True:  # the availability check comes here, too
+            with contextlib.closing(Peer(self.kubelet.tls.wrap_socket(listener.accept()[0], server_side=True))) as server:
+                if server.read_head().headers["Upgrade"]:
+                    self.assertEqual(server.headers["X-Remote-User"], "admin")
+                    server.send(SWITCHED + b"hello")
+                    break
+        self.assertEqual(client.read_head().file.read(), b"hello")
+
+    @unittest.skipUnless(ISOLATED, "needs root, for a network namespace")
+    def test_proxies(self):
+        self.create(
+            {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "s"}, "spec": {"ports": [{"name": "web", "port": 80}]}}
+        )
+        self.create(
+            {
+                "apiVersion": "v1",
+                "kind": "Endpoints",
+                "metadata": {"name": "s"},
+                "subsets": [
+                    {
+                        "addresses": [{"ip": ADDRESS, "targetRef": {"kind": "Pod", "namespace": "default", "name": "a"}}],
+                        "ports": [{"name": "web", "port": self.app.port}],
+                    }
+                ],
+            }
+        )
+        services = "/api/v1/namespaces/default/services/"
+        for prefix, backend, certificate in (
+            (PODS + "a", self.app, None),
+            (services + "s:web", self.app, None),
+            (services + "s:80", self.app, None),
+            (f"{PODS}https:a:{self.kubelet.port}", self.kubelet, False),
+            ("/api/v1/nodes/a", self.kubelet, True),
+            (f"/api/v1/nodes/https:a:{self.impostor.port}", self.impostor, False),
+        ):
+            with self.subTest(prefix):
+                client = self.ask(
+                    "PUT", prefix + "/proxy/x/../b%20c/?d=%2f", {"Content-Length": 4, "Accept": "x/y"}, after=b"body"
+                )
+                server = self.accept(backend)
+                self.assertEqual((server.line, server.file.read(4)), ("PUT /b%20c/?d=%2f HTTP/1.1", b"body"))
+                if backend.tls:
+                    self.assertEqual(bool(server.socket.getpeercert()), certificate)
+                server.send(
+                    b'HTTP/1.1 302 Found\r\nLocation: /y\r\nContent-Type: text/html\r\nContent-Length: 13\r\n\r\n<a href="/z">'
+                )
+                status, body, headers = self.response(client)
+                self.assertEqual((status, headers["Location"], body), (302, prefix + "/proxy/y", f'<a href="{prefix}/proxy/z">'))
+                self.assert_sandboxed(headers)
+        for path, status in (
+            (PODS + "a/proxy", 301),
+            (PODS + "impostor/proxy/", 400),
+            (PODS + "a:b:c:d/proxy/", 400),
+            (PODS + "a:9/proxy/", 503),
+            (services + "s/proxy/", 503),
+            (services + "none/proxy/", 404),
+        ):
+            self.assertEqual(self.response(self.ask("GET", path))[0], status, path)
+
+    @unittest.skipUnless(ISOLATED, "needs root, for a network namespace")
+    def test_request_bodies_that_backends_do_not_read_are_bounded(self):
+        def upload():
+            return self.ask("POST", PODS + "a/proxy/", {"Content-Length": 3 * MIB}, after=bytes(3 * MIB))
+
+        for _ in range(128 // 3):
+            client = upload()
+            if self.app.listener not in select.select([self.app.listener, client.socket], [], [], 30)[0]:
+                break
+            self.accept(self.app)
+        self.assertEqual(self.response(client)[0], 429)
+
+    def test_the_join_command_prepares_the_cluster(self):
+        def token():
+            line = subprocess.run(
+                [deploy.BINARY, "join-command", "--keyring", self.cluster.keyring(0), "--server", self.cluster.api_url(0)],
+                check=True,
+                capture_output=True,
+                text=True,
+            ).stdout.split()
+            self.assertEqual(line[:3], ["kubeadm", "join", self.cluster.api_url(0).removeprefix("https://")])
+            return line[line.index("--token") + 1]
+
+        tokens = [token(), token()]
+        info = json.loads(
+            self.response(self.ask("GET", "/api/v1/namespaces/kube-public/configmaps/cluster-info", {"Authorization": ""}))[1]
+        )
+        self.assertEqual(set(info["data"]), {"kubeconfig", *("jws-kubeconfig-" + each[:6] for each in tokens)})
+        system = "/api/v1/namespaces/kube-system/"
+        self.assertIn("10.96.0.10", self.response(self.ask("GET", system + "configmaps/kubelet-config", token=tokens[0]))[1])
+        self.assertEqual(self.response(self.ask("GET", system + "secrets", token=tokens[1]))[0], 403)
+
+
+if __name__ == "__main__":
+    if ISOLATED:
+        machines.enter()
+    main()

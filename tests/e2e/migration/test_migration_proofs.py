@@ -1,0 +1,252 @@
+"""What `pintle migrate` must notice before it kills etcd, and what must still hold afterwards, on clusters that are set up
+in unusual ways. test_live_migration.py has the interruptions and the load."""
+
+import base64
+import concurrent.futures
+import contextlib
+import http.client
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import threading
+from pathlib import Path
+
+from tests.e2e import harness
+from tests.e2e.harness import deploy, wait_for
+from tests.e2e.operations.test_backup import ServerTest, run
+from tests.e2e.security.test_certificate_usages import issue
+from tests.e2e.migration.test_etcd_guard import roll_back, value
+from tests.e2e.migration.test_live_migration import Machine
+from tests.e2e.migration.test_take_over import named, start_all, tools_of
+from tests.e2e.tls_cluster import Authority
+
+NAMESPACES = ["unshare", "--user", "--map-root-user", "--pid", "--fork", "--kill-child", "--mount-proc"]
+
+
+def encoded(text):
+    return base64.b64encode(text.encode()).decode()
+
+
+def rewrite(machine, old, new):
+    """In the command lines of both programs."""
+    for process in (machine.etcd.process, machine.pintle.process):
+        process.arguments = [word.replace(old, new) for word in process.arguments]
+
+
+def obstacles(machine, *more):
+    """By topic. The check must leave nothing behind."""
+    done = run(*machine.arguments("check", "--json", *more), check=False)
+    found = {each["topic"]: each["text"] for each in json.loads(done.stdout)["findings"] if each["level"] == "obstacle"}
+    machine.test.assertEqual((done.returncode, os.listdir(machine.data_dir)), (1 if found else 0, ["member"]), done.stdout)
+    return found
+
+
+@contextlib.contextmanager
+def member_lists(machines):
+    """Yields the set of different lists that the members return, each as sorted (name, client URLs)."""
+    seen, stop = set(), threading.Event()
+
+    def poll(port):
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=5)) as connection:
+            while not stop.wait(0.005):
+                try:
+                    connection.request("POST", "/v3/cluster/member/list", '{"linearizable": true}')
+                    members = json.load(connection.getresponse()).get("members")
+                except (OSError, ValueError, http.client.HTTPException):
+                    connection.close()
+                    continue
+                if members:
+                    seen.add(tuple(sorted((each.get("name", ""), *each.get("clientURLs", ())) for each in members)))
+    with concurrent.futures.ThreadPoolExecutor(len(machines)) as pool:
+        pollers = [pool.submit(poll, machine.etcd.ports[0]) for machine in machines]
+        try:
+            yield seen
+        finally:
+            stop.set()
+        for poller in pollers:
+            poller.result()
+
+
+class MigrationProofsTest(ServerTest):
+    def one(self, *extra):
+        return Machine(self, tools_of("3.5"), "m", ports=deploy.free_ports(2), extra=extra)
+
+    def three(self, *extra, series="3.5", peer_scheme="http"):
+        ports = deploy.free_ports(6)
+        peers = ",".join(f"m{i}=http://127.0.0.1:{ports[2 * i + 1]}" for i in range(3))
+        machines = [Machine(self, tools_of(series), f"m{i}", peers=peers, ports=ports[2 * i:2 * i + 2], extra=extra)
+                    for i in range(3)]
+        for machine in machines:
+            for peer in machines:
+                rewrite(machine, peer.etcd.peer_url, peer.etcd.peer_url.replace("http", peer_scheme))
+        start_all([machine.etcd for machine in machines])
+        for machine in machines:
+            named(machine.etcd)
+        return machines
+
+    def test_v2_keys_count_as_the_wal_has_them_and_a_dry_run_changes_nothing(self):
+        machine = self.one("--enable-v2")
+        url = machine.etcd.start().url + "/v2/keys/service/leader"
+        run("curl", "--fail", "-X", "PUT", url, "-d", "value=a")
+        self.assertEqual(list(Path(machine.data_dir).glob("member/snap/*.snap")), [])
+        self.assertIn("/service/leader", obstacles(machine)["v2"])
+        self.assertRegex(run(*machine.arguments(), check=False).stderr, "v2 keys.*Nothing was changed")
+        run("curl", "--fail", "-X", "DELETE", url)
+        self.assertEqual(obstacles(machine), {})
+        self.assertIn("kill etcd", run(*machine.arguments("--dry-run")).stdout)
+        self.assertEqual(os.listdir(machine.data_dir), ["member"])
+        self.assertTrue(machine.etcd.healthy())
+
+    def test_a_standby_on_another_port_does_not_replace_etcd(self):
+        machine = self.one()
+        url = machine.etcd.start().url
+        other = f"http://127.0.0.1:{deploy.free_ports(1)[0]}"
+        machine.pintle.process.arguments = [word.replace(url, other) for word in machine.pintle.process.arguments]
+        machine.migrate().until("give it etcd's settings")
+        self.assertTrue(machine.etcd.healthy())
+
+    def test_a_member_keeps_its_data_when_it_advertises_another_cluster_with_the_same_ids(self):
+        tools, machine = tools_of("3.5"), self.one()
+        twin = self.server("m", tools.etcd, self.path("twin"), tools.etcdctl, peers=machine.etcd.initial_cluster,
+                           extra=["--initial-advertise-peer-urls=" + machine.etcd.peer_url])
+        rewrite(machine, "--advertise-client-urls=" + machine.etcd.url, "--advertise-client-urls=" + twin.url)
+        start_all([twin, machine.etcd])
+        headers = [server.json("put", "key", text)["header"] for server, text in ((twin, "theirs"), (machine.etcd, "own"))]
+        self.assertEqual(*((header["cluster_id"], header["member_id"]) for header in headers))
+        machine.migrate().finish()
+        self.assertEqual((value(machine.pintle), value(twin)), ("own", "theirs"))
+
+    def test_an_etcd_that_was_restored_with_a_raised_revision(self):
+        machine = self.one()
+        etcd = machine.etcd.start()
+        etcd.ctl("put", "key", "saved")
+        etcd.ctl("snapshot", "save", self.path("backup"))
+        etcd.stop()
+        shutil.rmtree(machine.data_dir)
+        run(tools_of("3.5").offline, "snapshot", "restore", self.path("backup"), "--bump-revision=5000", "--mark-compacted",
+            *(flag for flag in etcd.process.arguments if flag.startswith(("--name", "--data-dir", "--initial"))))
+        revision = etcd.start().json("put", "key", "restored")["header"]["revision"]
+        self.assertGreater(revision, 5000)
+        machine.migrate().finish()
+        self.assertEqual(value(machine.pintle, f"--rev={revision}"), "restored")
+
+    def test_a_login_with_a_certificate_of_no_user_and_a_setting_that_only_pintle_reads(self):
+        authority, machine = Authority(self.folder, "ca"), self.one()
+        certificate, key = issue(authority)
+        url, file = machine.etcd.url.replace("http", "https"), Path(self.path("etcd.yaml"))
+        for process in (machine.etcd.process, machine.pintle.process):
+            process.arguments = [process.arguments[0], f"--config-file={file}"]
+
+        def configure(**more):
+            file.write_text(json.dumps({
+                "data-dir": machine.data_dir, "bcrypt-cost": 4, "listen-client-urls": url, "advertise-client-urls": url,
+                "listen-peer-urls": machine.etcd.peer_url, "initial-advertise-peer-urls": machine.etcd.peer_url,
+                "initial-cluster": "default=" + machine.etcd.peer_url,
+                "client-transport-security": {"cert-file": certificate, "key-file": key, "client-cert-auth": True,
+                                              "trusted-ca-file": authority.ca, **more}}))
+
+        def ctl(*arguments, **options):
+            return run(machine.etcd.etcdctl_path, "--endpoints=" + url, "--cacert=" + authority.ca, "--cert=" + certificate,
+                       "--key=" + key, *arguments, **options)
+        configure(**{"ca-file": authority.ca})
+        machine.etcd.process.start()
+        wait_for("etcd", lambda: ctl("put", "key", "old", check=False).returncode == 0, 60)
+        for command in ("user add root:secret", "user grant-role root root", "auth enable"):
+            ctl(*command.split())
+        login = "--user=root:secret"
+        self.assertIn("ca-file", obstacles(machine, login)["flags"])
+        self.assertRegex(run(*machine.arguments(login), check=False).stderr, "ca-file.*Nothing was changed")
+        configure()
+        self.assertEqual(obstacles(machine, login), {})
+        machine.migrate(login).finish()
+        self.assertEqual(ctl(login, "get", "key", "--print-value-only").stdout, "old\n")
+
+    def test_a_write_that_only_an_old_etcd_permits_and_a_peer_certificate_that_cannot_sign(self):
+        authority = Authority(self.folder, "ca")
+        certificate, key = issue(authority, "keyUsage = keyEncipherment", key=("rsa:2048",))
+        machines = *early, last = self.three(
+            "--bcrypt-cost=4", "--peer-cert-file=" + certificate, "--peer-key-file=" + key, "--peer-client-cert-auth",
+            "--peer-trusted-ca-file=" + authority.ca, series="3.4", peer_scheme="https")
+        for command in ("user add root:secret", "user grant-role root root", "user add writer:secret", "role add writer",
+                        "role grant-permission writer write key", "user grant-role writer writer", "auth enable"):
+            last.etcd.ctl(*command.split())
+        login = "--user=root:secret"
+        for machine in early:
+            machine.migrate(login).until("waiting for")
+        # Before 3.4.44, prev_kv in a transaction needs no permission to read.
+        token = last.post("auth/authenticate", {"name": "writer", "password": "secret"})["token"]
+        txn = {"success": [{"requestPut": {"key": encoded("key"), "value": encoded("acknowledged"), "prevKv": True}}]}
+        self.assertIn("succeeded", last.post("kv/txn", txn, token))
+        # Before 3.4.25, a permission's range may end before it begins.
+        token = last.post("auth/authenticate", {"name": "root", "password": "secret"})["token"]
+        backwards = {"name": "writer", "perm": {"key": encoded("z"), "range_end": encoded("b")}}
+        self.assertIn("header", last.post("auth/role/grant", backwards, token))
+        last.migrate(login).until("comparing hashes")
+        for machine in machines:
+            machine.finish()
+        self.assertEqual([value(machine.pintle, login) for machine in machines], ["acknowledged"] * 3)
+        for machine in machines:
+            self.assertIn("[z, b)", machine.pintle.ctl(login, "role", "get", "writer").stdout)
+        token = last.post("auth/authenticate", {"name": "writer", "password": "secret"})["token"]
+        self.assertIn("permission denied", last.post("kv/txn", txn, token)["message"])
+        last.pintle.ctl(login, "put", "key", "new")
+
+    def test_member_lists_stay_whole_and_a_second_attempt_ignores_the_leases_of_the_first(self):
+        # Slow heartbeats delay the members' own announcements, and make etcd lengthen the commands' leases.
+        machines = first, *_ = self.three("--heartbeat-interval=1000", "--election-timeout=5000")
+        with member_lists(machines) as seen:
+            for machine in machines:
+                machine.migrate().until("comparing hashes")
+            for machine in machines:
+                machine.until("switching")
+            for machine in machines:
+                wait_for("etcd's end", lambda machine=machine: machine.etcd.process.pid() is None)
+                machine.command.kill()
+            for machine in machines:
+                wait_for("Pintle", machine.pintle.healthy, 60)
+            first.pintle.ctl("put", "key", "new")
+            for machine in machines:
+                wait_for("the last entry", lambda machine=machine: value(machine.pintle) == "new")
+        self.assertEqual(seen, {tuple((machine.etcd.name, machine.etcd.url) for machine in machines)})
+        for machine in machines:
+            machine.pintle.stop()
+        for machine in machines:
+            roll_back(machine.pintle)
+            shutil.rmtree(machine.data_dir + "/pintle.migration", ignore_errors=True)
+        start_all([machine.etcd for machine in machines])
+        self.assertTrue(first.etcd.json("lease", "list")["leases"], "the first attempt has left nothing")
+        first.migrate().until("waiting for m1, m2")
+        self.assertEqual(value(first.etcd), "new")
+        self.assertNotIn("proxy", os.listdir(first.data_dir))
+
+    def test_recover_finds_a_migrated_member_beside_the_packages_configuration(self):
+        """In namespaces of its own, where the command sees neither other tests' members nor this machine's units."""
+        if os.getpid() != 1:
+            tools_of("3.5")
+            if run(*NAMESPACES, "true", check=False).returncode != 0:
+                self.skipTest("needs user namespaces")
+            run(*NAMESPACES, sys.executable, __file__, self.id().split(".", 1)[1], timeout=120)
+            return
+        Path(self.path("etc/pintle")).mkdir(parents=True)
+        Path(self.path("etc/pintle/pintle.yaml")).write_text(f"name: default\ndata-dir: {self.path('packaged')}\n")
+        machines = survivor, *lost = self.three()
+        for machine in machines:
+            machine.etcd.process.stop(signal.SIGKILL)
+        start_all([machine.pintle for machine in machines])
+        survivor.pintle.ctl("put", "key", "new")
+        for machine in lost:
+            machine.pintle.process.stop(signal.SIGKILL)
+        mounts = f"mount -t overlay overlay -o lowerdir={self.path('etc')}:/etc /etc && mount -t tmpfs tmpfs /run"
+
+        def pintle(*arguments):
+            return subprocess.run(["unshare", "--mount", "sh", "-c", mounts + ' && exec "$@"', "sh", deploy.BINARY, *arguments],
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60, check=False).stdout
+        wait_for("advice to recover", lambda: "pintle member recover" in pintle("status"), 60)
+        self.assertIn("ask the member to drop all others", pintle("member", "recover", "--dry-run"))
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,81 @@
+"""Members with keyrings, a wal-dir and etcd authentication, each in a network namespace, and the operator's commands on them."""
+
+import json
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from tests.lib import machines
+from tests.e2e.harness import deploy, wait_for
+
+ROOT_USER = "--user=root:secret"
+
+
+class Host:
+    """A network namespace, and a directory for its member's configuration and data."""
+
+    def __init__(self, test, number):
+        self.test, self.name = test, f"m{number}"
+        self.machine = machines.Machine(number)
+        test.addCleanup(self.machine.end)
+        self.directory = test.directory / self.name
+        self.directory.mkdir()
+        self.config, self.keyring = self.directory / "pintle.yaml", self.directory / "keyring"
+        self.config.write_text(f"# kept\nkeyring: {self.keyring}\ndata-dir: {self.directory}/data\n"
+                               f"wal-dir: {self.directory}/wal\nbcrypt-cost: 4\n")
+        self.process = deploy.Process(self.name, str(test.directory),
+                                      self.machine.inside(deploy.BINARY, f"--config-file={self.config}"))
+        test.addCleanup(self.process.stop)
+
+    def pintle(self, *arguments, status=0):
+        done = subprocess.run(self.machine.inside(deploy.BINARY, *arguments, f"--config-file={self.config}"), text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=120, check=False)
+        if status is not None:
+            self.test.assertEqual(done.returncode, status, done.stdout)
+        return done.stdout
+
+    def status(self):
+        return json.loads(self.pintle("status", "--json", status=None))
+
+    def wait_for_members(self, *names):
+        def settled():
+            members = self.status()["members"]
+            return tuple(each["state"] in ("leader", "follower") and each["name"] for each in members) == names
+        wait_for(f"the members {names}", settled, 90)
+
+    def etcdctl(self, *arguments):
+        stem = self.test.directory / "client"
+        return subprocess.run(["etcdctl", f"--cacert={stem}-ca.crt", f"--cert={stem}.crt", f"--key={stem}.key",
+                               "--command-timeout=30s", f"--endpoints=https://{self.machine.address}:2379", *arguments],
+                              env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True, check=True).stdout
+
+    def value(self):
+        return self.etcdctl(ROOT_USER, "get", "key", "--print-value-only").strip()
+
+    def files(self):
+        return {path: path.stat().st_mtime_ns for path in self.directory.rglob("*")}
+
+    def listed(self):
+        return json.loads(self.keyring.read_text())["members"]
+
+
+@unittest.skipUnless(machines.can_make_them(), "needs root and network namespaces")
+class HostsTest(unittest.TestCase):
+    def setUp(self):
+        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="pintle-e2e-")))
+
+    def start_cluster(self):
+        hosts = [Host(self, number) for number in (1, 2, 3)]
+        for arguments in ([f"{host.name}={host.machine.address},api.example.com" for host in hosts],
+                          ["--keyring=m1.keyring", "--etcd-client=client"]):
+            subprocess.run([deploy.BINARY, "certs", *arguments], cwd=self.directory, check=True, capture_output=True)
+        for host in hosts:
+            shutil.move(self.directory / f"{host.name}.keyring", host.keyring)
+            host.process.start()
+        hosts[0].wait_for_members("m1", "m2", "m3")
+        for command in ("put key first", "user add root:secret", "user grant-role root root", "auth enable"):
+            hosts[0].etcdctl(*command.split())
+        return hosts

@@ -1,0 +1,64 @@
+"""What the Helm chart renders for its values, and which it rejects. Exit status 77: no conda."""
+
+import json
+import subprocess
+import unittest
+
+from tests.e2e import harness
+from tests.e2e.harness import ROOT
+from tests.nodes.real_nodes import conda
+
+
+def render(values):
+    return subprocess.run([f"{conda('kubernetes-helm')}/helm", "template", "store", f"{ROOT}/deploy/chart", "--values", "-"],
+                          input=json.dumps(values), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+
+
+class ChartValues(unittest.TestCase):
+    def text(self, **values):
+        done = render(values)
+        self.assertEqual(done.returncode, 0, done.stdout)
+        return done.stdout
+
+    def test_the_defaults_have_three_members_and_nothing_optional(self):
+        text = self.text()
+        self.assertIn("replicas: 3", text)
+        self.assertNotRegex(text, "ARCHIVE|initContainers|PodMonitor|NetworkPolicy")
+        # As after an upgrade with --reuse-values from a chart that lacked them.
+        self.assertEqual(self.text(replicas=None, archive=None, restore=None, podMonitor=None, networkPolicy=None,
+                                   extraVolumes=None, extraVolumeMounts=None), text)
+
+    def test_the_replica_count_names_the_members(self):
+        text = self.text(replicas=5)
+        self.assertIn("replicas: 5", text)
+        self.assertRegex(text, r'store-4=https://store-4\.store-members\.default\.svc:2380"')
+
+    def test_the_archive_and_the_restore(self):
+        values = {"archive": {"url": "s3://b/p?region=r&endpoint=https://s3", "retention": 0, "credentialsSecret": "aws",
+                              "keySecret": "k"},
+                  "restore": {"from": "s3://b/old", "at": 315360000000}}
+        text = self.text(**values)
+        for expected in ('value: "s3://b/p?region=r&endpoint=https://s3"', 'ETCD_ARCHIVE_RETENTION\n          value: "0"',
+                         'secretRef: {name: "aws"}', 'secretName: "k"', '"s3://b/old","--if-new","--at=315360000000"'):
+            self.assertIn(expected, text)
+        self.assertNotIn("initContainers", self.text(**values, bootstrap=False))
+
+    def test_the_monitor_and_the_policy(self):
+        text = self.text(podMonitor={"enabled": True, "labels": {"release": "prometheus"}}, networkPolicy={"enabled": True})
+        self.assertRegex(text, r'kind: PodMonitor\nmetadata:\n.*\n.*"release":"prometheus"')
+        self.assertIn('- from: [{"podSelector":{}}]\n    ports:\n    - {port: 2379}', text)
+
+    def test_mistyped_values_are_reported(self):
+        for values, name in (({"replicaCount": 3}, "replicaCount"), ({"replicas": 2}, "replicas"),
+                             ({"insecure": "false"}, "insecure"), ({"restore": {"from": "s3://b"}}, "restore.at"),
+                             ({"restore": {"from": "/archive", "at": "latest"}}, "restore.at"),
+                             ({"archive": {"URL": "s3://b"}}, "URL"), ({"archive": {"retention": "7d"}}, "retention"),
+                             ({"storage": {"storageClass": "fast"}}, "storageClass")):
+            done = render(values)
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn(name, done.stdout)
+
+
+if __name__ == "__main__":
+    conda("kubernetes-helm")
+    harness.main()

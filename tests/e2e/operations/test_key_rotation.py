@@ -1,0 +1,120 @@
+"""The procedure of docs/certificates.md, while clients write and watch: afterwards a lost machine's keyring opens nothing."""
+
+import base64
+import http.client
+import json
+import re
+import shutil
+import ssl
+import subprocess
+
+from tests.e2e.harness import deploy, main
+from tests.e2e.operations.keyring_machines import KeyringMachines
+from tests.e2e.operations.machine_clients import Informer, SecureApi, Writer, check_all_seen
+from tests.lib.machines import can_make_them, enter
+
+ACCOUNTS = "/api/v1/namespaces/default/serviceaccounts"
+EXTENSION_CAS = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
+
+
+def read(path):
+    with open(path, encoding="utf-8") as file:
+        return file.read()
+
+
+class KeyRotation(KeyringMachines):
+    def issue(self, keyring, kind, name):
+        return self.certs(kind, name, "--group=system:masters", keyring=keyring)
+
+    def status(self, machine, port, path, stem=None, token=None):
+        """Whatever CA the server has, so that only the server's own check decides. 0: the TLS handshake failed."""
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        if stem:
+            context.load_cert_chain(stem + ".crt", stem + ".key")
+        connection = http.client.HTTPSConnection(machine.address, port, context=context, timeout=20)
+        try:
+            connection.request("GET", path, headers={"Authorization": "Bearer " + token} if token else {})
+            return connection.getresponse().status
+        except (ssl.SSLError, ConnectionResetError, BrokenPipeError):
+            return 0
+        finally:
+            connection.close()
+
+    def statuses(self, port, path, **credential):
+        return {self.status(machine, port, path, **credential) for machine in self.machines}
+
+    def token_from(self, machine):
+        status, response = SecureApi([machine], self.access).ask("POST", ACCOUNTS + "/app/token", {"spec": {}})
+        self.assertEqual(status, 201, response)
+        return response["status"]["token"]
+
+    def roll_out(self, step, *members):
+        out = f"{self.folder}/{step}"
+        self.pintle("certs", f"--keyring={self.folder}/m1.keyring", f"--rotate={step}", f"--out={out}", *members)
+        for machine in self.machines:
+            shutil.copy(f"{out}/m{machine.number}.keyring", self.folder)
+            self.members[machine.number].stop()
+            self.members[machine.number] = self.member(machine)
+            self.wait_ready(machine)
+            self.goes_on(f"{step} on m{machine.number}")
+            for issuer in self.machines:
+                self.assertEqual(self.statuses(6443, "/api", token=self.token_from(issuer)), {200}, (step, machine.number))
+
+    def test_a_lost_keyring_is_locked_out(self):
+        self.etcd = self.issue("m1", "--etcd-client", "operator")
+        self.access = self.issue("m1", "--user", "client")
+        self.writer, informer = Writer(SecureApi(self.machines, self.access)), Informer(SecureApi(self.machines, self.access))
+        self.writer.start()
+        informer.start()
+        self.goes_on("the start")
+        self.wait_ready(self.machines[2])
+        lost_peer = shutil.copytree(f"{self.folder}/m3.etcd/fixtures/keyring", f"{self.folder}/lost") + "/etcd"
+        self.replace_the_third()
+        self.assertEqual(self.writer.api.ask("POST", ACCOUNTS, {"metadata": {"name": "app"}})[0], 201)
+        old = [(6443, "/api", {"stem": self.issue("m3", "--user", "finder")}),
+               (6443, "/api", {"token": self.token_from(self.machines[0])}),
+               (2379, "/version", {"stem": self.issue("m3", "--etcd-client", "etcd-finder")}),
+               (2380, "/version", {"stem": lost_peer})]
+
+        self.roll_out("start", *(f"m{m.number}={m.address}" for m in self.machines))
+        ids = [re.findall(r'"rotation-id":"(\w+)"', read(self.members[m.number].log_file)) for m in self.machines]
+        self.assertEqual((len(ids[0]), ids), (1, [ids[0]] * 3))
+        self.etcd = self.issue("m1", "--etcd-client", "new-operator")
+        self.access = self.issue("m1", "--user", "new-client")
+        self.writer.api, informer.api = SecureApi(self.machines, self.access), SecureApi(self.machines, self.access)
+        bundle = base64.b64encode(read(self.access + "-ca.crt").encode()).decode()
+        self.assertIn(bundle, self.pintle("kubeconfig", f"--keyring={self.folder}/m1.keyring"))
+        self.roll_out("switch")
+        token = self.token_from(self.machines[0])
+        for port, path, credential in old:
+            self.assertEqual(self.statuses(port, path, **credential), {200}, (port, credential))
+
+        self.roll_out("finish")
+        for port, path, credential in old:
+            self.assertLessEqual(self.statuses(port, path, **credential), {0, 401}, (port, credential))
+        self.assertEqual(self.statuses(6443, "/api", token=token), {200})
+        self.etcdctl("put", "after", "rotation")
+        new_ca = json.loads(read(f"{self.folder}/m1.keyring"))["kubernetes-authority"]["certificate"]
+        published = self.writer.api.ask("GET", EXTENSION_CAS)[1]["data"]
+        self.assertEqual((published["client-ca-file"], published["requestheader-client-ca-file"]), (new_ca, new_ca))
+
+        self.writer.stopped = True
+        self.writer.join(30)
+        print(check_all_seen(self.writer, informer))
+
+    def test_mistakes_are_reported(self):
+        def certs(*arguments):
+            return subprocess.run([deploy.BINARY, "certs", f"--keyring={self.folder}/m1.keyring", f"--out={self.folder}/out",
+                                   *arguments], capture_output=True, text=True, check=False)
+        done = certs("--rotate=finish")
+        self.assertEqual((done.returncode, done.stdout), (1, ""))
+        self.assertIn("--rotate=start", done.stderr)
+        self.assertEqual(certs("--rotate=start", "--group", "a", "m1=elsewhere").returncode, 2)
+        self.assertIn(f"no longer include {self.machines[0].address}", certs("--rotate=start", "m1=elsewhere").stderr)
+
+
+if __name__ == "__main__":
+    if can_make_them():
+        enter()
+    main()

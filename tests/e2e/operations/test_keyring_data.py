@@ -1,0 +1,157 @@
+"""A keyring of several members is rejected on an unrelated single member's data, and accepted on a cluster of one that is
+intended. Runs in a network namespace, because a keyring implies the default ports."""
+
+import glob
+import json
+import os
+import re
+import signal
+import time
+import unittest
+
+from tests.e2e import harness
+from tests.e2e.harness import deploy, wait_for
+from tests.lib.machines import can_make_them, enter
+from tests.e2e.operations.test_backup import ServerTest, run
+from tests.e2e.migration.test_take_over import files_in, tools_of
+
+PEER = "https://127.0.0.1:2380"
+
+
+@unittest.skipUnless(can_make_them(), "needs root and network namespaces")
+class KeyringDataTest(ServerTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.tools = tools_of("3.5")
+        enter()
+
+    def setUp(self):
+        super().setUp()
+        run(deploy.BINARY, "certs", "--out", self.folder, "m1=127.0.0.1", "m2=127.0.0.2", "m3=127.0.0.3")
+        self.keyring = "--keyring=" + self.path("m1.keyring")
+
+    def start(self, data, *flags, binary=deploy.BINARY):
+        """Returns once it has a quorum by itself."""
+        process = deploy.Process(data, self.folder, [binary, "--data-dir=" + self.path(data), "--election-timeout=500",
+                                                     "--listen-metrics-urls=http://127.0.0.1:2381", *flags])
+        process.start()
+        self.addCleanup(process.stop)
+        wait_for("a leader", lambda: process.pid() is None or deploy.http_get("http://127.0.0.1:2381/health")[0] == 200, 60)
+        self.assertIsNotNone(process.pid(), process.log_tail())
+        if binary == deploy.BINARY:
+            wait_for("the member list", lambda: glob.glob(self.path(data) + "/**/peers", recursive=True), 60)
+        return process
+
+    def rejected(self, data):
+        before = files_in(self.path(data))
+        done = run(deploy.BINARY, "--data-dir=" + self.path(data), self.keyring, check=False, timeout=30)
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stderr, "unrelated single member.*pintle snapshot save")
+        self.assertEqual(files_in(self.path(data)), before)
+        return done.stderr
+
+    def test_members_that_listen_on_one_address_form_one_cluster(self):
+        for n in (1, 2, 3):
+            process = deploy.Process(f"m{n}", self.folder, [
+                deploy.BINARY, "--data-dir=" + self.path(f"m{n}"), "--keyring=" + self.path(f"m{n}.keyring"),
+                f"--listen-peer-urls=https://127.0.0.{n}:2380", f"--listen-metrics-urls=http://127.0.0.{n}:2381",
+                f"--listen-client-urls=https://127.0.0.{n}:2379", f"--advertise-client-urls=https://127.0.0.{n}:2379",
+                f"--api-listen-url=https://127.0.0.{n}:6443"])
+            process.start()
+            self.addCleanup(process.stop)
+        wait_for("a leader", lambda: deploy.http_get("http://127.0.0.1:2381/health")[0] == 200, 60)
+        metrics = deploy.http_get("http://127.0.0.1:2381/metrics")[1]
+        self.assertEqual(metrics.count("\netcd_network_known_peers{"), 3)
+        expiries = re.findall(r'(?m)^pintle_certificate_expiration_timestamp_seconds{certificate="(.*)"} (\S+)$', metrics)
+        self.assertEqual({name: round((float(at) - time.time()) / (365 * 86400)) for name, at in expiries},
+                         {"etcd CA": 10, "Kubernetes CA": 10, "client port certificate": 1, "peer port certificate": 1,
+                          "API port certificate": 1})
+
+    def test_a_member_list_that_cannot_apply_is_warned_about(self):
+        for data, flags in (("port", ["--listen-peer-urls=https://127.0.0.1:12380"]),
+                            ("name", ["--listen-peer-urls=" + PEER, "--name=a"])):
+            process = self.start(data, self.keyring, *flags)
+            self.assertIn("the keyring's member list is ignored", process.log_tail(1000))
+            process.stop()
+
+    def log_of(self, *flags):
+        process = self.start("data", "--name=m1", *flags)
+        process.stop()
+        log = process.log_tail(1000)
+        os.remove(process.log_file)
+        return log
+
+    def own_certificate(self):
+        run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=own",
+            "-out", self.path("own.crt"), "-keyout", self.path("own.key"))
+        return self.path("own.crt"), self.path("own.key")
+
+    def test_a_port_that_loses_the_keyrings_ca_is_warned_about(self):
+        certificate, key = self.own_certificate()
+        for port, prefix in (("etcd", "--"), ("peer", "--peer-")):
+            flags = [self.keyring, "--initial-cluster=m1=" + PEER, "--initial-advertise-peer-urls=" + PEER,
+                     f"{prefix}cert-file={certificate}", f"{prefix}key-file={key}"]
+            log = self.log_of(*flags)
+            self.assertEqual(re.findall(r"the (\w+) port accepts clients without", log), [port])
+            self.assertEqual("--peer-cert-allowed-cn" in log, port == "peer")
+            self.assertNotIn("accepts clients without", self.log_of(*flags, f"{prefix}trusted-ca-file={certificate}"))
+
+    def test_an_api_without_a_certificate_is_reported(self):
+        certificate, key = self.own_certificate()
+        flags = ["--api-listen-url=https://127.0.0.1:6443", "--api-client-ca-file=" + certificate]
+        self.assertIn("API has no certificate", self.log_of(*flags))
+        self.assertNotIn("API has no certificate", self.log_of(*flags, "--cert-file=" + certificate, "--key-file=" + key))
+
+    def test_an_address_that_is_not_advertised_is_warned_about(self):
+        with open(self.path("pintle.yaml"), "w", encoding="utf-8") as file:
+            json.dump({"keyring": self.path("m1.keyring"), "data-dir": self.path("data"), "initial-cluster": "m1=" + PEER,
+                       "initial-advertise-peer-urls": PEER, "listen-metrics-urls": "http://127.0.0.1:2381",
+                       "listen-client-urls": "https://127.0.0.1:2379"}, file)
+        self.assertIn("set advertise-client-urls", self.log_of("--config-file=" + file.name))
+
+    def test_unrelated_data_is_rejected_and_can_be_kept_as_advised(self):
+        self.start("data").stop(signal.SIGKILL)
+        self.rejected("data")
+        single = self.start("data")
+        run(deploy.BINARY, "snapshot", "save", self.path("backup"), "--endpoints=127.0.0.1:2379")
+        added = run(self.tools.etcdctl, "member", "add", "l", "--learner", "--peer-urls=http://127.0.0.1:2390")
+        run(self.tools.etcdctl, "member", "remove", added.stdout.split()[1])
+        single.stop()
+        self.rejected("data")
+        self.start("data", self.keyring, "--initial-cluster=m1=" + PEER).stop()
+        for program in (deploy.BINARY, self.tools.offline):
+            restored = os.path.basename(program)
+            run(program, "snapshot", "restore", self.path("backup"), "--data-dir=" + self.path(restored), "--name=m1",
+                "--initial-cluster=m1=" + PEER, "--initial-advertise-peer-urls=" + PEER)
+            self.start(restored, self.keyring, "--listen-peer-urls=" + PEER).stop()
+            self.start(restored, self.keyring).stop()
+
+    def test_restore_without_cluster_flags_is_rejected_and_the_advice_names_them(self):
+        single = self.start("data")
+        run(deploy.BINARY, "snapshot", "save", self.path("backup"), "--endpoints=127.0.0.1:2379")
+        single.stop()
+        run(deploy.BINARY, "snapshot", "restore", self.path("backup"), "--data-dir=" + self.path("bare"))
+        flags = re.search("`pintle snapshot restore FILE --data-dir=NEW ([^`]*)`", self.rejected("bare"))[1].split()
+        self.assertEqual(flags, ["--name=m1", f"--initial-cluster=m1={PEER},m2=https://127.0.0.2:2380,m3=https://127.0.0.3:2380",
+                                 "--initial-advertise-peer-urls=" + PEER])
+
+    def test_single_etcd_is_rejected_before_and_after_its_migration(self):
+        for binary in (self.tools.etcd, deploy.BINARY):
+            self.start("data", binary=binary).stop()
+            self.rejected("data")
+
+    def test_single_member_may_grow_its_own_keyring_but_not_take_another(self):
+        own = "--keyring=" + self.path("own/m1.keyring")
+        run(deploy.BINARY, "certs", "--out", self.path("own"), "m1=127.0.0.1")
+        self.start("data", own).stop()
+        self.rejected("data")
+        run(deploy.BINARY, "certs", own, "--out", self.path("grown"), "m1=127.0.0.1", "m2=127.0.0.2")
+        self.start("data", "--keyring=" + self.path("grown/m1.keyring"))
+
+    def test_shrunken_cluster_starts(self):
+        self.start("data", self.keyring, "--force-new-cluster").stop()
+        self.start("data", self.keyring)
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,205 @@
+"""`pintle status`, `member` and `snapshot` on members with keyrings, a wal-dir and etcd authentication, started by hand.
+tests/package/guides runs the same commands under systemd."""
+
+import json
+import os
+import shlex
+import shutil
+import signal
+import subprocess
+from pathlib import Path
+from unittest import mock
+
+from tests.lib import machines
+from tests.e2e.harness import deploy, main, wait_for
+from tests.e2e.operations.operated_hosts import ROOT_USER, Host, HostsTest
+
+LATER_IDENTITY = "pintle data directory\nformat 99\ncrc32c ef974037\n"
+
+
+class Operations(HostsTest):
+    def test_replace_and_remove(self):
+        m1, m2, m3 = self.start_cluster()
+        self.assertIn("The cluster is healthy.", m1.pintle("status"))
+        release = subprocess.check_output([deploy.BINARY, "version"], text=True).split("pintle-")[-1].split("+")[0]
+        self.assertEqual([each["release"] for each in m1.status()["members"]], [release] * 3)
+        self.assertIn("etcd CA", [each["name"] for each in m1.status()["certificates"]])
+
+        m4 = Host(self, 4)
+        shutil.copy(m1.keyring, m4.keyring)
+        new = f"m4={m4.machine.address}"
+        untouched = m4.files()
+        self.assertIn("m3 is still running", m4.pintle("member", "replace", "m3", new, ROOT_USER, status=1))
+        self.assertIn("holds the data of member m1", m1.pintle("member", "add", new, "--skip-address-check", status=1))
+        m3.process.stop(signal.SIGKILL)
+        wait_for("a leader", lambda: any(each["state"] == "leader" for each in m1.status()["members"]))
+        self.assertIn("pintle member replace m3", m1.pintle("status", status=1))
+        self.assertIn("no member named m33", m2.pintle("member", "replace", "m33", ROOT_USER, status=1))
+        self.assertIn("already the member m2", m2.pintle("member", "replace", "m3", ROOT_USER, status=1))
+        for arguments, error in ((["m3", "m4=127.0.0.1", ROOT_USER], "cannot reach"),
+                                 (["m3", new], "--user root"), (["m7", new, ROOT_USER], "no member named m7"),
+                                 (["m3", "m4=10.77.0.40", ROOT_USER], "not an address of this machine"),
+                                 (["m3", f"m2={m4.machine.address}", ROOT_USER], "already has the member m2")):
+            self.assertIn(error, m4.pintle("member", "replace", *arguments, status=1))
+        self.assertIn("remove m3", m4.pintle("member", "replace", "m3", new, ROOT_USER, "--dry-run"))
+        self.assertEqual(m4.files(), untouched)
+        self.assertEqual([each["name"] for each in m1.status()["members"]], ["m1", "m2", "m3"])
+
+        # As after an interruption that came after the first change, and after the last.
+        m2.pintle("member", "remove", "m3", ROOT_USER)
+        m4.pintle("member", "replace", "m3", new, ROOT_USER)
+        self.assertNotIn("add m4", m4.pintle("member", "replace", "m3", new, ROOT_USER))
+        m4.process.start()
+        m1.wait_for_members("m1", "m2", "m4")
+        self.assertIn("nothing to do", m4.pintle("member", "replace", "m3", new))
+        m4.process.stop()
+        self.assertIn("no member named m44", m4.pintle("member", "replace", "m44", ROOT_USER, status=1))
+        m4.process.start()
+        m1.wait_for_members("m1", "m2", "m4")
+        self.assertEqual(m4.value(), "first")
+        self.assertEqual(m4.listed()["m4"], [m4.machine.address, "api.example.com"])
+        self.assertIn("# kept\n", m4.config.read_text())
+        self.assertIn("pintle member sync", m1.pintle("status"))
+        m1.pintle("member", "sync")
+        self.assertEqual(m1.listed(), m4.listed())
+
+        m2.process.stop()
+        wait_for("a leader", lambda: any(each["state"] == "leader" for each in m1.status()["members"]))
+        self.assertIn("would have no quorum", m1.pintle("member", "remove", "m4", ROOT_USER, status=1))
+        shutil.rmtree(m2.directory / "data")
+        m2.pintle("member", "replace", "m2", ROOT_USER)
+        self.assertTrue(list(m2.directory.glob("wal/set-aside-*/*.wal")))
+        m2.process.start()
+        m2.wait_for_members("m1", "m2", "m4")
+        self.assertEqual(m2.value(), "first")
+
+    def test_restore_and_recover(self):
+        m1, m2, m3 = hosts = self.start_cluster()
+        backup = str(self.directory / "backup.db")
+        self.assertIn("would save", m1.pintle("snapshot", "save", backup, ROOT_USER, "--dry-run"))
+        with mock.patch.dict(os.environ, ETCDCTL_ENDPOINTS="127.0.0.1:1,127.0.0.1:2"):
+            self.assertIn("not multiple [127.0.0.1:3 127.0.0.1:4]",
+                          m1.pintle("snapshot", "save", backup, "--endpoints=127.0.0.1:3,127.0.0.1:4", status=1))
+            self.assertFalse(os.path.exists(backup))
+            m1.pintle("snapshot", "save", backup, ROOT_USER)
+        m1.etcdctl(ROOT_USER, "put", "key", "second")
+        self.assertIn("a member is running", m1.pintle("snapshot", "restore", backup, status=1))
+        for host in hosts:
+            host.process.stop()
+        before = m1.files()
+        Path(backup + ".cut").write_bytes(Path(backup).read_bytes()[:-4096])
+        m1.pintle("snapshot", "restore", backup + ".cut", status=1)
+        m1.pintle("snapshot", "restore", backup, "--dry-run")
+        self.assertEqual(m1.files(), before)
+        (m1.directory / "data/ca.key").touch()
+        self.assertIn("ca.key, which is not the member's", m1.pintle("snapshot", "restore", backup, status=1))
+        (m1.directory / "data/ca.key").unlink()
+        for host in (m1, *hosts):
+            host.pintle("snapshot", "restore", backup)
+        for host in hosts:
+            host.process.start()
+        m1.wait_for_members("m1", "m2", "m3")
+        self.assertEqual(m3.value(), "first")
+        self.assertGreater(json.loads(m2.etcdctl(ROOT_USER, "put", "key", "third", "-w", "json"))["header"]["revision"], 10**9)
+        self.assertEqual(m1.value(), "third")
+
+        self.assertIn("needs no recovery", m1.pintle("member", "recover", status=1))
+        for lost in ((m2, m3), (m2,)):  # the second time, the member has not restarted since its recovery
+            for host in lost:
+                host.process.stop(signal.SIGKILL)
+            wait_for("the loss of quorum", lambda: not m1.status()["quorum"])
+            self.assertIn("`pintle member recover` on m1", m1.pintle("status", status=1))
+            self.assertIn("no quorum", m2.pintle("member", "replace", "m2", ROOT_USER, status=1))
+            self.assertIn("not running", m2.pintle("member", "recover", status=1))
+            m1.pintle("member", "recover")
+            m1.process.stop()
+            m1.process.start()
+            m1.wait_for_members("m1")
+            self.assertIn("nothing to do", m1.pintle("member", "recover"))
+            m2.pintle("member", "replace", "m2", ROOT_USER)
+            m2.process.start()
+            m1.wait_for_members("m1", "m2")
+            self.assertEqual(m2.value(), "third")
+
+    def test_abandoned_recovery_does_not_evict_members_that_return(self):
+        m1, m2, m3 = self.start_cluster()
+        for expired in (False, True):
+            for host in (m2, m3):
+                host.process.stop(signal.SIGKILL)
+            wait_for("the loss of quorum", lambda: not m1.status()["quorum"])
+            m1.pintle("member", "recover")
+            m1.process.stop()
+            if expired:
+                os.utime(m1.directory / "data/member/recover", (0, 0))
+                m1.process.start()
+                wait_for("m1", lambda: m1.status()["members"])
+            for host in (m2, m3):
+                host.process.start()
+            wait_for("a quorum", lambda: m2.status()["quorum"])
+            m2.etcdctl(ROOT_USER, "put", "key", str(expired))
+            if not expired:
+                m1.process.start()
+            m1.wait_for_members("m1", "m2", "m3")
+            self.assertEqual(m1.value(), str(expired))
+
+    def test_member_run_replaces_lost_data(self):
+        cluster = deploy.Cluster(str(self.directory), 3)
+        self.addCleanup(cluster.stop)
+        for member in cluster.members:
+            member.arguments[1:1] = ["member", "run"]
+        cluster.start()
+        cluster.etcdctl("put", "key", "kept")
+
+        def ids():
+            return {line.split(",")[0] for line in cluster.etcdctl("member", "list").stdout.splitlines()}
+        for lose_data in (False, True, True):
+            wait_for("all to have started", lambda: "unstarted" not in cluster.etcdctl(
+                "member", "list", endpoints=cluster.client_url(1)).stdout)
+            before = ids()
+            cluster.members[1].stop()
+            if lose_data:
+                shutil.rmtree(cluster.data_dir(1))
+            cluster.start_member(1)
+            cluster.wait_healthy(1, 60)
+            self.assertIn("kept", cluster.etcdctl("get", "key", endpoints=cluster.client_url(1)).stdout)
+            self.assertEqual((len(ids()), len(ids() - before)), (3, lose_data))
+
+        backup, flags = str(self.directory / "backup.db"), cluster.members[0].arguments[3:]
+        subprocess.run([deploy.BINARY, "snapshot", "save", backup, "--", *flags], check=True, capture_output=True)
+        cluster.members[0].stop()
+        subprocess.run([deploy.BINARY, "snapshot", "restore", backup, "--", *flags], check=True, capture_output=True)
+        refused = subprocess.run(cluster.members[0].arguments, capture_output=True, text=True, timeout=60, check=False)
+        self.assertIn("restored from a backup", refused.stderr)
+
+    def test_a_later_format_is_not_taken_for_lost_data(self):
+        cluster = deploy.Cluster(str(self.directory), 3)
+        self.addCleanup(cluster.stop)
+        cluster.start()
+        cluster.members[1].stop()
+        data_dir = Path(cluster.data_dir(1))
+        for name in ("identity", "identity.copy"):
+            (data_dir / "member" / name).write_text(LATER_IDENTITY)
+        before = sorted(data_dir.rglob("*"))
+        binary, *flags = cluster.members[1].arguments
+        for command in ([binary, "member", "run", *flags], [binary, *flags, "--initial-cluster-state=existing"]):
+            refused = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+            self.assertIn("unsupported data directory format", refused.stderr)
+            self.assertEqual(sorted(data_dir.rglob("*")), before)
+
+    def test_help_and_mistyped_commands(self):
+        for arguments, status, text in (("help", 0, "pintle member"), ("help member replace", 0, "--dry-run"),
+                                        ("version", 0, "Pintle Version"), ("statsu2", 1, "`pintle help`"),
+                                        ("member ad", 2, "add replace"),
+                                        ("snapshot restore no.db --data-dir ''", 2, "must not be empty"),
+                                        ("help cert", 1, "did you mean 'certs'"),
+                                        ("certs m1=10.0.0.1:2380", 2, "without a scheme or port")):
+            done = subprocess.run([deploy.BINARY, *shlex.split(arguments)], cwd=self.directory, capture_output=True, text=True,
+                                  check=False)
+            self.assertEqual(done.returncode, status, arguments)
+            self.assertIn(text, done.stdout + done.stderr)
+
+
+if __name__ == "__main__":
+    if machines.can_make_them():
+        machines.enter()
+    main()

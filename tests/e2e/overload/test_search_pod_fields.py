@@ -1,0 +1,13 @@
+"""Makes each list and map of a pod as long as it can be, in search of long steps and uncharged memory."""
+
+from tests.e2e.overload import search
+from tests.e2e.harness import main
+
+
+class PodFields(search.FieldSearch):
+    def test_no_field_holds_up_the_member(self):
+        self.search(lambda resource: resource.kind.kind == "Pod", least_stored=65)
+
+
+if __name__ == "__main__":
+    main()

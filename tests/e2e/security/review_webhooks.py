@@ -1,0 +1,103 @@
+"""Token, authorization and image policy webhooks on loopback, and the configuration that names them or an OIDC provider."""
+
+import collections
+import http.server
+import socket
+import struct
+import tempfile
+import threading
+from pathlib import Path
+
+from tests.e2e.harness import deploy
+from tests.lib.https_server import HttpsServer
+from tests.e2e.security.oidc_provider import Provider
+
+BACKLOG = 4096
+RBAC = {"type": "RBAC", "name": "rbac"}
+
+
+def respond(request, status, body=b"", headers=()):
+    """For a page whose response is not JSON. Does not return."""
+    request.send_response(status)
+    for name, value in (("Content-Length", len(body)), *headers):
+        request.send_header(name, value)
+    request.end_headers()
+    request.wfile.write(body)
+    raise ConnectionAbortedError
+
+
+def reset(request):
+    """For a page that ends the connection with a TCP reset. Does not return."""
+    request.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+    socket.close(request.connection.detach())
+    raise ConnectionAbortedError
+
+
+def close_with(api, server):
+    """In the background, since a server takes half a second to notice."""
+    api.callback(threading.Thread(target=server.close).start)
+
+
+class ReviewWebhooks(HttpsServer):
+    """Lives as long as `api`, an ApiServer. `specs` has what each webhook was asked."""
+
+    def __init__(self, api):
+        super().__init__(tempfile.mkdtemp(dir=api.directory), deploy.free_ports(1)[0])
+        close_with(api, self)
+        self.api = api
+        self.specs = collections.defaultdict(list)
+        self.origin = f"https://{{host}}:{self.port}"
+        self.server.socket.listen(BACKLOG)
+
+    def drop_tls(self):
+        """Later kubeconfigs name an http port, which saves a test with hundreds of calls most of its time."""
+        server = self.api.enter_context(http.server.ThreadingHTTPServer(("127.0.0.1", 0), self.server.RequestHandlerClass))
+        server.socket.listen(BACKLOG)
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        self.api.callback(server.shutdown)
+        self.origin = f"http://127.0.0.1:{server.server_port}"
+
+    def serve(self, name, status_of):
+        """`status_of` gets the HTTP request and the review's spec."""
+        def page(request, review):
+            self.specs[name].append(review["spec"])
+            return {**review, "status": status_of(request, review["spec"])}
+        self.pages["/" + name] = page
+
+    def kubeconfig(self, name, host="localhost", **user):
+        cluster = {"server": f"{self.origin.format(host=host)}/{name}", "certificate-authority": self.authority.ca,
+                   "tls-server-name": "localhost"}
+        return self.api.write(name + "-kubeconfig", {
+            "apiVersion": "v1", "kind": "Config", "current-context": "c", "users": [{"name": "u", "user": user}],
+            "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
+            "clusters": [{"name": "c", "cluster": cluster}]})
+
+    def token_flags(self, name):
+        return ["--authentication-token-webhook-config-file=" + self.kubeconfig(name),
+                "--authentication-token-webhook-version=v1"]
+
+    def authorizer(self, name, *conditions, **kubeconfig):
+        """An entry of the AuthorizationConfiguration. It fails open and has no cache."""
+        return {"type": "Webhook", "name": name, "webhook": {
+            "timeout": "30s", "subjectAccessReviewVersion": "v1", "matchConditionSubjectAccessReviewVersion": "v1",
+            "failurePolicy": "NoOpinion", "cacheAuthorizedRequests": False, "cacheUnauthorizedRequests": False,
+            "connectionInfo": {"type": "KubeConfigFile", "kubeConfigFile": self.kubeconfig(name, **kubeconfig)},
+            "matchConditions": [{"expression": each} for each in conditions]}}
+
+
+def start_provider(api):
+    """An OIDC provider with the key "k", which lives as long as `api`."""
+    provider = Provider(tempfile.mkdtemp(dir=api.directory), deploy.free_ports(1)[0])
+    close_with(api, provider)
+    provider.add_key("k")
+    return provider
+
+
+def jwt_issuer(provider, name="", rules=(), **mappings):
+    """An entry of the AuthenticationConfiguration. With a name, it is a further issuer that has the provider's keys."""
+    url = provider.url + name
+    provider.pages[f"/realm{name}/.well-known/openid-configuration"] = lambda: {
+        "issuer": url, "jwks_uri": provider.url + "/keys?tenant=a"}
+    return {"issuer": {"url": url, "audiences": ["kubernetes"], "certificateAuthority": Path(provider.authority.ca).read_text()},
+            "claimValidationRules": [{"expression": rule} for rule in rules],
+            "claimMappings": {"username": {"claim": "sub", "prefix": ""}, **mappings}}

@@ -1,0 +1,96 @@
+"""Audit events reach a webhook in batches. A backend that fails or hangs delays no request, and costs bounded memory."""
+
+import re
+import signal
+import socket
+import threading
+import unittest
+
+from tests.e2e.api_client import CORE
+from tests.lib.api_server import ApiServer, pintle_only
+from tests.e2e.harness import main, wait_for
+from tests.e2e.security.review_webhooks import ReviewWebhooks, respond
+
+MAPS = CORE + "/configmaps"
+
+
+class AuditWebhook(unittest.TestCase):
+    def setUp(self):
+        self.api = self.enterContext(ApiServer())
+        self.hooks = ReviewWebhooks(self.api)
+        self.batches = []
+        self.hooks.pages["/audit"] = self.receive
+
+    def receive(self, request, batch):
+        self.assertEqual((batch["apiVersion"], batch["kind"]), ("audit.k8s.io/v1", "EventList"))
+        self.assertEqual(request.headers["Authorization"], "Bearer auditor")
+        self.batches.append(batch["items"])
+        return {}
+
+    def start(self, *flags, **more):
+        policy = self.api.write("policy", {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"],
+                                           "rules": [{"level": "Request", "users": ["admin"], "verbs": ["create"]}]})
+        self.api.start(f"--audit-policy-file={policy}",
+                       "--audit-webhook-config-file=" + self.hooks.kubeconfig("audit", token="auditor"), *flags, **more)
+
+    def create(self, *names, size=0):
+        for name in names:
+            self.api.create(MAPS, {"metadata": {"name": name}, "data": {"k": "x" * size}})
+
+    def names(self):
+        return sorted(event["objectRef"]["name"] for batch in self.batches for event in batch)
+
+    def metric(self, name):
+        return float(re.search(f"^{re.escape(name)} (.*)", self.api.request("GET", "/metrics")[1], re.MULTILINE)[1])
+
+    def test_full_batches_go_at_once_and_the_rest_at_the_stop(self):
+        self.start("--audit-webhook-batch-max-size=2", "--audit-webhook-batch-max-wait=1h",
+                   f"--audit-log-path={self.api.directory}/audit.log")
+        self.create(*"abcde")
+        wait_for("two batches", lambda: self.names() == [*"abcd"], 30)
+        with open(self.api.directory + "/audit.log", encoding="utf-8") as log:
+            wait_for("the log", lambda: log.seek(0) or len(log.readlines()) == 5, 30)
+        self.api.processes[-1].stop(signal.SIGTERM, 60)
+        self.assertEqual([len(batch) for batch in self.batches], [2, 2, 1])
+
+    def test_a_batch_is_sent_again_and_a_large_event_loses_its_body(self):
+        failures = iter([500, 400, 307])
+        self.hooks.pages["/audit"] = lambda request, batch: (
+            respond(request, status, headers=[("Location", "/audit")]) if (status := next(failures, None))
+            else self.receive(request, batch))
+        self.start("--audit-webhook-batch-max-size=2", "--audit-webhook-initial-backoff=50ms", "--audit-webhook-truncate-enabled")
+        self.create("small")
+        self.create("large", size=200_000)
+        small, large = wait_for("the batch", lambda: self.batches, 30)[0]
+        self.assertIn("requestObject", small)
+        self.assertNotIn("requestObject", large)
+        self.assertEqual(large["annotations"]["audit.k8s.io/truncated"], "true")
+
+    @pintle_only
+    def test_a_backend_that_hangs_costs_bounded_memory_and_is_counted(self):
+        released = threading.Event()
+        self.addCleanup(released.set)
+        self.hooks.pages["/audit"] = lambda request, batch: released.wait(25) and self.receive(request, batch)
+        self.start("--audit-webhook-batch-max-wait=10ms")
+        for number in range(60):
+            self.api.request("POST", MAPS + "?dryRun=All", {"metadata": {"name": f"n{number}"}, "data": {"k": "x" * 900_000}})
+        self.assertLessEqual(self.metric("pintle_audit_webhook_buffer_bytes"), 32 << 20)
+        released.set()
+        wait_for("the buffer to drain", lambda: self.metric("pintle_audit_webhook_buffer_bytes") == 0, 60)
+        lost = self.metric('apiserver_audit_error_total{plugin="webhook"}')
+        self.assertGreater(lost, 0)
+        self.assertEqual(len(set(self.names())) + lost, 60)
+
+    @pintle_only
+    def test_a_backend_that_hangs_leaves_connections_for_other_webhooks(self):
+        self.hooks.serve("tokens", lambda *_: {"authenticated": True, "user": {"username": "ann"}})
+        flags = self.hooks.token_flags("tokens")
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        self.hooks.origin = f"http://127.0.0.1:{silent.getsockname()[1]}"
+        self.start("--audit-webhook-mode=blocking", *flags, wrapper=["prlimit", "--nofile=400"])
+        self.create(*(f"n{number}" for number in range(50)))
+        self.assertEqual(self.api.username("ann"), "ann")
+
+
+if __name__ == "__main__":
+    main()

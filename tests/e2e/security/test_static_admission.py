@@ -1,0 +1,75 @@
+"""Policies and webhooks from files (staticManifestsDir). Upstream has them since 1.36, behind a gate."""
+
+import json
+import os
+import unittest
+
+from tests.e2e.api_client import CORE
+from tests.lib.api_server import CONFIG, ApiServer
+from tests.e2e.harness import main, wait_for
+from tests.e2e.security.review_webhooks import ReviewWebhooks
+
+GROUP = "admissionregistration.k8s.io"
+MAPS, POLICIES = CORE + "/configmaps", f"/apis/{GROUP}/v1/validatingadmissionpolicies"
+NAME = "guard.static.k8s.io"
+RULES = [{"apiGroups": ["", GROUP], "apiVersions": ["v1"], "resources": ["configmaps", "validatingadmissionpolicies"],
+          "operations": ["CREATE"]}]
+
+
+def manifest(kind, name=NAME, **fields):
+    return {"apiVersion": GROUP + "/v1", "kind": kind, "metadata": {"name": name}, **fields}
+
+
+def policy(forbidden, name=NAME):
+    return manifest("ValidatingAdmissionPolicy", name, spec={
+        "matchConstraints": {"resourceRules": RULES}, "validations": [{"expression": f"object.metadata.name != '{forbidden}'"}]})
+
+
+BINDING = manifest("ValidatingAdmissionPolicyBinding", spec={"policyName": NAME, "validationActions": ["Deny"]})
+
+
+class StaticAdmission(unittest.TestCase):
+    def setUp(self):
+        self.api = self.enterContext(ApiServer())
+        os.mkdir(self.api.directory + "/manifests")
+
+    def write(self, *documents):
+        self.api.write("manifests/guard.yaml", "\n---\n".join(map(json.dumps, documents)))
+
+    def start(self, plugin="ValidatingAdmissionPolicy", kind="ValidatingAdmissionPolicyConfiguration"):
+        self.api.start("--feature-gates=ManifestBasedAdmissionControlConfig=true",
+                       "--admission-control-config-file=" + self.api.admission_config(plugin, {
+                           "apiVersion": CONFIG, "kind": kind, "staticManifestsDir": self.api.directory + "/manifests"}))
+
+    def status(self, name):
+        return self.api.request("POST", MAPS + "?dryRun=All", {"metadata": {"name": name}})[0]
+
+    def test_a_policy_guards_policies_too_and_follows_its_file(self):
+        self.write(policy("a"), BINDING)
+        self.start()
+        self.assertEqual([self.status("a"), self.status("b")], [422, 201])
+        self.assertEqual([self.api.request("POST", POLICIES, policy("x", name))[0] for name in ("a", "b", NAME)], [422, 201, 422])
+        self.write(policy("b"), BINDING)
+        wait_for("the reload", lambda: [self.status("a"), self.status("b")] == [201, 422], 90)
+        self.write(BINDING)
+        self.api.wait_for_log("does not exist in the manifest directory")
+        self.assertEqual(self.status("b"), 422)
+
+    def test_a_webhook_is_called(self):
+        hooks = ReviewWebhooks(self.api)
+        hooks.pages["/admit"] = lambda _, review: {**review, "request": None, "response": {
+            "uid": review["request"]["uid"], "allowed": review["request"]["name"] != "a"}}
+        self.write(manifest("ValidatingWebhookConfiguration", webhooks=[{
+            "name": "a.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"], "rules": RULES,
+            "clientConfig": {"url": hooks.url + "/admit", "caBundle": hooks.bundle()}}]))
+        self.start("ValidatingAdmissionWebhook", "WebhookAdmissionConfiguration")
+        self.assertEqual([self.status("a"), self.status("b")], [400, 201])
+
+    def test_a_bad_manifest_stops_the_start(self):
+        self.write(policy("a", "guard"))
+        with self.assertRaisesRegex(AssertionError, "must have a name ending with"):
+            self.start()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,134 @@
+"""How webhooks are called: URLs, connections and errors. The expected URLs are those of kube-apiserver 1.34."""
+
+import json
+import tempfile
+import threading
+import urllib.error
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+
+from tests.e2e.harness import ClusterTest, deploy, main
+from tests.lib.https_server import HttpsServer
+
+CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
+
+
+class WebhookCalls(ClusterTest):
+    members = 1
+    extra = ("--io-threads=1",)
+
+    def setUp(self):
+        self.server = HttpsServer(tempfile.mkdtemp(dir=self.folder), deploy.free_ports(1)[0], keep_alive=True)
+        self.addCleanup(self.server.close)
+        self.addCleanup(self.request, "DELETE", CONFIGURATIONS)
+        self.calls = []
+        self.server.pages["/"] = self.allow
+        self.released = threading.Event()
+        self.addCleanup(self.released.set)
+
+    def allow(self, handler, review):
+        self.calls.append(handler)
+        handler.target = handler.requestline.split()[1]  # handler.path has lost repeated slashes
+        return {**review, "response": {"uid": review["request"]["uid"], "allowed": True}}
+
+    def hang(self, handler, _):
+        self.calls.append(handler)
+        self.released.wait()
+
+    def request(self, method, path, body=None):
+        """The error message; empty on success."""
+        request = urllib.request.Request(self.cluster.api_url(0) + path, body and json.dumps(body).encode(),
+                                         {"Content-Type": "application/json"}, method=method)
+        try:
+            with urllib.request.urlopen(request, timeout=60):
+                return ""
+        except urllib.error.HTTPError as error:
+            return json.load(error)["message"]
+
+    def configure(self, timeout=30, **client):
+        self.request("DELETE", CONFIGURATIONS)
+        self.assertEqual("", self.request("POST", CONFIGURATIONS, {"metadata": {"name": "hook"}, "webhooks": [{
+            "name": "hook.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None", "timeoutSeconds": timeout,
+            "clientConfig": {"url": self.server.url, "caBundle": self.server.bundle(), **client},
+            "rules": [{"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["configmaps"]}]}]}))
+
+    def create(self, size=0):
+        return self.request("POST", "/api/v1/namespaces/default/configmaps?dryRun=All",
+                            {"metadata": {"name": "a"}, "data": {"a": "x" * size}})
+
+    def connections(self):
+        return len(set(self.calls))  # a handler serves one connection
+
+    def test_paths_are_cleaned_and_carry_the_timeout(self):
+        for written, called in (("", "/"), ("//check", "/check"), ("/a//b/", "/a/b"), ("/a/./../b", "/b"), ("/a%2Fb", "/a/b"),
+                                ("/a%20%41é", "/a%20A%C3%A9"), ("/a:b@c;d", "/a:b@c;d")):
+            with self.subTest(written):
+                self.configure(url=self.server.url + written)
+                self.assertEqual(self.create(), "")
+                self.assertEqual(self.calls[-1].target, called + "?timeout=30s")
+
+    def test_a_service_is_called_by_its_name(self):
+        self.request("POST", "/api/v1/namespaces/default/services",
+                     {"metadata": {"name": "hooks"}, "spec": {"type": "ExternalName", "externalName": "localhost"}})
+        self.configure(url=None, service={"namespace": "default", "name": "hooks", "port": self.server.port})
+        self.assertEqual(self.create(), "")
+        self.assertEqual(self.calls[0].headers["Host"], f"hooks.default.svc:{self.server.port}")
+
+    def test_each_thread_keeps_its_connection(self):
+        self.configure()
+        self.assertEqual([self.create() for _ in range(10)], [""] * 10)
+        self.assertEqual(self.connections(), 1)
+        self.assertEqual([self.create(100_000) for _ in range(10)], [""] * 10)  # on the two workers
+        self.assertEqual(self.connections(), 3)
+
+    def test_a_connection_is_not_reused_under_another_ca_bundle(self):
+        self.configure()
+        self.assertEqual(self.create(), "")
+        other = HttpsServer(tempfile.mkdtemp(dir=self.folder), deploy.free_ports(1)[0])
+        self.addCleanup(other.close)
+        self.configure(caBundle=other.bundle())
+        self.assertIn("tls: ", self.create())
+        self.assertEqual(len(self.calls), 1)
+
+    def test_a_call_is_repeated_when_a_reused_connection_closes(self):
+        def close_if_reused(handler, review):
+            if handler in self.calls:
+                raise ConnectionAbortedError
+            return self.allow(handler, review)
+        self.server.pages["/"] = close_if_reused
+        self.configure()
+        self.assertEqual([self.create() for _ in range(3)], [""] * 3)
+        self.assertEqual(self.connections(), 3)
+
+    def test_a_call_is_repeated_only_once_and_never_after_a_new_connection(self):
+        def close(handler, _):
+            self.calls.append(handler)
+            raise ConnectionAbortedError
+        self.configure()
+        self.assertEqual(self.create(), "")
+        self.server.pages["/"] = close
+        for calls in (3, 4):
+            self.assertIn("connection closed", self.create())
+            self.assertEqual(len(self.calls), calls)
+
+    def test_a_timeout_names_the_url_and_the_deadline(self):
+        self.server.pages["/slow"] = self.hang
+        self.configure(timeout=1, url=self.server.url + "/slow")
+        self.assertIn(f'Post "{self.server.url}/slow?timeout=1s": context deadline exceeded', self.create())
+
+    def test_the_member_stops_cleanly_with_idle_connections_and_calls_in_flight(self):
+        self.configure()
+        self.assertEqual([self.create(size) for size in (0, 100_000, 100_000)], [""] * 3)
+        self.server.pages["/"] = self.hang
+        member = self.cluster.members[0]
+        self.addCleanup(self.cluster.start)
+        with ThreadPoolExecutor() as pool:
+            for size in (0, 0, 100_000):
+                pool.submit(self.create, size)
+            self.eventually("three calls in flight", lambda: len(self.calls) == 6)
+            member.stop(seconds=25)
+        self.assertIn(member.child.returncode, (0, -15), member.log_tail())
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,49 @@
+"""SeaweedFS as an S3 server with the bucket "backups". Its ports are fixed, so it needs a network namespace."""
+
+import functools
+import json
+import os
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+from tests.e2e.harness import ROOT, deploy, wait_for
+from tests.e2e.tls_cluster import Authority
+
+KEY_ID, SECRET = "pintle", "s3cr/et+with=signs"
+
+
+@functools.cache
+def find_weed():
+    """Exits with 77 (skipped) without micromamba or conda."""
+    done = subprocess.run([f"{ROOT}/deploy/fetch-conda", "seaweedfs", "4.18"], stdout=subprocess.PIPE, text=True, check=False)
+    return f"{done.stdout.strip()}/weed" if done.returncode == 0 else sys.exit(done.returncode)
+
+
+class S3Server:
+    """HTTP on port 8333, and HTTPS on 8334."""
+
+    def __init__(self, folder, add_cleanup, address="127.0.0.1"):
+        self.address = address
+        self.authority = Authority(folder, "s3")
+        certificate, key = self.authority.sign("server", "server", f"IP:{address}")
+        Path(folder, "s3.json").write_text(json.dumps({"identities": [{
+            "name": "pintle", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}], "actions": ["Admin"]}]}))
+        os.mkdir(f"{folder}/weed")
+        self.process = deploy.Process("weed", folder, [
+            find_weed(), "server", f"-dir={folder}/weed", f"-ip={address}", "-master.volumeSizeLimitMB=64", "-volume.max=50",
+            "-s3",
+            f"-s3.config={folder}/s3.json", "-s3.port.https=8334", f"-s3.cert.file={certificate}", f"-s3.key.file={key}",
+            f"-filer.localSocket={folder}/filer.sock", f"-s3.localSocket={folder}/s3.sock"])
+        add_cleanup(self.process.stop, signal.SIGKILL)
+        self.process.start()
+        for path in ("backups", "backups/ready"):
+            wait_for("SeaweedFS", lambda path=path: self.put(path), 120)
+
+    def put(self, *paths):
+        """Empty files, or a bucket. A path may have curl's ranges."""
+        return subprocess.run(["curl", "-fsS", "--noproxy", "*", "-X", "PUT", "--aws-sigv4", "aws:amz:us-east-1:s3",
+                               "--user", f"{KEY_ID}:{SECRET}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
+                               *(f"http://{self.address}:8333/{path}" for path in paths)],
+                              capture_output=True, check=False).returncode == 0

@@ -1,0 +1,102 @@
+"""--archive with a real S3 server, SeaweedFS, in a network namespace. Exit status 77: skipped, without root or conda."""
+
+import http.server
+import os
+import shutil
+import signal
+import sys
+import tempfile
+import threading
+import time
+import unittest
+from pathlib import Path
+
+from tests.e2e import harness
+from tests.lib import machines
+from tests.e2e.undo.archived_cluster import Archived, new_key, pairs, put, run_pintle
+from tests.e2e.undo.s3_server import SECRET, S3Server, find_weed
+
+
+class S3(Archived, unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = tempfile.mkdtemp(prefix="pintle-e2e-")
+        cls.addClassCleanup(shutil.rmtree, cls.folder, ignore_errors=True)
+        cls.server = S3Server(cls.folder, cls.addClassCleanup)
+
+    def credentials(self, secret):
+        path = Path(self.folder, "credentials")
+        path.write_text("[other]\r\naws_access_key_id=x\r\n"
+                        f"[default]\r\naws_access_key_id = pintle\r\naws_secret_access_key = {secret}\r\n")
+        return f"--archive-credentials-file={path}"
+
+    def test_the_archive_survives_a_stalled_server_and_wrong_credentials(self):
+        url = f"s3://backups/clusters/one?endpoint=https://127.0.0.1:8334&ca-file={self.server.authority.ca}"
+        key = f"--archive-key-file={new_key(self.folder)}"
+        self.cluster = self.new_cluster(1, [f"--archive={url}", key, self.credentials(SECRET)])
+        self.cluster.start()
+        for i in range(12):  # more than a segment holds
+            put(self.cluster, f"large{i}", os.urandom(500_000).hex())
+        series = self.wait_archived(put(self.cluster, "key", "1"))["series"]
+
+        self.server.process.send(signal.SIGSTOP)
+        try:
+            for value in "234":
+                self.cluster.etcdctl("compact", "--physical", str(put(self.cluster, "key", value)))
+                time.sleep(0.5)
+        finally:
+            self.server.process.send(signal.SIGCONT)
+        self.credentials("wrong")
+        put(self.cluster, "key", "5")
+        self.wait_finding("archive", "status 403 SignatureDoesNotMatch")
+        self.credentials(SECRET)
+        self.assertEqual(self.wait_archived(put(self.cluster, "key", "6"))["gaps"], [])
+
+        # They fill the first page of a listing, and are ignored.
+        hours = {time.strftime("%Y%m%dT%H", time.gmtime(time.time() - age)) for age in (0, 120)}
+        self.assertTrue(self.server.put(*(f"backups/clusters/one/{series}/log/{hour}/.[0-1000]" for hour in hours)))
+        self.assertIn("equal those of the running cluster", self.pintle("archive", "verify"))
+        expected = pairs(self.cluster)
+        self.cluster.members[0].stop(signal.SIGKILL)
+        restored = self.new_cluster()
+        run_pintle("snapshot", "restore", url, key, "--", *restored.members[0].arguments[1:],
+                   environment={**os.environ, "AWS_ACCESS_KEY_ID": "pintle", "AWS_SECRET_ACCESS_KEY": SECRET})
+        restored.start()
+        self.assertEqual(pairs(restored), expected)
+
+    def test_retention_removes_files(self):
+        self.cluster = self.new_cluster(1, ["--archive=s3://backups/short?endpoint=http://127.0.0.1:8333",
+                                            "--archive-retention=2s", self.credentials(SECRET)])
+        self.cluster.start()
+        oldest = self.wait_archived(put(self.cluster, "key"))["oldest"]
+        self.eventually("the first base to go", lambda: self.status()["archive"]["oldest"] != oldest, 90)
+        self.cluster.stop()
+        self.assertIn("equal those of the archive's files", self.pintle("archive", "verify", "--offline"))
+
+    def test_a_throttled_request_is_repeated(self):
+        statuses = [429, 503, 429, 500, 200]
+
+        class Throttling(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.send_response(statuses.pop(0))
+                self.end_headers()
+                self.wfile.write(b"<ListBucketResult/>")
+
+        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Throttling))
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        url = f"s3://backups?endpoint=http://127.0.0.1:{server.server_port}"
+        self.assertIn("there is no archive at this location",
+                      run_pintle("archive", "list", "--", f"--archive={url}", self.credentials(SECRET), status=1))
+
+    def test_an_untrusted_certificate_is_rejected(self):
+        self.assertIn("certificate", run_pintle("archive", "list", "--", "--archive=s3://backups?endpoint=https://127.0.0.1:8334",
+                                                self.credentials(SECRET), status=1))
+
+
+if __name__ == "__main__":
+    find_weed()
+    if not machines.can_make_them():
+        sys.exit(77)
+    machines.enter()
+    harness.main()

@@ -1,0 +1,88 @@
+"""`pintle undo` and `pintle history` when upstream's kube-apiserver uses Pintle as its etcd. Exit status 77: no conda."""
+
+import contextlib
+import json
+import subprocess
+from pathlib import Path
+
+from tests.e2e import harness
+import kube_apiserver
+from tests.e2e.undo.archived_cluster import Archived, put, run_pintle
+from tests.e2e.harness import Cluster, deploy
+
+
+def store_alone(folder, members, extra):
+    cluster = Cluster(folder, members, extra=[f"--archive={folder}/archive", *extra])
+    member = cluster.members[0]
+    member.arguments = [flag for flag in member.arguments if not flag.startswith("--api-listen-url")]
+    return cluster
+
+
+class UnderKubeApiserver(Archived, harness.ClusterTest):
+    cluster_type = staticmethod(store_alone)
+    members = 1
+    program = ""
+
+    def setUp(self):
+        stack = self.enterContext(contextlib.ExitStack())
+        server = kube_apiserver.KubeApiserver(self.program, self.folder, [
+            f"--token-auth-file={kube_apiserver.write_token_file(self.folder)}"], self.cluster.client_url(0))
+        server.start(stack)
+        server.wait_ready()
+        self.kubeconfig = Path(self.folder, "upstream.kubeconfig")
+        self.kubeconfig.write_text(json.dumps({
+            "apiVersion": "v1", "kind": "Config", "current-context": "a",
+            "users": [{"name": "a", "user": {"token": kube_apiserver.TOKEN}}],
+            "clusters": [{"name": "a", "cluster": {"server": server.url, "insecure-skip-tls-verify": True}}],
+            "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}]}))
+
+    def kubectl(self, *arguments, stdin=None):
+        return subprocess.run([deploy.KUBECTL, f"--kubeconfig={self.kubeconfig}", f"--cache-dir={self.folder}/cache", "-n",
+                               "shop",
+                               *arguments], input=stdin, check=True, stdout=subprocess.PIPE, text=True, timeout=60).stdout
+
+    def objects(self):
+        items = json.loads(self.kubectl("get", "deployments,services,secrets,jobs", "-o", "json"))["items"]
+        return {each["kind"]: each for each in items}
+
+    def test_a_namespace_returns(self):
+        for command in ("create namespace shop", "create deployment web --image=nginx", "create job once --image=nginx",
+                        "expose deployment web --port=80 --type=NodePort", "create secret generic s --from-literal=a=b"):
+            self.kubectl(*command.split())
+        self.kubectl("patch", "deployment", "web", "-p", '{"spec": {"replicas": 3}}')
+        self.kubectl("create", "service", "nodeport", "dns", "--tcp=53")
+        node_port = int(self.kubectl("get", "service", "dns", "-o", "jsonpath={.spec.ports[0].nodePort}"))
+        self.kubectl("patch", "service", "dns", "--type=json", "-p", json.dumps([{"op": "add", "path": "/spec/ports/-", "value": {
+            "name": "udp", "protocol": "UDP", "port": 53, "nodePort": node_port}}]))
+        before = self.objects()
+        # There are no controllers, so this does the namespace controller's work.
+        self.kubectl("delete", "namespace", "shop", "--wait=false")
+        self.kubectl("delete", "deployments,services,secrets,jobs", "--all")
+        namespace = {**json.loads(self.kubectl("get", "namespace", "shop", "-o", "json")), "spec": {}}
+        self.kubectl("replace", "--raw", "/api/v1/namespaces/shop/finalize", "-f", "-", stdin=json.dumps(namespace))
+
+        self.kubectl("-n", "default", "create", "service", "nodeport", "squatter", "--tcp=1", f"--node-port={node_port}")
+
+        self.assertIn("Service/dns gets another node port", self.pintle("undo", "namespace/shop",
+                                                                        f"--kubeconfig={self.kubeconfig}"))
+        after = self.objects()
+        self.assertEqual(after.keys(), before.keys())
+        for kind, field in (("Deployment", "spec"), ("Service", "spec"), ("Secret", "data")):
+            self.assertEqual(after[kind][field], before[kind][field])
+            self.assertNotEqual(after[kind]["metadata"]["uid"], before[kind]["metadata"]["uid"])
+            self.assertEqual(after[kind]["metadata"]["managedFields"], before[kind]["metadata"]["managedFields"])
+        self.assertRegex(self.pintle("history", "deploy/web", "-n", "shop"),
+                         r"changed +field manager kubectl-patch\n +metadata.generation: 1 -> 2\n +spec.replicas: 1 -> 3")
+        with self.past() as shell:
+            self.assertIn("kube-system", shell("kubectl get namespaces"))
+
+        self.wait_archived(put(self.cluster, "tick"))
+        other = self.new_cluster()
+        other.start()
+        self.assertIn("another cluster", run_pintle("undo", "namespace/shop", "--at=latest", f"--from={self.folder}/archive",
+                                                    environment=other.environment(), status=1))
+
+
+if __name__ == "__main__":
+    UnderKubeApiserver.program = kube_apiserver.find_program()
+    harness.main()
