@@ -214,6 +214,8 @@ class Cluster:
     """`secure`: TLS everywhere, and users with rights of their own (pintle certs); else plain HTTP for everybody on this
     machine."""
 
+    process_type = Process
+
     def __init__(self, folder, members=3, client_ports=None, peer_ports=None, api_ports=None, extra=(), secure=False):
         self.folder = os.path.abspath(folder)
         layout_file = os.path.join(self.folder, "layout.json")
@@ -241,9 +243,9 @@ class Cluster:
         self.scheme = "https" if self.secure else "http"
         if self.secure:
             self.make_certificates()
-        self.members = [Process(f"m{i + 1}", self.folder, self.member_arguments(i) + list(extra))
+        self.members = [self.process_type(f"m{i + 1}", self.folder, self.member_arguments(i) + list(extra))
                         for i in range(self.size)]
-        self.controllers = Process("controllers", self.folder, self.controllers_arguments())
+        self.controllers = self.process_type("controllers", self.folder, self.controllers_arguments())
 
     def controllers_arguments(self):
         return [

@@ -1,0 +1,64 @@
+"""The programs under test, and how to run them. PINTLE_BINARY chooses the build."""
+
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import cluster as deploy
+from cluster import BINARY, KUBECTL, ROOT, fetch_etcd, free_ports
+from tests.lib.deadline import DEADLINE, wait_for
+
+__all__ = ["BINARY", "BUILD", "KUBECTL", "ROOT", "Process", "fetch_etcd", "free_ports", "main", "pintle", "run",
+           "temporary_directory"]
+
+BUILD = os.path.dirname(BINARY)
+
+
+class Process(deploy.Process):
+    """A server in the background, with its output in <folder>/<name>.log."""
+
+    def stop(self, number=signal.SIGTERM):
+        if number != signal.SIGKILL:
+            self.send(signal.SIGCONT)  # a paused process would not handle the signal
+        return super().stop(number, DEADLINE)
+
+    def log(self):
+        with open(self.log_file, encoding="utf-8", errors="replace") as file:
+            return file.read()
+
+    def wait_for_log(self, text, times=1):
+        wait_for(f"{self.name}'s log to say {text!r}", lambda: self.log().count(text) >= times)
+
+
+def run(*command, check=True, stdin=None, env=None, text=True, timeout=DEADLINE, **options):
+    """The CompletedProcess, with its output. With `check`, a failure is an AssertionError that quotes the output."""
+    command = [str(word) for word in command]
+    source = {"stdin": subprocess.DEVNULL} if stdin is None else {"input": stdin}
+    done = subprocess.run(command, env=env, capture_output=True, text=text, timeout=timeout, check=False, **source, **options)
+    if check and done.returncode != 0:
+        raise AssertionError(f"{' '.join(command)}: exit {done.returncode}\n{done.stdout}{done.stderr}")
+    return done
+
+
+def pintle(*arguments, **options):
+    return run(BINARY, *arguments, **options)
+
+
+def temporary_directory(add_cleanup, parent=None):
+    """`add_cleanup` is a test's addCleanup or addClassCleanup, or an ExitStack's callback. PINTLE_KEEP=1 keeps the files."""
+    directory = tempfile.mkdtemp(prefix="pintle-e2e-", dir=parent)
+    if os.environ.get("PINTLE_KEEP"):
+        add_cleanup(print, "kept:", directory)
+    else:
+        add_cleanup(shutil.rmtree, directory, ignore_errors=True)
+    return directory
+
+
+def main():
+    """Runs the tests of a file."""
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the cleanups run
+    unittest.main(verbosity=2)
