@@ -3,6 +3,8 @@
 import socket
 import struct
 
+from tests.lib.deadline import DEADLINE
+
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 DATA, HEADERS, PRIORITY, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE, CONTINUATION = 0, 1, 2, 3, 4, 6, 7, 8, 9
 END_STREAM, ACK, END_HEADERS = 1, 1, 4
@@ -54,7 +56,7 @@ class Connection:
     """A socket that has said hello. `tls`: an SSLContext."""
 
     def __init__(self, port, hello=True, tls=None):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=10)
+        self.socket = socket.create_connection(("127.0.0.1", port), timeout=DEADLINE)
         if tls is not None:
             tls.set_alpn_protocols(["h2"])
             self.socket = tls.wrap_socket(self.socket, server_hostname="127.0.0.1")
@@ -116,7 +118,7 @@ class Connection:
                 return seen
         return seen + b" CLOSED"
 
-    def is_closed(self, seconds=10):
+    def is_closed(self, seconds=DEADLINE):
         """The server ends the connection (after a GOAWAY, most often)."""
         self.socket.settimeout(seconds)
         try:

@@ -5,11 +5,13 @@ import os
 import socket
 import struct
 
+from tests.lib.deadline import DEADLINE
+
 TEXT, CLOSE, PING, PONG = 1, 8, 9, 10
 
 
 class WebSocket:
-    def __init__(self, url, path, headers=None, timeout=10):
+    def __init__(self, url, path, headers=None, timeout=DEADLINE):
         host, port = url.removeprefix("http://").rsplit(":", 1)
         self.socket = socket.create_connection((host, int(port)), timeout=timeout)
         self.buffer = b""

@@ -1,19 +1,16 @@
 """What the fault tests share: a fresh cluster for each test on a real disk (under build/), the load of load.cc, the
 check of its history by check_history, and peers through fault proxies."""
 
-import json
 import os
-import shutil
 import signal
 import subprocess
-import tempfile
 import time
 
-from tests.e2e.harness import ROOT, ClusterTest
-from cluster import BINARY, Cluster, free_ports, wait_for
 from tests.e2e.faults.fault_proxy import FaultProxy
+from tests.lib.cluster import Cluster, ClusterTest
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.processes import BUILD, ROOT, free_ports, run, temporary_directory
 
-BUILD = os.path.dirname(BINARY)
 LOAD = os.path.join(BUILD, "e2e_load")
 CHECK = os.path.join(BUILD, "check_history")
 
@@ -21,12 +18,12 @@ CHECK = os.path.join(BUILD, "check_history")
 class ProxiedCluster(Cluster):
     """Members know each other by fault proxies: set((i, j), mode) is about what member i sends to member j."""
 
-    def __init__(self, folder, members=3, extra=()):
+    def __init__(self, folder, members=3, **options):
         ports = free_ports(3 * members)
         self.members = []
         self.proxies = [FaultProxy(port, self.pids) for port in ports[members:2 * members]]
         super().__init__(folder, members, client_ports=ports[:members], peer_ports=ports[members:2 * members],
-                         api_ports=ports[2 * members:], extra=extra)
+                         api_ports=ports[2 * members:], **options)
 
     def pids(self):
         return {i: member.pid() for i, member in enumerate(self.members) if member.pid() is not None}
@@ -82,9 +79,9 @@ class Load:
     def failures(self):
         return self.lines("failed ")
 
-    def more(self, count=200, seconds=30):
+    def more(self, count=200):
         before = self.acks()
-        wait_for(f"{count} more acknowledgements", lambda: self.acks() >= before + count, seconds)
+        wait_for(f"{count} more acknowledgements", lambda: self.acks() >= before + count)
 
     def kill(self):
         if self.child.poll() is None:
@@ -95,15 +92,13 @@ class Load:
     def finish(self):
         """Ends the load; what check_history says. Raises AssertionError in its words."""
         self.child.send_signal(signal.SIGTERM)
-        code = self.child.wait(60)
+        code = self.child.wait(DEADLINE)
         self.out.close()
         with open(self.path, encoding="utf-8") as f:
             last = f.read()[-500:]
         if code != 0:
             raise AssertionError(f"the load ended with {code}: {last}")
-        done = subprocess.run([CHECK, self.history], capture_output=True, text=True, timeout=120, check=False)
-        if done.returncode != 0:
-            raise AssertionError(done.stderr)
+        done = run(CHECK, self.history)
         print("  " + done.stdout.strip())
         return done.stdout
 
@@ -118,17 +113,15 @@ class FaultTest(ClusterTest):
         pass  # each test has its own
 
     def setUp(self):
-        self.folder = tempfile.mkdtemp(prefix="e2e-", dir=os.path.join(ROOT, "build"))
+        self.folder = temporary_directory(self.addCleanup, os.path.join(ROOT, "build"))
+        self.cluster = (ProxiedCluster if self.proxied else self.cluster_type)(self.folder, self.members, extra=self.extra)
         self.addCleanup(self.clean)
-        self.cluster = (ProxiedCluster if self.proxied else Cluster)(self.folder, self.members, extra=self.extra)
         self.cluster.start()
 
     def clean(self):
         for member in self.cluster.members:
             member.send(signal.SIGCONT)
         self.cluster.stop()
-        if not os.environ.get("PINTLE_KEEP"):
-            shutil.rmtree(self.folder, ignore_errors=True)
 
     def start_load(self, **options):
         load = Load(self.cluster, **options)
@@ -138,14 +131,13 @@ class FaultTest(ClusterTest):
 
     def restart(self, i):
         self.cluster.start_member(i)
-        self.cluster.wait_healthy(i)
+        self.cluster.wait_ready(i)
 
     def member_id(self, i):
-        done = self.cluster.etcdctl("endpoint", "status", "-w", "json", endpoints=self.cluster.client_url(i))
-        return json.loads(done.stdout)[0]["Status"]["header"]["member_id"]
+        return int(self.cluster.gateway(i).must("maintenance/status")["header"]["member_id"])
 
     def log(self, i):
-        return self.cluster.members[i].log_tail(100000)
+        return self.cluster.members[i].log()
 
     def settle(self, seconds):
         time.sleep(seconds)

@@ -20,6 +20,8 @@ import threading
 import time
 
 PIECE = 64 * 1024
+# One thread serves all links, so it resets a link whose end does not read, as a network may.
+BLOCKED_SECONDS = 2
 
 
 def _owner(port, pids):
@@ -109,13 +111,13 @@ class FaultProxy:
         try:
             if self._mode(sender)[0] == "refuse":
                 raise OSError("refused")
-            far = socket.create_connection(self.target, timeout=2)
+            far = socket.create_connection(self.target, timeout=BLOCKED_SECONDS)
         except OSError:
             _reset(near)
             return
         for s in (near, far):
             s.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            s.settimeout(2)
+            s.settimeout(BLOCKED_SECONDS)
         self._links.append(_Link(near, far, sender))
 
     def _move(self, link, source, sink):
