@@ -7,15 +7,17 @@ import contextlib
 import json
 import os
 import signal
-import ssl
-import tempfile
 import time
 import unittest
 from pathlib import Path
 
-from tests.e2e.api_client import CORE, send
-from tests.e2e.harness import deploy, wait_for
-from tests.e2e.tls_cluster import Authority
+from tests.lib import member
+from tests.lib.api import CORE, Api
+from tests.lib.deadline import wait_for
+from tests.lib.etcd import Gateway
+from tests.lib.metrics import scrape
+from tests.lib.pki import Authority, client_tls
+from tests.lib.processes import BINARY, Process, fetch_etcd, free_ports, temporary_directory
 
 UPSTREAM = os.environ.get("PINTLE_APISERVER")
 CONFIG = "apiserver.config.k8s.io/v1"
@@ -26,23 +28,17 @@ TOKEN_REVIEWS = "/apis/authentication.k8s.io/v1/tokenreviews"
 pintle_only = unittest.skipIf(UPSTREAM, "kube-apiserver differs")
 
 
-def client_tls(certificate=None):
-    context = ssl._create_unverified_context()
-    context.set_ciphers("DEFAULT:@SECLEVEL=0")  # the server is to judge weak keys
-    if certificate:
-        context.load_cert_chain(*certificate)
-    return context
-
-
 class ApiServer(contextlib.ExitStack):
     """The static tokens are admin, who may do everything, and jane and bob. `users` signs client certificates."""
 
     def __init__(self):
         super().__init__()
-        self.directory = self.enter_context(tempfile.TemporaryDirectory(prefix="pintle-e2e-"))
-        self.port, self.etcd_port, self.peer_port = deploy.free_ports(3)
+        self.directory = temporary_directory(self.callback)
+        self.port, self.etcd_port, self.peer_port = free_ports(3)
         self.url = f"https://127.0.0.1:{self.port}"
         self.etcd_url = f"http://127.0.0.1:{self.etcd_port}"
+        self.data_dir = self.directory + "/data"
+        self.gateway = Gateway(self.etcd_url)
         self.users = Authority(self.directory, "users")
         self.certificate, self.key = self.users.sign("serving", "serving", "IP:127.0.0.1")
         self.processes = []
@@ -77,41 +73,57 @@ class ApiServer(contextlib.ExitStack):
         if "--authorization-config" not in given:
             defaults.append("--authorization-mode=RBAC")
         flags = [*(flag for flag in defaults if flag.partition("=")[0] not in given), *flags]
-        store = [f"--data-dir={self.directory}/data", "--unsafe-no-fsync", f"--listen-client-urls={self.etcd_url}",
+        store = [f"--data-dir={self.data_dir}", "--unsafe-no-fsync", f"--listen-client-urls={self.etcd_url}",
                  f"--advertise-client-urls={self.etcd_url}", f"--listen-peer-urls=http://127.0.0.1:{self.peer_port}", *etcd_flags]
-        commands = {"pintle": [*wrapper, deploy.BINARY, *store, "--api-flags-from=" + self.write("flags", " ".join(flags))]}
+        commands = {"pintle": [*wrapper, BINARY, *store, "--api-flags-from=" + self.write("flags", " ".join(flags))]}
         if UPSTREAM:
-            commands = {"etcd": [os.path.join(deploy.fetch_etcd("3.5"), "etcd"), *store],
+            commands = {"etcd": [os.path.join(fetch_etcd("3.5"), "etcd"), *store],
                         "kube-apiserver": [UPSTREAM, *flags, f"--etcd-servers={self.etcd_url}", "--advertise-address=192.0.2.1",
                                            "--endpoint-reconciler-type=none"]}
-        self.processes = [deploy.Process(name, self.directory, command) for name, command in commands.items()]
+        self.processes = [Process(name, self.directory, command) for name, command in commands.items()]
         self.callback(self.stop)
         for process in self.processes:
             process.start(environment)
-        wait_for("the API", self.is_ready if ready else lambda: self.status("/livez") == 200, 240)
+        wait_for("the API", self.is_ready if ready else self.is_live)
 
     def stop(self):
         for process in reversed(self.processes):
             process.stop(signal.SIGKILL)
 
+    def is_live(self):
+        self.assert_running()
+        return self.status("/livez") == 200
+
     def is_ready(self):
+        self.assert_running()
+        # kube-apiserver is ready before it has made the namespace.
+        return (member.is_ready(self.etcd_url, self.url, data_dir=None if UPSTREAM else self.data_dir, api_token="admin")
+                and self.status(CORE) == 200)
+
+    def assert_running(self):
         for process in self.processes:
-            assert process.pid(), process.log_tail()
-        return self.status("/readyz") == self.status(CORE) == 200
+            assert process.pid(), f"{process.name} has exited:\n{process.log_tail()}"
 
     def log(self):
-        return Path(self.processes[-1].log_file).read_text(encoding="utf-8")
+        return self.processes[-1].log()
 
     def wait_for_log(self, text, times=1):
         if UPSTREAM:  # has other words
             time.sleep(3)
         else:
-            wait_for(f"the log to say {text!r}", lambda: self.log().count(text) >= times, 60)
+            self.processes[-1].wait_for_log(text, times)
+
+    def client(self, token="admin", certificate=None, **options):
+        """An Api. A certificate replaces the token."""
+        return Api(self.url, client_tls(certificate), None if certificate else token, **options)
+
+    def metrics(self):
+        return scrape(self.url, headers=self.client().credentials)
 
     def request(self, method, path, body=None, token="admin", certificate=None, headers=None, raw=False):
-        """The status and the decoded body. A certificate replaces the token."""
-        credentials = {"Authorization": "Bearer " + token} if token and not certificate else {}
-        return send(self.url, method, path, body, {**credentials, **(headers or {})}, client_tls(certificate), 60, raw)
+        """The status and the decoded body, or with `raw` the text."""
+        response = self.client(token, certificate).response(method, path, body, headers)
+        return response.status, response.text if raw else response.value
 
     def status(self, path, token="admin", **more):
         return self.request("GET", path, token=token, **more)[0]

@@ -4,14 +4,28 @@ import base64
 import contextlib
 import http.server
 import json
-import ssl
 import threading
 from collections.abc import Callable
 from typing import Any
 
-from tests.e2e.tls_cluster import Authority
+from tests.lib.pki import Authority, server_tls
 
 Page = Callable[[http.server.BaseHTTPRequestHandler, Any], Any]
+BACKLOG = 4096  # with Python's 5, a burst of calls waits seconds for retransmissions
+
+
+def serve_in_background(server, tls=None):
+    """Runs a threading server of socketserver or http.server, and returns the function that stops it."""
+    server.daemon_threads = True
+    server.socket.listen(BACKLOG)
+    if tls:
+        server.socket = tls.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
+    threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+
+    def stop():
+        server.shutdown()
+        server.server_close()
+    return stop
 
 
 class HttpsServer:
@@ -23,12 +37,7 @@ class HttpsServer:
         self.port = port
         self.url = f"https://localhost:{port}"
         self.pages: dict[str, Page] = {}
-        certificate, key = self.authority.sign("server", "server", "DNS:localhost,DNS:outside.default.svc,DNS:hooks.default.svc")
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(certificate, key)
-        if client_authority:
-            context.load_verify_locations(cadata=client_authority)
-            context.verify_mode = ssl.CERT_REQUIRED
+        certificate = self.authority.sign("server", "server", "DNS:localhost,DNS:outside.default.svc,DNS:hooks.default.svc")
         pages = self.pages
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -57,13 +66,11 @@ class HttpsServer:
                 pass
 
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", port), Handler)
-        self.server.socket = context.wrap_socket(self.server.socket, server_side=True, do_handshake_on_connect=False)
         self.server.handle_error = lambda *_: None  # type: ignore[method-assign]  # who asks may give up
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+        self._stop = serve_in_background(self.server, server_tls(certificate, client_authority))
 
     def close(self) -> None:
-        self.server.shutdown()
-        self.server.server_close()
+        self._stop()
 
     def bundle(self) -> str:
         with open(self.authority.ca, "rb") as file:

@@ -2,10 +2,13 @@
 
 import os
 import ssl
+import tempfile
+from pathlib import Path
 
 from tests.lib.processes import run
 
-NEW_KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
+EC = ("ec", "-pkeyopt", "ec_paramgen_curve:P-256")
+NEW_KEY = ("-newkey", *EC, "-nodes")
 
 
 def openssl(*arguments, stdin=None, cwd=None):
@@ -98,3 +101,14 @@ class Authority:
             self.openssl(*common, "-revoke", name + ".pem")
         self.openssl(*common, "-gencrl", "-out", "crl.pem")
         return self.path("crl.pem")
+
+
+def issue(authority, extensions="", subject="CN = ann", key=EC):
+    """A certificate, followed by its issuer's, and its key."""
+    stem = os.path.join(tempfile.mkdtemp(dir=authority.folder), "leaf")
+    Path(stem + ".cnf").write_text(f"[req]\nprompt = no\ndistinguished_name = subject\n[subject]\n{subject}\n"
+                                   f"[own]\nsubjectAltName = DNS:localhost,IP:127.0.0.1\n{extensions}\n")
+    authority.openssl("req", "-x509", "-config", stem + ".cnf", "-extensions", "own", "-newkey", *key, "-nodes", "-CA", "ca.pem",
+                      "-CAkey", "ca.key", "-keyout", stem + ".key", "-out", stem + ".pem")
+    Path(stem + ".pem").write_text(Path(stem + ".pem").read_text() + Path(authority.ca).read_text())
+    return stem + ".pem", stem + ".key"

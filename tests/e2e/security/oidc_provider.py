@@ -4,23 +4,17 @@ import base64
 import http.server
 import json
 import os
-import ssl
-import subprocess
-import threading
 import time
 from collections.abc import Callable
 
-from tests.e2e.tls_cluster import Authority
+from tests.lib.https_server import serve_in_background
+from tests.lib.pki import Authority, openssl, server_tls
 
 COORDINATE_BYTES = {"P-256": 32, "P-384": 48, "P-521": 66}
 
 
 def encode(data: bytes) -> str:
     return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
-
-
-def openssl(*arguments: str, stdin: bytes = b"") -> bytes:
-    return subprocess.run(["openssl", *arguments], input=stdin, check=True, capture_output=True).stdout
 
 
 def ecdsa_pair(der: bytes, size: int) -> bytes:
@@ -41,9 +35,7 @@ class Provider:
             "/realm/.well-known/openid-configuration": lambda: {"issuer": self.url, "jwks_uri": self.url + "/keys?tenant=a"},
             "/realm/keys?tenant=a": lambda: {"keys": [self.published(name) for name in self.keys]}}
         self.redirects: dict[str, str] = {}
-        certificate, key = self.authority.sign("provider", "localhost", "DNS:localhost")
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(certificate, key)
+        certificate = self.authority.sign("provider", "localhost", "DNS:localhost")
         provider = self
 
         class Pages(http.server.BaseHTTPRequestHandler):
@@ -61,12 +53,8 @@ class Provider:
                 pass
 
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", port), Pages)
-        self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
-
-    def close(self) -> None:
-        self.server.shutdown()
-        self.server.server_close()
+        self.server.handle_error = lambda *_: None  # the caller may give up
+        self.close = serve_in_background(self.server, server_tls(certificate))
 
     def path(self, name: str) -> str:
         return os.path.join(self.folder, name + ".signing")

@@ -5,14 +5,12 @@ import http.server
 import socket
 import struct
 import tempfile
-import threading
 from pathlib import Path
 
-from tests.e2e.harness import deploy
-from tests.lib.https_server import HttpsServer
 from tests.e2e.security.oidc_provider import Provider
+from tests.lib.https_server import HttpsServer, serve_in_background
+from tests.lib.processes import free_ports
 
-BACKLOG = 4096
 RBAC = {"type": "RBAC", "name": "rbac"}
 
 
@@ -33,28 +31,20 @@ def reset(request):
     raise ConnectionAbortedError
 
 
-def close_with(api, server):
-    """In the background, since a server takes half a second to notice."""
-    api.callback(threading.Thread(target=server.close).start)
-
-
 class ReviewWebhooks(HttpsServer):
     """Lives as long as `api`, an ApiServer. `specs` has what each webhook was asked."""
 
     def __init__(self, api):
-        super().__init__(tempfile.mkdtemp(dir=api.directory), deploy.free_ports(1)[0])
-        close_with(api, self)
+        super().__init__(tempfile.mkdtemp(dir=api.directory), free_ports(1)[0])
+        api.callback(self.close)
         self.api = api
         self.specs = collections.defaultdict(list)
         self.origin = f"https://{{host}}:{self.port}"
-        self.server.socket.listen(BACKLOG)
 
     def drop_tls(self):
         """Later kubeconfigs name an http port, which saves a test with hundreds of calls most of its time."""
-        server = self.api.enter_context(http.server.ThreadingHTTPServer(("127.0.0.1", 0), self.server.RequestHandlerClass))
-        server.socket.listen(BACKLOG)
-        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-        self.api.callback(server.shutdown)
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), self.server.RequestHandlerClass)
+        self.api.callback(serve_in_background(server))
         self.origin = f"http://127.0.0.1:{server.server_port}"
 
     def serve(self, name, status_of):
@@ -87,8 +77,8 @@ class ReviewWebhooks(HttpsServer):
 
 def start_provider(api):
     """An OIDC provider with the key "k", which lives as long as `api`."""
-    provider = Provider(tempfile.mkdtemp(dir=api.directory), deploy.free_ports(1)[0])
-    close_with(api, provider)
+    provider = Provider(tempfile.mkdtemp(dir=api.directory), free_ports(1)[0])
+    api.callback(provider.close)
     provider.add_key("k")
     return provider
 
